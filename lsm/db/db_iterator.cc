@@ -8,8 +8,9 @@ namespace tinykv::lsm {
 namespace {
 
 // After this many steps, the iterator uses a seek to skip the other versions of the current key. If
-// the key has many versions, this is cheaper than further steps.
-constexpr int kStepsBeforeSeek = 8;
+// the key has many versions, this is cheaper than further steps. A seek takes as long as 15 steps
+// in a memtable, and as 80 in a table.
+constexpr int kStepsBeforeSeek = 16;
 
 // DBIterator returns the newest visible version of each user key.
 //
@@ -159,6 +160,7 @@ void DBIterator::FindForward(bool passing) {
       // The key is deleted, so skip its older versions.
       user_key_.assign(version.user_key);
       passing = true;
+      steps = 0;
     }
     if (++steps % kStepsBeforeSeek == 0) {
       SeekVersions(version.user_key, too_new && !passed ? Place::kFirstVisible : Place::kBehindAll);
@@ -175,9 +177,13 @@ void DBIterator::FindBackward() {
   int steps = 0;
   ParsedInternalKey version;
   while (ParseVersion(&version)) {
-    if (has_value && version.user_key != user_key_) break;
+    const bool is_next_key = version.user_key != user_key_;
+    if (has_value && is_next_key) break;
     if (options_.lower_bound && version.user_key < *options_.lower_bound) break;
-    user_key_.assign(version.user_key);
+    if (is_next_key) {
+      user_key_.assign(version.user_key);
+      steps = 0;
+    }
     if (++steps % kStepsBeforeSeek == 0) {
       // Seek directly to the newest visible version, instead of stepping over all older ones.
       SeekVersions(user_key_, Place::kFirstVisible);

@@ -172,8 +172,28 @@ TEST(DBIterator, SkipsManyVersionsOfAKeyWithOneSeek) {
     for (it->SeekToFirst(); it->Valid(); it->Next()) keys += it->key();
     for (it->SeekToLast(); it->Valid(); it->Prev()) keys += it->key();
     EXPECT_EQ(keys, "abccba");
-    EXPECT_LT(moves, 60);
+    EXPECT_LT(moves, 80);
   }
+}
+
+// A seek for each few keys would take longer than the steps.
+TEST(DBIterator, StepsOverDeletedKeys) {
+  std::vector<TestWrite> writes;
+  for (char key = 'A'; key <= 'Z'; ++key) {
+    writes.push_back({std::string(1, key)});
+    writes.push_back({std::string(1, key), /*put=*/false});
+  }
+  MemTable memtable(1, 1);
+  Fill(writes, &memtable);
+  int moves = 0;
+  const auto it = NewDBIterator(std::make_unique<CountingIterator>(memtable.NewIterator(0), &moves),
+                                {.sequence = 1000});
+  it->SeekToFirst();
+  EXPECT_FALSE(it->Valid());
+  EXPECT_EQ(moves, writes.size());
+  it->SeekToLast();
+  EXPECT_FALSE(it->Valid());
+  EXPECT_EQ(moves, 2 * writes.size());
 }
 
 TEST(DBIterator, PassesOnErrorsAndMalformedKeys) {
