@@ -1,6 +1,7 @@
 # Stage 4 adds transactions. stage4_mvcc keeps several versions of each key.
 tinykv_library(stage4_mvcc
   SOURCES
+    mvcc/garbage.cc
     mvcc/mvcc_reader.cc
     mvcc/mvcc_reader_locks.cc
     mvcc/mvcc_scanner.cc
@@ -13,12 +14,16 @@ tinykv_library(stage4_mvcc
 tinykv_library(stage4_txn
   SOURCES
     txn/check_status.cc
+    txn/collect_garbage.cc
+    txn/collected_storage.cc
     txn/command_runner.cc
     txn/commit.cc
     txn/get.cc
     txn/heart_beat.cc
     txn/key_errors.cc
     txn/latches.cc
+    txn/one_phase.cc
+    txn/pending_commits.cc
     txn/prewrite.cc
     txn/resolve_lock.cc
     txn/roll_back.cc
@@ -28,14 +33,40 @@ tinykv_library(stage4_txn
   DEPENDS stage4_mvcc common_server)
 
 tinykv_test(stage4_txn_test
-  SOURCES txn/latches_test.cc
-  DEPENDS stage4_txn sim
+  SOURCES
+    mvcc/garbage_test.cc
+    txn/collect_garbage_test.cc
+    txn/latches_test.cc
+    txn/pending_commits_test.cc
+  DEPENDS stage4_txn sim sim_store
   LABELS stage4)
+
+# stage4_coprocessor processes rows for a SQL layer.
+tinykv_library(stage4_coprocessor
+  SOURCES
+    coprocessor/aggregation.cc
+    coprocessor/analysis.cc
+    coprocessor/column.cc
+    coprocessor/coprocessor.cc
+    coprocessor/datum.cc
+    coprocessor/expression.cc
+    coprocessor/filter.cc
+    coprocessor/functions.cc
+    coprocessor/histogram.cc
+    coprocessor/limit.cc
+    coprocessor/query.cc
+    coprocessor/result.cc
+    coprocessor/row_format.cc
+    coprocessor/row_source.cc
+    coprocessor/top_n.cc
+  DEPENDS stage4_txn)
 
 # stage4-server is the server program.
 tinykv_library(stage4_program
-  SOURCES server/stage4_program.cc
-  DEPENDS stage4_txn stage3_scheduler_program)
+  SOURCES
+    server/garbage_collector.cc
+    server/stage4_program.cc
+  DEPENDS common_txn stage4_coprocessor stage4_txn stage3_scheduler_program)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)

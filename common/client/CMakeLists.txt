@@ -33,9 +33,11 @@ tinykv_library(common_ctl
     ctl/arguments.cc
     ctl/cluster_commands.cc
     ctl/cluster_view.cc
+    ctl/key_access.cc
+    ctl/key_commands.cc
     ctl/line_editor.cc
     ctl/progress_bar.cc
-    ctl/raw_commands.cc
+    ctl/record_arguments.cc
     ctl/record_commands.cc
     ctl/region_commands.cc
     ctl/region_show.cc
@@ -48,8 +50,6 @@ tinykv_library(common_ctl
     ctl/text_format.cc
     ctl/time_text.cc
     ctl/transfer_commands.cc
-    ctl/txn_arguments.cc
-    ctl/txn_commands.cc
     ctl/txn_session.cc
   DEPENDS common_client common_txn nlohmann_json::nlohmann_json PkgConfig::LIBEDIT)
 

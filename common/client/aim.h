@@ -39,6 +39,9 @@ template <typename Request>
 Aim AimOf(const Request& request, const EncodedKeys& keys = {}) {
   if constexpr (std::is_same_v<Request, kvrpcpb::ScanRequest>) {
     if (request.reverse()) return {.kind = Aim::Kind::kBefore, .key = keys.first};
+  }
+  constexpr bool kIsScan = requires { request.start_key(); };
+  if (kIsScan && !keys.first.empty()) {
     return {.kind = Aim::Kind::kScan, .key = keys.first};
   } else if (!keys.first.empty()) {
     const bool is_one = keys.first == keys.last;

@@ -8,6 +8,7 @@
 
 #include "common/base/status.h"
 #include "common/client/connection.h"
+#include "common/client/key_at_bound.h"
 #include "common/client/store_routes.h"
 #include "common/storage/region_keys.h"
 
@@ -36,12 +37,26 @@ absl::StatusOr<Question> Ask(ClientOptions options, const std::string& address) 
   return question;
 }
 
+// Replaces the bounds of all regions by the keys that users know.
+absl::Status DecodeBounds(kvrpcpb::StoreStatusResponse& status) {
+  if (!status.has_transactions()) return absl::OkStatus();
+  for (kvrpcpb::PeerStatus& peer : *status.mutable_peers()) {
+    metapb::Region& region = *peer.mutable_region();
+    for (std::string* bound : {region.mutable_start_key(), region.mutable_end_key()}) {
+      TKV_ASSIGN_OR_RETURN(*bound, KeyAtBound(*bound));
+    }
+  }
+  return absl::OkStatus();
+}
+
 StoreCondition ConditionOf(const std::string& address, Answer answer) {
   StoreCondition condition{.address = address};
   if (!answer.ok()) {
     condition.error = answer.status();
   } else if (!answer->error().empty()) {
     condition.error = Internal(address, ": ", answer->error());
+  } else if (const absl::Status decoded = DecodeBounds(*answer); !decoded.ok()) {
+    condition.error = Annotate(decoded, address);
   } else {
     condition.store_id = answer->store_id();
     condition.status = *std::move(answer);
@@ -187,6 +202,11 @@ bool ClusterStatus::IsWhole() const {
          std::all_of(stores.begin(), stores.end(), [](const StoreCondition& store) {
            return store.error.ok() && store.status.stopped().empty();
          });
+}
+
+bool ClusterStatus::HasTransactions() const {
+  return std::any_of(stores.begin(), stores.end(),
+                     [](const StoreCondition& store) { return store.status.has_transactions(); });
 }
 
 absl::StatusOr<ClusterStatus> ReadClusterStatus(const ClientOptions& options) {

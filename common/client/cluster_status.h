@@ -1,4 +1,7 @@
 // ReadClusterStatus shows operators the state of each store in a cluster.
+//
+// In a cluster with transactions, stores report encoded keys as the bounds of their regions. Here,
+// the bounds are always the keys that users know.
 #pragma once
 
 #include <cstdint>
@@ -41,6 +44,8 @@ struct ClusterStatus {
 
   // Returns whether all stores answer and work, and all regions have a leader.
   bool IsWhole() const;
+  // Returns whether the cluster stores transactions.
+  bool HasTransactions() const;
 };
 
 // Asks the stores in options.address, and all stores that they name, once each and without retries.

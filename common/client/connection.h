@@ -166,16 +166,18 @@ class Connection::Operation {
     }
     if (connection_.options_.on_attempt) connection_.options_.on_attempt(asked.address, error);
     connection_.routes_->Confirm(*place_);
-    if (!GoToNextRegion()) return Finish(std::move(response_));
+    const absl::StatusOr<bool> goes_on = GoToNextRegion();
+    if (!goes_on.ok()) return Finish(goes_on.status());
+    if (!*goes_on) return Finish(std::move(response_));
     Begin(connection_.Now());
   }
 
   // If a scan has found nothing, moves it to the next region. Returns false if the call is done.
-  bool GoToNextRegion() {
+  absl::StatusOr<bool> GoToNextRegion() {
     if (place_->region == nullptr) return false;
-    if (!ContinueScan(place_->region->region, response_, request_, keys_)) return false;
-    place_.reset();
-    return true;
+    auto goes_on = ContinueScan(place_->region->region, response_, request_, keys_);
+    if (goes_on.ok() && *goes_on) place_.reset();
+    return goes_on;
   }
 
   void OnRegions(const StoreRoute& asked, const absl::Status& status) {

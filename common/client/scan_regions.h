@@ -5,26 +5,24 @@
 #include <type_traits>
 #include <utility>
 
-#include "common/base/key_codec.h"
+#include "absl/status/statusor.h"
+#include "common/base/status.h"
 #include "common/client/aim.h"
+#include "common/client/key_at_bound.h"
 #include "proto/kvrpcpb.pb.h"
 #include "proto/metapb.pb.h"
 
 namespace tinykv {
 
-// Returns the first key of a transaction at or after `bound`, which is the bound of a region.
-inline std::string KeyAtBound(const std::string& bound) {
-  std::string_view input = bound;
-  std::string key;
-  // A bound may also be the beginning of an encoded key. Keys of up to 8 bytes begin like that.
-  return GetEncodedBytes(&input, &key) ? key : bound;
-}
-
 // If `request` is a scan whose `response` is empty, and the scan does not end with `region`,
-// changes the request so that it continues in the next region. Otherwise returns false.
+// changes the request so that it continues in the next region. Otherwise returns false. Errors:
+// those of KeyAtBound().
+//
+// Requests that look for garbage take long, so they do not continue by themselves. Instead, the
+// response says where the next region begins.
 template <typename Request, typename Response>
-bool ContinueScan(const metapb::Region& region, const Response& response, Request& request,
-                  EncodedKeys& keys) {
+absl::StatusOr<bool> ContinueScan(const metapb::Region& region, Response& response,
+                                  Request& request, EncodedKeys& keys) {
   if constexpr (std::is_same_v<Request, kvrpcpb::RawScanRequest>) {
     if (!response.kvs().empty() || region.end_key().empty()) return false;
     request.set_start_key(region.end_key());
@@ -32,7 +30,7 @@ bool ContinueScan(const metapb::Region& region, const Response& response, Reques
   } else if constexpr (std::is_same_v<Request, kvrpcpb::ScanRequest>) {
     const std::string& bound = request.reverse() ? region.start_key() : region.end_key();
     if (!response.pairs().empty() || bound.empty()) return false;
-    std::string key = KeyAtBound(bound);
+    TKV_ASSIGN_OR_RETURN(std::string key, KeyAtBound(bound));
     if (request.reverse() ? key <= request.start_key()
                           : !request.end_key().empty() && key >= request.end_key()) {
       return false;
@@ -40,6 +38,10 @@ bool ContinueScan(const metapb::Region& region, const Response& response, Reques
     keys.first = bound;
     request.reverse() ? request.set_end_key(std::move(key)) : request.set_start_key(std::move(key));
     return true;
+  } else if constexpr (requires { response.next_key(); }) {
+    if (response.next_key().empty() && !region.end_key().empty()) {
+      TKV_ASSIGN_OR_RETURN(*response.mutable_next_key(), KeyAtBound(region.end_key()));
+    }
   }
   return false;
 }

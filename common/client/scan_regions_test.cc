@@ -18,12 +18,12 @@ TEST(ContinueScan, GoesToTheNextRegionOnlyAfterAnEmptyResponse) {
   kvrpcpb::ScanResponse response;
   response.add_pairs()->set_key("b");
   EncodedKeys keys;
-  EXPECT_FALSE(ContinueScan(RegionBetween("", "m"), response, request, keys));
+  EXPECT_FALSE(*ContinueScan(RegionBetween("", "m"), response, request, keys));
   response.Clear();
-  ASSERT_TRUE(ContinueScan(RegionBetween("", "m"), response, request, keys));
+  ASSERT_TRUE(*ContinueScan(RegionBetween("", "m"), response, request, keys));
   EXPECT_EQ(request.start_key(), "m");
   EXPECT_EQ(keys.first, EncodeBytes("m"));
-  EXPECT_FALSE(ContinueScan(RegionBetween("m", ""), response, request, keys));
+  EXPECT_FALSE(*ContinueScan(RegionBetween("m", ""), response, request, keys));
 }
 
 TEST(ContinueScan, StaysWithinTheRangeOfTheRequest) {
@@ -32,8 +32,8 @@ TEST(ContinueScan, StaysWithinTheRangeOfTheRequest) {
   request.set_end_key("m");
   const kvrpcpb::ScanResponse response;
   EncodedKeys keys;
-  EXPECT_FALSE(ContinueScan(RegionBetween("", "m"), response, request, keys));
-  EXPECT_TRUE(ContinueScan(RegionBetween("", "d"), response, request, keys));
+  EXPECT_FALSE(*ContinueScan(RegionBetween("", "m"), response, request, keys));
+  EXPECT_TRUE(*ContinueScan(RegionBetween("", "d"), response, request, keys));
 }
 
 TEST(ContinueScan, GoesBackwards) {
@@ -42,16 +42,23 @@ TEST(ContinueScan, GoesBackwards) {
   request.set_start_key("c");
   const kvrpcpb::ScanResponse response;
   EncodedKeys keys;
-  ASSERT_TRUE(ContinueScan(RegionBetween("m", ""), response, request, keys));
+  ASSERT_TRUE(*ContinueScan(RegionBetween("m", ""), response, request, keys));
   EXPECT_EQ(request.end_key(), "m");
   EXPECT_EQ(request.start_key(), "c");
-  EXPECT_FALSE(ContinueScan(RegionBetween("c", "m"), response, request, keys));
+  EXPECT_FALSE(*ContinueScan(RegionBetween("c", "m"), response, request, keys));
 }
 
-// An operator may split a region at any bytes.
-TEST(KeyAtBound, AcceptsTheBeginningOfAnEncodedKey) {
-  EXPECT_EQ(KeyAtBound(EncodeBytes("a long key with many bytes")), "a long key with many bytes");
-  EXPECT_EQ(KeyAtBound("abc"), "abc");
+// Nothing is skipped silently if a store reports nonsense.
+TEST(ContinueScan, FailsAtABoundThatIsNoEncodedKey) {
+  kvrpcpb::ScanRequest request;
+  const kvrpcpb::ScanResponse response;
+  EncodedKeys keys;
+  metapb::Region region;
+  for (const std::string& bound : {std::string("abc"), EncodeBytes("abc") + "timestamp"}) {
+    region.set_end_key(bound);
+    EXPECT_EQ(ContinueScan(region, response, request, keys).status().code(),
+              absl::StatusCode::kDataLoss);
+  }
 }
 
 }  // namespace

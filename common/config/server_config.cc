@@ -138,6 +138,9 @@ void AddServerKeys(Config& config, ServerConfig* server) {
   AddClusterKeys(config, &server->cluster);
   AddRaftKeys(config, &server->raft);
   AddSchedulerKeys(config, &server->scheduler);
+  config.AddDuration("txn.keep_versions", &server->txn.keep_versions,
+                     {std::chrono::seconds(10), std::chrono::hours(24 * 365)},
+                     "How long old versions of keys can be read at least; only in stage 4");
 }
 
 absl::StatusOr<std::map<StoreId, std::string>> ParseStores(std::string_view text) {

@@ -83,6 +83,12 @@ struct ServerConfig {
     bool operator==(const Scheduler&) const = default;
   } scheduler;
 
+  // Txn configures the transactions of stage 4.
+  struct Txn {
+    Duration keep_versions = std::chrono::minutes(10);
+    bool operator==(const Txn&) const = default;
+  } txn;
+
   bool operator==(const ServerConfig&) const = default;
 };
 

@@ -58,6 +58,8 @@ struct TinyKvHandlers {
   Handler<coprocessor::Request, coprocessor::Response> coprocessor;
   Handler<kvrpcpb::BatchGetRequest, kvrpcpb::BatchGetResponse> kv_batch_get;
   Handler<kvrpcpb::TxnHeartBeatRequest, kvrpcpb::TxnHeartBeatResponse> kv_txn_heart_beat;
+  Handler<kvrpcpb::ScanLockRequest, kvrpcpb::ScanLockResponse> kv_scan_lock;
+  Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse> kv_gc;
   Handler<kvrpcpb::StoreStatusRequest, kvrpcpb::StoreStatusResponse> store_status;
   Handler<kvrpcpb::BackupRequest, kvrpcpb::BackupResponse> backup;
   Handler<kvrpcpb::ChangeRegionRequest, kvrpcpb::ChangeRegionResponse> change_region;

@@ -146,6 +146,8 @@ class TinyKvService final : public ServiceBase {
         kv_resolve_lock_("KvResolveLock", kTransactions, metrics),
         kv_batch_get_("KvBatchGet", kTransactions, metrics),
         kv_txn_heart_beat_("KvTxnHeartBeat", kTransactions, metrics),
+        kv_scan_lock_("KvScanLock", kTransactions, metrics),
+        kv_gc_("KvGC", kTransactions, metrics),
         coprocessor_("Coprocessor", kCoprocessor, metrics),
         store_status_("StoreStatus", kStatus, metrics),
         backup_("Backup", kBackup, metrics),
@@ -217,6 +219,14 @@ class TinyKvService final : public ServiceBase {
   Reactor* KvTxnHeartBeat(Context* context, const kvrpcpb::TxnHeartBeatRequest* request,
                           kvrpcpb::TxnHeartBeatResponse* response) override {
     return Run(context, kv_txn_heart_beat_, handlers_.kv_txn_heart_beat, request, response);
+  }
+  Reactor* KvScanLock(Context* context, const kvrpcpb::ScanLockRequest* request,
+                      kvrpcpb::ScanLockResponse* response) override {
+    return Run(context, kv_scan_lock_, handlers_.kv_scan_lock, request, response);
+  }
+  Reactor* KvGC(Context* context, const kvrpcpb::GCRequest* request,
+                kvrpcpb::GCResponse* response) override {
+    return Run(context, kv_gc_, handlers_.kv_gc, request, response);
   }
   Reactor* StoreStatus(Context* context, const kvrpcpb::StoreStatusRequest* request,
                        kvrpcpb::StoreStatusResponse* response) override {
@@ -336,6 +346,8 @@ class TinyKvService final : public ServiceBase {
   Method kv_resolve_lock_;
   Method kv_batch_get_;
   Method kv_txn_heart_beat_;
+  Method kv_scan_lock_;
+  Method kv_gc_;
   Method coprocessor_;
   Method store_status_;
   Method backup_;

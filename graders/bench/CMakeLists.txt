@@ -16,10 +16,10 @@ target_link_libraries(bench_proto PUBLIC tinykv_grpc)
 
 # bench_parts contains the code that can be tested without a server.
 tinykv_library(bench_parts
-  SOURCES bars.cc load.cc process_usage.cc report.cc
+  SOURCES bars.cc load.cc pgbench_log.cc process_usage.cc report.cc servers.cc
   DEPENDS common_base)
 tinykv_test(bench_parts_test
-  SOURCES bars_test.cc load_test.cc process_usage_test.cc report_test.cc
+  SOURCES bars_test.cc load_test.cc pgbench_test.cc process_usage_test.cc report_test.cc servers_test.cc
   DEPENDS bench_parts
   LABELS graders)
 
@@ -39,6 +39,8 @@ if(TINYKV_SANITIZE)
   return()  # Measurements under a sanitizer mean nothing.
 endif()
 tinykv_server(tinykv-bench
-  SOURCES calls.cc cluster_bench.cc main.cc raft_bench.cc region_bench.cc
-    region_cluster.cc scheduler_bench.cc server_bench.cc serve.cc timestamp_bench.cc
-  DEPENDS bench_client bench_parts bench_proto child_process common_client stage1_program stage2_raft tinykv_proto)
+  SOURCES calls.cc cluster_bench.cc main.cc pgbench.cc raft_bench.cc region_bench.cc region_cluster.cc
+    scheduler_bench.cc server_bench.cc serve.cc timestamp_bench.cc txn_bench.cc txn_calls.cc txn_systems.cc
+    versions_bench.cc
+  DEPENDS bench_client bench_parts bench_proto child_process common_client common_txn stage1_program stage2_raft
+    stage4_txn tinykv_proto)

@@ -88,6 +88,28 @@ std::string MoveLines(const Row& quiet, const Row& move) {
   return lines;
 }
 
+// TxnBar is a target for transactions: a value that may be at most, or must be at least, `bar`.
+struct TxnBar {
+  bool is_maximum;
+  double bar;
+  double aim = 0;  // a higher goal, for commits with one phase; 0 for none
+};
+
+std::string TxnLine(const Row& row, const char* what, double value, const TxnBar& bar) {
+  const auto verdict = [&](double limit) {
+    return Verdict(bar.is_maximum ? value <= limit : value >= limit);
+  };
+  char line[200];
+  std::snprintf(line, sizeof(line), "%-8s %.2f %s; %s %g: %s", row.workload.c_str(), value, what,
+                bar.is_maximum ? "at most" : "at least", bar.bar, verdict(bar.bar));
+  std::string text = line;
+  if (bar.aim > 0) {
+    std::snprintf(line, sizeof(line), "; with one phase %g: %s", bar.aim, verdict(bar.aim));
+    text += line;
+  }
+  return text + "\n";
+}
+
 }  // namespace
 
 std::string ToBars(const std::vector<Row>& rows) {
@@ -128,6 +150,50 @@ std::string ToRegionBars(const std::vector<Row>& rows) {
   for (const Row& row : rows) errors += row.errors;
   return Concat(lines, "all      ", errors, " calls failed; none may fail: ", Verdict(errors == 0),
                 "\n");
+}
+
+std::string ToTxnBars(const std::vector<Row>& rows) {
+  std::string lines;
+  // Adds a line that compares two rows, if both exist.
+  const auto compare = [&](const char* workload, const char* subject, const char* other,
+                           const char* what, double (*value)(const Row&, const Row&),
+                           const TxnBar& bar) {
+    const Row* row = Find(rows, workload, subject);
+    const Row* baseline = Find(rows, workload, other);
+    if (row == nullptr || baseline == nullptr) return;
+    lines += TxnLine(*row, what, value(*row, *baseline), bar);
+  };
+  const auto latency = [](const Row& row, const Row& other) { return row.p50_ms / other.p50_ms; };
+  const auto rate = [](const Row& row, const Row&) { return row.ratio.value_or(0); };
+  const auto time = [](const Row& row, const Row& other) {
+    return other.ops_per_second / row.ops_per_second;
+  };
+  const auto rows_for_cpu = [](const Row& row, const Row&) {
+    return ResultOf(row, "rows_per_cpu_second") / 1e6;
+  };
+  const auto versions = [](const Row& row, const Row& other) {
+    return ResultOf(row, "rows_per_cpu_second") / ResultOf(other, "rows_per_cpu_second");
+  };
+  const auto slowest = [](const Row& row, const Row&) { return ResultOf(row, "slowest_ms") / 1e3; };
+  compare("txn-1", "tinykv", "raw", "times the median latency of a raw put", latency,
+          {.is_maximum = true, .bar = 2.5, .aim = 1.4});
+  compare("txn-256", "tinykv", "raw", "times the rate of raw puts", rate,
+          {.is_maximum = false, .bar = 0.35, .aim = 0.8});
+  compare("get-256", "tinykv", "raw", "times the rate of raw gets", rate,
+          {.is_maximum = false, .bar = 0.7});
+  compare("scan", "tinykv", "tinykv", "million rows per second and core", rows_for_cpu,
+          {.is_maximum = false, .bar = 1});
+  compare("scan", "5-versions", "tinykv", "times as many with 5 versions per row", versions,
+          {.is_maximum = false, .bar = 0.5});
+  compare("accounts", "64-clients", "1-client", "times the rate of one client", rate,
+          {.is_maximum = false, .bar = 0.5});
+  compare("accounts", "64-clients", "1-client", "s for the slowest transaction", slowest,
+          {.is_maximum = true, .bar = 1});
+  compare("versions", "10000", "1", "times the time for a key with one version", time,
+          {.is_maximum = true, .bar = 1.5});
+  compare("history", "at once", "compacted", "times the time after a compaction", time,
+          {.is_maximum = true, .bar = 1.2});
+  return lines;
 }
 
 }  // namespace tinykv::bench

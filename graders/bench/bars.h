@@ -16,4 +16,7 @@ std::string ToBars(const std::vector<Row>& rows);
 // `rows`.
 std::string ToRegionBars(const std::vector<Row>& rows);
 
+// Returns one line for each target of `tinykv-bench txn`. Skips workloads that are not in `rows`.
+std::string ToTxnBars(const std::vector<Row>& rows);
+
 }  // namespace tinykv::bench

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <tuple>
 
 namespace tinykv::bench {
 namespace {
@@ -91,6 +92,54 @@ TEST(RegionBars, AreMissedBeyond) {
   EXPECT_EQ(std::count(lines.begin(), lines.end(), '\n'), 6);
   EXPECT_EQ(lines.find(": met"), std::string::npos) << lines;
   EXPECT_NE(lines.find("3 calls failed"), std::string::npos) << lines;
+}
+
+// Returns rows for all targets of transactions, with these ratios.
+std::vector<Row> TxnRows(double faster, double slower, double slowest_ms) {
+  std::vector<Row> rows;
+  const auto add = [&](const char* workload, const char* subject, double rate, double p50_ms) {
+    rows.push_back(RowOf(workload, subject, p50_ms));
+    rows.back().ops_per_second = rate;
+    rows.back().ratio = rate / 100;
+    rows.back().more = {{"slowest_ms", slowest_ms}, {"rows_per_cpu_second", rate * 1e4}};
+  };
+  for (const char* workload : {"txn-1", "txn-256", "get-256"}) {
+    add(workload, "raw", 100, 1);
+    add(workload, "tinykv", 100 * faster, slower);
+  }
+  add("scan", "tinykv", 100 * faster, 1);
+  add("scan", "5-versions", 100 * faster * faster, 1);
+  add("accounts", "1-client", 100, 1);
+  add("accounts", "64-clients", 100 * faster, 1);
+  for (const auto& [workload, slow, fast] :
+       {std::tuple{"versions", "10000", "1"}, {"history", "at once", "compacted"}}) {
+    add(workload, fast, 100, 1);
+    add(workload, slow, 100 / slower, 1);
+  }
+  return rows;
+}
+
+TEST(TxnBars, AreMet) {
+  EXPECT_EQ(
+      ToTxnBars(TxnRows(1, 1, 1000)),
+      "txn-1    1.00 times the median latency of a raw put; at most 2.5: met; with one phase "
+      "1.4: met\n"
+      "txn-256  1.00 times the rate of raw puts; at least 0.35: met; with one phase 0.8: met\n"
+      "get-256  1.00 times the rate of raw gets; at least 0.7: met\n"
+      "scan     1.00 million rows per second and core; at least 1: met\n"
+      "scan     1.00 times as many with 5 versions per row; at least 0.5: met\n"
+      "accounts 1.00 times the rate of one client; at least 0.5: met\n"
+      "accounts 1.00 s for the slowest transaction; at most 1: met\n"
+      "versions 1.00 times the time for a key with one version; at most 1.5: met\n"
+      "history  1.00 times the time after a compaction; at most 1.2: met\n");
+}
+
+TEST(TxnBars, AreMissed) {
+  const std::string lines = ToTxnBars(TxnRows(0.3, 2.6, 1001));
+  EXPECT_EQ(std::count(lines.begin(), lines.end(), '\n'), 9);
+  EXPECT_EQ(lines.find(": met"), std::string::npos) << lines;
+  EXPECT_NE(lines.find("0.30 times the rate of raw puts"), std::string::npos) << lines;
+  EXPECT_EQ(ToTxnBars({}), "");
 }
 
 }  // namespace

@@ -8,91 +8,26 @@
 #include <utility>
 #include <vector>
 
-#include "absl/status/statusor.h"
-#include "common/base/random.h"
 #include "common/client/raw_status.h"
 #include "echo.pb.h"
+#include "graders/bench/unary_calls.h"
 #include "proto/etcdserverpb.pb.h"
 #include "proto/kvrpcpb.pb.h"
 
 namespace tinykv::bench {
 namespace {
 
-// A KeySource returns the key of the next call.
-using KeySource = std::function<std::string(Random&)>;
-
-KeySource Keys(const CallOptions& options) {
-  if (!options.in_order) {
-    return [options](Random& random) { return KeyOf(options, random.Uniform(options.keys)); };
-  }
-  auto next = std::make_shared<std::atomic<uint64_t>>(0);
-  return [options, next = std::move(next)](Random&) {
-    return KeyOf(options, next->fetch_add(1) % options.keys);
-  };
-}
-
-// Calls holds the data that all calls of one kind share, and a slot for each call in flight. Later
-// calls reuse the slots.
-template <typename Request, typename Response>
-class Calls {
- public:
-  struct Kind {
-    std::string path;  // "/package.Service/Method"
-    std::function<void(Random&, Request&)> fill;
-    std::function<std::string(const Response&)> check;  // returns "" or an error
-  };
-
-  Calls(UnaryClient& client, uint32_t in_flight, Kind kind)
-      : client_(client), kind_(std::move(kind)), slots_(in_flight) {
-    for (size_t i = 0; i < slots_.size(); ++i) slots_[i].random = Random(i + 1);
-  }
-
-  void Start(uint32_t index, Done done) {
-    Slot& slot = slots_[index];
-    slot.done = std::move(done);
-    kind_.fill(slot.random, slot.request);
-    client_.Call(index, kind_.path, slot.request.SerializeAsString(),
-                 [this, &slot](const absl::StatusOr<std::string>& message) {
-                   std::exchange(slot.done, nullptr)(Outcome(slot, message));
-                 });
-  }
-
-  // Returns a StartCall that owns a new Calls object.
-  static StartCall Make(UnaryClient& client, uint32_t in_flight, Kind kind) {
-    auto calls = std::make_shared<Calls>(client, in_flight, std::move(kind));
-    return [calls](uint32_t slot, Done done) { calls->Start(slot, std::move(done)); };
-  }
-
- private:
-  struct Slot {
-    Random random{0};
-    Request request = {};
-    Response response = {};
-    Done done = nullptr;
-  };
-
-  // Returns "" or an error.
-  std::string Outcome(Slot& slot, const absl::StatusOr<std::string>& message) const {
-    if (!message.ok()) return std::string(message.status().message());
-    if (!slot.response.ParseFromString(*message)) return kind_.path + ": no such message";
-    return kind_.check(slot.response);
-  }
-
-  UnaryClient& client_;
-  const Kind kind_;
-  std::vector<Slot> slots_;
-};
-
 // These functions set the fields of gets and puts. TinyKV and etcd use the same names for them.
 template <typename Request>
 std::function<void(Random&, Request&)> FillGet(const CallOptions& options) {
-  return [key = Keys(options)](Random& random, Request& request) { request.set_key(key(random)); };
+  return
+      [key = KeysOf(options)](Random& random, Request& request) { request.set_key(key(random)); };
 }
 
 template <typename Request>
 std::function<void(Random&, Request&)> FillPut(const CallOptions& options) {
-  return [key = Keys(options), value = std::string(options.value_bytes, 'v')](Random& random,
-                                                                              Request& request) {
+  return [key = KeysOf(options), value = std::string(options.value_bytes, 'v')](Random& random,
+                                                                                Request& request) {
     request.set_key(key(random));
     request.set_value(value);
   };
@@ -130,10 +65,20 @@ std::string KeyOf(const CallOptions& options, uint64_t number) {
   return options.key_prefix + digits;
 }
 
+KeySource KeysOf(const CallOptions& options) {
+  if (!options.in_order) {
+    return [options](Random& random) { return KeyOf(options, random.Uniform(options.keys)); };
+  }
+  auto next = std::make_shared<std::atomic<uint64_t>>(0);
+  return [options, next = std::move(next)](Random&) {
+    return KeyOf(options, next->fetch_add(1) % options.keys);
+  };
+}
+
 size_t KeyBytes(const CallOptions& options) { return KeyOf(options, 0).size(); }
 
 StartCall EchoCalls(UnaryClient& client, const CallOptions& options) {
-  using C = Calls<EchoMessage, EchoMessage>;
+  using C = UnaryCalls<EchoMessage, EchoMessage>;
   return C::Make(client, options.in_flight,
                  {.path = "/tinykv.bench.Echo/Echo",
                   .fill = [](Random&, EchoMessage&) {},
@@ -141,7 +86,7 @@ StartCall EchoCalls(UnaryClient& client, const CallOptions& options) {
 }
 
 StartCall RawGetCalls(UnaryClient& client, const CallOptions& options) {
-  using C = Calls<kvrpcpb::RawGetRequest, kvrpcpb::RawGetResponse>;
+  using C = UnaryCalls<kvrpcpb::RawGetRequest, kvrpcpb::RawGetResponse>;
   return C::Make(client, options.in_flight,
                  {.path = "/tinykvpb.TinyKv/RawGet",
                   .fill = WithRegion(options, FillGet<kvrpcpb::RawGetRequest>(options)),
@@ -153,7 +98,7 @@ StartCall RawGetCalls(UnaryClient& client, const CallOptions& options) {
 }
 
 StartCall RawPutCalls(UnaryClient& client, const CallOptions& options) {
-  using C = Calls<kvrpcpb::RawPutRequest, kvrpcpb::RawPutResponse>;
+  using C = UnaryCalls<kvrpcpb::RawPutRequest, kvrpcpb::RawPutResponse>;
   return C::Make(client, options.in_flight,
                  {.path = "/tinykvpb.TinyKv/RawPut",
                   .fill = FillRawPut(options),
@@ -163,7 +108,7 @@ StartCall RawPutCalls(UnaryClient& client, const CallOptions& options) {
 }
 
 StartCall EtcdGetCalls(UnaryClient& client, const CallOptions& options) {
-  using C = Calls<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>;
+  using C = UnaryCalls<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>;
   return C::Make(
       client, options.in_flight,
       {.path = "/etcdserverpb.KV/Range",
@@ -174,7 +119,7 @@ StartCall EtcdGetCalls(UnaryClient& client, const CallOptions& options) {
 }
 
 StartCall EtcdPutCalls(UnaryClient& client, const CallOptions& options) {
-  using C = Calls<etcdserverpb::PutRequest, etcdserverpb::PutResponse>;
+  using C = UnaryCalls<etcdserverpb::PutRequest, etcdserverpb::PutResponse>;
   return C::Make(client, options.in_flight,
                  {.path = "/etcdserverpb.KV/Put",
                   .fill = FillPut<etcdserverpb::PutRequest>(options),

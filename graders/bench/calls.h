@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
+#include "common/base/random.h"
 #include "common/client/connection.h"
 #include "common/client/region_routes.h"
 #include "graders/bench/load.h"
@@ -27,6 +29,10 @@ struct CallOptions {
 
 // Returns a key. `number` is less than options.keys.
 std::string KeyOf(const CallOptions& options, uint64_t number);
+
+// A KeySource returns the key of the next call.
+using KeySource = std::function<std::string(Random&)>;
+KeySource KeysOf(const CallOptions& options);
 
 // Returns the length of a key.
 size_t KeyBytes(const CallOptions& options);

@@ -9,8 +9,6 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/bench/bars.h"
@@ -19,6 +17,7 @@
 #include "graders/bench/region_cluster.h"
 #include "graders/bench/report.h"
 #include "graders/bench/series.h"
+#include "graders/bench/servers.h"
 
 namespace tinykv::bench {
 namespace {
@@ -81,26 +80,15 @@ StartCall StartOf(const Workload& workload, const Subject& subject,
 }
 
 absl::StatusOr<Subject> SubjectOf(const std::string& name, const ClusterBenchOptions& options) {
-  for (const std::string& text : options.subjects) {
-    const std::vector<std::string> parts = absl::StrSplit(text, ',');
-    if (parts[0] != name || parts.size() < 3) continue;
-    TKV_ASSIGN_OR_RETURN(auto client, UnaryClient::Connect(parts[1], options.connections));
-    Subject subject = {.name = name, .client = std::move(client), .pids = {}, .regions = {}};
-    if (name == "stage3") {
-      TKV_ASSIGN_OR_RETURN(RegionCluster::Routes routes, RegionCluster(parts[1]).GatherLeaders());
-      subject.regions = std::move(routes.regions);
-    }
-    for (size_t i = 2; i < parts.size(); ++i) {
-      pid_t pid = 0;
-      if (!absl::SimpleAtoi(parts[i], &pid)) {
-        return InvalidArgument("--subject ", text, ": ", Quote(parts[i]), " is not a process id");
-      }
-      subject.pids.push_back(pid);
-    }
-    return subject;
+  TKV_ASSIGN_OR_RETURN(Servers servers, FindServers(name, options.subjects));
+  TKV_ASSIGN_OR_RETURN(auto client, UnaryClient::Connect(servers.address, options.connections));
+  Subject subject = {
+      .name = name, .client = std::move(client), .pids = std::move(servers.pids), .regions = {}};
+  if (name == "stage3") {
+    TKV_ASSIGN_OR_RETURN(auto routes, RegionCluster(servers.address).GatherLeaders());
+    subject.regions = std::move(routes.regions);
   }
-  return InvalidArgument("no --subject ", name, ",HOST:PORT,PID…: where are its servers? ",
-                         "./tinykv bench cluster starts them and says so");
+  return subject;
 }
 
 absl::Status Load(const Subject& subject, const ClusterBenchOptions& options) {

@@ -11,6 +11,7 @@
 #include "graders/bench/scheduler_bench.h"
 #include "graders/bench/server_bench.h"
 #include "graders/bench/timestamp_bench.h"
+#include "graders/bench/txn_bench.h"
 
 namespace {
 
@@ -154,6 +155,33 @@ CLI::App* AddScheduler(CLI::App& app, tinykv::bench::SchedulerBenchOptions& opti
   return scheduler;
 }
 
+CLI::App* AddTxn(CLI::App& app, tinykv::bench::TxnBenchOptions& options) {
+  CLI::App* txn = app.add_subcommand(
+      "txn", "transactions on stores of stage 4, compared with raw requests and with peers");
+  txn->add_option("--against", options.against, "also measure these peers: etcd, postgres")
+      ->delimiter(',')
+      ->check(CLI::IsMember({"etcd", "postgres"}));
+  txn->add_option("--only", options.only, "measure only these workloads, separated by commas")
+      ->delimiter(',')
+      ->check(CLI::IsMember(tinykv::bench::TxnWorkloads()));
+  txn->add_option("--rounds", options.rounds, "number of rounds; the table shows medians")
+      ->check(CLI::Range(1, 1000))
+      ->capture_default_str();
+  txn->add_option("--seconds", options.seconds_per_workload, "seconds per workload and round")
+      ->check(CLI::Range(1, 3600))
+      ->capture_default_str();
+  txn->add_option("--transactions", options.transactions, "transactions before the last scans")
+      ->check(CLI::Range(1000, 100000000))
+      ->capture_default_str();
+  txn->add_option("--json", options.json_file, "also write the rows to this file, as JSON");
+  // `./tinykv bench txn` passes these flags. The help does not show them.
+  txn->add_option("--subject", options.subjects)->group("");
+  txn->add_option("--pgbench", options.pgbench)->group("");
+  txn->add_option("--folder", options.folder)->group("");
+  txn->add_flag("--check", options.only_check)->group("");
+  return txn;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -178,7 +206,10 @@ int main(int argc, char** argv) {
   const CLI::App* timestamps = AddTimestamps(app, timestamp_options);
   tinykv::bench::SchedulerBenchOptions scheduler_options;
   const CLI::App* scheduler = AddScheduler(app, scheduler_options);
+  tinykv::bench::TxnBenchOptions txn_options;
+  const CLI::App* txn = AddTxn(app, txn_options);
   CLI11_PARSE(app, argc, argv);
+  if (txn->parsed()) return Report(tinykv::bench::RunTxnBench(txn_options));
   if (scheduler->parsed()) return Report(tinykv::bench::RunSchedulerBench(scheduler_options));
   if (timestamps->parsed()) return Report(tinykv::bench::RunTimestampBench(timestamp_options));
   if (regions->parsed()) return Report(tinykv::bench::RunRegionBench(region_options));

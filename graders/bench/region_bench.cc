@@ -27,8 +27,9 @@ constexpr uint32_t kMovedKeys = (96 << 20) / kMovedValueBytes;
 constexpr uint32_t kChangeInFlight = 16;
 constexpr Duration kWindow = std::chrono::seconds(1);
 
+// The keys for one region are as long as those for many, so both take the same time.
 const CallOptions kManyRegions = {.in_flight = 1024, .key_prefix = "many-"};
-const CallOptions kOneRegion = {.in_flight = 1024, .key_prefix = "one-"};
+const CallOptions kOneRegion = {.in_flight = 1024, .key_prefix = "only-"};
 const CallOptions kMovedRegion = {.keys = kMovedKeys, .key_prefix = "moved-"};
 
 Row NewRow(const std::string& workload, const std::string& subject, uint32_t in_flight) {
@@ -68,9 +69,10 @@ absl::Status MeasurePuts(const RegionCluster& cluster, const RegionBenchOptions&
   }
   Series series[] = {Series(NewRow("put", "1-region", kOneRegion.in_flight)),
                      Series(NewRow("put", "64-regions", kManyRegions.in_flight))};
-  // Round 0 is a warm-up and does not count.
+  // Round 0 is a warm-up and does not count. Each round has another order, because the flushes and
+  // compactions of one measurement can slow down the next.
   for (uint32_t round = 0; round <= options.rounds; ++round) {
-    for (size_t i = 0; i < starts.size(); ++i) {
+    for (const size_t i : {round % 2, 1 - round % 2}) {
       const LoadResult result =
           RunLoad({.in_flight = kManyRegions.in_flight,
                    .duration = std::chrono::seconds(options.seconds_per_workload)},

@@ -47,6 +47,18 @@ absl::StatusOr<RegionLeader> RegionCluster::Find(std::string_view key) const {
   return found;
 }
 
+absl::Status RegionCluster::WaitForPeers(std::string_view key, size_t count) const {
+  return WaitUntil("the region has all its peers", [&](const ClusterStatus& cluster) {
+    const RegionLeader* region = cluster.FindKey(key);
+    if (region == nullptr) return false;
+    size_t complete = 0;
+    for (const StoreCondition& store : cluster.stores) {
+      complete += HasCaughtUp(cluster, store.store_id, region->region_id) ? 1 : 0;
+    }
+    return complete == count;
+  });
+}
+
 absl::Status RegionCluster::Split(const std::string& key) const {
   TKV_ASSIGN_OR_RETURN(const RegionLeader region, Find(key));
   kvrpcpb::ChangeRegionRequest split;

@@ -30,6 +30,9 @@ class RegionCluster {
   // Returns the region that contains `key`. Waits until it has a leader.
   absl::StatusOr<RegionLeader> Find(std::string_view key) const;
 
+  // Waits until the region of `key` has `count` peers with all its data.
+  absl::Status WaitForPeers(std::string_view key, size_t count) const;
+
   // Makes `key` the first key of a new region.
   absl::Status Split(const std::string& key) const;
   // Makes the peer on `store` the leader.

@@ -10,7 +10,6 @@
 
 #include <cstdint>
 #include <exception>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,37 +17,30 @@
 #include "graders/check/recorder.h"
 #include "graders/cluster/client_data.h"
 #include "graders/cluster/regions_plan.h"
-#include "graders/cluster/store_process.h"
-#include "graders/sim/world.h"
+#include "graders/cluster/world_clients.h"
+#include "graders/stage1/check_history.h"
 
 namespace tinykv::grading {
 
-class RegionClients {
+class RegionClients final : public WorldClients {
  public:
-  // Returns the store with this number, or null while it does not work.
-  using FindStore = std::function<StoreProcess*(uint64_t)>;
-
-  // `world` and `plan` must outlive the clients. The world must run no events after they are
-  // destroyed.
+  // MakeClients explains the arguments.
   RegionClients(sim::World& world, const RegionsPlan& plan, FindStore find_store);
 
-  // Makes the clients send requests until Stop(). Pending requests are still answered after that.
-  void Start();
-  void Stop() { is_stopped_ = true; }
-  bool IsIdle() const;
-
-  // Makes HaveAllProgressed() false until each client has completed one more put and one more get.
-  void ExpectProgress();
-  bool HaveAllProgressed() const;
-
-  // Reads every key, each with a new client. REQUIRES: the clients are stopped.
-  void ReadAll();
-
-  const check::Recorder& recorder() const { return recorder_; }
-  // Returns the exception that a handler has thrown, or null.
-  std::exception_ptr exception() const { return exception_; }
-  // Describes the clients that wait for an answer.
-  std::string Describe() const;
+  void Start() override;
+  void Stop() override { is_stopped_ = true; }
+  bool IsIdle() const override;
+  // Each client must then complete one more put and one more get.
+  void ExpectProgress() override;
+  bool HaveAllProgressed() const override;
+  // Reads every key, each with a new client.
+  void ReadAll() override;
+  Result Check() const override { return CheckHistory(recorder_); }
+  std::exception_ptr exception() const override { return exception_; }
+  std::string Describe() const override;
+  std::string AnyBound(Random& random) const override {
+    return RegionKey(random.Between(1, plan_.keys));
+  }
 
  private:
   struct Client {

@@ -7,12 +7,12 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "graders/cluster/region_clients.h"
 #include "graders/cluster/scheduled_store.h"
 #include "graders/raft/offer_trace.h"
 #include "graders/raft/script_group.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
-#include "graders/stage1/check_history.h"
 #include "graders/task/trace_request.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -82,11 +82,17 @@ sim::NodeView PeerViewOf(const raftstore::Peer& peer) {
 
 }  // namespace
 
-RegionsWorld::RegionsWorld(const RegionsPlan& plan, bool keep_trace)
+std::unique_ptr<WorldClients> MakeRegionClients(sim::World& world, const RegionsPlan& plan,
+                                                WorldClients::FindStore find_store) {
+  return std::make_unique<RegionClients>(world, plan, std::move(find_store));
+}
+
+RegionsWorld::RegionsWorld(const RegionsPlan& plan, bool keep_trace,
+                           const MakeClients& make_clients)
     : plan_(plan),
       world_({.seed = plan.seed, .keep_trace = keep_trace}),
       faults_(world_, plan.stores + plan.schedulers),
-      clients_(world_, plan_, [this](uint64_t store) { return Working(store); }),
+      clients_(make_clients(world_, plan_, [this](uint64_t store) { return Working(store); })),
       random_(plan.seed ^ 0x44) {
   world_.network().SetDescriber(DescribeRaftMessage);
   AddStores();
@@ -124,6 +130,7 @@ void RegionsWorld::AddStores() {
   setup.options.idle_ticks = plan_.idle_ticks;
   setup.options.idle_regions_sleep = true;
   setup.extensions = raftstore::RegionExtensions();
+  setup.new_service = [this](StoreProcess& store) { return clients_->NewService(store); };
   for (uint64_t store = 1; store <= kFirstMembers; ++store) setup.stores.push_back(store);
   sim::SimClock clock;
   sim::SimExecutor background(clock, Random(plan_.seed));
@@ -308,7 +315,7 @@ raft_cmdpb::AdminRequest RegionsWorld::SplitOf(const metapb::Region& region) {
   raft_cmdpb::AdminRequest admin;
   admin.set_cmd_type(raft_cmdpb::Split);
   raft_cmdpb::SplitRequest& split = *admin.mutable_split();
-  split.set_split_key(RegionKey(random_.Between(1, plan_.keys)));
+  split.set_split_key(clients_->AnyBound(random_));
   split.set_new_region_id(++next_id_);
   for (int i = 0; i < region.peers_size(); ++i) split.add_new_peer_ids(++next_id_);
   return admin;
@@ -342,7 +349,7 @@ Result RegionsWorld::Run() {
   if (Result found = RunLiveness()) return found;
   if (Result found = CheckData()) return found;
   if (Result found = Blackout()) return found;
-  return CheckHistory(clients_.recorder());
+  return clients_->Check();
 }
 
 Result RegionsWorld::RunFaultyTime() {
@@ -351,7 +358,7 @@ Result RegionsWorld::RunFaultyTime() {
   if (schedulers_) schedulers_->Start();
   if (plan_.death_ms > 0) ScheduleDeath();
   faults_.Schedule(plan_.faults, plan_.faulty_ms);
-  clients_.Start();
+  clients_->Start();
   ScheduleChanges();
   ScheduleSupervisor();
   world_.RunUntil([this] { return IsOver(); }, milliseconds(plan_.faulty_ms));
@@ -367,17 +374,15 @@ Result RegionsWorld::RunLiveness() {
     world_.Crash(store, sim::CrashKind::kProcess);
     world_.Start(store);
   }
-  clients_.ExpectProgress();
-  world_.RunUntil([this] { return IsOver() || clients_.HaveAllProgressed(); }, kProgressLimit);
+  clients_->ExpectProgress();
+  world_.RunUntil([this] { return IsOver() || clients_->HaveAllProgressed(); }, kProgressLimit);
   if (Result found = Found()) return found;
-  if (!clients_.HaveAllProgressed()) {
-    return Stuck(
-        Concat("all faults are repaired, but not every client has completed a put and a "
-               "get: ",
-               clients_.Describe(), "; ", Unrest()));
+  if (!clients_->HaveAllProgressed()) {
+    return Stuck(Concat("all faults are repaired, but not all clients make progress: ",
+                        clients_->Describe(), "; ", Unrest()));
   }
-  clients_.Stop();
-  world_.RunUntil([this] { return IsOver() || (clients_.IsIdle() && IsQuiet()); },
+  clients_->Stop();
+  world_.RunUntil([this] { return IsOver() || (clients_->IsIdle() && IsQuiet()); },
                   schedulers_ ? kScheduledLimit : kProgressLimit);
   if (Result found = Found()) return found;
   if (IsQuiet()) return std::nullopt;
@@ -395,21 +400,21 @@ Result RegionsWorld::Blackout() {
           Concat("store ", store, " does not start after a power failure: ", MessageOf(error)));
     }
   }
-  clients_.ReadAll();
-  world_.RunUntil([this] { return IsOver() || (clients_.IsIdle() && IsQuiet()); },
+  clients_->ReadAll();
+  world_.RunUntil([this] { return IsOver() || (clients_->IsIdle() && IsQuiet()); },
                   schedulers_ ? kScheduledLimit : kProgressLimit);
   if (Result found = Found()) return found;
-  if (clients_.IsIdle() && IsQuiet()) return CheckData();
+  if (clients_->IsIdle() && IsQuiet()) return CheckData();
   return Stuck(
-      Concat("after a power failure of all stores: ", clients_.Describe(), "; ", Unrest()));
+      Concat("after a power failure of all stores: ", clients_->Describe(), "; ", Unrest()));
 }
 
-Result RunRegionsPlan(const RegionsPlan& plan, bool run_twice) {
-  RegionsWorld fast(plan, false);
+Result RunRegionsPlan(const RegionsPlan& plan, bool run_twice, const MakeClients& make_clients) {
+  RegionsWorld fast(plan, false, make_clients);
   Result finding = Guarded([&] { return fast.Run(); });
   if (finding && finding->verdict == Verdict::kNotStarted) return finding;
   if (!finding && !TraceWanted() && !run_twice) return std::nullopt;
-  const auto slow = std::make_shared<RegionsWorld>(plan, true);
+  const auto slow = std::make_shared<RegionsWorld>(plan, true, make_clients);
   Result again = Guarded([&] { return slow->Run(); });
   OfferTraceOf(std::shared_ptr<const sim::Trace>(slow, &slow->trace()));
   if (finding.has_value() != again.has_value() || fast.trace().hash() != slow->trace().hash()) {

@@ -20,19 +20,24 @@
 #include <string_view>
 #include <vector>
 
-#include "graders/cluster/region_clients.h"
 #include "graders/cluster/regions_plan.h"
 #include "graders/cluster/scheduler_group.h"
 #include "graders/cluster/store_process.h"
+#include "graders/cluster/world_clients.h"
 #include "graders/raft/world_faults.h"
 #include "graders/sim/world.h"
 #include "graders/task/finding.h"
 
 namespace tinykv::grading {
 
+// Creates RegionClients.
+std::unique_ptr<WorldClients> MakeRegionClients(sim::World& world, const RegionsPlan& plan,
+                                                WorldClients::FindStore find_store);
+
 class RegionsWorld {
  public:
-  RegionsWorld(const RegionsPlan& plan, bool keep_trace);
+  RegionsWorld(const RegionsPlan& plan, bool keep_trace,
+               const MakeClients& make_clients = MakeRegionClients);
   ~RegionsWorld();
 
   // Runs the plan. Returns nothing if there is no error. REQUIRES: this is the first call.
@@ -100,7 +105,7 @@ class RegionsWorld {
   // trace gets one only if the summary has changed.
   std::map<sim::ViewId, std::array<uint64_t, 8>> noted_;
   WorldFaults faults_;
-  RegionClients clients_;
+  const std::unique_ptr<WorldClients> clients_;
   Random random_;  // for changes of regions
   absl::Status prepare_error_;
   Result finding_;
@@ -115,6 +120,7 @@ class RegionsWorld {
 
 // Runs `plan`. Runs it again with a trace if it fails, if the student wants a trace, or if
 // `run_twice` is set. Both runs must be equal.
-Result RunRegionsPlan(const RegionsPlan& plan, bool run_twice);
+Result RunRegionsPlan(const RegionsPlan& plan, bool run_twice,
+                      const MakeClients& make_clients = MakeRegionClients);
 
 }  // namespace tinykv::grading

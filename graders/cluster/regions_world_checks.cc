@@ -51,7 +51,7 @@ void RegionsWorld::CheckLeases() {
 }
 
 Result RegionsWorld::Found() {
-  if (clients_.exception() != nullptr) std::rethrow_exception(clients_.exception());
+  if (clients_->exception() != nullptr) std::rethrow_exception(clients_->exception());
   if (finding_) return finding_;
   if (schedulers_ && schedulers_->finding()) return schedulers_->finding();
   if (world_.events() > kRegionEventsMax) {

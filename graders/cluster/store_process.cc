@@ -146,6 +146,7 @@ absl::Status StoreProcess::Open(const StoreSetup& setup) {
   TKV_ASSIGN_OR_RETURN(store_,
                        raftstore::Store::Open(store_options, environment, setup.extensions));
   storage_ = std::make_unique<RaftStorage>(*store_, *kv_, handler_clock_);
+  if (setup.new_service) service_ = setup.new_service(*this);
   return absl::OkStatus();
 }
 

@@ -24,6 +24,14 @@ namespace tinykv::grading {
 // StoreActor names the actors of a store, each of which has an executor of its own.
 enum class StoreActor : uint8_t { kRaft, kApply, kSnapshot };
 
+class StoreProcess;
+
+// StoreService handles requests of clients in addition to the storage.
+class StoreService {
+ public:
+  virtual ~StoreService() = default;
+};
+
 struct StoreSetup {
   raftstore::StoreOptions options = {};
   // Lists the stores that have a peer of the first region at the start of the cluster.
@@ -36,6 +44,8 @@ struct StoreSetup {
   uint64_t disk_reserve_bytes = 0;
   uint64_t snapshot_bytes_per_second = 0;
   size_t snapshot_chunk_bytes = raftstore::kSnapshotChunkBytes;
+  // Creates the service of a store that has started. If this is null, there is none.
+  std::function<std::unique_ptr<StoreService>(StoreProcess&)> new_service = nullptr;
   // The handlers of requests sometimes stand still for up to this long (handler_clock.h).
   Duration handler_wait = {};
 };
@@ -69,6 +79,7 @@ class StoreProcess final : public sim::Process {
 
   // All methods below require that the store has started.
   RaftStorage& storage() { return *storage_; }
+  StoreService* service() { return service_.get(); }  // null if there is none
   raftstore::Store& store() { return *store_; }
   lsm::DB& raft_engine() { return *raft_; }
   lsm::DB& kv_engine() { return *kv_; }
@@ -96,6 +107,7 @@ class StoreProcess final : public sim::Process {
   const std::array<Executor*, 3> actors_;  // indexed by StoreActor
   HandlerClock handler_clock_;
   absl::Status open_error_;
+  std::unique_ptr<StoreService> service_;  // The store's last requests use it.
   std::unique_ptr<lsm::DB> raft_;
   std::unique_ptr<lsm::DB> kv_;
   std::unique_ptr<raftstore::RateLimit> rate_;

@@ -2,8 +2,17 @@ find_package(nlohmann_json REQUIRED)
 
 tinykv_library(soak_parts
   SOURCES
-    counters.cc register_checker.cc soak_load.cc soak_values.cc store_probe.cc timestamp_checker.cc timestamp_probe.cc
-  DEPENDS common_client nlohmann_json::nlohmann_json)
+    bank.cc
+    bank_load.cc
+    cluster_load.cc
+    counters.cc
+    register_checker.cc
+    soak_load.cc
+    soak_values.cc
+    store_probe.cc
+    timestamp_checker.cc
+    timestamp_probe.cc
+  DEPENDS common_client common_txn nlohmann_json::nlohmann_json)
 tinykv_test(soak_parts_test
   SOURCES
     counters_test.cc
@@ -15,5 +24,14 @@ tinykv_test(soak_parts_test
     timestamp_probe_test.cc
   DEPENDS soak_parts common_toy_store
   LABELS graders)
+
+# This test runs a cluster of stage 4.
+pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
+tinykv_test(bank_test
+  SOURCES bank_test.cc
+  DEPENDS soak_parts child_process PkgConfig::HTTPLIB
+  LABELS server)
+target_compile_definitions(bank_test PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:stage4-server>")
+add_dependencies(bank_test stage4-server tinyscheduler-server)
 
 tinykv_program(tinykv-soak-load SOURCES main.cc DEPENDS soak_parts)

@@ -12,11 +12,13 @@
 #include <chrono>
 #include <cstdio>
 #include <iostream>
+#include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 
 #include "common/base/mutex.h"
 #include "common/base/status.h"
+#include "graders/soak/bank_load.h"
 #include "graders/soak/soak_load.h"
 
 namespace tinykv::soak {
@@ -35,7 +37,7 @@ void PrintViolation(const std::string& what) {
   Print({{"event", "violation"}, {"what", what}, {"unix_ms", SystemClock().UnixMillis()}});
 }
 
-void PrintCounts(SoakLoad& load) {
+void PrintCounts(ClusterLoad& load) {
   nlohmann::json counts = load.counters().ToJson();
   counts["event"] = "counts";
   counts["written"] = load.counters().written();
@@ -43,7 +45,7 @@ void PrintCounts(SoakLoad& load) {
   Print(counts);
 }
 
-void Check(SoakLoad& load, uint32_t keys) {
+void Check(ClusterLoad& load, uint32_t keys) {
   const Duration begin = SystemClock().Now();
   const absl::Status status = load.ReadAll();
   const std::chrono::duration<double> taken = SystemClock().Now() - begin;
@@ -53,8 +55,14 @@ void Check(SoakLoad& load, uint32_t keys) {
          {"error", std::string(MessageOf(status))}});
 }
 
-int Run(const SoakLoadOptions& options) {
-  auto load = SoakLoad::Make(options, PrintViolation);
+absl::StatusOr<std::unique_ptr<ClusterLoad>> MakeLoad(const SoakLoadOptions& options,
+                                                      bool has_transactions) {
+  if (has_transactions) return BankLoad::Make(options, PrintViolation);
+  return SoakLoad::Make(options, PrintViolation);
+}
+
+int Run(const SoakLoadOptions& options, bool has_transactions) {
+  auto load = MakeLoad(options, has_transactions);
   if (!load.ok()) {
     std::cerr << "tinykv-soak-load: " << MessageOf(load.status()) << '\n';
     return 2;
@@ -84,11 +92,15 @@ int Main(int argc, char** argv) {
   CLI::App app("Loads a cluster and checks every answer. ./tinykv soak starts it.",
                "tinykv-soak-load");
   SoakLoadOptions options;
+  bool has_transactions = false;
   double deadline_seconds = 10;
   double rest_seconds = 60;
   app.add_option("--address", options.addresses, "all stores, separated by commas")->required();
   app.add_option("--schedulers", options.schedulers, "all schedulers, separated by commas");
-  app.add_option("--keys", options.keys, "keys that are written again and again")
+  app.add_option("--transactions", has_transactions,
+                 "transfer money between accounts, instead of writing raw keys")
+      ->capture_default_str();
+  app.add_option("--keys", options.keys, "keys that are written again and again, or accounts")
       ->check(CLI::Range(1, 10000000))
       ->capture_default_str();
   app.add_option("--workers", options.workers, "calls at a time")
@@ -113,7 +125,7 @@ int Main(int argc, char** argv) {
   using Seconds = std::chrono::duration<double>;
   options.deadline = std::chrono::duration_cast<Duration>(Seconds(deadline_seconds));
   options.rest = std::chrono::duration_cast<Duration>(Seconds(rest_seconds));
-  return Run(options);
+  return Run(options, has_transactions);
 }
 
 }  // namespace

@@ -58,7 +58,7 @@ class SoakLoad::Worker {
   absl::Status Get(uint32_t key) {
     const auto read = load_.checker_.BeginRead(key);
     const auto found = client_->Get(KeyOf(key));
-    load_.counters_.Call("get", false, found.status());
+    load_.counters().Call("get", false, found.status());
     TKV_RETURN_IF_ERROR(found.status());
     load_.Check(read, *found, asked_);
     return absl::OkStatus();
@@ -88,7 +88,7 @@ class SoakLoad::Worker {
   void OnAttempt(const std::string& address, const absl::Status& status) {
     asked_ = address;
     if (status.ok()) return;
-    load_.counters_.FailedAttempt(status);
+    load_.counters().FailedAttempt(status);
     if (!IsAnswer(status)) was_silent_ = true;
   }
 
@@ -102,7 +102,7 @@ class SoakLoad::Worker {
         write == Write::kPut
             ? client_->Put(KeyOf(key), ValueOf(key, sequence, load_.options_.value_bytes_max))
             : client_->Delete(KeyOf(key));
-    load_.counters_.Call(write == Write::kPut ? "put" : "delete", true, status);
+    load_.counters().Call(write == Write::kPut ? "put" : "delete", true, status);
     if (status.ok()) load_.checker_.Acknowledge(key, sequence, asked_);
     if (was_silent_) rests_until_[place] = SystemClock().Now() + load_.options_.rest;
   }
@@ -114,7 +114,7 @@ class SoakLoad::Worker {
     const uint32_t end = std::min(first + kScanKeysMax, load_.options_.keys);
     for (uint32_t key = first; key < end; ++key) reads.push_back(load_.checker_.BeginRead(key));
     const auto found = client_->Scan(KeyOf(first), kScanKeysMax);
-    load_.counters_.Call("scan", false, found.status());
+    load_.counters().Call("scan", false, found.status());
     if (!found.ok()) return;
     size_t next = 0;
     for (const KeyValue& pair : *found) {
@@ -158,16 +158,13 @@ absl::StatusOr<std::unique_ptr<SoakLoad>> SoakLoad::Make(const SoakLoadOptions& 
   TKV_RETURN_IF_ERROR(load->reader_->Open());
   TKV_ASSIGN_OR_RETURN(const auto addresses, ParseStoreAddresses(options.addresses));
   for (const std::string& address : addresses) load->AddProbe(address);
-  if (options.schedulers.empty()) return load;
-  TKV_ASSIGN_OR_RETURN(const auto schedulers, ParseStoreAddresses(options.schedulers));
-  for (const std::string& address : schedulers) load->AddTimestampProbe(address);
+  TKV_RETURN_IF_ERROR(load->AddTimestampProbes(options.schedulers));
   return load;
 }
 
 SoakLoad::SoakLoad(const SoakLoadOptions& options, OnViolation on_violation)
-    : options_(options),
-      on_violation_(std::move(on_violation)),
-      counters_(SystemClock()),
+    : ClusterLoad(std::move(on_violation)),
+      options_(options),
       checker_(options.keys, SystemClock()),
       timers_(MakeThreadExecutor({.threads = 1, .name = "client-timers"})) {}
 
@@ -179,19 +176,10 @@ void SoakLoad::AddProbe(const std::string& address) {
                                  .seed = options_.seed + probes_.size(),
                                  .checker = &checker_};
   options.on_answer = [this, address](const auto& read, const auto& value) {
-    counters_.Call("probe", false, absl::OkStatus());
+    counters().Call("probe", false, absl::OkStatus());
     Check(read, value, address);
   };
   probes_.push_back(std::make_unique<StoreProbe>(options));
-}
-
-void SoakLoad::AddTimestampProbe(const std::string& address) {
-  TimestampProbe::Options options = {.address = address, .checker = &timestamp_checker_};
-  options.on_answer = [this](const std::optional<std::string>& wrong) {
-    counters_.Timestamps();
-    if (wrong) Report(*wrong);
-  };
-  timestamp_probes_.push_back(std::make_unique<TimestampProbe>(options));
 }
 
 void SoakLoad::Start() {
@@ -199,7 +187,7 @@ void SoakLoad::Start() {
   for (const auto& worker : workers_) worker->Start(*threads_);
   probe_thread_ = MakeThreadExecutor({.threads = 1, .name = "probes"});
   for (const auto& probe : probes_) probe->Start(*probe_thread_);
-  for (const auto& probe : timestamp_probes_) probe->Start(*probe_thread_);
+  StartTimestampProbes(*probe_thread_);
 }
 
 void SoakLoad::Stop() {
@@ -227,11 +215,6 @@ void SoakLoad::Check(const RegisterChecker::Read& read, const std::optional<std:
   }
   const auto wrong = checker_.EndRead(read, sequence, server);
   if (wrong) Report(*wrong);
-}
-
-void SoakLoad::Report(const std::string& what) {
-  ++violations_;
-  on_violation_(what);
 }
 
 }  // namespace tinykv::soak

@@ -104,6 +104,14 @@ kvrpcpb::CheckTxnStatusRequest CheckOf(const Step& step) {
   return request;
 }
 
+// Returns the commit timestamp of a request that resolves locks: 0 for a rollback, and sometimes an
+// invalid one.
+uint64_t ResolvedAt(const Step& step) {
+  if (step.time_ms % 2 == 0) return 0;
+  const bool is_early = step.time_ms % 8 == 1;
+  return is_early ? StartOf(step.txn) - step.time_ms / 8 % 2 : CommitOf(step.txn);
+}
+
 TxnRequest RequestOf(const Step& step) {
   switch (step.kind) {
     case Step::Kind::kPrewrite:
@@ -119,7 +127,7 @@ TxnRequest RequestOf(const Step& step) {
     case Step::Kind::kResolve: {
       kvrpcpb::ResolveLockRequest request;
       request.set_start_version(StartOf(step.txn));
-      request.set_commit_version(step.time_ms % 2 == 0 ? 0 : CommitOf(step.txn));
+      request.set_commit_version(ResolvedAt(step));
       return request;
     }
     case Step::Kind::kScan: {

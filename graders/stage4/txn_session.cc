@@ -51,6 +51,9 @@ bool NamesKeys(const TxnRequest& request) {
 }
 
 bool IsInvalid(const TxnRequest& request) {
+  if (const auto* resolve = std::get_if<kvrpcpb::ResolveLockRequest>(&request)) {
+    return resolve->commit_version() > 0 && resolve->commit_version() <= resolve->start_version();
+  }
   const auto* commit = std::get_if<kvrpcpb::CommitRequest>(&request);
   return commit != nullptr && commit->commit_version() <= commit->start_version();
 }
@@ -93,7 +96,7 @@ Result TxnSession::Check(TxnRequest request, const TxnFault& fault) {
   // A handler may open an iterator that it does not need. Then the answer must be right.
   const bool must_fail = parts_->storage.seen().met_failure ||
                          (!failure.ok() && fault.call == Call::kCovers && NamesKeys(request));
-  if (IsInvalid(request)) {
+  if (IsInvalid(request) && !parts_->storage.seen().met_failure) {
     if (answer.status().code() != absl::StatusCode::kInvalidArgument) {
       return Wrong(Concat(what, " was answered with ",
                           answer.ok() ? ToText(*answer) : answer.status().ToString(),

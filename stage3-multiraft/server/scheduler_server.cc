@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/storage/timestamp.h"
 #include "stage3-multiraft/raftstore/region_extensions.h"
 #include "stage3-multiraft/server/scheduler_service.h"
 
@@ -87,6 +88,14 @@ absl::Status SchedulerServer::Close() {
   group_.store().Close();
   actor_.reset();
   return group_.Close();
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> SchedulerServer::NewTimestamp() {
+  schedulerpb::TsoRequest request;
+  request.mutable_header()->set_cluster_id(cluster_id_);
+  request.set_count(1);
+  TKV_CO_ASSIGN_OR_RETURN(const auto response, co_await scheduler_->Tso(request));
+  co_return ToNumber(response->timestamp());
 }
 
 void SchedulerServer::Greet(Executor& actor) {

@@ -9,9 +9,11 @@
 #include <vector>
 
 #include <grpcpp/impl/service_type.h>
+#include <asio/awaitable.hpp>
 #include <nlohmann/json_fwd.hpp>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/base/metrics.h"
 #include "common/config/server_config.h"
 #include "common/env/executor.h"
@@ -47,6 +49,9 @@ class SchedulerServer : public StageParts {
 
   // Returns the storage of the group, for the requests of clients.
   Storage& client_storage() { return group_.client_storage(); }
+
+  // Returns a new timestamp. Errors: this member does not lead the group.
+  asio::awaitable<absl::StatusOr<uint64_t>> NewTimestamp();
 
  private:
   // `actor` is *actor_, which is already null while the actor's last tasks run.

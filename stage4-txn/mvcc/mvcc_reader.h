@@ -82,6 +82,6 @@ IterateOptions BoundsOf(const KeyRange& range);
 // Returns the value of `write`, which must be a put of `key`.
 // Errors: those of `reader`; kDataLoss if the value is missing.
 absl::StatusOr<std::string> ValueOf(StorageReader& reader, const std::string& key,
-                                    const WriteRecord& write);
+                                    WriteRecord write);
 
 }  // namespace tinykv::txn

@@ -61,8 +61,8 @@ IterateOptions BoundsOf(const KeyRange& range) {
 }
 
 absl::StatusOr<std::string> ValueOf(StorageReader& reader, const std::string& key,
-                                    const WriteRecord& write) {
-  if (write.short_value) return *write.short_value;
+                                    WriteRecord write) {
+  if (write.short_value) return *std::move(write.short_value);
   TKV_ASSIGN_OR_RETURN(auto value,
                        reader.Get(ColumnFamily::kDefault, Encode(VersionKey{key, write.start})));
   if (value) return *std::move(value);

@@ -28,6 +28,10 @@ struct Pair {
   bool operator==(const Pair&) const = default;
 };
 
+// Moves the iterator to the first record at or after `target`. A few steps are faster than a seek
+// if `target` is near. REQUIRES: the iterator is valid, and not behind `target`.
+void SkipTo(StorageIterator& iterator, const VersionKey& target);
+
 class MvccScanner {
  public:
   // `reader` must outlive the scanner.
@@ -38,9 +42,7 @@ class MvccScanner {
   absl::StatusOr<std::optional<Pair>> Next();
 
  private:
-  // Moves the iterator to the first record at or after `target`. A few steps are faster than a seek
-  // if `target` is near.
-  void SkipTo(const VersionKey& target);
+  void SkipTo(const VersionKey& target) { txn::SkipTo(*iterator_, target); }
 
   StorageReader& reader_;
   const std::unique_ptr<StorageIterator> iterator_;  // over all write records in the range

@@ -31,13 +31,13 @@ MvccScanner::MvccScanner(StorageReader& reader, const KeyRange& range, uint64_t 
   iterator_->SeekToFirst();
 }
 
-void MvccScanner::SkipTo(const VersionKey& target) {
+void SkipTo(StorageIterator& iterator, const VersionKey& target) {
   const std::string key = Encode(target);
   for (int step = 0; step < kStepsMax; ++step) {
-    if (!iterator_->Valid() || iterator_->key() >= key) return;
-    iterator_->Next();
+    if (!iterator.Valid() || iterator.key() >= key) return;
+    iterator.Next();
   }
-  iterator_->Seek(key);
+  iterator.Seek(key);
 }
 
 ReverseScanner::ReverseScanner(StorageReader& reader, const KeyRange& range, uint64_t timestamp)
@@ -50,10 +50,10 @@ ReverseScanner::ReverseScanner(StorageReader& reader, const KeyRange& range, uin
 absl::StatusOr<std::optional<Pair>> ReverseScanner::Next() {
   while (iterator_->Valid()) {
     // The iterator is at the oldest record of the next key.
-    TKV_ASSIGN_OR_RETURN(VersionKey at, DecodeVersionKey(iterator_->key()));
-    TKV_ASSIGN_OR_RETURN(auto value, MvccReader(reader_).GetValue(at.key, timestamp_));
-    iterator_->SeekForPrev(EncodeBytes(at.key));
-    if (value) return Pair{.key = std::move(at.key), .value = *std::move(value)};
+    TKV_ASSIGN_OR_RETURN(VersionKey oldest, DecodeVersionKey(iterator_->key()));
+    TKV_ASSIGN_OR_RETURN(auto value, MvccReader(reader_).GetValue(oldest.key, timestamp_));
+    iterator_->SeekForPrev(EncodeBytes(oldest.key));
+    if (value) return Pair{.key = std::move(oldest.key), .value = *std::move(value)};
   }
   TKV_RETURN_IF_ERROR(iterator_->status());
   return std::nullopt;

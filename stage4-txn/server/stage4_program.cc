@@ -1,12 +1,18 @@
 #include "stage4-txn/server/stage4_program.h"
 
+#include <chrono>
+#include <functional>
 #include <memory>
-#include <optional>
+#include <string>
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/txn/database.h"
+#include "common/client/txn/timestamp_client.h"
 #include "stage3-multiraft/server/region_server.h"
 #include "stage3-multiraft/server/scheduler_server.h"
+#include "stage4-txn/coprocessor/coprocessor.h"
+#include "stage4-txn/server/garbage_collector.h"
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/split_key.h"
 #include "stage4-txn/txn/txn_handlers.h"
@@ -14,22 +20,57 @@
 namespace tinykv {
 namespace {
 
+// While a store waits for a commit timestamp, readers of the same keys wait, too. After this time,
+// it leaves the commit to the client.
+constexpr Duration kTimestampTimeout = std::chrono::milliseconds(150);
+
 // TxnParts are what transactions need in addition to the storage.
 class TxnParts {
  public:
-  // `storage` must outlive this object.
-  TxnParts(const ServerConfig& config, Storage& storage, Server& server)
-      : commands_(MakeThreadExecutor({.threads = 1, .name = "commands"})),
+  // Creates the parts, and installs the handlers in `server`. `storage` must outlive them.
+  static absl::StatusOr<std::unique_ptr<TxnParts>> Open(const ServerConfig& config,
+                                                        Storage& storage, Server& server,
+                                                        txn::TimestampSource new_timestamp) {
+    // The store is a client of its own cluster. It needs this to delete old versions.
+    TKV_ASSIGN_OR_RETURN(auto database,
+                         Database::Open({.address = AddressOf(config), .deadline = kDeadline}));
+    return std::make_unique<TxnParts>(config, storage, server, std::move(database),
+                                      std::move(new_timestamp));
+  }
+
+  TxnParts(const ServerConfig& config, Storage& storage, Server& server,
+           std::unique_ptr<Database> database, txn::TimestampSource new_timestamp)
+      : database_(std::move(database)),
+        commands_(MakeThreadExecutor({.threads = 1, .name = "commands"})),
         handlers_(storage, *commands_,
                   {.key_bytes_max = config.limits.key_bytes,
-                   .value_bytes_max = config.limits.value_bytes}) {
+                   .value_bytes_max = config.limits.value_bytes},
+                  {.new_timestamp = std::move(new_timestamp),
+                   .safe_point = [this] { return database_->OldestTimestamp(); }}),
+        queries_(MakeThreadExecutor({.threads = kQueryThreads, .name = "coprocessor"})),
+        coprocessor_(handlers_, *queries_),
+        garbage_(std::make_unique<GarbageCollector>(*database_, config.txn.keep_versions,
+                                                    std::hash<std::string>()(AddressOf(config)))) {
     txn::InstallTxn(server, handlers_);
+    server.handlers().coprocessor = [this](const coprocessor::Request& request) {
+      return coprocessor_.Handle(request);
+    };
     RefuseRawWrites(server);
   }
 
+  // Stops the work in the background. The handlers remain.
+  void Close() { garbage_.reset(); }
+
  private:
+  static constexpr Duration kDeadline = std::chrono::seconds(5);
+  static constexpr int kQueryThreads = 2;
+
+  const std::unique_ptr<Database> database_;
   const std::unique_ptr<Executor> commands_;
   txn::TxnHandlers handlers_;
+  const std::unique_ptr<Executor> queries_;
+  sql::Coprocessor coprocessor_;
+  std::unique_ptr<GarbageCollector> garbage_;
 };
 
 // A store of a cluster.
@@ -41,12 +82,26 @@ class ClusterStore final : public RegionServer {
 
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(Start(server, metrics));
-    txn_.emplace(config, client_storage(), server);
+    TKV_ASSIGN_OR_RETURN(timestamps_, TimestampClient::Open({.address = config.cluster.scheduler,
+                                                             .deadline = kTimestampTimeout,
+                                                             .clock = &SystemClock(),
+                                                             .executor = timers_.get()}));
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(config, client_storage(), server,
+                                              [this] { return timestamps_->Get(); }));
     return absl::OkStatus();
   }
 
+  absl::Status Close() override {
+    txn_->Close();
+    return RegionServer::Close();
+  }
+
  private:
-  std::optional<TxnParts> txn_;
+  // Each member uses only earlier ones.
+  const std::unique_ptr<Executor> timers_ =
+      MakeThreadExecutor({.threads = 1, .name = "timestamps"});
+  std::unique_ptr<TimestampClient> timestamps_;
+  std::unique_ptr<TxnParts> txn_;
 };
 
 // A whole database, which is its own scheduler.
@@ -57,15 +112,21 @@ class Standalone final : public SchedulerServer {
 
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(SchedulerServer::Begin(server, metrics));
-    txn_.emplace(config, client_storage(), server);
+    TKV_ASSIGN_OR_RETURN(
+        txn_, TxnParts::Open(config, client_storage(), server, [this] { return NewTimestamp(); }));
     return absl::OkStatus();
+  }
+
+  absl::Status Close() override {
+    txn_->Close();
+    return SchedulerServer::Close();
   }
 
   // The dashboard shows the regions of a cluster, so there is nothing to see here.
   std::vector<StatusPage> Pages() override { return {}; }
 
  private:
-  std::optional<TxnParts> txn_;
+  std::unique_ptr<TxnParts> txn_;
 };
 
 template <typename Parts>

@@ -1,10 +1,15 @@
 // These tests run the commands of tinykv-ctl for transactions, with a real server.
+#include <chrono>
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "common/base/text_test_util.h"
+#include "common/client/connection.h"
 #include "common/client/ctl/tinykv_ctl_test_util.h"
+#include "common/storage/timestamp.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
 
 namespace tinykv::ctl {
@@ -31,7 +36,7 @@ TEST_F(TxnCtl, ReadsAndWritesNowAndInThePast) {
   EXPECT_EQ(Command({"txn", "put", "city", "Suzhou"}).exit, 0);
   EXPECT_EQ(Command({"txn", "get", "city"}).out, "Suzhou\n");
   EXPECT_EQ(Command({"txn", "get", "city", "--at", first}).out, "Hangzhou\n");
-  EXPECT_EQ(Command({"txn", "get", "city", "--at", "24h"}).exit, 1);
+  EXPECT_EQ(Command({"txn", "get", "city", "--at", "1m"}).exit, 1);
   EXPECT_TRUE(Contains(Command({"txn", "get", "city", "--at", "soon"}).err, "is no time"));
 
   EXPECT_EQ(Command({"txn", "put", "a\\x00b", "1"}).exit, 0);
@@ -42,6 +47,27 @@ TEST_F(TxnCtl, ReadsAndWritesNowAndInThePast) {
   EXPECT_EQ(Command({"txn", "scan", "--at", first}).out, "city\tHangzhou\n");
   EXPECT_EQ(Command({"txn", "delete", "city"}).exit, 0);
   EXPECT_EQ(Command({"txn", "get", "city"}).exit, 1);
+}
+
+// The cluster stores transactions, so these commands need not say that they use them.
+TEST_F(TxnCtl, UsesTransactionsByDefault) {
+  WriteFile(Path("value"), "two\nlines");
+  EXPECT_TRUE(
+      Command({"put", "file", "--value-file", Path("value")}).out.starts_with("committed at "));
+  EXPECT_EQ(Command({"get", "file"}).out, "two\\x0alines\n");
+  EXPECT_TRUE(Contains(Command({"put", "", "1"}).err, "the key is empty"));
+
+  std::string lines;
+  for (int i = 100; i < 700; ++i) lines += Concat("k", i, "\t", i, '\n');
+  EXPECT_TRUE(Contains(Command({"load", "-"}, lines).err, "loaded 600 records"));
+  const std::string loaded =
+      ParseJsonLines(Command({"--json", "put", "last", "1"}).out).at(0)["committed"];
+  EXPECT_EQ(Command({"delete", "k100"}).exit, 0);
+  EXPECT_EQ(Command({"dump", "--start", "k", "--end", "l", "--at", loaded}).out, lines);
+  EXPECT_EQ(Command({"scan", "k", "--limit", "1"}).out, "k101\t101\n");
+  const Result wrong = Command({"load", "-"}, "a\t1\nb 2\n");
+  EXPECT_TRUE(Contains(wrong.err, "standard input:2: no tab")) << wrong.err;
+  EXPECT_TRUE(Contains(wrong.err, "1 records were acknowledged")) << wrong.err;
 }
 
 TEST_F(TxnCtl, ShowsTheRecordsOfAKey) {
@@ -70,12 +96,77 @@ TEST_F(TxnCtl, RunsASession) {
   EXPECT_TRUE(Contains(session.err, "there is no command \"nonsense\"")) << session.err;
 }
 
+// LockingClient sends the requests of transactions one by one, and never ends them by itself.
+class LockingClient {
+ public:
+  explicit LockingClient(const std::string& address)
+      : connection_(*Connection::Open({.address = address, .deadline = std::chrono::minutes(1)})) {}
+
+  // Locks some keys. The first one is the primary key.
+  void Lock(uint64_t start, uint64_t ttl_ms, const std::vector<std::string>& keys) {
+    kvrpcpb::PrewriteRequest request;
+    request.set_start_version(start);
+    request.set_lock_ttl(ttl_ms);
+    request.set_primary_lock(keys.front());
+    for (const std::string& key : keys) request.add_mutations()->set_key(key);
+    EXPECT_TRUE(connection_->Call(&Connection::Rpcs::KvPrewrite, request)->errors().empty());
+  }
+  void Commit(uint64_t start, uint64_t commit, const std::string& key) {
+    kvrpcpb::CommitRequest request;
+    request.set_start_version(start);
+    request.set_commit_version(commit);
+    request.add_keys(key);
+    EXPECT_FALSE(connection_->Call(&Connection::Rpcs::KvCommit, request)->has_error());
+  }
+  void RollBack(uint64_t start, const std::string& key) {
+    kvrpcpb::BatchRollbackRequest request;
+    request.set_start_version(start);
+    request.add_keys(key);
+    EXPECT_FALSE(connection_->Call(&Connection::Rpcs::KvBatchRollback, request)->has_error());
+  }
+
+ private:
+  const std::unique_ptr<Connection> connection_;
+};
+
+TEST_F(TxnCtl, ShowsHowTheTransactionsOfLocksStand) {
+  constexpr uint64_t kHourMs = 60 * 60 * 1000;
+  const Json put = ParseJsonLines(Command({"--json", "put", "k", "1"}).out).at(0);
+  const uint64_t now = std::stoull(put["committed"].get<std::string>());
+  const uint64_t old = now - (kHourMs << kLogicalBits);
+  LockingClient client(address_);
+  client.Lock(now, kHourMs, {"new"});
+  client.Lock(old, 2 * kHourMs, {"slow"});
+  client.Lock(old + 1, 1, {"dead"});
+  client.Lock(old + 2, 1, {"primary-1", "committed"});
+  client.Commit(old + 2, old + 3, "primary-1");
+  client.Lock(old + 4, 1, {"primary-2", "failed"});
+  client.RollBack(old + 4, "primary-2");
+
+  std::map<std::string, std::string> states;
+  for (const Json& lock : ParseJsonLines(Command({"--json", "locks"}).out)) {
+    states[lock["key"]] = lock["transaction"];
+  }
+  EXPECT_TRUE(states["committed"].starts_with("committed at "));
+  states.erase("committed");
+  const std::map<std::string, std::string> others = {
+      {"new", "running"}, {"slow", "running"}, {"dead", "expired"}, {"failed", "rolled back"}};
+  EXPECT_EQ(states, others);
+
+  const std::string older = Command({"locks", "--older", "30m"}).out;
+  EXPECT_TRUE(Contains(older, "\"dead\"")) << older;
+  EXPECT_FALSE(Contains(older, "\"new\"")) << older;
+  EXPECT_EQ(Command({"locks", "--older", "2h"}).out, "no locks\n");
+  EXPECT_TRUE(Contains(Command({"locks", "--older", "soon"}).err, "is no time")) << older;
+}
+
 // A raw write could change a record of a transaction.
 TEST_F(TxnCtl, CannotWriteRawKeys) {
   const Result put = Command({"raw", "put", "k", "1"});
   EXPECT_EQ(put.exit, 2);
   EXPECT_TRUE(Contains(put.err, "this cluster stores transactions")) << put.err;
   EXPECT_EQ(Command({"raw", "delete", "k"}).exit, 2);
+  EXPECT_EQ(Command({"put", "k", "1", "--cf", "write"}).exit, 2);
 }
 
 }  // namespace

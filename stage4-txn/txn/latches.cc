@@ -29,6 +29,15 @@ asio::awaitable<absl::StatusOr<Latches::Held>> Latches::Acquire(std::vector<std:
   co_return Held(*this, command);
 }
 
+asio::awaitable<absl::Status> Latches::WaitForAll() {
+  std::vector<std::string> keys;
+  {
+    MutexLock lock(mutex_);
+    for (const auto& [key, queue] : queues_) keys.push_back(key);
+  }
+  co_return (co_await Acquire(std::move(keys))).status();
+}
+
 absl::StatusOr<bool> Latches::Join(const std::shared_ptr<Command>& command) {
   MutexLock lock(mutex_);
   for (const std::string& key : command->keys) {

@@ -44,6 +44,9 @@ class Latches {
   // Errors: "server is busy" if kWaitingMax commands wait for one of the keys.
   asio::awaitable<absl::StatusOr<Held>> Acquire(std::vector<std::string> keys);
 
+  // Waits until all commands have ended that hold or await latches now. Errors: as above.
+  asio::awaitable<absl::Status> WaitForAll();
+
  private:
   using Resume = absl::AnyInvocable<void()>;
 

@@ -18,6 +18,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> TxnHandlers::KvRes
   // >>> SOLUTION 4C-resolve: find some locks, run a command for them, and continue after them
   const uint64_t start = request.start_version();
   const uint64_t commit = request.commit_version();
+  if (commit > 0) TKV_CO_RETURN_IF_ERROR(CheckCommit(start, commit));
   kvrpcpb::ResolveLockResponse response;
   KeyRange rest;
   while (true) {

@@ -29,18 +29,32 @@ absl::StatusOr<Response> ResponseOf(KeyResult result) {
 
 }  // namespace
 
+asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderAt(
+    const kvrpcpb::Context& context, KeyRange keys, uint64_t timestamp) {
+  co_await commits_.WaitForRange(keys.start, keys.end, timestamp);
+  TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await storage_.Reader(context));
+  TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(timestamp));
+  co_return reader;
+}
+
 asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> TxnHandlers::KvGet(
     const kvrpcpb::GetRequest& request) {
   TKV_CO_RETURN_IF_ERROR(CheckKey(request.key()));
-  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
+  KeyRange key = {.start = request.key(), .end = request.key() + '\0'};
+  TKV_CO_ASSIGN_OR_RETURN(const auto reader,
+                          co_await ReaderAt(request.context(), std::move(key), request.version()));
   TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(request.key())));
   co_return Get(MvccReader(*reader), request.key(), request.version());
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> TxnHandlers::KvBatchGet(
     const kvrpcpb::BatchGetRequest& request) {
-  for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
+  for (const std::string& key : request.keys()) {
+    TKV_CO_RETURN_IF_ERROR(CheckKey(key));
+    co_await commits_.WaitFor(key, request.version());
+  }
   TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
+  TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(request.version()));
   kvrpcpb::BatchGetResponse response;
   for (const std::string& key : request.keys()) {
     TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(key)));
@@ -56,7 +70,9 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> TxnHandlers::KvBatchG
 
 asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> TxnHandlers::KvScan(
     const kvrpcpb::ScanRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
+  KeyRange keys = {.start = request.start_key(), .end = request.end_key()};
+  TKV_CO_ASSIGN_OR_RETURN(const auto reader,
+                          co_await ReaderAt(request.context(), std::move(keys), request.version()));
   // A reverse scan may start at the end of the region.
   if (!request.reverse()) {
     TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(request.start_key())));
@@ -75,29 +91,37 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewri
     to_lock.push_back(mutation.key());
   }
   kvrpcpb::PrewriteResponse response;
+  OnePhaseStorage storage(storage_, commits_, new_timestamp_, request);
   const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
+    TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
     MvccWriter writer;
     for (const auto& [key, mutation] : mutations) {
       TKV_ASSIGN_OR_RETURN(auto error, Prewrite(reader, request, *mutation, writer));
       if (error) *response.add_errors() = *std::move(error);
     }
-    return response.errors().empty() ? std::move(writer).Take() : WriteSet();
+    if (!response.errors().empty()) return WriteSet();
+    WriteSet locks = std::move(writer).Take();
+    TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, locks));
+    return locks;
   };
-  TKV_CO_RETURN_IF_ERROR(co_await runner_.Run(request.context(), std::move(to_lock), decide));
+  CommandRunner runner(storage, latches_);
+  TKV_CO_RETURN_IF_ERROR(co_await runner.Run(request.context(), std::move(to_lock), decide));
+  response.set_commit_version(storage.commit_timestamp());
   co_return response;
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommit(
     const kvrpcpb::CommitRequest& request) {
-  if (request.commit_version() <= request.start_version()) {
-    co_return InvalidArgument("commit timestamp ", request.commit_version(),
-                              " must be greater than start timestamp ", request.start_version());
-  }
+  TKV_CO_RETURN_IF_ERROR(CheckCommit(request.start_version(), request.commit_version()));
   const auto commit = [&](const MvccReader& reader, const std::string& key, MvccWriter& writer) {
     return Commit(reader, key, request.start_version(), request.commit_version(), writer);
   };
-  co_return ResponseOf<kvrpcpb::CommitResponse>(
-      co_await RunForKeys(request.context(), KeysOf(request), commit));
+  KeyResult result = co_await RunForKeys(request.context(), KeysOf(request), commit);
+  if (result.ok() && *result) {
+    // The transaction may have been committed, but the record is gone.
+    TKV_CO_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
+  }
+  co_return ResponseOf<kvrpcpb::CommitResponse>(std::move(result));
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvBatchRollback(
@@ -113,7 +137,8 @@ asio::awaitable<absl::StatusOr<kvrpcpb::TxnHeartBeatResponse>> TxnHandlers::KvTx
     const kvrpcpb::TxnHeartBeatRequest& request) {
   TKV_CO_RETURN_IF_ERROR(CheckKey(request.primary_lock()));
   kvrpcpb::TxnHeartBeatResponse response;
-  const auto decide = [&](const MvccReader& reader) {
+  const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
+    TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
     return ExtendLock(reader, request, response);
   };
   std::vector<std::string> keys(1, request.primary_lock());
@@ -128,6 +153,11 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> TxnHandlers::Kv
   const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
     MvccWriter writer;
     TKV_ASSIGN_OR_RETURN(response, CheckStatus(reader, request, writer));
+    // Without a record, an old transaction may have been committed. But if it has left a lock, all
+    // its records are still there.
+    if (response.action() == kvrpcpb::LockNotExistRollback && request.met_lock_ttl() == 0) {
+      TKV_RETURN_IF_ERROR(CheckLockAt(request.lock_ts()));
+    }
     return std::move(writer).Take();
   };
   std::vector<std::string> keys(1, request.primary_key());

@@ -5,7 +5,9 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <asio/awaitable.hpp>
@@ -16,9 +18,12 @@
 #include "common/server/server.h"
 #include "common/storage/storage.h"
 #include "proto/kvrpcpb.pb.h"
+#include "stage4-txn/txn/collected_storage.h"
 #include "stage4-txn/txn/command_runner.h"
 #include "stage4-txn/txn/key_commands.h"
 #include "stage4-txn/txn/latches.h"
+#include "stage4-txn/txn/one_phase.h"
+#include "stage4-txn/txn/pending_commits.h"
 
 namespace tinykv::txn {
 
@@ -27,12 +32,28 @@ struct TxnLimits {
   uint64_t value_bytes_max = 8 << 20;
 };
 
+// SchedulerAnswers are what a store asks the scheduler while it handles transactions.
+struct SchedulerAnswers {
+  TimestampSource new_timestamp = nullptr;  // If it is null, no transaction commits in one phase.
+  CollectedStorage::AskSafePoint safe_point = nullptr;
+};
+
 class TxnHandlers {
  public:
   // Commands that had to wait for others continue on `executor`. `storage` and `executor` must
   // outlive the handlers, and the handlers must outlive all requests.
-  TxnHandlers(Storage& storage, Executor& executor, const TxnLimits& limits)
-      : storage_(storage), executor_(executor), limits_(limits) {}
+  TxnHandlers(Storage& storage, Executor& executor, const TxnLimits& limits,
+              SchedulerAnswers scheduler = {})
+      : storage_(storage, std::move(scheduler.safe_point)),
+        executor_(executor),
+        limits_(limits),
+        new_timestamp_(std::move(scheduler.new_timestamp)) {}
+
+  // Returns a reader that sees everything in `keys` that was committed up to `timestamp`.
+  // `context` must be valid until the coroutine ends. Errors: those of the storage; the data of
+  // this timestamp may have been deleted.
+  asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderAt(
+      const kvrpcpb::Context& context, KeyRange keys, uint64_t timestamp);
 
   asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> KvGet(const kvrpcpb::GetRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> KvBatchGet(
@@ -50,9 +71,13 @@ class TxnHandlers {
   asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> KvCheckTxnStatus(
       const kvrpcpb::CheckTxnStatusRequest& request);
   // A region may have very many locks of one transaction. So this runs one command after the other,
-  // each for a limited number of locks, and lets other tasks run in between.
+  // each for a limited number of locks, and lets other tasks run in between. Errors: those of
+  // CheckCommit(), unless the request rolls the locks back; those of the storage.
   asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
+  asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> KvScanLock(
+      const kvrpcpb::ScanLockRequest& request);
+  asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> KvGC(const kvrpcpb::GCRequest& request);
 
  private:
   using KeyCommand = absl::FunctionRef<KeyResult(const MvccReader& reader, const std::string& key,
@@ -63,12 +88,19 @@ class TxnHandlers {
   asio::awaitable<KeyResult> RunForKeys(const kvrpcpb::Context& context,
                                         std::vector<std::string> keys, KeyCommand command);
 
+  // Refuses to lock keys for a transaction whose records may be gone. REQUIRES: the reader is open.
+  absl::Status CheckLockAt(uint64_t start) const;
+  // Returns OK if a transaction that began at `start` can commit at `commit`. Errors:
+  // kInvalidArgument if `commit` is not after `start`.
+  static absl::Status CheckCommit(uint64_t start, uint64_t commit);
   absl::Status CheckKey(const std::string& key) const;
   absl::Status CheckMutation(const kvrpcpb::Mutation& mutation) const;
 
-  Storage& storage_;
+  CollectedStorage storage_;
   Executor& executor_;
   const TxnLimits limits_;
+  const TimestampSource new_timestamp_;
+  PendingCommits commits_{executor_};
   Latches latches_{executor_};
   CommandRunner runner_{storage_, latches_};
 };

@@ -26,6 +26,12 @@ asio::awaitable<KeyResult> TxnHandlers::RunForKeys(const kvrpcpb::Context& conte
   co_return error;
 }
 
+absl::Status TxnHandlers::CheckCommit(uint64_t start, uint64_t commit) {
+  if (commit > start) return absl::OkStatus();
+  return InvalidArgument("commit timestamp ", commit, " must be greater than start timestamp ",
+                         start);
+}
+
 absl::Status TxnHandlers::CheckKey(const std::string& key) const {
   if (!key.empty() && key.size() <= limits_.key_bytes_max) return absl::OkStatus();
   return InvalidArgument("key ", Quote(key), " has ", key.size(), " bytes; it must have 1 to ",
@@ -60,6 +66,8 @@ void InstallTxn(Server& server, TxnHandlers& handlers) {
   installed.kv_txn_heart_beat = [&](const auto& request) {
     return handlers.KvTxnHeartBeat(request);
   };
+  installed.kv_scan_lock = [&](const auto& request) { return handlers.KvScanLock(request); };
+  installed.kv_gc = [&](const auto& request) { return handlers.KvGC(request); };
   installed.kv_resolve_lock = [&](const auto& request) { return handlers.KvResolveLock(request); };
 }
 

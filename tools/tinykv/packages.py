@@ -47,9 +47,14 @@ LINT = {
     "clang-format-16": "formatting",
 }
 
-# Only `./tinykv bench cluster --against etcd` needs these.
+# Only `./tinykv bench cluster --against etcd` and `./tinykv bench txn --against etcd` need these.
 ETCD = {
     "etcd-server": "etcd, for comparison",
+}
+
+# Only `./tinykv bench txn --against postgres` needs these.
+POSTGRES = {
+    "postgresql": "PostgreSQL, for comparison",
 }
 
 # Only `./tinykv bench lsm --against leveldb` needs these.

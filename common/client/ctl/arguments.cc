@@ -13,19 +13,60 @@ constexpr char kEscapesHelp[] =
     "\\\\ and \\xNN, and quote them in a shell: 'a\\x00b'. The output has the same escapes.\n"
     "Write \"--\" before a key or value that begins with a dash.";
 
-// Adds a command that reads or writes keys, with the option --cf.
-CLI::App* AddKeyCommand(CLI::App& app, const std::string& name, const std::string& description,
-                        Arguments& arguments, decltype(Arguments::run) run) {
-  CLI::App* command = AddCommand(app, name, description, arguments, run);
-  command->add_option("--cf", arguments.column_family_name, "Column family: default, lock or write")
-      ->type_name("NAME")
-      ->capture_default_str();
-  return command;
+void AddColumnFamily(CLI::App& command, Arguments& arguments) {
+  command
+      .add_option("--cf", arguments.column_family_name,
+                  "Use raw keys of this column family: default, lock or write")
+      ->type_name("NAME");
 }
 
 void AddLiteral(CLI::App& command, Arguments& arguments) {
   command.add_flag("--raw", arguments.literal, "Read and print keys and values without escapes");
   command.footer(kEscapesHelp);
+}
+
+// Adds get, put, delete and scan.
+void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access access) {
+  const auto add = [&](const char* name, const char* description, decltype(Arguments::run) run) {
+    CLI::App* command = AddCommand(app, name, description, arguments, run);
+    if (access != Arguments::Access::kTransactions) AddColumnFamily(*command, arguments);
+    AddLiteral(*command, arguments);
+    return command;
+  };
+  const auto add_past = [&](CLI::App& command) {
+    if (access == Arguments::Access::kRaw) return;
+    AddMoment(command, "--at", "Read the data as it was at this time", arguments);
+  };
+
+  CLI::App* get = add("get", "Print the value of a key", &RunGet);
+  get->add_option("KEY", arguments.key)->required()->type_name("");
+  get->add_option("--value-file", arguments.value_file,
+                  "Write the value there, byte by byte; - for standard output")
+      ->type_name("FILE");
+  add_past(*get);
+
+  CLI::App* put = add("put", "Set the value of a key", &RunPut);
+  put->add_option("KEY", arguments.key)->required()->type_name("");
+  CLI::Option* value =
+      put->add_option("VALUE", arguments.value,
+                      "- reads it from standard input, byte by byte (not with --raw)")
+          ->type_name("");
+  put->add_option("--value-file", arguments.value_file,
+                  "Read the value from there, byte by byte; - for standard input")
+      ->type_name("FILE")
+      ->excludes(value);
+
+  CLI::App* del = add("delete", "Remove a key, if it is there", &RunDelete);
+  del->add_option("KEY", arguments.key)->required()->type_name("");
+
+  CLI::App* scan = add("scan", "List keys and values in order", &RunScan);
+  scan->add_option("START", arguments.start, "The first key; without it, the first of all")
+      ->type_name("");
+  scan->add_option("--end", arguments.end, "Stop before this key")->type_name("KEY");
+  scan->add_option("--limit", arguments.limit, "Stop after so many; 0 means never")
+      ->type_name("N")
+      ->capture_default_str();
+  add_past(*scan);
 }
 
 // Adds a command that changes a region.
@@ -48,68 +89,56 @@ CLI::App* AddCommand(CLI::App& app, const std::string& name, const std::string& 
 }
 
 absl::StatusOr<ColumnFamily> Arguments::column_family() const {
-  return ParseColumnFamily(column_family_name);
+  return column_family_name ? ParseColumnFamily(*column_family_name) : ColumnFamily::kDefault;
 }
 
-absl::StatusOr<RawScannerOptions> Arguments::range() const {
-  RawScannerOptions range;
-  TKV_ASSIGN_OR_RETURN(range.start, BytesOfText(start, form()));
-  TKV_ASSIGN_OR_RETURN(range.end, BytesOfText(end, form()));
-  TKV_ASSIGN_OR_RETURN(range.column_family, column_family());
-  return range;
+void AddMoment(CLI::App& command, const std::string& option, const std::string& description,
+               Arguments& arguments) {
+  command.add_option(option, arguments.moment, description)->type_name("TIME");
+  command.footer(Concat(command.get_footer(),
+                        "\nTIME is 18:03:15 (UTC), or 5m for five minutes ago (s, m, h), or a "
+                        "timestamp."));
 }
 
-void AddRawCommands(CLI::App& app, Arguments& arguments) {
-  CLI::App* get = AddKeyCommand(app, "get", "Print the value of a key", arguments, &RunGet);
-  get->add_option("KEY", arguments.key)->required()->type_name("");
-  get->add_option("--value-file", arguments.value_file,
-                  "Write the value there, byte by byte; - for standard output")
-      ->type_name("FILE");
-  AddLiteral(*get, arguments);
+void AddKeyCommands(CLI::App& app, Arguments& arguments) {
+  using Access = Arguments::Access;
+  AddFourCommands(app, arguments, Access::kAny);
 
-  CLI::App* put = AddKeyCommand(app, "put", "Set the value of a key", arguments, &RunPut);
-  put->add_option("KEY", arguments.key)->required()->type_name("");
-  CLI::Option* value =
-      put->add_option("VALUE", arguments.value,
-                      "- reads it from standard input, byte by byte (not with --raw)")
-          ->type_name("");
-  put->add_option("--value-file", arguments.value_file,
-                  "Read the value from there, byte by byte; - for standard input")
-      ->type_name("FILE")
-      ->excludes(value);
-  AddLiteral(*put, arguments);
+  CLI::App* raw = app.add_subcommand("raw", "The same four commands with raw requests");
+  AddFourCommands(*raw, arguments, Access::kRaw);
+  // The callback of a group runs after that of its command.
+  raw->callback([&arguments] { arguments.access = Access::kRaw; });
 
-  CLI::App* del =
-      AddKeyCommand(app, "delete", "Remove a key, if it is there", arguments, &RunDelete);
-  del->add_option("KEY", arguments.key)->required()->type_name("");
-  AddLiteral(*del, arguments);
-
-  CLI::App* scan = AddKeyCommand(app, "scan", "List keys and values in order", arguments, &RunScan);
-  scan->add_option("START", arguments.start, "The first key; without it, the first of all")
-      ->type_name("");
-  scan->add_option("--end", arguments.end, "Stop before this key")->type_name("KEY");
-  scan->add_option("--limit", arguments.limit, "Stop after so many; 0 means never")
-      ->type_name("N")
-      ->capture_default_str();
-  AddLiteral(*scan, arguments);
+  CLI::App* txn = app.add_subcommand(
+      "txn", "The same four commands in transactions; alone, it starts a session");
+  AddFourCommands(*txn, arguments, Access::kTransactions);
+  txn->callback([&arguments] {
+    arguments.access = Access::kTransactions;
+    if (arguments.run == nullptr) arguments.run = &RunTxnSession;
+  });
 }
 
 void AddTransferCommands(CLI::App& app, Arguments& arguments) {
-  CLI::App* load = AddKeyCommand(app, "load", "Put every line of a TSV file", arguments, &RunLoad);
+  CLI::App* load = AddCommand(app, "load", "Put every line of a TSV file", arguments, &RunLoad);
+  AddColumnFamily(*load, arguments);
   load->add_option("FILE", arguments.file, "- for standard input")->required()->type_name("");
   load->footer(
       "Each line has a key, a tab and a value, with the escapes \\t \\n \\\\ \\xNN. The load\n"
       "stops at the first malformed line. Loading a file again does no harm.");
 
-  CLI::App* dump = AddKeyCommand(app, "dump", "Write keys and values to a TSV file that load reads",
-                                 arguments, &RunDump);
+  CLI::App* dump = AddCommand(app, "dump", "Write keys and values to a TSV file that load reads",
+                              arguments, &RunDump);
+  AddColumnFamily(*dump, arguments);
   dump->add_option("FILE", arguments.file, "Is overwritten; - for standard output")
       ->type_name("")
       ->capture_default_str();
   dump->add_option("--start", arguments.start, "The first key")->type_name("KEY");
   dump->add_option("--end", arguments.end, "Stop before this key")->type_name("KEY");
   dump->add_flag("--raw", arguments.literal, "Read the keys in --start and --end without escapes");
-  dump->footer("Writes during the dump may be in the file or not.");
+  dump->footer(
+      "In a cluster with transactions, the file has the data of one moment. Otherwise, writes\n"
+      "during the dump may be in the file or not.");
+  AddMoment(*dump, "--at", "Write the data as it was at this time", arguments);
 }
 
 void AddClusterCommands(CLI::App& app, Arguments& arguments) {

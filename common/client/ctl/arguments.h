@@ -9,7 +9,6 @@
 #include "absl/status/statusor.h"
 #include "common/client/ctl/session.h"
 #include "common/client/ctl/text_format.h"
-#include "common/client/raw_scanner.h"
 #include "common/storage/column_family.h"
 
 namespace CLI {  // NOLINT(readability-identifier-naming): it is CLI11's
@@ -19,6 +18,13 @@ class App;
 namespace tinykv::ctl {
 
 struct Arguments {
+  // Access says how the commands for keys reach them.
+  enum class Access {
+    kAny,           // in transactions if the cluster stores them, and otherwise with raw requests
+    kRaw,           // with raw requests
+    kTransactions,  // in transactions
+  };
+
   // This function runs the command. It is null if there was no command.
   ExitCode (*run)(Session& session, const Arguments& arguments) = nullptr;
 
@@ -31,7 +37,7 @@ struct Arguments {
   std::string end;
   std::string file = "-";
   std::string backup_name;
-  std::string column_family_name = "default";
+  std::optional<std::string> column_family_name;  // only for raw keys
   uint64_t limit = 100;
   uint64_t region_id = 0;
   std::optional<std::string> region_key;
@@ -41,16 +47,18 @@ struct Arguments {
   std::optional<uint64_t> timestamp;
   std::string moment;  // for ParseMoment(); empty means now
   bool literal = false;
+  Access access = Access::kAny;
 
   TextForm form() const { return literal ? TextForm::kLiteral : TextForm::kEscaped; }
-  // These methods convert the texts. Errors: kInvalidArgument.
+  // Returns the column family that the user has named, or the default one. Errors:
+  // kInvalidArgument.
   absl::StatusOr<ColumnFamily> column_family() const;
-  absl::StatusOr<RawScannerOptions> range() const;
 };
 
-// Adds get, put, delete and scan to `app`. Parsing then fills `arguments`, which must outlive
-// `app`. A CLI::App keeps its results, so create a new one and new Arguments for each line.
-void AddRawCommands(CLI::App& app, Arguments& arguments);
+// Adds get, put, delete and scan to `app`, and the groups raw and txn with the same commands.
+// Parsing then fills `arguments`, which must outlive `app`. A CLI::App keeps its results, so create
+// a new one and new Arguments for each line.
+void AddKeyCommands(CLI::App& app, Arguments& arguments);
 
 // Adds load and dump in the same way.
 void AddTransferCommands(CLI::App& app, Arguments& arguments);
@@ -64,12 +72,16 @@ void AddRegionCommands(CLI::App& app, Arguments& arguments);
 // Adds store, operator, scheduler and tso in the same way.
 void AddSchedulerCommands(CLI::App& app, Arguments& arguments);
 
-// Adds txn, mvcc and locks in the same way.
-void AddTxnCommands(CLI::App& app, Arguments& arguments);
+// Adds mvcc and locks in the same way.
+void AddRecordCommands(CLI::App& app, Arguments& arguments);
 
 // Adds a command. Parsing it sets `arguments.run` to `run`.
 CLI::App* AddCommand(CLI::App& app, const std::string& name, const std::string& description,
                      Arguments& arguments, decltype(Arguments::run) run);
+
+// Adds an option that is a moment in the past.
+void AddMoment(CLI::App& command, const std::string& option, const std::string& description,
+               Arguments& arguments);
 
 // Returns the error message for a command that consists only of its first word, such as "raw" or
 // "region". `app` has parsed it.

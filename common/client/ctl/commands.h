@@ -6,44 +6,29 @@
 //   {"error":"…","code":"UNAVAILABLE"}
 #pragma once
 
-#include <cstdint>
-#include <vector>
-
 #include "common/client/ctl/arguments.h"
 #include "common/client/ctl/session.h"
 
 namespace tinykv::ctl {
 
-// ---- raw_commands.cc: one key or a short range ----
+// ---- key_commands.cc: one key or a short range ----
 
-// Prints {"key":"a","cf":"default","found":true,"value":"1"}. With --value-file, "value" is
-// omitted. If the key does not exist, prints "found":false without a "value" and returns kNotFound.
+// Prints {"key":"a","found":true,"value":"1"}. With --value-file, "value" is omitted. If the key
+// does not exist, prints "found":false without a "value" and returns kNotFound.
 ExitCode RunGet(Session& session, const Arguments& arguments);
 
-// These commands print {"key":"a","cf":"default","ok":true}.
+// These commands print {"key":"a","committed":"466857811845120001"}, with the commit timestamp.
 ExitCode RunPut(Session& session, const Arguments& arguments);
 ExitCode RunDelete(Session& session, const Arguments& arguments);
+
+// The three commands above also print the column family of raw keys, as in
+//   {"key":"a","cf":"default","found":true,"value":"1"}
+//   {"key":"a","cf":"default","ok":true}
 
 // Prints {"key":"a","value":"1"} for each pair. Returns kOk even if there are no pairs.
 ExitCode RunScan(Session& session, const Arguments& arguments);
 
-// Prints one page of a scan, as RunScan() does. `left` is the number of pairs that the user still
-// wants. Returns false if the page has more, and says so.
-bool PrintPage(Session& session, const Arguments& arguments, const std::vector<KeyValue>& page,
-               uint64_t& left);
-
-// ---- txn_commands.cc: transactions with one command each ----
-
-// Prints {"key":"a","found":true,"value":"1"}. If the key does not exist, prints "found":false
-// without a "value" and returns kNotFound.
-ExitCode RunTxnGet(Session& session, const Arguments& arguments);
-
-// These commands print {"key":"a","committed":"466857811845120001"}, with the commit timestamp.
-ExitCode RunTxnPut(Session& session, const Arguments& arguments);
-ExitCode RunTxnDelete(Session& session, const Arguments& arguments);
-
-// Prints {"key":"a","value":"1"} for each pair.
-ExitCode RunTxnScan(Session& session, const Arguments& arguments);
+// ---- txn_session.cc ----
 
 // Starts an interactive session (txn_session.h), which ignores --json.
 ExitCode RunTxnSession(Session& session, const Arguments& arguments);
@@ -55,7 +40,8 @@ ExitCode RunTxnSession(Session& session, const Arguments& arguments);
 //   {"record":"write","timestamp":"4668…","kind":"put","start":"4668…","value":"1"}
 ExitCode RunMvcc(Session& session, const Arguments& arguments);
 
-// Shows all locks. With --json, prints:
+// Shows locks, and the states of their transactions: "running", "expired", "rolled back", or
+// "committed at 18:03:15.123". With --json, prints:
 //   {"key":"a","kind":"put","start":"4668…","ttl_ms":3000,"primary":"a","transaction":"running"}
 ExitCode RunLocks(Session& session, const Arguments& arguments);
 

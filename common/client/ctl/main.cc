@@ -32,10 +32,10 @@ constexpr char kDescription[] =
 
 constexpr char kFooter[] =
     "Examples:\n"
-    "  tinykv-ctl raw put hello world\n"
-    "  tinykv-ctl raw get hello\n"
-    "  tinykv-ctl --json raw scan a --end b --limit 10\n"
-    "  tinykv-ctl raw put photo --value-file photo.jpg\n"
+    "  tinykv-ctl put hello world\n"
+    "  tinykv-ctl get hello\n"
+    "  tinykv-ctl --json scan a --end b --limit 10\n"
+    "  tinykv-ctl put photo --value-file photo.jpg\n"
     "  tinykv-ctl dump all.tsv && tinykv-ctl --address 10.0.0.7:20160 load all.tsv\n"
     "  tinykv-ctl cluster\n"
     "  tinykv-ctl backup monday\n"
@@ -43,8 +43,8 @@ constexpr char kFooter[] =
     "  tinykv-ctl region show --key hello\n"
     "  tinykv-ctl region split 1 m\n"
     "  tinykv-ctl store list\n"
-    "  tinykv-ctl txn put hello world\n"
-    "  tinykv-ctl txn get hello --at 5m\n"
+    "  tinykv-ctl get hello --at 5m\n"
+    "  tinykv-ctl locks --older 3s\n"
     "\n"
     "Without --address it uses the cluster that ./tinykv up has started in this folder or a\n"
     "parent, or else 127.0.0.1:20160. For a cluster, the address of one running store is enough,\n"
@@ -52,10 +52,14 @@ constexpr char kFooter[] =
     "The commands store, operator, scheduler and tso ask the scheduler. Stores know where it is,\n"
     "but its own address works, too.\n"
     "\n"
+    "The commands get, put, delete, scan, load and dump use transactions if the cluster stores\n"
+    "them, and raw requests otherwise.\n"
+    "\n"
     "With --json each result is one object per line, in which keys and values are\n"
     "escaped as on the command line (\\xNN for the byte NN), before JSON's own escapes:\n"
-    "  get          {\"key\":\"a\",\"cf\":\"default\",\"found\":true,\"value\":\"1\"}\n"
-    "  put, delete  {\"key\":\"a\",\"cf\":\"default\",\"ok\":true}\n"
+    "  get          {\"key\":\"a\",\"found\":true,\"value\":\"1\"}\n"
+    "  put, delete  {\"key\":\"a\",\"committed\":\"466857811845120001\"}\n"
+    "  the same with raw keys  {\"key\":\"a\",\"cf\":\"default\",\"ok\":true}\n"
     "  scan         {\"key\":\"a\",\"value\":\"1\"}\n"
     "  load, dump   {\"records\":3,\"bytes\":30,\"seconds\":0.1}\n"
     "  cluster      {\"store\":1,\"address\":\"…\",\"answers\":true,…}, "
@@ -64,14 +68,12 @@ constexpr char kFooter[] =
     "  region list  {\"region\":1,\"start\":\"\",\"end\":\"m\",\"leader\":2,…}\n"
     "  region show  {\"region\":1,…,\"peers\":[{\"store\":2,\"role\":\"leader\",…},…]}\n"
     "  region …     {\"region\":1,\"ok\":true}\n"
-    "  txn get      {\"key\":\"a\",\"found\":true,\"value\":\"1\"}\n"
-    "  txn put      {\"key\":\"a\",\"committed\":\"466857811845120001\"}\n"
     "  store list   {\"store\":1000,\"address\":\"…\",\"state\":\"up\",\"regions\":3,…}\n"
     "  errors       {\"error\":\"what happened\",\"code\":\"UNAVAILABLE\"}\n"
     "\n"
     "Exit status: 0 success, 1 the key does not exist or the cluster has a problem, 2 an error.\n"
     "A session that reads its commands from a file or pipe ends with 2 if one has failed.\n"
-    "\"tinykv-ctl raw get --help\" says more about a command.";
+    "\"tinykv-ctl get --help\" says more about a command.";
 
 struct GlobalOptions {
   std::optional<std::string> address;
@@ -199,17 +201,18 @@ int Main(int argc, char** argv) {
   CLI::App app(kDescription);
   // Allow --json after the command, too.
   app.fallthrough();
+  app.require_subcommand(0, 1);  // A key or a value may be equal to the name of a command.
   GlobalOptions options;
   AddGlobalOptions(app, options);
   Arguments arguments;
-  AddRawCommands(*app.add_subcommand("raw", "get, put, delete, scan"), arguments);
+  AddKeyCommands(app, arguments);
   AddTransferCommands(app, arguments);
   AddClusterCommands(app, arguments);
   AddRegionCommands(
       *app.add_subcommand("region", "list, show, split, transfer, add-peer, remove-peer"),
       arguments);
   AddSchedulerCommands(app, arguments);
-  AddTxnCommands(app, arguments);
+  AddRecordCommands(app, arguments);
   const CLI::App* const help = app.add_subcommand("help", "the same as --help");
   app.footer(kFooter);                        // Set this last, because later commands inherit it.
   const std::string whole_help = app.help();  // app.parse() changes the result of help().

@@ -15,6 +15,8 @@
 #include "common/client/ctl/table.h"
 #include "common/client/ctl/time_text.h"
 #include "common/client/raw_scanner.h"
+#include "common/client/txn/blocking.h"
+#include "common/client/txn/database.h"
 #include "common/storage/timestamp.h"
 #include "common/storage/txn_records.h"
 
@@ -83,18 +85,33 @@ absl::StatusOr<std::optional<std::string>> ValueOf(RawClient& client, const std:
   return client.Get(Encode(VersionKey{.key = key, .timestamp = record.start}));
 }
 
-// Returns how the transaction of a lock has ended, according to the records of its primary key.
-absl::StatusOr<std::string> StateOf(RawClient& client, const LockRecord& lock) {
+// Returns whether a lock is so old that others may roll back its transaction.
+bool IsExpired(const LockRecord& lock, uint64_t now) {
+  const uint64_t start_ms = MillisecondsOf(lock.start);
+  return MillisecondsOf(now) >= start_ms && MillisecondsOf(now) - start_ms >= lock.ttl_ms;
+}
+
+// Returns the state of a lock's transaction, according to the records of its primary key.
+absl::StatusOr<std::string> StateOf(RawClient& client, const LockRecord& lock, uint64_t now) {
   TKV_ASSIGN_OR_RETURN(const auto primary, ReadLock(client, lock.primary));
-  if (primary && primary->start == lock.start) return "running";
+  if (primary && primary->start == lock.start) {
+    return IsExpired(*primary, now) ? "expired" : "running";
+  }
   TKV_ASSIGN_OR_RETURN(const std::vector<Write> writes,
                        ReadWrites(client, lock.primary, std::numeric_limits<uint64_t>::max()));
   const auto own = std::find_if(writes.begin(), writes.end(), [&](const Write& write) {
     return write.record.start == lock.start;
   });
-  if (own == writes.end()) return "has not locked its primary key";
+  // The client may lock the primary key last. Until then, this lock says how long it may take.
+  if (own == writes.end()) return IsExpired(lock, now) ? "expired" : "running";
   if (own->record.kind == RecordKind::kRollback) return "rolled back";
   return Concat("committed at ", TimeOfDay(own->timestamp));
+}
+
+absl::StatusOr<uint64_t> NewTimestamp(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(const auto database, Database::Open(session.options));
+  TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, blocking::Read(*database));
+  return snapshot.timestamp();
 }
 
 template <typename Record>
@@ -136,6 +153,11 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
 
 absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   std::vector<TableRow> rows = {{"key", "kind", "began", "ttl", "transaction"}};
+  TKV_ASSIGN_OR_RETURN(const uint64_t now, NewTimestamp(session));
+  uint64_t newest = std::numeric_limits<uint64_t>::max();
+  if (!arguments.moment.empty()) {
+    TKV_ASSIGN_OR_RETURN(newest, ParseMoment(arguments.moment, now));
+  }
   RawScanner scanner(session.client, {.column_family = ColumnFamily::kLock});
   while (rows.size() <= arguments.limit || arguments.limit == 0) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
@@ -146,7 +168,8 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
       std::string key;
       if (!GetEncodedBytes(&encoded, &key)) return DataLoss("a lock has no encoded key");
       TKV_ASSIGN_OR_RETURN(const LockRecord lock, txn::DecodeLock(pair.value));
-      TKV_ASSIGN_OR_RETURN(const std::string state, StateOf(session.client, lock));
+      if (lock.start > newest) continue;
+      TKV_ASSIGN_OR_RETURN(const std::string state, StateOf(session.client, lock, now));
       rows.push_back({ShortText(key, kValueColumnsMax), NameOf(lock.kind), TimeOfDay(lock.start),
                       Concat(lock.ttl_ms, " ms"), state});
       if (!session.json) continue;

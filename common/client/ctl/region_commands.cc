@@ -8,6 +8,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/client/cluster_status.h"
 #include "common/client/ctl/cluster_view.h"
@@ -203,11 +204,15 @@ absl::Status CheckChange(const ClusterStatus& cluster, const metapb::Region& reg
   }
 }
 
-// Makes `change` in region `id`, after a check that finds most mistakes.
+// Makes `change` in region `id`, after a check that finds most mistakes. A split key is as users
+// know it.
 absl::Status Change(const Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest change) {
   TKV_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadRegions(session));
   TKV_ASSIGN_OR_RETURN(const RegionLeader* found, FindRegion(cluster, id));
   TKV_RETURN_IF_ERROR(CheckChange(cluster, found->region, change));
+  if (cluster.HasTransactions() && !change.split_at().empty()) {
+    change.set_split_at(EncodeBytes(change.split_at()));
+  }
   change.mutable_context()->set_region_id(id);
   *change.mutable_context()->mutable_region_epoch() = found->region.region_epoch();
   return ChangeRegion(session.options, std::move(change));

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/key_codec.h"
 #include "common/base/text_test_util.h"
 #include "common/client/ctl/tinykv_ctl_test_util.h"
 
@@ -184,6 +185,32 @@ TEST_F(RegionCtl, SaysWhyARegionCannotBeChanged) {
   EXPECT_TRUE(Contains(Refusal("region add-peer 1 9"), "the cluster has no store 9"));
   EXPECT_TRUE(Contains(Refusal("region remove-peer 1 1"), "the toy does not remove a leader"));
   EXPECT_TRUE(Contains(Refusal("backup monday"), "the cluster has 2 regions"));
+}
+
+// The bounds of regions with transactions are encoded keys, but users do not see this.
+TEST_F(TinyKvCtl, ShowsAndExpectsTheKeysOfTransactions) {
+  ToyRegions regions;
+  store_.Join(regions, 1);
+  const uint64_t right = regions.Split(EncodeBytes("m"));
+  const auto report = [&] {
+    kvrpcpb::StoreStatusResponse status = regions.StatusOf(1);
+    status.set_has_transactions(true);
+    store_.Report(status);
+  };
+  report();
+  EXPECT_TRUE(Contains(Run({"region", "list"}).out, "start .. \"m\""));
+  const Result shown = Run({"region", "show", "--key", "zebra"});
+  EXPECT_TRUE(shown.out.starts_with(Concat("region  ", right, "\nkeys    \"m\" .. end\n")));
+  EXPECT_TRUE(
+      Contains(Run({"region", "split", "1", "n"}).err, "key \"n\" does not divide region 1"));
+  EXPECT_EQ(Run({"region", "split", "1", "g"}).out, "ok\n");
+  report();
+  EXPECT_TRUE(Contains(Run({"region", "list"}).out, "\"g\" .. \"m\""));
+  EXPECT_TRUE(Contains(Run({"cluster"}).out, "from \"g\" up to \"m\""));
+
+  regions.Split("no encoded key");
+  report();
+  EXPECT_TRUE(Contains(Run({"region", "list"}).err, "is not the encoded key of a transaction"));
 }
 
 TEST_F(TinyKvCtl, SaysThatAClusterHasNoScheduler) {

@@ -13,14 +13,14 @@ namespace {
 // Line parses one line of input: `app` defines the commands, and `arguments` receives the result.
 struct Line {
   Line() : app("", "") {
-    AddRawCommands(app, arguments);
+    app.require_subcommand(0, 1);  // A key or a value may be equal to the name of a command.
+    AddKeyCommands(app, arguments);
     AddTransferCommands(app, arguments);
     AddClusterCommands(app, arguments);
-    AddRawCommands(*app.add_subcommand("raw"), arguments);
     AddRegionCommands(*app.add_subcommand("region", "List and change the regions of a cluster"),
                       arguments);
     AddSchedulerCommands(app, arguments);
-    AddTxnCommands(app, arguments);
+    AddRecordCommands(app, arguments);
   }
 
   Arguments arguments;

@@ -3,8 +3,7 @@
 //
 // Blanks separate the words of a line. Double quotes keep blanks in a word ("a b"), and "" is an
 // empty value. The escape \" does not end the quotes. It stays in the word, because
-// text_format.h decodes all escapes later. The commands are the same as on the command line, but
-// the word raw is optional.
+// text_format.h decodes all escapes later. The commands are the same as on the command line.
 #pragma once
 
 #include <functional>

@@ -6,10 +6,23 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/status.h"
+#include "common/client/connection.h"
+#include "common/client/raw_status.h"
 
 namespace tinykv::ctl {
 
 using Json = nlohmann::ordered_json;
+
+absl::StatusOr<bool> Session::HasTransactions() {
+  if (has_transactions) return *has_transactions;
+  TKV_ASSIGN_OR_RETURN(const auto connection, Connection::Open(options));
+  const auto answer =
+      connection->Call(&Connection::Rpcs::StoreStatus, kvrpcpb::StoreStatusRequest());
+  // The server of stage 1 has no status, and no transactions.
+  if (!absl::IsUnimplemented(answer.status())) TKV_RETURN_IF_ERROR(RawStatusOf(answer));
+  has_transactions = answer.ok() && answer->has_transactions();
+  return *has_transactions;
+}
 
 void Session::PrintJson(const Json& object) {
   out << object.dump(-1, ' ', false, Json::error_handler_t::replace) << '\n';

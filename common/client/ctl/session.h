@@ -2,11 +2,13 @@
 #pragma once
 
 #include <istream>
+#include <optional>
 #include <ostream>
 
 #include <nlohmann/json_fwd.hpp>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/client/raw_client.h"
 #include "common/env/clock.h"
 
@@ -34,6 +36,13 @@ struct Session {
 
   // This enables progress bars on `err`.
   bool show_progress = false;
+
+  // The result of HasTransactions(), as soon as it is known.
+  std::optional<bool> has_transactions = std::nullopt;
+
+  // Returns whether the cluster stores transactions, and not raw keys. Asks a store at the first
+  // call. Errors: those of RawClient.
+  absl::StatusOr<bool> HasTransactions();
 
   // Prints `object` in one line. Replaces invalid UTF-8, which can occur only in messages.
   void PrintJson(const nlohmann::ordered_json& object);

@@ -30,6 +30,22 @@ TEST_F(TinyKvCtl, ExitsWith0WhenFoundAnd1WhenNot) {
   EXPECT_EQ(r.err, "not found\n");
 }
 
+// This store has no transactions.
+TEST_F(TinyKvCtl, UsesRawKeysByDefault) {
+  EXPECT_EQ(Run({"put", "hello", "world"}).out, "ok\n");
+  EXPECT_EQ(store_.contents(ColumnFamily::kDefault).at("hello"), "world");
+  EXPECT_EQ(Run({"get", "hello"}).out, "world\n");
+  EXPECT_TRUE(Contains(Run({"get", "hello", "--at", "5m"}).err, "raw keys have no past"));
+  EXPECT_EQ(Run({"delete", "hello"}).exit, 0);
+  EXPECT_EQ(Run({"scan"}).out, "");
+}
+
+TEST_F(TinyKvCtl, AcceptsNamesOfCommandsAsKeysAndValues) {
+  EXPECT_EQ(Run({"put", "get", "load"}).out, "ok\n");
+  EXPECT_EQ(Run({"raw", "put", "scan", "txn"}).out, "ok\n");
+  EXPECT_EQ(Run({}, "scan get\nget scan\n").out, "get\tload\nscan\ttxn\ntxn\n");
+}
+
 TEST_F(TinyKvCtl, ExitsWith2OnErrors) {
   const std::string nobody = ToyStore().address();  // This store no longer runs.
   const std::vector<std::vector<std::string>> wrong = {

@@ -3,17 +3,18 @@
 #include <cerrno>
 #include <cstdio>
 #include <fstream>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include <nlohmann/json.hpp>
 
 #include "common/base/status.h"
 #include "common/client/ctl/commands.h"
+#include "common/client/ctl/key_access.h"
 #include "common/client/ctl/progress_bar.h"
-#include "common/client/raw_loader.h"
-#include "common/client/raw_scanner.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -50,44 +51,39 @@ uint64_t FileBytes(const std::string& path) {
   return stat(path.c_str(), &file) == 0 && S_ISREG(file.st_mode) ? file.st_size : 0;
 }
 
-// Starts a put for every line of `in`. Before each put, adds the length of the line to
-// `bytes_read`.
-absl::Status PutLines(std::istream& in, std::string_view name, RawLoader& loader,
-                      uint64_t* bytes_read) {
-  std::string line;
-  for (uint64_t number = 1; std::getline(in, line); ++number) {
-    *bytes_read += line.size() + 1;
-    const auto pair = ParseTsvLine(line);
-    if (!pair.ok()) return Annotate(pair.status(), Concat(name, ":", number));
-    TKV_RETURN_IF_ERROR(loader.Put(pair->key, pair->value));
-  }
-  if (in.bad()) return ErrnoStatus("read", name, errno);
-  return absl::OkStatus();
-}
-
 absl::Status Load(Session& session, const Arguments& arguments, std::istream& in, Sums* sums) {
   const std::string name = arguments.file == "-" ? "standard input" : arguments.file;
-  TKV_ASSIGN_OR_RETURN(const ColumnFamily column_family, arguments.column_family());
+  TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   ProgressBar bar("load", session.err, session.clock, session.show_progress);
   bar.SetBytesTotal(FileBytes(arguments.file));
-  RawLoader loader(session.client,
-                   {.column_family = column_family, .on_progress = [&](uint64_t acknowledged) {
-                      bar.Update(acknowledged, sums->bytes);
-                    }});
-  absl::Status status = PutLines(in, name, loader, &sums->bytes);
-  status.Update(loader.Finish());
-  sums->records = loader.acknowledged();
-  return status;
+  uint64_t number = 0;
+  const auto next_pair = [&]() -> absl::StatusOr<std::optional<KeyValue>> {
+    std::string line;
+    if (!std::getline(in, line)) {
+      if (in.bad()) return ErrnoStatus("read", name, errno);
+      return std::nullopt;
+    }
+    ++number;
+    sums->bytes += line.size() + 1;
+    absl::StatusOr<KeyValue> pair = ParseTsvLine(line);
+    if (!pair.ok()) return Annotate(pair.status(), Concat(name, ":", number));
+    return *std::move(pair);
+  };
+  return keys->Load(next_pair, [&](uint64_t acknowledged) {
+    sums->records = acknowledged;
+    bar.Update(acknowledged, sums->bytes);
+  });
 }
 
 absl::Status Dump(Session& session, const Arguments& arguments, std::ostream& out, Sums* sums) {
   const std::string name = arguments.file == "-" ? "standard output" : arguments.file;
-  TKV_ASSIGN_OR_RETURN(RawScannerOptions range, arguments.range());
-  range.page_pairs_max = kDumpPagePairs;
-  RawScanner scanner(session.client, std::move(range));
+  TKV_ASSIGN_OR_RETURN(const std::string start, BytesOfText(arguments.start, arguments.form()));
+  TKV_ASSIGN_OR_RETURN(const std::string end, BytesOfText(arguments.end, arguments.form()));
+  TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next, keys->Scan(start, end, kDumpPagePairs));
   ProgressBar bar("dump", session.err, session.clock, session.show_progress);
   while (true) {
-    TKV_ASSIGN_OR_RETURN(const auto page, scanner.Next());
+    TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, next());
     if (page.empty()) break;
     std::string lines;
     for (const KeyValue& pair : page) lines += TsvLine(pair);

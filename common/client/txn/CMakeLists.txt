@@ -3,11 +3,13 @@ tinykv_library(common_txn
   SOURCES
     background.cc
     blocking.cc
+    collect_garbage.cc
     commit.cc
     committer.cc
     database.cc
     grpc_cluster.cc
     lock_resolver.cc
+    one_phase.cc
     resolve.cc
     retries.cc
     run.cc
@@ -16,5 +18,8 @@ tinykv_library(common_txn
     timestamp_client.cc
     timestamp_stream.cc
     turns.cc
+    txn_loader.cc
     txn_status.cc
   DEPENDS common_client)
+
+tinykv_test(common_txn_test SOURCES turns_test.cc DEPENDS common_txn sim LABELS common)

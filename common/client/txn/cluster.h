@@ -35,15 +35,16 @@ struct KeySpan {
 };
 
 // These are the requests of transactions, and their responses in the same order.
-using TxnRequest = std::variant<kvrpcpb::GetRequest, kvrpcpb::BatchGetRequest, kvrpcpb::ScanRequest,
-                                kvrpcpb::PrewriteRequest, kvrpcpb::CommitRequest,
-                                kvrpcpb::BatchRollbackRequest, kvrpcpb::CheckTxnStatusRequest,
-                                kvrpcpb::ResolveLockRequest, kvrpcpb::TxnHeartBeatRequest>;
+using TxnRequest =
+    std::variant<kvrpcpb::GetRequest, kvrpcpb::BatchGetRequest, kvrpcpb::ScanRequest,
+                 kvrpcpb::PrewriteRequest, kvrpcpb::CommitRequest, kvrpcpb::BatchRollbackRequest,
+                 kvrpcpb::CheckTxnStatusRequest, kvrpcpb::ResolveLockRequest,
+                 kvrpcpb::TxnHeartBeatRequest, kvrpcpb::ScanLockRequest, kvrpcpb::GCRequest>;
 using TxnResponse =
     std::variant<kvrpcpb::GetResponse, kvrpcpb::BatchGetResponse, kvrpcpb::ScanResponse,
                  kvrpcpb::PrewriteResponse, kvrpcpb::CommitResponse, kvrpcpb::BatchRollbackResponse,
                  kvrpcpb::CheckTxnStatusResponse, kvrpcpb::ResolveLockResponse,
-                 kvrpcpb::TxnHeartBeatResponse>;
+                 kvrpcpb::TxnHeartBeatResponse, kvrpcpb::ScanLockResponse, kvrpcpb::GCResponse>;
 
 namespace internal {
 
@@ -68,6 +69,12 @@ class Cluster {
   // Returns a new timestamp. It is greater than all timestamps that any client has received before
   // this call.
   virtual asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() = 0;
+
+  // Returns the safe point of the cluster. Old versions may have been deleted that only readers
+  // with an earlier timestamp could see. If the safe point is below `minimum`, first raises it.
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> SafePoint(uint64_t minimum) {
+    co_return minimum;  // Some simulations have no garbage collection.
+  }
 
   // Splits keys into groups that belong to one region each, as far as this is known.
   virtual std::vector<Keys> GroupByRegion(Keys keys) = 0;

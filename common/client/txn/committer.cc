@@ -36,6 +36,7 @@ Committer::Committer(Services& services, const Transaction& txn)
       keys_(KeysOf(*writes_)) {}
 
 asio::awaitable<absl::Status> Committer::Prewrite() {
+  if (is_prewritten_) co_return absl::OkStatus();
   prewrite_began_ = services_.clock.Now();
   StartTimer();
   co_return co_await ForBatches(keys_,
@@ -148,6 +149,7 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
   request.set_start_version(start_);
   request.set_primary_lock(keys_.front());
   request.set_lock_ttl(LockTtl());
+  if (is_at_once_) request.set_key_count(static_cast<uint32_t>(keys_.size()));
   for (std::string& key : keys) {
     const BufferedWrite& write = writes_->at(key);
     kvrpcpb::Mutation& mutation = *request.add_mutations();
@@ -158,6 +160,7 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
   while (!has_failed_) {
     TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::PrewriteResponse response,
                             co_await services_.cluster.Call(span, request));
+    if (response.commit_version() != 0) committed_at_ = response.commit_version();
     if (response.errors().empty()) co_return absl::OkStatus();
     const absl::Status result = co_await SettleAll(std::move(*response.mutable_errors()));
     if (result.ok()) continue;
@@ -173,7 +176,9 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
 asio::awaitable<absl::Status> Committer::SettleAll(Errors errors) {
   // If there is a conflict, it is useless to wait for locks.
   for (const kvrpcpb::KeyError& error : errors) {
-    if (!error.has_locked()) co_return StatusOf(error);
+    if (error.has_locked()) continue;
+    if (error.has_conflict()) has_conflict_ = true;
+    co_return StatusOf(error);
   }
   for (kvrpcpb::KeyError& error : errors) {
     const kvrpcpb::LockInfo lock = error.locked();

@@ -41,6 +41,10 @@ class Committer : public std::enable_shared_from_this<Committer> {
   // OutcomeUnknown(), nothing was committed, and never will be.
   asio::awaitable<absl::StatusOr<uint64_t>> Commit();
 
+  // Does the same with a single request, if all keys are in one region and the store can commit
+  // them at once (one-phase commit). Otherwise, continues with Commit(). Errors: those of Commit().
+  asio::awaitable<absl::StatusOr<uint64_t>> CommitAtOnce();
+
  private:
   using SendKeys = std::function<asio::awaitable<absl::Status>(Keys keys)>;
 
@@ -63,6 +67,10 @@ class Committer : public std::enable_shared_from_this<Committer> {
   // Starts to remove the locks of this transaction, and returns at once.
   // REQUIRES: the transaction can't be committed any more.
   void StartRollback();
+
+  // Prevents a late one-phase commit, after an attempt has failed with `reason`. Returns `reason`,
+  // or the commit timestamp if a store has committed the transaction.
+  asio::awaitable<absl::StatusOr<uint64_t>> GiveUp(absl::Status reason);
 
   // Splits keys into batches, each for one region and not too large.
   std::vector<Keys> Batches(Keys keys) const;
@@ -93,8 +101,13 @@ class Committer : public std::enable_shared_from_this<Committer> {
   const Duration began_;
   const std::shared_ptr<const WriteBuffer> writes_;
   const Keys keys_;  // all keys; the first one is the primary
+  const LockResolver::Live live_{services_.resolver, start_};
   Duration prewrite_began_ = {};
-  std::atomic<bool> has_failed_ = false;  // whether a key can't be locked
+  std::atomic<bool> has_failed_ = false;    // whether a key can't be locked
+  bool is_at_once_ = false;                 // whether stores may commit in one phase
+  bool is_prewritten_ = false;              // whether Prewrite() has succeeded
+  std::atomic<bool> has_conflict_ = false;  // Stores will refuse all prewrites from now on.
+  std::atomic<uint64_t> committed_at_ = 0;  // the timestamp of the one-phase commit, or 0
   Mutex mutex_;
   // The store has refused to lock these keys, so they need no rollback.
   std::set<std::string, std::less<>> unlocked_ ABSL_GUARDED_BY(mutex_);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/txn/collect_garbage.h"
 #include "common/client/txn/committer.h"
 #include "common/client/txn/grpc_cluster.h"
 #include "common/client/txn/retries.h"
@@ -46,6 +47,10 @@ asio::awaitable<absl::StatusOr<Snapshot>> Database::Read() {
   co_return ReadAt(timestamp);
 }
 
+asio::awaitable<absl::Status> Database::CollectGarbage(uint64_t oldest, std::stop_token stop) {
+  return tinykv::CollectGarbage(services_, oldest, std::move(stop));
+}
+
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::Begin() {
   const Duration began = services_.clock.Now();
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t start, co_await services_.cluster.Timestamp());
@@ -53,7 +58,7 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::Begin() 
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn,
-                                                           const Retries& retries) {
+                                                           Retries& retries) {
   TKV_CO_RETURN_IF_ERROR(retries.CheckTurn(*txn.writes()));
   co_return co_await Commit(txn);
 }
@@ -61,7 +66,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn) {
   if (txn.writes()->empty()) co_return txn.timestamp();
   const auto committer = std::make_shared<Committer>(services_, txn);
-  co_return co_await committer->Commit();
+  co_return co_await committer->CommitAtOnce();
 }
 
 }  // namespace tinykv

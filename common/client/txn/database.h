@@ -26,6 +26,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <stop_token>
 
 #include <asio/awaitable.hpp>
 
@@ -76,6 +77,15 @@ class Database {
   // Returns a snapshot of past data. `timestamp` is that of an earlier snapshot or commit.
   Snapshot ReadAt(uint64_t timestamp) { return Snapshot(services_, timestamp); }
 
+  // Returns the oldest timestamp at which data can still be read.
+  asio::awaitable<absl::StatusOr<uint64_t>> OldestTimestamp() {
+    return services_.cluster.SafePoint(0);
+  }
+  // Deletes the versions that only snapshots before `oldest` can see, in the whole cluster. Stores
+  // do this regularly. Transactions that have begun at `oldest` or before fail.
+  // Errors: those of snapshots; kCancelled soon after `stop` was requested.
+  asio::awaitable<absl::Status> CollectGarbage(uint64_t oldest, std::stop_token stop = {});
+
   // Begin() and Commit() are the steps of Run(), for programs that can't pass a body.
   asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Begin();
   // Commits the transaction, which can't be used after this. Never repeats it.
@@ -85,7 +95,7 @@ class Database {
  private:
   // Does the same for a transaction that may be repeated. It lets others go first that have already
   // failed because of a conflict at the same key.
-  asio::awaitable<absl::StatusOr<uint64_t>> Commit(const Transaction& txn, const Retries& retries);
+  asio::awaitable<absl::StatusOr<uint64_t>> Commit(const Transaction& txn, Retries& retries);
 
   // The cluster and the executor of Open(). Null if the caller provides them.
   struct Owned;

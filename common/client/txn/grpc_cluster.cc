@@ -37,6 +37,10 @@ MethodFor<kvrpcpb::ResolveLockRequest> MethodOf(const kvrpcpb::ResolveLockReques
 MethodFor<kvrpcpb::TxnHeartBeatRequest> MethodOf(const kvrpcpb::TxnHeartBeatRequest&) {
   return &Rpcs::KvTxnHeartBeat;
 }
+MethodFor<kvrpcpb::ScanLockRequest> MethodOf(const kvrpcpb::ScanLockRequest&) {
+  return &Rpcs::KvScanLock;
+}
+MethodFor<kvrpcpb::GCRequest> MethodOf(const kvrpcpb::GCRequest&) { return &Rpcs::KvGC; }
 
 template <typename Request>
 asio::awaitable<absl::StatusOr<TxnResponse>> CallRegion(Connection& connection, KeySpan keys,
@@ -57,6 +61,21 @@ absl::StatusOr<std::unique_ptr<GrpcCluster>> GrpcCluster::Open(const ClientOptio
   TKV_ASSIGN_OR_RETURN(auto timestamps, TimestampClient::Open(options));
   return std::unique_ptr<GrpcCluster>(
       new GrpcCluster(std::move(connection), std::move(timestamps)));
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> GrpcCluster::SafePoint(uint64_t minimum) {
+  using Scheduler = SchedulerConnection::Rpcs;
+  const schedulerpb::GetGCSafePointRequest question;
+  TKV_CO_ASSIGN_OR_RETURN(
+      const schedulerpb::GetGCSafePointResponse current,
+      co_await timestamps_->connection().Call(&Scheduler::GetGCSafePoint, question));
+  if (current.safe_point() >= minimum) co_return current.safe_point();
+  schedulerpb::UpdateGCSafePointRequest update;
+  update.set_safe_point(minimum);
+  TKV_CO_ASSIGN_OR_RETURN(
+      const schedulerpb::UpdateGCSafePointResponse updated,
+      co_await timestamps_->connection().Call(&Scheduler::UpdateGCSafePoint, update));
+  co_return updated.new_safe_point();
 }
 
 asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::Send(KeySpan keys, TxnRequest request) {

@@ -22,6 +22,7 @@ class GrpcCluster final : public Cluster {
   static absl::StatusOr<std::unique_ptr<GrpcCluster>> Open(const ClientOptions& options);
 
   asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() override { return timestamps_->Get(); }
+  asio::awaitable<absl::StatusOr<uint64_t>> SafePoint(uint64_t minimum) override;
   std::vector<Keys> GroupByRegion(Keys keys) override {
     return connection_->GroupByRegion(std::move(keys));
   }

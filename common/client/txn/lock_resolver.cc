@@ -1,21 +1,65 @@
 #include "common/client/txn/lock_resolver.h"
 
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/client/txn/txn_status.h"
+
 namespace tinykv {
+
+asio::awaitable<absl::Status> LockResolver::ResolveQuickly(kvrpcpb::LockInfo lock) {
+  const std::optional<uint64_t> commit = RecallForOne(lock.lock_version());
+  if (!commit && IsLive(lock.lock_version())) {
+    co_return Unavailable("key ", Quote(lock.key()), " is locked by transaction ",
+                          lock.lock_version(), " of this client");
+  }
+  if (!commit) co_return co_await Resolve(std::move(lock));
+  // The requests of the transaction itself do the same. The store ignores the second one.
+  const KeySpan locked(lock.key());
+  if (*commit == 0) {
+    kvrpcpb::BatchRollbackRequest rollback;
+    rollback.set_start_version(lock.lock_version());
+    rollback.add_keys(lock.key());
+    TKV_CO_ASSIGN_OR_RETURN(const kvrpcpb::BatchRollbackResponse answer,
+                            co_await cluster_.Call(locked, std::move(rollback)));
+    co_return answer.has_error() ? StatusOf(answer.error()) : absl::OkStatus();
+  }
+  kvrpcpb::CommitRequest late;
+  late.set_start_version(lock.lock_version());
+  late.set_commit_version(*commit);
+  late.add_keys(lock.key());
+  TKV_CO_ASSIGN_OR_RETURN(const kvrpcpb::CommitResponse answer,
+                          co_await cluster_.Call(locked, std::move(late)));
+  co_return answer.has_error() ? StatusOf(answer.error()) : absl::OkStatus();
+}
 
 void LockResolver::Remember(uint64_t start, uint64_t commit) {
   MutexLock lock(mutex_);
-  if (!commits_.emplace(start, commit).second) return;
+  if (!ends_.try_emplace(start, End{.commit = commit}).second) return;
   remembered_.push_back(start);
   if (remembered_.size() <= kRememberedMax) return;
-  commits_.erase(remembered_.front());
+  ends_.erase(remembered_.front());
   remembered_.pop_front();
 }
 
 std::optional<uint64_t> LockResolver::Recall(uint64_t start) const {
   MutexLock lock(mutex_);
-  const auto found = commits_.find(start);
-  if (found == commits_.end()) return std::nullopt;
-  return found->second;
+  const auto found = ends_.find(start);
+  if (found == ends_.end()) return std::nullopt;
+  return found->second.commit;
+}
+
+bool LockResolver::IsLive(uint64_t start) const {
+  MutexLock lock(mutex_);
+  return !ends_.contains(start) && live_.contains(start);
+}
+
+std::optional<uint64_t> LockResolver::RecallForOne(uint64_t start) {
+  MutexLock lock(mutex_);
+  const auto found = ends_.find(start);
+  if (found == ends_.end() || found->second.single_locks == kSingleLocksMax) return std::nullopt;
+  ++found->second.single_locks;
+  return found->second.commit;
 }
 
 }  // namespace tinykv

@@ -14,6 +14,7 @@
 #include <asio/awaitable.hpp>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
 #include "common/base/mutex.h"
 #include "common/client/txn/cluster.h"
@@ -34,6 +35,32 @@ class LockResolver {
   // Errors: kUnavailable if the transaction is still running; others of the cluster.
   asio::awaitable<absl::Status> Resolve(kvrpcpb::LockInfo lock);
 
+  // Does the same, but faster if this client knows the transaction. Then it asks no store whether
+  // the transaction is running. If the transaction has ended, it resolves only this lock, so that
+  // the region need not search all its locks. If a transaction seems to have left many locks, it
+  // resolves all of them at once.
+  asio::awaitable<absl::Status> ResolveQuickly(kvrpcpb::LockInfo lock);
+
+  // While a Live exists, this client is committing the transaction with the start timestamp
+  // `start`.
+  class Live {
+   public:
+    Live(LockResolver& resolver, uint64_t start) : resolver_(resolver), start_(start) {
+      MutexLock lock(resolver_.mutex_);
+      resolver_.live_.insert(start_);
+    }
+    Live(const Live&) = delete;
+    Live& operator=(const Live&) = delete;
+    ~Live() {
+      MutexLock lock(resolver_.mutex_);
+      resolver_.live_.erase(start_);
+    }
+
+   private:
+    LockResolver& resolver_;
+    const uint64_t start_;
+  };
+
   // Records how the transaction with this start timestamp has ended. `commit` is its commit
   // timestamp, or 0 if it was rolled back. REQUIRES: this can't change any more.
   void Remember(uint64_t start, uint64_t commit);
@@ -43,11 +70,22 @@ class LockResolver {
 
  private:
   static constexpr size_t kRememberedMax = 4096;
+  static constexpr int kSingleLocksMax = 16;
+
+  struct End {
+    uint64_t commit = 0;
+    int single_locks = 0;  // that ResolveQuickly() has resolved
+  };
+
+  // Returns how the transaction has ended if ResolveQuickly() should resolve another single lock.
+  std::optional<uint64_t> RecallForOne(uint64_t start);
+  bool IsLive(uint64_t start) const;
 
   Cluster& cluster_;
   mutable Mutex mutex_;
-  absl::flat_hash_map<uint64_t, uint64_t> commits_ ABSL_GUARDED_BY(mutex_);  // by start timestamp
-  std::deque<uint64_t> remembered_ ABSL_GUARDED_BY(mutex_);  // the keys of commits_, oldest first
+  absl::flat_hash_map<uint64_t, End> ends_ ABSL_GUARDED_BY(mutex_);  // by start timestamp
+  absl::flat_hash_set<uint64_t> live_ ABSL_GUARDED_BY(mutex_);       // start timestamps
+  std::deque<uint64_t> remembered_ ABSL_GUARDED_BY(mutex_);  // the keys of ends_, oldest first
 };
 
 }  // namespace tinykv

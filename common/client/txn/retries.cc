@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -22,23 +23,29 @@ constexpr Duration kPauseMax = std::chrono::milliseconds(10);
 asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
   const std::optional<Duration> pause = schedule_.NextPause(services_.clock.Now());
   if (!pause) co_return false;
-  std::string key = ConflictKeyOf(conflict);
-  if (turn_ && turn_->key() == key) {
+  if (HasTurnFor(ConflictKeyOf(conflict))) {
     if (schedule_.attempts() > kAttemptsWithoutPause) {
       co_await SleepFor(services_.executor, std::min(*pause, kPauseMax));
     }
   } else {
-    turn_.reset();  // Never wait with a turn: two transactions could wait for each other.
-    Turns::Turn turn = co_await services_.turns.Wait(std::move(key));
+    turn_.reset();
+    Turns::Turn turn = co_await services_.turns.Wait(keys_);
     turn_.emplace(std::move(turn));
   }
   co_return schedule_.Remaining(services_.clock.Now()) > Duration::zero();
 }
 
-absl::Status Retries::CheckTurn(const WriteBuffer& writes) const {
+absl::Status Retries::CheckTurn(const WriteBuffer& writes) {
+  keys_.clear();
+  for (const auto& [key, write] : writes) keys_.push_back(key);
   if (turn_) return absl::OkStatus();
   const std::optional<std::string> key = services_.turns.FindTaken(writes);
   return key ? Conflict(*key, "other transactions wait for the key") : absl::OkStatus();
+}
+
+bool Retries::HasTurnFor(const std::string& key) const {
+  if (!turn_) return false;
+  return key.empty() || std::binary_search(turn_->keys().begin(), turn_->keys().end(), key);
 }
 
 }  // namespace tinykv

@@ -4,11 +4,13 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include <asio/awaitable.hpp>
 
 #include "absl/status/status.h"
 #include "common/client/retry_schedule.h"
+#include "common/client/txn/cluster.h"
 #include "common/client/txn/services.h"
 #include "common/client/txn/turns.h"
 #include "common/client/txn/write_buffer.h"
@@ -24,14 +26,19 @@ class Retries {
   // false if the time is over.
   asio::awaitable<bool> Wait(absl::Status conflict);
 
-  // Returns a conflict if another transaction of this client has its turn for one of the keys, and
-  // this one has no turn. So a transaction that has failed before is not overtaken again and again.
-  absl::Status CheckTurn(const WriteBuffer& writes) const;
+  // Call this before an attempt to commit `writes`. Returns a conflict if another transaction of
+  // this client has its turn for one of the keys, and this one has no turn. So a transaction that
+  // has failed before is not overtaken again and again.
+  absl::Status CheckTurn(const WriteBuffer& writes);
 
  private:
+  // Returns whether this transaction has its turn for a key, or for any key if `key` is empty.
+  bool HasTurnFor(const std::string& key) const;
+
   Services& services_;
   RetrySchedule schedule_;
-  std::optional<Turns::Turn> turn_;  // at the key of the last conflict
+  Keys keys_;                        // of the last attempt
+  std::optional<Turns::Turn> turn_;  // for the keys of an earlier attempt
 };
 
 }  // namespace tinykv

@@ -40,7 +40,7 @@ asio::awaitable<absl::Status> Services::PauseAfter(absl::Status result, RetrySch
 
 asio::awaitable<absl::Status> Services::Settle(kvrpcpb::KeyError error) {
   if (!error.has_locked()) co_return StatusOf(error);
-  co_return co_await resolver.Resolve(std::move(*error.mutable_locked()));
+  co_return co_await resolver.ResolveQuickly(std::move(*error.mutable_locked()));
 }
 
 }  // namespace tinykv

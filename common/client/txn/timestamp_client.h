@@ -32,6 +32,9 @@ class TimestampClient {
   // Returns a new timestamp. Tries again until ClientOptions::deadline if no scheduler answers.
   asio::awaitable<absl::StatusOr<uint64_t>> Get();
 
+  // Other requests may use the same connection to the scheduler.
+  SchedulerConnection& connection() { return *connection_; }
+
  private:
   using Done = absl::AnyInvocable<void(absl::StatusOr<uint64_t>)>;
 

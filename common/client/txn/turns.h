@@ -1,4 +1,4 @@
-// Turns let transactions of one client that need the same key run one after the other.
+// Turns let transactions of one client that need the same keys run one after the other.
 //
 // Only transactions that have failed because of a conflict wait for their turn. Otherwise, all of
 // them would try again at the same time, and again only one would be committed.
@@ -6,7 +6,9 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <cstddef>
 #include <deque>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -16,6 +18,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "common/base/mutex.h"
+#include "common/client/txn/cluster.h"
 #include "common/client/txn/write_buffer.h"
 #include "common/env/executor.h"
 
@@ -24,22 +27,7 @@ namespace tinykv {
 class Turns {
  public:
   // Turn ends when it is destroyed.
-  class Turn {
-   public:
-    Turn(Turns& turns, std::string key) : turns_(&turns), key_(std::move(key)) {}
-    Turn(Turn&& other) noexcept
-        : turns_(std::exchange(other.turns_, nullptr)), key_(std::move(other.key_)) {}
-    Turn& operator=(Turn&&) = delete;
-    ~Turn() {
-      if (turns_ != nullptr) turns_->End(key_);
-    }
-
-    const std::string& key() const { return key_; }
-
-   private:
-    Turns* turns_;  // null after a move
-    std::string key_;
-  };
+  class Turn;
 
   // `executor` must outlive this object.
   explicit Turns(Executor& executor) : executor_(executor) {}
@@ -49,21 +37,46 @@ class Turns {
   Turns(const Turns&) = delete;
   Turns& operator=(const Turns&) = delete;
 
-  // Waits until all earlier turns for `key` have ended.
-  asio::awaitable<Turn> Wait(std::string key);
+  // Waits until all earlier turns have ended that have a key of `keys`. REQUIRES: the caller has no
+  // turn. Otherwise, two transactions could wait for each other.
+  asio::awaitable<Turn> Wait(Keys keys);
 
-  // Returns one of the keys for which a transaction has its turn now, if there is one.
+  // Returns one of the keys for which a transaction has its turn or waits for it, if there is one.
   std::optional<std::string> FindTaken(const WriteBuffer& writes);
 
  private:
-  using Resume = absl::AnyInvocable<void(bool)>;
+  // Entry is what a transaction adds to the queues of all its keys.
+  struct Entry {
+    Keys keys = {};
+    size_t queues_with_others = 0;  // in which it is not the first
+    absl::AnyInvocable<void(bool)> resume = nullptr;
+  };
+  using Queue = std::deque<std::shared_ptr<Entry>>;
 
-  void End(const std::string& key);
+  void End(const Entry& entry);
 
   Executor& executor_;
   Mutex mutex_;
-  // The keys whose turn is taken, with the coroutines that wait for it.
-  absl::flat_hash_map<std::string, std::deque<Resume>> waiting_ ABSL_GUARDED_BY(mutex_);
+  // A transaction has its turn if it is the first in all of its queues. There are no empty queues.
+  absl::flat_hash_map<std::string, Queue> queues_ ABSL_GUARDED_BY(mutex_);
+};
+
+class Turns::Turn {
+ public:
+  Turn(Turns& turns, std::shared_ptr<const Entry> entry)
+      : turns_(&turns), entry_(std::move(entry)) {}
+  Turn(Turn&& other) noexcept = default;
+  Turn& operator=(Turn&&) = delete;
+  ~Turn() {
+    if (entry_ != nullptr) turns_->End(*entry_);
+  }
+
+  // Returns the keys for which this is the turn.
+  const Keys& keys() const { return entry_->keys; }
+
+ private:
+  Turns* turns_;
+  std::shared_ptr<const Entry> entry_;  // null after a move
 };
 
 }  // namespace tinykv

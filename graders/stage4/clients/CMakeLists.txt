@@ -6,10 +6,17 @@ tinykv_library(txn_clients
     sim_regions.cc
     sim_txn_link.cc
     sim_txn_server.cc
+    txn_history.cc
     txn_recorder.cc
     txn_workload.cc
     txn_world.cc
   DEPENDS common_txn grader_task history_check sim_store stage4_txn)
+
+# txn_cluster runs them on simulated clusters of whole stores.
+tinykv_library(txn_cluster
+  SOURCES txn_cluster_clients.cc txn_cluster_stores.cc
+  DEPENDS txn_clients cluster_world)
+tinykv_test(txn_cluster_test SOURCES txn_cluster_test.cc DEPENDS txn_cluster LABELS simulation)
 
 tinykv_test(txn_clients_test SOURCES txn_world_test.cc DEPENDS txn_clients LABELS stage4)
 
@@ -29,3 +36,8 @@ tinykv_test(database_server_test
 target_compile_definitions(database_server_test
   PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:stage4-server>")
 add_dependencies(database_server_test stage4-server)
+
+tinykv_test(lock_resolver_test
+  SOURCES lock_resolver_test.cc scripted_cluster.cc
+  DEPENDS txn_clients
+  LABELS stage4)

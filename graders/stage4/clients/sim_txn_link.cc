@@ -1,6 +1,7 @@
 #include "graders/stage4/clients/sim_txn_link.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
@@ -26,9 +27,28 @@ constexpr Duration kCutOffMax = seconds(40);
 
 }  // namespace
 
-SimTxnLink::SimTxnLink(SimTxnServer& server, sim::SimExecutor& executor, const sim::SimClock& clock,
+TxnFaults DrawTxnFaults(Random& random) {
+  const auto maybe = [&](uint32_t percent) {
+    return random.OneIn(2) ? static_cast<uint32_t>(random.Between(1, percent)) : 0;
+  };
+  constexpr std::array<Duration, 3> kDelays = {milliseconds(5), milliseconds(400),
+                                               milliseconds(6000)};
+  return {.lost = maybe(10),
+          .repeated = maybe(20),
+          .delayed = maybe(30),
+          .delay_max = kDelays.at(random.Uniform(kDelays.size())),
+          .stale = maybe(10),
+          .moved = maybe(20),
+          .held = maybe(20),
+          // A third of the runs has no one-phase commits.
+          .no_timestamp = random.OneIn(3) ? 100 : maybe(60),
+          .cut_off_per_1000 = maybe(10),
+          .deaths_per_10000 = maybe(60)};
+}
+
+SimTxnLink::SimTxnLink(TxnStores& stores, Executor& executor, const Clock& clock,
                        const TxnFaults& faults, std::vector<std::string> bounds, Random random)
-    : server_(server),
+    : stores_(stores),
       executor_(executor),
       clock_(clock),
       faults_(faults),
@@ -37,9 +57,16 @@ SimTxnLink::SimTxnLink(SimTxnServer& server, sim::SimExecutor& executor, const s
 
 asio::awaitable<absl::StatusOr<uint64_t>> SimTxnLink::Timestamp() {
   co_await Step();
-  const uint64_t timestamp = server_.NewTimestamp();
+  const uint64_t timestamp = stores_.NewTimestamp();
   co_await Step();
   co_return timestamp;
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> SimTxnLink::SafePoint(uint64_t minimum) {
+  co_await Step();
+  const uint64_t safe_point = stores_.SafePoint(minimum);
+  co_await Step();
+  co_return safe_point;
 }
 
 asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::Send(KeySpan keys, TxnRequest request) {
@@ -56,9 +83,8 @@ asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::SendTyped(KeySpan keys,
     const bool is_end = aim.kind == Aim::Kind::kBefore;
     auto route = is_end ? routes_.FindBefore(aim.key) : routes_.Find(aim.key);
     if (route == nullptr) {
-      routes_.Learn(
-          is_end ? server_.regions().RegionBefore(aim.key) : server_.regions().RegionOf(aim.key),
-          nullptr);
+      if (clock_.Now() >= deadline) co_return Unavailable("no store knows the region");
+      co_await stores_.FindRegion(aim, routes_);
       continue;
     }
     if (aim.kind == Aim::Kind::kKeys && !Contains(route->region, aim.last)) {
@@ -70,6 +96,7 @@ asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::SendTyped(KeySpan keys,
     const bool is_late = clock_.Now() >= deadline;
     if (!answer) {
       if (is_late) co_return DeadlineExceeded("the store does not answer");
+      routes_.TryNextPeer(*route);
       continue;
     }
     auto response = std::get<ResponseTo<Request>>(*std::move(answer));
@@ -78,7 +105,9 @@ asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::SendTyped(KeySpan keys,
       response.mutable_region_error()->mutable_stale_command();
     }
     if (!response.has_region_error()) {
-      if (ContinueScan(route->region, response, request, encoded)) continue;
+      TKV_CO_ASSIGN_OR_RETURN(const bool goes_on,
+                              ContinueScan(route->region, response, request, encoded));
+      if (goes_on) continue;
       co_return response;
     }
     const errorpb::Error& error = response.region_error();
@@ -101,7 +130,9 @@ asio::awaitable<void> SimTxnLink::Step() {
 asio::awaitable<std::optional<TxnResponse>> SimTxnLink::Exchange(uint64_t store,
                                                                  TxnRequest request) {
   co_await Step();
-  if (random_.Percent(faults_.moved)) ChangeRegions();
+  if (random_.Percent(faults_.moved)) {
+    stores_.ChangeRegion(bounds_[random_.Uniform(bounds_.size())], random_);
+  }
   const Duration delay =
       random_.Percent(faults_.delayed) ? RandomDuration(faults_.delay_max) : Duration::zero();
   if (random_.Percent(faults_.repeated)) Deliver(store, request, RandomDuration(kLateMax), nullptr);
@@ -114,7 +145,6 @@ asio::awaitable<std::optional<TxnResponse>> SimTxnLink::Exchange(uint64_t store,
       co_await AwaitCallback<std::optional<TxnResponse>>([&](auto callback) {
         const auto done = std::make_shared<typename Done::element_type>(std::move(callback));
         if (arrives) Deliver(store, std::move(request), delay, is_lost ? nullptr : done);
-        if (!is_lost && delay < kAnswerTimeout) return;
         executor_.PostAfter(kAnswerTimeout, [done] {
           if (*done) std::exchange(*done, nullptr)(std::nullopt);
         });
@@ -125,9 +155,9 @@ asio::awaitable<std::optional<TxnResponse>> SimTxnLink::Exchange(uint64_t store,
 
 void SimTxnLink::Deliver(uint64_t store, TxnRequest request, Duration delay, Done done) {
   // The client may be dead when the request arrives, so use nothing of this object then.
-  auto arrive = [&server = server_, &executor = executor_, exception = exception_, store,
+  auto arrive = [&stores = stores_, &executor = executor_, exception = exception_, store,
                  request = std::move(request), done = std::move(done)]() mutable {
-    asio::co_spawn(AsioExecutor(executor), server.Handle(store, std::move(request)),
+    asio::co_spawn(AsioExecutor(executor), stores.Handle(store, std::move(request)),
                    [exception, done](std::exception_ptr error, TxnResponse response) {
                      if (error != nullptr) *exception = error;
                      if (error == nullptr && done != nullptr && *done) {
@@ -139,19 +169,6 @@ void SimTxnLink::Deliver(uint64_t store, TxnRequest request, Duration delay, Don
     executor_.Post(std::move(arrive));
   } else {
     executor_.PostAfter(delay, std::move(arrive));
-  }
-}
-
-void SimTxnLink::ChangeRegions() {
-  SimRegions& regions = server_.regions();
-  const std::string& bound = bounds_[random_.Uniform(bounds_.size())];
-  switch (random_.Uniform(4)) {
-    case 0:
-      return regions.ChangePeers(bound);
-    case 1:
-      return regions.SplitOrMerge(bound);
-    default:
-      return regions.Transfer(bound);
   }
 }
 

@@ -1,4 +1,4 @@
-// SimTxnLink connects a simulated client with a SimTxnServer. It is the Cluster of the client.
+// SimTxnLink connects a simulated client with TxnStores. It is the Cluster of the client.
 //
 // Requests and answers take time and get lost, and requests arrive twice or much later. The client
 // can die whenever it sends or receives something. Its coroutines then never continue. The random
@@ -18,9 +18,8 @@
 #include "common/client/region_routes.h"
 #include "common/client/txn/cluster.h"
 #include "common/env/clock.h"
-#include "graders/sim/sim_clock.h"
-#include "graders/sim/sim_executor.h"
-#include "graders/stage4/clients/sim_txn_server.h"
+#include "common/env/executor.h"
+#include "graders/stage4/clients/txn_stores.h"
 
 namespace tinykv::grading {
 
@@ -30,21 +29,28 @@ struct TxnFaults {
   uint32_t repeated = 0;  // The request arrives again, up to 10 s later.
   uint32_t delayed = 0;   // The request takes up to `delay_max`.
   Duration delay_max = {};
-  uint32_t stale = 0;             // The store says that it does not know whether it has written.
-  uint32_t moved = 0;             // Before the request arrives, a region or its leader changes.
-  uint32_t held = 0;              // A write is held while another store leads (RegionStorage).
+  uint32_t stale = 0;  // The store says that it does not know whether it has written.
+  uint32_t moved = 0;  // Before the request arrives, a region or its leader changes.
+  uint32_t held = 0;   // A write is held while another store leads (RegionStorage).
+  // A store gets no commit timestamp. With 100 percent, there are no one-phase commits.
+  uint32_t no_timestamp = 0;
   uint32_t cut_off_per_1000 = 0;  // The client gets no answers for up to 40 s.
   uint32_t deaths_per_10000 = 0;
 };
 
+// Draws the faults of a run. Many runs lack some kinds of faults, so that these do not hide errors
+// that need calm.
+TxnFaults DrawTxnFaults(Random& random);
+
 class SimTxnLink final : public Cluster {
  public:
-  // `server`, `executor` and `clock` must outlive the link and all its requests. Regions change at
+  // `stores`, `executor` and `clock` must outlive the link and all its requests. Regions change at
   // the keys `bounds`.
-  SimTxnLink(SimTxnServer& server, sim::SimExecutor& executor, const sim::SimClock& clock,
-             const TxnFaults& faults, std::vector<std::string> bounds, Random random);
+  SimTxnLink(TxnStores& stores, Executor& executor, const Clock& clock, const TxnFaults& faults,
+             std::vector<std::string> bounds, Random random);
 
   asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() override;
+  asio::awaitable<absl::StatusOr<uint64_t>> SafePoint(uint64_t minimum) override;
   std::vector<Keys> GroupByRegion(Keys keys) override {
     return tinykv::GroupByRegion(routes_, std::move(keys));
   }
@@ -68,13 +74,11 @@ class SimTxnLink final : public Cluster {
   using Done = std::shared_ptr<absl::AnyInvocable<void(std::optional<TxnResponse>)>>;
   void Deliver(uint64_t store, TxnRequest request, Duration delay, Done done);
 
-  void ChangeRegions();
-
   Duration RandomDuration(Duration longest);
 
-  SimTxnServer& server_;
-  sim::SimExecutor& executor_;
-  const sim::SimClock& clock_;
+  TxnStores& stores_;
+  Executor& executor_;
+  const Clock& clock_;
   const TxnFaults faults_;
   const std::vector<std::string> bounds_;
   Random random_;

@@ -1,45 +1,26 @@
 #include "graders/stage4/clients/txn_world.h"
 
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
+#include "common/storage/timestamp.h"
 #include "graders/stage4/clients/read_versions.h"
+#include "graders/stage4/clients/txn_history.h"
 
 namespace tinykv::grading {
 namespace {
 
 using std::chrono::milliseconds;
 
-constexpr size_t kEventsMax = 30;
-
-// Many runs lack some kinds of faults, so that these do not hide errors that need calm.
-TxnFaults DrawFaults(Random& random) {
-  const auto maybe = [&](uint32_t percent) {
-    return random.OneIn(2) ? static_cast<uint32_t>(random.Between(1, percent)) : 0;
-  };
-  constexpr std::array<Duration, 3> kDelays = {milliseconds(5), milliseconds(400),
-                                               milliseconds(6000)};
-  return {.lost = maybe(10),
-          .repeated = maybe(20),
-          .delayed = maybe(30),
-          .delay_max = kDelays.at(random.Uniform(kDelays.size())),
-          .stale = maybe(10),
-          .moved = maybe(20),
-          .held = maybe(20),
-          .cut_off_per_1000 = maybe(10),
-          .deaths_per_10000 = maybe(60)};
-}
-
 }  // namespace
 
 TxnWorld::TxnWorld(uint64_t seed)
     : random_(seed),
       workload_(static_cast<TxnWorkload>(random_.Uniform(kTxnWorkloads))),
-      faults_(DrawFaults(random_)),
+      faults_(DrawTxnFaults(random_)),
       store_({.seed = random_.Next()}) {}
 
 TxnWorld::~TxnWorld() {
@@ -49,14 +30,20 @@ TxnWorld::~TxnWorld() {
 
 Result TxnWorld::Run() {
   if (const absl::Status status = store_.Start(); !status.ok()) return Wrong(status.ToString());
+  const SimTxnServer::Faults store_faults = {.held = faults_.held,
+                                             .no_timestamp = faults_.no_timestamp};
   server_ = std::make_unique<SimTxnServer>(store_.storage(), store_.executor(), store_.clock(),
-                                           faults_.held, random_.Fork());
+                                           store_faults, random_.Fork());
   std::vector<std::shared_ptr<sim::Pending<bool>>> running;
   for (uint64_t count = random_.Between(2, 5); count > 0; --count) {
     Client& client = AddClient(faults_);
     running.push_back(
         sim::Spawn(store_.executor(),
                    RunClient(client, static_cast<int>(random_.Between(4, 12)), random_.Fork())));
+  }
+  if (random_.OneIn(2)) {
+    running.push_back(
+        sim::Spawn(store_.executor(), CollectGarbage(AddClient(faults_), random_.Fork())));
   }
   while (store_.RunOne()) {
   }
@@ -70,13 +57,14 @@ Result TxnWorld::Run() {
     }
   }
   Client& calm = AddClient({});
-  const auto settled = store_.RunToEnd(RemoveLocks(calm));
+  const auto settled =
+      store_.RunToEnd(RemoveLocks(calm.link, store_.executor(), [this] { return ReadAllLocks(); }));
   RethrowExceptions();
   if (!settled) return Stuck("the locks that dead clients have left can't be removed");
   if (!settled->ok()) return WrongUnlessNotStarted(*settled, settled->ToString());
   const auto read = store_.RunToEnd(ReadHistory());
   if (!read || !read->ok()) return Wrong("the records of the database can't be read");
-  Result finding = CheckHistory();
+  Result finding = CheckTxnHistory(history_);
   if (!finding) finding = CheckWriteSkew(calm);
   while (store_.RunOne()) {
   }
@@ -88,17 +76,6 @@ void TxnWorld::RethrowExceptions() const {
   for (const auto& client : clients_) {
     if (client->link.exception() != nullptr) std::rethrow_exception(client->link.exception());
   }
-}
-
-Result TxnWorld::CheckHistory() const {
-  const auto error = check::CheckSnapshotIsolation(history_);
-  if (!error) return std::nullopt;
-  Finding finding = Wrong(error->explanation);
-  const auto& txns = history_.transactions;
-  for (size_t i = txns.size() - std::min(txns.size(), kEventsMax); i < txns.size(); ++i) {
-    finding.events.push_back(ToString(txns[i]));
-  }
-  return finding;
 }
 
 Result TxnWorld::CheckWriteSkew(Client& client) {
@@ -167,26 +144,22 @@ asio::awaitable<bool> TxnWorld::RunClient(Client& client, int transactions, Rand
   co_return true;
 }
 
-asio::awaitable<absl::Status> TxnWorld::RemoveLocks(Client& client) {
-  LockResolver resolver(client.link);
-  while (true) {
-    std::vector<kvrpcpb::LockInfo> locks;
-    {
-      TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await store_.storage().Reader({}));
-      TKV_CO_ASSIGN_OR_RETURN(locks, ReadLocks(*reader));
-    }
-    if (locks.empty()) co_return absl::OkStatus();
-    for (kvrpcpb::LockInfo& lock : locks) {
-      absl::Status status = co_await resolver.Resolve(std::move(lock));
-      if (!status.ok() && !absl::IsUnavailable(status)) co_return status;
-    }
-    co_await SleepFor(store_.executor(), milliseconds(500));
+asio::awaitable<bool> TxnWorld::CollectGarbage(Client& client, Random random) {
+  for (uint64_t rounds = random.Between(2, 8); rounds > 0; --rounds) {
+    co_await SleepFor(store_.executor(), milliseconds(random.Uniform(500)));
+    const uint64_t age = random.OneIn(2) ? random.Uniform(500) << kLogicalBits : 0;
+    (co_await client.database.CollectGarbage(server_->NewTimestamp() - age)).IgnoreError();
   }
+  co_return true;
+}
+
+asio::awaitable<absl::StatusOr<std::vector<kvrpcpb::LockInfo>>> TxnWorld::ReadAllLocks() {
+  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await store_.storage().Reader({}));
+  co_return ReadLocks(*reader);
 }
 
 asio::awaitable<absl::Status> TxnWorld::ReadHistory() {
-  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await store_.storage().Reader({}));
-  TKV_CO_ASSIGN_OR_RETURN(history_.versions, ReadVersions(*reader));
+  TKV_CO_ASSIGN_OR_RETURN(history_.versions, co_await server_->AllVersions());
   history_.transactions = recorder_.transactions();
   co_return absl::OkStatus();
 }

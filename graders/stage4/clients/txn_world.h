@@ -16,6 +16,7 @@
 #include "graders/check/snapshot_isolation.h"
 #include "graders/stage1/sim_store.h"
 #include "graders/stage4/clients/sim_txn_link.h"
+#include "graders/stage4/clients/sim_txn_server.h"
 #include "graders/stage4/clients/txn_workload.h"
 #include "graders/task/finding.h"
 
@@ -35,6 +36,8 @@ class TxnWorld {
 
   // Returns what has happened. REQUIRES: Run() has returned nothing.
   const check::TxnHistory& history() const { return history_; }
+  // Returns how many old versions were deleted. REQUIRES: as above.
+  size_t deleted_versions() const { return server_->deleted_versions(); }
 
  private:
   struct Client {
@@ -50,10 +53,10 @@ class TxnWorld {
   void RethrowExceptions() const;
   Client& AddClient(const TxnFaults& faults);
   asio::awaitable<bool> RunClient(Client& client, int transactions, Random random);
-  // Removes all locks that clients have left.
-  asio::awaitable<absl::Status> RemoveLocks(Client& client);
+  // Deletes old versions a few times, while other clients still need some of them.
+  asio::awaitable<bool> CollectGarbage(Client& client, Random random);
+  asio::awaitable<absl::StatusOr<std::vector<kvrpcpb::LockInfo>>> ReadAllLocks();
   asio::awaitable<absl::Status> ReadHistory();
-  Result CheckHistory() const;
   // Runs two transactions that read each other's key, one after the other, but with old snapshots.
   // If `with_locks`, they also lock what they read. Returns the number of those that were
   // committed.

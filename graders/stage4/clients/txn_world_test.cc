@@ -16,9 +16,11 @@ namespace {
 // Snapshot isolation allows write skew, so a correct database must not prevent it. A client that
 // locks everything that it reads would pass all other checks.
 TEST(TxnWorld, KeepsSnapshotIsolationAndAllowsWriteSkew) {
+  constexpr uint64_t kSeeds = 1000;
   size_t write_skews = 0;
   size_t committed = 0;
-  for (uint64_t seed = 1; seed <= 300; ++seed) {
+  size_t deleted_versions = 0;
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     TxnWorld world(seed);
     const Result finding = world.Run();
     std::string events;
@@ -27,13 +29,15 @@ TEST(TxnWorld, KeepsSnapshotIsolationAndAllowsWriteSkew) {
     }
     ASSERT_FALSE(finding.has_value()) << "seed " << seed << ": " << finding->sentence << '\n'
                                       << events;
+    deleted_versions += world.deleted_versions();
     write_skews += check::CountWriteSkews(world.history());
     for (const check::RecordedTxn& txn : world.history().transactions) {
       if (txn.told == check::RecordedTxn::Told::kCommitted) ++committed;
     }
   }
   EXPECT_GT(write_skews, 0u);
-  EXPECT_GT(committed, 300u * 5);
+  EXPECT_GT(committed, kSeeds * 5);
+  EXPECT_GT(deleted_versions, kSeeds) << "the simulation hardly tests garbage collection";
 }
 
 // Each transaction locks two keys in different regions, in a random order. So two of them can each
@@ -43,7 +47,7 @@ TEST(TxnClients, GiveUpSoonIfTheyWaitForEachOther) {
   constexpr int kTransactions = 100;
   SimStore store({.seed = 1});
   ASSERT_TRUE(store.Start().ok());
-  SimTxnServer server(store.storage(), store.executor(), store.clock(), 0, Random(1));
+  SimTxnServer server(store.storage(), store.executor(), store.clock(), {}, Random(1));
   server.regions().SplitOrMerge(EncodeBytes("b"));
   Duration longest = {};
   const auto run = [&](Database& database) -> asio::awaitable<bool> {

@@ -1,10 +1,12 @@
 #include "stage3-multiraft/server/dashboard/cluster_json.h"
 
+#include <algorithm>
 #include <array>
 #include <nlohmann/json.hpp>
 #include <string>
 
 #include "common/base/strings.h"
+#include "common/client/key_at_bound.h"
 
 namespace tinykv {
 namespace {
@@ -23,6 +25,21 @@ std::string TextOf(const std::string& key) {
   if (key.size() <= kBytesMax) return Escape(key);
   return Concat(Escape(key.substr(0, kBytesMax / 2)), "…",
                 Escape(key.substr(key.size() - kBytesMax / 2)));
+}
+
+// Returns whether all bounds of regions are encoded keys, as in a cluster with transactions. The
+// scheduler does not know what the stores contain.
+bool HasEncodedBounds(const ClusterSummary& cluster) {
+  return std::all_of(cluster.ranges.begin(), cluster.ranges.end(), [](const RangeSummary& range) {
+    return KeyAtBound(range.start).ok() && KeyAtBound(range.end).ok();
+  });
+}
+
+// Replaces the bounds of a range by the keys that users know.
+RangeSummary WithKeys(RangeSummary range) {
+  range.start = *KeyAtBound(range.start);
+  range.end = *KeyAtBound(range.end);
+  return range;
 }
 
 // Each store is an array, because there may be thousands of them: id, peers, leaders, lagging.
@@ -83,6 +100,9 @@ int64_t SecondsOf(Duration time) {
 
 Json ToJson(const ClusterSummary& cluster, Duration now) {
   const auto operation = [now](const EndedOperator& ended) { return ToJson(ended, now); };
+  const auto range = [is_encoded = HasEncodedBounds(cluster)](const RangeSummary& found) {
+    return ToJson(is_encoded ? WithKeys(found) : found);
+  };
   return {
       {"replicas", cluster.replicas},
       {"replace_after_seconds", SecondsOf(cluster.replace_after)},
@@ -91,7 +111,7 @@ Json ToJson(const ClusterSummary& cluster, Duration now) {
       {"bytes", cluster.all.bytes},
       {"unavailable", cluster.all.unavailable},
       {"too_few_peers", cluster.all.too_few_peers},
-      {"ranges", ListOf(cluster.ranges, [](const RangeSummary& r) { return ToJson(r); })},
+      {"ranges", ListOf(cluster.ranges, range)},
       {"stores", ListOf(cluster.stores, [](const auto& s) { return ToJson(s.first, s.second); })},
       {"stores_left_out", cluster.stores_left_out},
       {"operators", cluster.running_all},

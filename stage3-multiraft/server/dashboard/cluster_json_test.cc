@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
+#include "common/base/key_codec.h"
 #include "common/base/text_test_util.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
 
@@ -42,6 +43,16 @@ TEST(ClusterJson, ShortensLongKeysButNotTheirEnds) {
   EXPECT_TRUE(StartsWith(text, R"(begin\x00)"));
   EXPECT_TRUE(text.ends_with(R"(\x00end)")) << text;
   EXPECT_LT(text.size(), 300u);
+}
+
+TEST(ClusterJson, ShowsTheKeysOfTransactions) {
+  ClusterSummary cluster = ClusterWith("", EncodeBytes("m"));
+  cluster.ranges.push_back({.start = EncodeBytes("m")});
+  EXPECT_EQ(ToJson(cluster, seconds(0))["ranges"][0]["end"], "m");
+  EXPECT_EQ(ToJson(cluster, seconds(0))["ranges"][1]["start"], "m");
+  // This cluster has raw keys. One of them looks like an encoded key.
+  cluster.ranges.push_back({.start = "raw"});
+  EXPECT_EQ(ToJson(cluster, seconds(0))["ranges"][0]["end"], Escape(EncodeBytes("m")));
 }
 
 // Returns a cluster of 50 stores with this number of regions, each of which has three peers.

@@ -87,7 +87,7 @@ class ClusterTest(RunningTest):
         self.assertIn(".tinykv/stage1/data", text)
         self.assertIn(".tinykv/stage1/server.log", text)
         self.assertIn(f"http://{self.options.status_listen}/", text)
-        self.assertEqual(text.count(f"tinykv-ctl --address {self.options.listen} raw "), 3)
+        self.assertEqual(text.count(f"tinykv-ctl --address {self.options.listen} "), 3)
 
     def test_commands_to_try_need_no_address_inside_the_checkout(self) -> None:
         folder = self.root / "deep" / "inside"
@@ -104,11 +104,13 @@ class ClusterTest(RunningTest):
         self.file(plans.SOURCES[1])
         self.file(plans.SOURCES[2])
         self.assertEqual(default_stage(self.workspace), 2)
+        self.file(plans.SOURCES[4])
+        self.assertEqual(default_stage(self.workspace), 4)
         self.up()
         self.assertEqual(default_stage(self.workspace), 1)
         os.kill(self.member().pid, signal.SIGKILL)
         server.gone_within(self.member(), 10)
-        self.assertEqual(default_stage(self.workspace), 2)
+        self.assertEqual(default_stage(self.workspace), 4)
 
     def test_a_second_up_prints_the_running_server(self) -> None:
         self.up()

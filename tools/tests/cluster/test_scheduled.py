@@ -107,7 +107,7 @@ class ScheduledTest(RunningTest):
         self.assertIn("up already", self.up(stores=4))
 
     def test_add_store_needs_a_running_cluster_with_a_scheduler(self) -> None:
-        with self.assertRaisesRegex(Failure, "first run: ./tinykv up --stage 3"):
+        with self.assertRaisesRegex(Failure, "first run: ./tinykv up"):
             self.add_store()
         self.up(schedulers=0, scheduler_listen=None)
         with self.assertRaisesRegex(Failure, "stage 3 is up without a scheduler"):

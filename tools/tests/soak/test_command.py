@@ -21,6 +21,7 @@ class SoakCommandTest(ScratchTest):
         """Runs the command without a soak. Returns the options that the soak would get."""
         self.file(plans.SOURCES[2])
         self.file(plans.SOURCES[3])
+        self.file(plans.SOURCES[4])
         with contextlib.ExitStack() as stack:
             stack.enter_context(mock.patch("tinykv.build.build"))
             run = stack.enter_context(
@@ -32,7 +33,7 @@ class SoakCommandTest(ScratchTest):
 
     def test_flags_become_options(self) -> None:
         with mock.patch("tinykv.soak.command.best_network", return_value="namespaces"):
-            self.assertEqual(self.soak(), Options(stage=3, network="namespaces"))
+            self.assertEqual(self.soak(), Options(stage=4, network="namespaces"))
             self.assertEqual(self.soak("--stage", "2").stage, 2)
         with mock.patch("tinykv.soak.command.best_network", return_value="proxy"):
             self.assertEqual(self.soak(), Options(stage=2, network="proxy"))

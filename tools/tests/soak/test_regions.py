@@ -11,6 +11,7 @@ from unittest import mock
 from tinykv.console import Failure
 from tinykv.soak import regions
 from tinykv.soak.ctl import Ctl
+from tinykv.soak.load import account_text
 from tinykv.soak.regions import KINDS, RegionChanges, choose
 
 from ..helpers import ScratchTest
@@ -40,6 +41,13 @@ class ChoiceTest(unittest.TestCase):
             {words for words in found - splits if words[1] == "7"},
             {("transfer", "7", "1"), ("transfer", "7", "3"), ("add-peer", "7", "4")},
         )
+
+    def test_regions_of_accounts_are_split_at_their_keys(self) -> None:
+        key = "account-00000007"
+        self.assertEqual(account_text(7), key)
+        source = random.Random(1)
+        found = [choose([region(7, key, "", 1, 2)], {1, 2}, source, account_text) for _ in range(9)]
+        self.assertTrue(all(words[2] > key for words in found if words))
 
     def test_the_scheduler_corrects_the_number_of_peers(self) -> None:
         for members in ((1, 2), (1, 2, 3, 4)):

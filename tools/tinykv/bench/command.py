@@ -8,11 +8,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .. import build
-from ..cluster import plans
+from ..cluster import plans, scheduled
 from ..console import Failure, UsageError, say
 from ..flags import Parser
 from ..workspace import Workspace
-from . import cluster, lsm, regions, scheduler
+from . import cluster, lsm, regions, scheduler, transactions
 
 PROGRAM = "tinykv-bench"
 LSM_PROGRAM = "lsm-bench"
@@ -27,6 +27,8 @@ Builds a benchmark and runs it. WHAT is
              the processor time and the bytes written to disk, too
   regions    puts to many regions on three stores, next to one region, and puts while regions
              split, get another leader, or move to a fourth store
+  txn        transactions on stores of stage 4, next to raw requests to stores of stage 3; with
+             --against etcd,postgres also next to three servers of etcd and one of PostgreSQL
   tso        timestamps of a scheduler with three members
   scheduler  processor time of a scheduler with 100,000 regions
   raft       proposals through three Raft cores in memory, next to three plain logs
@@ -34,7 +36,8 @@ Builds a benchmark and runs it. WHAT is
              RocksDB and LevelDB
 
   --against NAMES  other systems to measure, separated by commas; cluster supports etcd and
-                   stage3, and lsm supports rocksdb and leveldb; installs them if necessary
+                   stage3, txn supports etcd and postgres, and lsm supports rocksdb and
+                   leveldb; installs them if necessary
   --json FILE      also write the rows to FILE: {"rows": [{"workload": ..., "subject": ...,
                    "ops_per_second": ..., "p50_ms": ..., "p99_ms": ..., ...}]}
 
@@ -45,6 +48,7 @@ All flags go to the benchmark. ./tinykv bench WHAT --help lists the flags of WHA
 CLUSTERS = {
     "cluster": (2, plans.SERVERS[2], cluster.measure),
     "regions": (3, plans.SERVERS[3], regions.measure),
+    "txn": (4, plans.SERVERS[4], transactions.measure),
     "tso": (3, "tinyscheduler-server", scheduler.measure_timestamps),
     "scheduler": (3, "tinyscheduler-server", scheduler.measure_reports),
 }
@@ -68,12 +72,15 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         return call([program, *words])
     stage, server, measure = CLUSTERS[words[0]]
     servers = {stage: server}
-    if "stage3" in cluster.peers_of(words):
+    if "stage3" in cluster.peers_of(words) or words[0] == "txn":
         servers[3] = plans.SERVERS[3]
     for stage in servers:
         if not (workspace.root / plans.SOURCES[stage]).is_file():
             raise UsageError(f"bench {words[0]}: this tree has no server of stage {stage} yet")
-    build.build(workspace, "release", [PROGRAM, *servers.values()])
+    targets = [PROGRAM, *servers.values()]
+    if words[0] == "txn":
+        targets.append(scheduled.PROGRAM)
+    build.build(workspace, "release", targets)
     # Check the flags before starting any server. This also handles -h.
     status = call([program, *words, "--check"])
     if status != 0 or {"-h", "--help"} & set(words):

@@ -8,7 +8,7 @@ from pathlib import Path
 from ..console import Step, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import server, state
+from . import server, sql, state
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -20,6 +20,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
 def down(workspace: Workspace) -> int:
     """Stops all servers and keeps their data. Returns 0 even if nothing runs."""
     with state.lock(workspace):
+        sql.stop(workspace)
         cluster = state.load(workspace)
         if cluster is None:
             say("nothing is up")

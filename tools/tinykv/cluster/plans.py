@@ -23,8 +23,6 @@ SOURCES = {
     4: "stage4-txn/server/main.cc",
 }
 TRANSACTIONS = 4  # The first stage with transactions.
-# The newest stage that is complete. `up` starts it unless the user names another one.
-NEWEST_COMPLETE = 3
 
 LISTEN_DEFAULT = "127.0.0.1:20160"
 STATUS_LISTEN_DEFAULT = "127.0.0.1:20180"
@@ -54,12 +52,8 @@ class Options:
 
 
 def newest(workspace: Workspace) -> int:
-    """Returns the newest complete stage of this tree. A hand-out does not have all stages."""
-    there = [
-        stage
-        for stage, source in SOURCES.items()
-        if stage <= NEWEST_COMPLETE and (workspace.root / source).is_file()
-    ]
+    """Returns the newest stage of this tree. A hand-out does not have all stages."""
+    there = [stage for stage, source in SOURCES.items() if (workspace.root / source).is_file()]
     return max(there, default=min(SOURCES))
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from ..console import GREEN, RED, colour, duration, say
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import address as addresses, leader, server, state
+from . import address as addresses, leader, server, sql, state
 from .state import Cluster, Member
 
 HELP = """\
@@ -56,6 +56,7 @@ def status(workspace: Workspace, as_json: bool) -> int:
         print_server(cluster.stage, *checks[0])
     else:
         print_cluster(cluster, checks, verdict)
+        sql.describe(sql.load(workspace))
     return 0 if verdict == "serving" and has_leader(cluster, checks) else 1
 
 

@@ -11,7 +11,7 @@ from .. import build
 from ..console import Failure, UsageError, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import address as addresses, plans, scheduled, state
+from . import address as addresses, plans, scheduled, sql, state
 from .address import Address
 from .group import STORES_DEFAULT
 from .plans import Options
@@ -21,7 +21,7 @@ from .status import describe_all
 
 HELP = f"""\
 A flag overrides the configuration file. Without --stage, the command uses the stage that
-runs already, or else the newest stage that is complete.
+runs already, or else the newest one.
 
 From stage 2 on, the addresses are those of store 1, by default
 {plans.FIRST_STORE_LISTEN_DEFAULT} and {plans.FIRST_STORE_STATUS_LISTEN_DEFAULT}. Store 2 uses the ports after them, and so on.
@@ -42,7 +42,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         "--stage",
         type=int,
         metavar="N",
-        help=f"the stage whose server to start (default: the newest complete one, {newest})",
+        help=f"the stage whose server to start (default: the newest one, {newest})",
     )
     flag(
         "--stores",
@@ -65,7 +65,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     flag(
         "--add-store",
         action="store_true",
-        help="add a store to the running cluster of stage 3, without any other flag",
+        help="add a store to the running cluster, without any other flag",
     )
     flag("--data", metavar="DIR", help="data folder (default: .tinykv/stageN/data)")
     flag(
@@ -85,9 +85,20 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help=f"address of the first scheduler (default: {scheduled.LISTEN_DEFAULT})",
     )
     flag("--config", metavar="FILE", help="a configuration file in TOML")
+    flag(
+        "--sql",
+        metavar="PROGRAM",
+        help="also start this TinySQL server, for MySQL clients (see docs/sql.md)",
+    )
     arguments = parser.parse(words)
     if not arguments.add_store:
-        return up(workspace, options_of(workspace, arguments))
+        program = None if arguments.sql is None else Path(os.path.abspath(arguments.sql))
+        if program is not None:
+            sql.check(program, arguments)
+        result = up(workspace, options_of(workspace, arguments))
+        if program is not None:
+            sql.start(workspace, program)
+        return result
     if len(words) > 1:
         raise UsageError("--add-store takes no other flags: the new store is like the others")
     return add_store(workspace)
@@ -161,7 +172,7 @@ def add_store(workspace: Workspace, program: Path | None = None) -> int:
     with state.lock(workspace):
         cluster = state.load(workspace)
         if cluster is None or not all(member.alive() for member in cluster.members):
-            raise Failure("--add-store needs a running cluster; first run: ./tinykv up --stage 3")
+            raise Failure("--add-store needs a running cluster; first run: ./tinykv up")
         if not cluster.schedulers:
             raise Failure(
                 f"--add-store: stage {cluster.stage} is up without a scheduler, which would move "
@@ -239,10 +250,9 @@ def suggest(workspace: Workspace, cluster: Cluster) -> None:
         reachable = [addresses.parse(m.address, "address").reachable for m in cluster.stores]
         client += f" --address {','.join(str(where) for where in reachable)}"
     say("try")
-    group = "txn" if cluster.stage >= plans.TRANSACTIONS else "raw"
-    say(f"  {client} {group} put hello world")
-    say(f"  {client} {group} get hello")
-    say(f"  {client} {'cluster' if cluster.stage >= 2 else 'raw scan'}")
+    say(f"  {client} put hello world")
+    say(f"  {client} get hello")
+    say(f"  {client} {'cluster' if cluster.stage >= 2 else 'scan'}")
     if cluster.schedulers:
         say(f"  {client} store list")
         say("  ./tinykv up --add-store")

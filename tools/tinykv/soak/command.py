@@ -23,17 +23,18 @@ MINUTES_MAX = 60 * 24
 
 FAULT_LINES = "\n".join(f"  {fault.name:<18} {fault.what}" for fault in FAULTS)
 HELP = f"""\
-Starts a cluster on this machine and a load that checks every answer. Each key has one
-writer, which numbers its writes. A read must return the last acknowledged write or a later
-one. Timestamps must increase. Meanwhile, regions split and move, and faults are injected and
-repaired:
+Starts a cluster on this machine and a load that checks every answer. In stage 4, transactions
+move money between accounts. Each snapshot, also a past one, must have the right total and all
+acknowledged transfers. In earlier stages, each key has one writer, which numbers its writes. A
+read must return the last acknowledged write or a later one. Timestamps must increase.
+Meanwhile, regions split and move, and faults are injected and repaired:
 
 {FAULT_LINES}
 
 Each fault lasts until it has taken effect. Afterwards, all servers must work again, and all
 keys are read. Without --minutes, each fault occurs once. With it, faults continue in an order
 that the seed determines. docs/development.md lists the conditions at the end.
-As root, it tests four stores and three schedulers of stage 3, each in its own network
+As root, it tests four stores and three schedulers of stage 4, each in its own network
 namespace; otherwise three stores of stage 2, whose single region never changes. Exits 0 only if
 all conditions hold.
 """
@@ -47,7 +48,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         "--stage",
         type=whole_number("--stage", min(STORES), max(STORES)),
         metavar="N",
-        help="stage of the servers: 2 or 3 (default: 3 as root, else 2)",
+        help="stage of the servers: 2, 3 or 4 (default: 4 as root, else 2)",
     )
     flag(
         "--minutes",
@@ -109,8 +110,10 @@ def minutes(word: str) -> float:
 
 def newest(workspace: Workspace, network: str) -> int:
     """Returns the newest stage of this tree that can be tested with this network."""
-    has_source = (workspace.root / plans.SOURCES[3]).is_file()
-    return 3 if has_source and network == Namespaces.name else 2
+    if network != Namespaces.name:
+        return min(STORES)
+    there = [stage for stage in STORES if (workspace.root / plans.SOURCES[stage]).is_file()]
+    return max(there, default=min(STORES))
 
 
 def check(workspace: Workspace, stage: int, network: str, only: Sequence[str]) -> None:
@@ -130,7 +133,8 @@ def check(workspace: Workspace, stage: int, network: str, only: Sequence[str]) -
 def run_once(workspace: Workspace) -> Outcome:
     """Injects each fault once, for ./tinykv test. The load is low, as other tests may run."""
     network = best_network()
-    stage = newest(workspace, network)
+    # A test of its own runs transactions on real servers (graders/soak/bank_test.cc).
+    stage = min(newest(workspace, network), plans.TRANSACTIONS - 1)
     # From stage 3 on, some faults repeat others, and are left out to save time. Each store leads
     # some regions and follows in others, so the faults of a follower are like those of a leader. An
     # isolated server is as silent as a paused one.

@@ -129,3 +129,8 @@ class Load:
 def key_text(number: int) -> str:
     """Returns a key as the program writes it (graders/soak/soak_values.cc)."""
     return f"soak-{number:08}"
+
+
+def account_text(number: int) -> str:
+    """Returns the key of an account (graders/soak/bank.cc)."""
+    return f"account-{number:08}"

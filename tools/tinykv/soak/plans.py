@@ -11,8 +11,8 @@ from . import disk
 from .network import Network
 
 # The stores of each stage. From stage 3 on, a region can move, so there is one more than its peers.
-STORES = {2: (1, 2, 3), 3: (1, 2, 3, 4)}
-SCHEDULERS = {2: (), 3: (1, 2, 3)}
+STORES = {2: (1, 2, 3), 3: (1, 2, 3, 4), 4: (1, 2, 3, 4)}
+SCHEDULERS = {2: (), 3: (1, 2, 3), 4: (1, 2, 3)}
 
 # These limits are small, so that flushes and compactions of tables and logs are frequent. A run of
 # minutes then shows as much as a run of hours with the defaults.

@@ -30,12 +30,23 @@ class RegionChanges:
     too many. So a change may be refused, because the region is no longer what it was.
     """
 
-    def __init__(self, ctl: Ctl, log: Path, seed: int, stores: Callable[[], set[int]]) -> None:
-        """Starts the changes. `stores` returns the ids of all stores that may have peers."""
+    def __init__(
+        self,
+        ctl: Ctl,
+        log: Path,
+        seed: int,
+        stores: Callable[[], set[int]],
+        key: Callable[[int], str] = key_text,
+    ) -> None:
+        """Starts the changes. `stores` returns the ids of all stores that may have peers.
+
+        `key` returns the key with a number, from 0 to KEYS - 1. Regions are split at these keys.
+        """
         self._ctl = ctl
         self._log = log
         self._random = random.Random(seed)
         self._stores = stores
+        self._key = key
         self._stopped = threading.Event()
         self.made: Counter[str] = Counter()
         self._refusal = "none"
@@ -62,7 +73,7 @@ class RegionChanges:
     def _run(self) -> None:
         while not self._stopped.wait(self._random.uniform(0, PAUSE_SECONDS_MAX)):
             regions = [line for line in self._ctl("region", "list") if "region" in line]
-            words = choose(regions, self._stores(), self._random)
+            words = choose(regions, self._stores(), self._random, self._key)
             if not words:
                 continue
             [answer] = self._ctl("region", *words)
@@ -74,7 +85,12 @@ class RegionChanges:
                 self._refusal = answer["error"]
 
 
-def choose(regions: Sequence[dict], stores: set[int], source: random.Random) -> list[str]:
+def choose(
+    regions: Sequence[dict],
+    stores: set[int],
+    source: random.Random,
+    key_of: Callable[[int], str] = key_text,
+) -> list[str]:
     """Returns the words of a change, or nothing if there is no sensible one.
 
     `regions` has the objects of `tinykv-ctl --json region list`.
@@ -82,7 +98,7 @@ def choose(regions: Sequence[dict], stores: set[int], source: random.Random) -> 
     if not regions:
         return []
     if len(regions) < REGIONS_MAX and source.random() * len(regions) < 1:
-        key = key_text(source.randrange(KEYS))
+        key = key_of(source.randrange(KEYS))
         for region in regions:
             if region["start"] < key and (not region["end"] or key < region["end"]):
                 return ["split", str(region["region"]), key]

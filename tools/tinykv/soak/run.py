@@ -13,6 +13,7 @@ from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 from ..cluster import group
+from ..cluster.plans import TRANSACTIONS
 from ..console import GREEN, RED, Failure, colour, duration, say
 from ..process import can_mount
 from ..workspace import Workspace, shown
@@ -22,7 +23,7 @@ from .ctl import Ctl
 from .disk import OwnDisk
 from .faults import Fault
 from .leftovers import Record
-from .load import KEYS, PROGRAM, Load, Violation
+from .load import KEYS, PROGRAM, Load, Violation, account_text, key_text
 from .namespaces import Namespaces
 from .network import CLIENT, Network
 from .plans import LOG_ENTRIES_MAX, MEMTABLE_BYTES, Plans
@@ -186,7 +187,9 @@ def build(
     start(arena)
     if schedulers:
         arena.ctl = Ctl(programs / ctl.PROGRAM, addresses(net, numbers))
-        arena.changes = RegionChanges(arena.ctl, folder / "regions.log", options.seed, arena.ids)
+        key = account_text if options.stage >= TRANSACTIONS else key_text
+        log = folder / "regions.log"
+        arena.changes = RegionChanges(arena.ctl, log, options.seed, arena.ids, key)
         stack.callback(arena.changes.stop)
     return arena
 
@@ -230,6 +233,7 @@ def load_command(programs: Path, network: Network, options: Options) -> list[str
     flags = {
         "--address": addresses(network, plans.STORES[options.stage]),
         "--schedulers": addresses(network, schedulers),
+        "--transactions": str(options.stage >= TRANSACTIONS).lower(),
         "--keys": KEYS,
         "--workers": WORKERS,
         "--rate": options.rate,

@@ -1,0 +1,132 @@
+#include "common/client/ctl/key_access.h"
+
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/client/ctl/time_text.h"
+#include "common/client/raw_loader.h"
+#include "common/client/raw_scanner.h"
+#include "common/client/txn/blocking.h"
+#include "common/client/txn/database.h"
+#include "common/client/txn/txn_loader.h"
+
+namespace tinykv::ctl {
+namespace {
+
+// Puts all pairs with `loader`, which is a RawLoader or a TxnLoader.
+template <typename Loader>
+absl::Status LoadWith(Loader& loader, KeyAccess::PairSource next) {
+  absl::Status status;
+  while (status.ok()) {
+    const auto pair = next();
+    if (pair.ok() && !*pair) break;
+    status = pair.ok() ? loader.Put((*pair)->key, (*pair)->value) : pair.status();
+  }
+  status.Update(loader.Finish());
+  return status;
+}
+
+class RawKeys final : public KeyAccess {
+ public:
+  RawKeys(RawClient& client, ColumnFamily column_family)
+      : client_(client), column_family_(column_family) {}
+
+  std::optional<ColumnFamily> column_family() const override { return column_family_; }
+
+  absl::StatusOr<std::optional<std::string>> Get(const std::string& key) override {
+    return client_.Get(key, column_family_);
+  }
+  absl::StatusOr<uint64_t> Write(const std::string& key,
+                                 const std::optional<std::string>& value) override {
+    TKV_RETURN_IF_ERROR(value ? client_.Put(key, *value, column_family_)
+                              : client_.Delete(key, column_family_));
+    return 0;
+  }
+  absl::StatusOr<PageSource> Scan(const std::string& start, const std::string& end,
+                                  uint32_t page_pairs) override {
+    RawScanner scanner(client_, {.start = start,
+                                 .end = end,
+                                 .column_family = column_family_,
+                                 .page_pairs_max = page_pairs});
+    return PageSource([scanner = std::move(scanner)]() mutable { return scanner.Next(); });
+  }
+  absl::Status Load(PairSource next, const Progress& on_progress) override {
+    RawLoader loader(client_, {.column_family = column_family_, .on_progress = on_progress});
+    return LoadWith(loader, next);
+  }
+
+ private:
+  RawClient& client_;
+  const ColumnFamily column_family_;
+};
+
+class TxnKeys final : public KeyAccess {
+ public:
+  // Reads the data of `moment`, or the current data if it is empty.
+  TxnKeys(std::unique_ptr<Database> database, std::string moment)
+      : database_(std::move(database)), moment_(std::move(moment)) {}
+
+  std::optional<ColumnFamily> column_family() const override { return std::nullopt; }
+
+  absl::StatusOr<std::optional<std::string>> Get(const std::string& key) override {
+    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, ReadSnapshot());
+    return snapshot.Get(key);
+  }
+  absl::StatusOr<uint64_t> Write(const std::string& key,
+                                 const std::optional<std::string>& value) override {
+    if (key.empty()) return InvalidArgument("the key is empty");
+    return blocking::Run(*database_, [&](blocking::Transaction& txn) {
+      value ? txn.Put(key, *value) : txn.Delete(key);
+      return absl::OkStatus();
+    });
+  }
+  absl::StatusOr<PageSource> Scan(const std::string& start, const std::string& end,
+                                  uint32_t page_pairs) override {
+    TKV_ASSIGN_OR_RETURN(blocking::Snapshot snapshot, ReadSnapshot());
+    return PageSource([snapshot = std::move(snapshot), next = start, end, page_pairs,
+                       is_done = false]() mutable -> absl::StatusOr<std::vector<KeyValue>> {
+      if (is_done) return std::vector<KeyValue>();
+      TKV_ASSIGN_OR_RETURN(std::vector<KeyValue> page, snapshot.Scan(next, end, page_pairs));
+      is_done = page.size() < page_pairs;
+      if (!page.empty()) next = page.back().key + '\0';
+      return page;
+    });
+  }
+  absl::Status Load(PairSource next, const Progress& on_progress) override {
+    TxnLoader loader(*database_, {.on_progress = on_progress});
+    return LoadWith(loader, next);
+  }
+
+ private:
+  absl::StatusOr<blocking::Snapshot> ReadSnapshot() {
+    TKV_ASSIGN_OR_RETURN(blocking::Snapshot now, blocking::Read(*database_));
+    if (moment_.empty()) return now;
+    TKV_ASSIGN_OR_RETURN(const uint64_t timestamp, ParseMoment(moment_, now.timestamp()));
+    return blocking::Snapshot(database_->ReadAt(timestamp));
+  }
+
+  const std::unique_ptr<Database> database_;
+  const std::string moment_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<KeyAccess>> OpenKeys(Session& session, const Arguments& arguments) {
+  bool in_transactions = arguments.access == Arguments::Access::kTransactions;
+  if (arguments.access == Arguments::Access::kAny && !arguments.column_family_name) {
+    TKV_ASSIGN_OR_RETURN(in_transactions, session.HasTransactions());
+  }
+  if (in_transactions) {
+    const TransactionOptions options = {.deadline = session.options.deadline,
+                                        .seed = session.options.seed};
+    TKV_ASSIGN_OR_RETURN(auto database, Database::Open(session.options, options));
+    return std::make_unique<TxnKeys>(std::move(database), arguments.moment);
+  }
+  if (!arguments.moment.empty()) {
+    return InvalidArgument("--at: raw keys have no past; only transactions keep old versions");
+  }
+  TKV_ASSIGN_OR_RETURN(const ColumnFamily column_family, arguments.column_family());
+  return std::make_unique<RawKeys>(session.client, column_family);
+}
+
+}  // namespace tinykv::ctl

@@ -1,0 +1,36 @@
+#include <CLI/CLI.hpp>
+
+#include "common/client/ctl/arguments.h"
+#include "common/client/ctl/commands.h"
+
+namespace tinykv::ctl {
+namespace {
+
+void AddLimit(CLI::App& command, Arguments& arguments) {
+  command.add_option("--limit", arguments.limit, "Stop after so many; 0 means never")
+      ->type_name("N")
+      ->capture_default_str();
+}
+
+}  // namespace
+
+void AddRecordCommands(CLI::App& app, Arguments& arguments) {
+  CLI::App* mvcc =
+      AddCommand(app, "mvcc", "Show the versions and the lock of a key", arguments, &RunMvcc);
+  mvcc->add_option("KEY", arguments.key)->required()->type_name("");
+  mvcc->add_flag("--raw", arguments.literal, "Read the key without escapes");
+  AddLimit(*mvcc, arguments);
+
+  CLI::App* locks = AddCommand(app, "locks", "Show the locks of transactions, and how these stand",
+                               arguments, &RunLocks);
+  AddLimit(*locks, arguments);
+  locks->footer(
+      "The last column has the state of the transaction, according to its primary key:\n"
+      "  running                    its client is committing it\n"
+      "  expired                    its client has probably died; the next reader rolls it back\n"
+      "  committed at, rolled back  the next reader removes the lock");
+  AddMoment(*locks, "--older", "Show only transactions that began at this time or before",
+            arguments);
+}
+
+}  // namespace tinykv::ctl

@@ -1,0 +1,79 @@
+#include "common/client/txn/collect_garbage.h"
+
+#include <string>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/client/txn/txn_status.h"
+
+namespace tinykv {
+namespace {
+
+constexpr uint32_t kLocksPerRequest = 256;
+
+// Waits until the transaction of the lock has ended, and removes the lock.
+asio::awaitable<absl::Status> Remove(Services& services, kvrpcpb::LockInfo lock) {
+  RetrySchedule schedule = services.NewSchedule();
+  while (true) {
+    absl::Status status = co_await services.resolver.Resolve(lock);
+    if (status.ok()) co_return status;
+    TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(std::move(status), schedule));
+  }
+}
+
+absl::Status CheckRunning(const std::stop_token& stop) {
+  return stop.stop_requested() ? absl::CancelledError("garbage collection was stopped")
+                               : absl::OkStatus();
+}
+
+// Removes the locks of all transactions that have begun at the safe point or before.
+asio::awaitable<absl::Status> RemoveLocks(Services& services, uint64_t safe_point,
+                                          const std::stop_token& stop) {
+  std::string start;
+  do {
+    TKV_CO_RETURN_IF_ERROR(CheckRunning(stop));
+    kvrpcpb::ScanLockRequest request;
+    request.set_max_version(safe_point);
+    request.set_start_key(start);
+    request.set_limit(kLocksPerRequest);
+    TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::ScanLockResponse response,
+                            co_await services.cluster.Call(KeySpan(start), std::move(request)));
+    if (response.has_error()) co_return StatusOf(response.error());
+    for (kvrpcpb::LockInfo& lock : *response.mutable_locks()) {
+      TKV_CO_RETURN_IF_ERROR(CheckRunning(stop));
+      TKV_CO_RETURN_IF_ERROR(co_await Remove(services, std::move(lock)));
+    }
+    start = response.next_key();
+  } while (!start.empty());
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> DeleteVersions(Services& services, uint64_t safe_point,
+                                             const std::stop_token& stop) {
+  kvrpcpb::GCRequest request;
+  request.set_safe_point(safe_point);
+  do {
+    TKV_CO_RETURN_IF_ERROR(CheckRunning(stop));
+    const KeySpan start(request.start_key());
+    TKV_CO_ASSIGN_OR_RETURN(const kvrpcpb::GCResponse response,
+                            co_await services.cluster.Call(start, request));
+    if (response.has_error()) co_return StatusOf(response.error());
+    request.set_start_key(response.next_key());
+    request.set_start_version(response.next_version());
+  } while (!request.start_key().empty());
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+asio::awaitable<absl::Status> CollectGarbage(Services& services, uint64_t safe_point,
+                                             std::stop_token stop) {
+  // From now on, no transaction that has begun before can lock anything.
+  TKV_CO_RETURN_IF_ERROR((co_await services.cluster.SafePoint(safe_point)).status());
+  // Only the records at the primary key say whether a lock must be committed. So remove all locks
+  // of the cluster before the first record.
+  TKV_CO_RETURN_IF_ERROR(co_await RemoveLocks(services, safe_point, stop));
+  co_return co_await DeleteVersions(services, safe_point, stop);
+}
+
+}  // namespace tinykv

@@ -1,0 +1,75 @@
+#include "graders/soak/bank_load.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "common/base/status.h"
+
+namespace tinykv::soak {
+namespace {
+
+// A transfer needs about this many requests. They count as calls.
+constexpr uint64_t kRequestsPerTransfer = 6;
+constexpr Duration kAuditPause = std::chrono::milliseconds(500);
+
+}  // namespace
+
+BankLoad::BankLoad(const SoakLoadOptions& options, OnViolation on_violation)
+    : ClusterLoad(std::move(on_violation)), options_(options) {}
+
+BankLoad::~BankLoad() { Stop(); }
+
+absl::StatusOr<std::unique_ptr<BankLoad>> BankLoad::Make(const SoakLoadOptions& options,
+                                                         OnViolation on_violation) {
+  if (options.keys < 2) return InvalidArgument("keys: a transfer needs two accounts");
+  std::unique_ptr<BankLoad> load(new BankLoad(options, std::move(on_violation)));
+  ClientOptions client = {.address = options.addresses, .seed = options.seed};
+  client.on_attempt = [&counters = load->counters()](const std::string&,
+                                                     const absl::Status& status) {
+    if (!status.ok()) counters.FailedAttempt(status);
+  };
+  TKV_ASSIGN_OR_RETURN(load->database_, Database::Open(client, {.deadline = options.deadline,
+                                                                .seed = options.seed}));
+  load->bank_ = std::make_unique<Bank>(
+      *load->database_, Bank::Options{.accounts = options.keys, .clerks = options.workers},
+      [&base = *load](const std::string& what) { base.Report(what); });
+  TKV_RETURN_IF_ERROR(load->AddTimestampProbes(options.schedulers));
+  return load;
+}
+
+void BankLoad::Start() {
+  // One thread for each clerk, one for the auditor, and one for the probes, which do not wait.
+  threads_ =
+      MakeThreadExecutor({.threads = static_cast<int>(options_.workers) + 2, .name = "bank"});
+  Random random(options_.seed);
+  for (uint32_t clerk = 0; clerk < options_.workers; ++clerk)
+    StartClerk(clerk, random.Fork(), *threads_);
+  StartAuditor(random.Fork(), *threads_);
+  StartTimestampProbes(*threads_);
+}
+
+void BankLoad::Stop() { threads_.reset(); }
+
+absl::Status BankLoad::ReadAll() { return bank_->Audit(); }
+
+void BankLoad::StartClerk(uint32_t clerk, Random random, Executor& executor) {
+  const uint64_t mean = uint64_t{1'000'000'000} * kRequestsPerTransfer * options_.workers /
+                        std::max(options_.calls_per_second, 1U);
+  const Duration pause(random.Between(mean / 2, mean + mean / 2));
+  executor.PostAfter(pause, [this, clerk, random, &executor]() mutable {
+    counters().Call("transfer", true, bank_->Transfer(clerk, random));
+    StartClerk(clerk, random, executor);
+  });
+}
+
+void BankLoad::StartAuditor(Random random, Executor& executor) {
+  executor.PostAfter(kAuditPause, [this, random, &executor]() mutable {
+    counters().Call("audit", false, bank_->Audit());
+    counters().Call("past audit", false, bank_->AuditPast(random));
+    StartAuditor(random, executor);
+  });
+}
+
+}  // namespace tinykv::soak

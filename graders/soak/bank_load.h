@@ -1,0 +1,47 @@
+// BankLoad runs a Bank on a cluster with transactions, while another program injects faults.
+//
+// Each worker is a clerk, and makes one transfer after the other. An auditor checks the bank all
+// the time, as it is now and as it was in the last minutes.
+//
+// Thread-safety: safe.
+#pragma once
+
+#include <memory>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "common/base/random.h"
+#include "common/client/txn/database.h"
+#include "common/env/executor.h"
+#include "graders/soak/bank.h"
+#include "graders/soak/cluster_load.h"
+
+namespace tinykv::soak {
+
+class BankLoad final : public ClusterLoad {
+ public:
+  // `options.keys` is the number of accounts. Errors: kInvalidArgument if an option is invalid. The
+  // message names the option.
+  static absl::StatusOr<std::unique_ptr<BankLoad>> Make(const SoakLoadOptions& options,
+                                                        OnViolation on_violation);
+  ~BankLoad() override;  // calls Stop()
+
+  void Start() override;
+  void Stop() override;
+  absl::Status ReadAll() override;
+
+ private:
+  BankLoad(const SoakLoadOptions& options, OnViolation on_violation);
+
+  // Let a clerk or the auditor work until Stop().
+  void StartClerk(uint32_t clerk, Random random, Executor& executor);
+  void StartAuditor(Random random, Executor& executor);
+
+  const SoakLoadOptions options_;
+  std::unique_ptr<Database> database_;
+  std::unique_ptr<Bank> bank_;
+  // This is destroyed first, because its tasks use the other members.
+  std::unique_ptr<Executor> threads_;
+};
+
+}  // namespace tinykv::soak

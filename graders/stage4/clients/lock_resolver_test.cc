@@ -1,0 +1,71 @@
+#include "common/client/txn/lock_resolver.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "graders/sim/coroutines.h"
+#include "graders/sim/sim_clock.h"
+#include "graders/sim/sim_executor.h"
+#include "graders/stage4/clients/scripted_cluster.h"
+
+namespace tinykv::grading {
+namespace {
+
+constexpr uint64_t kStart = 10;
+
+class LockResolverTest : public testing::Test {
+ protected:
+  // Resolves a lock of the transaction kStart. The primary is at another key.
+  absl::Status Resolve() {
+    kvrpcpb::LockInfo lock;
+    lock.set_primary_lock("a");
+    lock.set_key("b");
+    lock.set_lock_version(kStart);
+    const auto result = sim::Spawn(executor_, resolver_.ResolveQuickly(lock));
+    while (executor_.RunOne()) {
+    }
+    return result->Take();
+  }
+
+  sim::SimClock clock_;
+  sim::SimExecutor executor_{clock_, Random(1)};
+  ScriptedCluster cluster_{executor_, Random(2)};
+  LockResolver resolver_{cluster_};
+};
+
+using Events = std::vector<std::string>;
+
+TEST_F(LockResolverTest, ResolvesOnlyTheLockOfAKnownTransaction) {
+  resolver_.Remember(kStart, 20);
+  EXPECT_TRUE(Resolve().ok());
+  EXPECT_EQ(cluster_.Events(), Events{"commit \"b\" at 20"});
+}
+
+TEST_F(LockResolverTest, RollsBackOnlyTheLockOfAKnownTransaction) {
+  resolver_.Remember(kStart, 0);
+  EXPECT_TRUE(Resolve().ok());
+  EXPECT_EQ(cluster_.Events(), Events{"roll back \"b\""});
+}
+
+TEST_F(LockResolverTest, ResolvesAllLocksIfThereSeemToBeMany) {
+  resolver_.Remember(kStart, 20);
+  for (int i = 0; i < 17; ++i) EXPECT_TRUE(Resolve().ok());
+  EXPECT_EQ(cluster_.Events()[15], "commit \"b\" at 20");
+  EXPECT_EQ(cluster_.Events()[16],
+            "resolve the locks of transaction 10 near \"b\", commit timestamp 20");
+}
+
+TEST_F(LockResolverTest, AsksNoStoreAboutItsOwnTransactions) {
+  {
+    const LockResolver::Live live(resolver_, kStart);
+    EXPECT_TRUE(absl::IsUnavailable(Resolve()));
+    EXPECT_EQ(cluster_.Events(), Events());
+  }
+  EXPECT_TRUE(Resolve().ok());
+  EXPECT_EQ(cluster_.Events().size(), 3);  // a timestamp, the question, and the answer for the lock
+}
+
+}  // namespace
+}  // namespace tinykv::grading

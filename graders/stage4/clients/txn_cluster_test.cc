@@ -1,0 +1,80 @@
+// These tests run transactions on simulated clusters of whole stores, whose regions split, move and
+// change their leaders, while stores crash and messages get lost.
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "common/base/log.h"
+#include "common/base/strings.h"
+#include "graders/cluster/regions_world.h"
+#include "graders/cluster/test_seeds.h"
+#include "graders/stage4/clients/txn_cluster_clients.h"
+#include "graders/task/property.h"
+
+namespace tinykv::grading {
+namespace {
+
+class TxnClusterTest : public testing::Test {
+ protected:
+  TxnClusterTest() { log::SetLevel(log::Level::kOff); }
+  ~TxnClusterTest() override { log::SetLevel(log::Level::kInfo); }
+};
+
+std::unique_ptr<WorldClients> MakeTxnClients(sim::World& world, const RegionsPlan& plan,
+                                             WorldClients::FindStore find_store) {
+  return std::make_unique<TxnClusterClients>(world, plan, std::move(find_store));
+}
+
+std::string TextOfResult(const Result& result) {
+  if (!result) return "passed";
+  std::string text = result->sentence + '\n';
+  for (const std::string& event : result->events) text += event + '\n';
+  return text + result->program;
+}
+
+void CheckRandomPlans(uint64_t seeds, const rc::Gen<RegionsPlan>& plans) {
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
+    const Result result = CheckProgram<RegionsPlan>(seed, plans, [](const RegionsPlan& plan) {
+      return RunRegionsPlan(plan, /*run_twice=*/false, MakeTxnClients);
+    });
+    ASSERT_FALSE(result.has_value()) << "seed " << seed << ": " << TextOfResult(result);
+  }
+}
+
+TEST_F(TxnClusterTest, KeepsSnapshotIsolationWhileFaultsOccur) {
+  CheckRandomPlans(TestSeeds(20),
+                   AnyRegionsPlan({.faults = {.crashes = true, .kills = true, .partitions = true},
+                                   .bad_links = true,
+                                   .compaction = true}));
+}
+
+TEST_F(TxnClusterTest, KeepsSnapshotIsolationWhileASchedulerMovesRegions) {
+  CheckRandomPlans(TestSeeds(5), AnyScheduledPlan());
+}
+
+// The other tests would also pass if no transaction succeeded.
+TEST_F(TxnClusterTest, ManyTransactionsSucceedWhileRegionsChange) {
+  size_t successes = 0;
+  uint64_t changes = 0;
+  const uint64_t seeds = TestSeeds(10);
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
+    const TxnClusterClients* clients = nullptr;
+    RegionsWorld world({.seed = seed}, /*keep_trace=*/false,
+                       [&](sim::World& base, const RegionsPlan& plan, auto find_store) {
+                         auto made = std::make_unique<TxnClusterClients>(base, plan, find_store);
+                         clients = made.get();
+                         return made;
+                       });
+    const Result result = world.Run();
+    ASSERT_FALSE(result.has_value()) << "seed " << seed << ": " << TextOfResult(result);
+    successes += clients->successes();
+    changes += world.changes();
+  }
+  EXPECT_GT(successes, 50 * seeds);
+  EXPECT_GT(changes, 5 * seeds);
+}
+
+}  // namespace
+}  // namespace tinykv::grading

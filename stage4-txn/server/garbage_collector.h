@@ -1,0 +1,45 @@
+// GarbageCollector deletes the old versions of the whole cluster from time to time.
+//
+// Every store has one. When a store finds that the safe point is too old, it raises it and does the
+// work. The others see the new safe point, and wait. If two stores begin at the same time, or one
+// stops before the end, nothing bad happens: some work is done twice, or by the next store.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <stop_token>
+
+#include "absl/status/status.h"
+#include "common/base/random.h"
+#include "common/client/txn/database.h"
+#include "common/env/clock.h"
+#include "common/env/executor.h"
+
+namespace tinykv {
+
+class GarbageCollector {
+ public:
+  // Every version can be read for at least the time `keep`. `database` must outlive this object.
+  // Each store should have another `seed`.
+  GarbageCollector(Database& database, Duration keep, uint64_t seed);
+  // Waits until the current request has ended.
+  ~GarbageCollector();
+
+  GarbageCollector(const GarbageCollector&) = delete;
+  GarbageCollector& operator=(const GarbageCollector&) = delete;
+
+ private:
+  // Runs on `thread`, again and again.
+  void Work(Executor& thread);
+  asio::awaitable<absl::Status> CollectIfNecessary();
+
+  Database& database_;
+  const Duration keep_;
+  Random random_;
+  std::stop_source stop_;
+  std::unique_ptr<Executor> thread_;
+};
+
+}  // namespace tinykv

@@ -1,0 +1,74 @@
+// This file has the handlers that find old locks and delete old versions. The client library calls
+// them in the right order (common/client/txn/collect_garbage.h).
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "common/base/key_codec.h"
+#include "common/base/status.h"
+#include "stage4-txn/mvcc/garbage.h"
+#include "stage4-txn/txn/key_errors.h"
+#include "stage4-txn/txn/txn_handlers.h"
+
+namespace tinykv::txn {
+namespace {
+
+constexpr uint32_t kLocksMax = 1024;
+
+}  // namespace
+
+asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> TxnHandlers::KvScanLock(
+    const kvrpcpb::ScanLockRequest& request) {
+  TKV_CO_RETURN_IF_ERROR(co_await storage_.LearnSafePoint(request.max_version()));
+  // Some commands may have checked an earlier safe point, and write their locks only now.
+  TKV_CO_RETURN_IF_ERROR(co_await latches_.WaitForAll());
+  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
+  TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(request.start_key())));
+  const size_t limit = request.limit() == 0 ? kLocksMax : std::min(request.limit(), kLocksMax);
+  TKV_CO_ASSIGN_OR_RETURN(const auto locks, MvccReader(*reader).GetLocks(
+                                                {.start = request.start_key()}, {.limit = limit},
+                                                [&](const auto& locked) {
+                                                  return locked.lock.start <= request.max_version();
+                                                }));
+  kvrpcpb::ScanLockResponse response;
+  for (const LockedKey& locked : locks) *response.add_locks() = LockedError(locked).locked();
+  if (locks.size() == limit) response.set_next_key(locks.back().key + '\0');
+  co_return response;
+}
+
+asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> TxnHandlers::KvGC(
+    const kvrpcpb::GCRequest& request) {
+  TKV_CO_RETURN_IF_ERROR(co_await storage_.LearnSafePoint(request.safe_point()));
+  if (request.safe_point() > storage_.safe_point()) {
+    co_return InvalidArgument("safe point ", request.safe_point(),
+                              " is above that of the cluster, ", storage_.safe_point(),
+                              "; raise it first");
+  }
+  const VersionKey start = {.key = request.start_key(), .timestamp = request.start_version()};
+  kvrpcpb::Context leader;
+  Garbage garbage;
+  {
+    TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
+    TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(start.key)));
+    TKV_CO_ASSIGN_OR_RETURN(garbage, FindGarbage(*reader, start, request.safe_point()));
+    leader = reader->context();
+  }
+  if (!garbage.deletions.empty()) {
+    TKV_CO_RETURN_IF_ERROR(co_await storage_.Write(leader, std::move(garbage.deletions)));
+  }
+  kvrpcpb::GCResponse response;
+  if (garbage.next) {
+    response.set_next_key(garbage.next->key);
+    response.set_next_version(garbage.next->timestamp);
+  }
+  co_return response;
+}
+
+absl::Status TxnHandlers::CheckLockAt(uint64_t start) const {
+  const uint64_t safe_point = storage_.safe_point();
+  if (start > safe_point) return absl::OkStatus();
+  return FailedPrecondition("transaction ", start, " is too old; it must be newer than ",
+                            safe_point, " (see txn.keep_versions)");
+}
+
+}  // namespace tinykv::txn

@@ -1,0 +1,83 @@
+#include "stage4-txn/txn/one_phase.h"
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "common/base/key_codec.h"
+#include "common/base/status.h"
+#include "stage4-txn/mvcc/mvcc_writer.h"
+
+namespace tinykv::txn {
+namespace {
+
+absl::StatusOr<std::vector<LockedKey>> LocksIn(const WriteSet& writes) {
+  std::vector<LockedKey> locks;
+  for (const Modify& modify : writes.modifies()) {
+    if (modify.column_family != ColumnFamily::kLock) continue;
+    LockedKey& locked = locks.emplace_back();
+    std::string_view key = modify.key;
+    if (!GetEncodedBytes(&key, &locked.key)) {
+      return DataLoss("storage key ", Quote(modify.key), " of a lock is not an encoded key");
+    }
+    TKV_ASSIGN_OR_RETURN(locked.lock, DecodeLock(modify.value));
+  }
+  return locks;
+}
+
+// Returns the versions that replace `locks`, which are the locks in `writes`.
+WriteSet VersionsFor(const std::vector<LockedKey>& locks, const WriteSet& writes,
+                     uint64_t commit_timestamp) {
+  WriteSet versions;
+  for (const Modify& modify : writes.modifies()) {
+    if (modify.column_family == ColumnFamily::kLock) continue;
+    versions.Put(modify.column_family, modify.key, modify.value);
+  }
+  MvccWriter writer;
+  for (const auto& [key, lock] : locks) writer.Commit(key, lock, commit_timestamp);
+  const WriteSet commit = std::move(writer).Take();
+  for (const Modify& modify : commit.modifies()) {
+    // The locks were never written, so they need no deletion.
+    if (modify.type == Modify::Type::kDelete) continue;
+    versions.Put(modify.column_family, modify.key, modify.value);
+  }
+  return versions;
+}
+
+}  // namespace
+
+absl::Status OnePhaseStorage::CheckEarlier(const MvccReader& reader, const WriteSet& locks) {
+  if (request_.key_count() == 0 || request_.mutations().empty()) return absl::OkStatus();
+  if (!locks.empty()) return absl::OkStatus();
+  // The prewrite has nothing to do, so the keys are locked or committed.
+  TKV_ASSIGN_OR_RETURN(const History past,
+                       reader.GetHistory(request_.mutations(0).key(), request_.start_version()));
+  if (past.own) commit_timestamp_ = past.own->timestamp;
+  return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& context,
+                                                     WriteSet locks) {
+  TKV_CO_ASSIGN_OR_RETURN(const std::vector<LockedKey> locked, LocksIn(locks));
+  // Keys that an earlier copy of the request has locked are missing here. The client may have begun
+  // the second phase for them.
+  if (new_timestamp_ == nullptr || locked.size() != request_.key_count()) {
+    co_return co_await storage_.Write(context, std::move(locks));
+  }
+  const kvrpcpb::Context kept = context;  // `context` is valid only until the first wait.
+  std::vector<std::string> keys;
+  for (const LockedKey& one : locked) keys.push_back(one.key);
+  const uint64_t start = request_.start_version();
+  // A reader with a later timestamp arrives after this, and finds the keys here or their versions.
+  const PendingCommits::Entry pending = commits_.Add(std::move(keys), start);
+  const absl::StatusOr<uint64_t> timestamp = co_await new_timestamp_();
+  if (!timestamp.ok() || *timestamp <= start) {
+    co_return co_await storage_.Write(kept, std::move(locks));
+  }
+  absl::Status status = co_await storage_.Write(kept, VersionsFor(locked, locks, *timestamp));
+  if (status.ok()) commit_timestamp_ = *timestamp;
+  co_return status;
+}
+
+}  // namespace tinykv::txn

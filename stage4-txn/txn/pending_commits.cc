@@ -1,0 +1,57 @@
+#include "stage4-txn/txn/pending_commits.h"
+
+#include <variant>
+
+#include "common/env/coroutine.h"
+
+namespace tinykv::txn {
+
+PendingCommits::Entry PendingCommits::Add(std::vector<std::string> keys, uint64_t start) {
+  const auto commit = std::make_shared<Commit>(Commit{.keys = std::move(keys), .start = start});
+  MutexLock lock(mutex_);
+  for (const std::string& key : commit->keys) commits_[key] = commit;
+  return Entry(*this, commit);
+}
+
+PendingCommits::Commits PendingCommits::Find(const std::string& start, const std::string& end,
+                                             uint64_t timestamp) {
+  Commits found;
+  MutexLock lock(mutex_);
+  for (auto at = commits_.lower_bound(start); at != commits_.end(); ++at) {
+    if (!end.empty() && at->first >= end) break;
+    // A transaction commits after it began, so this reader does not see a later one.
+    if (at->second->start <= timestamp) found.push_back(at->second);
+  }
+  return found;
+}
+
+asio::awaitable<void> PendingCommits::WaitForAll(Commits commits) {
+  for (const auto& commit : commits) {
+    co_await AwaitCallback<std::monostate>(
+        [&](auto done) { Wait(*commit, [done = std::move(done)]() mutable { done({}); }); });
+  }
+}
+
+void PendingCommits::Wait(Commit& commit, Task resume) {
+  {
+    MutexLock lock(mutex_);
+    if (!commit.has_ended) {
+      commit.waiting.push_back(std::move(resume));
+      return;
+    }
+  }
+  resume();
+}
+
+void PendingCommits::End(Commit& commit) {
+  std::vector<Task> waiting;
+  {
+    MutexLock lock(mutex_);
+    for (const std::string& key : commit.keys) commits_.erase(key);
+    commit.has_ended = true;
+    waiting = std::move(commit.waiting);
+  }
+  for (Task& resume : waiting) executor_.Post(std::move(resume));
+}
+
+}  // namespace tinykv::txn
