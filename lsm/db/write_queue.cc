@@ -26,7 +26,7 @@ bool WriteQueue::Enter(Writer& writer) {
     return false;
   }
   writers_.push_back(&writer);
-  while (!writer.done && writers_.front() != &writer) writer.changed.Wait(mutex_);
+  while (!writer.done && writers_.front() != &writer) changed_.Wait(mutex_);
   return !writer.done;
 }
 
@@ -49,16 +49,17 @@ void WriteQueue::FormGroup(Writer& leader, std::vector<Writer*>* group) const {
 }
 
 void WriteQueue::Leave(const std::vector<Writer*>& group, const absl::Status& status) {
-  MutexLock lock(mutex_);
-  for (Writer* writer : group) {
-    TKV_CHECK(writers_.front() == writer && "a group is at the front of the queue");
-    writers_.pop_front();
-    writer->status = status;
-    writer->done = true;
-    // Notify while the lock is held. After it is released, the writer may return and be destroyed.
-    writer->changed.NotifyOne();
+  {
+    MutexLock lock(mutex_);
+    for (Writer* writer : group) {
+      TKV_CHECK(writers_.front() == writer && "a group is at the front of the queue");
+      writers_.pop_front();
+      writer->status = status;
+      writer->done = true;
+    }
   }
-  if (!writers_.empty()) writers_.front()->changed.NotifyOne();
+  // Release the lock first. Otherwise, the writers would wake only to wait for it.
+  changed_.NotifyAll();
 }
 
 void WriteQueue::SetStalled(bool stalled) {
@@ -69,11 +70,11 @@ void WriteQueue::SetStalled(bool stalled) {
     if (!writer->no_wait) return false;
     writer->status = Stalled();
     writer->done = true;
-    writer->changed.NotifyOne();
     return true;
   };
   // Skip the leader, because it handles no_wait itself.
   writers_.erase(std::remove_if(writers_.begin() + 1, writers_.end(), refused), writers_.end());
+  changed_.NotifyAll();
 }
 
 size_t WriteQueue::size() const {

@@ -27,10 +27,7 @@ class WriteQueue {
     bool no_wait = false;
     bool alone = false;  // never shares a group with other writers
     absl::Status status = absl::OkStatus();
-
-    // Only the queue uses the following members.
-    bool done = false;
-    CondVar changed = {};
+    bool done = false;  // Only the queue uses this member.
   };
 
   // Waits for the turn of `writer`. Returns true if it is now the leader. The leader may call
@@ -59,6 +56,7 @@ class WriteQueue {
 
  private:
   mutable Mutex mutex_;
+  CondVar changed_;  // All writers wait here, so one system call wakes a whole group.
   std::deque<Writer*> writers_ ABSL_GUARDED_BY(mutex_);  // leader first
   bool stalled_ ABSL_GUARDED_BY(mutex_) = false;
 };
