@@ -3,8 +3,11 @@
 // in proto/ needs no change here.
 #pragma once
 
+#include <cstdint>
+#include <limits>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 #include "absl/status/status.h"
 #include "common/base/status.h"
@@ -62,6 +65,11 @@ void SetError(Response& response, const absl::Status& error) {
     const std::string_view message = MessageOf(error);
     internal::SetErrorText(
         response, message.empty() ? absl::StatusCodeToString(error.code()) : std::string(message));
+    // Other clients do not know our field for this error. Without a ttl, they would take the
+    // transaction for rolled back, and remove its locks even if it is committed.
+    if constexpr (std::is_same_v<Response, kvrpcpb::CheckTxnStatusResponse>) {
+      response.set_lock_ttl(std::numeric_limits<uint32_t>::max());
+    }
   }
 }
 

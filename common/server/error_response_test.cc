@@ -57,6 +57,10 @@ TYPED_TEST(AnyResponse, IsNotEmptyEvenForAnErrorWithoutText) {
       To<TypeParam>(absl::Status(absl::StatusCode::kInternal, "")).SerializeAsString().empty());
 }
 
+TEST(SetError, NeverLooksLikeARolledBackTransaction) {
+  EXPECT_GT(To<kvrpcpb::CheckTxnStatusResponse>(DataLoss("a block is damaged")).lock_ttl(), 0u);
+}
+
 TEST(SetError, EmptiesTheResponseFirst) {
   kvrpcpb::RawGetResponse response;
   response.set_value("half an answer");

@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kJournalPrefix = "journal-";
 
 // AuditPast() uses snapshots of up to this age. At least kPastInterval lies between them.
-constexpr Duration kPastMax = std::chrono::minutes(5);
+constexpr Duration kPastMax = std::chrono::seconds(30);
 constexpr Duration kPastInterval = std::chrono::seconds(2);
 
 std::string NumberedKey(std::string_view prefix, uint64_t number) {

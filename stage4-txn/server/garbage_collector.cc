@@ -38,12 +38,15 @@ asio::awaitable<absl::Status> GarbageCollector::CollectIfNecessary() {
   TKV_CO_ASSIGN_OR_RETURN(const Snapshot now, co_await database_.Read());
   const auto keep =
       static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(keep_).count());
-  if (MillisecondsOf(now.timestamp()) < MillisecondsOf(oldest) + 2 * keep) {
+  if (!is_unfinished_ && MillisecondsOf(now.timestamp()) < MillisecondsOf(oldest) + 2 * keep) {
     co_return absl::OkStatus();
   }
   const uint64_t safe_point = now.timestamp() - (keep << kLogicalBits);
+  is_unfinished_ = true;
   TKV_CO_RETURN_IF_ERROR(co_await database_.CollectGarbage(safe_point, stop_.get_token()));
-  log::Info("deleted old versions", {{"safe_point", safe_point}});
+  is_unfinished_ = false;
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t reached, co_await database_.OldestTimestamp());
+  if (reached > oldest) log::Info("deleted old versions", {{"safe_point", reached}});
   co_return absl::OkStatus();
 }
 

@@ -38,6 +38,7 @@ class GarbageCollector {
   Database& database_;
   const Duration keep_;
   Random random_;
+  bool is_unfinished_ = false;  // The last round has failed, so the next one does not wait.
   std::stop_source stop_;
   std::unique_ptr<Executor> thread_;
 };

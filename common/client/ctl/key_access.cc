@@ -63,8 +63,8 @@ class RawKeys final : public KeyAccess {
 class TxnKeys final : public KeyAccess {
  public:
   // Reads the data of `moment`, or the current data if it is empty.
-  TxnKeys(std::unique_ptr<Database> database, std::string moment)
-      : database_(std::move(database)), moment_(std::move(moment)) {}
+  TxnKeys(std::unique_ptr<Database> database, const Clock& clock, std::string moment)
+      : database_(std::move(database)), clock_(clock), moment_(std::move(moment)) {}
 
   std::optional<ColumnFamily> column_family() const override { return std::nullopt; }
 
@@ -83,9 +83,10 @@ class TxnKeys final : public KeyAccess {
   absl::StatusOr<PageSource> Scan(const std::string& start, const std::string& end,
                                   uint32_t page_pairs) override {
     TKV_ASSIGN_OR_RETURN(blocking::Snapshot snapshot, ReadSnapshot());
-    return PageSource([snapshot = std::move(snapshot), next = start, end, page_pairs,
+    return PageSource([this, snapshot = std::move(snapshot), next = start, end, page_pairs,
                        is_done = false]() mutable -> absl::StatusOr<std::vector<KeyValue>> {
       if (is_done) return std::vector<KeyValue>();
+      Keep(snapshot.timestamp());
       TKV_ASSIGN_OR_RETURN(std::vector<KeyValue> page, snapshot.Scan(next, end, page_pairs));
       is_done = page.size() < page_pairs;
       if (!page.empty()) next = page.back().key + '\0';
@@ -98,15 +99,32 @@ class TxnKeys final : public KeyAccess {
   }
 
  private:
+  // Returns the same snapshot for all reads of a command.
   absl::StatusOr<blocking::Snapshot> ReadSnapshot() {
-    TKV_ASSIGN_OR_RETURN(blocking::Snapshot now, blocking::Read(*database_));
-    if (moment_.empty()) return now;
-    TKV_ASSIGN_OR_RETURN(const uint64_t timestamp, ParseMoment(moment_, now.timestamp()));
-    return blocking::Snapshot(database_->ReadAt(timestamp));
+    if (!timestamp_) {
+      TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database_));
+      TKV_ASSIGN_OR_RETURN(
+          timestamp_, moment_.empty() ? now.timestamp() : ParseMoment(moment_, now.timestamp()));
+    }
+    return blocking::Snapshot(database_->ReadAt(*timestamp_));
   }
 
+  // Keeps the versions of a long scan from being deleted. After an error, the previous hold still
+  // counts, and the stores refuse the scan if it has ended.
+  void Keep(uint64_t timestamp) {
+    if (clock_.Now() < next_hold_) return;
+    WaitFor(InlineExecutor(), database_->Keep(timestamp)).IgnoreError();
+    next_hold_ = clock_.Now() + kHoldInterval;
+  }
+
+  static constexpr Duration kHoldInterval = std::chrono::seconds(2);
+
   const std::unique_ptr<Database> database_;
+  const Clock& clock_;
   const std::string moment_;
+  std::optional<uint64_t> timestamp_;
+  // A short scan of the current data needs no hold.
+  Duration next_hold_ = clock_.Now() + (moment_.empty() ? kHoldInterval : Duration::zero());
 };
 
 }  // namespace
@@ -120,7 +138,7 @@ absl::StatusOr<std::unique_ptr<KeyAccess>> OpenKeys(Session& session, const Argu
     const TransactionOptions options = {.deadline = session.options.deadline,
                                         .seed = session.options.seed};
     TKV_ASSIGN_OR_RETURN(auto database, Database::Open(session.options, options));
-    return std::make_unique<TxnKeys>(std::move(database), arguments.moment);
+    return std::make_unique<TxnKeys>(std::move(database), session.clock, arguments.moment);
   }
   if (!arguments.moment.empty()) {
     return InvalidArgument("--at: raw keys have no past; only transactions keep old versions");

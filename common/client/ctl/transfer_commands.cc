@@ -1,4 +1,6 @@
+#include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstdio>
@@ -15,6 +17,7 @@
 #include "common/client/ctl/commands.h"
 #include "common/client/ctl/key_access.h"
 #include "common/client/ctl/progress_bar.h"
+#include "common/env/file_system.h"
 
 namespace tinykv::ctl {
 namespace {
@@ -96,6 +99,17 @@ absl::Status Dump(Session& session, const Arguments& arguments, std::ostream& ou
   return absl::OkStatus();
 }
 
+// Renames a file. After a power loss, `to` has either its old content or the whole new one.
+absl::Status RenameDurably(const std::string& from, const std::string& to) {
+  const int file = open(from.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0) return ErrnoStatus("open", from, errno);
+  const int error = fsync(file) == 0 ? 0 : errno;
+  close(file);
+  if (error != 0) return ErrnoStatus("sync", from, error);
+  TKV_RETURN_IF_ERROR(PosixFileSystem().Rename(from, to));
+  return PosixFileSystem().SyncDirectory(DirectoryOf(to));
+}
+
 // Dumps to a temporary file, and renames it at the end. So a failed dump does not destroy an
 // earlier one.
 absl::Status DumpToFile(Session& session, const Arguments& arguments, Sums* sums) {
@@ -108,9 +122,7 @@ absl::Status DumpToFile(Session& session, const Arguments& arguments, Sums* sums
   if (!file) return ErrnoStatus("open", written, errno);
   absl::Status status = Dump(session, arguments, file, sums);
   if (is_special) return status;
-  if (status.ok() && std::rename(written.c_str(), path.c_str()) != 0) {
-    status = ErrnoStatus("rename", written, errno);
-  }
+  if (status.ok()) status = RenameDurably(written, path);
   if (!status.ok()) std::remove(written.c_str());
   return status;
 }

@@ -71,9 +71,16 @@ class Cluster {
   virtual asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() = 0;
 
   // Returns the safe point of the cluster. Old versions may have been deleted that only readers
-  // with an earlier timestamp could see. If the safe point is below `minimum`, first raises it.
+  // with an earlier timestamp could see. If the safe point is below `minimum`, first raises it,
+  // as far as the holds allow.
   virtual asio::awaitable<absl::StatusOr<uint64_t>> SafePoint(uint64_t minimum) {
     co_return minimum;  // Some simulations have no garbage collection.
+  }
+
+  // Holds the safe point at `timestamp`, until a collection asks for one that is later than this
+  // call. Returns the safe point, which is above `timestamp` if the call is too late.
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> Hold([[maybe_unused]] uint64_t timestamp) {
+    co_return absl::UnimplementedError("this cluster has no scheduler that could hold versions");
   }
 
   // Splits keys into groups that belong to one region each, as far as this is known.

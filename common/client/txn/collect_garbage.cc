@@ -11,8 +11,16 @@ namespace {
 
 constexpr uint32_t kLocksPerRequest = 256;
 
-// Waits until the transaction of the lock has ended, and removes the lock.
+// Removes the lock. If its transaction has not ended, rolls it back, whatever the ttl is.
 asio::awaitable<absl::Status> Remove(Services& services, kvrpcpb::LockInfo lock) {
+  const absl::Status resolved = co_await services.resolver.Resolve(lock);
+  if (resolved.ok()) co_return resolved;
+  kvrpcpb::BatchRollbackRequest end;
+  end.set_start_version(lock.lock_version());
+  end.add_keys(lock.primary_lock());
+  // The store refuses this if the transaction is committed. Resolve() finds out in both cases.
+  const auto ended = co_await services.cluster.Call(KeySpan(lock.primary_lock()), end);
+  TKV_CO_RETURN_IF_ERROR(ended.status());
   RetrySchedule schedule = services.NewSchedule();
   while (true) {
     absl::Status status = co_await services.resolver.Resolve(lock);
@@ -66,10 +74,18 @@ asio::awaitable<absl::Status> DeleteVersions(Services& services, uint64_t safe_p
 
 }  // namespace
 
-asio::awaitable<absl::Status> CollectGarbage(Services& services, uint64_t safe_point,
+asio::awaitable<absl::Status> CollectGarbage(Services& services, uint64_t wanted,
                                              std::stop_token stop) {
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t now, co_await services.cluster.Timestamp());
+  if (wanted > now) {
+    co_return InvalidArgument(
+        "safe point ", wanted,
+        " is in the future, so no transaction could run; the current timestamp is ", now);
+  }
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t before, co_await services.cluster.SafePoint(0));
   // From now on, no transaction that has begun before can lock anything.
-  TKV_CO_RETURN_IF_ERROR((co_await services.cluster.SafePoint(safe_point)).status());
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t safe_point, co_await services.cluster.SafePoint(wanted));
+  if (safe_point == before && safe_point < wanted) co_return absl::OkStatus();  // It is held.
   // Only the records at the primary key say whether a lock must be committed. So remove all locks
   // of the cluster before the first record.
   TKV_CO_RETURN_IF_ERROR(co_await RemoveLocks(services, safe_point, stop));

@@ -14,11 +14,11 @@
 
 namespace tinykv {
 
-// Raises the safe point of the cluster to `safe_point`, and deletes what only readers with an
-// earlier timestamp could see. Stores refuse such readers from now on. Transactions that have begun
-// at the safe point or before can't lock any more keys.
-// Errors: those of the cluster; kCancelled soon after `stop` was requested.
-asio::awaitable<absl::Status> CollectGarbage(Services& services, uint64_t safe_point,
+// Raises the safe point of the cluster to `wanted`, as far as the holds of long readers allow. Then
+// deletes what only readers before the safe point could see. Stores refuse such readers from now
+// on. Transactions that have begun at the safe point or before fail.
+// Errors: those of Database::CollectGarbage().
+asio::awaitable<absl::Status> CollectGarbage(Services& services, uint64_t wanted,
                                              std::stop_token stop);
 
 }  // namespace tinykv

@@ -47,6 +47,14 @@ asio::awaitable<absl::StatusOr<Snapshot>> Database::Read() {
   co_return ReadAt(timestamp);
 }
 
+asio::awaitable<absl::Status> Database::Keep(uint64_t timestamp) {
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t oldest, co_await services_.cluster.Hold(timestamp));
+  if (oldest <= timestamp) co_return absl::OkStatus();
+  co_return FailedPrecondition(
+      "the data of timestamp ", timestamp,
+      " may have been deleted; choose a later one (see txn.keep_versions)");
+}
+
 asio::awaitable<absl::Status> Database::CollectGarbage(uint64_t oldest, std::stop_token stop) {
   return tinykv::CollectGarbage(services_, oldest, std::move(stop));
 }

@@ -77,13 +77,20 @@ class Database {
   // Returns a snapshot of past data. `timestamp` is that of an earlier snapshot or commit.
   Snapshot ReadAt(uint64_t timestamp) { return Snapshot(services_, timestamp); }
 
+  // Keeps the data of `timestamp` readable for as long as the current data, which is 10 minutes by
+  // default (txn.keep_versions). A longer reader must repeat the call.
+  // Errors: kFailedPrecondition if the data may already be deleted; those of the scheduler.
+  asio::awaitable<absl::Status> Keep(uint64_t timestamp);
+
   // Returns the oldest timestamp at which data can still be read.
   asio::awaitable<absl::StatusOr<uint64_t>> OldestTimestamp() {
     return services_.cluster.SafePoint(0);
   }
   // Deletes the versions that only snapshots before `oldest` can see, in the whole cluster. Stores
-  // do this regularly. Transactions that have begun at `oldest` or before fail.
-  // Errors: those of snapshots; kCancelled soon after `stop` was requested.
+  // do this regularly. Transactions that have begun at `oldest` or before may fail. Versions
+  // that a reader holds with Keep() are not deleted.
+  // Errors: kInvalidArgument if `oldest` is in the future; those of snapshots; kCancelled soon
+  // after `stop` was requested.
   asio::awaitable<absl::Status> CollectGarbage(uint64_t oldest, std::stop_token stop = {});
 
   // Begin() and Commit() are the steps of Run(), for programs that can't pass a body.

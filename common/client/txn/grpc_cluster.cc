@@ -78,6 +78,17 @@ asio::awaitable<absl::StatusOr<uint64_t>> GrpcCluster::SafePoint(uint64_t minimu
   co_return updated.new_safe_point();
 }
 
+asio::awaitable<absl::StatusOr<uint64_t>> GrpcCluster::Hold(uint64_t timestamp) {
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t now, co_await Timestamp());
+  schedulerpb::UpdateGCSafePointRequest update;
+  update.mutable_hold()->set_timestamp(timestamp);
+  update.mutable_hold()->set_until(now);
+  TKV_CO_ASSIGN_OR_RETURN(const schedulerpb::UpdateGCSafePointResponse updated,
+                          co_await timestamps_->connection().Call(
+                              &SchedulerConnection::Rpcs::UpdateGCSafePoint, update));
+  co_return updated.new_safe_point();
+}
+
 asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::Send(KeySpan keys, TxnRequest request) {
   return std::visit(
       [&](auto&& typed) { return CallRegion(*connection_, std::move(keys), std::move(typed)); },

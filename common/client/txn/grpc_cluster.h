@@ -23,6 +23,7 @@ class GrpcCluster final : public Cluster {
 
   asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() override { return timestamps_->Get(); }
   asio::awaitable<absl::StatusOr<uint64_t>> SafePoint(uint64_t minimum) override;
+  asio::awaitable<absl::StatusOr<uint64_t>> Hold(uint64_t timestamp) override;
   std::vector<Keys> GroupByRegion(Keys keys) override {
     return connection_->GroupByRegion(std::move(keys));
   }

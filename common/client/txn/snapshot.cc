@@ -135,6 +135,10 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
     auto response = co_await services_->cluster.Call(
         KeySpan(range.is_reverse ? range.end : range.start), request);
     absl::Status result = response.status();
+    if (absl::IsResourceExhausted(result) && request.limit() > 1) {
+      request.set_limit(request.limit() / 2);  // The page does not fit into a message.
+      continue;
+    }
     if (response.ok()) {
       Page page;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {

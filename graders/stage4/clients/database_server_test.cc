@@ -35,6 +35,15 @@ class DatabaseServerTest : public testing::Test {
     database_ = *std::move(database);
   }
 
+  // Returns the commit timestamp.
+  uint64_t Put(const std::string& key, const std::string& value) {
+    const auto put = [&](blocking::Transaction& txn) {
+      txn.Put(key, value);
+      return absl::OkStatus();
+    };
+    return blocking::Run(*database_, put).value();
+  }
+
   TemporaryDirectory directory_;
   std::unique_ptr<ChildProcess> server_;
   std::unique_ptr<Database> database_;
@@ -93,6 +102,31 @@ TEST_F(DatabaseServerTest, CountsCorrectlyWithManyThreads) {
   for (std::thread& thread : threads) thread.join();
   EXPECT_EQ(failed, 0);
   EXPECT_EQ(NumberOf(blocking::Read(*database_)->Get("visits").value()), kThreads * kIncrements);
+}
+
+TEST_F(DatabaseServerTest, ScansMoreThanFitsIntoAMessage) {
+  for (char key = 'a'; key < 'a' + 20; ++key) Put({key}, std::string(1 << 20, key));
+  const auto pairs = blocking::Read(*database_)->Scan("", "");
+  ASSERT_TRUE(pairs.ok()) << pairs.status();
+  EXPECT_EQ(pairs->size(), 20u);
+}
+
+TEST_F(DatabaseServerTest, KeepsTheVersionsOfALongReaderForAWhile) {
+  const uint64_t first = Put("k", "1"), second = Put("k", "2");
+  const blocking::Snapshot past(database_->ReadAt(first));
+  ASSERT_TRUE(WaitFor(InlineExecutor(), database_->Keep(first)).ok());
+  ASSERT_TRUE(WaitFor(InlineExecutor(), database_->CollectGarbage(second)).ok());
+  EXPECT_EQ(past.Get("k").value(), "1");
+
+  ASSERT_TRUE(WaitFor(InlineExecutor(), database_->CollectGarbage(Put("k", "3"))).ok());
+  EXPECT_FALSE(past.Get("k").ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(WaitFor(InlineExecutor(), database_->Keep(first))));
+}
+
+TEST_F(DatabaseServerTest, RefusesASafePointInTheFuture) {
+  const absl::Status status = WaitFor(InlineExecutor(), database_->CollectGarbage(~uint64_t{0}));
+  EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
+  EXPECT_GT(Put("k", "1"), 0u);
 }
 
 TEST_F(DatabaseServerTest, ReturnsTheErrorOfABodyAndWritesNothing) {

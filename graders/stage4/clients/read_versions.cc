@@ -40,4 +40,16 @@ absl::StatusOr<std::vector<kvrpcpb::LockInfo>> ReadLocks(StorageReader& reader) 
   return found;
 }
 
+absl::StatusOr<size_t> VersionArchive::Add(StorageReader& reader) {
+  TKV_ASSIGN_OR_RETURN(const std::vector<check::CommittedVersion> found, ReadVersions(reader));
+  for (const auto& version : found) versions_.try_emplace({version.key, version.commit}, version);
+  return found.size();
+}
+
+std::vector<check::CommittedVersion> VersionArchive::All() const {
+  std::vector<check::CommittedVersion> all;
+  for (const auto& [at, version] : versions_) all.push_back(version);
+  return all;
+}
+
 }  // namespace tinykv::grading

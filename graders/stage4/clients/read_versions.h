@@ -1,6 +1,9 @@
 // These functions read the records of transactions from a storage, for the checkers.
 #pragma once
 
+#include <map>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -15,5 +18,20 @@ absl::StatusOr<std::vector<check::CommittedVersion>> ReadVersions(StorageReader&
 
 // Returns all locks.
 absl::StatusOr<std::vector<kvrpcpb::LockInfo>> ReadLocks(StorageReader& reader);
+
+// VersionArchive remembers versions, because the checker also needs those that garbage collection
+// deletes. Thread-safety: none.
+class VersionArchive {
+ public:
+  // Adds all versions that the reader sees, and returns their number.
+  absl::StatusOr<size_t> Add(StorageReader& reader);
+
+  std::vector<check::CommittedVersion> All() const;
+  size_t size() const { return versions_.size(); }
+
+ private:
+  std::map<std::pair<std::string, uint64_t>, check::CommittedVersion>
+      versions_;  // by key and commit
+};
 
 }  // namespace tinykv::grading

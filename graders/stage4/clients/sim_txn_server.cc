@@ -69,20 +69,13 @@ asio::awaitable<TxnResponse> SimTxnServer::Handle(uint64_t store, TxnRequest req
 asio::awaitable<absl::Status> SimTxnServer::RecordVersions() {
   const kvrpcpb::Context context;
   TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await data_.Reader(context));
-  TKV_CO_ASSIGN_OR_RETURN(std::vector<check::CommittedVersion> found, ReadVersions(*reader));
-  versions_left_ = found.size();
-  for (check::CommittedVersion& version : found) {
-    const std::pair at(version.key, version.commit);
-    versions_.try_emplace(at, std::move(version));
-  }
+  TKV_CO_ASSIGN_OR_RETURN(versions_left_, versions_.Add(*reader));
   co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::StatusOr<std::vector<check::CommittedVersion>>> SimTxnServer::AllVersions() {
   TKV_CO_RETURN_IF_ERROR(co_await RecordVersions());
-  std::vector<check::CommittedVersion> all;
-  for (const auto& [at, version] : versions_) all.push_back(version);
-  co_return all;
+  co_return versions_.All();
 }
 
 uint64_t TimestampAfter(uint64_t last, const Clock& clock) {

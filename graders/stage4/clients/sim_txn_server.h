@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -17,6 +16,7 @@
 #include "graders/check/snapshot_isolation.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
+#include "graders/stage4/clients/read_versions.h"
 #include "graders/stage4/clients/region_storage.h"
 #include "graders/stage4/clients/sim_regions.h"
 #include "graders/stage4/clients/txn_stores.h"
@@ -81,9 +81,8 @@ class SimTxnServer final : public TxnStores {
   Random random_;
   uint64_t last_timestamp_ = 0;
   uint64_t safe_point_ = 0;
-  size_t versions_left_ = 0;  // the number at the last RecordVersions()
-  // By key and commit timestamp.
-  std::map<std::pair<std::string, uint64_t>, check::CommittedVersion> versions_;
+  size_t versions_left_ = 0;
+  VersionArchive versions_;
   SimRegions regions_;
   std::vector<std::unique_ptr<Store>> stores_;
 };

@@ -9,6 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
+#include "common/storage/timestamp.h"
 #include "graders/stage4/clients/read_versions.h"
 #include "graders/stage4/clients/txn_history.h"
 
@@ -96,6 +97,10 @@ asio::awaitable<void> TxnClusterClients::RunTransactions(Client& client, Random 
     client.last_error =
         co_await RunRandomTxn(workload_, client.database, recorder_, client.name, random.Fork());
     if (client.last_error.ok()) ++client.successes;
+    if (plan_.seed % 2 == 0 && random.OneIn(20)) {
+      const uint64_t age = random.Uniform(1000) << kLogicalBits;
+      (co_await client.database.CollectGarbage(stores_.NewTimestamp() - age)).IgnoreError();
+    }
   }
 }
 
@@ -124,13 +129,11 @@ void TxnClusterClients::ReadAll() {
 asio::awaitable<void> TxnClusterClients::ReadHistory(Client& client) {
   const auto read_locks = [this] { return ReadAllLocks(); };
   const auto read_versions = [this](StorageReader& reader) -> absl::Status {
-    TKV_ASSIGN_OR_RETURN(auto versions, ReadVersions(reader));
-    std::move(versions.begin(), versions.end(), std::back_inserter(versions_));
-    return absl::OkStatus();
+    return versions_.Add(reader).status();
   };
   while (true) {
     client.last_error = co_await RemoveLocks(client.link, *executor_, read_locks);
-    versions_.clear();
+    versions_ = stores_.deleted();
     if (client.last_error.ok()) client.last_error = co_await stores_.ReadRegions(read_versions);
     if (client.last_error.ok()) co_return;
     co_await SleepFor(*executor_, milliseconds(500));
@@ -149,7 +152,7 @@ asio::awaitable<absl::StatusOr<std::vector<kvrpcpb::LockInfo>>> TxnClusterClient
 }
 
 Result TxnClusterClients::Check() const {
-  return CheckTxnHistory({.transactions = recorder_.transactions(), .versions = versions_});
+  return CheckTxnHistory({.transactions = recorder_.transactions(), .versions = versions_.All()});
 }
 
 std::exception_ptr TxnClusterClients::exception() const {

@@ -47,6 +47,7 @@ class TxnClusterClients final : public WorldClients {
 
   // Returns how many transactions have succeeded.
   size_t successes() const;
+  bool has_collected_garbage() const { return stores_.deleted().size() > 0; }
 
  private:
   // A client makes progress if this many of its transactions succeed.
@@ -86,7 +87,7 @@ class TxnClusterClients final : public WorldClients {
   Executor* executor_ = nullptr;
   std::vector<std::unique_ptr<Client>> clients_;
   TxnRecorder recorder_;
-  std::vector<check::CommittedVersion> versions_;
+  VersionArchive versions_;
 };
 
 }  // namespace tinykv::grading

@@ -23,6 +23,10 @@ class TxnClusterStores::Service final : public StoreService, public Storage {
 
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet writes) override {
     const kvrpcpb::Context kept = context;  // `context` is valid only until the first wait.
+    if (DeletesVersions(writes)) {
+      TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await Reader(kept));
+      TKV_CO_RETURN_IF_ERROR(owner_.deleted_.Add(*reader).status());
+    }
     Random& random = owner_.random_;
     if (owner_.may_hold_ && random.Percent(owner_.options_.held_percent)) {
       owner_.MoveLeader(kept.region_id(), store_.id(), false);
@@ -41,6 +45,18 @@ class TxnClusterStores::Service final : public StoreService, public Storage {
   txn::TxnHandlers& handlers() { return handlers_; }
 
  private:
+  static bool DeletesVersions(const WriteSet& writes) {
+    return std::any_of(writes.modifies().begin(), writes.modifies().end(), [](const auto& modify) {
+      return modify.column_family == ColumnFamily::kWrite && modify.type == Modify::Type::kDelete;
+    });
+  }
+
+  asio::awaitable<absl::StatusOr<uint64_t>> SafePoint() {
+    const uint64_t safe_point = owner_.safe_point_;
+    co_await SleepFor(store_.requests(), owner_.Delay());
+    co_return safe_point;
+  }
+
   // Returns the commit timestamp of a transaction that commits in one phase.
   asio::awaitable<absl::StatusOr<uint64_t>> NewTimestamp() {
     co_await SleepFor(store_.requests(), owner_.Delay());
@@ -52,8 +68,11 @@ class TxnClusterStores::Service final : public StoreService, public Storage {
 
   TxnClusterStores& owner_;
   StoreProcess& store_;
-  txn::TxnHandlers handlers_{
-      *this, store_.requests(), {}, {.new_timestamp = [this] { return NewTimestamp(); }}};
+  txn::TxnHandlers handlers_{*this,
+                             store_.requests(),
+                             {},
+                             {.new_timestamp = [this] { return NewTimestamp(); },
+                              .safe_point = [this] { return SafePoint(); }}};
 };
 
 std::unique_ptr<StoreService> TxnClusterStores::NewService(StoreProcess& store) {

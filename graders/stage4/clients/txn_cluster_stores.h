@@ -6,6 +6,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -18,6 +19,7 @@
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "graders/cluster/world_clients.h"
+#include "graders/stage4/clients/read_versions.h"
 #include "graders/stage4/clients/txn_stores.h"
 
 namespace tinykv::grading {
@@ -42,6 +44,8 @@ class TxnClusterStores final : public TxnStores {
   std::unique_ptr<StoreService> NewService(StoreProcess& store);
   void HoldNoMoreWrites() { may_hold_ = false; }
   Duration SinceLastRequest() const { return clock_->Now() - last_request_; }
+  // Returns at least the versions that garbage collection has deleted.
+  const VersionArchive& deleted() const { return deleted_; }
 
   // Calls `read` with a reader for each region, in the order of their keys. Errors: those of the
   // leaders and of `read`; kUnavailable if a region has no leader.
@@ -50,6 +54,9 @@ class TxnClusterStores final : public TxnStores {
 
   asio::awaitable<TxnResponse> Handle(uint64_t store, TxnRequest request) override;
   uint64_t NewTimestamp() override;
+  uint64_t SafePoint(uint64_t minimum) override {
+    return safe_point_ = std::max(safe_point_, minimum);
+  }
   asio::awaitable<void> FindRegion(const Aim& aim, RegionRoutes& routes) override;
   // Does nothing, because RegionsWorld changes the regions.
   void ChangeRegion(const std::string&, Random&) override {}
@@ -76,6 +83,8 @@ class TxnClusterStores final : public TxnStores {
   Executor* executor_ = nullptr;
   const Clock* clock_ = nullptr;
   uint64_t last_timestamp_ = 0;
+  uint64_t safe_point_ = 0;
+  VersionArchive deleted_;
   Duration last_request_ = {};
   bool may_hold_ = true;
 };

@@ -1,5 +1,5 @@
 // These tests run transactions on simulated clusters of whole stores, whose regions split, move and
-// change their leaders, while stores crash and messages get lost.
+// change their leaders, while stores crash, messages get lost and old versions are deleted.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -58,6 +58,7 @@ TEST_F(TxnClusterTest, KeepsSnapshotIsolationWhileASchedulerMovesRegions) {
 TEST_F(TxnClusterTest, ManyTransactionsSucceedWhileRegionsChange) {
   size_t successes = 0;
   uint64_t changes = 0;
+  uint64_t collections = 0;
   const uint64_t seeds = TestSeeds(10);
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const TxnClusterClients* clients = nullptr;
@@ -71,9 +72,11 @@ TEST_F(TxnClusterTest, ManyTransactionsSucceedWhileRegionsChange) {
     ASSERT_FALSE(result.has_value()) << "seed " << seed << ": " << TextOfResult(result);
     successes += clients->successes();
     changes += world.changes();
+    if (clients->has_collected_garbage()) ++collections;
   }
   EXPECT_GT(successes, 50 * seeds);
   EXPECT_GT(changes, 5 * seeds);
+  EXPECT_GT(collections, seeds / 4);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ class TxnStores {
   virtual uint64_t NewTimestamp() = 0;
 
   // Returns the safe point. If it is below `minimum`, first raises it.
-  virtual uint64_t SafePoint(uint64_t minimum) { return minimum; }
+  virtual uint64_t SafePoint(uint64_t minimum) = 0;
 
   // Adds the region that `aim` needs to `routes`, if a store knows it.
   virtual asio::awaitable<void> FindRegion(const Aim& aim, RegionRoutes& routes) = 0;

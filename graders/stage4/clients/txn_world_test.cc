@@ -80,5 +80,28 @@ TEST(TxnClients, GiveUpSoonIfTheyWaitForEachOther) {
   EXPECT_LT(longest, milliseconds(1000));
 }
 
+// Other clients may choose any ttl, and die before they lock the primary key.
+TEST(TxnClients, CollectGarbageWhateverLocksAreLeft) {
+  SimStore store({.seed = 1});
+  ASSERT_TRUE(store.Start().ok());
+  SimTxnServer server(store.storage(), store.executor(), store.clock(), {}, Random(1));
+  SimTxnLink link(server, store.executor(), store.clock(), {}, TxnWorkloadBounds(), Random(1));
+  Database database(link, store.clock(), store.executor(), {});
+  const std::string key = "b";
+  for (const auto& [primary, ttl] : {std::pair("a", uint64_t{0}), std::pair("b", ~uint64_t{0})}) {
+    kvrpcpb::PrewriteRequest request;
+    request.set_start_version(server.NewTimestamp());
+    request.set_primary_lock(primary);
+    request.set_lock_ttl(ttl);
+    request.add_mutations()->set_key(key);
+    ASSERT_TRUE(store.RunToEnd(link.Call(KeySpan(key), request))->value().errors().empty());
+    EXPECT_EQ(*store.RunToEnd(database.CollectGarbage(server.NewTimestamp())), absl::OkStatus());
+    EXPECT_EQ(store.RunToEnd(database.ReadAt(server.NewTimestamp()).Get(key))->value(),
+              std::nullopt);
+  }
+  while (store.RunOne()) {
+  }
+}
+
 }  // namespace
 }  // namespace tinykv::grading

@@ -11,6 +11,8 @@ namespace {
 // With more peers, each write would wait for too many stores.
 constexpr uint32_t kReplicasMax = 9;
 
+constexpr size_t kHoldsMax = 1000;
+
 }  // namespace
 
 Answer<schedulerpb::IsBootstrappedResponse> IsBootstrapped(
@@ -66,11 +68,22 @@ Answer<schedulerpb::GetGCSafePointResponse> GetGCSafePoint(
 
 Answer<schedulerpb::UpdateGCSafePointResponse> UpdateGCSafePoint(
     Leadership& leadership, const schedulerpb::UpdateGCSafePointRequest& request) {
+  Records& records = leadership.records();
+  Holds& holds = records.holds;
+  const schedulerpb::SafePointHold& hold = request.hold();
+  if (request.has_hold() && hold.timestamp() >= records.safe_point) {
+    if (holds.size() >= kHoldsMax && !holds.contains(hold.timestamp())) {
+      co_return ResourceExhausted(kHoldsMax, " readers already hold old versions; try again later");
+    }
+    holds[hold.timestamp()] = std::max(holds[hold.timestamp()], hold.until());
+  }
+  uint64_t wanted = request.safe_point();
+  std::erase_if(holds, [wanted](const auto& held) { return held.second < wanted; });
+  if (!holds.empty()) wanted = std::min(wanted, holds.begin()->first);
+  const uint64_t safe_point = records.safe_point = std::max(records.safe_point, wanted);
   // Save the safe point even if it stays the same. Another request may still be saving it.
-  uint64_t& latest = leadership.records().safe_point;
-  latest = std::max(latest, request.safe_point());
-  const uint64_t safe_point = latest;
   WriteSet writes;
+  SaveHolds(holds, writes);
   SaveNumber(kSafePointKey, safe_point, writes);
   TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(writes)));
   schedulerpb::UpdateGCSafePointResponse response;

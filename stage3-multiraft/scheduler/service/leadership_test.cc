@@ -89,6 +89,25 @@ TEST_F(LeadershipTest, LoadsWhatTheLastLeaderWasStillWriting) {
   EXPECT_EQ((*leadership)->records().safe_point, 70u);
 }
 
+TEST_F(LeadershipTest, KeepsTheHoldsOfTheLastLeaderUntilTheyEnd) {
+  const auto update = [this](uint64_t safe_point, uint64_t held = 0, uint64_t until = 0) {
+    schedulerpb::UpdateGCSafePointRequest request;
+    request.set_safe_point(safe_point);
+    if (held != 0) request.mutable_hold()->set_timestamp(held);
+    if (held != 0) request.mutable_hold()->set_until(until);
+    return Start(UpdateGCSafePoint(*leadership_, request)).get().value().new_safe_point();
+  };
+  update(0, /*held=*/10, /*until=*/50);
+  update(0, /*held=*/20, /*until=*/70);
+  update(0, /*held=*/20, /*until=*/30);  // This request is late.
+  leadership_->End();
+  leadership_ = Begin().get().value();
+  EXPECT_EQ(update(50), 10u);
+  EXPECT_EQ(update(51), 20u);
+  EXPECT_EQ(update(0, /*held=*/19, /*until=*/99), 20u);  // This data may be gone.
+  EXPECT_EQ(update(71), 71u);
+}
+
 TEST_F(LeadershipTest, GivesNoTimestampBeforeItsBoundIsSaved) {
   clock_.Advance(milliseconds(2500));  // The bound is only 500 ms away.
   storage_.Hold();

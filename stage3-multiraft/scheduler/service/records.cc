@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "common/base/status.h"
+#include "proto/schedulerpb.pb.h"
 
 namespace tinykv::scheduler {
 namespace {
@@ -15,6 +16,15 @@ constexpr char kStoreEnd[] = "store0";  // In ASCII, '0' follows '/'.
 
 absl::Status DamagedRecord(std::string_view key) {
   return DataLoss("the scheduler's record ", Quote(key), " is damaged");
+}
+
+absl::StatusOr<Holds> LoadHolds(StorageReader& reader) {
+  TKV_ASSIGN_OR_RETURN(const auto bytes, reader.Get(kRecordFamily, kHoldsKey));
+  schedulerpb::SafePointHolds saved;
+  if (bytes && !saved.ParseFromString(*bytes)) return DamagedRecord(kHoldsKey);
+  Holds holds;
+  for (const auto& hold : saved.holds()) holds[hold.timestamp()] = hold.until();
+  return holds;
 }
 
 }  // namespace
@@ -41,6 +51,7 @@ absl::StatusOr<Records> LoadRecords(StorageReader& reader) {
   TKV_ASSIGN_OR_RETURN(records.replicas, LoadNumber(reader, kReplicasKey));
   TKV_ASSIGN_OR_RETURN(records.id_bound, LoadNumber(reader, kIdBoundKey));
   TKV_ASSIGN_OR_RETURN(records.safe_point, LoadNumber(reader, kSafePointKey));
+  TKV_ASSIGN_OR_RETURN(records.holds, LoadHolds(reader));
   TKV_ASSIGN_OR_RETURN(const uint64_t timestamp_bound, LoadNumber(reader, kTimestampBoundKey));
   records.timestamp_bound_ms = static_cast<int64_t>(timestamp_bound);
   return records;
@@ -48,6 +59,16 @@ absl::StatusOr<Records> LoadRecords(StorageReader& reader) {
 
 void SaveNumber(std::string_view key, uint64_t number, WriteSet& writes) {
   writes.Put(kRecordFamily, std::string(key), std::to_string(number));
+}
+
+void SaveHolds(const Holds& holds, WriteSet& writes) {
+  schedulerpb::SafePointHolds saved;
+  for (const auto& [timestamp, until] : holds) {
+    schedulerpb::SafePointHold& hold = *saved.add_holds();
+    hold.set_timestamp(timestamp);
+    hold.set_until(until);
+  }
+  writes.Put(kRecordFamily, kHoldsKey, saved.SerializeAsString());
 }
 
 void SaveStore(const metapb::Store& store, WriteSet& writes) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string_view>
 #include <vector>
 
@@ -22,6 +23,10 @@ inline constexpr char kReplicasKey[] = "replicas";
 inline constexpr char kTimestampBoundKey[] = "timestamp_bound_ms";
 inline constexpr char kIdBoundKey[] = "id_bound";
 inline constexpr char kSafePointKey[] = "safe_point";
+inline constexpr char kHoldsKey[] = "safe_point_holds";
+
+// Holds maps the timestamp of each schedulerpb::SafePointHold to its end.
+using Holds = std::map<uint64_t, uint64_t>;
 
 struct Records {
   // The store that has created the first region, or 0 if the cluster is not bootstrapped.
@@ -31,6 +36,7 @@ struct Records {
   int64_t timestamp_bound_ms = 0;  // see TimestampWindow
   uint64_t id_bound = 0;           // see IdRange
   uint64_t safe_point = 0;         // see UpdateGCSafePoint
+  Holds holds = {};
 };
 
 // Errors: kDataLoss if a record is damaged; those of the reader.
@@ -40,6 +46,7 @@ absl::StatusOr<uint64_t> LoadNumber(StorageReader& reader, std::string_view key)
 
 // These functions add a record to `writes`, or replace it.
 void SaveNumber(std::string_view key, uint64_t number, WriteSet& writes);
+void SaveHolds(const Holds& holds, WriteSet& writes);
 void SaveStore(const metapb::Store& store, WriteSet& writes);
 
 }  // namespace tinykv::scheduler

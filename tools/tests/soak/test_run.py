@@ -83,19 +83,35 @@ def samples(memory_mib: list[float], store: int = 1, **more) -> list[Sample]:
 class VerdictTest(unittest.TestCase):
     def test_memory_may_go_up_and_down(self) -> None:
         series = [20.0] * 10 + [100.0, 140.0] * 15
-        verdict = verdicts.memory_flat(samples(series), 10.0 * len(series), "store")
+        verdict = verdicts.flat("memory", samples(series), 10.0 * len(series), "store")
         self.assertTrue(verdict.passed, verdict)
 
     def test_memory_must_not_grow(self) -> None:
         grows = samples([50.0 + 5 * i for i in range(40)], 1)
-        self.assertFalse(verdicts.memory_flat(grows, 400.0, "store").passed)
+        self.assertFalse(verdicts.flat("memory", grows, 400.0, "store").passed)
         both = grows + samples([50.0] * 40, 2)
-        self.assertFalse(verdicts.memory_flat(both, 400.0, "store").passed)
-        self.assertTrue(verdicts.memory_flat(both, 400.0, "scheduler").passed)
+        self.assertFalse(verdicts.flat("memory", both, 400.0, "store").passed)
+        self.assertTrue(verdicts.flat("memory", both, 400.0, "scheduler").passed)
 
     def test_memory_may_move_to_another_store(self) -> None:
         both = samples([50.0] * 20 + [150.0] * 20, 1) + samples([150.0] * 20 + [50.0] * 20, 2)
-        self.assertTrue(verdicts.memory_flat(both, 400.0, "store").passed)
+        self.assertTrue(verdicts.flat("memory", both, 400.0, "store").passed)
+
+    def test_disk_usage_must_not_grow(self) -> None:
+        same = samples([50.0] * 40, disk=20 * MIB)
+        self.assertTrue(verdicts.flat("disk", same, 400.0, "store").passed)
+        grows = same[:30] + samples([50.0] * 40, disk=40 * MIB)[30:]
+        self.assertFalse(verdicts.flat("disk", grows, 400.0, "store").passed)
+
+    def test_a_version_must_go_soon_after_it_was_replaced(self) -> None:
+        def passes(*seconds: int) -> bool:
+            times = [str(second * 1000 << verdicts.LOGICAL_BITS) for second in seconds]
+            puts = [{"record": "write", "kind": "put", "timestamp": time} for time in times]
+            return verdicts.collected([puts], now=1000.0, seconds_max=100.0).passed
+
+        self.assertTrue(passes(990, 950, 10))
+        self.assertFalse(passes(990, 850, 10))
+        self.assertFalse(verdicts.collected([[{"error": "no leader"}]], 1000.0, 100.0).passed)
 
     def test_the_worst_sample_must_respect_the_limit(self) -> None:
         bounds = Bounds(memory_bytes=100 * MIB, disk_bytes=7, log_entries=5)

@@ -19,6 +19,8 @@ SCHEDULERS = {2: (), 3: (1, 2, 3), 4: (1, 2, 3)}
 MEMTABLE_BYTES = 4 << 20
 BLOCK_CACHE_BYTES = 16 << 20
 LOG_ENTRIES_MAX = 2000
+# The load reads snapshots that are up to half as old (graders/soak/bank.cc).
+KEEP_VERSIONS_SECONDS = 60
 
 # The scheduler replaces the peers of a store that has been silent for this time. The servers accept
 # no shorter one.
@@ -83,6 +85,7 @@ class Plans:
             "--engine.block-cache-bytes": str(BLOCK_CACHE_BYTES),
             "--raft.log-entries-max": str(LOG_ENTRIES_MAX),
             "--raft.disk-reserve": str(disk.RESERVE_BYTES),
+            "--txn.keep-versions": f"{KEEP_VERSIONS_SECONDS}s",
             "--shutdown-patience": "5s",
             **flags,
         }

@@ -45,6 +45,11 @@ REST_SECONDS = 120
 CALM_SECONDS_MAX = 15.0  # The longest pause between two faults of a long run.
 HOLD_SECONDS_MAX = 12.0
 
+# In a shorter run, the engines have not yet compacted their first tables in the second quarter.
+STEADY_MINUTES = 30
+# A version is usually deleted within twice the time for which it is kept. Faults can delay this.
+VERSION_SECONDS_MAX = 4 * plans.KEEP_VERSIONS_SECONDS
+
 BOUNDS = Bounds(
     # This is for two engines with three memtables each, two caches (at most 8 MiB for the raft
     # engine), the Raft log, data that is being applied and sent, and gRPC with its threads.
@@ -351,7 +356,13 @@ def final_verdicts(arena: Arena, options: Options) -> list[Verdict]:
     # In a short run, all processes are young, and their memory grows while the caches fill.
     if options.minutes:
         for role in ("store", "scheduler") if arena.schedulers else ("store",):
-            found.append(verdicts.memory_flat(arena.samples, arena.now(), role))
+            found.append(verdicts.flat("memory", arena.samples, arena.now(), role))
+    if options.minutes >= STEADY_MINUTES:
+        found.append(verdicts.flat("disk", arena.samples, arena.now(), "store"))
+    if arena.ctl and options.stage >= TRANSACTIONS and arena.now() > VERSION_SECONDS_MAX:
+        keys = map(account_text, range(0, KEYS, KEYS // 50))
+        histories = [arena.ctl("mvcc", key, "--limit", "0") for key in keys]
+        found.append(verdicts.collected(histories, time.time(), VERSION_SECONDS_MAX))
     return found
 
 
