@@ -48,6 +48,7 @@ nav:
       - Two phases: stage4/commits.md
       - Locks of others: stage4/locks.md
       - The client: stage4/clients.md
+      - SQL next to the data: stage4/sql.md
 
 markdown_extensions:
   - fenced_code

@@ -26,7 +26,7 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(stage2)  # the tasks of parts 2a, 2b and 2c
   add_subdirectory(stage3)
   add_subdirectory(stage4)  # the tasks of parts 4a to 4d
-  add_subdirectory(sql)     # tests of the coprocessor
+  add_subdirectory(sql)     # the tasks of part 4e, and tests of SQL
 endif()
 if(TINYKV_WITH_GRPC)
   add_subdirectory(bench)   # load generators and comparisons

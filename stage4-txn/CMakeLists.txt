@@ -46,20 +46,18 @@ tinykv_library(stage4_coprocessor
   SOURCES
     coprocessor/aggregation.cc
     coprocessor/analysis.cc
-    coprocessor/column.cc
     coprocessor/coprocessor.cc
-    coprocessor/datum.cc
     coprocessor/expression.cc
     coprocessor/filter.cc
     coprocessor/functions.cc
     coprocessor/histogram.cc
-    coprocessor/limit.cc
+    coprocessor/pipeline.cc
+    coprocessor/producers.cc
     coprocessor/query.cc
     coprocessor/result.cc
-    coprocessor/row_format.cc
     coprocessor/row_source.cc
     coprocessor/top_n.cc
-  DEPENDS stage4_txn)
+  DEPENDS common_sql stage4_txn)
 
 # stage4-server is the server program.
 tinykv_library(stage4_program

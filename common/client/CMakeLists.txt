@@ -45,13 +45,15 @@ tinykv_library(common_ctl
     ctl/scheduler_arguments.cc
     ctl/scheduler_commands.cc
     ctl/session.cc
+    ctl/sql_commands.cc
+    ctl/sql_schema.cc
     ctl/store_commands.cc
     ctl/table.cc
     ctl/text_format.cc
     ctl/time_text.cc
     ctl/transfer_commands.cc
     ctl/txn_session.cc
-  DEPENDS common_client common_txn nlohmann_json::nlohmann_json PkgConfig::LIBEDIT)
+  DEPENDS common_client common_sql common_txn nlohmann_json::nlohmann_json PkgConfig::LIBEDIT)
 
 tinykv_program(tinykv-ctl SOURCES ctl/main.cc DEPENDS common_ctl)
 

@@ -1,4 +1,16 @@
-# These tests compare the coprocessor with a simple model, which computes one row after the other.
+# sql_model writes rows and plans as a SQL server does, and computes queries row by row.
+tinykv_library(sql_model
+  SOURCES
+    plan_model.cc
+    random_expression.cc
+    random_plan.cc
+    row_model.cc
+    simple_query.cc
+    sql_format.cc
+    sql_table.cc
+  DEPENDS common_base tinykv_proto)
+
+# These tests compare the coprocessor with the model.
 tinykv_test(sql_test
   SOURCES
     analysis_test.cc
@@ -6,14 +18,24 @@ tinykv_test(sql_test
     expression_test.cc
     format_test.cc
     lock_test.cc
-    plan_model.cc
     query_test.cc
-    random_expression.cc
-    random_plan.cc
-    row_model.cc
-    simple_query.cc
-    sql_format.cc
     sql_store.cc
-    sql_table.cc
-  DEPENDS sim_store stage4_coprocessor
+  DEPENDS sim_store sql_model stage4_coprocessor
   LABELS stage4)
+
+# grade-4e runs the tasks of part 4e.
+tinykv_program(grade-4e
+  SOURCES tasks/main_4e.cc tasks/memory_task.cc tasks/query_tasks.cc tasks/shop_query.cc
+  DEPENDS grader_task sql_model stage4_coprocessor)
+tinykv_only_on_request(grade-4e)
+
+# These tests use real servers as a SQL server does.
+tinykv_test(sql_driver_test
+  SOURCES driver/sql_driver.cc driver/sql_driver_test.cc driver/sql_link.cc driver/sql_txn.cc
+  DEPENDS child_process common_client common_toy_store sql_model
+  LABELS server)
+target_compile_definitions(sql_driver_test
+  PRIVATE
+    TINYKV_CTL="$<TARGET_FILE:tinykv-ctl>"
+    TINYKV_STORE_SERVER="$<TARGET_FILE:stage4-server>")
+add_dependencies(sql_driver_test stage4-server tinykv-ctl tinyscheduler-server)

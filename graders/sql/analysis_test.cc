@@ -8,7 +8,7 @@
 
 #include "common/base/strings.h"
 #include "graders/cluster/test_seeds.h"
-#include "graders/sql/simple_query.h"
+#include "graders/sql/sql_store.h"
 
 namespace tinykv::grading {
 namespace {
@@ -42,7 +42,7 @@ coprocessor::Request AnalyzeRequest(const tipb::AnalyzeReq& analyze, std::string
   return request;
 }
 
-// TableStore has a random table whose newest version is the one at kNow.
+// TableStore has a random table whose newest version is the one at kQueryTime.
 struct TableStore {
   explicit TableStore(uint64_t seed) : random(seed), table(RandomTable(random)) {
     for (const auto& [key, entry] : EntriesOf(table, nullptr)) store.Put(key, entry.bytes);

@@ -8,7 +8,7 @@
 
 #include "graders/sql/random_expression.h"
 #include "graders/sql/random_plan.h"
-#include "graders/sql/simple_query.h"
+#include "graders/sql/sql_store.h"
 
 namespace tinykv::grading {
 namespace {
@@ -143,6 +143,15 @@ TEST_F(SqlErrorTest, TooManyGroupsAreRefused) {
   EXPECT_EQ(status_of(plan), absl::StatusCode::kResourceExhausted);
 }
 
+// A small request can ask for a huge result.
+TEST_F(SqlErrorTest, AHugeResultIsRefused) {
+  tipb::ColumnInfo large = ColumnOf(9, 15);
+  large.set_default_val(ResultForm(std::string(1 << 20, 'x')));
+  for (int64_t handle = 3; handle < 600; ++handle) Add(handle, {{1, handle}});
+  EXPECT_EQ(store_.Ask(RequestOf(PlanOfTable({large}))).status().code(),
+            absl::StatusCode::kResourceExhausted);
+}
+
 // Nothing can be sorted by a value that is not a number.
 TEST_F(SqlErrorTest, ARowWithNaNIsDamaged) {
   Add(3, {{2, BigEndian(uint64_t{0xfff8} << 48)}});
@@ -168,7 +177,7 @@ TEST_F(SqlErrorTest, DamagedBytesCauseNoCrash) {
     store.Write(table, random);
     const auto rows = EntriesOf(table, nullptr);
     for (int i = 0; i < 40; ++i) {
-      coprocessor::Request request = RandomQuery(table, SqlStore::kNow, random);
+      coprocessor::Request request = RandomQuery(table, kQueryTime, random);
       if (i < 30) request.set_data(damage(request.data(), random));
       if (store.Ask(request).ok()) ++answers;
       if (i < 30 || rows.empty()) continue;

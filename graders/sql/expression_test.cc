@@ -7,7 +7,7 @@
 #include <string>
 
 #include "graders/sql/random_expression.h"
-#include "graders/sql/simple_query.h"
+#include "graders/sql/sql_store.h"
 
 namespace tinykv::grading {
 namespace {

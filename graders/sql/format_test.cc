@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "graders/sql/simple_query.h"
+#include "graders/sql/sql_store.h"
 
 namespace tinykv::grading {
 namespace {

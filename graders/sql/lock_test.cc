@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "graders/sql/simple_query.h"
+#include "graders/sql/sql_store.h"
 
 namespace tinykv::grading {
 namespace {
@@ -23,9 +23,11 @@ class SqlLockTest : public testing::Test {
   }
 
   // Returns the answer for the rows with handles from `first` to `last`.
-  std::string Read(int64_t first, int64_t last, bool is_descending = false) {
+  std::string Read(int64_t first, int64_t last, bool is_descending = false, uint64_t limit = 9999) {
     tipb::DAGRequest plan = PlanOfTable({ColumnOf(1, 8)});
     plan.mutable_executors(0)->mutable_tbl_scan()->set_desc(is_descending);
+    plan.add_executors()->set_tp(tipb::TypeLimit);
+    plan.mutable_executors(1)->mutable_limit()->set_limit(limit);
     return ResultOf(store_, RequestOf(plan, {{RowKey(1, first), RowKey(1, last + 1)}}));
   }
 
@@ -41,6 +43,20 @@ TEST_F(SqlLockTest, StopsReadsOfItsKey) {
   EXPECT_EQ(Read(2, 2), kLocked);  // a single key
   EXPECT_EQ(Read(1, 1), ResultForm(int64_t{1}));
   EXPECT_EQ(Read(3, 9), ResultForm(int64_t{3}));
+}
+
+TEST_F(SqlLockTest, StopsAQueryWithALimitOnlyIfItNeedsTheRow) {
+  Lock(RowKey(1, 2), txn::RecordKind::kDelete, 50);
+  EXPECT_EQ(Read(1, 3, false, /*limit=*/1), ResultForm(int64_t{1}));
+  EXPECT_EQ(Read(1, 3, true, /*limit=*/1), ResultForm(int64_t{3}));
+  EXPECT_EQ(Read(1, 3, false, /*limit=*/2), kLocked);
+  EXPECT_EQ(Read(1, 3, true, /*limit=*/2), kLocked);
+}
+
+TEST_F(SqlLockTest, StopsAQueryAfterItsFirstBatch) {
+  for (int64_t handle = 4; handle < 3000; ++handle) store_.Put(RowKey(1, handle), RowOf(handle));
+  Lock(RowKey(1, 1500), txn::RecordKind::kPut, 50);
+  EXPECT_EQ(Read(1, 3000, false, /*limit=*/1600), "locked: " + Escape(RowKey(1, 1500)));
 }
 
 TEST_F(SqlLockTest, OfANewRowStopsReadsToo) {
@@ -60,7 +76,7 @@ TEST_F(SqlLockTest, StopsReadsOfAUniqueIndexEntry) {
 }
 
 TEST_F(SqlLockTest, OfALaterTransactionOrWithoutAWriteDoesNotMatter) {
-  Lock(RowKey(1, 2), txn::RecordKind::kPut, SqlStore::kNow + 1);
+  Lock(RowKey(1, 2), txn::RecordKind::kPut, kQueryTime + 1);
   Lock(RowKey(1, 3), txn::RecordKind::kLock, 50);
   EXPECT_EQ(Read(2, 2), ResultForm(int64_t{2}));
   EXPECT_EQ(Read(3, 3), ResultForm(int64_t{3}));

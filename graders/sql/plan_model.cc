@@ -221,9 +221,12 @@ ExpectedResult PlanModel::Take() {
 }
 
 std::string TextOf(const std::vector<std::string>& rows) {
+  constexpr size_t kRowsMax = 10;
   std::string text;
-  for (const std::string& row : rows) text += Quote(row) + ' ';
-  return text;
+  for (size_t i = 0; i < std::min(rows.size(), kRowsMax); ++i) {
+    text += Concat(i == 0 ? "" : " ", RowText(ValuesOf(rows[i])));
+  }
+  return rows.empty() ? "no rows" : text + (rows.size() > kRowsMax ? " …" : "");
 }
 
 }  // namespace
@@ -241,8 +244,10 @@ std::optional<std::string> DifferenceOf(const ExpectedResult& expected, size_t w
   const int code = response.error().code();
   if (!expected.errors.empty() || code != 0) {
     if (expected.errors.contains(code) || expected.possible_errors.contains(code)) return {};
-    return Concat("the code of the error is ", code, " (", response.error().msg(), "), but ",
-                  expected.errors.empty() ? 0 : *expected.errors.begin(), " is right");
+    return Concat(
+        "the query ", code == 0 ? "succeeds" : "fails: " + response.error().msg(), ", but it must ",
+        expected.errors.empty() ? "succeed"
+                                : Concat("fail with MySQL's error ", *expected.errors.begin()));
   }
   const auto warnings = static_cast<uint64_t>(response.warning_count());
   if (warnings < expected.divisions_by_zero || warnings > expected.possible_divisions_by_zero) {
@@ -251,7 +256,8 @@ std::optional<std::string> DifferenceOf(const ExpectedResult& expected, size_t w
   }
   std::vector<std::string> rows = RowsOf(response, width);
   if (rows.size() != expected.rows) {
-    return Concat("there are ", rows.size(), " rows, but ", expected.rows, " are right");
+    return Concat("the result must have ", Counted(expected.rows, "row"), ", but has ",
+                  TextOf(rows));
   }
   auto at = rows.begin();
   for (std::vector<std::string> group : expected.groups) {
@@ -259,8 +265,9 @@ std::optional<std::string> DifferenceOf(const ExpectedResult& expected, size_t w
     std::sort(at, end);
     std::sort(group.begin(), group.end());
     if (!std::includes(group.begin(), group.end(), at, end)) {
-      return Concat("row ", at - rows.begin(), " and the next ones are wrong: ", TextOf({at, end}),
-                    "\ninstead of: ", TextOf(group));
+      return Concat("from row ", at - rows.begin() + 1, " on, the result has ", TextOf({at, end}),
+                    ", but must have ", end - at < std::ssize(group) ? "some of " : "",
+                    TextOf(group));
     }
     at = end;
   }

@@ -9,7 +9,7 @@
 #include "graders/sql/plan_model.h"
 #include "graders/sql/random_expression.h"
 #include "graders/sql/random_plan.h"
-#include "graders/sql/simple_query.h"
+#include "graders/sql/sql_store.h"
 
 namespace tinykv::grading {
 namespace {
@@ -36,7 +36,7 @@ TEST(Query, HasTheResultOfASimpleModel) {
     SqlStore store(seed);
     store.Write(table, random);
     for (int i = 0; i < kQueriesPerTable; ++i) {
-      const coprocessor::Request request = RandomQuery(table, SqlStore::kNow, random);
+      const coprocessor::Request request = RandomQuery(table, kQueryTime, random);
       const std::string text = Concat("seed ", seed, ", query ", i, ": ", ToText(request));
       const auto response = store.Ask(request);
       ASSERT_TRUE(response.ok()) << response.status() << '\n' << text;

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "common/base/strings.h"
-
 namespace tinykv::grading {
 namespace {
 
@@ -49,7 +47,7 @@ void AddCondition(const tipb::Expr& condition, tipb::DAGRequest& plan) {
 coprocessor::Request RequestOf(const tipb::DAGRequest& plan, std::vector<SqlRange> ranges) {
   coprocessor::Request request;
   request.set_tp(103);
-  request.set_start_ts(SqlStore::kNow);
+  request.set_start_ts(kQueryTime);
   request.set_data(plan.SerializeAsString());
   if (ranges.empty()) {
     const bool is_index = plan.executors_size() > 0 && plan.executors(0).has_idx_scan();
@@ -62,18 +60,6 @@ coprocessor::Request RequestOf(const tipb::DAGRequest& plan, std::vector<SqlRang
     added.set_end(std::move(range.end));
   }
   return request;
-}
-
-std::string ResultOf(SqlStore& store, const coprocessor::Request& request) {
-  const auto response = store.Ask(request);
-  if (!response.ok()) return response.status().ToString();
-  if (response->has_locked()) return Concat("locked: ", Escape(response->locked().key()));
-  tipb::SelectResponse result;
-  if (!result.ParseFromString(response->data())) return "malformed";
-  if (result.has_error()) return Concat("error ", result.error().code());
-  std::string rows;
-  for (const tipb::Chunk& chunk : result.chunks()) rows += chunk.rows_data();
-  return rows;
 }
 
 }  // namespace tinykv::grading

@@ -6,9 +6,16 @@
 #include <string>
 #include <vector>
 
-#include "graders/sql/sql_store.h"
+#include "graders/sql/sql_format.h"
+#include "proto/coprocessor.pb.h"
 
 namespace tinykv::grading {
+
+// The requests read at this timestamp.
+inline constexpr uint64_t kQueryTime = 100;
+
+// These are MySQL's numbers of some types.
+inline constexpr int32_t kDouble = 5, kBigint = 8, kVarchar = 15;
 
 tipb::ColumnInfo ColumnOf(int64_t id, int32_t mysql_type, int32_t flags = 0);
 
@@ -23,8 +30,5 @@ struct SqlRange {
 };
 // Returns a request that reads whole table 1 and its index, if there are no ranges.
 coprocessor::Request RequestOf(const tipb::DAGRequest& plan, std::vector<SqlRange> ranges = {});
-
-// Returns all rows of the result, or the error.
-std::string ResultOf(SqlStore& store, const coprocessor::Request& request);
 
 }  // namespace tinykv::grading

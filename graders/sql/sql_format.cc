@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <bit>
-#include <string_view>
+#include <optional>
+#include <sstream>
 
 #include "common/base/key_codec.h"
+#include "common/base/strings.h"
 
 namespace tinykv::grading {
 namespace {
@@ -61,25 +63,24 @@ size_t ReadVarint(std::string_view input, uint64_t& value) {
   return bytes;
 }
 
-// Returns the length of the first value in a result, or 0.
-size_t LengthOfFirst(std::string_view input) {
-  if (input.empty()) return 0;
-  uint64_t number = 0;
-  switch (input.front()) {
-    case 0:
-      return 1;
-    case 2: {
-      const size_t head = 1 + ReadVarint(input.substr(1), number);
-      return head + number / 2;
-    }
-    case 5:
-      return 9;
-    case 8:
-    case 9:
-      return 1 + ReadVarint(input.substr(1), number);
-    default:
-      return 0;
+// Removes the first value from a result. Returns nothing if the bytes are no value.
+std::optional<SqlValue> TakeValue(std::string_view& input) {
+  if (input.empty()) return std::nullopt;
+  const char flag = input.front();
+  input.remove_prefix(1);
+  uint64_t bits = 0;
+  if (flag == 0) return SqlValue();
+  if (flag == 5) {
+    if (!GetOrdered64(&input, &bits)) return std::nullopt;
+    return std::bit_cast<double>(bits >= kSign ? bits - kSign : ~bits);
   }
+  input.remove_prefix(ReadVarint(input, bits));
+  if (flag == 9) return bits;
+  if (flag == 8) return static_cast<int64_t>(bits % 2 == 0 ? bits / 2 : ~(bits / 2));
+  if (flag != 2 || bits / 2 > input.size()) return std::nullopt;
+  std::string text(input.substr(0, bits / 2));
+  input.remove_prefix(text.size());
+  return text;
 }
 
 }  // namespace
@@ -165,17 +166,33 @@ std::vector<std::string> RowsOf(const tipb::SelectResponse& response, size_t wid
   for (const tipb::Chunk& chunk : response.chunks()) {
     std::string_view input = chunk.rows_data();
     while (!input.empty()) {
-      size_t bytes = 0;
+      const std::string_view row = input;
       for (size_t i = 0; i < width; ++i) {
-        const size_t length = LengthOfFirst(input.substr(bytes));
-        if (length == 0 || length > input.size() - bytes) return {"damaged"};
-        bytes += length;
+        if (!TakeValue(input)) return {"damaged"};
       }
-      rows.emplace_back(input.substr(0, bytes));
-      input.remove_prefix(bytes);
+      rows.emplace_back(row.substr(0, row.size() - input.size()));
     }
   }
   return rows;
+}
+
+std::vector<SqlValue> ValuesOf(std::string_view row) {
+  std::vector<SqlValue> values;
+  while (auto value = TakeValue(row)) values.push_back(*std::move(value));
+  return values;
+}
+
+std::string RowText(const std::vector<SqlValue>& values) {
+  std::ostringstream out;
+  for (const SqlValue& value : values) {
+    if (out.tellp() > 0) out << ", ";
+    if (IsNull(value)) out << "NULL";
+    if (const auto* number = std::get_if<int64_t>(&value)) out << *number;
+    if (const auto* number = std::get_if<uint64_t>(&value)) out << *number << " unsigned";
+    if (const auto* real = std::get_if<double>(&value)) out << *real;
+    if (const auto* text = std::get_if<std::string>(&value)) out << Quote(*text);
+  }
+  return Concat('(', out.str(), ')');
 }
 
 }  // namespace tinykv::grading

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -47,5 +48,9 @@ std::string EncodeRow(const std::map<int64_t, SqlValue>& values);
 // Returns each row of a result, which has `width` columns. Returns a row with the text "damaged"
 // for bytes that are not a value.
 std::vector<std::string> RowsOf(const tipb::SelectResponse& response, size_t width);
+// Returns the values in one of these rows.
+std::vector<SqlValue> ValuesOf(std::string_view row);
+// Returns a text such as (1, "Oslo", NULL).
+std::string RowText(const std::vector<SqlValue>& values);
 
 }  // namespace tinykv::grading

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/strings.h"
 
 namespace tinykv::grading {
 namespace {
@@ -18,12 +19,12 @@ void AddVersion(const std::string& key, const std::optional<std::string>& value,
   writer.Commit(key, lock, start + 1);
 }
 
-// Adds what readers at kNow must ignore. All of it is damaged, so that they notice.
+// Adds what readers at kQueryTime must ignore. All of it is damaged, so that they notice.
 void AddOthers(const std::string& key, Random& random, txn::MvccWriter& writer) {
   if (random.OneIn(3)) AddVersion(key, std::string(random.OneIn(2) ? 5 : 300, 'o'), 1, writer);
   if (random.OneIn(6)) AddVersion(key, std::nullopt, 3, writer);
-  if (random.OneIn(6)) writer.RollBack(key, SqlStore::kNow - 1, std::nullopt);
-  if (random.OneIn(6)) AddVersion(key, "newer", SqlStore::kNow + 1, writer);
+  if (random.OneIn(6)) writer.RollBack(key, kQueryTime - 1, std::nullopt);
+  if (random.OneIn(6)) AddVersion(key, "newer", kQueryTime + 1, writer);
 }
 
 StandaloneStorage& StartedStorage(SimStore& store) {
@@ -75,6 +76,18 @@ absl::StatusOr<coprocessor::Response> SqlStore::Ask(const coprocessor::Request& 
   auto response = store_.RunToEnd(coprocessor_.Handle(request));
   TKV_CHECK(response.has_value());
   return *std::move(response);
+}
+
+std::string ResultOf(SqlStore& store, const coprocessor::Request& request) {
+  const auto response = store.Ask(request);
+  if (!response.ok()) return response.status().ToString();
+  if (response->has_locked()) return Concat("locked: ", Escape(response->locked().key()));
+  tipb::SelectResponse result;
+  if (!result.ParseFromString(response->data())) return "malformed";
+  if (result.has_error()) return Concat("error ", result.error().code());
+  std::string rows;
+  for (const tipb::Chunk& chunk : result.chunks()) rows += chunk.rows_data();
+  return rows;
 }
 
 }  // namespace tinykv::grading

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "graders/sql/simple_query.h"
 #include "graders/sql/sql_table.h"
 #include "graders/stage1/sim_store.h"
 #include "proto/coprocessor.pb.h"
@@ -16,13 +17,10 @@ namespace tinykv::grading {
 
 class SqlStore {
  public:
-  // The data is complete at this timestamp.
-  static constexpr uint64_t kNow = 100;
-
   explicit SqlStore(uint64_t seed = 1);
 
   // Writes a table and its indexes. There are also older and newer versions, deleted rows, and
-  // other tables. Reads at kNow must see none of them.
+  // other tables. Reads at kQueryTime must see none of them.
   void Write(const SqlTable& table, Random& random);
   // Writes a committed value.
   void Put(const std::string& key, const std::string& value);
@@ -36,5 +34,8 @@ class SqlStore {
   txn::TxnHandlers handlers_;
   sql::Coprocessor coprocessor_;
 };
+
+// Returns all rows of the result, or the error.
+std::string ResultOf(SqlStore& store, const coprocessor::Request& request);
 
 }  // namespace tinykv::grading

@@ -4,8 +4,8 @@
 
 #include "common/base/random.h"
 #include "common/base/status.h"
+#include "common/sql/datum.h"
 #include "proto/tipb.pb.h"
-#include "stage4-txn/coprocessor/datum.h"
 #include "stage4-txn/coprocessor/histogram.h"
 #include "stage4-txn/coprocessor/job.h"
 #include "stage4-txn/coprocessor/row_source.h"

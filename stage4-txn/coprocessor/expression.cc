@@ -10,9 +10,9 @@
 #include "absl/strings/cord.h"
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
-#include "stage4-txn/coprocessor/datum.h"
+#include "common/sql/datum.h"
+#include "common/sql/row_format.h"
 #include "stage4-txn/coprocessor/functions.h"
-#include "stage4-txn/coprocessor/row_format.h"
 
 namespace tinykv::sql {
 namespace {
@@ -210,6 +210,25 @@ absl::StatusOr<Column> Expression::Compute(const Batch& batch, const Rows& rows,
   }
   const Call& call = std::get<Call>(content_);
   return call.function->call(Arguments(call.arguments, batch, rows, evaluation), call.type);
+}
+
+absl::Status AddToSum(const Column& column, size_t row, Value& sum) {
+  if (column.type.kind != Kind::kInt) {
+    const double real =
+        column.type.kind == Kind::kReal ? column.reals[row] : RealOf(column.texts[row]);
+    const auto* old = std::get_if<double>(&sum);
+    sum = (old == nullptr ? 0 : *old) + real;
+    return absl::OkStatus();
+  }
+  const int64_t number = column.ints[row];
+  const auto* old = std::get_if<int64_t>(&sum);
+  int64_t total = 0;
+  const bool is_too_large = column.type.is_unsigned && number < 0;
+  if (is_too_large || __builtin_add_overflow(old == nullptr ? 0 : *old, number, &total)) {
+    return EvaluationError(kOutOfRangeCode, "BIGINT value is out of range in a sum");
+  }
+  sum = total;
+  return absl::OkStatus();
 }
 
 }  // namespace tinykv::sql

@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/sql/column.h"
 #include "proto/tipb.pb.h"
-#include "stage4-txn/coprocessor/column.h"
 
 namespace tinykv::sql {
 
@@ -68,5 +68,9 @@ bool IsTrue(const Column& column, size_t row);
 
 // Returns the number at the beginning of a text, or 0 if there is none.
 double RealOf(std::string_view text);
+
+// Adds a value to `sum`, which is NULL at first. The sum of integers is a signed integer, and other
+// sums are reals. REQUIRES: the value is not NULL. Errors: EvaluationError() after an overflow.
+absl::Status AddToSum(const Column& column, size_t row, Value& sum);
 
 }  // namespace tinykv::sql

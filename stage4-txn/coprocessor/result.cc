@@ -1,33 +1,48 @@
 #include "stage4-txn/coprocessor/result.h"
 
-#include "stage4-txn/coprocessor/datum.h"
+#include "common/base/status.h"
+#include "common/sql/datum.h"
 
 namespace tinykv::sql {
 namespace {
 
-constexpr size_t kRowsPerChunk = 1024;
+constexpr size_t kChunkBytes = 64 << 10;
+
+absl::Status ResultTooLarge() {
+  return ResourceExhausted("the result of one region has more than ", ResultWriter::kBytesMax >> 20,
+                           " MiB; select fewer rows or columns, or split the region");
+}
 
 }  // namespace
 
-void ResultWriter::Add(const Batch& batch, const Rows& rows) {
+absl::Status ResultWriter::Add(const Batch& batch, const Rows& rows) {
   for (const uint32_t row : rows) {
     std::string& out = NextRow();
-    for (const uint32_t offset : offsets_) AppendDatum(batch.columns[offset], row, out);
+    for (const uint32_t offset : offsets_) {
+      AppendDatum(batch.columns[offset], row, out);
+      if (full_chunks_bytes_ + out.size() > kBytesMax) return ResultTooLarge();
+    }
   }
+  return absl::OkStatus();
 }
 
-void ResultWriter::Add(const std::vector<Value>& row) {
+absl::Status ResultWriter::Add(const std::vector<Value>& row) {
   std::string& out = NextRow();
-  for (const uint32_t offset : offsets_) AppendDatum(row[offset], out);
+  for (const uint32_t offset : offsets_) {
+    if (offset >= row.size()) return Internal("a row of the result has too few values");
+    AppendDatum(row[offset], out);
+    if (full_chunks_bytes_ + out.size() > kBytesMax) return ResultTooLarge();
+  }
+  return absl::OkStatus();
 }
 
 std::string& ResultWriter::NextRow() {
-  if (response_.chunks().empty() || rows_in_chunk_ == kRowsPerChunk) {
-    response_.add_chunks();
-    rows_in_chunk_ = 0;
+  if (!response_.chunks().empty()) {
+    std::string& last = *response_.mutable_chunks()->rbegin()->mutable_rows_data();
+    if (last.size() < kChunkBytes) return last;
+    full_chunks_bytes_ += last.size();
   }
-  ++rows_in_chunk_;
-  return *response_.mutable_chunks(response_.chunks_size() - 1)->mutable_rows_data();
+  return *response_.add_chunks()->mutable_rows_data();
 }
 
 }  // namespace tinykv::sql

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "common/sql/column.h"
 #include "proto/tipb.pb.h"
-#include "stage4-txn/coprocessor/column.h"
 
 namespace tinykv::sql {
 
@@ -17,12 +17,16 @@ class ResultWriter {
  public:
   using Offsets = google::protobuf::RepeatedField<uint32_t>;
 
+  // The protocol has no pages, so one response contains the whole result of a region.
+  static constexpr size_t kBytesMax = 512 << 20;
+
   // The result has the values at these positions of each row. `offsets` must outlive the writer.
   explicit ResultWriter(const Offsets& offsets) : offsets_(offsets) {}
 
-  // Adds some rows of a batch, or a single row. REQUIRES: it has all offsets.
-  void Add(const Batch& batch, const Rows& rows);
-  void Add(const std::vector<Value>& row);
+  // Adds some rows of a batch, or a single row. REQUIRES: each row has a value at every offset.
+  // Errors: kResourceExhausted if the result has more than kBytesMax.
+  absl::Status Add(const Batch& batch, const Rows& rows);
+  absl::Status Add(const std::vector<Value>& row);
 
   tipb::SelectResponse Take() && { return std::move(response_); }
 
@@ -32,7 +36,7 @@ class ResultWriter {
 
   const Offsets& offsets_;
   tipb::SelectResponse response_;
-  size_t rows_in_chunk_ = 0;
+  size_t full_chunks_bytes_ = 0;  // the size of all chunks except the last one
 };
 
 }  // namespace tinykv::sql

@@ -31,7 +31,9 @@ RowSource::RowSource(StorageReader& reader, const Ranges& ranges, Options option
       rows_max_(std::min(options_.rows_first, Batch::kRowsMax)) {}
 
 absl::StatusOr<Batch> RowSource::Next() {
+  TKV_RETURN_IF_ERROR(CheckOpenRange());
   Batch batch = NewBatch(options_.columns);
+  std::string last_key;
   while (batch.rows < rows_max_ && batch.text_bytes < Batch::kTextBytesMax) {
     if (point_) {
       TKV_RETURN_IF_ERROR(ReadPoint(*std::exchange(point_, std::nullopt), batch));
@@ -45,10 +47,19 @@ absl::StatusOr<Batch> RowSource::Next() {
     }
     if (pair) {
       TKV_RETURN_IF_ERROR(Add(pair->key, std::move(pair->value), batch));
+      last_key = std::move(pair->key);
       continue;
     }
+    TKV_RETURN_IF_ERROR(CheckOpenRange());
     TKV_ASSIGN_OR_RETURN(const bool has_range, OpenRange());
     if (!has_range) break;
+  }
+  // A query with a limit may need no further batch, so look only at the keys that were read. The
+  // search in a whole table takes milliseconds after many commits.
+  if (unchecked_) {
+    TKV_RETURN_IF_ERROR(CheckLocks(options_.is_descending
+                                       ? txn::KeyRange{last_key, unchecked_->end}
+                                       : txn::KeyRange{unchecked_->start, last_key + '\0'}));
   }
   rows_max_ = std::min(2 * rows_max_, Batch::kRowsMax);
   return batch;
@@ -68,20 +79,27 @@ absl::StatusOr<bool> RowSource::OpenRange() {
     return true;
   }
   const txn::KeyRange keys = {.start = range.start(), .end = range.end()};
-  if (!options_.ignores_locks) {
-    TKV_ASSIGN_OR_RETURN(
-        const auto locks,
-        txn::MvccReader(reader_).GetLocks(keys, {.limit = 1}, [this](const txn::LockedKey& locked) {
-          return txn::BlocksRead(locked, options_.timestamp);
-        }));
-    if (!locks.empty()) return StopAt(txn::LockedError(locks.front()).locked());
-  }
+  if (!options_.ignores_locks) unchecked_ = keys;
   if (options_.is_descending) {
     reverse_scanner_ = std::make_unique<txn::ReverseScanner>(reader_, keys, options_.timestamp);
   } else {
     scanner_ = std::make_unique<txn::MvccScanner>(reader_, keys, options_.timestamp);
   }
   return true;
+}
+
+absl::Status RowSource::CheckOpenRange() {
+  return unchecked_ ? CheckLocks(*std::exchange(unchecked_, std::nullopt)) : absl::OkStatus();
+}
+
+absl::Status RowSource::CheckLocks(const txn::KeyRange& keys) {
+  TKV_ASSIGN_OR_RETURN(
+      const auto locks,
+      txn::MvccReader(reader_).GetLocks(keys, {.limit = 1}, [this](const txn::LockedKey& locked) {
+        return txn::BlocksRead(locked, options_.timestamp);
+      }));
+  if (!locks.empty()) return StopAt(txn::LockedError(locks.front()).locked());
+  return absl::OkStatus();
 }
 
 absl::Status RowSource::ReadPoint(const std::string& key, Batch& batch) {

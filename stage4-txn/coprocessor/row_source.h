@@ -12,9 +12,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/sql/row_format.h"
 #include "common/storage/storage.h"
 #include "proto/coprocessor.pb.h"
-#include "stage4-txn/coprocessor/row_format.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 
 namespace tinykv::sql {
@@ -46,8 +46,11 @@ class RowSource {
   const std::optional<kvrpcpb::LockInfo>& lock() const { return lock_; }
 
  private:
-  // Opens the next range, and checks its locks. Returns false if there is none.
+  // Opens the next range. Returns false if there is none.
   absl::StatusOr<bool> OpenRange();
+  // These functions fail if a lock blocks the read of the current range, or of `keys`.
+  absl::Status CheckOpenRange();
+  absl::Status CheckLocks(const txn::KeyRange& keys);
   absl::Status ReadPoint(const std::string& key, Batch& batch);
   absl::Status Add(std::string_view key, std::string value, Batch& batch) const;
   // Returns the error for a lock that stands in the way.
@@ -61,6 +64,7 @@ class RowSource {
   std::optional<std::string> point_;
   std::unique_ptr<txn::MvccScanner> scanner_;
   std::unique_ptr<txn::ReverseScanner> reverse_scanner_;
+  std::optional<txn::KeyRange> unchecked_;  // the current range, until all its locks are checked
   std::optional<kvrpcpb::LockInfo> lock_;
 };
 

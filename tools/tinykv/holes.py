@@ -25,7 +25,7 @@ LINES_MAX = 60
 MARK = re.compile(r"//\s*(?:>>>|<<<)|//.*\bSOLUTION\b")
 BEGIN = re.compile(r"(?P<indent> *)// >>> SOLUTION (?P<id>\S+): (?P<hint>\S.*)")
 END = re.compile(r"(?P<indent> *)// <<< SOLUTION")
-ID = re.compile(r"(?:[1-4][A-C]?|4D)-[a-z0-9]+(?:-[a-z0-9]+)*")
+ID = re.compile(r"(?:[1-4][A-C]?|4[DE])-[a-z0-9]+(?:-[a-z0-9]+)*")
 
 
 @dataclass(frozen=True)

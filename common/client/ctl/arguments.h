@@ -37,6 +37,8 @@ struct Arguments {
   std::string end;
   std::string file = "-";
   std::string backup_name;
+  std::string table;
+  std::string index;
   std::optional<std::string> column_family_name;  // only for raw keys
   uint64_t limit = 100;
   uint64_t region_id = 0;
@@ -72,7 +74,7 @@ void AddRegionCommands(CLI::App& app, Arguments& arguments);
 // Adds store, operator, scheduler and tso in the same way.
 void AddSchedulerCommands(CLI::App& app, Arguments& arguments);
 
-// Adds mvcc and locks in the same way.
+// Adds mvcc, locks and table in the same way.
 void AddRecordCommands(CLI::App& app, Arguments& arguments);
 
 // Adds a command. Parsing it sets `arguments.run` to `run`.

@@ -45,6 +45,16 @@ ExitCode RunMvcc(Session& session, const Arguments& arguments);
 //   {"key":"a","kind":"put","start":"4668…","ttl_ms":3000,"primary":"a","transaction":"running"}
 ExitCode RunLocks(Session& session, const Arguments& arguments);
 
+// ---- sql_commands.cc ----
+
+// Lists the tables of a SQL server, or shows the indexes, regions and rows of one table. With
+// --json, prints objects like these:
+//   {"table":"shop.orders","id":45,"columns":2,"indexes":1}
+//   {"index":"by_item","columns":["item"],"unique":false,"ready":true}
+//   {"region":2,"leader":1,"stores":[1,4,5],"contains":["index by_item","rows"]}
+//   {"key":"t\\x80…","values":{"id":1,"item":"pen"}}
+ExitCode RunTable(Session& session, const Arguments& arguments);
+
 // ---- transfer_commands.cc: whole files of keys and values (text_format.h) ----
 //
 // Load and dump end with a summary, as text on standard error, or as JSON on standard output:

@@ -45,6 +45,7 @@ constexpr char kFooter[] =
     "  tinykv-ctl store list\n"
     "  tinykv-ctl get hello --at 5m\n"
     "  tinykv-ctl locks --older 3s\n"
+    "  tinykv-ctl table shop.orders --limit 5\n"
     "\n"
     "Without --address it uses the cluster that ./tinykv up has started in this folder or a\n"
     "parent, or else 127.0.0.1:20160. For a cluster, the address of one running store is enough,\n"

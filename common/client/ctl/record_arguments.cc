@@ -31,6 +31,16 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments) {
       "  committed at, rolled back  the next reader removes the lock");
   AddMoment(*locks, "--older", "Show only transactions that began at this time or before",
             arguments);
+
+  CLI::App* table =
+      AddCommand(app, "table", "List the SQL tables, or show the indexes, regions and rows of one",
+                 arguments, &RunTable);
+  CLI::Option* name = table->add_option("NAME", arguments.table, "DATABASE.TABLE")->type_name("");
+  table->add_option("--index", arguments.index, "Show the entries of this index")
+      ->type_name("NAME")
+      ->needs(name);
+  AddLimit(*table, arguments);
+  AddMoment(*table, "--at", "Show the table as it was at this time", arguments);
 }
 
 }  // namespace tinykv::ctl

@@ -29,9 +29,10 @@ TEST(SplitLine, WantsQuotesClosed) {
 }
 
 TEST(ReplWords, AreAllCommands) {
-  EXPECT_EQ(ReplWords(), (Words{"backup", "cluster", "delete", "dump", "exit", "get", "help",
-                                "load", "locks", "mvcc", "operator", "put", "quit", "region",
-                                "scan", "scheduler", "store", "tso", "txn"}));
+  EXPECT_EQ(ReplWords(),
+            (Words{"backup", "cluster",   "delete", "dump",     "exit", "get",  "help",
+                   "load",   "locks",     "mvcc",   "operator", "put",  "quit", "region",
+                   "scan",   "scheduler", "store",  "table",    "tso",  "txn"}));
 }
 
 }  // namespace

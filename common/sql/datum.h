@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "stage4-txn/coprocessor/column.h"
+#include "common/sql/column.h"
 
 namespace tinykv::sql {
 

@@ -9,8 +9,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/sql/column.h"
 #include "proto/tipb.pb.h"
-#include "stage4-txn/coprocessor/column.h"
 
 namespace tinykv::sql {
 
@@ -26,8 +26,16 @@ struct ColumnInfo {
 };
 using ColumnInfos = std::vector<ColumnInfo>;
 
-// Errors: kInvalidArgument if the store does not support the type of a column, or if a default
-// value does not fit to it.
+// Return the bytes with which the keys of all rows, or of all entries of an index, begin.
+std::string RowPrefix(int64_t table);
+std::string IndexPrefix(int64_t table, int64_t index);
+
+// Converts MySQL's number of a type, and its flags. Errors: kInvalidArgument if it is not
+// supported.
+absl::StatusOr<ColumnType> ParseType(int32_t mysql_type, uint32_t mysql_flags);
+
+// Errors: those of ParseType(); kInvalidArgument if a default value does not have its column's
+// type.
 absl::StatusOr<ColumnInfos> ParseColumns(
     const google::protobuf::RepeatedPtrField<tipb::ColumnInfo>& columns);
 

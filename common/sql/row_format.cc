@@ -1,4 +1,4 @@
-#include "stage4-txn/coprocessor/row_format.h"
+#include "common/sql/row_format.h"
 
 #include <algorithm>
 #include <cmath>
@@ -8,7 +8,7 @@
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
-#include "stage4-txn/coprocessor/datum.h"
+#include "common/sql/datum.h"
 
 namespace tinykv::sql {
 namespace {
@@ -159,7 +159,21 @@ bool AddHandle(std::string_view key, Column& column) {
   return true;
 }
 
-// Returns the type for MySQL's number of a type, and its flags. Errors: those of ParseColumns().
+}  // namespace
+
+std::string RowPrefix(int64_t table) {
+  std::string key = "t";
+  PutOrdered64(&key, OrderedInt(table));
+  return key + "_r";
+}
+
+std::string IndexPrefix(int64_t table, int64_t index) {
+  std::string key = RowPrefix(table);
+  key.back() = 'i';
+  PutOrdered64(&key, OrderedInt(index));
+  return key;
+}
+
 absl::StatusOr<ColumnType> ParseType(int32_t mysql_type, uint32_t mysql_flags) {
   const bool is_unsigned = (mysql_flags & kUnsignedFlag) != 0;
   switch (mysql_type) {
@@ -189,8 +203,6 @@ absl::StatusOr<ColumnType> ParseType(int32_t mysql_type, uint32_t mysql_flags) {
                              mysql_type);
   }
 }
-
-}  // namespace
 
 absl::StatusOr<ColumnInfos> ParseColumns(
     const google::protobuf::RepeatedPtrField<tipb::ColumnInfo>& columns) {

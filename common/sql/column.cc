@@ -1,4 +1,4 @@
-#include "stage4-txn/coprocessor/column.h"
+#include "common/sql/column.h"
 
 namespace tinykv::sql {
 
@@ -10,6 +10,12 @@ int Compare(const Value& left, const Value& right) {
 size_t BytesOf(const Value& value) {
   const auto* text = std::get_if<std::string>(&value);
   return sizeof(Value) + (text == nullptr ? 0 : text->size());
+}
+
+size_t BytesOf(const std::vector<Value>& values) {
+  size_t bytes = 0;
+  for (const Value& value : values) bytes += BytesOf(value);
+  return bytes;
 }
 
 void Column::Resize(size_t rows) {

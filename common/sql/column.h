@@ -32,8 +32,9 @@ using Value = std::variant<std::monostate, int64_t, uint64_t, double, std::strin
 // REQUIRES: both values belong to the same column.
 int Compare(const Value& left, const Value& right);
 
-// Returns how much memory a value needs.
+// Returns how much memory the values need.
 size_t BytesOf(const Value& value);
+size_t BytesOf(const std::vector<Value>& values);
 
 struct Column {
   ColumnType type = {};

@@ -1,4 +1,4 @@
-#include "stage4-txn/coprocessor/datum.h"
+#include "common/sql/datum.h"
 
 #include <bit>
 #include <cmath>

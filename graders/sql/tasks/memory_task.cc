@@ -1,0 +1,59 @@
+// Task 4e-memory runs queries on a table that is larger than the memory of a query.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/status.h"
+#include "graders/sql/tasks/shop_query.h"
+#include "graders/sql/tasks/tasks.h"
+#include "graders/task/property.h"
+
+namespace tinykv::grading {
+namespace sql_memory {
+
+constexpr int64_t kRows = 1600;
+constexpr size_t kItemBytes = 64 << 10;
+
+// Each row has a new item, which is larger than all earlier ones.
+absl::Status Run(const ShopQuery& query) {
+  int64_t id = 0;
+  const auto next_batch = [&id]() -> std::vector<SqlRow> {
+    if (++id > kRows) return {};
+    return {{.values = {id, "a", Concat(10'000 + id, std::string(kItemBytes, 'x')), id, 1.5}}};
+  };
+  return RunQuery(query, next_batch).status();
+}
+
+Result Check() {
+  const std::string table = Concat("orders has ", kRows, " rows, each with a different item of ",
+                                   kItemBytes >> 10, " KiB. ");
+  const ShopQuery small[] = {{.functions = {{tipb::Max, "item"}}},
+                             {.order_by = {{"id", true}}, .limit = 3},
+                             {.order_by = {{"id", false}}, .limit = 3}};
+  for (const ShopQuery& query : small) {
+    const absl::Status status = Run(query);
+    if (status.ok()) continue;
+    return Wrong(Concat(table, TextOf(query),
+                        " needs to keep only a few of them, but fails: ", MessageOf(status)));
+  }
+  const ShopQuery large[] = {{.group_by = {"item"}},
+                             {.functions = {{tipb::Max, "item"}}, .group_by = {"id"}},
+                             {.order_by = {{"id"}}, .limit = uint64_t{1} << 60}};
+  for (const ShopQuery& query : large) {
+    const absl::Status status = Run(query);
+    if (absl::IsResourceExhausted(status)) continue;
+    return Wrong(Concat(
+        table, TextOf(query),
+        " needs more than Producer::kBytesMax. It must fail with kResourceExhausted, but returns ",
+        status.ToString()));
+  }
+  return std::nullopt;
+}
+
+}  // namespace sql_memory
+
+Task SqlMemory() {
+  return {.id = "4e-memory", .run = [](uint64_t) { return Guarded(sql_memory::Check); }};
+}
+
+}  // namespace tinykv::grading
