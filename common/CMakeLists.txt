@@ -43,7 +43,8 @@ tinykv_test(common_base_test
 if(TINYKV_WITH_GRPC)
   pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
   pkg_check_modules(TOMLPLUSPLUS REQUIRED IMPORTED_TARGET tomlplusplus)
-  pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
+  pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
+  pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET GLOBAL cpp-httplib)  # the HTTP client of all tests
 
   tinykv_library(common_metrics SOURCES base/metrics.cc DEPENDS common_base PkgConfig::PROMETHEUS)
   tinykv_library(common_config
@@ -74,8 +75,8 @@ if(TINYKV_WITH_GRPC)
       server/tinykv_service.cc
       transport/transfer_sender.cc
       transport/transport_counters.cc
-    DEPENDS common_storage common_config common_metrics tinykv_proto
-            PkgConfig::HTTPLIB)
+    DEPENDS common_storage common_config common_metrics tinykv_proto)
+  target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD)
 
   tinykv_test(common_server_test
     SOURCES
@@ -92,12 +93,12 @@ if(TINYKV_WITH_GRPC)
       storage/txn_records_test.cc
       transport/grpc_transport_test.cc
       transport/grpc_transport_transfer_test.cc
-    DEPENDS common_server LABELS common)
+    DEPENDS common_server PkgConfig::HTTPLIB LABELS common)
   target_compile_definitions(common_server_test
     PRIVATE TINYKV_EXAMPLE_CONFIG="${PROJECT_SOURCE_DIR}/docs/example-config.toml")
   # This test needs its own program, because fork() is safe only in a program without threads.
   tinykv_test(server_main_test SOURCES server/server_main_test.cc
-    DEPENDS common_server LABELS common)
+    DEPENDS common_server PkgConfig::HTTPLIB LABELS common)
 endif()
 
 # ---- client: the C++ client library and tinykv-ctl ------------------------------------------------

@@ -125,7 +125,6 @@ tinykv_test(region_report_test
   SOURCES server/region_report_test.cc DEPENDS stage2_program LABELS server)
 
 tinykv_server(stage2-server SOURCES server/main.cc DEPENDS stage2_program)
-pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 tinykv_test(stage2_program_test
   SOURCES server/stage2_program_test.cc server/wrong_input_test.cc
   DEPENDS stage2_program common_client PkgConfig::HTTPLIB

@@ -128,7 +128,6 @@ tinykv_embed(stage3_scheduler_program
     server/dashboard/tip.js)
 tinykv_server(tinyscheduler-server SOURCES server/scheduler_main.cc DEPENDS stage3_scheduler_program)
 
-pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 tinykv_test(stage3_program_test
   SOURCES server/stage3_program_test.cc
   DEPENDS stage3_program common_client common_toy_store child_process PkgConfig::HTTPLIB

@@ -67,7 +67,6 @@ tinykv_library(stage4_program
   DEPENDS common_txn stage4_coprocessor stage4_txn stage3_scheduler_program)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
-pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 tinykv_test(txn_ctl_test
   SOURCES server/txn_ctl_test.cc
   DEPENDS common_client common_toy_store PkgConfig::HTTPLIB

@@ -89,6 +89,12 @@ void ConnectionAcceptor::Start(Consumer consumer) {
   thread_ = std::thread([this] { context_.run(); });
 }
 
+std::vector<int> ConnectionAcceptor::ReleaseSockets() {
+  std::vector<int> sockets;
+  for (tcp::acceptor& listener : listeners_) sockets.push_back(listener.release());
+  return sockets;
+}
+
 asio::awaitable<void> ConnectionAcceptor::AcceptFrom(tcp::acceptor& listener) {
   asio::steady_timer pause(context_);
   for (;;) {

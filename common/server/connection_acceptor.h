@@ -49,6 +49,10 @@ class ConnectionAcceptor {
   // Starts to accept connections. REQUIRES: not started.
   void Start(Consumer consumer);
 
+  // Returns the listening sockets, for a caller that accepts connections itself and closes the
+  // sockets. REQUIRES: not started. No other call may follow.
+  std::vector<int> ReleaseSockets();
+
  private:
   ConnectionAcceptor() = default;
 

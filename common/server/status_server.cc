@@ -1,12 +1,10 @@
 #include "common/server/status_server.h"
 
-#include <latch>
 #include <map>
-#include <thread>
+#include <string_view>
 #include <utility>
 
-#include <httplib.h>
-#include <sys/socket.h>
+#include <microhttpd.h>
 #include <nlohmann/json.hpp>
 
 #include "common/base/status.h"
@@ -16,79 +14,64 @@
 namespace tinykv {
 namespace {
 
-// The server answers four clients at once: a browser, a monitoring system, a script and one more.
-constexpr size_t kThreads = 4;
-// A client that connects and sends nothing blocks a thread for this long.
-constexpr time_t kReadSeconds = 2;
-
-void SetSocketOptions(socket_t socket) {
-  // By default, httplib uses SO_REUSEPORT, which makes a taken port look free.
-  const int yes = 1;
-  setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes));
-}
+// Each connection has a thread, so a slow client delays no other. One host cannot take all of them.
+constexpr unsigned kConnectionsMax = 64;
+constexpr unsigned kConnectionsPerHostMax = 32;
+// The headers of a request must fit into this memory. Bodies are never read.
+constexpr size_t kConnectionBytes = 32 << 10;
+// The server closes a connection that makes no progress for this time.
+constexpr unsigned kSilentSecondsMax = 5;
 
 // Paths in requests and file names may contain invalid UTF-8, but JSON must not.
 std::string ToText(const nlohmann::json& json) {
   return json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
 
-// Returns the reason why listening on `address` has failed, which httplib does not report. Tries to
-// listen again to find it.
-absl::Status ExplainListenFailure(const Address& address) {
-  const auto acceptor = ConnectionAcceptor::Listen(address);
-  if (!acceptor.ok()) return acceptor.status();
-  return Unavailable("cannot listen on ", address.ToString(),
-                     ": it was not available a moment ago");
+MHD_Result Respond(MHD_Connection* connection, unsigned code, const std::string& type,
+                   std::string body) {
+  MHD_Response* response =
+      MHD_create_response_from_buffer(body.size(), body.data(), MHD_RESPMEM_MUST_COPY);
+  if (response == nullptr) return MHD_NO;
+  MHD_add_response_header(response, "Content-Type", type.c_str());
+  MHD_add_response_header(response, "Connection", "close");
+  // Data of clients may look like HTML. A browser must not guess that it is.
+  MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
+  const MHD_Result result = MHD_queue_response(connection, code, response);
+  MHD_destroy_response(response);
+  return result;
 }
 
 }  // namespace
 
 struct StatusServer::State {
-  void Answer(const httplib::Request& request, httplib::Response& response) const {
-    const auto page = pages.find(request.path);
-    if (page == pages.end()) {
-      response.status = 404;  // httplib then calls AnswerError().
-    } else {
-      response.set_content(page->second.content(), page->second.content_type);
+  MHD_Result Answer(MHD_Connection* connection, std::string_view method, const char* path) const {
+    const auto found = pages.find(path);
+    if (found != pages.end() && (method == "GET" || method == "HEAD")) {
+      return Respond(connection, MHD_HTTP_OK, found->second.content_type, found->second.content());
+    }
+    nlohmann::json answer = {{"error", Concat(method, " ", path, " is not served here")},
+                             {"status", MHD_HTTP_NOT_FOUND}};
+    for (const auto& [served, page] : pages) answer["served"].push_back(served);
+    return Respond(connection, MHD_HTTP_NOT_FOUND, "application/json", ToText(answer));
+  }
+
+  // The library calls this function as soon as it has the headers of a request.
+  static MHD_Result OnRequest(void* state, MHD_Connection* connection, const char* path,
+                              const char* method, const char*, const char*, size_t*, void**) {
+    try {
+      return static_cast<const State*>(state)->Answer(connection, method, path);
+    } catch (const std::exception& error) {
+      return Respond(connection, MHD_HTTP_INTERNAL_SERVER_ERROR, "text/plain", error.what());
     }
   }
 
-  void AnswerError(const httplib::Request& request, httplib::Response& response) const {
-    nlohmann::json answer = {
-        {"error", Concat(request.method, " ", request.path, " is not served here")},
-        {"status", response.status},
-        {"served", nlohmann::json::array()}};
-    for (const auto& [path, page] : pages) answer["served"].push_back(path);
-    response.set_content(ToText(answer), "application/json");
-  }
-
   std::map<std::string, StatusPage> pages;
-  httplib::Server http;
-  std::latch accepting{1};
   std::string address;
-  std::thread thread;
+  std::vector<MHD_Daemon*> daemons;  // one for each IP address
 };
 
 StatusServer::StatusServer(const std::function<nlohmann::json()>& status, const Metrics& metrics)
     : state_(std::make_unique<State>()) {
-  httplib::Server& http = state_->http;
-  // httplib calls this once, when its accept loop begins.
-  http.new_task_queue = [this] {
-    state_->accepting.count_down();
-    return new httplib::ThreadPool(kThreads);
-  };
-  http.set_socket_options(SetSocketOptions);
-  // Allow one request per connection, so that an idle browser does not block a thread.
-  http.set_keep_alive_max_count(1);
-  http.set_read_timeout(kReadSeconds);
-  // Data of clients may look like HTML. A browser must not guess that it is.
-  http.set_default_headers({{"X-Content-Type-Options", "nosniff"}});
-  http.set_error_handler([this](const httplib::Request& request, httplib::Response& response) {
-    state_->AnswerError(request, response);
-  });
-  http.Get(".*", [this](const httplib::Request& request, httplib::Response& response) {
-    state_->Answer(request, response);
-  });
   AddPages({{"/", "text/html; charset=utf-8", [] { return kStatusPage; }},
             {"/status", "application/json", [status] { return ToText(status()); }},
             {"/metrics", "text/plain; version=0.0.4", [&metrics] { return metrics.Text(); }}});
@@ -105,26 +88,29 @@ void StatusServer::AddPages(std::vector<StatusPage> pages) {
 
 absl::Status StatusServer::Start(const std::string& listen) {
   TKV_ASSIGN_OR_RETURN(Address address, ParseAddress(listen));
-  httplib::Server& http = state_->http;
-  if (address.port == 0) {
-    const int port = http.bind_to_any_port(address.host);
-    if (port < 0) return ExplainListenFailure(address);
-    address.port = static_cast<uint16_t>(port);
-  } else if (!http.bind_to_port(address.host, address.port)) {
-    return ExplainListenFailure(address);
-  }
+  TKV_ASSIGN_OR_RETURN(const auto acceptor, ConnectionAcceptor::Listen(address));
+  address.port = acceptor->port();
   state_->address = address.ToString();
-  state_->thread = std::thread([&http] { http.listen_after_bind(); });
-  state_->accepting.wait();  // Until its accept loop begins, httplib ignores stop().
+  constexpr unsigned kFlags =
+      MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC;
+  for (const int socket : acceptor->ReleaseSockets()) {
+    MHD_Daemon* daemon =
+        MHD_start_daemon(kFlags, 0, nullptr, nullptr, &State::OnRequest, state_.get(),  //
+                         MHD_OPTION_LISTEN_SOCKET, socket,                              //
+                         MHD_OPTION_CONNECTION_LIMIT, kConnectionsMax,                  //
+                         MHD_OPTION_PER_IP_CONNECTION_LIMIT, kConnectionsPerHostMax,    //
+                         MHD_OPTION_CONNECTION_MEMORY_LIMIT, kConnectionBytes,          //
+                         MHD_OPTION_CONNECTION_TIMEOUT, kSilentSecondsMax, MHD_OPTION_END);
+    if (daemon == nullptr) return Unavailable("cannot start the status page on ", state_->address);
+    state_->daemons.push_back(daemon);
+  }
   return absl::OkStatus();
 }
 
 const std::string& StatusServer::address() const { return state_->address; }
 
 void StatusServer::Stop() {
-  if (!state_->thread.joinable()) return;
-  state_->http.stop();
-  state_->thread.join();
+  for (MHD_Daemon* daemon : std::exchange(state_->daemons, {})) MHD_stop_daemon(daemon);
 }
 
 }  // namespace tinykv

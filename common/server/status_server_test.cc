@@ -3,6 +3,9 @@
 #include <gtest/gtest.h>
 #include <httplib.h>
 
+#include <asio/io_context.hpp>
+#include <asio/ip/tcp.hpp>
+#include <asio/write.hpp>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -27,6 +30,16 @@ class StatusServerTest : public testing::Test {
     return httplib::Client("http://" + server_.address()).Get(path);
   }
 
+  // Opens a connection, and sends the beginning of a request.
+  asio::ip::tcp::socket Begin(const std::string& text, const char* from = "127.0.0.1") {
+    asio::ip::tcp::socket client(context_, {asio::ip::make_address(from), 0});
+    client.connect({asio::ip::address_v4::loopback(), ParseAddress(server_.address())->port});
+    asio::error_code ignored;  // The server may have closed the connection.
+    asio::write(client, asio::buffer(text), ignored);
+    return client;
+  }
+
+  asio::io_context context_;
   Metrics metrics_;
   nlohmann::json status_ = {{"serving", true}, {"stage", 1}};
   StatusServer server_{[this] { return status_; }, metrics_};
@@ -124,6 +137,24 @@ TEST_F(StatusServerTest, AnswersManyAtOnceAndStops) {
   EXPECT_EQ(answered, 40);
   server_.Stop();
   EXPECT_FALSE(Get("/status"));
+}
+
+TEST_F(StatusServerTest, DoesNotReadEndlessRequests) {
+  const std::string endless(64 << 20, 'x');  // The buffers of a connection are smaller.
+  for (const char* start : {"GET /", "GET / HTTP/1.1\r\nName: ",
+                            "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 999999999\r\n\r\n"}) {
+    asio::ip::tcp::socket client = Begin(start);
+    asio::error_code error;
+    EXPECT_LT(asio::write(client, asio::buffer(endless), error), endless.size()) << start;
+  }
+  EXPECT_TRUE(Get("/status"));
+}
+
+TEST_F(StatusServerTest, AnswersAndStopsWhileAnotherHostHasManySlowRequests) {
+  std::vector<asio::ip::tcp::socket> slow;
+  while (slow.size() < 100) slow.push_back(Begin("GET /sta", "127.0.0.2"));
+  EXPECT_TRUE(Get("/status"));
+  server_.Stop();
 }
 
 TEST(StatusServer, StopsRightAfterItsStartAndBeforeIt) {

@@ -26,7 +26,6 @@ tinykv_test(soak_parts_test
   LABELS graders)
 
 # This test runs a cluster of stage 4.
-pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 tinykv_test(bank_test
   SOURCES bank_test.cc
   DEPENDS soak_parts child_process PkgConfig::HTTPLIB

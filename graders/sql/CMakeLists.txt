@@ -32,7 +32,7 @@ tinykv_only_on_request(grade-4e)
 # These tests use real servers as a SQL server does.
 tinykv_test(sql_driver_test
   SOURCES driver/sql_driver.cc driver/sql_driver_test.cc driver/sql_link.cc driver/sql_txn.cc
-  DEPENDS child_process common_client common_toy_store sql_model
+  DEPENDS child_process common_client common_toy_store sql_model PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(sql_driver_test
   PRIVATE

@@ -1,5 +1,4 @@
 # This folder contains the tasks of part 1, and tests of the server that are not tasks.
-pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET cpp-httplib)
 
 find_package(nlohmann_json REQUIRED)
 tinykv_library(running_server
