@@ -1,8 +1,14 @@
 #include "stage1-standalone/server_engine.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <string>
+
+#include "common/env/file_system.h"
 
 namespace tinykv {
 namespace {
@@ -126,6 +132,28 @@ nlohmann::json EngineStatus(const lsm::Statistics& statistics, const EngineNames
     }
   }
   return status;
+}
+
+// Opening the store in the same process is as safe as a restart. The engines keep nothing in memory
+// from before, and read everything from files. After a failed sync, some data of a file may be only
+// in the cache of the kernel. Reads still return this data, but a later sync does not write it.
+// Therefore recovery (lsm/db/recovery.cc) does not continue to use such files. It writes the
+// entries of logs to new tables, and it writes a new manifest. Both are synced under new names
+// before the old files are removed or overwritten. Tables were synced before the manifest named
+// them. So everything that recovery has read is durable before the store acts on it.
+bool HasDiskReserve(const ServerConfig& config) {
+  // If the disk was already full at the first start, the data directory does not exist yet.
+  std::string directory = config.data;
+  while (!PosixFileSystem().Exists(directory)) directory = DirectoryOf(directory);
+  const auto free_bytes = FreeBytes(directory);
+  if (!free_bytes.ok() || *free_bytes < config.raft.disk_reserve) return false;
+  // The free space says nothing about the user's quota. So try to get some of it.
+  const int probe = open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+  if (probe < 0) return errno != EDQUOT;
+  const auto bytes = static_cast<off_t>(config.raft.disk_reserve / 2);
+  const bool is_within_quota = fallocate(probe, 0, 0, bytes) == 0 || errno != EDQUOT;
+  close(probe);
+  return is_within_quota;
 }
 
 }  // namespace tinykv

@@ -33,6 +33,8 @@ class Stage1Parts : public StageParts {
     return absl::OkStatus();
   }
 
+  absl::Status Health() override { return storage_->GetStatistics().write_error; }
+
   absl::Status Close() override {
     engine_metrics_.reset();
     return storage_->Close();
@@ -69,7 +71,8 @@ ServerProgram Stage1Program() {
       .stage = 1,
       .purpose =
           "Serves a single store without replication: raw keys and values over TinyKV's protocol.",
-      .open = Open};
+      .open = Open,
+      .has_disk_space = HasDiskReserve};
 }
 
 }  // namespace tinykv

@@ -12,6 +12,8 @@ absl::StatusCode CodeOfErrno(int error_number) {
   switch (error_number) {
     case ENOSPC:
     case EDQUOT:
+    case EMFILE:
+    case ENFILE:
       return absl::StatusCode::kResourceExhausted;
     case ENOENT:
       return absl::StatusCode::kNotFound;

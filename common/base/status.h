@@ -71,8 +71,8 @@ absl::Status DeadlineExceeded(const Parts&... parts) {
 std::string_view MessageOf(const absl::Status& status);
 
 // Returns the Status of a failed system call, with the message "PATH: OPERATION: TEXT OF ERRNO".
-// ENOSPC and EDQUOT become kResourceExhausted, ENOENT kNotFound, EEXIST kAlreadyExists, and EACCES,
-// EPERM and EROFS kPermissionDenied. All other errors become kInternal.
+// ENOSPC, EDQUOT, EMFILE and ENFILE become kResourceExhausted, ENOENT kNotFound, EEXIST
+// kAlreadyExists, EACCES, EPERM and EROFS kPermissionDenied, and all others kInternal.
 absl::Status ErrnoStatus(std::string_view operation, std::string_view path, int error_number);
 
 // Returns `status` with another message, but the same code and payloads. OK stays OK.

@@ -1,12 +1,14 @@
 #include "common/server/server_main.h"
 
 #include <atomic>
+#include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <utility>
 
+#include <sys/stat.h>
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
@@ -65,6 +67,12 @@ bool Reopens(const ServerProgram& program, const ServerConfig& config) {
   return program.has_disk_space && config.raft.disk_reserve > 0;
 }
 
+// Returns whether a restart would only lead to the same error: the data is damaged, or the store
+// was removed from its cluster.
+bool NeedsOperator(const absl::Status& health) {
+  return absl::IsDataLoss(health) || absl::IsFailedPrecondition(health);
+}
+
 // Process holds all parts of a running server. Start() starts them, and Stop() ends them in the
 // opposite order.
 class Process {
@@ -83,6 +91,11 @@ class Process {
     descriptor_limit_ = RaiseDescriptorLimit();
     TKV_ASSIGN_OR_RETURN(data_lock_,
                          ClaimDataDirectory(PosixFileSystem(), config_.data, program_.stage));
+    // The directory may have existed before.
+    if (chmod(config_.data.c_str(), S_IRWXU) != 0) {
+      log::Warning("other users may be able to read the data",
+                   {{"error", ErrnoStatus("chmod", config_.data, errno)}});
+    }
     TKV_ASSIGN_OR_RETURN(parts_, program_.open(config_, server_, metrics_));
     status_server_.AddPages(parts_->Pages());
     // Start the status server before the gRPC server. If the port of the status server is taken,
@@ -100,14 +113,15 @@ class Process {
     return parts_ == nullptr ? absl::OkStatus() : parts_->Close();
   }
 
-  // Serves until a stop signal arrives, and then returns OK. If a full disk stops the parts,
-  // returns their error once there is free space again, so that the caller can open them again.
+  // Serves until a stop signal arrives, and then returns OK. If the parts stop, returns their error
+  // as soon as opening them again can help.
   absl::Status Serve() {
     while (!WaitForStopSignal()) {
       const absl::Status health = parts_->Health();
       server_.SetServing(health.ok());
-      if (!absl::IsResourceExhausted(health) || !Reopens(program_, config_)) continue;
-      if (program_.has_disk_space(config_)) return health;
+      if (health.ok() || NeedsOperator(health)) continue;
+      const bool may_wait = absl::IsResourceExhausted(health) && Reopens(program_, config_);
+      if (!may_wait || program_.has_disk_space(config_)) return health;
     }
     return absl::OkStatus();
   }
@@ -145,7 +159,9 @@ class Process {
     status["requests_in_flight"] = server_.requests_in_flight();
     const bool refuses_connections = !HasDescriptorForConnection();
     status["refuses_connections"] = refuses_connections;
-    status["serving"] = !refuses_connections && parts_->Health().ok();
+    const absl::Status health = parts_->Health();
+    status["serving"] = !refuses_connections && health.ok();
+    status["error"] = MessageOf(health);
     status.update(parts_->Status());
     return status;
   }
@@ -231,6 +247,7 @@ End RunOnce(const ServerProgram& program, ServerConfig& config, bool& is_announc
 int RunServer(const ServerProgram& program, int argc, char** argv) {
   PrepareSignals();
   PrepareThreads();
+  umask(S_IRWXG | S_IRWXO);  // Other users must not read the data.
   ServerConfig config = program.defaults;
   const auto action = ReadConfig(program, argc, argv, &config);
   if (!action.ok()) return Fail(program, action.status(), 2);
@@ -243,7 +260,7 @@ int RunServer(const ServerProgram& program, int argc, char** argv) {
     if (end.was_told || !Reopens(program, config) || !absl::IsResourceExhausted(end.status)) {
       return Fail(program, end.status, 1);
     }
-    log::Warning("the disk is full; the server opens again when there is free space",
+    log::Warning("the disk is full or too many files are open; the server opens again when it can",
                  {{"error", end.status}});
     do {
       if (WaitForStopSignal()) return 0;

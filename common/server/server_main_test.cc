@@ -12,6 +12,7 @@
 #include <atomic>
 #include <csignal>
 #include <cstdio>
+#include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -50,6 +51,12 @@ class StuckParts : public ToyParts {
 class FailingParts : public ToyParts {
  public:
   absl::Status Close() override { return Internal("the disk is gone"); }
+};
+
+// BrokenParts have stopped after an error of the disk.
+class BrokenParts : public ToyParts {
+ public:
+  absl::Status Health() override { return ErrnoStatus("sync", "000001.log", EIO); }
 };
 
 template <typename Parts>
@@ -294,6 +301,24 @@ TEST_F(ServerMainTest, EndsWhileItWaitsForRoomWhenItIsTold) {
   ServerProgram program = ToyOnADisk();
   program.has_disk_space = nullptr;
   EXPECT_EQ(Refusal(program, Flags(), 1), "no space left");
+}
+
+TEST_F(ServerMainTest, EndsWithStatus1IfOnlyARestartHelps) {
+  Child child(Toy<BrokenParts>(), Flags());
+  EXPECT_EQ(child.Wait(), 1);
+  EXPECT_TRUE(Contains(child.Errors(), "toy-server: 000001.log: sync: Input/output error"));
+  EXPECT_TRUE(Contains(child.Output(), "closed"));
+}
+
+TEST_F(ServerMainTest, HidesItsDataFromOtherUsers) {
+  namespace fs = std::filesystem;
+  fs::create_directory(data_);
+  fs::permissions(data_, fs::perms::all);
+  Child child(Toy<ToyParts>(), Flags());
+  ASSERT_NE(child.OutputLine(), "");
+  EXPECT_EQ(fs::status(data_).permissions(), fs::perms::owner_all);
+  EXPECT_EQ(fs::status(data_ + "/IDENTITY").permissions(),
+            fs::perms::owner_read | fs::perms::owner_write);
 }
 
 TEST_F(ServerMainTest, EndsAtOnceOnASecondSignal) {

@@ -32,10 +32,13 @@ RegionReport ReportOf(const raftstore::Peer& peer) {
           .rejoining = peer.rejoin() == nullptr ? "" : peer.rejoin()->Describe()};
 }
 
-// Returns a report on each peer. `peers` comes from Store::Inspect().
+// Returns a report on each peer. `peers` comes from Store::Inspect(). A stopped store reports
+// no peers, because their roles are out of date.
 std::vector<RegionReport> ReportsOf(
+    const raftstore::Store& store,
     const std::map<raftstore::RegionId, std::unique_ptr<raftstore::Peer>>& peers) {
   std::vector<RegionReport> reports;
+  if (!store.status().ok()) return reports;
   reports.reserve(peers.size());
   for (const auto& [region, peer] : peers) reports.push_back(ReportOf(*peer));
   return reports;
@@ -119,7 +122,8 @@ std::optional<std::vector<RegionReport>> ReportRegions(raftstore::Store& store, 
   // The actor shares the promise, because it may answer after the timeout.
   auto promise = std::make_shared<std::promise<std::vector<RegionReport>>>();
   auto reports = promise->get_future();
-  store.Inspect([promise](const auto& peers) { promise->set_value(ReportsOf(peers)); });
+  store.Inspect(
+      [promise, &store](const auto& peers) { promise->set_value(ReportsOf(store, peers)); });
   if (reports.wait_for(timeout) != std::future_status::ready) return std::nullopt;
   return reports.get();
 }
@@ -181,8 +185,9 @@ asio::awaitable<absl::StatusOr<kvrpcpb::StoreStatusResponse>> RegionReportHandle
   using Reports = std::vector<RegionReport>;
   const Reports reports =
       co_await AwaitCallback<Reports>([this](absl::AnyInvocable<void(Reports)> done) {
-        store_.Inspect(
-            [done = std::move(done)](const auto& peers) mutable { done(ReportsOf(peers)); });
+        store_.Inspect([this, done = std::move(done)](const auto& peers) mutable {
+          done(ReportsOf(store_, peers));
+        });
       });
   kvrpcpb::StoreStatusResponse response;
   response.set_cluster_id(cluster_id_);
@@ -196,9 +201,10 @@ asio::awaitable<absl::StatusOr<kvrpcpb::StoreStatusResponse>> RegionReportHandle
   for (const RegionReport& report : reports) *response.add_peers() = ToProto(report);
   const absl::Status health = store_.status();
   if (!health.ok()) {
-    response.set_stopped(absl::IsResourceExhausted(health)
-                             ? Concat("the disk is full: ", MessageOf(health))
-                             : health.ToString());
+    response.set_stopped(
+        absl::IsResourceExhausted(health)
+            ? Concat("the disk is full or too many files are open: ", MessageOf(health))
+            : health.ToString());
   }
   co_return response;
 }

@@ -349,19 +349,4 @@ void StoreServer::Collect(MetricSink& sink) {
   }
 }
 
-// Opening the store in the same process is as safe as a restart. The engines keep nothing in memory
-// from before, and read everything from files. After a failed sync, some data of a file may be only
-// in the cache of the kernel. Reads still return this data, but a later sync does not write it.
-// Therefore recovery (lsm/db/recovery.cc) does not continue to use such files. It writes the
-// entries of logs to new tables, and it writes a new manifest. Both are synced under new names
-// before the old files are removed or overwritten. Tables were synced before the manifest named
-// them. So everything that recovery has read is durable before the store acts on it.
-bool HasDiskReserve(const ServerConfig& config) {
-  // If the disk was already full at the first start, the data directory does not exist yet.
-  std::string directory = config.data;
-  while (!PosixFileSystem().Exists(directory)) directory = DirectoryOf(directory);
-  const auto free_bytes = FreeBytes(directory);
-  return free_bytes.ok() && *free_bytes >= config.raft.disk_reserve;
-}
-
 }  // namespace tinykv

@@ -121,8 +121,4 @@ class StoreServer : public StageParts {
   std::unique_ptr<Metrics::Registration> collector_;
 };
 
-// Returns whether the reserve of the disk is free again, so that the store can be opened again
-// (ServerProgram::has_disk_space).
-bool HasDiskReserve(const ServerConfig& config);
-
 }  // namespace tinykv

@@ -3,6 +3,7 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/generic/generic_stub.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <future>
 #include <memory>
@@ -109,6 +110,27 @@ std::string HealthOf(const std::string& address) {
   return ToString(answer);
 }
 
+TEST_F(Stage2Server, ServesAgainAfterItsEngineHadNoFileDescriptor) {
+  Start(1, {{"--cluster.new", "true"},
+            {"--cluster.stores", Concat("1=", places_[1].address)},
+            {"--engine.memtable-bytes", "1MiB"}});
+  ASSERT_TRUE(PutsAtLeader("before", "1"));
+  const auto client = ClientOf(1, std::chrono::seconds(1));
+  ASSERT_TRUE(Eventually([&] { return client->Get("before").ok(); }));  // This opens a connection.
+  const pid_t pid = StatusOf(1)["pid"];
+  rlimit usual = {};
+  ASSERT_EQ(prlimit(pid, RLIMIT_NOFILE, nullptr, &usual), 0);
+  const rlimit none = {.rlim_cur = 3, .rlim_max = usual.rlim_max};
+  ASSERT_EQ(prlimit(pid, RLIMIT_NOFILE, &none, nullptr), 0);
+  EXPECT_TRUE(Eventually([&] {
+    client->Put("large", std::string(256 << 10, 'x')).IgnoreError();
+    return Contains(running_.at(1)->Errors(), "the store has stopped");
+  }));
+  ASSERT_EQ(prlimit(pid, RLIMIT_NOFILE, &usual, nullptr), 0);
+  EXPECT_TRUE(PutsAtLeader("after", "2"));
+  EXPECT_EQ(GetAtLeader("before"), "1");
+}
+
 TEST_F(Stage2Server, SaysThatItsLogHasAnEntryThatItCannotApply) {
   const Flags alone = {{"--cluster.new", "true"},
                        {"--cluster.stores", Concat("1=", places_[1].address)}};
@@ -125,6 +147,8 @@ TEST_F(Stage2Server, SaysThatItsLogHasAnEntryThatItCannotApply) {
            Contains(std::string(status["store"]["error"]), "cannot be applied");
   }));
   EXPECT_TRUE(Eventually([&] { return HealthOf(places_[1].address) == "\x08\x02"; }));
+  EXPECT_TRUE(Contains(std::string(StatusOf(1)["error"]), "cannot be applied"));
+  EXPECT_TRUE(StatusOf(1)["regions"].empty()) << "a stopped store must not claim to lead";
   EXPECT_EQ(End(1, SIGTERM), 0);
 }
 

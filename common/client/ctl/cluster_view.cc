@@ -16,6 +16,7 @@ absl::StatusOr<ClusterStatus> ReadRegions(const Session& session) {
                                 MessageOf(store.error));
     }
     if (!store.error.ok()) return store.error;
+    if (!store.status.stopped().empty()) return Unavailable(store.address, " ", TroubleOf(store));
   }
   return FailedPrecondition("no store has a region");
 }

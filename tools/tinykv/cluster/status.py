@@ -18,7 +18,8 @@ Exits 0 if the servers accept requests, else 1.
 
 --json prints one object:
   state    serving, removed (from the cluster, by the scheduler), starting, silent (runs but
-           does not answer), crashed or stopped; with several servers, the worst of their states
+           does not answer), failed (runs, but an error has stopped it), crashed or stopped;
+           with several servers, the worst of their states
   stage    the stage that is up, or null
   servers  for each server: name (the program, or store-N or scheduler-N), pid, address,
            status_address, data, log, state, and report, its answer to GET /status
@@ -79,12 +80,14 @@ def condition(member: Member) -> tuple[str, dict | None]:
         return "starting", report  # An `up` waits for this server, or was killed while waiting.
     if report and server.was_removed(report):
         return "removed", report
+    if report and report.get("error"):
+        return "failed", report
     return ("serving" if report and report.get("serving") else "silent"), report
 
 
 def worst(states: list[str]) -> str:
     """Returns the worst of several states."""
-    order = ("crashed", "silent", "starting", "serving", "removed")
+    order = ("crashed", "failed", "silent", "starting", "serving", "removed")
     return next(state for state in order if state in states)
 
 
@@ -116,6 +119,13 @@ def print_cluster(
         say("restart the dead servers with ./tinykv up; their data is kept")
 
 
+def trouble_text(found: str, report: dict | None) -> str:
+    """Describes the state of a server that does not serve."""
+    if found == "failed" and report:
+        return f"has stopped: {report['error']}"
+    return {"crashed": "has died", "silent": "runs but does not answer"}.get(found, found)
+
+
 def print_member(member: Member, found: str, report: dict | None) -> None:
     """Prints one line for a server of a cluster, and the end of its log if it has died."""
     if found == "serving":
@@ -133,7 +143,7 @@ def print_member(member: Member, found: str, report: dict | None) -> None:
         remedy = f"end it with kill {member.pid}, and delete {shown(Path(member.data))}"
         say(f"  {member.name}  {colour('was removed from the cluster', RED)}; {remedy}")
         return
-    state_text = {"crashed": "has died", "silent": "runs but does not answer"}.get(found, found)
+    state_text = trouble_text(found, report)
     say(
         f"  {member.name}  {colour(state_text, RED)}, pid {member.pid}; log: {shown(Path(member.log))}"
     )
@@ -154,9 +164,9 @@ def print_server(stage: int, member: Member, found: str, report: dict | None) ->
     if found == "starting":
         say(f"stage {stage}: {member.name} (pid {member.pid}) is starting")
         return
-    if found == "silent":
-        trouble = colour("does not answer", RED)
-        say(f"stage {stage}: {member.name} (pid {member.pid}) runs but {trouble}")
+    if found != "serving":
+        trouble = colour(trouble_text(found, report), RED)
+        say(f"stage {stage}: {member.name} (pid {member.pid}) {trouble}")
     else:
         seconds = float((report or {}).get("uptime_seconds", 0))
         age = f", for {duration(seconds)}" if seconds else ""
