@@ -38,7 +38,8 @@ tinykv_test(stage4_txn_test
     txn/collect_garbage_test.cc
     txn/latches_test.cc
     txn/pending_commits_test.cc
-  DEPENDS stage4_txn sim sim_store
+    txn/read_size_test.cc
+  DEPENDS stage4_txn model_storage sim sim_store
   LABELS stage4)
 
 # stage4_coprocessor processes rows for a SQL layer.

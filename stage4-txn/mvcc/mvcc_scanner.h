@@ -64,12 +64,15 @@ class ReverseScanner {
   const uint64_t timestamp_;
 };
 
+// Limits the keys and values that one request reads into memory. Errors: kResourceExhausted.
+absl::Status CheckReadSize(size_t bytes);
+
 struct ScanOptions {
   size_t limit = 0;
   bool is_reverse = false;
 };
 // Returns the first pairs of the range that are visible at `timestamp`, or the last ones in
-// descending order. Ignores locks.
+// descending order. Ignores locks. Errors: those of the reader and of CheckReadSize().
 absl::StatusOr<std::vector<Pair>> ReadPairs(StorageReader& reader, const KeyRange& range,
                                             uint64_t timestamp, const ScanOptions& options);
 

@@ -14,9 +14,12 @@ constexpr int kStepsMax = 32;
 template <typename Scanner>
 absl::StatusOr<std::vector<Pair>> ReadAll(Scanner scanner, size_t limit) {
   std::vector<Pair> pairs;
+  size_t bytes = 0;
   while (pairs.size() < limit) {
     TKV_ASSIGN_OR_RETURN(std::optional<Pair> pair, scanner.Next());
     if (!pair) break;
+    bytes += sizeof(Pair) + pair->key.size() + pair->value.size();
+    TKV_RETURN_IF_ERROR(CheckReadSize(bytes));
     pairs.push_back(*std::move(pair));
   }
   return pairs;
@@ -57,6 +60,13 @@ absl::StatusOr<std::optional<Pair>> ReverseScanner::Next() {
   }
   TKV_RETURN_IF_ERROR(iterator_->status());
   return std::nullopt;
+}
+
+absl::Status CheckReadSize(size_t bytes) {
+  constexpr size_t kBytesMax = 256 << 20;
+  if (bytes <= kBytesMax) return absl::OkStatus();
+  return ResourceExhausted("the response would have more than ", kBytesMax >> 20,
+                           " MiB; ask for fewer keys");
 }
 
 absl::StatusOr<std::vector<Pair>> ReadPairs(StorageReader& reader, const KeyRange& range,

@@ -6,6 +6,7 @@
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "stage4-txn/mvcc/mvcc_scanner.h"
 #include "stage4-txn/txn/get.h"
 #include "stage4-txn/txn/heart_beat.h"
 #include "stage4-txn/txn/scan.h"
@@ -56,6 +57,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> TxnHandlers::KvBatchG
   TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
   TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(request.version()));
   kvrpcpb::BatchGetResponse response;
+  size_t bytes = 0;
   for (const std::string& key : request.keys()) {
     TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(key)));
     TKV_CO_ASSIGN_OR_RETURN(auto found, Get(MvccReader(*reader), key, request.version()));
@@ -64,6 +66,8 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> TxnHandlers::KvBatchG
     pair.set_key(key);
     if (found.has_error()) *pair.mutable_error() = std::move(*found.mutable_error());
     pair.set_value(std::move(*found.mutable_value()));
+    bytes += sizeof(pair) + pair.ByteSizeLong();
+    TKV_CO_RETURN_IF_ERROR(CheckReadSize(bytes));
   }
   co_return response;
 }

@@ -104,8 +104,9 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
 
 asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadRange(Range range) const {
   std::vector<KeyValue> found;
+  auto pairs_max = static_cast<uint32_t>(std::min<size_t>(range.limit, kPagePairsMax));
   while (found.size() < range.limit) {
-    TKV_CO_ASSIGN_OR_RETURN(Page page, co_await ReadPage(range));
+    TKV_CO_ASSIGN_OR_RETURN(Page page, co_await ReadPage(range, pairs_max));
     const bool is_last = page.empty();
     std::string next;
     if (!is_last) next = range.is_reverse ? page.back().key : After(page.back().key);
@@ -122,23 +123,20 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadRange(Range range)
   co_return found;
 }
 
-asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& range) const {
+asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& range,
+                                                                   uint32_t& pairs_max) const {
   if (IsEmpty(range.start, range.end)) co_return Page();
   kvrpcpb::ScanRequest request;
   request.set_start_key(range.start);
   request.set_end_key(range.end);
   request.set_reverse(range.is_reverse);
-  request.set_limit(static_cast<uint32_t>(std::min<size_t>(range.limit, kPagePairsMax)));
+  request.set_limit(pairs_max);
   request.set_version(timestamp_);
   RetrySchedule schedule = services_->NewSchedule();
   while (true) {
     auto response = co_await services_->cluster.Call(
         KeySpan(range.is_reverse ? range.end : range.start), request);
     absl::Status result = response.status();
-    if (absl::IsResourceExhausted(result) && request.limit() > 1) {
-      request.set_limit(request.limit() / 2);  // The page does not fit into a message.
-      continue;
-    }
     if (response.ok()) {
       Page page;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
@@ -150,6 +148,12 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
       }
       // If there were no locks, this is the result. Otherwise, read all pairs again.
       if (std::cmp_equal(page.size(), response->pairs_size())) co_return page;
+    }
+    // The page may be too large for a message or for the store, whose refusals have no code.
+    if ((absl::IsResourceExhausted(result) || absl::IsUnknown(result)) && pairs_max > 1) {
+      pairs_max /= 2;
+      request.set_limit(pairs_max);
+      continue;
     }
     TKV_CO_RETURN_IF_ERROR(co_await services_->PauseAfter(std::move(result), schedule));
   }

@@ -74,8 +74,9 @@ class Snapshot {
   asio::awaitable<absl::StatusOr<Page>> ReadRange(Range range) const;
   // Reads keys from the database. REQUIRES: they are sorted.
   asio::awaitable<absl::StatusOr<Page>> ReadKeys(std::vector<std::string> keys) const;
-  // Returns the next pairs of a scan. Only an empty page means that there are no more.
-  asio::awaitable<absl::StatusOr<Page>> ReadPage(const Range& range) const;
+  // Returns the next pairs of a scan. Only an empty page means that there are no more. Lowers
+  // `pairs_max` if that many pairs are too large for one page.
+  asio::awaitable<absl::StatusOr<Page>> ReadPage(const Range& range, uint32_t& pairs_max) const;
   // Changes `page`, which contains the first pairs of a scan, as the transaction's writes say.
   void AddWrites(const Range& range, Page& page) const;
 
