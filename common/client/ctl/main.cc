@@ -1,4 +1,5 @@
 // This is tinykv-ctl, the command-line client.
+#include <grpc/grpc.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -242,5 +243,7 @@ int Main(int argc, char** argv) {
 
 int main(int argc, char** argv) {
   tinykv::PrepareThreads();
+  // Keep gRPC running until the process ends. After a large request, its shutdown can take 10 s.
+  grpc_init();
   return tinykv::ctl::Main(argc, argv);
 }
