@@ -23,10 +23,11 @@ class TxnCtl : public TinyKvCtl {
   }
 
   const std::string address_ = Local(FreePort());
-  StoreProcess server_{
-      {"--data", Path("data"), "--listen", address_, "--status-listen", Local(FreePort()),
-       "--cluster.store-id", "1", "--cluster.stores", "1=" + address_, "--cluster.new", "true"},
-      Path("errors")};
+  // Some tests create locks that are an hour old. Garbage collection must not remove them.
+  StoreProcess server_{{"--data", Path("data"), "--listen", address_, "--status-listen",
+                        Local(FreePort()), "--cluster.store-id", "1", "--cluster.stores",
+                        "1=" + address_, "--cluster.new", "true", "--txn.keep-versions", "24h"},
+                       Path("errors")};
 };
 
 TEST_F(TxnCtl, ReadsAndWritesNowAndInThePast) {
