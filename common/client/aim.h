@@ -47,7 +47,7 @@ Aim AimOf(const Request& request, const EncodedKeys& keys = {}) {
     const bool is_one = keys.first == keys.last;
     return {
         .kind = is_one ? Aim::Kind::kKey : Aim::Kind::kKeys, .key = keys.first, .last = keys.last};
-  } else if constexpr (requires { request.start_key(); }) {
+  } else if constexpr (requires { request.start_key(); }) {  // NOLINT(bugprone-branch-clone)
     return {.kind = Aim::Kind::kScan, .key = request.start_key()};
   } else if constexpr (requires { request.key(); }) {
     return {.kind = Aim::Kind::kKey, .key = request.key()};

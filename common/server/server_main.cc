@@ -117,7 +117,7 @@ class Process {
   // as soon as opening them again can help.
   absl::Status Serve() {
     while (!WaitForStopSignal()) {
-      const absl::Status health = parts_->Health();
+      absl::Status health = parts_->Health();
       server_.SetServing(health.ok());
       if (health.ok() || NeedsOperator(health)) continue;
       const bool may_wait = absl::IsResourceExhausted(health) && Reopens(program_, config_);

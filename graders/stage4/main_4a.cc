@@ -2,8 +2,9 @@
 #include "graders/stage4/tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({VersionValue(), VersionHistory(), RecordLock(), RecordCommit(),
-                     RecordRollback(), VersionScan()},
-                    argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain(
+      {grading::VersionValue(), grading::VersionHistory(), grading::RecordLock(),
+       grading::RecordCommit(), grading::RecordRollback(), grading::VersionScan()},
+      argc, argv);
 }

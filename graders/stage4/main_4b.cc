@@ -2,6 +2,8 @@
 #include "graders/stage4/tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({ReadKey(), WriteSequences(), WriteRequests(), WritePairs()}, argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain({grading::ReadKey(), grading::WriteSequences(),
+                              grading::WriteRequests(), grading::WritePairs()},
+                             argc, argv);
 }

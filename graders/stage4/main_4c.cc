@@ -2,6 +2,8 @@
 #include "graders/stage4/tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({ScanKeys(), AllSequences(), AllRequests(), AllPairs()}, argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain(
+      {grading::ScanKeys(), grading::AllSequences(), grading::AllRequests(), grading::AllPairs()},
+      argc, argv);
 }

@@ -160,26 +160,26 @@ Result Divide(const Arguments& arguments, ColumnType type) {
       });
 }
 
-// Computes AND or OR. If the left side is `kDecisive`, it is the result, and the right side is not
+// Computes AND or OR. If the left side is `Decisive`, it is the result, and the right side is not
 // computed.
-template <bool kDecisive>
+template <bool Decisive>
 Result Combine(const Arguments& arguments, ColumnType type) {
   TKV_ASSIGN_OR_RETURN(const Column left, arguments.Get(0));
   Column result = NewColumn(type, left.size());
   std::vector<char> is_open(left.size(), 1);
   for (size_t row = 0; row < left.size(); ++row) {
-    if (left.is_null[row] != 0 || IsTrue(left, row) != kDecisive) continue;
-    SetInt(result, row, kDecisive ? 1 : 0);
+    if (left.is_null[row] != 0 || IsTrue(left, row) != Decisive) continue;
+    SetInt(result, row, Decisive ? 1 : 0);
     is_open[row] = 0;
   }
   TKV_ASSIGN_OR_RETURN(const Column right, arguments.GetSome(1, is_open));
   for (size_t row = 0, next = 0; row < left.size(); ++row) {
     if (is_open[row] == 0) continue;
     const size_t at = next++;
-    const bool is_decided = right.is_null[at] == 0 && IsTrue(right, at) == kDecisive;
+    const bool is_decided = right.is_null[at] == 0 && IsTrue(right, at) == Decisive;
     // NULL means "unknown", so the result is unknown unless the other side decides it.
     if (!is_decided && (left.is_null[row] != 0 || right.is_null[at] != 0)) continue;
-    SetInt(result, row, is_decided == kDecisive ? 1 : 0);
+    SetInt(result, row, is_decided == Decisive ? 1 : 0);
   }
   return result;
 }

@@ -65,6 +65,7 @@ asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& con
   if (new_timestamp_ == nullptr || locked.size() != request_.key_count()) {
     co_return co_await storage_.Write(context, std::move(locks));
   }
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
   const kvrpcpb::Context kept = context;  // `context` is valid only until the first wait.
   std::vector<std::string> keys;
   for (const LockedKey& one : locked) keys.push_back(one.key);

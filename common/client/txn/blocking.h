@@ -57,7 +57,7 @@ class Snapshot {
 class Transaction : public Snapshot {
  public:
   // `txn` must outlive this object.
-  explicit Transaction(tinykv::Transaction& txn) : Snapshot(txn), txn_(txn) {}
+  explicit Transaction(tinykv::Transaction& txn) : Snapshot(txn), txn_(txn) {}  // NOLINT(*-slicing)
 
   void Put(std::string key, std::string value) { txn_.Put(std::move(key), std::move(value)); }
   void Delete(std::string key) { txn_.Delete(std::move(key)); }

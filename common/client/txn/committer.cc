@@ -201,7 +201,7 @@ bool Committer::MayWaitFor(const kvrpcpb::LockInfo& lock) const {
 void Committer::StartTimer() {
   // Most transactions have ended before.
   services_.executor.PostAfter(services_.options.lock_ttl / 2, [weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->services_.background.Start(HeartBeat(std::move(self)));
+    if (auto self = weak.lock()) self->services_.background.Start(HeartBeat(self));
   });
 }
 

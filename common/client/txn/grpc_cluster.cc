@@ -91,7 +91,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> GrpcCluster::Hold(uint64_t timestamp) 
 
 asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::Send(KeySpan keys, TxnRequest request) {
   return std::visit(
-      [&](auto&& typed) { return CallRegion(*connection_, std::move(keys), std::move(typed)); },
+      [&](auto typed) { return CallRegion(*connection_, std::move(keys), std::move(typed)); },
       std::move(request));
 }
 

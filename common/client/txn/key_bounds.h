@@ -18,7 +18,7 @@ EncodedKeys KeyBounds(const KeySpan& keys, const Request& request) {
     if (request.reverse() && keys.last.empty()) return {};
   }
   std::string first = EncodeBytes(keys.first);
-  if (keys.first == keys.last) return {.first = first, .last = std::move(first)};
+  if (keys.first == keys.last) return {.first = first, .last = first};
   return {.first = std::move(first), .last = EncodeBytes(keys.last)};
 }
 

@@ -58,9 +58,10 @@ absl::Status TxnLoader::StartTransaction() {
 
 bool TxnLoader::MayStart(const Pairs& pairs) const {
   // Transactions with a common key could commit in the wrong order.
-  return running_ < options_.transactions_max &&
-         std::none_of(pairs.begin(), pairs.end(),
-                      [this](const auto& pair) { return keys_in_flight_.contains(pair.first); });
+  for (const auto& pair : pairs) {
+    if (keys_in_flight_.contains(pair.first)) return false;
+  }
+  return running_ < options_.transactions_max;
 }
 
 void TxnLoader::End(const Pairs& pairs, const absl::Status& status) {

@@ -2,6 +2,8 @@
 #include "graders/sql/tasks/tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({SqlFilter(), SqlAggregate(), SqlTopN(), SqlMemory()}, argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain(
+      {grading::SqlFilter(), grading::SqlAggregate(), grading::SqlTopN(), grading::SqlMemory()},
+      argc, argv);
 }

@@ -108,16 +108,12 @@ Task TaskOf(std::string id, ShopQuery example, rc::Gen<ShopQuery> queries) {
           }};
 }
 
-}  // namespace sql_queries
-
-Task SqlFilter() {
-  using namespace sql_queries;
+Task FilterTask() {
   return TaskOf("4e-filter", {.where = {"amount <= 1"}},
                 gen::build<ShopQuery>(gen::set(&ShopQuery::where, Few(AnyCondition()))));
 }
 
-Task SqlAggregate() {
-  using namespace sql_queries;
+Task AggregateTask() {
   const auto function = gen::construct<ShopQuery::Function>(
       gen::element(tipb::Count, tipb::Sum, tipb::Avg, tipb::Min, tipb::Max, tipb::First),
       AnyValue());
@@ -127,13 +123,18 @@ Task SqlAggregate() {
                                       gen::set(&ShopQuery::group_by, NoneOrFew(AnyValue()))));
 }
 
-Task SqlTopN() {
-  using namespace sql_queries;
+Task TopNTask() {
   const auto order = gen::construct<ShopQuery::Order>(AnyValue(), gen::element(false, true));
   return TaskOf("4e-top-n", {.order_by = {{"amount"}}, .limit = 1},
                 gen::build<ShopQuery>(gen::set(&ShopQuery::where, NoneOrFew(AnyCondition())),
                                       gen::set(&ShopQuery::order_by, Few(order)),
                                       gen::set(&ShopQuery::limit, InRange<uint64_t>(1, 25))));
 }
+
+}  // namespace sql_queries
+
+Task SqlFilter() { return sql_queries::FilterTask(); }
+Task SqlAggregate() { return sql_queries::AggregateTask(); }
+Task SqlTopN() { return sql_queries::TopNTask(); }
 
 }  // namespace tinykv::grading

@@ -2,6 +2,8 @@
 #include "graders/stage4/clients/tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({TxnCommit(), TxnLocks(), TxnRun(), TxnClients()}, argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain(
+      {grading::TxnCommit(), grading::TxnLocks(), grading::TxnRun(), grading::TxnClients()}, argc,
+      argv);
 }

@@ -49,7 +49,7 @@ SimTxnServer::SimTxnServer(Storage& data, sim::SimExecutor& executor, const sim:
 }
 
 asio::awaitable<TxnResponse> HandleWith(TxnHandlers& handlers, TxnRequest request) {
-  return std::visit([&](auto&& typed) { return HandleTyped(handlers, std::move(typed)); },
+  return std::visit([&](auto typed) { return HandleTyped(handlers, std::move(typed)); },
                     std::move(request));
 }
 

@@ -22,6 +22,7 @@ class TxnClusterStores::Service final : public StoreService, public Storage {
   Service(TxnClusterStores& owner, StoreProcess& store) : owner_(owner), store_(store) {}
 
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet writes) override {
+    // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
     const kvrpcpb::Context kept = context;  // `context` is valid only until the first wait.
     if (DeletesVersions(writes)) {
       TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await Reader(kept));
