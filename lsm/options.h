@@ -86,6 +86,10 @@ struct Options {
 
   // The manifest is rewritten when the changes recorded since the last rewrite exceed this size.
   uint64_t manifest_bytes_max = 64 << 20;
+
+  // The engine writes this number into its logs and its manifest. So the next Open() notices a log
+  // that comes from another database. Use a new random number for each Open().
+  uint64_t log_stamp = 0;
 };
 
 struct WriteOptions {

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <chrono>
 #include <nlohmann/json.hpp>
+#include <random>
 #include <string>
 
 #include "common/env/file_system.h"
@@ -71,6 +72,7 @@ double Seconds(Duration duration) { return std::chrono::duration<double>(duratio
 }  // namespace
 
 lsm::Options EngineOptions(const ServerConfig::Engine& engine, Executor& background) {
+  std::random_device random;
   return {.file_system = &PosixFileSystem(),
           .background = &background,
           .clock = &SystemClock(),
@@ -79,7 +81,8 @@ lsm::Options EngineOptions(const ServerConfig::Engine& engine, Executor& backgro
           .table_bytes = engine.table_bytes,
           .bloom_bits_per_key = static_cast<int>(engine.bloom_bits_per_key),
           .zstd_level = static_cast<int>(engine.zstd_level),
-          .block_cache_bytes = engine.block_cache_bytes};
+          .block_cache_bytes = engine.block_cache_bytes,
+          .log_stamp = uint64_t{random()} << 32 | random()};
 }
 
 void CollectEngineMetrics(const lsm::Statistics& statistics, MetricSink& sink,

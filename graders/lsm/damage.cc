@@ -154,12 +154,11 @@ std::string CheckDamage(const Damage& damage, Files files, const Setup& setup, c
   const std::string& path = targets[damage.file % targets.size()];
   const std::string& other = targets[damage.place % targets.size()];
   const std::string what = DamageFile(damage, path, other, &files);
-  // After a flipped bit, the later records show that data is missing. Other damage can remove the
-  // end of the newest log or of the manifest without a trace.
+  // A cut can remove the end of the newest log or of the manifest without a trace. After other
+  // damage, later records or the manifest show that data is missing.
   const bool is_newest_log = path == targets.back() && NameOf(path).type == FileType::kLog;
   const bool is_manifest = NameOf(path).type == FileType::kManifest;
-  const bool tail_is_lost = (is_newest_log && damage.kind != Damage::Kind::kFlipBit) ||
-                            (is_manifest && damage.kind == Damage::Kind::kCut);
+  const bool tail_is_lost = (is_newest_log || is_manifest) && damage.kind == Damage::Kind::kCut;
 
   DamagedDatabase database(files, setup);
   std::string wrong = database.Use();

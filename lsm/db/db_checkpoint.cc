@@ -39,6 +39,7 @@ absl::Status Build(FileSystem& file_system, const std::string& from, const std::
   // number oldest_log_number. The source may use this number too, but in a different folder.
   const FileNumber manifest_number = state.next_file_number++;
   state.oldest_log_number = state.next_file_number;
+  state.synced_log.reset();  // That log belongs to the source, and may have a higher number.
   Manifest manifest(file_system, to, std::move(state));
   return manifest.Rewrite(manifest_number);  // also syncs the folder
 }

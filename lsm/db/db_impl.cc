@@ -74,6 +74,7 @@ absl::Status DBImpl::Close() {
   {
     MutexLock install(install_mutex_);
     // Without Manifest::Close(), the next Open() recovers as after a crash. That is always safe.
+    if (finished.ok()) recorded = log_->AddTo(*manifest_);
     if (finished.ok() && log_is_newest_) recorded = manifest_->Close(log_->number);
     manifest_.reset();
   }

@@ -108,6 +108,8 @@ class DBImpl final : public DB {
   void Lead(WriteQueue::Writer& leader);
   absl::Status CommitGroup(bool sync);
   absl::Status AppendToLog(bool sync);
+  // Leaves evidence on the disk that log_ was just synced.
+  absl::Status ProveSync() ABSL_LOCKS_EXCLUDED(install_mutex_);
   // Waits until the memtable has space for a write. Replaces the memtable if it is full.
   absl::Status MakeRoom(const RoomRequest& request) ABSL_LOCKS_EXCLUDED(mutex_);
   // Returns how far flushes and compactions are behind.

@@ -120,6 +120,19 @@ absl::Status DBImpl::AppendToLog(bool sync) {
   TKV_RETURN_IF_ERROR(SyncOldLogs());
   TKV_RETURN_IF_ERROR(Sync(*log_));
   durable_sequence_ = last_sequence_.load(std::memory_order_relaxed) + group_batch_.count();
+  return ProveSync();
+}
+
+// Without these two records, a later loss of the synced writes would look like a crash before the
+// sync (docs/formats/wal.md).
+absl::Status DBImpl::ProveSync() {
+  if (!log_->is_in_manifest) {
+    MutexLock install(install_mutex_);
+    TKV_RETURN_IF_ERROR(log_->AddTo(*manifest_));
+  }
+  if (log_->writer.size() == log_->proven_size) return absl::OkStatus();
+  TKV_RETURN_IF_ERROR(log_->AddMark({.last = durable_sequence_, .durable = durable_sequence_}));
+  log_->proven_size = log_->writer.size();
   return absl::OkStatus();
 }
 
@@ -191,7 +204,9 @@ absl::Status DBImpl::SwitchMemTable() {
   mutex_.Unlock();
   auto next =
       WriteAheadLog::Create(context_->file_system(), context_->directory, context_->NewFileNumber(),
-                            {.last = last_sequence_.load(), .durable = durable_sequence_});
+                            {.last = last_sequence_.load(),
+                             .durable = durable_sequence_,
+                             .stamp = context_->options.log_stamp});
   mutex_.Lock();
   if (!next.ok()) {
     log_is_newest_ = false;

@@ -30,7 +30,7 @@ struct LogReplayRequest {
 //
 // Sequence numbers have no gaps, neither between tables and logs nor between logs. This function
 // checks that, and so detects a missing log, which checksums inside a file cannot do. It can detect
-// that the newest log is missing or truncated only if the database was closed.
+// that the newest log is truncated only if the database was closed.
 //
 // A log is synced only after all older ones. So power loss may remove the end of a log but not the
 // newer logs. Then this function ignores the newer ones, so that the result is a prefix of the

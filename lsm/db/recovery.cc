@@ -33,12 +33,17 @@ absl::Status CheckNothingIsHere(const Context& context, const std::vector<FileNa
       return DataLoss(current, ": is missing, but there are tables, such as ", file.number);
     }
     if (file.type != FileType::kLog) continue;
-    // A log without records contains no data that could be lost.
+    // A log without writes contains no data that could be lost.
     const std::string path = LogPath(context.directory, file.number);
     TKV_ASSIGN_OR_RETURN(const auto reader,
                          LogReader::Open(context.file_system(), path, {.log_number = file.number}));
-    TKV_ASSIGN_OR_RETURN(const auto record, reader->ReadRecord());
-    if (record) return DataLoss(current, ": is missing, but ", path, " contains writes");
+    while (true) {
+      TKV_ASSIGN_OR_RETURN(const auto record, reader->ReadRecord());
+      if (!record) break;
+      const auto mark = LogMark::Decode(*record);
+      if (mark && mark->last == 0) continue;
+      return DataLoss(current, ": is missing, but ", path, " contains writes");
+    }
   }
   return absl::OkStatus();
 }
@@ -54,7 +59,7 @@ absl::StatusOr<ManifestState> FindState(const Context& context,
   }
   if (!found) {
     TKV_RETURN_IF_ERROR(CheckNothingIsHere(context, files));
-    // Ignore the existing logs, because they contain no records.
+    // Ignore the existing logs, because they contain no writes.
     state.oldest_log_number = state.next_file_number;
   }
   return state;
@@ -93,6 +98,31 @@ absl::StatusOr<std::shared_ptr<const Version>> OpenTables(Context& context,
     column_families[added.column_family][added.level].push_back(std::move(table));
   }
   return Version::Create(std::move(column_families));
+}
+
+// Checks that the newest synced log is still here, unless its data is in tables. Otherwise,
+// recovery would take its loss for a crash before its first sync.
+absl::Status CheckSyncedLog(const Context& context, const ManifestState& state) {
+  if (!state.synced_log || state.synced_log->number < state.oldest_log_number) {
+    return absl::OkStatus();
+  }
+  const FileNumber number = state.synced_log->number;
+  const std::string path = LogPath(context.directory, number);
+  const auto reader = LogReader::Open(context.file_system(), path, {.log_number = number});
+  if (absl::IsNotFound(reader.status())) {
+    return DataLoss(path, ": is missing, but the manifest says that it was synced");
+  }
+  TKV_RETURN_IF_ERROR(reader.status());
+  TKV_ASSIGN_OR_RETURN(const auto record, (*reader)->ReadRecord());
+  const auto first = LogMark::Decode(record.value_or(""));
+  if (!first) {
+    return DataLoss(path, ": offset 0: does not begin like a log, but the manifest says that it ",
+                    "was synced");
+  }
+  if (first->stamp != state.synced_log->stamp) {
+    return DataLoss(path, ": offset 0: is a log of another database");
+  }
+  return absl::OkStatus();
 }
 
 // Writes the data from the logs to tables.
@@ -146,11 +176,14 @@ absl::Status SwitchToNewFiles(Context& context, ManifestState state, Recovered* 
   result->manifest =
       std::make_unique<Manifest>(context.file_system(), context.directory, std::move(state));
   TKV_RETURN_IF_ERROR(result->manifest->Rewrite(manifest_number));
-  const LogMark mark = {.last = result->last_sequence, .durable = result->last_sequence};
+  const LogMark mark = {.last = result->last_sequence,
+                        .durable = result->last_sequence,
+                        .stamp = context.options.log_stamp};
   TKV_ASSIGN_OR_RETURN(result->log, WriteAheadLog::Create(context.file_system(), context.directory,
                                                           log_number, mark));
   TKV_RETURN_IF_ERROR(result->log->writer.Sync());
-  return context.file_system().SyncDirectory(context.directory);
+  TKV_RETURN_IF_ERROR(context.file_system().SyncDirectory(context.directory));
+  return result->log->AddTo(*result->manifest);
 }
 
 }  // namespace
@@ -162,6 +195,7 @@ absl::StatusOr<Recovered> Recover(Context& context) {
                        RenumberColumnFamilies(context.options.column_families, &state));
   Recovered result;
   TKV_ASSIGN_OR_RETURN(result.version, OpenTables(context, state));
+  TKV_RETURN_IF_ERROR(CheckSyncedLog(context, state));
 
   LogReplayRequest request{.file_system = context.file_system(),
                            .directory = context.directory,

@@ -35,6 +35,26 @@ class RecoveryTest : public DBTest {
     disk_.SetFaults({});
   }
 
+  // Ends the process without closing the database. The disk keeps everything that was written.
+  void Kill() {
+    disk_.Halt();
+    Close();
+    background_.Clear();
+    disk_.KillProcess();
+  }
+
+  // Flips two bits in the last place at which the file contains `text`.
+  void Damage(const std::string& path, std::string_view text) {
+    const size_t offset = ReadFile(disk_, path)->rfind(text);
+    ASSERT_NE(offset, std::string::npos);
+    for (const int bit : {0, 1}) ASSERT_TRUE(disk_.FlipBit(path, offset, bit).ok());
+  }
+
+  std::string CurrentManifest() {
+    const std::string name = *ReadFile(disk_, CurrentPath(kDirectory));
+    return JoinPath(kDirectory, name.substr(0, name.size() - 1));
+  }
+
   // Fails unless Open() reports damage in `path` and changes nothing.
   void ExpectDataLoss(const std::string& path) {
     const auto before = Contents();
@@ -45,8 +65,8 @@ class RecoveryTest : public DBTest {
   }
 };
 
-// After a crash, a missing or incomplete log can be valid, because the database may have just
-// started. After Close(), the newest log is complete, so any loss is damage.
+// After a crash, an incomplete log can be valid. After Close(), the newest log is complete, so any
+// loss is damage.
 TEST_F(RecoveryTest, LossOfTheNewestLogOfAClosedDatabaseIsFound) {
   Open();
   Put("key", "1");
@@ -64,22 +84,89 @@ TEST_F(RecoveryTest, LossOfTheNewestLogOfAClosedDatabaseIsFound) {
   EXPECT_EQ(Get("key"), "1");
 }
 
+TEST_F(RecoveryTest, DamageToTheLastSyncedWriteIsFoundAfterACrash) {
+  Open();
+  Put("key", "acknowledged");
+  Kill();
+  Damage(OnlyFile(".log"), "acknowledged");
+  ExpectDataLoss(OnlyFile(".log"));
+}
+
+TEST_F(RecoveryTest, FlippedBitInTheLastSyncedWriteIsCorrectedAfterPowerLoss) {
+  Open();
+  Put("key", "acknowledged");
+  disk_.Halt();
+  Close();
+  Random random(1);
+  disk_.Crash({.survive_percent = 0}, random);  // removes the mark after the write
+  const std::string log = OnlyFile(".log");
+  ASSERT_TRUE(disk_.FlipBit(log, ReadFile(disk_, log)->rfind("acknowledged"), 3).ok());
+  Open();
+  EXPECT_EQ(Get("key"), "acknowledged");
+}
+
+TEST_F(RecoveryTest, DamageToTheLastIngestionIsFoundAfterACrash) {
+  Open();
+  Ingestion ingestion;
+  ingestion.batch.Put(0, "ingested", "1");
+  ASSERT_TRUE(db_->Ingest(std::move(ingestion)).ok());
+  Kill();
+  Damage(CurrentManifest(), "ingested");
+  ExpectDataLoss(CurrentManifest());
+}
+
+TEST_F(RecoveryTest, LossOfTheNewestLogIsFoundAfterACrash) {
+  for (const bool is_first_log : {true, false}) {
+    Open();
+    Put("key", "1");
+    if (!is_first_log) Flush();
+    Put("key", "2");
+    Kill();
+    const std::string log = OnlyFile(".log");
+    const std::string whole = *ReadFile(disk_, log);
+    for (const std::string& other : {std::string(), std::string(whole.size(), 'x')}) {
+      ASSERT_TRUE(WriteFileAtomically(disk_, log, other).ok());
+      ExpectDataLoss(log);
+    }
+    ASSERT_TRUE(disk_.Remove(log).ok());
+    ExpectDataLoss(log);
+    ASSERT_TRUE(WriteFileAtomically(disk_, log, whole).ok());
+  }
+}
+
+// Both databases have the same history, so their logs have the same numbers.
+TEST_F(RecoveryTest, LogOfAnotherDatabaseIsFound) {
+  options_.log_stamp = 1;
+  Open();
+  Put("key", "foreign");
+  Kill();
+  const std::string log = OnlyFile(".log");
+  const std::string foreign = *ReadFile(disk_, log);
+  ASSERT_TRUE(RemoveTree(disk_, kDirectory).ok());
+
+  options_.log_stamp = 2;
+  Open();
+  Put("key", "own");
+  Kill();
+  ASSERT_EQ(OnlyFile(".log"), log);
+  ASSERT_TRUE(WriteFileAtomically(disk_, log, foreign).ok());
+  ExpectDataLoss(log);
+}
+
 TEST_F(RecoveryTest, LossOfTheLastFlushIsFoundAfterACrash) {
   Open();
   Put("key", "1");
   Flush();
-  disk_.Halt();
-  Close();
-  background_.Clear();
-  disk_.KillProcess();
-  const std::string name = *ReadFile(disk_, CurrentPath(kDirectory));
-  const std::string manifest = JoinPath(kDirectory, name.substr(0, name.size() - 1));
+  ASSERT_TRUE(TryPut("key", "2", {.sync = false}).ok());  // The manifest does not name its log.
+  Flush();
+  Kill();
+  const std::string manifest = CurrentManifest();
   const std::string whole = *ReadFile(disk_, manifest);
-  ASSERT_TRUE(WriteFileAtomically(disk_, manifest, whole.substr(0, whole.size() - 1)).ok());
+  ASSERT_TRUE(WriteFileAtomically(disk_, manifest, whole.substr(0, whole.rfind("key"))).ok());
   ExpectDataLoss(OnlyFile(".log"));
   ASSERT_TRUE(WriteFileAtomically(disk_, manifest, whole).ok());
   Open();
-  EXPECT_EQ(Get("key"), "1");
+  EXPECT_EQ(Get("key"), "2");
 }
 
 TEST_F(RecoveryTest, FindsTablesAndLogs) {
@@ -310,12 +397,9 @@ TEST_F(RecoveryTest, TornEndOfAnOlderLogIsDataLoss) {
   Open();
   const std::string value(options_.memtable_bytes, 'v');
   for (int i = 0; i < 3; ++i) Put(Concat("k", i), value);
-  disk_.Halt();
-  Close();
-  background_.Clear();
-  disk_.KillProcess();
+  Kill();
   const std::string oldest = JoinPath(kDirectory, Files(".log").front());
-  ASSERT_TRUE(disk_.Truncate(oldest, *disk_.FileSize(oldest) - 1).ok());
+  ASSERT_TRUE(disk_.Truncate(oldest, *disk_.FileSize(oldest) / 2).ok());
   ExpectDataLoss(oldest);
 }
 
@@ -332,10 +416,7 @@ TEST_F(RecoveryTest, UnsyncedLogsAfterATornOneAreIgnored) {
     if (later_sync) {
       ASSERT_EQ(db_->SyncLog(), absl::OkStatus());
     }
-    disk_.Halt();
-    Close();
-    background_.Clear();
-    disk_.KillProcess();
+    Kill();
     const std::string second = JoinPath(kDirectory, Files(".log")[1]);
     ASSERT_TRUE(disk_.Truncate(second, *disk_.FileSize(second) / 2).ok());
     if (later_sync) {
@@ -355,10 +436,7 @@ TEST_F(RecoveryTest, LogThatIsMissingAsAWholeIsDataLoss) {
   Open();
   const std::string value(options_.memtable_bytes, 'v');
   for (int i = 0; i < 4; ++i) Put(Concat("k", i), value);
-  disk_.Halt();
-  Close();
-  background_.Clear();
-  disk_.KillProcess();
+  Kill();
   const std::vector<std::string> logs = Files(".log");
   ASSERT_EQ(logs.size(), 4u);
   ASSERT_TRUE(disk_.Remove(JoinPath(kDirectory, logs[1])).ok());

@@ -71,6 +71,18 @@ TEST(Golden, MarkIsWrittenAndReadAsInVersionOne) {
   EXPECT_EQ(mark->durable, 7u);
 }
 
+// The first mark of a log also has the stamp, here 0x1122, since version 2 of the manifest.
+constexpr std::string_view kFirstMark = "03010000000000000000000007000000000000002211000000000000";
+
+TEST(Golden, FirstMarkIsWrittenAndReadAsInVersionTwo) {
+  EXPECT_EQ(Hex(LogMark{.last = 258, .durable = 7, .stamp = 0x1122}.Encode()), kFirstMark);
+  const auto mark = LogMark::Decode(Unhex(kFirstMark));
+  ASSERT_TRUE(mark.has_value());
+  EXPECT_EQ(mark->last, 258u);
+  EXPECT_EQ(mark->durable, 7u);
+  EXPECT_EQ(mark->stamp, 0x1122u);
+}
+
 // This filter contains all versions of the key "k".
 constexpr std::string_view kVersionedFilter =
     "000000000000002040000000000000000000008000000000000000000000000000000000000000000000000020"

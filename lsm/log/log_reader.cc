@@ -1,12 +1,20 @@
 #include "lsm/log/log_reader.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/coding.h"
+#include "common/base/log.h"
 #include "common/base/status.h"
 #include "lsm/log/log_format.h"
 
 namespace tinykv::lsm {
+namespace {
+
+// The time to search a frame for a flipped bit grows with the square of its size.
+constexpr uint64_t kCorrectedPayloadBytesMax = 4 << 10;
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<LogReader>> LogReader::Open(FileSystem& file_system,
                                                            const std::string& path,
@@ -49,10 +57,12 @@ absl::StatusOr<std::optional<std::string_view>> LogReader::ReadRecord() {
     TKV_RETURN_IF_ERROR(CutAt(offset_));
     return std::nullopt;
   }
-  const std::optional<Frame> frame = FrameAt(offset_);
+  std::optional<Frame> frame = FrameAt(offset_);
   if (!frame) {
     TKV_RETURN_IF_ERROR(CutAt(offset_));
-    return std::nullopt;
+    frame = CorrectLastFrame(offset_);
+    if (!frame) return std::nullopt;
+    at_end_ = false;
   }
   const uint64_t next = offset_ + kFrameHeaderBytes + frame->payload.size();
   if (frame->payload.empty()) {
@@ -79,6 +89,29 @@ std::optional<LogReader::Frame> LogReader::FrameAt(uint64_t offset) const {
   const std::string_view covered = rest.substr(kFrameLengthOffset, covered_bytes);
   if (checksum != LogChecksum(options_.log_number, offset, covered)) return std::nullopt;
   return Frame{rest.substr(kFrameHeaderBytes, length), synced};
+}
+
+// Power loss may have removed the witness of a synced frame. It is unknown then whether the write
+// was acknowledged. But it is always right to keep a write that was appended.
+std::optional<LogReader::Frame> LogReader::CorrectLastFrame(uint64_t offset) {
+  const uint64_t rest = content_.size() - offset;
+  if (rest < kFrameHeaderBytes) return std::nullopt;
+  // If the length is too large, the wrong bit may be in the length itself.
+  const uint64_t length = DecodeFixed32(content_.data() + offset + kFrameLengthOffset);
+  const bool tries_payload =
+      length <= std::min(kCorrectedPayloadBytesMax, rest - kFrameHeaderBytes);
+  const uint64_t bits = 8 * (kFrameHeaderBytes + (tries_payload ? length : 0));
+  for (uint64_t bit = 0; bit < bits; ++bit) {
+    char& byte = content_[offset + bit / 8];
+    const char found = byte;
+    byte = static_cast<char>(found ^ (1 << bit % 8));
+    if (const std::optional<Frame> frame = FrameAt(offset)) {
+      log::Warning("corrected a flipped bit", {{"file", path_}, {"offset", offset + bit / 8}});
+      return frame;
+    }
+    byte = found;
+  }
+  return std::nullopt;
 }
 
 absl::Status LogReader::CutAt(uint64_t offset) {

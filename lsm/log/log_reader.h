@@ -33,6 +33,8 @@ class LogReader {
                                                          const Options& options);
 
   // Returns the next record, or nullopt at the end. The view is valid as long as the reader.
+  // If a frame of up to 4 KiB looks like a torn tail only because of one wrong bit, returns its
+  // correct record.
   // Errors: kDataLoss, with the file and the offset, for an invalid frame that is not a torn tail,
   // for example because a later frame proves that its bytes were synced.
   absl::StatusOr<std::optional<std::string_view>> ReadRecord();
@@ -51,6 +53,9 @@ class LogReader {
   absl::Status ReadHeader();
   // Returns the frame at `offset`, or nullopt if there is no complete, valid frame.
   std::optional<Frame> FrameAt(uint64_t offset) const;
+  // Corrects the last frame, at `offset`, if it differs from a valid one in a single bit. Returns
+  // the corrected frame.
+  std::optional<Frame> CorrectLastFrame(uint64_t offset);
   // Ends the log at `offset` if the bytes from there on can be a torn tail.
   // Errors: kDataLoss if they cannot, because then they are damaged.
   absl::Status CutAt(uint64_t offset);
@@ -60,7 +65,7 @@ class LogReader {
   absl::Status Damage(uint64_t offset, std::string_view what) const;
 
   const std::string path_;
-  const std::string content_;
+  std::string content_;
   const Options options_;
   uint64_t offset_ = 0;
   bool at_end_ = false;  // true after the end mark or a torn tail

@@ -172,11 +172,22 @@ TEST(LogReader, FindsDamageToBytesThatALaterFrameProvesSynced) {
   }
 }
 
-TEST(LogReader, CutsADamagedLastRecordSilently) {
+TEST(LogReader, CorrectsAnyFlippedBitInTheLastRecord) {
+  const WrittenLog& log = ThreeRecords();
+  for (uint64_t bit = 8 * log.ends()[1]; bit < 8 * log.content().size(); ++bit) {
+    std::string content = log.content() + std::string(100, '\0');
+    content[bit / 8] = static_cast<char>(content[bit / 8] ^ (1 << bit % 8));
+    const Reading reading = Read(content);
+    ASSERT_EQ(reading.status, absl::OkStatus()) << "bit " << bit;
+    ASSERT_EQ(reading.records, log.records()) << "bit " << bit;
+  }
+}
+
+TEST(LogReader, CutsALastRecordWithSeveralWrongBitsSilently) {
   const WrittenLog& log = ThreeRecords();
   for (uint64_t place = log.ends()[1]; place < log.content().size(); ++place) {
     std::string content = log.content();
-    content[place] ^= '\x10';
+    content[place] ^= '\x11';
     const Reading reading = Read(content);
     EXPECT_EQ(reading.status, absl::OkStatus());
     EXPECT_EQ(reading.records.size(), 2u);
@@ -275,7 +286,7 @@ TEST(LogReader, DoesNotAcceptAMovedFrameAsAWitness) {
   log.Add("first");
   log.Add(ThreeRecords().content());
   std::string content = log.content();
-  content[log.ends()[0] + kFrameHeaderBytes] ^= '\x01';
+  content[log.ends()[0] + kFrameHeaderBytes] ^= '\x11';
   const Reading reading = Read(content);
   EXPECT_EQ(reading.status, absl::OkStatus());
   EXPECT_EQ(reading.records.size(), 1u);

@@ -29,6 +29,7 @@ absl::Status ManifestState::Apply(const VersionEdit& edit) {
   if (edit.oldest_log_number) oldest_log_number = *edit.oldest_log_number;
   if (edit.last_sequence) last_sequence = *edit.last_sequence;
   if (edit.closed_log_number) closed_log_number = edit.closed_log_number;
+  if (edit.synced_log) synced_log = edit.synced_log;
   for (const RemovedTable& removed : edit.removed) {
     const auto it = tables.find(removed.number);
     if (it == tables.end() || it->second.column_family != removed.column_family ||
@@ -57,6 +58,7 @@ VersionEdit ManifestState::Snapshot() const {
   edit.next_file_number = next_file_number;
   edit.oldest_log_number = oldest_log_number;
   edit.last_sequence = last_sequence;
+  edit.synced_log = synced_log;
   for (const auto& [number, added] : tables) edit.added.push_back(added);
   return edit;
 }
@@ -132,7 +134,12 @@ absl::Status Manifest::Append(const VersionEdit& edit) {
   TKV_RETURN_IF_ERROR(poison_);
   const absl::Status applied = state_.Apply(edit);
   TKV_CHECK(applied.ok() && "edits made by the engine are consistent with its state");
-  return absl::OkStatus();
+  // This record changes nothing. It proves to a reader that the edit was synced, so damage to the
+  // edit does not look like a torn tail.
+  VersionEdit witness;
+  witness.next_file_number = state_.next_file_number;
+  poison_ = writer_->AddRecord(witness.Encode());
+  return poison_;
 }
 
 absl::Status Manifest::Close(FileNumber closed_log_number) {

@@ -28,7 +28,8 @@ struct ManifestState {
   FileNumber oldest_log_number = 0;
   SequenceNumber last_sequence = 0;
   std::optional<FileNumber> closed_log_number;  // nullopt if the database was not closed
-  std::map<FileNumber, AddedTable> tables;      // by table number
+  std::optional<SyncedLog> synced_log;
+  std::map<FileNumber, AddedTable> tables;  // by table number
 
   // Applies `edit`.
   // Errors: kDataLoss if `edit` contradicts the state, which is unspecified afterwards.

@@ -19,6 +19,7 @@ enum class Tag : uint8_t {
   kRemovedTable = 6,
   kAddedTable = 7,
   kClosedLogNumber = 8,
+  kSyncedLog = 9,  // from version 2 on
 };
 
 constexpr uint32_t kLevelMax = 63;  // a larger number must be damage
@@ -37,6 +38,11 @@ bool GetNumber(std::string_view* input, std::optional<uint64_t>* number) {
 
 bool GetFormatVersion(std::string_view* input, std::optional<uint32_t>* version) {
   return GetVarint32(input, &version->emplace());
+}
+
+bool GetSyncedLog(std::string_view* input, std::optional<SyncedLog>* synced) {
+  SyncedLog& log = synced->emplace(SyncedLog{});
+  return GetVarint64(input, &log.number) && GetVarint64(input, &log.stamp);
 }
 
 bool GetColumnFamilies(std::string_view* input, std::optional<std::vector<std::string>>* names) {
@@ -101,6 +107,8 @@ bool GetField(std::string_view* input, VersionEdit* edit) {
       return GetAddedTable(input, &edit->added);
     case Tag::kClosedLogNumber:
       return GetNumber(input, &edit->closed_log_number);
+    case Tag::kSyncedLog:
+      return GetSyncedLog(input, &edit->synced_log);
   }
   return false;  // The tag is unknown.
 }
@@ -122,6 +130,10 @@ std::string VersionEdit::Encode() const {
   PutNumber(&out, Tag::kOldestLogNumber, oldest_log_number);
   PutNumber(&out, Tag::kLastSequence, last_sequence);
   PutNumber(&out, Tag::kClosedLogNumber, closed_log_number);
+  if (synced_log) {
+    PutNumber(&out, Tag::kSyncedLog, synced_log->number);
+    PutVarint64(&out, synced_log->stamp);
+  }
   for (const RemovedTable& table : removed) {
     PutTag(&out, Tag::kRemovedTable);
     PutVarint64(&out, table.column_family);
@@ -152,9 +164,10 @@ absl::StatusOr<VersionEdit> VersionEdit::Decode(std::string_view encoded) {
     }
     // Check the version immediately, because the following bytes may have a different meaning in
     // another version.
-    if (edit.format_version && *edit.format_version != kManifestFormatVersion) {
-      return FailedPrecondition("database format version ", *edit.format_version,
-                                "; this build knows ", kManifestFormatVersion);
+    const uint32_t version = edit.format_version.value_or(kManifestFormatVersion);
+    if (version == 0 || version > kManifestFormatVersion) {
+      return FailedPrecondition("database format version ", version, "; this build knows 1 to ",
+                                kManifestFormatVersion);
     }
   }
   return edit;

@@ -14,8 +14,8 @@
 namespace tinykv::lsm {
 
 // Increase this version if the format of the manifest changes, or if a database gets other kinds of
-// files.
-inline constexpr uint32_t kManifestFormatVersion = 1;
+// files. The engine reads all versions from 1 on.
+inline constexpr uint32_t kManifestFormatVersion = 2;
 
 // TableMeta is the description of one table in the manifest.
 struct TableMeta {
@@ -48,6 +48,14 @@ struct RemovedTable {
   bool operator==(const RemovedTable&) const = default;
 };
 
+// SyncedLog identifies the newest write-ahead log that was synced.
+struct SyncedLog {
+  FileNumber number = 0;
+  uint64_t stamp = 0;  // Options::log_stamp, which the first record of this log repeats
+
+  bool operator==(const SyncedLog&) const = default;
+};
+
 // If a field is absent, its value in the database does not change. A table that is both removed and
 // added moves to another level.
 struct VersionEdit {
@@ -59,6 +67,7 @@ struct VersionEdit {
   // Closing the database sets this to the newest log, which then has an end mark. The first edit of
   // a manifest never contains this field, because only an open database starts a manifest.
   std::optional<FileNumber> closed_log_number;
+  std::optional<SyncedLog> synced_log;
   std::vector<RemovedTable> removed;
   std::vector<AddedTable> added;
 

@@ -18,6 +18,7 @@ VersionEdit FullEdit() {
   edit.oldest_log_number = 200;
   edit.last_sequence = kMaxSequenceNumber;
   edit.closed_log_number = 201;
+  edit.synced_log = SyncedLog{.number = 201, .stamp = ~uint64_t{0}};
   edit.removed = {{0, 1, 17}, {2, 6, 18}};
   edit.added = {{0, 2, SomeTable(17)}, {1, 0, SomeTable(1'000'000)}};
   edit.added.back().table.global_sequence = 9;
@@ -50,6 +51,16 @@ TEST(VersionEdit, EncodingIsTheOneThatIsDocumented) {
       std::string("\x09\x61\x01\x02\x00\x00\x00\x00\x00\x00", 10) +
       std::string("\x09\x62\x01\x01\x00\x00\x00\x00\x00\x00", 10) + std::string(1, '\0');
   EXPECT_EQ(edit.Encode(), expected);
+  EXPECT_EQ(VersionEdit::Decode(expected).value(), edit) << "version 1 must stay readable";
+}
+
+TEST(VersionEdit, SyncedLogIsWrittenAndReadAsInVersionTwo) {
+  VersionEdit edit;
+  edit.format_version = 2;
+  edit.synced_log = SyncedLog{.number = 12, .stamp = 300};
+  const std::string golden = "\x01\x02\x09\x0c\xac\x02";
+  EXPECT_EQ(edit.Encode(), golden);
+  EXPECT_EQ(VersionEdit::Decode(golden).value(), edit);
 }
 
 // This is the example in docs/formats/manifest.md.
