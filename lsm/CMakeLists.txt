@@ -86,6 +86,7 @@ tinykv_library(lsm
     db/compaction_job.cc
     db/db_background.cc
     db/db_checkpoint.cc
+    db/db_damage.cc
     db/db_impl.cc
     db/db_ingest.cc
     db/db_iterator.cc
@@ -96,16 +97,19 @@ tinykv_library(lsm
     db/garbage_filter.cc
     db/ingest_job.cc
     db/log_replay.cc
+    db/lost_keys.cc
     db/recovery.cc
     db/snapshot_list.cc
     db/table_output.cc
     db/write_queue.cc
+    table_checker.cc
     table_writer.cc
   DEPENDS lsm_version)
 
 tinykv_test(lsm_db_test
   SOURCES
     db/db_checkpoint_test.cc
+    db/db_damage_test.cc
     db/db_fault_test.cc
     db/db_ingest_test.cc
     db/db_iterator_test.cc
@@ -120,6 +124,7 @@ tinykv_test(lsm_db_test
     db/table_output_test.cc
     db/tombstone_cursor_test.cc
     db/write_queue_test.cc
+    table_checker_test.cc
     table_writer_test.cc
   DEPENDS lsm sim LABELS lsm threads)
 

@@ -34,6 +34,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/env/clock.h"
+#include "lsm/damage.h"
 #include "lsm/iterator.h"
 #include "lsm/key_range.h"
 #include "lsm/options.h"
@@ -224,6 +225,17 @@ class DB {
   // The call also returns the first write error if writes have stopped. If this call itself causes
   // that error, the next Open() finds all of the ingestion or nothing of it.
   virtual absl::Status Ingest(Ingestion ingestion) = 0;
+
+  // Reads about `bytes` of one table from the disk, verifies their checksums, and advances
+  // `cursor`. Repeated calls verify all tables that existed at the first call and still exist.
+  virtual Verified Verify(VerifyCursor& cursor, uint64_t bytes) = 0;
+
+  // Returns the tables in which the engine has found damage (damage.h). Reads nothing from disk.
+  virtual std::vector<DamagedTable> FindDamage() = 0;
+
+  // Starts to rewrite a damaged table that has no lost keys any more, and does not wait for this.
+  // Snapshots that still see the damaged blocks prevent it. So repeat the call while damage exists.
+  virtual void DropDamage() = 0;
 
   virtual Statistics GetStatistics() = 0;
 };

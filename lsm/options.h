@@ -44,6 +44,12 @@ struct Options {
   // Errors of Open(): kInvalidArgument if a name is not in `column_families`.
   std::vector<std::string> versioned_column_families = {};
 
+  // The owner can restore lost keys of these column families from elsewhere (lsm/damage.h). While
+  // one of them has a damaged table, its compactions pause and writes continue. In other column
+  // families, a compaction that needs a damaged block stops all writes.
+  // Errors of Open(): kInvalidArgument if a name is not in `column_families`.
+  std::vector<std::string> repairable_column_families = {};
+
   // Returns the filter for one compaction of a column family, or an empty function. The compaction
   // calls the filter on a background thread, in the order of the keys, with the newest value of
   // each key, unless a snapshot sees this value. It never asks about values in memtables, and it is

@@ -13,16 +13,19 @@ namespace {
 
 constexpr uint64_t kEntriesBetweenQuestions = 4096;  // between two calls to cancelled()
 
-std::unique_ptr<Iterator> NewInputIterator(const Compaction& compaction) {
+std::unique_ptr<Iterator> NewInputIterator(const Compaction& compaction,
+                                           const SkippedBlocks& skipped) {
   constexpr bool kFillCache = false;  // because new blocks would evict those that readers use
   std::vector<std::unique_ptr<Iterator>> iterators;
   for (const Compaction::Input& input : compaction.inputs) {
-    if (input.level > 0) {
+    if (input.level > 0 && skipped.empty()) {
       iterators.push_back(NewLevelIterator(input.tables, kFillCache));
       continue;
     }
     for (const auto& table : input.tables) {
-      iterators.push_back(table->table().NewIterator(kFillCache));
+      const auto blocks = skipped.find(table->meta().number);
+      iterators.push_back(table->table().NewIterator(
+          kFillCache, blocks == skipped.end() ? std::set<uint64_t>() : blocks->second));
     }
   }
   return NewMergingIterator(std::move(iterators));
@@ -51,7 +54,7 @@ absl::Status Merge(const Context& context, const CompactionRequest& request, Tab
   const CompactionFilter is_unneeded = new_filter ? new_filter(request.column_family) : nullptr;
   size_t reported_tables = 0;
   uint64_t entries = 0;
-  const auto it = NewInputIterator(request.compaction);
+  const auto it = NewInputIterator(request.compaction, request.skipped);
   for (it->SeekToFirst(); it->Valid(); it->Next()) {
     if (entries++ % kEntriesBetweenQuestions == 0 && request.cancelled()) {
       return absl::AbortedError("the compaction was cancelled");

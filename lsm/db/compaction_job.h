@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "lsm/db/context.h"
+#include "lsm/db/lost_keys.h"
 #include "lsm/version/compaction_picker.h"
 #include "lsm/version/version.h"
 
@@ -19,6 +20,7 @@ struct CompactionRequest {
   std::vector<SequenceNumber> snapshots = {};
   std::function<bool()> cancelled = {};  // called from time to time
   std::function<void()> table_written = {};
+  SkippedBlocks skipped = {};  // damaged blocks that no reader needs
 };
 
 // Merges the tables and returns the output tables. Their files and names are durable.

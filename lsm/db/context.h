@@ -56,6 +56,12 @@ struct Context {
            names.end();
   }
 
+  // Returns true if the owner can restore lost keys of the column family.
+  bool IsRepairable(ColumnFamilyId column_family) const {
+    const auto& names = options.repairable_column_families;
+    return std::count(names.begin(), names.end(), options.column_families[column_family]) > 0;
+  }
+
   const Options options;
   const std::string directory;
   BlockCache block_cache;

@@ -22,7 +22,7 @@ absl::Status DBImpl::Compact(ColumnFamilyId column_family, const KeyRange& range
   ScheduleWork();
   WaitWhile([this, &request]()
                 ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) { return error_.ok() && !request->done; });
-  return error_;
+  return error_.ok() ? request->damage : error_;
 }
 
 void DBImpl::ScheduleWork() {
@@ -92,6 +92,15 @@ void DBImpl::CompactionTask() {
   }
   absl::Status status;
   if (work.compaction) status = CompactTables(work);
+  if (!status.ok() && ToleratesDamage(work) && IsDamageOfInput(status, *work.compaction)) {
+    MutexLock lock(mutex_);
+    if (work.request != nullptr) {
+      work.request->damage = status;
+      work.request->done = true;
+      compact_requests_.pop_front();
+    }
+    status = absl::OkStatus();
+  }
   // Release the old tables here, so that their files are removed before Compact() returns, unless a
   // reader still uses them.
   work = {};
@@ -113,6 +122,7 @@ DBImpl::CompactionWork DBImpl::NextCompaction() {
   const bool writers_wait = urgent && WritePressure() != Pressure::kNone;
   if (!compact_requests_.empty() && !writers_wait) {
     CompactRequest& request = *compact_requests_.front();
+    work.request = compact_requests_.front();
     work.column_family = request.column_family;
     work.compaction = PickCompaction(work.version->levels(work.column_family), &request.rest);
     if (!work.compaction) {
@@ -132,6 +142,7 @@ std::optional<ColumnFamilyId> DBImpl::MostUrgent() const {
   std::optional<ColumnFamilyId> result;
   double highest = 1;  // a compaction with a lower score is not due
   for (ColumnFamilyId id = 0; id < state->version->column_families(); ++id) {
+    if (IsPaused(*state->version, id)) continue;
     const double score = CompactionScore(context_->options, state->version->levels(id));
     if (score >= highest && (!result || score > highest)) {
       result = id;
@@ -147,13 +158,19 @@ absl::Status DBImpl::CompactTables(const CompactionWork& work) {
   if (compaction.trivial_move) {
     outputs = compaction.inputs.front().tables;
   } else {
+    SkippedBlocks skipped;
+    const absl::Status damage =
+        FindSkippedBlocks(OldestView(*work.version, work.column_family), compaction, &skipped);
+    // Otherwise try the compaction, because the damaged block may still be in the cache.
+    if (ToleratesDamage(work)) TKV_RETURN_IF_ERROR(damage);
     TKV_ASSIGN_OR_RETURN(
         outputs, RunCompaction(*context_, {.column_family = work.column_family,
                                            .compaction = compaction,
                                            .levels = work.version->levels(work.column_family),
                                            .snapshots = snapshots_.Sequences(),
                                            .cancelled = [this] { return Closing(); },
-                                           .table_written = [this] { ReportProgress(); }}));
+                                           .table_written = [this] { ReportProgress(); },
+                                           .skipped = std::move(skipped)}));
   }
   TKV_RETURN_IF_ERROR(Install(EditOf(work.column_family, compaction, outputs), outputs, nullptr));
   AddTo(context_->counters.compactions);

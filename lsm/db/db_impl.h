@@ -14,7 +14,8 @@
 //
 // Errors: error_ keeps the first error of a write to the log, a flush, a compaction or a write to
 // the manifest, until the DB is reopened. Write(), Ingest(), Flush(), Compact(), Checkpoint(),
-// SyncLog() and Close() return it. Background work stops, but reads still work.
+// SyncLog() and Close() return it. Background work stops, but reads still work. Damage that the
+// owner can repair is an exception (db_damage.cc).
 //
 // Take locks in this order: install_mutex_, mutex_, then the locks inside other members.
 //
@@ -32,6 +33,7 @@
 #include "lsm/db.h"
 #include "lsm/db/context.h"
 #include "lsm/db/ingest_job.h"
+#include "lsm/db/lost_keys.h"
 #include "lsm/db/obsolete_tables.h"
 #include "lsm/db/read_state.h"
 #include "lsm/db/recovery.h"
@@ -70,14 +72,20 @@ class DBImpl final : public DB {
   absl::StatusOr<std::optional<std::string>> MiddleKey(ColumnFamilyId column_family,
                                                        const KeyRange& range) override;
   absl::Status Ingest(Ingestion ingestion) override;
+  Verified Verify(VerifyCursor& cursor, uint64_t bytes) override;
+  std::vector<DamagedTable> FindDamage() override;
+  void DropDamage() override;
   Statistics GetStatistics() override;
 
  private:
-  // CompactRequest is a pending call to Compact().
+  // CompactRequest is a pending call to Compact(), or a rewrite for DropDamage().
   struct CompactRequest {
     ColumnFamilyId column_family = 0;
     RangeCompaction rest;
     bool done = false;
+    absl::Status damage;  // set if damage has ended the request
+    // This is set for DropDamage(), and contains the bounds of rest.range.
+    std::optional<LostKeys> damaged_keys;
   };
 
   // CompactionWork is the input of a compaction task.
@@ -85,7 +93,8 @@ class DBImpl final : public DB {
     // Keeps the tables of `compaction` alive. A ReadState would also keep memtables.
     std::shared_ptr<const Version> version;
     ColumnFamilyId column_family = 0;
-    std::optional<Compaction> compaction;  // nullopt if there is nothing to do
+    std::optional<Compaction> compaction;     // nullopt if there is nothing to do
+    std::shared_ptr<CompactRequest> request;  // null if the compaction was not requested
   };
 
   struct RoomRequest {
@@ -161,6 +170,13 @@ class DBImpl final : public DB {
   // Stores `status` if it is the first error. Ignores kAborted, which only means that Close() was
   // called.
   void SetError(const absl::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  // These methods handle damaged tables (db_damage.cc).
+  FamilyView OldestView(const Version& version, ColumnFamilyId column_family) const;
+  // Returns whether the compactions of a column family wait for a repair.
+  bool IsPaused(const Version& version, ColumnFamilyId column_family) const;
+  // Returns whether writes continue if `work` needs a damaged block.
+  bool ToleratesDamage(const CompactionWork& work) const;
 
   // Blocks while must_wait() returns true. If background work has no thread of its own, as in a
   // simulation, runs this work here. `must_wait` is called with mutex_ held.

@@ -22,12 +22,14 @@ absl::Status CheckColumnFamilies(const std::vector<std::string>& names) {
   return absl::OkStatus();
 }
 
-absl::Status CheckVersionedColumnFamilies(const Options& options) {
+// Checks that all `names`, which are the value of `option`, are column families.
+absl::Status CheckListed(const Options& options, const std::vector<std::string>& names,
+                         std::string_view option) {
   const std::vector<std::string>& all = options.column_families;
-  for (const std::string& name : options.versioned_column_families) {
+  for (const std::string& name : names) {
     if (std::find(all.begin(), all.end(), name) != all.end()) continue;
     return InvalidArgument("options.column_families does not contain ", Quote(name),
-                           ", which options.versioned_column_families contains");
+                           ", which options.", option, " contains");
   }
   return absl::OkStatus();
 }
@@ -36,7 +38,10 @@ absl::Status CheckOptions(const Options& options) {
   if (options.file_system == nullptr) return InvalidArgument("options.file_system is not set");
   if (options.background == nullptr) return InvalidArgument("options.background is not set");
   TKV_RETURN_IF_ERROR(CheckColumnFamilies(options.column_families));
-  TKV_RETURN_IF_ERROR(CheckVersionedColumnFamilies(options));
+  TKV_RETURN_IF_ERROR(
+      CheckListed(options, options.versioned_column_families, "versioned_column_families"));
+  TKV_RETURN_IF_ERROR(
+      CheckListed(options, options.repairable_column_families, "repairable_column_families"));
   if (options.levels < 2) {
     return InvalidArgument("options.levels is ", options.levels, "; it must be at least 2");
   }

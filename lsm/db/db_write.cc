@@ -167,6 +167,8 @@ DBImpl::Pressure DBImpl::WritePressure() const {
   const auto state = read_state_.Load();
   size_t level0 = 0;
   for (ColumnFamilyId id = 0; id < state->version->column_families(); ++id) {
+    // A repair is a write, so writes must not wait for a compaction that waits for the repair.
+    if (IsPaused(*state->version, id)) continue;
     level0 = std::max(level0, state->version->levels(id).front().size());
   }
   if (state->immutables.size() >= static_cast<size_t>(options.immutable_memtables_max) ||

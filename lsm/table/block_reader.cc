@@ -56,8 +56,12 @@ absl::StatusOr<BlockCache::Block> BlockReader::ReadCached(const BlockHandle& han
   if (file_.cache != nullptr) {
     if (BlockCache::Block block = file_.cache->Lookup(file_.number, handle.offset)) return block;
   }
-  TKV_ASSIGN_OR_RETURN(Buffer bytes, Read(handle));
-  auto block = std::make_shared<const Buffer>(std::move(bytes));
+  absl::StatusOr<Buffer> bytes = Read(handle);
+  if (!bytes.ok()) {
+    if (absl::IsDataLoss(bytes.status()) || !Read(handle).ok()) Note(handle.offset, bytes.status());
+    return bytes.status();
+  }
+  auto block = std::make_shared<const Buffer>(*std::move(bytes));
   if (file_.cache != nullptr && fill_cache) {
     file_.cache->Insert(file_.number, handle.offset, block);
   }
@@ -76,6 +80,21 @@ absl::StatusOr<Buffer> BlockReader::ReadBytes(uint64_t offset, size_t size) cons
 
 absl::Status BlockReader::Damage(uint64_t offset, std::string_view what) const {
   return DataLoss(file_.path, ": offset ", offset, ": ", what);
+}
+
+void BlockReader::Note(uint64_t offset, const absl::Status& result) const {
+  MutexLock lock(mutex_);
+  if (result.ok()) {
+    damage_.erase(offset);
+  } else {
+    damage_[offset] = result;
+  }
+  has_damage_.store(!damage_.empty(), std::memory_order_relaxed);
+}
+
+std::map<uint64_t, absl::Status> BlockReader::damage() const {
+  MutexLock lock(mutex_);
+  return damage_;
 }
 
 absl::StatusOr<Buffer> BlockReader::Decompress(const BlockHandle& handle, std::string_view stored,

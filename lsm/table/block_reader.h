@@ -1,15 +1,19 @@
-// BlockReader reads, verifies and decompresses the blocks of one table.
+// BlockReader reads, verifies and decompresses the blocks of one table. It remembers which blocks
+// are damaged.
 //
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/base/mutex.h"
 #include "common/env/file_system.h"
 #include "lsm/table/block_cache.h"
 #include "lsm/table/table_format.h"
@@ -32,7 +36,7 @@ class BlockReader {
   absl::StatusOr<Buffer> Read(const BlockHandle& handle) const;
 
   // Does the same as Read(), but looks in the cache first. Adds the block to the cache only if
-  // `fill_cache` is true.
+  // `fill_cache` is true. Remembers a block that is damaged, or that the disk cannot read twice.
   absl::StatusOr<BlockCache::Block> ReadCached(const BlockHandle& handle, bool fill_cache) const;
 
   // Returns `size` bytes of the file, without interpreting them.
@@ -42,6 +46,12 @@ class BlockReader {
   // Returns the error for invalid bytes at `offset`.
   absl::Status Damage(uint64_t offset, std::string_view what) const;
 
+  // Remembers the result of reading the bytes at `offset`. OK means that they are not damaged.
+  void Note(uint64_t offset, const absl::Status& result) const;
+  bool has_damage() const { return has_damage_.load(std::memory_order_relaxed); }
+  // Returns the errors of the damaged places, by their offsets.
+  std::map<uint64_t, absl::Status> damage() const;
+
   uint64_t file_bytes() const { return file_.size_bytes; }
   const std::string& path() const { return file_.path; }
 
@@ -50,6 +60,9 @@ class BlockReader {
                                     uint32_t raw_bytes) const;
 
   const File file_;
+  mutable Mutex mutex_;
+  mutable std::map<uint64_t, absl::Status> damage_ ABSL_GUARDED_BY(mutex_);
+  mutable std::atomic<bool> has_damage_ = false;
 };
 
 }  // namespace tinykv::lsm

@@ -21,6 +21,8 @@ struct Table::State {
   absl::Status LoadFilter(const BlockHandle& handle);
   absl::Status LoadProperties(const BlockHandle& handle);
   absl::Status LoadTombstones(const BlockHandle& handle);
+  // Reads everything again that Load() has read, and keeps nothing.
+  absl::Status VerifyLoaded() const;
 
   BlockReader blocks;
   const SequenceNumber global_sequence;  // 0 if each entry has its own
@@ -100,12 +102,65 @@ const std::shared_ptr<const FragmentedTombstones>& Table::tombstones() const {
   return state_->tombstones;
 }
 
-std::unique_ptr<Iterator> Table::NewIterator(bool fill_cache) const {
+std::unique_ptr<Iterator> Table::NewIterator(bool fill_cache, std::set<uint64_t> skipped) const {
   if (state_->index_handle.absent()) return NewEmptyIterator();
-  auto entries =
-      NewTableIterator(state_->blocks, state_->index, state_->index_handle.offset, fill_cache);
+  auto entries = NewTableIterator(state_->blocks, state_->index, state_->index_handle.offset,
+                                  fill_cache, std::move(skipped));
   if (state_->global_sequence == 0) return entries;
   return NewGlobalSequenceIterator(std::move(entries), state_->global_sequence);
+}
+
+absl::Status Table::Verify(uint64_t bytes, std::string* position, uint64_t* bytes_read) const {
+  const BlockReader& blocks = state_->blocks;
+  BlockIterator index(state_->index);
+  if (position->empty()) {
+    index.SeekToFirst();
+  } else {
+    index.Seek(*position);
+    if (index.Valid()) index.Next();
+  }
+  absl::Status first_error;
+  BlockHandle handle;
+  for (uint64_t read = 0; index.Valid() && DecodeBlockHandle(index.value(), &handle);
+       index.Next()) {
+    const absl::Status status = blocks.Read(handle).status();
+    blocks.Note(handle.offset, status);
+    first_error.Update(status);
+    *bytes_read += handle.size + kBlockTrailerBytes;
+    read += handle.size + kBlockTrailerBytes;
+    if (read >= bytes) {
+      position->assign(index.key());
+      return first_error;
+    }
+  }
+  position->clear();
+  const absl::Status status = state_->VerifyLoaded();
+  blocks.Note(blocks.file_bytes(), status);  // No data block has this offset.
+  first_error.Update(status);
+  return first_error;
+}
+
+bool Table::has_damage() const { return state_->blocks.has_damage(); }
+
+std::vector<DamagedBlock> Table::DamagedBlocks() const {
+  std::vector<DamagedBlock> damaged;
+  BlockIterator index(state_->index);
+  index.SeekToFirst();
+  std::string before;  // the user key in the index entry of the previous block
+  for (const auto& [offset, error] : state_->blocks.damage()) {
+    DamagedBlock& block = damaged.emplace_back(DamagedBlock{.offset = offset, .error = error});
+    BlockHandle handle;
+    while (!block.has_entries && index.Valid() && DecodeBlockHandle(index.value(), &handle)) {
+      if (handle.offset == offset) {
+        block.has_entries = true;
+        block.first = before;
+        block.last = UserKeyOf(index.key());
+      }
+      before = UserKeyOf(index.key());
+      index.Next();
+    }
+  }
+  return damaged;
 }
 
 uint64_t Table::ApproximateOffsetOf(std::string_view internal_key) const {
@@ -154,6 +209,17 @@ absl::Status Table::State::Load() {
   TKV_RETURN_IF_ERROR(LoadTombstones(footer.range_deletes));
   TKV_RETURN_IF_ERROR(LoadFilter(footer.filter));
   return LoadProperties(footer.properties);
+}
+
+absl::Status Table::State::VerifyLoaded() const {
+  const uint64_t footer_offset = blocks.file_bytes() - kFooterBytes;
+  TKV_ASSIGN_OR_RETURN(const Buffer encoded, blocks.ReadBytes(footer_offset, kFooterBytes));
+  TKV_ASSIGN_OR_RETURN(const Footer footer, DecodeFooter(encoded, blocks.path(), footer_offset));
+  for (const BlockHandle& handle :
+       {footer.range_deletes, footer.filter, footer.properties, footer.index}) {
+    if (!handle.absent()) TKV_RETURN_IF_ERROR(blocks.Read(handle).status());
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Table::State::LoadFilter(const BlockHandle& handle) {

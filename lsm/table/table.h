@@ -7,8 +7,10 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
@@ -28,6 +30,18 @@ struct TableProperties {
   uint64_t raw_bytes = 0;  // size of keys and values before compression
   SequenceNumber smallest_sequence = 0;
   SequenceNumber largest_sequence = 0;
+};
+
+// DamagedBlock is a place in a table that cannot be read.
+struct DamagedBlock {
+  uint64_t offset = 0;
+  absl::Status error = {};
+  // This is false for the index and the other parts that the table keeps in memory.
+  bool has_entries = false;
+  // The user keys of its entries are between these two, both included. `first` is empty for the
+  // first block.
+  std::string first = {};
+  std::string last = {};
 };
 
 class Table {
@@ -64,8 +78,18 @@ class Table {
   // Returns the range tombstones, or null if there are none. The table must outlive them.
   const std::shared_ptr<const FragmentedTombstones>& tombstones() const;
 
-  // Returns an iterator over internal keys. The table must outlive it.
-  std::unique_ptr<Iterator> NewIterator(bool fill_cache) const;
+  // Returns an iterator over internal keys. The table must outlive it. It leaves out the data
+  // blocks whose offsets are in `skipped`.
+  std::unique_ptr<Iterator> NewIterator(bool fill_cache, std::set<uint64_t> skipped = {}) const;
+
+  // Reads about `bytes` from the file, without the cache, and verifies their checksums. Continues
+  // after the block with the index key `position`, and advances it. It is empty at the beginning
+  // and after the end. Adds the size of what was read to `bytes_read`. Errors: the first damage,
+  // after all blocks of this call were verified.
+  absl::Status Verify(uint64_t bytes, std::string* position, uint64_t* bytes_read) const;
+  // Return whether reads or Verify() have found damage, and where, in the order of the file.
+  bool has_damage() const;
+  std::vector<DamagedBlock> DamagedBlocks() const;
 
   // Returns the approximate offset in the file at which `internal_key` would be stored, between 0
   // and the file size.

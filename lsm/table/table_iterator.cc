@@ -16,8 +16,12 @@ namespace {
 class TableIterator final : public Iterator {
  public:
   TableIterator(const BlockReader& blocks, std::string_view index, uint64_t index_offset,
-                bool fill_cache)
-      : blocks_(blocks), index_offset_(index_offset), fill_cache_(fill_cache), index_(index) {}
+                bool fill_cache, std::set<uint64_t> skipped)
+      : blocks_(blocks),
+        index_offset_(index_offset),
+        fill_cache_(fill_cache),
+        skipped_(std::move(skipped)),
+        index_(index) {}
 
   bool Valid() const override { return block_.Valid(); }
 
@@ -92,6 +96,7 @@ class TableIterator final : public Iterator {
   const BlockReader& blocks_;
   const uint64_t index_offset_;
   const bool fill_cache_;
+  const std::set<uint64_t> skipped_;
   BlockIterator index_;
   BlockHandle handle_;       // of the block that block_ iterates over, or absent
   BlockCache::Block bytes_;  // the bytes that block_ iterates over
@@ -112,6 +117,10 @@ bool TableIterator::EnterBlock() {
     return false;
   }
   if (!handle_.absent() && handle.offset == handle_.offset && !block_.damaged()) return true;
+  if (skipped_.contains(handle.offset)) {
+    LeaveBlock();
+    return false;
+  }
   absl::StatusOr<BlockCache::Block> bytes = blocks_.ReadCached(handle, fill_cache_);
   if (!bytes.ok()) {
     status_ = std::move(bytes).status();
@@ -140,8 +149,10 @@ bool TableIterator::MustLeave() {
 }  // namespace
 
 std::unique_ptr<Iterator> NewTableIterator(const BlockReader& blocks, std::string_view index,
-                                           uint64_t index_offset, bool fill_cache) {
-  return std::make_unique<TableIterator>(blocks, index, index_offset, fill_cache);
+                                           uint64_t index_offset, bool fill_cache,
+                                           std::set<uint64_t> skipped) {
+  return std::make_unique<TableIterator>(blocks, index, index_offset, fill_cache,
+                                         std::move(skipped));
 }
 
 }  // namespace tinykv::lsm
