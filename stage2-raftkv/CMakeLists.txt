@@ -61,8 +61,10 @@ tinykv_library(stage2_raftstore
     raftstore/answers.cc
     raftstore/applier_commands.cc
     raftstore/applier_durability.cc
+    raftstore/applier_repair.cc
     raftstore/operations/backup.cc
     raftstore/operations/bootstrap.cc
+    raftstore/operations/copier.cc
     raftstore/compact_log.cc
     raftstore/compact_log_command.cc
     raftstore/operations/disk_space.cc
@@ -71,6 +73,7 @@ tinykv_library(stage2_raftstore
     raftstore/peer.cc
     raftstore/peer_proposals.cc
     raftstore/peer_removal.cc
+    raftstore/peer_repair.cc
     raftstore/peer_sleep.cc
     raftstore/peer_storage.cc
     raftstore/peer_storage_load.cc
@@ -78,6 +81,7 @@ tinykv_library(stage2_raftstore
     raftstore/region.cc
     raftstore/region_map.cc
     raftstore/operations/rejoin.cc
+    raftstore/operations/repairs.cc
     raftstore/snapshots/snapshots.cc
     raftstore/snapshots/snapshot_sender.cc
     raftstore/snapshots/snapshot_table.cc
@@ -106,6 +110,7 @@ tinykv_test(raftstore_test
     raftstore/region_sleep_test.cc
     raftstore/region_test.cc
     raftstore/operations/rejoin_test.cc
+    raftstore/operations/repairs_test.cc
     raftstore/snapshots/snapshots_test.cc
     raftstore/snapshots/store_snapshot_test.cc
     raftstore/store_watch_test.cc

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/log_limit.h"
 #include "common/base/status.h"
 
 namespace tinykv::log {
@@ -102,6 +103,16 @@ TEST_F(Log, RefusesAnUnknownLevelAndNamesTheValidOnes) {
             "LOG_LEVEL: log level \"loud\" is unknown; it must be debug, info, warning, error or "
             "off");
   EXPECT_TRUE(Enabled(Level::kInfo));
+}
+
+TEST_F(Log, LimitLeavesOutLinesAndSaysHowMany) {
+  LogLimit limit;
+  const std::string first = Capture([&] {
+    for (int i = 0; i < 25; ++i) limit.Warning(std::chrono::seconds(i), "refused", {{"i", i}});
+  });
+  EXPECT_EQ(std::count(first.begin(), first.end(), '\n'), 10);
+  EXPECT_EQ(Capture([&] { limit.Warning(LogLimit::kPeriod, "refused", {}); }),
+            "warning left out similar lines lines=15\nwarning refused\n");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/base/log.h"
 #include "common/base/status.h"
 #include "stage2-raftkv/raftstore/operations/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -43,6 +44,8 @@ Applier::~Applier() { Close(); }
 void Applier::Add(AppliedRegion region) { inbox_->Post(std::move(region)); }
 void Applier::Apply(ApplyEntries entries) { inbox_->Post(std::move(entries)); }
 void Applier::Apply(ApplySnapshot snapshot) { inbox_->Post(std::move(snapshot)); }
+void Applier::Apply(RestoreKeys restore) { inbox_->Post(std::move(restore)); }
+void Applier::Apply(ClearKeys clear) { inbox_->Post(std::move(clear)); }
 void Applier::Capture(CaptureRegion capture) { inbox_->Post(std::move(capture)); }
 void Applier::End(EndRegion end) { inbox_->Post(std::move(end)); }
 void Applier::Close() { inbox_->Close(); }
@@ -71,6 +74,12 @@ void Applier::Handle(std::vector<Message> messages) {
       } else {
         listener_.applied({.region = end->last.id(), .ended = true});
       }
+    } else if (error_.ok()) {
+      const auto* restore = std::get_if<RestoreKeys>(&message);
+      const absl::Status status =
+          restore != nullptr ? Restore(*restore) : Clear(std::get<ClearKeys>(message));
+      // The store tries again. If the engine has stopped, the next write reports this.
+      if (!status.ok()) log::Warning("an attempt to repair data has failed", {{"error", status}});
     }
   }
   Finish(round);

@@ -59,6 +59,22 @@ struct EndRegion {
   bool has_data = true;      // false if the peer was still waiting for its data
 };
 
+// RestoreKeys replaces some keys of a region with the copy of another peer (operations/repairs.h).
+// The applier ignores it if the region has changed since the copy was made.
+struct RestoreKeys {
+  metapb::Region part = {};  // the region at `copied`, with the bounds of the copy
+  lsm::ColumnFamilyId family = 0;
+  raft::EntryId copied = {};  // the last entry that the copy includes
+  std::shared_ptr<const SnapshotFiles> files = {};
+  std::vector<raft::Entry> entries = {};  // all later entries that the applier has got
+};
+
+// ClearKeys deletes keys between the regions of the store. The applier ignores ranges that have
+// keys of a region.
+struct ClearKeys {
+  std::vector<lsm::Ingestion::Range> ranges = {};
+};
+
 // Applied reports what the applier has done for a region. The changes that `truncated`, `snapshot`,
 // `begun` and `ended` report are durable.
 struct Applied {
@@ -89,6 +105,8 @@ class Applier {
   void Add(AppliedRegion region);
   void Apply(ApplyEntries entries);
   void Apply(ApplySnapshot snapshot);
+  void Apply(RestoreKeys restore);
+  void Apply(ClearKeys clear);
   void Capture(CaptureRegion capture);
   // Deletes the data of a region, and leaves a tombstone. After that, the region may be added
   // again.
@@ -98,8 +116,8 @@ class Applier {
   void Close();
 
  private:
-  using Message =
-      std::variant<AppliedRegion, ApplyEntries, ApplySnapshot, CaptureRegion, EndRegion>;
+  using Message = std::variant<AppliedRegion, ApplyEntries, ApplySnapshot, CaptureRegion, EndRegion,
+                               RestoreKeys, ClearKeys>;
   // A Round collects one batch, and the answers to send after it is written.
   struct Round;
 
@@ -124,6 +142,9 @@ class Applier {
   // log begins after the snapshot. The change is atomic, and durable when this returns OK.
   absl::Status Replace(const ApplySnapshot& snapshot, AppliedRegion& region);
   absl::Status Remove(const EndRegion& end);
+  // These are in applier_repair.cc. After an error, the data is unchanged.
+  absl::Status Restore(const RestoreKeys& restore);
+  absl::Status Clear(const ClearKeys& clear);
   void Fail(absl::Status status);
 
   lsm::DB& kv_;

@@ -34,14 +34,6 @@ std::optional<Rejoin> RejoinOf(const StoreOptions& options, const LoadedPeer& lo
                 Random(options.random_seed).Next());
 }
 
-// REQUIRES: Snapshots::Receive() has checked the snapshot.
-metapb::Region RegionOf(const raft::Snapshot& snapshot) {
-  raft_serverpb::RaftSnapshotData data;
-  const std::string_view bytes = snapshot.data.view();
-  TKV_CHECK(data.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())));
-  return std::move(*data.mutable_region());
-}
-
 // Returns whether the receiver may be a new peer, which has received no earlier message.
 bool MayBeFirst(const raft::Message& message, const raft::RaftCore& core) {
   if (raft::Is<raft::RequestVote>(message) || raft::Is<raft::PreVote>(message)) return true;
@@ -97,7 +89,8 @@ void Peer::Step(Incoming incoming) {
   absl::Status status = snapshot != nullptr ? CheckSnapshot(*snapshot) : absl::OkStatus();
   if (status.ok()) status = node_.Step(incoming.message);
   if (!status.ok()) {
-    log::Warning("refused a raft message", {{"region", region_.id()}, {"error", status}});
+    services_.refusals.Warning(services_.clock.Now(), "refused a raft message",
+                               {{"region", region_.id()}, {"error", status}});
     return;
   }
   if (const auto* sleep = std::get_if<raft::Sleep>(&incoming.message.body)) {
@@ -143,7 +136,8 @@ void Peer::Tick() {
 
 void Peer::StepRejoin(const raft::Message& message) {
   if (const absl::Status status = node_.Check(message); !status.ok()) {
-    log::Warning("refused a message", {{"region", region_.id()}, {"error", status}});
+    services_.refusals.Warning(services_.clock.Now(), "refused a message",
+                               {{"region", region_.id()}, {"error", status}});
   } else if (raft::Is<raft::AskTerm>(message)) {
     // A peer that has forgotten its own promises must not answer.
     if (!rejoin_) Send(AnswerTo(message, core()));
@@ -200,7 +194,8 @@ void Peer::OnApplied(const Applied& applied) {
     if (CommandDone done = proposals_.Take(applied.last)) done(absl::OkStatus());
   }
   if (applied.truncated) {
-    node_.CompactTo(applied.truncated->index);
+    truncated_ = applied.truncated->index;
+    if (!KeepsLog()) node_.CompactTo(applied.truncated->index);
     delete_log_to_ = applied.truncated->index;
     compaction_proposed_ = false;
   }
@@ -303,14 +298,19 @@ const metapb::Peer* Peer::FindReceiver(raft::PeerId id) const {
   return stranger == strangers_.end() ? nullptr : &stranger->second;
 }
 
-void Peer::Send(const raft::Message& message) {
+raft_serverpb::RaftMessage Peer::EnvelopeTo(const metapb::Peer& to) const {
   raft_serverpb::RaftMessage out;
-  const metapb::Peer* to = FindReceiver(message.to);
-  if (to == nullptr) return;
   out.set_region_id(region_.id());
   *out.mutable_from_peer() = self_;
-  *out.mutable_to_peer() = *to;
+  *out.mutable_to_peer() = to;
   *out.mutable_region_epoch() = region_.region_epoch();
+  return out;
+}
+
+void Peer::Send(const raft::Message& message) {
+  const metapb::Peer* to = FindReceiver(message.to);
+  if (to == nullptr) return;
+  raft_serverpb::RaftMessage out = EnvelopeTo(*to);
   if (MayBeFirst(message, core())) {
     out.set_start_key(region_.start_key());
     out.set_end_key(region_.end_key());

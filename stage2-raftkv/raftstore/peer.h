@@ -59,6 +59,8 @@ class Peer {
   // Return how many commands are not committed yet, and how many reads are not served yet.
   size_t waiting_commands() const { return proposing_.size() + proposals_.size(); }
   size_t waiting_reads() const { return reads_.size(); }
+  // Returns a message to the peer `to` that has no content yet.
+  raft_serverpb::RaftMessage EnvelopeTo(const metapb::Peer& to) const;
 
   // ---- what comes in ----
 
@@ -88,6 +90,16 @@ class Peer {
   // Tells the peer `asking` that it was removed, if a majority knows of the removal. A follower
   // passes the question on to the leader.
   void OnRemovalQuestion(const metapb::Peer& asking);
+
+  // ---- peer_repair.cc ----
+
+  // Gives up the leadership, and tells a follower to take over. Returns false and does nothing if
+  // this peer does not lead, or if no follower is healthy and caught up.
+  bool Resign();
+  // Starts an election if `leader` has led the current term until now.
+  void OnResignation(raft::PeerId leader, raft::Term term);
+  // Makes a follower keep compacted entries in memory, up to LogLimits::bytes_max, or ends this.
+  void KeepLog(bool keeps_log);
 
   // ---- what goes out ----
 
@@ -138,6 +150,8 @@ class Peer {
   bool IsSuccessorOf(const metapb::Peer& leader) const;
 
   void MaybeCompactLog(uint64_t log_bytes);
+  // Returns whether the log in memory must not be compacted now.
+  bool KeepsLog();
 
   // Returns OK if the snapshot has a later state of region_, and overlaps no other region here.
   absl::Status CheckSnapshot(const raft::Snapshot& snapshot) const;
@@ -168,6 +182,8 @@ class Peer {
   raft::EntryId applied_;
   raft::Index delete_log_to_;  // 0: there is nothing to delete
   bool compaction_proposed_ = false;
+  raft::Index truncated_ = 0;  // the log in memory may be compacted to this entry
+  bool keeps_log_ = false;
   // Until entry boundary_change_ is applied, this leader has no lease, because the region's keys
   // may change. Until entry membership_change_ is applied, this peer starts no election.
   raft::Index boundary_change_ = 0;

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "common/base/log_limit.h"
 #include "common/env/clock.h"
 #include "common/env/transport.h"
 #include "proto/raft_serverpb.pb.h"
@@ -51,6 +52,8 @@ struct Incoming {
   std::optional<metapb::Peer> asking = {};  // the peer that asks whether it was removed
   // Set in a heartbeat between stores (store_watch.h), which has no `message` either.
   uint64_t running_since = 0;
+  // Set in the messages that restore damaged data (operations/repairs.h). They are not for Raft.
+  std::shared_ptr<const raft_serverpb::Repair> repair = {};
 };
 
 // PeerServices contains what all peers of a store share.
@@ -65,6 +68,7 @@ struct PeerServices {
   RegionMap& map;
   StoreWatch& watch;
   const DiskSpace& disk_space;
+  log::LogLimit& refusals;  // for all lines about refused messages
   // Starts to build a snapshot of the region. The store passes the result to
   // SnapshotSender::OnBuilt().
   std::function<void(RegionId, raft::PeerId self)> build_snapshot;

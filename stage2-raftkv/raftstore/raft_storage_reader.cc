@@ -12,6 +12,29 @@
 namespace tinykv {
 namespace {
 
+// Turns damage into an error after which clients try again, if other stores have the data. By then,
+// another store leads the region, or the block is repaired (operations/repairs.h).
+absl::Status RetryAfterDamage(absl::Status status, const metapb::Region& region) {
+  if (!absl::IsDataLoss(status) || region.peers_size() < 2) return status;
+  return ServerIsBusy("a block is damaged, and the store tries to restore it from other stores");
+}
+
+// RegionIterator is an iterator of a RegionReader.
+//
+// Thread-safety: none.
+class RegionIterator final : public EngineIterator {
+ public:
+  RegionIterator(std::unique_ptr<lsm::Iterator> iterator, raftstore::ReadPermit permit)
+      : EngineIterator(std::move(iterator)), permit_(std::move(permit)) {}
+
+  absl::Status status() const override {
+    return RetryAfterDamage(EngineIterator::status(), permit_->description);
+  }
+
+ private:
+  const raftstore::ReadPermit permit_;
+};
+
 // RegionReader reads the keys of a region from a snapshot of the kv engine.
 //
 // Thread-safety: safe, except for its iterators.
@@ -37,7 +60,9 @@ class RegionReader final : public StorageReader {
   absl::StatusOr<std::optional<std::string>> Get(ColumnFamily column_family,
                                                  std::string_view key) override {
     TKV_RETURN_IF_ERROR(Covers(key));
-    return kv_.Get({.snapshot = snapshot_.get()}, EngineId(column_family), key);
+    auto value = kv_.Get({.snapshot = snapshot_.get()}, EngineId(column_family), key);
+    if (!value.ok()) return RetryAfterDamage(value.status(), region());
+    return value;
   }
 
   std::unique_ptr<StorageIterator> NewIterator(ColumnFamily column_family,
@@ -48,11 +73,12 @@ class RegionReader final : public StorageReader {
     if (options.upper_bound && (!upper || *options.upper_bound < *upper)) {
       upper = options.upper_bound;
     }
-    return std::make_unique<EngineIterator>(kv_.NewIterator({.snapshot = snapshot_.get(),
+    return std::make_unique<RegionIterator>(kv_.NewIterator({.snapshot = snapshot_.get(),
                                                              .lower_bound = std::move(lower),
                                                              .upper_bound = std::move(upper),
                                                              .prefix = options.prefix},
-                                                            EngineId(column_family)));
+                                                            EngineId(column_family)),
+                                            permit_);
   }
 
  private:

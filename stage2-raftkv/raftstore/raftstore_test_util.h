@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -47,7 +48,14 @@ class TestEngines {
   lsm::DB& raft() { return *raft_; }
   lsm::DB& kv() { return *kv_; }
 
-  lsm::Options KvOptions() { return OptionsOf(KvColumnFamilies()); }
+  lsm::Options KvOptions() {
+    lsm::Options options = OptionsOf(KvColumnFamilies());
+    options.repairable_column_families.assign(kColumnFamilyNames.begin(), kColumnFamilyNames.end());
+    return options;
+  }
+
+  // Runs flushes and compactions. Otherwise they run only while an engine waits for them.
+  void RunBackground() { background_.RunUntilIdle(); }
 
   absl::Status Open() {
     Close();
@@ -154,11 +162,18 @@ class Wire final : public Transport {
     raft_serverpb::RaftMessage message;
     const bool is_for_region = message.ParseFromString(bytes) && message.region_id() > 0;
     if (is_for_region) ++region_messages;
+    if (on_send) on_send(message);
     if (is_for_region && wire->second->is_deaf) return absl::OkStatus();
     wire->second->receiver_(id_, std::move(bytes));
     return absl::OkStatus();
   }
   void Transfer(StoreId to, std::unique_ptr<ChunkSource> source, TransferDone done) override {
+    if (holds_transfers) {
+      held.push_back([this, to, source = std::move(source), done = std::move(done)]() mutable {
+        done(Carry(to, *source));
+      });
+      return;
+    }
     done(Carry(to, *source));
   }
   void SetReceiver(Receiver receiver) override { receiver_ = std::move(receiver); }
@@ -167,6 +182,9 @@ class Wire final : public Transport {
   bool is_cut = false;           // This store sends and receives nothing.
   bool is_deaf = false;          // It receives only the heartbeats of stores.
   uint64_t region_messages = 0;  // the messages that it has sent for regions
+  bool holds_transfers = false;  // Its transfers wait in `held` until the test runs them.
+  std::vector<Task> held;
+  std::function<void(const raft_serverpb::RaftMessage&)> on_send;  // may be empty
 
  private:
   absl::Status Carry(StoreId to, ChunkSource& source) {

@@ -62,6 +62,16 @@ std::optional<std::string> EndOf(const metapb::Region& region) {
   return region.end_key();
 }
 
+bool HasKeysOf(const metapb::Region& region, const metapb::Region& part) {
+  const bool ends_within =
+      region.end_key().empty() || (!part.end_key().empty() && part.end_key() <= region.end_key());
+  return part.start_key() >= region.start_key() && ends_within;
+}
+
+bool SharesKeys(const metapb::Region& region, const metapb::Region& part) {
+  return Contains(region, part.start_key()) || Contains(part, region.start_key());
+}
+
 std::vector<lsm::Ingestion::Range> ReplacedKeys(const metapb::Region& before,
                                                 const metapb::Region& after) {
   const metapb::Region& larger = before.peers_size() > 0 ? before : after;

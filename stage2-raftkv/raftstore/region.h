@@ -37,6 +37,10 @@ std::optional<std::string> EndOf(const metapb::Region& region);
 
 using tinykv::Contains;
 
+// Returns whether all keys of `part` are in `region`, and whether both have a key in common.
+bool HasKeysOf(const metapb::Region& region, const metapb::Region& part);
+bool SharesKeys(const metapb::Region& region, const metapb::Region& part);
+
 // Returns the keys to delete before a snapshot of `after` is installed: all keys of `before`, which
 // is this store's older state of the region. If `before` has no peers, returns the keys of `after`.
 std::vector<lsm::Ingestion::Range> ReplacedKeys(const metapb::Region& before,

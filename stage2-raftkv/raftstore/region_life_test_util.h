@@ -182,11 +182,12 @@ class RegionLifeTest : public testing::Test {
     command.mutable_header()->set_region_id(region);
     *command.mutable_header()->mutable_region_epoch() =
         PeerOf(leader, region)->region().region_epoch();
-    std::optional<absl::Status> result;
+    // The answer may come after this function has returned.
+    const auto result = std::make_shared<std::optional<absl::Status>>();
     nodes_[leader]->store->Propose(std::move(command),
-                                   [&](absl::Status status) { result = std::move(status); });
-    for (int i = 0; i < 100 && !result; ++i) RunFor(milliseconds(10));
-    return result.value_or(Unavailable("no answer"));
+                                   [result](absl::Status status) { *result = std::move(status); });
+    for (int i = 0; i < 100 && !*result; ++i) RunFor(milliseconds(10));
+    return result->value_or(Unavailable("no answer"));
   }
   absl::Status Put(RegionId region, const std::string& key) {
     WriteSet writes;

@@ -26,11 +26,12 @@ absl::Status CheckSender(const raft_serverpb::RaftMessage& message, StoreId send
     return InvalidArgument("store ", sender, " sent a message of a peer on store ",
                            from.store_id());
   }
-  // A transfer of leadership names the future leader as its sender. Messages about removed peers
-  // contain no Raft message.
+  // A transfer of leadership names the future leader as its sender. Messages about removed peers,
+  // and most of those about repairs, contain no Raft message.
   const bool is_about_removal = message.is_tombstone() || message.has_asking_peer();
-  const bool names_sender =
-      !is_about_removal && message.message().msg_type() != eraftpb::MsgTransferLeader;
+  const bool is_only_repair = message.has_repair() && !message.has_message();
+  const bool names_sender = !is_about_removal && !is_only_repair &&
+                            message.message().msg_type() != eraftpb::MsgTransferLeader;
   if (names_sender && message.message().from() != from.id()) {
     return InvalidArgument("peer ", from.id(), " sent a message of peer ",
                            message.message().from());
@@ -63,11 +64,10 @@ absl::StatusOr<Incoming> Decode(const raft_serverpb::RaftMessage& message, Store
                     .is_tombstone = message.is_tombstone(),
                     .running_since = message.running_since()};
   if (message.has_asking_peer()) incoming.asking = message.asking_peer();
+  if (message.has_repair()) {
+    incoming.repair = std::make_shared<const raft_serverpb::Repair>(message.repair());
+  }
   return incoming;
-}
-
-void LogRefused(const absl::Status& status) {
-  log::Warning("refused a message", {{"error", status}});
 }
 
 }  // namespace
@@ -101,9 +101,12 @@ Store::Store(const StoreOptions& options, const StoreEnvironment& environment,
                 .map = map_,
                 .watch = watch_,
                 .disk_space = *disk_space_,
+                .refusals = *refusals_,
                 .build_snapshot = [this](RegionId region,
                                          raft::PeerId peer) { BuildSnapshot(region, peer); },
                 .transfer_ended = nullptr},
+      repairs_(services_, environment.engines, peers_),
+      copier_(services_, environment.snapshot),
       started_at_(static_cast<uint64_t>(environment_.clock.UnixMillis())),
       inbox_(std::make_shared<Inbox<Message>>(
           environment.raft,
@@ -121,28 +124,34 @@ Store::Store(const StoreOptions& options, const StoreEnvironment& environment,
 Store::~Store() { Close(); }
 
 void Store::Start() {
+  const auto log_refused = [limit = refusals_,
+                            &clock = environment_.clock](const absl::Status& why) {
+    limit->Warning(clock.Now(), "refused a message", {{"error", why}});
+  };
   environment_.transport.SetReceiver(
-      [inbox = inbox_, store = id()](StoreId sender, const std::string& bytes) {
+      [inbox = inbox_, store = id(), log_refused](StoreId sender, const std::string& bytes) {
         if (bytes.empty()) return;  // It is only a greeting (GrpcTransport::Greet()).
         // An arena saves the allocation of each part of the message.
         google::protobuf::Arena arena;
         auto& message = *google::protobuf::Arena::CreateMessage<raft_serverpb::RaftMessage>(&arena);
         if (!message.ParseFromString(bytes)) {
-          return LogRefused(InvalidArgument("it is not a RaftMessage"));
+          return log_refused(InvalidArgument("it is not a RaftMessage"));
         }
         auto incoming = Decode(message, sender, store);
-        if (!incoming.ok()) return LogRefused(incoming.status());
+        if (!incoming.ok()) return log_refused(incoming.status());
         inbox->Post(*std::move(incoming));
       });
   environment_.transport.SetAcceptor(
-      [inbox = inbox_, disk_space = disk_space_, store = id(), &snapshots = environment_.snapshots](
-          StoreId sender) -> absl::StatusOr<std::unique_ptr<ChunkSink>> {
-        if (!disk_space->MayFollow()) return ServerIsBusy("the disk is full");
-        return snapshots.Receive([inbox, sender, store](ReceivedSnapshot received) {
+      [inbox = inbox_, disk_space = disk_space_, store = id(), &snapshots = environment_.snapshots,
+       log_refused](StoreId sender) -> absl::StatusOr<std::unique_ptr<ChunkSink>> {
+        const auto deliver = [inbox, sender, store, log_refused](ReceivedSnapshot received) {
           auto incoming = Decode(received.message, sender, store);
-          if (!incoming.ok()) return LogRefused(incoming.status());
+          if (!incoming.ok()) return log_refused(incoming.status());
           incoming->files = std::move(received.files);
           inbox->Post(*std::move(incoming));
+        };
+        return snapshots.Receive(deliver, [disk_space](const SnapshotSize& size) {
+          return disk_space->MayReceive(size);
         });
       });
   inbox_->PostAfter(options_.tick_interval, Ticked{});
@@ -191,6 +200,7 @@ absl::Status Store::status() const {
 void Store::Close() {
   inbox_->Close();
   builder_->Close();
+  copier_.Close();
   applier_.Close();
   for (const auto& [region, peer] : peers_) peer->GiveUp("the store is shutting down");
 }
@@ -261,6 +271,7 @@ void Store::TickAll(Touched& touched) {
     if (extensions_.policy) peer->MaybeAskWhetherRemoved();
   }
   if (options_.idle_regions_sleep) WatchStores(touched);
+  for (const RegionId resigned : repairs_.Tick()) Touch(resigned, touched);
   // Count from now, even if this tick was late: a lease relies on the full time between two ticks.
   inbox_->PostAfter(options_.tick_interval, Ticked{});
 }

@@ -36,7 +36,9 @@
 #include "common/env/inbox.h"
 #include "common/env/transport.h"
 #include "stage2-raftkv/raftstore/applier.h"
+#include "stage2-raftkv/raftstore/operations/copier.h"
 #include "stage2-raftkv/raftstore/operations/disk_space.h"
+#include "stage2-raftkv/raftstore/operations/repairs.h"
 #include "stage2-raftkv/raftstore/peer.h"
 #include "stage2-raftkv/raftstore/peer_policy.h"
 #include "stage2-raftkv/raftstore/region_view.h"
@@ -95,6 +97,7 @@ class Store {
   const RegionViews& views() const { return views_; }
   const DiskSpace& disk_space() const { return *disk_space_; }
   StoreId id() const { return options_.store_id; }
+  uint64_t repaired_tables() const { return repairs_.repaired_tables(); }
 
   // Returns the peer of a region, or null. REQUIRES: called on the store's actor, or while the
   // actor is idle.
@@ -179,6 +182,7 @@ class Store {
   void OnStoreHeartbeat(const Incoming& heartbeat, Touched& touched);
   void WakeIf(absl::FunctionRef<bool(const Peer&)> matches, Touched& touched);
   void OnApplied(const Applied& applied, Touched& touched);
+  void OnRepair(Peer& peer, Incoming incoming);
   // Handles a message for a peer that this store does not have.
   void OnStranger(Incoming incoming);
   // Peers are created and removed only at the end of a turn, because `touched` refers to them.
@@ -197,12 +201,15 @@ class Store {
   const StoreEnvironment environment_;
   const Extensions extensions_;
   const std::shared_ptr<DiskSpace> disk_space_;
+  const std::shared_ptr<log::LogLimit> refusals_ = std::make_shared<log::LogLimit>();
   RegionViews views_;
   Applier applier_;
   RegionMap map_;
   StoreWatch watch_;
   PeerServices services_;
   std::map<RegionId, std::unique_ptr<Peer>> peers_;
+  Repairs repairs_;
+  Copier copier_;
   Touched awake_;              // gets ticks; TickAll() removes the peers that have fallen asleep
   RegionId checked_last_ = 0;  // the region that CheckSleeper() has checked last
   const uint64_t started_at_;  // in milliseconds since 1970

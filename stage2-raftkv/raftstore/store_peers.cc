@@ -93,7 +93,9 @@ void Store::OnIncoming(Incoming incoming, Touched& touched) {
   // Ignore messages for a peer that is being created or removed, because Raft repeats them.
   if (ending_.contains(incoming.region) || births_.contains(incoming.region)) return;
   Peer* peer = Touch(incoming.region, touched);
-  if (peer == nullptr) {
+  if (incoming.repair != nullptr) {
+    if (peer != nullptr) OnRepair(*peer, std::move(incoming));
+  } else if (peer == nullptr) {
     if (extensions_.policy) OnStranger(std::move(incoming));
   } else if (incoming.asking) {
     peer->OnRemovalQuestion(*incoming.asking);
@@ -102,6 +104,19 @@ void Store::OnIncoming(Incoming incoming, Touched& touched) {
     ends_.insert_or_assign(incoming.region, std::move(incoming));
   } else if (!incoming.is_tombstone) {
     peer->Step(std::move(incoming));
+  }
+}
+
+void Store::OnRepair(Peer& peer, Incoming incoming) {
+  const metapb::Peer* from = FindPeer(peer.region(), incoming.from.id());
+  if (from == nullptr || from->store_id() != incoming.from.store_id()) return;
+  if (incoming.to.id() != peer.self().id()) return;
+  if (incoming.repair->has_wanted()) {
+    copier_.Send(peer, *from, incoming.repair->wanted());
+  } else if (incoming.repair->has_copied()) {
+    repairs_.OnCopy(std::move(incoming));
+  } else {
+    peer.OnResignation(from->id(), incoming.repair->resigned_term());
   }
 }
 

@@ -57,6 +57,7 @@ class Members final : public Transport {
   void Deliver(StoreId from, const raft_serverpb::RaftMessage& message) {
     receiver_(from, message.SerializeAsString());
   }
+  absl::StatusOr<std::unique_ptr<ChunkSink>> Accept(StoreId from) { return acceptor_(from); }
   absl::Status DeliverSnapshot(StoreId from,
                                const std::vector<raft_serverpb::SnapshotChunk>& chunks) {
     TKV_ASSIGN_OR_RETURN(const auto sink, acceptor_(from));

@@ -2,6 +2,7 @@
 #include <google/protobuf/message.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -280,6 +281,38 @@ TEST_F(RandomMistakes, NeitherStopTheStoreNorLoseItsDataNorItsLeader) {
     if (seed % 10 == 9) Restart(network_, handlers_);
     if (HasFailure()) return;
   }
+}
+
+TEST_F(WrongMessage, CannotFloodTheLog) {
+  testing::internal::CaptureStderr();
+  for (int i = 0; i < 500; ++i) {
+    network_.Deliver(3, From(2, NextTerm(), raft::Heartbeat{}));  // The sender is wrong.
+    network_.Deliver(2, From(2, 0, raft::Heartbeat{}));           // Raft refuses these two.
+    network_.Deliver(2, From(2, 0, raft::AskTerm{}));
+    actor_.RunUntilIdle();
+  }
+  const std::string lines = testing::internal::GetCapturedStderr();
+  EXPECT_EQ(std::count(lines.begin(), lines.end(), '\n'), 10) << lines.substr(0, 2000);
+}
+
+TEST_F(WrongMessage, ASnapshotThatDoesNotFitIsRefusedBeforeItsData) {
+  const std::vector<SnapshotChunk> chunks = Snapshot(/*ahead=*/5);
+  const uint64_t bytes = chunks.at(1).data().size();
+  free_bytes_ = 500 + bytes - 1;  // Half of the reserve must stay free.
+  const absl::Status status = network_.DeliverSnapshot(2, {chunks.front()});
+  EXPECT_TRUE(Says(status, Concat("a snapshot of ", bytes, " bytes does not fit"))) << status;
+  const auto refused = store_->disk_space().refused_snapshot();
+  ASSERT_TRUE(refused.has_value());
+  EXPECT_EQ(refused->snapshot_bytes, bytes);
+  EXPECT_EQ(refused->free_bytes, free_bytes_);
+
+  ++free_bytes_;
+  auto first = network_.Accept(2).value();
+  ASSERT_EQ(first->Take(chunks.front().SerializeAsString()), absl::OkStatus());
+  EXPECT_FALSE(store_->disk_space().refused_snapshot().has_value());
+  EXPECT_TRUE(Says(network_.DeliverSnapshot(2, chunks), "does not fit")) << "both do not fit";
+  first = nullptr;
+  EXPECT_EQ(network_.DeliverSnapshot(2, chunks), absl::OkStatus());
 }
 
 }  // namespace

@@ -63,6 +63,7 @@ class BackupTest : public StartedStoreTest {
     lsm::Options options = machine_.KvOptions();
     TKV_ASSIGN_OR_RETURN(const auto kv, lsm::DB::Open(options, "new/kv"));
     options.column_families = RaftColumnFamilies();
+    options.repairable_column_families = {};
     TKV_ASSIGN_OR_RETURN(const auto raft, lsm::DB::Open(options, "new/raft"));
     const Engines engines{*raft, *kv};
     const absl::Status found = CheckStoreIdent(engines, IdentOf(kNewCluster, 4));
@@ -190,6 +191,7 @@ TEST_F(BackupTest, RestoreCanBeRepeatedAfterPowerLoss) {
     const absl::Status second = BeginNew();
     ASSERT_TRUE(second.ok()) << second;
     ASSERT_TRUE(RemoveTree(machine_.disk(), "new").ok());
+    ASSERT_TRUE(machine_.disk().SyncDirectory(".").ok());  // Otherwise the files could reappear.
     if (!was_interrupted) {
       EXPECT_GT(change, 20u);
       return;

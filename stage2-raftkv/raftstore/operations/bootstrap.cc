@@ -31,7 +31,7 @@ absl::Status CheckIs(const Ident& found, const Ident& wanted) {
     return absl::OkStatus();
   }
   return FailedPrecondition("the data is that of ", Describe(found), ", and not of ",
-                            Describe(wanted));
+                            Describe(wanted), "; correct --data, cluster.id or cluster.store_id");
 }
 
 // Returns the last included entry for the log of a new store. If the kv engine was restored from a

@@ -36,4 +36,27 @@ absl::Status DiskSpace::MayPropose() const {
                              " of them in reserve"));
 }
 
+absl::Status DiskSpace::MayReceive(const SnapshotSize& size) {
+  if (!options_.free_bytes) return absl::OkStatus();
+  const absl::StatusOr<uint64_t> found = options_.free_bytes();
+  if (!found.ok()) return absl::OkStatus();  // If the disk is broken, writes will report it.
+  const uint64_t reserved = options_.reserve_bytes / 2 + size.other_bytes;
+  MutexLock lock(mutex_);
+  if (reserved <= *found && size.bytes <= *found - reserved) {
+    if (refused_ && refused_->region == size.region) refused_.reset();
+    return absl::OkStatus();
+  }
+  refused_ = RefusedSnapshot{.region = size.region,
+                             .snapshot_bytes = size.bytes,
+                             .free_bytes = *found,
+                             .reserved_bytes = reserved};
+  return ServerIsBusy(Concat("a snapshot of ", size.bytes, " bytes does not fit: the disk has ",
+                             *found, " bytes free, and ", reserved, " of them are reserved"));
+}
+
+std::optional<RefusedSnapshot> DiskSpace::refused_snapshot() const {
+  MutexLock lock(mutex_);
+  return refused_;
+}
+
 }  // namespace tinykv::raftstore

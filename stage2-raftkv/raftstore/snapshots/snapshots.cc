@@ -3,9 +3,11 @@
 #include <zlib.h>
 
 #include <algorithm>
+#include <limits>
 #include <set>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/storage/column_family.h"
 #include "lsm/format/internal_key.h"
@@ -59,6 +61,15 @@ absl::StatusOr<raft_serverpb::RaftSnapshotData> DataOf(const raft_serverpb::Raft
   }
   TKV_RETURN_IF_ERROR(CheckData(data, message));
   return data;
+}
+
+// Returns the size of all files. It does not trust data.file_size(), and does not overflow.
+uint64_t TotalBytes(const raft_serverpb::RaftSnapshotData& data) {
+  uint64_t bytes = 0;
+  for (const raft_serverpb::SnapshotCFFile& file : data.meta().cf_files()) {
+    bytes += std::min(file.size(), std::numeric_limits<uint64_t>::max() - bytes);
+  }
+  return bytes;
 }
 
 // Checks that a file is a sorted table with keys of `region` only. Ingesting another file would
@@ -151,10 +162,13 @@ class Snapshots::Source final : public ChunkSource {
 
 class Snapshots::Sink final : public ChunkSink {
  public:
-  Sink(Snapshots& snapshots, Received received)
+  Sink(Snapshots& snapshots, Received received, Admit admit)
       : snapshots_(snapshots),
         received_(std::move(received)),
+        admit_(std::move(admit)),
+        all_awaited_bytes_(snapshots.awaited_bytes_),
         files_(std::make_shared<SnapshotFiles>(snapshots.file_system_)) {}
+  ~Sink() override { *all_awaited_bytes_ -= awaited_bytes_; }
 
   absl::Status Take(std::string bytes) override {
     raft_serverpb::SnapshotChunk chunk;
@@ -167,6 +181,8 @@ class Snapshots::Sink final : public ChunkSink {
       TKV_RETURN_IF_ERROR(file_->Append(data.substr(0, taken)));
       checksum_ = AddToChecksum(checksum_, data.substr(0, taken));
       written_ += taken;
+      awaited_bytes_ -= taken;
+      *all_awaited_bytes_ -= taken;
       data.remove_prefix(taken);
       if (written_ == expected_.size()) TKV_RETURN_IF_ERROR(CloseFile());
     }
@@ -192,6 +208,12 @@ class Snapshots::Sink final : public ChunkSink {
                              " has a second message");
     }
     TKV_ASSIGN_OR_RETURN(data_, DataOf(message));
+    const SnapshotSize size{.region = message.region_id(),
+                            .bytes = TotalBytes(data_),
+                            .other_bytes = *all_awaited_bytes_};
+    if (admit_) TKV_RETURN_IF_ERROR(admit_(size));
+    awaited_bytes_ = size.bytes;
+    *all_awaited_bytes_ += size.bytes;
     begun_ = true;
     message_ = std::move(message);
     return absl::OkStatus();
@@ -236,6 +258,9 @@ class Snapshots::Sink final : public ChunkSink {
 
   Snapshots& snapshots_;
   Received received_;
+  const Admit admit_;
+  const std::shared_ptr<std::atomic<uint64_t>> all_awaited_bytes_;
+  uint64_t awaited_bytes_ = 0;  // the part of this sink in all_awaited_bytes_
   std::shared_ptr<SnapshotFiles> files_;
   bool begun_ = false;
   raft_serverpb::RaftMessage message_;
@@ -269,12 +294,17 @@ absl::Status Snapshots::Open() {
 }
 
 absl::StatusOr<BuiltSnapshot> Snapshots::Build(const AppliedRegion& region,
-                                               const lsm::Snapshot& moment) {
+                                               const lsm::Snapshot& moment,
+                                               std::optional<lsm::ColumnFamilyId> only) {
   auto files = std::make_shared<SnapshotFiles>(file_system_);
   raft_serverpb::RaftSnapshotData data;
   uint64_t bytes = 0;
   *data.mutable_region() = region.region;
   for (lsm::ColumnFamilyId family = 0; family < kColumnFamilyNames.size(); ++family) {
+    if (only && family != *only) {
+      data.mutable_meta()->add_cf_files()->set_cf(std::string(kColumnFamilyNames[family]));
+      continue;
+    }
     const std::string path = NewPath("built");
     auto file = WriteFile(family, region.region, moment, path);
     if (!file.ok()) file_system_.Remove(path).IgnoreError();
@@ -312,12 +342,19 @@ std::unique_ptr<ChunkSource> Snapshots::Send(raft_serverpb::RaftMessage message,
                                   std::move(built));
 }
 
-std::unique_ptr<ChunkSink> Snapshots::Receive(Received received) {
-  return std::make_unique<Sink>(*this, std::move(received));
+std::unique_ptr<ChunkSink> Snapshots::Receive(Received received, Admit admit) {
+  return std::make_unique<Sink>(*this, std::move(received), std::move(admit));
 }
 
 std::string Snapshots::NewPath(std::string_view kind) {
   return JoinPath(directory_, Concat(kind, '-', ++number_, ".sst"));
+}
+
+metapb::Region RegionOf(const raft::Snapshot& snapshot) {
+  raft_serverpb::RaftSnapshotData data;
+  const std::string_view bytes = snapshot.data.view();
+  TKV_CHECK(data.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())));
+  return std::move(*data.mutable_region());
 }
 
 absl::StatusOr<uint32_t> ChecksumOf(FileSystem& file_system, const std::string& path) {

@@ -12,6 +12,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raftstore/admin_handlers.h"
 #include "stage2-raftkv/raftstore/engines.h"
+#include "stage2-raftkv/raftstore/operations/disk_space.h"
 #include "stage2-raftkv/raftstore/snapshots/rate_limit.h"
 
 namespace tinykv::raftstore {
@@ -69,16 +71,20 @@ class Snapshots {
   absl::Status Open();
 
   // Writes the data of `region` as of `moment` to files. REQUIRES: `region` describes that moment.
-  absl::StatusOr<BuiltSnapshot> Build(const AppliedRegion& region, const lsm::Snapshot& moment);
+  // If `only` is set, all other column families are left empty.
+  absl::StatusOr<BuiltSnapshot> Build(const AppliedRegion& region, const lsm::Snapshot& moment,
+                                      std::optional<lsm::ColumnFamilyId> only = std::nullopt);
 
   // Returns a source of chunks: first `message`, which contains the snapshot `built`, then its
   // files.
   std::unique_ptr<ChunkSource> Send(raft_serverpb::RaftMessage message, BuiltSnapshot built) const;
 
   // Returns a sink for the chunks of another store. It calls `received` when a snapshot has arrived
-  // complete and undamaged.
+  // complete and undamaged. It calls `admit`, if that is set, before it accepts any data. An error
+  // of `admit` ends the transfer.
   using Received = std::function<void(ReceivedSnapshot)>;
-  std::unique_ptr<ChunkSink> Receive(Received received);
+  using Admit = std::function<absl::Status(const SnapshotSize&)>;
+  std::unique_ptr<ChunkSink> Receive(Received received, Admit admit = {});
 
  private:
   class Source;
@@ -101,7 +107,13 @@ class Snapshots {
   RateLimit& rate_;
   const size_t chunk_bytes_;
   std::atomic<uint64_t> number_{0};  // the number in the name of the last file
+  // Counts the bytes that all sinks have admitted and not written yet.
+  const std::shared_ptr<std::atomic<uint64_t>> awaited_bytes_ =
+      std::make_shared<std::atomic<uint64_t>>(0);
 };
+
+// Returns the region in a snapshot. REQUIRES: Snapshots::Receive() has checked the snapshot.
+metapb::Region RegionOf(const raft::Snapshot& snapshot);
 
 // Returns the checksum of the file's bytes, as stored in SnapshotCFFile.
 absl::StatusOr<uint32_t> ChecksumOf(FileSystem& file_system, const std::string& path);
