@@ -9,6 +9,7 @@
 #include <random>
 #include <string>
 
+#include "common/base/status.h"
 #include "common/env/file_system.h"
 
 namespace tinykv {
@@ -83,6 +84,29 @@ lsm::Options EngineOptions(const ServerConfig::Engine& engine, Executor& backgro
           .zstd_level = static_cast<int>(engine.zstd_level),
           .block_cache_bytes = engine.block_cache_bytes,
           .log_stamp = uint64_t{random()} << 32 | random()};
+}
+
+absl::Status ExplainOpenError(const absl::Status& error, const std::string& directory) {
+  const auto with = [&error](std::string_view solution) {
+    return WithMessage(error, Concat(MessageOf(error), ". ", solution));
+  };
+  switch (error.code()) {
+    case absl::StatusCode::kFailedPrecondition:
+      return with("Use the version of the server that has written this file, or a newer one");
+    case absl::StatusCode::kInvalidArgument:
+      return Annotate(with("The data belongs to another program; choose another --data"),
+                      directory);
+    case absl::StatusCode::kUnavailable:
+      return with("Stop the program that has opened this database");
+    case absl::StatusCode::kPermissionDenied:
+      return with("Let the user of the server read and write the whole data directory");
+    case absl::StatusCode::kResourceExhausted:
+      return with("Free some disk space, or raise the limit for open files");
+    case absl::StatusCode::kInternal:
+      return with("Check the disk and its file system");
+    default:
+      return error;
+  }
 }
 
 void CollectEngineMetrics(const lsm::Statistics& statistics, MetricSink& sink,

@@ -18,6 +18,10 @@ namespace tinykv {
 // `background` must outlive the engine.
 lsm::Options EngineOptions(const ServerConfig::Engine& engine, Executor& background);
 
+// Adds the solution to an error of lsm::DB::Open() for `directory`. Returns kDataLoss unchanged,
+// because its solution depends on whether other stores have the data.
+absl::Status ExplainOpenError(const absl::Status& error, const std::string& directory);
+
 // EngineNames contains the names under which the statistics of an engine are shown.
 struct EngineNames {
   // These are the names in lsm::Options::column_families.

@@ -95,5 +95,14 @@ TEST(EngineStatus, HasTheNamesOfStatistics) {
   EXPECT_TRUE(absl::StrContains(std::string(EngineStatus(statistics)["write_error"]), "no space"));
 }
 
+TEST(ServerEngine, ErrorsOfOpenNameThePlaceAndTheSolution) {
+  EXPECT_EQ(ExplainOpenError(FailedPrecondition("d/kv/MANIFEST-000002: version 9"), "d/kv"),
+            FailedPrecondition("d/kv/MANIFEST-000002: version 9. Use the version of the server "
+                               "that has written this file, or a newer one"));
+  EXPECT_EQ(ExplainOpenError(InvalidArgument("an unknown column family"), "d/kv"),
+            InvalidArgument("d/kv: an unknown column family. The data belongs to another program; "
+                            "choose another --data"));
+}
+
 }  // namespace
 }  // namespace tinykv

@@ -24,8 +24,14 @@ class Stage1Parts : public StageParts {
         writer_(MakeThreadExecutor({.threads = 1, .name = "writer"})) {}
 
   absl::Status Open(const ServerConfig& config, Server& server, Metrics& metrics) {
-    TKV_ASSIGN_OR_RETURN(
-        storage_, StandaloneStorage::Open(StorageOptions(config), JoinPath(config.data, "kv")));
+    const std::string directory = JoinPath(config.data, "kv");
+    auto storage = StandaloneStorage::Open(StorageOptions(config), directory);
+    if (absl::IsDataLoss(storage.status())) {
+      return DataLoss(MessageOf(storage.status()),
+                      ". Move the data directory aside, and restore it from a copy");
+    }
+    if (!storage.ok()) return ExplainOpenError(storage.status(), directory);
+    storage_ = *std::move(storage);
     handlers_ = std::make_unique<RawHandlers>(*storage_, RawLimitsOf(config.limits));
     InstallRaw(server, *handlers_);
     engine_metrics_ = metrics.AddCollector(

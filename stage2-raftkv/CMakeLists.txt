@@ -122,8 +122,8 @@ tinykv_test(raftstore_test
 
 # stage2-server is the server program.
 tinykv_library(stage2_program
-  SOURCES server/backup_handler.cc server/leader_address.cc server/region_report.cc server/stage2_program.cc
-    server/store_server.cc
+  SOURCES server/backup_handler.cc server/check_handler.cc server/leader_address.cc server/region_report.cc
+    server/stage2_program.cc server/store_server.cc
   DEPENDS stage2_raftstore stage1_raw stage1_engine common_server)
 
 tinykv_test(region_report_test
@@ -131,7 +131,7 @@ tinykv_test(region_report_test
 
 tinykv_server(stage2-server SOURCES server/main.cc DEPENDS stage2_program)
 tinykv_test(stage2_program_test
-  SOURCES server/stage2_program_test.cc server/wrong_input_test.cc
+  SOURCES server/damaged_data_test.cc server/stage2_program_test.cc server/wrong_input_test.cc
   DEPENDS stage2_program common_client PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(stage2_program_test

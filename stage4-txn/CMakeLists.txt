@@ -69,7 +69,7 @@ tinykv_library(stage4_program
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test
-  SOURCES server/txn_ctl_test.cc
+  SOURCES server/check_ctl_test.cc server/txn_ctl_test.cc
   DEPENDS common_client common_toy_store PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(txn_ctl_test

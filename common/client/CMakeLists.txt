@@ -31,6 +31,7 @@ add_subdirectory(txn)  # transactions
 tinykv_library(common_ctl
   SOURCES
     ctl/arguments.cc
+    ctl/check_command.cc
     ctl/cluster_commands.cc
     ctl/cluster_view.cc
     ctl/key_access.cc

@@ -46,6 +46,11 @@ void AddEngineKeys(Config& config, ServerConfig::Engine* engine) {
                   "Compression of blocks, from 1 (fast) to 19 (small); 0 for none");
   config.AddCount("engine.background_threads", &engine->background_threads, {1, 64},
                   "Threads for flushes and compactions");
+  config.AddDuration("engine.check_interval", &engine->check_interval,
+                     {Duration::zero(), std::chrono::hours(24 * 365)},
+                     "Pause between two verifications of all tables; 0 for none; from stage 2 on");
+  config.AddSize("engine.check_bytes_per_second", &engine->check_bytes_per_second,
+                 {64 * kKiB, 1024 * kGiB}, "Largest rate at which these verifications read");
 }
 
 // Checks the addresses of schedulers: "HOST:PORT,HOST:PORT".

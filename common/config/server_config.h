@@ -32,7 +32,7 @@ struct ServerConfig {
     bool operator==(const Limits&) const = default;
   } limits;
 
-  // All names except background_threads are the same as in lsm::Options.
+  // All names except the last three are the same as in lsm::Options.
   struct Engine {
     uint64_t memtable_bytes = 64 << 20;
     uint64_t block_cache_bytes = 128 << 20;
@@ -41,6 +41,8 @@ struct ServerConfig {
     uint64_t bloom_bits_per_key = 10;
     uint64_t zstd_level = 1;
     uint64_t background_threads = 2;
+    Duration check_interval = std::chrono::hours(24);  // 0 for no checks in the background
+    uint64_t check_bytes_per_second = 8 << 20;
     bool operator==(const Engine&) const = default;
   } engine;
 

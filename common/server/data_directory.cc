@@ -44,7 +44,9 @@ absl::Status CheckIdentity(std::string_view text, int stage) {
   }
   const std::optional<int> owner = TakeNumber(rest, kStage);
   if (!format.has_value() || !owner.has_value() || rest != "\n") {
-    return DataLoss("damaged: its file ", kIdentityName, " does not name its stage");
+    return DataLoss(
+        "damaged: its file ", kIdentityName,
+        " does not name its stage; copy this file from another server of the same program");
   }
   if (*owner != stage) {
     return FailedPrecondition("belongs to stage ", *owner, ", and this is stage ", stage,

@@ -89,7 +89,10 @@ TEST_F(DataDirectoryTest, WithADamagedIdentityIsRefused) {
         "tinykv data directory\nformat x\nstage 1\n", "tinykv data directory\nformat 1\nstage 1",
         "tinykv data directory\nformat 1\nstage 1\nmore\n"}) {
     Write("IDENTITY", text);
-    EXPECT_EQ(Refusal(1), "damaged: its file IDENTITY does not name its stage") << text;
+    EXPECT_EQ(Refusal(1),
+              "damaged: its file IDENTITY does not name its stage; copy this file from another "
+              "server of the same program")
+        << text;
     EXPECT_EQ(Claim(1).status().code(), absl::StatusCode::kDataLoss);
   }
 }

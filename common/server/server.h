@@ -62,6 +62,7 @@ struct TinyKvHandlers {
   Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse> kv_gc;
   Handler<kvrpcpb::StoreStatusRequest, kvrpcpb::StoreStatusResponse> store_status;
   Handler<kvrpcpb::BackupRequest, kvrpcpb::BackupResponse> backup;
+  Handler<kvrpcpb::CheckRequest, kvrpcpb::CheckResponse> check;
   Handler<kvrpcpb::ChangeRegionRequest, kvrpcpb::ChangeRegionResponse> change_region;
 };
 

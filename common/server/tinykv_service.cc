@@ -26,6 +26,7 @@ namespace {
 constexpr char kRaw[] = "raw requests come with stage 1";
 constexpr char kStatus[] = "the status of stores comes with stage 2";
 constexpr char kBackup[] = "backups come with stage 2";
+constexpr char kCheck[] = "checks of tables come with stage 2";
 constexpr char kChangeRegion[] = "regions change from stage 3 on";
 constexpr char kStoreToStore[] = "messages between stores come with stage 2";
 constexpr char kTransactions[] = "transactions come with stage 4";
@@ -151,6 +152,7 @@ class TinyKvService final : public ServiceBase {
         coprocessor_("Coprocessor", kCoprocessor, metrics),
         store_status_("StoreStatus", kStatus, metrics),
         backup_("Backup", kBackup, metrics),
+        check_("Check", kCheck, metrics),
         change_region_("ChangeRegion", kChangeRegion, metrics) {
     SetMessageAllocatorFor_RawGet(&raw_get_messages_);
     SetMessageAllocatorFor_RawScan(&raw_scan_messages_);
@@ -235,6 +237,10 @@ class TinyKvService final : public ServiceBase {
   Reactor* Backup(Context* context, const kvrpcpb::BackupRequest* request,
                   kvrpcpb::BackupResponse* response) override {
     return Run(context, backup_, handlers_.backup, request, response);
+  }
+  Reactor* Check(Context* context, const kvrpcpb::CheckRequest* request,
+                 kvrpcpb::CheckResponse* response) override {
+    return Run(context, check_, handlers_.check, request, response);
   }
   Reactor* ChangeRegion(Context* context, const kvrpcpb::ChangeRegionRequest* request,
                         kvrpcpb::ChangeRegionResponse* response) override {
@@ -351,6 +357,7 @@ class TinyKvService final : public ServiceBase {
   Method coprocessor_;
   Method store_status_;
   Method backup_;
+  Method check_;
   Method change_region_;
 };
 

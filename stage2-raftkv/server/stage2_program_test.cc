@@ -261,6 +261,22 @@ TEST_F(Stage2Server, StartsWhenAFullDiskHasSpaceForItsDirectory) {
   EXPECT_EQ(WaitForLeader(), 1);
 }
 
+TEST_F(Stage2Server, ReportsASnapshotThatDoesNotFit) {
+  const Flags flags = {{"--cluster.new", "true"}, {"--raft.log-entries-max", "5"}};
+  for (const int store : {1, 2}) Start(store, flags);
+  for (int i = 0; i < 30; ++i) EXPECT_TRUE(PutsAtLeader(Concat("k", i), "v"));
+  Start(3, {{"--cluster.new", "true"}, {"--raft.disk-reserve", "1048576GiB"}});
+  nlohmann::json refused;
+  ASSERT_TRUE(Eventually([&] {
+    refused = StatusOf(3)["store"]["refused_snapshot"];
+    return refused.is_object();
+  }));
+  EXPECT_EQ(refused["region"], 1);
+  EXPECT_GT(refused["snapshot_bytes"], 0);
+  EXPECT_GT(refused["free_bytes"], 0);
+  EXPECT_TRUE(std::filesystem::is_empty(DataOf(3) + "/snapshots"));
+}
+
 TEST_F(Stage2Server, StartsANewClusterOnlyIfToldTo) {
   EXPECT_TRUE(Contains(Refusal(1), "--cluster.new true"));
   // The refusal has left the data as it was, so the store can still start as a new one.
@@ -282,7 +298,7 @@ TEST_F(Stage2Server, RefusesForeignOrIncompleteData) {
   EXPECT_TRUE(Contains(Refusal(2, {{"--data", DataOf(1)}}),
                        "store 1 of cluster 1, and not of store 2 of cluster 1"));
   std::filesystem::rename(DataOf(1) + "/raft", directory_.path() + "/raft");
-  EXPECT_TRUE(Contains(Refusal(1, alone), "must not vote. Remove all of it"));
+  EXPECT_TRUE(Contains(Refusal(1, alone), "must not vote. Move the data directory aside"));
   EXPECT_TRUE(Contains(Refusal(1, begin), "must not vote"));
 }
 

@@ -53,6 +53,14 @@ std::string NamesOf(const std::vector<StoreId>& stores) {
   return names;
 }
 
+nlohmann::json RefusalStatus(const std::optional<raftstore::RefusedSnapshot>& refused) {
+  if (!refused) return nullptr;
+  return {{"region", refused->region},
+          {"snapshot_bytes", refused->snapshot_bytes},
+          {"free_bytes", refused->free_bytes},
+          {"reserved_bytes", refused->reserved_bytes}};
+}
+
 raft_serverpb::StoreIdent IdentOf(const ServerConfig::Cluster& cluster) {
   raft_serverpb::StoreIdent ident;
   ident.set_cluster_id(cluster.id);
@@ -118,8 +126,8 @@ absl::Status StoreServer::Open(Server& server, Metrics& metrics) {
   own_address_ = stores.at(config_.cluster.store_id);
   transport_ = std::make_unique<GrpcTransport>(
       TransportOptions(config_, stores, options_.stores_are_fixed), *bulk_, SystemClock(), metrics);
-  TKV_RETURN_IF_ERROR(OpenStore());
-  if (options_.stores_are_fixed) TKV_RETURN_IF_ERROR(CheckMembers(stores));
+  TKV_RETURN_IF_ERROR(WithAdvice(Annotate(OpenStore(), Concat("data directory ", config_.data))));
+  if (options_.stores_are_fixed) TKV_RETURN_IF_ERROR(WithAdvice(CheckMembers(stores)));
   InstallHandlers(server);
   collector_ = metrics.AddCollector([this](MetricSink& sink) { Collect(sink); });
   return absl::OkStatus();
@@ -129,14 +137,14 @@ absl::StatusOr<Stores> StoreServer::Begin() {
   const std::string place = Concat("data directory ", config_.data);
   if (options_.begin) {
     const auto ident = options_.begin(engines());
-    if (!ident.ok()) return Annotate(ident.status(), place);
+    if (!ident.ok()) return WithAdvice(Annotate(ident.status(), place));
     config_.cluster.id = ident->cluster_id();
     config_.cluster.store_id = ident->store_id();
     return Stores{{ident->store_id(), AddressOf(config_)}};
   }
   TKV_ASSIGN_OR_RETURN(Stores stores, ParseStores(config_.cluster.stores));
   const absl::Status is_ours = CheckOrBegin(stores);
-  if (!is_ours.ok()) return Annotate(is_ours, place);
+  if (!is_ours.ok()) return WithAdvice(Annotate(is_ours, place));
   return stores;
 }
 
@@ -153,6 +161,11 @@ void StoreServer::InstallHandlers(Server& server) {
   backup_handler_ =
       std::make_unique<BackupHandler>(*addressing_, *store_, *backups_, *snapshot_actor_);
   InstallBackup(server, *backup_handler_);
+  check_handler_ =
+      std::make_unique<TableCheckHandler>(config_.engine, engines(), *store_, *raft_actor_);
+  server.handlers().check = [this](const kvrpcpb::CheckRequest& request) {
+    return check_handler_->Check(request);
+  };
   server.stream_handlers() = transport_->handlers();
 }
 
@@ -164,6 +177,7 @@ std::map<StoreId, std::string> StoreServer::Addresses() const {
 
 absl::Status StoreServer::Close() {
   collector_.reset();
+  check_handler_.reset();
   // Close the store before the transport that it sends through.
   store_->Close();
   transport_.reset();
@@ -183,6 +197,8 @@ nlohmann::json StoreServer::Status() {
   status["store"]["waits_for_room"] = WaitsForDiskSpace();
   const absl::Status disk_space = store_->disk_space().MayPropose();
   status["store"]["refuses_writes"] = disk_space.ok() ? "" : MessageOf(disk_space);
+  status["store"]["refused_snapshot"] = RefusalStatus(store_->disk_space().refused_snapshot());
+  status["check"] = check_handler_->Status();
   const auto reports = ReportRegions(*store_, kReportTimeout);
   status["store"]["answers"] = reports.has_value();
   status["regions"] = nlohmann::json::array();
@@ -198,6 +214,7 @@ nlohmann::json StoreServer::Status() {
 lsm::Options StoreServer::KvOptions() const {
   lsm::Options kv = EngineOptions(config_.engine, *background_);
   kv.column_families = kv_names_.column_families;
+  kv.repairable_column_families.assign(kColumnFamilyNames.begin(), kColumnFamilyNames.end());
   if (options_.has_transactions) {
     for (const ColumnFamily versioned : {ColumnFamily::kDefault, ColumnFamily::kWrite}) {
       kv.versioned_column_families.emplace_back(NameOf(versioned));
@@ -213,8 +230,12 @@ absl::Status StoreServer::MaybeRestore() const {
       disk.Exists(JoinPath(config_.data, "raft"))) {
     return absl::OkStatus();
   }
-  TKV_RETURN_IF_ERROR(
-      raftstore::RestoreBackup(KvOptions(), config_.cluster.restore, kv, config_.cluster.id));
+  const absl::Status status =
+      raftstore::RestoreBackup(KvOptions(), config_.cluster.restore, kv, config_.cluster.id);
+  if (absl::IsDataLoss(status)) {
+    return DataLoss(MessageOf(status), ". Copy the backup again, or use another one");
+  }
+  TKV_RETURN_IF_ERROR(status);
   log::Info("restored a backup", {{"backup", config_.cluster.restore}});
   return absl::OkStatus();
 }
@@ -223,10 +244,10 @@ absl::Status StoreServer::OpenEngines() {
   lsm::Options raft = EngineOptions(config_.engine, *background_);
   raft.column_families = raft_names_.column_families;
   raft.block_cache_bytes = std::min(raft.block_cache_bytes, kRaftBlockCacheBytesMax);
-  TKV_ASSIGN_OR_RETURN(raft_, lsm::DB::Open(raft, JoinPath(config_.data, "raft")));
+  TKV_ASSIGN_OR_RETURN(raft_, OpenEngine(raft, "raft"));
 
   const lsm::Options kv = KvOptions();
-  TKV_ASSIGN_OR_RETURN(kv_, lsm::DB::Open(kv, JoinPath(config_.data, "kv")));
+  TKV_ASSIGN_OR_RETURN(kv_, OpenEngine(kv, "kv"));
   snapshots_ =
       std::make_unique<raftstore::Snapshots>(*kv_, kv, JoinPath(config_.data, "snapshots"), rate_);
   backups_ = std::make_unique<raftstore::Backups>(
@@ -237,7 +258,6 @@ absl::Status StoreServer::OpenEngines() {
 absl::Status StoreServer::CheckOrBegin(const Stores& stores) const {
   const raft_serverpb::StoreIdent ident = IdentOf(config_.cluster);
   absl::Status found = raftstore::CheckStoreIdent(engines(), ident);
-  if (absl::IsDataLoss(found)) return DataLoss(MessageOf(found), ". Remove all of it. ", Advice());
   const ServerConfig::Cluster& cluster = config_.cluster;
   for (const auto& [is_set, name] :
        {std::pair(cluster.rejoin, "rejoin"), std::pair(cluster.join, "join"),
@@ -269,12 +289,35 @@ absl::Status StoreServer::CheckOrBegin(const Stores& stores) const {
 }
 
 std::string StoreServer::Advice() const {
+  if (!config_.cluster.scheduler.empty()) {
+    return "Start the store with an empty directory: it gets a new number. Then take the old "
+           "number "
+           "offline (tinykv-ctl store offline), so that the scheduler replaces its peers";
+  }
+  const auto stores = ParseStores(config_.cluster.stores);
+  if (stores.ok() && stores->size() < kReplicas) {
+    return "With fewer than three stores, the others cannot replace this one. Start a new cluster "
+           "from a backup (--cluster.restore) or a dump (tinykv-ctl load)";
+  }
   if (options_.stores_are_fixed) {
     return "Start the store with --cluster.rejoin true, while all other stores run: they give it "
            "its data again";
   }
   return "Start a new store with another number (cluster.store_id) and --cluster.join true. Then "
          "remove the lost peer of each region, and add one on the new store (tinykv-ctl region)";
+}
+
+absl::Status StoreServer::WithAdvice(const absl::Status& status) const {
+  if (!absl::IsDataLoss(status)) return status;
+  return DataLoss(MessageOf(status), ". Move the data directory aside. ", Advice());
+}
+
+absl::StatusOr<std::unique_ptr<lsm::DB>> StoreServer::OpenEngine(const lsm::Options& options,
+                                                                 std::string_view name) const {
+  const std::string directory = JoinPath(config_.data, name);
+  auto engine = lsm::DB::Open(options, directory);
+  if (!engine.ok()) return WithAdvice(ExplainOpenError(engine.status(), directory));
+  return engine;
 }
 
 absl::Status StoreServer::CheckRestored() const {
@@ -318,14 +361,15 @@ absl::Status StoreServer::CheckMembers(const Stores& stores) const {
   const auto view = store_->views().Find(0);
   // If an error has stopped the store, it shows no region. Start anyway, so /status can say why.
   if (!store_->status().ok()) return absl::OkStatus();
-  if (view == nullptr) return DataLoss("the kv engine has no region");
+  if (view == nullptr) return DataLoss(JoinPath(config_.data, "kv"), ": has no region");
   std::vector<StoreId> members;
   for (const metapb::Peer& peer : view->description.peers()) members.push_back(peer.store_id());
   std::sort(members.begin(), members.end());
   if (named == members) return absl::OkStatus();
-  return FailedPrecondition("cluster.stores has stores ", NamesOf(named), ", and the data in ",
-                            config_.data, " belongs to a cluster of stores ", NamesOf(members),
-                            "; in stage 2, the members cannot change");
+  return FailedPrecondition(
+      "cluster.stores has stores ", NamesOf(named), ", and the data in ", config_.data,
+      " belongs to a cluster of stores ", NamesOf(members),
+      "; in stage 2, the members cannot change, so correct cluster.stores or --data");
 }
 
 bool StoreServer::WaitsForDiskSpace() const {
@@ -335,6 +379,7 @@ bool StoreServer::WaitsForDiskSpace() const {
 void StoreServer::Collect(MetricSink& sink) {
   CollectEngineMetrics(raft_->GetStatistics(), sink, raft_names_);
   CollectEngineMetrics(kv_->GetStatistics(), sink, kv_names_);
+  check_handler_->Collect(sink);
   sink.Gauge("tinykv_store_stopped",
              "1 if an error has stopped the store, else 0; /status says which.",
              store_->status().ok() ? 0 : 1);

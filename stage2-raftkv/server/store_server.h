@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -24,6 +25,7 @@
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/raftstore/store.h"
 #include "stage2-raftkv/server/backup_handler.h"
+#include "stage2-raftkv/server/check_handler.h"
 #include "stage2-raftkv/server/region_report.h"
 
 namespace tinykv {
@@ -83,6 +85,10 @@ class StoreServer : public StageParts {
   absl::Status CheckOrBegin(const Stores& stores) const;
   // Says what to do when the data of this store is lost.
   std::string Advice() const;
+  // Adds the solution to an error about damaged data. Returns other errors unchanged.
+  absl::Status WithAdvice(const absl::Status& status) const;
+  absl::StatusOr<std::unique_ptr<lsm::DB>> OpenEngine(const lsm::Options& options,
+                                                      std::string_view name) const;
   // Returns an error if the engines have data from a backup but the configuration names no backup,
   // or if the configuration names a backup but the engines have no data from one.
   absl::Status CheckRestored() const;
@@ -118,6 +124,7 @@ class StoreServer : public StageParts {
   std::unique_ptr<RawHandlers> handlers_;
   std::unique_ptr<RegionReportHandler> reporter_;
   std::unique_ptr<BackupHandler> backup_handler_;
+  std::unique_ptr<TableCheckHandler> check_handler_;
   std::unique_ptr<Metrics::Registration> collector_;
 };
 

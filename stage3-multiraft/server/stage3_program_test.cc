@@ -15,6 +15,7 @@
 #include "common/env/wait_for.h"
 #include "graders/process/child_process.h"
 #include "proto/tinykvpb.grpc.pb.h"
+#include "stage2-raftkv/server/damaged_data_test_util.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
 
 namespace tinykv {
@@ -102,6 +103,28 @@ class Stage3Server : public Stage2Server {
 
   std::string error_;  // of the last change
 };
+
+TEST_F(Stage3Server, RepairsABlockWithKeysOfTwoRegions) {
+  const Flags flags = {
+      {"--cluster.new", "true"}, {"--engine.zstd-level", "0"}, {"--engine.block-cache-bytes", "0"}};
+  for (const int store : {1, 2, 3}) Start(store, flags);
+  ASSERT_TRUE(Puts("", "a") && Puts("", "z"));
+  kvrpcpb::ChangeRegionRequest split;
+  split.set_split_at("m");
+  ASSERT_TRUE(Changes("", split)) << error_;
+  ASSERT_TRUE(Eventually([&] { return StatusOf(1)["store"]["regions"] == 2; }));
+  EXPECT_EQ(End(1, SIGTERM), 0);
+  Start(1, flags);  // The start flushes both keys to one block.
+  kvrpcpb::ChangeRegionRequest transfer;
+  transfer.set_transfer_to(1);
+  ASSERT_TRUE(Eventually([&] { return Changes("m", transfer) && LeaderOf("m")["store"] == 1; }));
+
+  ASSERT_NE(Overwrite(DataOf(1) + "/kv", ".sst", "value of a"), "");
+  EXPECT_EQ(Gets("m", "z"), "value of z");
+  EXPECT_TRUE(Eventually([&] { return StatusOf(1)["check"]["repaired_tables"] == 1; }));
+  ASSERT_TRUE(Eventually([&] { return Changes("", transfer) && LeaderOf("")["store"] == 1; }));
+  EXPECT_EQ(Gets("", "a"), "value of a");
+}
 
 TEST_F(Stage3Server, SplitsARegionAndMovesAHalfToANewStore) {
   StartNewCluster();

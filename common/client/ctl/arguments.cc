@@ -156,6 +156,14 @@ void AddClusterCommands(CLI::App& app, Arguments& arguments) {
       "  keys     the bounds of the region\n"
       "Exit status: 0 if all stores answer and every region has a leader, else 1; 2 an error.");
 
+  CLI::App* check = AddCommand(app, "check", "Verify the checksums of all tables on all stores",
+                               arguments, &RunCheck);
+  check->footer(
+      "All stores read their tables at full speed, and the command waits for them. A store "
+      "repairs\n"
+      "the damage that it finds by itself, so run the command again to see the result.\n"
+      "Exit status: 0 if all stores answer and find no damage, else 1; 2 an error.");
+
   CLI::App* backup = AddCommand(app, "backup", "Make a backup of all data on the leader's disk",
                                 arguments, &RunBackup);
   backup

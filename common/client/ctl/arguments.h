@@ -65,7 +65,7 @@ void AddKeyCommands(CLI::App& app, Arguments& arguments);
 // Adds load and dump in the same way.
 void AddTransferCommands(CLI::App& app, Arguments& arguments);
 
-// Adds cluster and backup in the same way.
+// Adds cluster, check and backup in the same way.
 void AddClusterCommands(CLI::App& app, Arguments& arguments);
 
 // Adds list, show, split, transfer, add-peer and remove-peer in the same way.

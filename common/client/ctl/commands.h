@@ -87,6 +87,15 @@ ExitCode RunCluster(Session& session, const Arguments& arguments);
 //   {"store":2,"directory":"/data/store-2/backups/monday","applied":1234,"bytes":5678}
 ExitCode RunBackup(Session& session, const Arguments& arguments);
 
+// ---- check_command.cc ----
+
+// Makes all stores verify their tables, and waits for the results. Returns kNotFound if a store has
+// found damage or does not answer. Prints one object for each store:
+//   {"store":1,"address":"127.0.0.1:20161","checked":true,"bytes":5678,
+//    "damaged":[{"file":"kv/000012.sst","what":"offset 0: …","repaired":false}]}
+//   {"store":2,"address":"127.0.0.1:20162","checked":false,"error":"…","code":"UNAVAILABLE"}
+ExitCode RunCheck(Session& session, const Arguments& arguments);
+
 // ---- region_show.cc ----
 
 // Shows a region, and the state of its peer on each store. Returns kNotFound if it has no leader or

@@ -66,6 +66,7 @@ constexpr char kFooter[] =
     "  load, dump   {\"records\":3,\"bytes\":30,\"seconds\":0.1}\n"
     "  cluster      {\"store\":1,\"address\":\"…\",\"answers\":true,…}, "
     "{\"region\":1,\"leader\":2,…}\n"
+    "  check        {\"store\":1,…,\"checked\":true,\"bytes\":30,\"damaged\":[…]}\n"
     "  backup       {\"store\":1,\"directory\":\"…\",\"applied\":9,\"bytes\":30}\n"
     "  region list  {\"region\":1,\"start\":\"\",\"end\":\"m\",\"leader\":2,…}\n"
     "  region show  {\"region\":1,…,\"peers\":[{\"store\":2,\"role\":\"leader\",…},…]}\n"
