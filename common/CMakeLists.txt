@@ -44,6 +44,8 @@ if(TINYKV_WITH_GRPC)
   pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
   pkg_check_modules(TOMLPLUSPLUS REQUIRED IMPORTED_TARGET tomlplusplus)
   pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
+  pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls)  # libmicrohttpd uses it for TLS
+  pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET GLOBAL libcrypto)
   pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET GLOBAL cpp-httplib)  # the HTTP client of all tests
 
   tinykv_library(common_metrics SOURCES base/metrics.cc DEPENDS common_base PkgConfig::PROMETHEUS)
@@ -56,6 +58,9 @@ if(TINYKV_WITH_GRPC)
   tinykv_library(common_sql
     SOURCES sql/column.cc sql/datum.cc sql/row_format.cc
     DEPENDS common_base tinykv_proto)
+  tinykv_library(common_credentials
+    SOURCES security/credentials.cc security/key_files.cc
+    DEPENDS common_base tinykv_grpc PkgConfig::CRYPTO)
   tinykv_library(common_server
     SOURCES
       server/connection_acceptor.cc
@@ -75,8 +80,13 @@ if(TINYKV_WITH_GRPC)
       server/tinykv_service.cc
       transport/transfer_sender.cc
       transport/transport_counters.cc
-    DEPENDS common_storage common_config common_metrics tinykv_proto)
-  target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD)
+      security/access_policy.cc
+      security/guard.cc
+      server/memory_budget.cc
+      server/open_connections.cc
+      server/rpc.cc
+    DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto)
+  target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
 
   tinykv_test(common_server_test
     SOURCES
@@ -93,6 +103,8 @@ if(TINYKV_WITH_GRPC)
       storage/txn_records_test.cc
       transport/grpc_transport_test.cc
       transport/grpc_transport_transfer_test.cc
+      security/access_policy_test.cc
+      security/key_files_test.cc
     DEPENDS common_server PkgConfig::HTTPLIB LABELS common)
   target_compile_definitions(common_server_test
     PRIVATE TINYKV_EXAMPLE_CONFIG="${PROJECT_SOURCE_DIR}/docs/example-config.toml")

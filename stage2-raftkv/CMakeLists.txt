@@ -131,7 +131,12 @@ tinykv_test(region_report_test
 
 tinykv_server(stage2-server SOURCES server/main.cc DEPENDS stage2_program)
 tinykv_test(stage2_program_test
-  SOURCES server/damaged_data_test.cc server/stage2_program_test.cc server/wrong_input_test.cc
+  SOURCES
+    server/damaged_data_test.cc
+    server/rude_clients_test.cc
+    server/security_test.cc
+    server/stage2_program_test.cc
+    server/wrong_input_test.cc
   DEPENDS stage2_program common_client PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(stage2_program_test

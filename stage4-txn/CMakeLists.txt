@@ -64,13 +64,14 @@ tinykv_library(stage4_coprocessor
 tinykv_library(stage4_program
   SOURCES
     server/garbage_collector.cc
+    server/resolve_for_reader.cc
     server/stage4_program.cc
   DEPENDS common_txn stage4_coprocessor stage4_txn stage3_scheduler_program)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test
   SOURCES server/check_ctl_test.cc server/txn_ctl_test.cc
-  DEPENDS common_client common_toy_store PkgConfig::HTTPLIB
+  DEPENDS common_client common_server common_toy_store PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(txn_ctl_test
   PRIVATE

@@ -19,6 +19,11 @@ std::string Address::ToString() const {
   return is_ipv6 ? Concat("[", host, "]:", port) : Concat(host, ":", port);
 }
 
+bool Address::IsLoopback() const {
+  const bool is_number = host.find_first_not_of("0123456789.") == std::string::npos;
+  return host == "localhost" || host == "::1" || (is_number && host.starts_with("127."));
+}
+
 absl::StatusOr<Address> ParseAddress(std::string_view text) {
   const size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return Malformed(text, "it has no port");

@@ -15,6 +15,11 @@ struct Address {
 
   // Returns HOST:PORT, with brackets around an IPv6 address.
   std::string ToString() const;
+
+  // Returns whether only programs on the same machine can reach the address.
+  bool IsLoopback() const;
+  // Returns whether the address stands for all addresses of a machine.
+  bool IsWildcard() const { return host == "0.0.0.0" || host == "::"; }
 };
 
 // Parses HOST:PORT.

@@ -24,7 +24,7 @@ tinykv_library(common_client
     retry_schedule.cc
     scheduler_connection.cc
     store_routes.cc
-  DEPENDS common_storage common_region_routes tinykv_proto)
+  DEPENDS common_credentials common_storage common_region_routes tinykv_proto)
 
 add_subdirectory(txn)  # transactions
 

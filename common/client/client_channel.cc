@@ -1,6 +1,6 @@
 #include "common/client/client_channel.h"
 
-#include <grpcpp/create_channel.h>
+#include <grpcpp/support/channel_arguments.h>
 
 #include "common/transport/wire_bytes.h"
 
@@ -22,7 +22,7 @@ std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address,
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   // Ignore $http_proxy, because stores are never behind that proxy.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  return Credentials::MakeChannel(options.credentials.get(), address, arguments);
 }
 
 }  // namespace tinykv

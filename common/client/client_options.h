@@ -5,11 +5,13 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
+#include "common/security/credentials.h"
 
 namespace tinykv {
 
@@ -18,6 +20,9 @@ struct ClientOptions {
   // addresses of its stores with commas. One address is enough while that store runs, because it
   // names the others.
   std::string address = "127.0.0.1:20160";
+
+  // A cluster with TLS or with users needs credentials. Credentials::Load() creates them.
+  std::shared_ptr<const Credentials> credentials = {};
 
   // The deadline limits one call with all its attempts, and is at most one day. If several stores
   // are known, each attempt gets a third of the deadline, so that time remains for another store if

@@ -14,5 +14,5 @@ if(NOT TARGET TinyKV::tinykv)
     # Asio must be compiled in the same way everywhere in a program.
     INTERFACE_COMPILE_DEFINITIONS "ASIO_NO_DEPRECATED;ASIO_HAS_STD_ALIGNED_ALLOC=1"
     INTERFACE_LINK_LIBRARIES
-      "grpc++;grpc;gpr;protobuf;spdlog;fmt;absl::any_invocable;absl::cord;absl::flat_hash_map;absl::function_ref;absl::status;absl::statusor;absl::strings;absl::synchronization;Threads::Threads")
+      "grpc++;grpc;gpr;protobuf;crypto;spdlog;fmt;absl::any_invocable;absl::cord;absl::flat_hash_map;absl::function_ref;absl::status;absl::statusor;absl::strings;absl::synchronization;Threads::Threads")
 endif()

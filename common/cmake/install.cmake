@@ -3,7 +3,7 @@
 #
 # The library is one archive of everything that clients need. So its users need not know our targets.
 set(objects "")
-foreach(part tinykv_proto common_base common_storage common_region_routes common_client common_txn)
+foreach(part tinykv_proto common_base common_credentials common_storage common_region_routes common_client common_txn)
   list(APPEND objects $<TARGET_OBJECTS:${part}>)
 endforeach()
 add_library(tinykv STATIC ${objects})
@@ -11,6 +11,7 @@ set_target_properties(tinykv PROPERTIES LINKER_LANGUAGE CXX)
 
 install(TARGETS tinykv ARCHIVE DESTINATION lib)
 install(FILES common/client/tinykv.h DESTINATION include/tinykv)
+install(FILES common/security/credentials.h common/security/key_files.h DESTINATION include/tinykv/common/security)
 install(DIRECTORY common/base common/client common/env common/storage DESTINATION include/tinykv/common
   FILES_MATCHING PATTERN "*.h"
   PATTERN "*_test_util.h" EXCLUDE PATTERN "toy_*.h" EXCLUDE PATTERN "ctl" EXCLUDE)

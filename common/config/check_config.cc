@@ -97,6 +97,7 @@ absl::Status CheckWithScheduler(const ServerConfig& server, int stage) {
   allowed.allow_anonymous_stores = cluster.allow_anonymous_stores;
   allowed.region_bytes = cluster.region_bytes;
   allowed.region_requests = cluster.region_requests;
+  allowed.listen = cluster.listen;
   allowed.scheduler = cluster.scheduler;
   allowed.address = cluster.address;
   allowed.location = cluster.location;
@@ -106,16 +107,68 @@ absl::Status CheckWithScheduler(const ServerConfig& server, int stage) {
         "cluster.id, store_id, stores, new, join, rejoin and restore");
   }
   TKV_ASSIGN_OR_RETURN(const Address address, ParseAddress(AddressOf(server)));
-  if (address.port == 0 || address.host == "0.0.0.0" || address.host == "::") {
+  if (address.port == 0 || address.IsWildcard()) {
     return InvalidArgument("other stores cannot reach this one at ", AddressOf(server),
                            "; set cluster.address to the HOST:PORT where they can");
   }
   return absl::OkStatus();
 }
 
+absl::Status CheckTls(const ServerConfig::Security& security) {
+  const bool has_tls = !security.ca.empty();
+  if (security.certificate.empty() == has_tls || security.key.empty() == has_tls) {
+    return InvalidArgument(
+        "TLS needs security.ca, security.certificate and security.key; set all three, or none");
+  }
+  if (has_tls || (security.client_names.empty() && security.store_names.empty())) {
+    return absl::OkStatus();
+  }
+  return InvalidArgument(
+      "security.client_names and security.store_names are names in certificates; set security.ca, "
+      "security.certificate and security.key, or remove them");
+}
+
+// Checks that other machines cannot reach a server that has no protection.
+absl::Status CheckExposure(const ServerConfig& server) {
+  const ServerConfig::Security& security = server.security;
+  const bool is_protected =
+      !security.ca.empty() || !security.secret_file.empty() || !security.users_file.empty();
+  if (is_protected || server.insecure) return absl::OkStatus();
+  for (const auto& [text, key] :
+       {std::pair(server.listen, "listen"), std::pair(server.cluster.listen, "cluster.listen"),
+        std::pair(server.status_listen, "status_listen")}) {
+    if (text.empty()) continue;
+    TKV_ASSIGN_OR_RETURN(const Address address, ParseAddress(text));
+    if (address.IsLoopback()) continue;
+    return InvalidArgument(key, " is ", text,
+                           ", which other machines can reach, but the server has neither TLS nor a "
+                           "secret; set security.ca or security.secret_file (see "
+                           "docs/security.md), or start it with --insecure");
+  }
+  return absl::OkStatus();
+}
+
+// Checks that a server can tell other stores from clients, if it has any and restricts clients.
+absl::Status CheckStoreProof(const ServerConfig::Security& security, int stage) {
+  const bool has_proof = !security.secret_file.empty() || !security.store_names.empty();
+  if (stage < 2 && has_proof) {
+    return InvalidArgument("security.secret_file and security.store_names identify other stores, ",
+                           "but a server of stage ", stage, " has no cluster; remove them, and ",
+                           "protect it with TLS or security.users_file");
+  }
+  if (stage < 2 || has_proof || (security.ca.empty() && security.users_file.empty())) {
+    return absl::OkStatus();
+  }
+  return InvalidArgument(
+      "the server cannot tell stores from clients; set security.store_names to the names in the "
+      "certificates of the stores, or give all stores the same security.secret_file");
+}
+
 }  // namespace
 
 absl::Status CheckServerConfig(const ServerConfig& server) {
+  TKV_RETURN_IF_ERROR(CheckTls(server.security));
+  TKV_RETURN_IF_ERROR(CheckExposure(server));
   const ServerConfig::Limits& limits = server.limits;
   const uint64_t needed = limits.key_bytes + limits.value_bytes + kMessageOverheadBytes;
   if (needed > limits.message_bytes) {
@@ -127,6 +180,10 @@ absl::Status CheckServerConfig(const ServerConfig& server) {
   if (server.listen == server.status_listen && !server.listen.ends_with(":0")) {
     return InvalidArgument("listen and status_listen are both ", server.listen,
                            "; they need a port each");
+  }
+  if (server.listen == server.cluster.listen && !server.listen.ends_with(":0")) {
+    return InvalidArgument("listen and cluster.listen are both ", server.listen,
+                           "; give each its own port, or leave cluster.listen empty");
   }
   const uint64_t rate = server.raft.snapshot_bytes_per_second;
   if (rate > 0 && rate < kSnapshotRateMin) {
@@ -145,6 +202,7 @@ absl::Status CheckServerConfig(const ServerConfig& server) {
 }
 
 absl::Status CheckStageConfig(const ServerConfig& server, int stage) {
+  TKV_RETURN_IF_ERROR(CheckStoreProof(server.security, stage));
   if (stage < 2) return CheckAlone(server, stage);
   if (server.cluster.scheduler.empty()) {
     TKV_RETURN_IF_ERROR(CheckStoreId(server.cluster));

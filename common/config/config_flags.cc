@@ -65,6 +65,15 @@ struct CommandLine {
     app.allow_extras();  // CheckExtras() reports unknown flags.
   }
 
+  // Lets a switch such as --insecure stand without a value. CLI11 then uses the default of the
+  // option, so this would put wrong defaults into the help.
+  void AllowBareSwitches() {
+    for (size_t i = 0; i < options.size(); ++i) {
+      if (settings[i].first->type != Config::Type::kBool) continue;
+      options[i]->type_size(0, 1)->default_str("true");
+    }
+  }
+
   // Reports an unknown flag such as "--lisen", and suggests a similar one.
   absl::Status CheckExtras() const {
     const std::vector<std::string> extras = app.remaining();
@@ -87,7 +96,7 @@ struct CommandLine {
   bool check_config = false;
   std::string config_file;
   std::deque<std::pair<const Config::Key*, std::string>> settings;
-  std::vector<const CLI::Option*> options;  // one for each key, in the same order
+  std::vector<CLI::Option*> options;  // one for each key, in the same order
 };
 
 }  // namespace
@@ -95,6 +104,7 @@ struct CommandLine {
 absl::StatusOr<ProgramAction> LoadConfig(FileSystem& file_system, const ProgramDescription& program,
                                          int argc, const char* const* argv, const Config& config) {
   CommandLine line(program, config);
+  line.AllowBareSwitches();
   try {
     line.app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -59,6 +59,14 @@ TEST_F(ConfigFlagsTest, AreKeysWithDashes) {
   EXPECT_EQ(memtable_bytes_, 1u << 20);
 }
 
+TEST_F(ConfigFlagsTest, MeanTrueWithoutAValue) {
+  EXPECT_EQ(*Load({"--sync-writes", "false"}), ProgramAction::kRun);
+  EXPECT_FALSE(sync_writes_);
+  EXPECT_EQ(*Load({"--sync-writes", "--listen", "there"}), ProgramAction::kRun);
+  EXPECT_TRUE(sync_writes_);
+  EXPECT_EQ(listen_, "there");
+}
+
 TEST_F(ConfigFlagsTest, WinOverTheFile) {
   const std::string path = ConfigFile("listen = \"file\"\n[engine]\nmemtable_bytes = \"2MiB\"\n");
   EXPECT_EQ(*Load({"--listen", "flag", "--config", path.c_str()}), ProgramAction::kRun);

@@ -18,6 +18,10 @@ constexpr uint64_t kNumberMax = uint64_t{1} << 62;  // the largest id of a store
 
 absl::Status CheckAddress(std::string_view text) { return ParseAddress(text).status(); }
 
+absl::Status CheckOptionalAddress(std::string_view text) {
+  return text.empty() ? absl::OkStatus() : CheckAddress(text);
+}
+
 absl::Status CheckNotEmpty(std::string_view text) {
   return text.empty() ? InvalidArgument("\"\" is not a path") : absl::OkStatus();
 }
@@ -29,6 +33,32 @@ void AddLimitKeys(Config& config, ServerConfig::Limits* limits) {
   config.AddSize("limits.value_bytes", &limits->value_bytes, {1, 128 * kMiB}, "Largest value");
   config.AddCount("limits.requests_in_flight", &limits->requests_in_flight, {1, 1'000'000},
                   "Requests that run at the same time; more are told that the server is busy");
+  config.AddSize("limits.buffer_bytes", &limits->buffer_bytes, {kMiB, kGiB << 10},
+                 "Memory for requests that are arriving; running requests and unsent responses "
+                 "get the same amount each");
+  config.AddCount("limits.connections", &limits->connections, {2, 1'000'000},
+                  "Open connections on a port; one host may have half of them");
+  config.AddDuration("limits.idle_time", &limits->idle_time,
+                     {std::chrono::seconds(1), std::chrono::hours(24)},
+                     "Close a connection that has had no request for this time");
+}
+
+void AddSecurityKeys(Config& config, ServerConfig::Security* security) {
+  config.Add("security.ca", &security->ca,
+             "PEM file with the certificate authority; all connections then use TLS");
+  config.Add("security.certificate", &security->certificate,
+             "PEM file with the certificate of this server");
+  config.Add("security.key", &security->key, "PEM file with the private key of this server");
+  config.Add("security.require_client_certificate", &security->require_client_certificate,
+             "With TLS, refuse clients that have no certificate");
+  config.Add("security.client_names", &security->client_names,
+             "Accept only clients whose certificates have one of these names, with commas");
+  config.Add("security.store_names", &security->store_names,
+             "Names in the certificates of all stores and schedulers, with commas");
+  config.Add("security.secret_file", &security->secret_file,
+             "File with a secret that all stores and schedulers share");
+  config.Add("security.users_file", &security->users_file,
+             "File with the users and their roles; without it, every client may do everything");
 }
 
 void AddEngineKeys(Config& config, ServerConfig::Engine* engine) {
@@ -69,11 +99,15 @@ absl::Status CheckStores(std::string_view text) {
 }
 
 void AddClusterKeys(Config& config, ServerConfig::Cluster* cluster) {
-  config.AddCount("cluster.id", &cluster->id, {1, kNumberMax}, "Number of the cluster");
+  config.AddCount("cluster.id", &cluster->id, {0, kNumberMax},
+                  "Number of the cluster; 0 takes it from the data, or chooses a random one");
   config.AddCount("cluster.store_id", &cluster->store_id, {0, kNumberMax},
                   "Number of this store in it; 0 for none");
   config.Add("cluster.stores", &cluster->stores,
              "Where all stores of the cluster are: 1=HOST:PORT,2=HOST:PORT,…", CheckStores);
+  config.Add("cluster.listen", &cluster->listen,
+             "HOST:PORT for the messages of other stores; empty if they use listen",
+             CheckOptionalAddress);
   config.Add("cluster.new", &cluster->is_new,
              "Begin a new cluster, if the data directory is empty");
   config.Add("cluster.join", &cluster->join,
@@ -138,6 +172,9 @@ void AddServerKeys(Config& config, ServerConfig* server) {
   config.AddDuration("shutdown_patience", &server->shutdown_patience,
                      {Duration::zero(), std::chrono::hours(1)},
                      "How long a server that stops waits for running requests");
+  config.Add("insecure", &server->insecure,
+             "Listen beyond loopback although there is neither TLS nor a secret");
+  AddSecurityKeys(config, &server->security);
   AddLimitKeys(config, &server->limits);
   AddEngineKeys(config, &server->engine);
   AddClusterKeys(config, &server->cluster);

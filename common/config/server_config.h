@@ -22,6 +22,20 @@ struct ServerConfig {
   bool sync_writes = true;
   std::string log_level = "info";
   Duration shutdown_patience = std::chrono::seconds(10);
+  bool insecure = false;  // allows to listen beyond loopback without any protection
+
+  // Security says who may use the server. docs/security.md explains it. Empty paths are not used.
+  struct Security {
+    std::string ca;  // With these three files, all connections use TLS.
+    std::string certificate;
+    std::string key;
+    bool require_client_certificate = true;
+    std::string client_names;  // names in certificates, separated by commas
+    std::string store_names;
+    std::string secret_file;
+    std::string users_file;
+    bool operator==(const Security&) const = default;
+  } security;
 
   // Limits restrict the requests of clients. A request above a limit fails and has no effect.
   struct Limits {
@@ -29,6 +43,9 @@ struct ServerConfig {
     uint64_t key_bytes = 4 << 10;
     uint64_t value_bytes = 8 << 20;
     uint64_t requests_in_flight = 4096;
+    uint64_t buffer_bytes = 256 << 20;
+    uint64_t connections = 10'000;
+    Duration idle_time = std::chrono::minutes(10);
     bool operator==(const Limits&) const = default;
   } limits;
 
@@ -49,9 +66,10 @@ struct ServerConfig {
   // Cluster identifies this store and its cluster. It is used from stage 2 on, where it must be
   // set.
   struct Cluster {
-    uint64_t id = 1;
+    uint64_t id = 0;       // 0 if it comes from the data or from the scheduler, or is random
     StoreId store_id = 0;  // 0 for a store without a cluster
     std::string stores;    // in the format of ParseStores()
+    std::string listen;    // for the streams of other stores; empty if they use the port of clients
     bool is_new = false;
     bool join = false;
     bool rejoin = false;

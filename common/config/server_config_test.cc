@@ -190,5 +190,35 @@ TEST(Stores, ThatAreNotSoAreNamed) {
   EXPECT_FALSE(config.Find("cluster.stores")->set("127.0.0.1:20161").ok());
 }
 
+TEST(ServerConfig, NeedsProtectionBeyondLoopback) {
+  ServerConfig server;
+  for (const char* local : {"localhost:1", "127.8.0.1:1", "[::1]:1"}) {
+    server.listen = local;
+    EXPECT_TRUE(CheckServerConfig(server).ok()) << local;
+  }
+  for (const char* open : {"0.0.0.0:1", "[::]:1", "10.0.0.1:1", "127.example.com:1"}) {
+    server.listen = open;
+    EXPECT_TRUE(Contains(MessageOf(CheckServerConfig(server)), "--insecure")) << open;
+  }
+  server.security.secret_file = "secret";
+  EXPECT_TRUE(CheckServerConfig(server).ok());
+  EXPECT_TRUE(Contains(MessageOf(CheckStageConfig(server, 1)), "has no cluster"));
+}
+
+TEST(ServerConfig, RefusesHalfOfTheSecuritySettings) {
+  ServerConfig server;
+  server.cluster.scheduler = "127.0.0.1:2379";
+  server.security.client_names = "ann";
+  EXPECT_TRUE(Contains(MessageOf(CheckServerConfig(server)), "names in certificates"));
+  server.security.ca = "ca.crt";
+  server.security.key = "store.key";
+  EXPECT_TRUE(Contains(MessageOf(CheckServerConfig(server)), "set all three"));
+  server.security.certificate = "store.crt";
+  EXPECT_TRUE(CheckServerConfig(server).ok());
+  EXPECT_TRUE(Contains(MessageOf(CheckStageConfig(server, 3)), "cannot tell stores from clients"));
+  server.security.store_names = "store";
+  EXPECT_TRUE(CheckStageConfig(server, 3).ok());
+}
+
 }  // namespace
 }  // namespace tinykv

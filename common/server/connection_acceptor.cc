@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include <netinet/tcp.h>
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 #include <asio/redirect_error.hpp>
@@ -69,11 +70,13 @@ absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> ConnectionAcceptor::Listen(
     } else {
       // Clients that use this IP address would reach another process.
       const Address taken{.host = endpoint.address().to_string(), .port = endpoint.port()};
-      return Unavailable("cannot listen on ", taken.ToString(), ": ", failure.message());
+      return Unavailable("cannot listen on ", taken.ToString(), ": ", failure.message(),
+                         "; stop the program that uses the port, or choose another port");
     }
   }
   if (!listeners.empty()) return acceptor;
-  return Unavailable("cannot listen on ", address.ToString(), ": ", error.message());
+  return Unavailable("cannot listen on ", address.ToString(), ": ", error.message(),
+                     "; choose an address of this machine");
 }
 
 ConnectionAcceptor::~ConnectionAcceptor() {
@@ -81,7 +84,8 @@ ConnectionAcceptor::~ConnectionAcceptor() {
   if (thread_.joinable()) thread_.join();
 }
 
-void ConnectionAcceptor::Start(Consumer consumer) {
+void ConnectionAcceptor::Start(const ConnectionLimits& limits, Consumer consumer) {
+  limits_ = limits;
   consumer_ = std::move(consumer);
   for (tcp::acceptor& listener : listeners_) {
     asio::co_spawn(context_, AcceptFrom(listener), asio::detached);
@@ -102,11 +106,11 @@ asio::awaitable<void> ConnectionAcceptor::AcceptFrom(tcp::acceptor& listener) {
     tcp::socket connection =
         co_await listener.async_accept(asio::redirect_error(asio::use_awaitable, error));
     if (error) {
-      WarnOfRefusal(error);
+      WarnOfRefusal(error.message());
       pause.expires_after(kRetryInterval);
       co_await pause.async_wait(asio::redirect_error(asio::use_awaitable, error));
-    } else if (!IsForConnections(connection.native_handle())) {
-      WarnOfRefusal(asio::error::no_descriptors);
+    } else if (const absl::Status admitted = Admit(connection); !admitted.ok()) {
+      WarnOfRefusal(MessageOf(admitted));
     } else {
       connection.non_blocking(true, error);
       const int socket = connection.release(error);
@@ -115,11 +119,23 @@ asio::awaitable<void> ConnectionAcceptor::AcceptFrom(tcp::acceptor& listener) {
   }
 }
 
-void ConnectionAcceptor::WarnOfRefusal(const asio::error_code& error) {
+absl::Status ConnectionAcceptor::Admit(tcp::socket& connection) {
+  const int socket = connection.native_handle();
+  if (!IsForConnections(socket)) return ResourceExhausted("Too many open files");
+  // Pings would not help here, because they wait behind the data that the client does not take.
+  const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(limits_.send_timeout);
+  const auto millis = static_cast<unsigned>(timeout.count());
+  setsockopt(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &millis, sizeof(millis));
+  asio::error_code ignored;  // A client that has left already counts as the host 0.0.0.0.
+  const std::string host = connection.remote_endpoint(ignored).address().to_string();
+  return open_.Add(socket, host, limits_.connections_max);
+}
+
+void ConnectionAcceptor::WarnOfRefusal(std::string_view reason) {
   const Duration now = SystemClock().Now();
   if (now < next_warning_) return;
   next_warning_ = now + kWarningInterval;
-  log::Warning("refuses connections", {{"error", error.message()}});
+  log::Warning("refuses connections", {{"error", reason}});
 }
 
 }  // namespace tinykv

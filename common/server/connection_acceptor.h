@@ -5,14 +5,15 @@
 //
 // Invariant: it accepts connections from Start() until its destructor runs, even after errors.
 //
-// When most descriptors are in use (descriptor_limit.h), a new connection is closed immediately.
-// The client then does not wait for an answer and can ask another store.
+// When there are too many connections, or most descriptors are in use (descriptor_limit.h), a new
+// connection is closed immediately. The client then does not wait and can ask another store.
 //
 // Thread-safety: none.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <string_view>
 #include <thread>
 #include <vector>
 
@@ -24,8 +25,15 @@
 #include "absl/status/statusor.h"
 #include "common/base/address.h"
 #include "common/env/clock.h"
+#include "common/server/open_connections.h"
 
 namespace tinykv {
+
+struct ConnectionLimits {
+  uint64_t connections_max = 0;  // One host may have half of them.
+  // The kernel closes a connection whose client takes none of the waiting data for this time.
+  Duration send_timeout = {};
+};
 
 class ConnectionAcceptor {
  public:
@@ -47,7 +55,7 @@ class ConnectionAcceptor {
   using Consumer = absl::AnyInvocable<void(int socket)>;
 
   // Starts to accept connections. REQUIRES: not started.
-  void Start(Consumer consumer);
+  void Start(const ConnectionLimits& limits, Consumer consumer);
 
   // Returns the listening sockets, for a caller that accepts connections itself and closes the
   // sockets. REQUIRES: not started. No other call may follow.
@@ -57,10 +65,14 @@ class ConnectionAcceptor {
   ConnectionAcceptor() = default;
 
   asio::awaitable<void> AcceptFrom(asio::ip::tcp::acceptor& listener);
-  void WarnOfRefusal(const asio::error_code& error);
+  // Returns the reason if the connection must be refused.
+  absl::Status Admit(asio::ip::tcp::socket& connection);
+  void WarnOfRefusal(std::string_view reason);
 
   asio::io_context context_;
   std::vector<asio::ip::tcp::acceptor> listeners_;  // never empty
+  ConnectionLimits limits_;
+  OpenConnections open_;
   Consumer consumer_;
   Duration next_warning_ = Duration::zero();
   std::thread thread_;

@@ -81,7 +81,9 @@ absl::StatusOr<std::unique_ptr<FileLock>> Claim(FileSystem& file_system, const s
     TKV_RETURN_IF_ERROR(file_system.CreateDirectories(path));
   }
   auto lock = file_system.Lock(JoinPath(path, kLockName));
-  if (absl::IsUnavailable(lock.status())) return Unavailable("in use by another server");
+  if (absl::IsUnavailable(lock.status())) {
+    return Unavailable("in use by another server; stop it, or choose another with --data");
+  }
   TKV_RETURN_IF_ERROR(lock.status());
   // Check again under the lock, because another server may have changed the directory.
   TKV_RETURN_IF_ERROR(CheckContent(file_system, path, stage));

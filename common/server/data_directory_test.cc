@@ -64,7 +64,7 @@ TEST_F(DataDirectoryTest, IsHeldByOneServerAtATime) {
   auto lock = Claim(1);
   ASSERT_TRUE(lock.ok()) << lock.status();
   EXPECT_EQ(Claim(1).status().code(), absl::StatusCode::kUnavailable);
-  EXPECT_EQ(Refusal(1), "in use by another server");
+  EXPECT_EQ(Refusal(1), "in use by another server; stop it, or choose another with --data");
   lock->reset();
   EXPECT_TRUE(Claim(1).ok());
 }

@@ -5,20 +5,27 @@
 #include <utility>
 #include <vector>
 
+#include <google/protobuf/stubs/logging.h>
 #include <grpc/support/log.h>
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/impl/service_type.h>
+#include <grpcpp/resource_quota.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
 
 #include "common/base/check.h"
 #include "common/base/log.h"
+#include "common/base/log_limit.h"
 #include "common/base/status.h"
+#include "common/security/guard.h"
 #include "common/server/connection_acceptor.h"
 #include "common/server/descriptor_limit.h"
 #include "common/server/request_gate.h"
+#include "common/server/rpc.h"
 #include "common/server/tinykv_service.h"
+#include "common/transport/store_identity.h"
+#include "common/transport/wire_bytes.h"
 
 namespace tinykv {
 namespace {
@@ -35,10 +42,24 @@ constexpr std::chrono::milliseconds kShutdownGrace{200};
 // Clients use this name to check the health of the service TinyKv.
 constexpr char kServiceName[] = "tinykvpb.TinyKv";
 
+// A connection may have this many calls at a time. Its client holds back further ones.
+constexpr int kCallsPerConnectionMax = 1024;
+
 void ForwardGrpcLog(gpr_log_func_args* args) {
-  const auto level =
-      args->severity == GPR_LOG_SEVERITY_ERROR ? log::Level::kWarning : log::Level::kDebug;
-  log::Write(level, "grpc", {{"message", args->message}});
+  if (args->severity != GPR_LOG_SEVERITY_ERROR) {
+    return log::Debug("grpc", {{"message", args->message}});
+  }
+  // Clients can cause errors as often as they like, for example with a wrong certificate.
+  static log::LogLimit limit;
+  limit.Warning(SystemClock().Now(), "grpc", {{"message", args->message}});
+}
+
+// Protobuf reports each malformed request as an error, so a client could fill the log.
+void ForwardProtobufLog(google::protobuf::LogLevel level, const char*, int,
+                        const std::string& message) {
+  const bool is_fatal = level == google::protobuf::LOGLEVEL_FATAL;
+  log::Write(is_fatal ? log::Level::kError : log::Level::kDebug, "protobuf",
+             {{"message", message}});
 }
 
 int AsGrpcLimit(uint64_t bytes) {
@@ -54,8 +75,74 @@ void Configure(const ServerOptions& options, grpc::ServerBuilder& builder) {
                              static_cast<int>(options.keepalive_interval.count()));
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
                              static_cast<int>(options.keepalive_timeout.count()));
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, ToGrpcMillis(options.idle_timeout));
+  builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+                             ToGrpcMillis(options.handshake_timeout));
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsPerConnectionMax);
+  builder.SetResourceQuota(grpc::ResourceQuota().Resize(
+      std::max(options.buffer_bytes_max, 2 * options.message_bytes_max)));
   // Do not compress responses, because processor time usually limits the throughput.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_COMPRESSION, 0);
+  // Refuse compressed requests, because gRPC would check their size only after it has expanded
+  // them.
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
+  builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_DEFLATE, false);
+  builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_GZIP, false);
+}
+
+// Port is a gRPC server on one address. Each port has its own limits for connections and for
+// arriving requests, so clients cannot use up those of the stores.
+class Port {
+ public:
+  static absl::StatusOr<std::unique_ptr<Port>> Listen(const std::string& text) {
+    TKV_ASSIGN_OR_RETURN(Address address, ParseAddress(text));
+    auto port = std::make_unique<Port>();
+    TKV_ASSIGN_OR_RETURN(port->acceptor_, ConnectionAcceptor::Listen(address));
+    address.port = port->acceptor_->port();
+    port->address_ = address.ToString();
+    return port;
+  }
+
+  void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules) {
+    grpc::ServerBuilder builder;
+    Configure(options, builder);
+    using ConnectionType = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
+    auto connections = builder.experimental().AddExternalConnectionAcceptor(
+        ConnectionType::FROM_FD, rules.guard.MakeServerCredentials());
+    services_ = MakeServices(std::move(rpcs), rules);
+    for (const auto& service : services_) builder.RegisterService(service.get());
+    server_ = builder.BuildAndStart();
+    TKV_CHECK(server_ != nullptr);
+    server_->GetHealthCheckService()->SetServingStatus(kServiceName, true);
+    const ConnectionLimits limits = {.connections_max = options.connections_max,
+                                     .send_timeout = options.keepalive_timeout};
+    acceptor_->Start(limits, [connections = std::move(connections)](int socket) {
+      grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
+      connection.fd = socket;
+      connections->HandleNewConnection(&connection);
+    });
+  }
+
+  const std::string& address() const { return address_; }
+  void SetServing(bool serving) { server_->GetHealthCheckService()->SetServingStatus(serving); }
+  void StopAccepting() { acceptor_.reset(); }
+  // Waits until `deadline`, cancels the remaining calls, and returns when no handler is running.
+  void Shutdown(std::chrono::system_clock::time_point deadline) { server_->Shutdown(deadline); }
+
+ private:
+  std::string address_;
+  std::vector<std::unique_ptr<grpc::Service>> services_;
+  std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<ConnectionAcceptor> acceptor_;
+};
+
+// Returns handlers that refuse each stream, and tell the sender to use `cluster_address`.
+StreamHandlers Redirections(const std::string& cluster_address) {
+  const StreamHandlers::Handler redirect = [cluster_address](grpc::CallbackServerContext& context) {
+    context.AddTrailingMetadata(kClusterAddressKey, cluster_address);
+    return FailedPrecondition("this port is for clients; stores use ", cluster_address);
+  };
+  return {.raft = redirect, .raft_batches = redirect, .snapshot = redirect};
 }
 
 }  // namespace
@@ -65,27 +152,40 @@ struct Server::State {
       : options(server_options),
         metrics(server_metrics),
         clock(server_clock),
-        gate(server_options.requests_in_flight_max),
-        gate_metrics(metrics.AddCollector([this](MetricSink& sink) {
-          sink.Gauge("tinykv_requests_in_flight", "Requests whose handlers are running.",
-                     static_cast<double>(gate.running()));
-          sink.Gauge("tinykv_refuses_connections",
-                     "1 if too few file descriptors are left for new connections.",
-                     HasDescriptorForConnection() ? 0 : 1);
-        })) {}
+        guard(options.guard != nullptr ? options.guard : std::make_shared<Guard>()),
+        rules{.guard = *guard,
+              .requests = {options.buffer_bytes_max, options.response_timeout, clock},
+              .responses = {options.buffer_bytes_max, options.response_timeout, clock},
+              .data_directory = options.data_directory},
+        gate(options.requests_in_flight_max),
+        collector(metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {}
+
+  void Collect(MetricSink& sink) const {
+    sink.Gauge("tinykv_requests_in_flight", "Requests whose handlers are running.",
+               static_cast<double>(gate.running()));
+    sink.Gauge("tinykv_unsent_response_bytes", "Memory of large responses that are being sent.",
+               static_cast<double>(rules.responses.reserved_bytes()));
+    sink.Gauge("tinykv_refuses_connections",
+               "1 if too few file descriptors are left for new connections.",
+               HasDescriptorForConnection() ? 0 : 1);
+    sink.Gauge("tinykv_security_files_invalid",
+               "1 if a changed file of [security] is invalid; /status says which.",
+               guard->problem().ok() ? 0 : 1);
+  }
 
   const ServerOptions options;
   Metrics& metrics;
   Clock& clock;
+  const std::shared_ptr<const Guard> guard;
+  CallRules rules;
   RequestGate gate;
-  const std::unique_ptr<Metrics::Registration> gate_metrics;
+  const std::unique_ptr<Metrics::Registration> collector;
   TinyKvHandlers handlers;
   StreamHandlers stream_handlers;
-  std::vector<grpc::Service*> added_services;
-  std::unique_ptr<grpc::Service> tinykv_service;
-  std::unique_ptr<grpc::Server> grpc_server;  // null before Start() and after Shutdown()
-  std::unique_ptr<ConnectionAcceptor> acceptor;
+  std::vector<Rpc> added_rpcs;
+  std::vector<std::unique_ptr<Port>> ports;  // empty before Start() and after Shutdown()
   std::string address;
+  std::string cluster_address;
 };
 
 Server::Server(const ServerOptions& options, Metrics& metrics, Clock& clock)
@@ -97,57 +197,57 @@ TinyKvHandlers& Server::handlers() { return state_->handlers; }
 
 StreamHandlers& Server::stream_handlers() { return state_->stream_handlers; }
 
-void Server::AddService(grpc::Service& service) { state_->added_services.push_back(&service); }
+void Server::AddRpc(Rpc rpc) { state_->added_rpcs.push_back(std::move(rpc)); }
+
+const std::shared_ptr<const Credentials>& Server::credentials() const {
+  return state_->guard->own_credentials();
+}
 
 absl::Status Server::Start() {
-  TKV_CHECK(state_->tinykv_service == nullptr && "a server is started once");
-  TKV_ASSIGN_OR_RETURN(Address listen, ParseAddress(state_->options.listen));
-  TKV_ASSIGN_OR_RETURN(state_->acceptor, ConnectionAcceptor::Listen(listen));
-  state_->tinykv_service = MakeTinyKvService(
-      std::move(state_->handlers), std::move(state_->stream_handlers), state_->gate,
-      state_->options.response_bytes_max, state_->metrics, state_->clock);
-
+  State& state = *state_;
+  TKV_CHECK(state.address.empty() && "a server is started once");
   grpc::EnableDefaultHealthCheckService(true);
   grpc::reflection::InitProtoReflectionServerBuilderPlugin();
-  grpc::ServerBuilder builder;
-  Configure(state_->options, builder);
-  using ConnectionType = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
-  auto connections = builder.experimental().AddExternalConnectionAcceptor(
-      ConnectionType::FROM_FD, grpc::InsecureServerCredentials());
-  builder.RegisterService(state_->tinykv_service.get());
-  for (grpc::Service* service : state_->added_services) builder.RegisterService(service);
   gpr_set_log_function(ForwardGrpcLog);
-  state_->grpc_server = builder.BuildAndStart();
-  TKV_CHECK(state_->grpc_server != nullptr);
-  state_->grpc_server->GetHealthCheckService()->SetServingStatus(kServiceName, true);
+  google::protobuf::SetLogHandler(ForwardProtobufLog);
 
-  listen.port = state_->acceptor->port();
-  state_->address = listen.ToString();
-  state_->acceptor->Start([connections = std::move(connections)](int socket) {
-    grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
-    connection.fd = socket;
-    connections->HandleNewConnection(&connection);
-  });
+  TKV_ASSIGN_OR_RETURN(auto clients, Port::Listen(state.options.listen));
+  std::vector<Rpc> rpcs = StoreRpcs(state.stream_handlers);
+  if (!state.options.cluster_listen.empty()) {
+    TKV_ASSIGN_OR_RETURN(auto stores, Port::Listen(state.options.cluster_listen));
+    state.cluster_address = stores->address();
+    stores->Serve(std::exchange(rpcs, StoreRpcs(Redirections(state.cluster_address))),
+                  state.options, state.rules);
+    state.ports.push_back(std::move(stores));
+  }
+  std::ranges::move(TinyKvRpcs(state.handlers, state.gate, state.metrics, state.clock),
+                    std::back_inserter(rpcs));
+  std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
+  state.address = clients->address();
+  clients->Serve(std::move(rpcs), state.options, state.rules);
+  state.ports.push_back(std::move(clients));
   return absl::OkStatus();
 }
 
 const std::string& Server::address() const { return state_->address; }
 
+const std::string& Server::cluster_address() const { return state_->cluster_address; }
+
 void Server::SetServing(bool serving) {
-  state_->grpc_server->GetHealthCheckService()->SetServingStatus(serving);
+  for (const auto& port : state_->ports) port->SetServing(serving);
 }
 
 uint64_t Server::requests_in_flight() const { return state_->gate.running(); }
 
 void Server::Shutdown(Duration timeout) {
-  if (state_->grpc_server == nullptr) return;
-  state_->grpc_server->GetHealthCheckService()->SetServingStatus(false);
-  state_->acceptor.reset();
+  if (state_->ports.empty()) return;
+  SetServing(false);
+  for (const auto& port : state_->ports) port->StopAccepting();
   state_->gate.Close(timeout);
-  // Wait for the grace period, cancel the remaining calls, and return when no handler is running.
   const std::chrono::milliseconds now(state_->clock.UnixMillis());
-  state_->grpc_server->Shutdown(std::chrono::system_clock::time_point(now + kShutdownGrace));
-  state_->grpc_server.reset();
+  const std::chrono::system_clock::time_point deadline(now + kShutdownGrace);
+  for (const auto& port : state_->ports) port->Shutdown(deadline);
+  state_->ports.clear();
 }
 
 }  // namespace tinykv

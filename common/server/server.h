@@ -6,7 +6,7 @@
 // an actor.
 //
 // The server also provides gRPC health checks (overall and by service name) and server reflection,
-// so generic clients work without proto files.
+// so generic clients work without proto files. These two need no role.
 //
 // Thread-safety: call Start() and Shutdown() from one thread. The comments of the other methods say
 // whether they are safe.
@@ -28,11 +28,11 @@
 #include "proto/coprocessor.pb.h"
 #include "proto/kvrpcpb.pb.h"
 
-namespace grpc {
-class Service;
-}
-
 namespace tinykv {
+
+class Credentials;
+class Guard;
+struct Rpc;
 
 // Handler implements one rpc. `request` is valid until the coroutine ends. An error that carries a
 // region error becomes the region_error of the response. Any other error becomes its `error` (or
@@ -55,6 +55,8 @@ struct TinyKvHandlers {
   Handler<kvrpcpb::CheckTxnStatusRequest, kvrpcpb::CheckTxnStatusResponse> kv_check_txn_status;
   Handler<kvrpcpb::BatchRollbackRequest, kvrpcpb::BatchRollbackResponse> kv_batch_rollback;
   Handler<kvrpcpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse> kv_resolve_lock;
+  // Takes the place of kv_resolve_lock if the caller may only read. It must not trust the request.
+  Handler<kvrpcpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse> kv_resolve_lock_for_reader;
   Handler<coprocessor::Request, coprocessor::Response> coprocessor;
   Handler<kvrpcpb::BatchGetRequest, kvrpcpb::BatchGetResponse> kv_batch_get;
   Handler<kvrpcpb::TxnHeartBeatRequest, kvrpcpb::TxnHeartBeatResponse> kv_txn_heart_beat;
@@ -67,12 +69,27 @@ struct TinyKvHandlers {
 };
 
 struct ServerOptions {
-  std::string listen = {};                 // HOST:PORT; port 0 selects a free port
+  std::string listen = {};  // HOST:PORT; port 0 selects a free port
+  // If this is not empty, the streams between stores use a port of their own at this address.
+  std::string cluster_listen = {};
+  std::shared_ptr<const Guard> guard = {};  // If it is null, there is no TLS and no check of roles.
+  std::string data_directory = {};          // Clients do not see this path in errors.
+
   uint64_t message_bytes_max = 16 << 20;   // the limit for one request
   uint64_t requests_in_flight_max = 4096;  // further ones get "server is busy"
-  // The responses with data that are being sent have at most this size together, except for a
-  // single larger one. Further ones are replaced by "server is busy".
-  uint64_t response_bytes_max = 256 << 20;
+  // Each of these may use this much memory, or one message if that is larger:
+  // - Requests that are still arriving. Beyond the limit, gRPC cancels calls.
+  // - Running requests. Further ones get "server is busy".
+  // - Responses with data that are being sent. Further ones are replaced by "server is busy", and
+  //   the calls that have been sending for `response_timeout` are cancelled.
+  uint64_t buffer_bytes_max = 256 << 20;
+  Duration response_timeout = std::chrono::seconds(3);
+
+  uint64_t connections_max = 10'000;  // on each port; one host may have half of them
+  // The server closes a connection that has had no call for this time. Clients open a new one.
+  Duration idle_timeout = std::chrono::minutes(10);
+  // The server closes a new connection if TLS and HTTP/2 are not set up within this time.
+  Duration handshake_timeout = std::chrono::seconds(10);
 
   // The server pings a client that has been silent for `keepalive_interval`, and closes the
   // connection if no answer arrives within `keepalive_timeout`. So a client whose machine or
@@ -95,9 +112,11 @@ class Server {
   TinyKvHandlers& handlers();
   StreamHandlers& stream_handlers();
 
-  // Adds another service on the same port. `service` must outlive the server. REQUIRES: not
-  // started.
-  void AddService(grpc::Service& service);
+  // Adds an rpc of another service on the port of clients. REQUIRES: not started.
+  void AddRpc(Rpc rpc);
+
+  // Returns the credentials with which this server calls other servers. They may be null.
+  const std::shared_ptr<const Credentials>& credentials() const;
 
   // Starts to serve requests. Errors: kUnavailable if the address is taken or does not belong to
   // this machine; kInvalidArgument if it is malformed.
@@ -105,6 +124,8 @@ class Server {
 
   // Returns HOST:PORT with the actual port. REQUIRES: started. Thread-safety: safe.
   const std::string& address() const;
+  // Does the same for the port of other stores. The result is empty if they have no port.
+  const std::string& cluster_address() const;
 
   // Sets whether health checks report SERVING or NOT_SERVING. After Start(), they report SERVING.
   // REQUIRES: started, and not shut down.

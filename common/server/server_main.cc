@@ -19,6 +19,7 @@
 #include "common/env/clock.h"
 #include "common/env/file_system.h"
 #include "common/env/prepare_threads.h"
+#include "common/security/guard.h"
 #include "common/server/data_directory.h"
 #include "common/server/descriptor_limit.h"
 
@@ -77,14 +78,22 @@ bool NeedsOperator(const absl::Status& health) {
 // opposite order.
 class Process {
  public:
-  Process(const ServerProgram& program, const ServerConfig& config)
+  Process(const ServerProgram& program, const ServerConfig& config,
+          const std::shared_ptr<Guard>& guard)
       : program_(program),
         config_(config),
+        guard_(*guard),
         server_({.listen = config.listen,
+                 .cluster_listen = config.cluster.listen,
+                 .guard = guard,
+                 .data_directory = config.data,
                  .message_bytes_max = config.limits.message_bytes,
-                 .requests_in_flight_max = config.limits.requests_in_flight},
+                 .requests_in_flight_max = config.limits.requests_in_flight,
+                 .buffer_bytes_max = config.limits.buffer_bytes,
+                 .connections_max = config.limits.connections,
+                 .idle_timeout = config.limits.idle_time},
                 metrics_, clock_),
-        status_server_([this] { return Status(); }, metrics_) {}
+        status_server_([this] { return Status(); }, metrics_, guard) {}
 
   // Starts all parts. The caller must call Stop() even after an error.
   absl::Status Start() {
@@ -117,6 +126,7 @@ class Process {
   // as soon as opening them again can help.
   absl::Status Serve() {
     while (!WaitForStopSignal()) {
+      if (guard_.Reload()) TKV_RETURN_IF_ERROR(status_server_.Restart());
       absl::Status health = parts_->Health();
       server_.SetServing(health.ok());
       if (health.ok() || NeedsOperator(health)) continue;
@@ -127,6 +137,7 @@ class Process {
   }
 
   const std::string& address() const { return server_.address(); }
+  const std::string& cluster_address() const { return server_.cluster_address(); }
   const std::string& status_address() const { return status_server_.address(); }
 
   void LogServing() const {
@@ -151,10 +162,13 @@ class Process {
                              {"stage", program_.stage},
                              {"version", kVersion},
                              {"pid", getpid()},
-                             {"data", std::filesystem::absolute(config_.data).string()},
+                             {"data", config_.data},
                              {"uptime_seconds", uptime.count()}};
     if (!serving_.load()) return status;  // The address and the parts may be changing.
     status["address"] = server_.address();
+    status["cluster_address"] = server_.cluster_address();
+    status["security"] = {{"tls", guard_.tls().has_value()},
+                          {"error", MessageOf(guard_.problem())}};
     status["status_address"] = status_server_.address();
     status["requests_in_flight"] = server_.requests_in_flight();
     const bool refuses_connections = !HasDescriptorForConnection();
@@ -168,6 +182,7 @@ class Process {
 
   const ServerProgram& program_;
   const ServerConfig& config_;
+  Guard& guard_;
   Clock& clock_ = SystemClock();
   const Duration started_ = clock_.Now();
   uint64_t descriptor_limit_ = 0;
@@ -209,6 +224,10 @@ absl::StatusOr<ProgramAction> ReadConfig(const ServerProgram& program, int argc,
   TKV_RETURN_IF_ERROR(CheckServerConfig(*server));
   TKV_RETURN_IF_ERROR(CheckStageConfig(*server, program.stage));
   TKV_RETURN_IF_ERROR(log::SetLevel(server->log_level));
+  // Errors then contain the path in one form only, which the server hides from clients.
+  std::error_code error;
+  const std::filesystem::path data = std::filesystem::absolute(server->data, error);
+  if (!error) server->data = data;
   return action;
 }
 
@@ -218,6 +237,7 @@ void Announce(const Process& process, ServerConfig& config) {
   std::printf("%s\n", process.address().c_str());
   std::fflush(stdout);
   config.listen = process.address();
+  config.cluster.listen = process.cluster_address();
   config.status_listen = process.status_address();
 }
 
@@ -227,8 +247,9 @@ struct End {
   bool was_told = false;  // stopped by a signal
 };
 
-End RunOnce(const ServerProgram& program, ServerConfig& config, bool& is_announced) {
-  Process process(program, config);
+End RunOnce(const ServerProgram& program, ServerConfig& config, const std::shared_ptr<Guard>& guard,
+            bool& is_announced) {
+  Process process(program, config, guard);
   absl::Status status = process.Start();
   const bool has_started = status.ok();
   if (has_started) {
@@ -251,11 +272,14 @@ int RunServer(const ServerProgram& program, int argc, char** argv) {
   ServerConfig config = program.defaults;
   const auto action = ReadConfig(program, argc, argv, &config);
   if (!action.ok()) return Fail(program, action.status(), 2);
-  if (*action != ProgramAction::kRun) return 0;
+  if (*action != ProgramAction::kRun && *action != ProgramAction::kCheckConfig) return 0;
+  const auto guard = Guard::Open(config.security);
+  if (!guard.ok()) return Fail(program, guard.status(), 2);
+  if (*action == ProgramAction::kCheckConfig) return 0;
 
   bool is_announced = false;
   while (true) {
-    const End end = RunOnce(program, config, is_announced);
+    const End end = RunOnce(program, config, *guard, is_announced);
     if (end.status.ok()) break;
     if (end.was_told || !Reopens(program, config) || !absl::IsResourceExhausted(end.status)) {
       return Fail(program, end.status, 1);

@@ -370,9 +370,11 @@ TEST_F(ServerMainTest, SaysInOneLineWhyItCannotStart) {
   Child other(Toy<ToyParts>(), Flags());
   const std::string taken = other.OutputLine();
   EXPECT_EQ(Refusal(Toy<ToyParts>(), Flags(), 1),
-            Concat("data directory ", data_, ": in use by another server"));
+            Concat("data directory ", data_,
+                   ": in use by another server; stop it, or choose another with --data"));
   const std::string elsewhere = Concat("--data=", directory_.path(), "/elsewhere");
-  const std::string refusal = Concat("cannot listen on ", taken, ": Address already in use");
+  const std::string refusal = Concat("cannot listen on ", taken, ": Address already in use; ",
+                                     "stop the program that uses the port, or choose another port");
   EXPECT_EQ(Refusal(Toy<ToyParts>(), Flags({elsewhere, "--listen=" + taken}), 1), refusal);
   EXPECT_EQ(Refusal(Toy<ToyParts>(), Flags({elsewhere, "--status-listen=" + taken}), 1), refusal);
   EXPECT_EQ(Refusal(ToyThatDoesNotOpen(), Flags({"--data=" + data_ + "2"}), 1),

@@ -25,13 +25,17 @@
 #include "common/base/status.h"
 #include "common/base/text_test_util.h"
 #include "common/env/coroutine.h"
+#include "common/server/rude_client_test_util.h"
 #include "common/storage/region_error.h"
+#include "common/transport/wire_bytes.h"
 #include "proto/tinykvpb.grpc.pb.h"
 
 namespace tinykv {
 namespace {
 
 constexpr Duration kForEver = std::chrono::hours(24);
+constexpr char kPortIsTaken[] =
+    ": Address already in use; stop the program that uses the port, or choose another port";
 
 // PendingGet is a RawGet call that has not been answered yet.
 struct PendingGet {
@@ -120,8 +124,9 @@ class ServerTest : public testing::Test {
   }
 
   // Starts a RawGet and returns immediately. The answer arrives in the result.
-  std::unique_ptr<PendingGet> StartGet() {
+  std::unique_ptr<PendingGet> StartGet(const std::string& key = "") {
     auto get = std::make_unique<PendingGet>();
+    get->request.set_key(key);
     stub_->async()->RawGet(
         &get->context, &get->request, &get->response,
         [get = get.get()](const grpc::Status& status) { get->status.set_value(status); });
@@ -312,8 +317,7 @@ TEST_F(ServerTest, IsAnErrorOnAPortThatIsTaken) {
   Server second({.listen = server_->address()}, metrics_, SystemClock());
   const absl::Status status = second.Start();
   EXPECT_EQ(status.code(), absl::StatusCode::kUnavailable);
-  EXPECT_EQ(MessageOf(status),
-            Concat("cannot listen on ", server_->address(), ": Address already in use"));
+  EXPECT_EQ(MessageOf(status), Concat("cannot listen on ", server_->address(), kPortIsTaken));
 }
 
 // "localhost" often has an IPv4 and an IPv6 address. Another process may use the port on only one.
@@ -331,7 +335,7 @@ TEST_F(ServerTest, IsAnErrorOnAPortThatIsTakenOnOneAddressOfTheHost) {
                         .port = other.local_endpoint().port()};
     Server server({.listen = Concat("localhost:", taken.port)}, metrics_, SystemClock());
     EXPECT_EQ(MessageOf(server.Start()),
-              Concat("cannot listen on ", taken.ToString(), ": Address already in use"));
+              Concat("cannot listen on ", taken.ToString(), kPortIsTaken));
   }
 }
 
@@ -363,7 +367,7 @@ TEST_F(ServerTest, IsBusyWhileASlowClientHasNotReceivedItsLargeResponse) {
     response.set_value(large);
     return response;
   });
-  Start({.response_bytes_max = 2 * large.size() - 1});
+  Start({.buffer_bytes_max = 2 * large.size() - 1, .response_timeout = kForEver});
 
   // This client waits for the first bytes of the response, but does not read the others yet.
   // Without probes of the bandwidth, gRPC accepts only 64 KiB in advance.
@@ -409,6 +413,58 @@ TEST_F(ServerTest, ClosesTheConnectionOfAClientThatDoesNotAnswerPings) {
   std::string received;
   asio::read(client, asio::dynamic_buffer(received), error);  // until the server disconnects
   EXPECT_TRUE(error == asio::error::eof || error == asio::error::connection_reset) << error;
+}
+
+TEST_F(ServerTest, ClosesAConnectionThatNeverBeginsToSpeak) {
+  Start({.handshake_timeout = std::chrono::milliseconds(1)});
+  RudeClient(server_->address()).WaitForClose();
+}
+
+TEST_F(ServerTest, IsBusyWhileLargeRequestsUseUpTheMemory) {
+  SuspendGets();
+  handlers_.raw_put = [](const kvrpcpb::RawPutRequest&)
+      -> asio::awaitable<absl::StatusOr<kvrpcpb::RawPutResponse>> {
+    co_return kvrpcpb::RawPutResponse();
+  };
+  Start({.buffer_bytes_max = 150'000});
+  const std::string large(100'000, 'x');
+  const auto get = StartGet(large);
+  suspended_.acquire();
+  constexpr char kBusy[] = "{method=\"RawPut\",outcome=\"busy\"} 1\n";
+  EXPECT_TRUE(Put(large).ok());
+  EXPECT_TRUE(Put("small").ok());
+  EXPECT_TRUE(Contains(metrics_.Text(), kBusy));
+  ResumeGet("v");
+  EXPECT_TRUE(get->status.get_future().get().ok());
+  EXPECT_TRUE(Put(large).ok());
+  EXPECT_TRUE(Contains(metrics_.Text(), kBusy));
+}
+
+TEST_F(ServerTest, SaysThatARequestIsMalformed) {
+  AnswerGetsWith([] { return kvrpcpb::RawGetResponse(); });
+  Start();
+  grpc::GenericStub stub(channel_);
+  grpc::ClientContext context;
+  const grpc::ByteBuffer request = ToByteBuffer("\xff");
+  grpc::ByteBuffer response;
+  std::promise<grpc::Status> done;
+  stub.UnaryCall(&context, "/tinykvpb.TinyKv/RawGet", grpc::StubOptions(), &request, &response,
+                 [&](const grpc::Status& status) { done.set_value(status); });
+  EXPECT_EQ(FromGrpc(done.get_future().get()),
+            InvalidArgument("the request is not a valid kvrpcpb.RawGetRequest"));
+}
+
+TEST_F(ServerTest, HidesTheDataDirectoryFromClients) {
+  absl::Status error = DataLoss("/srv/store/kv/7.table: damaged; remove /srv/store");
+  AnswerGetsWith([&] { return error; });
+  Start({.data_directory = "/srv/store"});
+  kvrpcpb::RawGetResponse response;
+  EXPECT_TRUE(Get(&response).ok());
+  EXPECT_EQ(response.error(), "DATA/kv/7.table: damaged; remove DATA");
+  error = ServerIsBusy("/srv/store is full");
+  EXPECT_TRUE(Get(&response).ok());
+  EXPECT_EQ(response.region_error().server_is_busy().reason(), "DATA is full");
+  EXPECT_FALSE(Contains(response.DebugString(), "/srv"));
 }
 
 // The messages of health checks and reflection are written by hand here, because Debian has no

@@ -1,13 +1,18 @@
 #include "common/server/status_server.h"
 
+#include <array>
 #include <map>
 #include <string_view>
 #include <utility>
 
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
 #include <microhttpd.h>
+#include <unistd.h>
 #include <nlohmann/json.hpp>
 
 #include "common/base/status.h"
+#include "common/security/guard.h"
 #include "common/server/connection_acceptor.h"
 #include "common/server/status_page.h"
 
@@ -27,8 +32,8 @@ std::string ToText(const nlohmann::json& json) {
   return json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
 }
 
-MHD_Result Respond(MHD_Connection* connection, unsigned code, const std::string& type,
-                   std::string body) {
+MHD_Result SendPage(MHD_Connection* connection, unsigned code, const std::string& type,
+                    std::string body) {
   MHD_Response* response =
       MHD_create_response_from_buffer(body.size(), body.data(), MHD_RESPMEM_MUST_COPY);
   if (response == nullptr) return MHD_NO;
@@ -36,23 +41,87 @@ MHD_Result Respond(MHD_Connection* connection, unsigned code, const std::string&
   MHD_add_response_header(response, "Connection", "close");
   // Data of clients may look like HTML. A browser must not guess that it is.
   MHD_add_response_header(response, "X-Content-Type-Options", "nosniff");
+  if (code == MHD_HTTP_UNAUTHORIZED) {
+    MHD_add_response_header(response, "WWW-Authenticate", "Basic realm=\"TinyKV\"");
+  }
   const MHD_Result result = MHD_queue_response(connection, code, response);
   MHD_destroy_response(response);
   return result;
+}
+
+// Returns the token of a request: a bearer token, or the password that a user has typed.
+std::string TokenOf(MHD_Connection* connection) {
+  const char* header = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, kTokenField);
+  const std::string_view value = header != nullptr ? header : "";
+  constexpr std::string_view kPrefix = kTokenPrefix;
+  if (value.starts_with(kPrefix)) return std::string(value.substr(kPrefix.size()));
+  char* password = nullptr;
+  MHD_free(MHD_basic_auth_get_username_password(connection, &password));
+  const std::unique_ptr<char, decltype(&MHD_free)> owned(password, MHD_free);
+  return password != nullptr ? password : "";
+}
+
+// Returns the common name and the DNS names in a certificate, as gRPC does.
+std::vector<std::string> NamesIn(const gnutls_datum_t& encoded) {
+  std::vector<std::string> names;
+  gnutls_x509_crt_t certificate = nullptr;
+  if (gnutls_x509_crt_init(&certificate) != 0) return names;
+  if (gnutls_x509_crt_import(certificate, &encoded, GNUTLS_X509_FMT_DER) == 0) {
+    std::array<char, 256> name;
+    size_t size = name.size();
+    if (gnutls_x509_crt_get_dn_by_oid(certificate, GNUTLS_OID_X520_COMMON_NAME, 0, 0, name.data(),
+                                      &size) == 0) {
+      names.emplace_back(name.data(), size);
+    }
+    for (unsigned index = 0;; ++index) {
+      size = name.size();
+      const int type =
+          gnutls_x509_crt_get_subject_alt_name(certificate, index, name.data(), &size, nullptr);
+      if (type < 0) break;
+      if (type == GNUTLS_SAN_DNSNAME) names.emplace_back(name.data(), size);
+    }
+  }
+  gnutls_x509_crt_deinit(certificate);
+  return names;
+}
+
+// Checks the certificate and the token of a request. The library asks clients for a certificate,
+// but does not verify it.
+absl::Status CheckCaller(const Guard& guard, MHD_Connection* connection) {
+  Caller caller = {.token = TokenOf(connection)};
+  const auto* info = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
+  const auto session = static_cast<gnutls_session_t>(info != nullptr ? info->tls_session : nullptr);
+  if (session == nullptr) return guard.Check(caller, Role::kRead);
+  unsigned count = 0;
+  const gnutls_datum_t* chain = gnutls_certificate_get_peers(session, &count);
+  unsigned faults = 0;
+  if (chain != nullptr && gnutls_certificate_verify_peers2(session, &faults) == 0 && faults == 0) {
+    caller.names = NamesIn(chain[0]);
+  } else if (chain != nullptr || guard.requires_certificates()) {
+    return MakeStatus(absl::StatusCode::kPermissionDenied,
+                      "the client needs a valid certificate that the server's CA has signed");
+  }
+  return guard.Check(caller, Role::kRead);
 }
 
 }  // namespace
 
 struct StatusServer::State {
   MHD_Result Answer(MHD_Connection* connection, std::string_view method, const char* path) const {
+    if (const absl::Status admitted = CheckCaller(*guard, connection); !admitted.ok()) {
+      const unsigned code =
+          absl::IsUnauthenticated(admitted) ? MHD_HTTP_UNAUTHORIZED : MHD_HTTP_FORBIDDEN;
+      return SendPage(connection, code, "application/json",
+                      ToText({{"error", MessageOf(admitted)}, {"status", code}}));
+    }
     const auto found = pages.find(path);
     if (found != pages.end() && (method == "GET" || method == "HEAD")) {
-      return Respond(connection, MHD_HTTP_OK, found->second.content_type, found->second.content());
+      return SendPage(connection, MHD_HTTP_OK, found->second.content_type, found->second.content());
     }
     nlohmann::json answer = {{"error", Concat(method, " ", path, " is not served here")},
                              {"status", MHD_HTTP_NOT_FOUND}};
     for (const auto& [served, page] : pages) answer["served"].push_back(served);
-    return Respond(connection, MHD_HTTP_NOT_FOUND, "application/json", ToText(answer));
+    return SendPage(connection, MHD_HTTP_NOT_FOUND, "application/json", ToText(answer));
   }
 
   // The library calls this function as soon as it has the headers of a request.
@@ -61,17 +130,49 @@ struct StatusServer::State {
     try {
       return static_cast<const State*>(state)->Answer(connection, method, path);
     } catch (const std::exception& error) {
-      return Respond(connection, MHD_HTTP_INTERNAL_SERVER_ERROR, "text/plain", error.what());
+      return SendPage(connection, MHD_HTTP_INTERNAL_SERVER_ERROR, "text/plain", error.what());
     }
   }
 
+  // Starts to serve on a copy of `socket`. Returns null after an error.
+  MHD_Daemon* StartDaemon(int socket) {
+    std::vector<MHD_OptionItem> options = {
+        {MHD_OPTION_LISTEN_SOCKET, dup(socket), nullptr},
+        {MHD_OPTION_CONNECTION_LIMIT, kConnectionsMax, nullptr},
+        {MHD_OPTION_PER_IP_CONNECTION_LIMIT, kConnectionsPerHostMax, nullptr},
+        {MHD_OPTION_CONNECTION_MEMORY_LIMIT, kConnectionBytes, nullptr},
+        {MHD_OPTION_CONNECTION_TIMEOUT, kSilentSecondsMax, nullptr}};
+    if (options.front().value < 0) return nullptr;
+    unsigned flags = MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC;
+    char versions[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
+    if (tls) {
+      flags |= MHD_USE_TLS;
+      options.insert(options.end(), {{MHD_OPTION_HTTPS_MEM_TRUST, 0, tls->ca.data()},
+                                     {MHD_OPTION_HTTPS_MEM_CERT, 0, tls->certificate.data()},
+                                     {MHD_OPTION_HTTPS_MEM_KEY, 0, tls->key.data()},
+                                     {MHD_OPTION_HTTPS_PRIORITIES, 0, versions}});
+    }
+    options.push_back({MHD_OPTION_END, 0, nullptr});
+    return MHD_start_daemon(flags, 0, nullptr, nullptr, &State::OnRequest, this, MHD_OPTION_ARRAY,
+                            options.data(), MHD_OPTION_END);
+  }
+
+  void StopDaemons() {
+    for (MHD_Daemon* daemon : std::exchange(daemons, {})) MHD_stop_daemon(daemon);
+  }
+
+  std::shared_ptr<const Guard> guard;
   std::map<std::string, StatusPage> pages;
   std::string address;
-  std::vector<MHD_Daemon*> daemons;  // one for each IP address
+  std::vector<int> sockets;          // one for each IP address; they stay open during a restart
+  std::optional<TlsFiles> tls;       // what the daemons use
+  std::vector<MHD_Daemon*> daemons;  // one for each socket
 };
 
-StatusServer::StatusServer(const std::function<nlohmann::json()>& status, const Metrics& metrics)
+StatusServer::StatusServer(const std::function<nlohmann::json()>& status, const Metrics& metrics,
+                           std::shared_ptr<const Guard> guard)
     : state_(std::make_unique<State>()) {
+  state_->guard = guard != nullptr ? std::move(guard) : std::make_shared<Guard>();
   AddPages({{"/", "text/html; charset=utf-8", [] { return kStatusPage; }},
             {"/status", "application/json", [status] { return ToText(status()); }},
             {"/metrics", "text/plain; version=0.0.4", [&metrics] { return metrics.Text(); }}});
@@ -91,16 +192,15 @@ absl::Status StatusServer::Start(const std::string& listen) {
   TKV_ASSIGN_OR_RETURN(const auto acceptor, ConnectionAcceptor::Listen(address));
   address.port = acceptor->port();
   state_->address = address.ToString();
-  constexpr unsigned kFlags =
-      MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC;
-  for (const int socket : acceptor->ReleaseSockets()) {
-    MHD_Daemon* daemon =
-        MHD_start_daemon(kFlags, 0, nullptr, nullptr, &State::OnRequest, state_.get(),  //
-                         MHD_OPTION_LISTEN_SOCKET, socket,                              //
-                         MHD_OPTION_CONNECTION_LIMIT, kConnectionsMax,                  //
-                         MHD_OPTION_PER_IP_CONNECTION_LIMIT, kConnectionsPerHostMax,    //
-                         MHD_OPTION_CONNECTION_MEMORY_LIMIT, kConnectionBytes,          //
-                         MHD_OPTION_CONNECTION_TIMEOUT, kSilentSecondsMax, MHD_OPTION_END);
+  state_->sockets = acceptor->ReleaseSockets();
+  return Restart();
+}
+
+absl::Status StatusServer::Restart() {
+  state_->StopDaemons();
+  state_->tls = state_->guard->tls();
+  for (const int socket : state_->sockets) {
+    MHD_Daemon* daemon = state_->StartDaemon(socket);
     if (daemon == nullptr) return Unavailable("cannot start the status page on ", state_->address);
     state_->daemons.push_back(daemon);
   }
@@ -110,7 +210,8 @@ absl::Status StatusServer::Start(const std::string& listen) {
 const std::string& StatusServer::address() const { return state_->address; }
 
 void StatusServer::Stop() {
-  for (MHD_Daemon* daemon : std::exchange(state_->daemons, {})) MHD_stop_daemon(daemon);
+  state_->StopDaemons();
+  for (const int socket : std::exchange(state_->sockets, {})) close(socket);
 }
 
 }  // namespace tinykv

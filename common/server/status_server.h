@@ -6,6 +6,9 @@
 //
 // A program can add other pages.
 //
+// It uses TLS if the gRPC server does, and its callers need the role read. A browser sends a token
+// as the password.
+//
 // It has its own threads, so it also answers when the gRPC server is overloaded.
 //
 // Thread-safety: call Start() and Stop() from one thread; address() is safe.
@@ -23,6 +26,8 @@
 
 namespace tinykv {
 
+class Guard;
+
 struct StatusPage {
   std::string path = {};  // for example "/status"
   std::string content_type = {};
@@ -32,8 +37,10 @@ struct StatusPage {
 class StatusServer {
  public:
   // Creates a server that is not started. `status` returns the object for /status and is called
-  // from several threads concurrently. `metrics` must outlive the server.
-  StatusServer(const std::function<nlohmann::json()>& status, const Metrics& metrics);
+  // from several threads concurrently. `metrics` must outlive the server. If `guard` is null,
+  // there is no TLS and no check of roles.
+  StatusServer(const std::function<nlohmann::json()>& status, const Metrics& metrics,
+               std::shared_ptr<const Guard> guard = {});
   ~StatusServer();  // same as Stop()
 
   StatusServer(const StatusServer&) = delete;
@@ -46,6 +53,10 @@ class StatusServer {
   // Errors: kUnavailable if the address is taken or does not belong to this machine;
   // kInvalidArgument if it is malformed.
   absl::Status Start(const std::string& listen);
+
+  // Ends all connections, and continues with the guard's current certificates. REQUIRES: started.
+  // Errors: kUnavailable if the server has stopped, because it cannot use them.
+  absl::Status Restart();
 
   // Returns HOST:PORT with the actual port. REQUIRES: started.
   const std::string& address() const;

@@ -106,7 +106,8 @@ TEST_F(StatusServerTest, IsAnErrorOnAPortThatIsTaken) {
   const absl::Status status = second.Start(server_.address());
   EXPECT_EQ(status.code(), absl::StatusCode::kUnavailable);
   EXPECT_EQ(MessageOf(status),
-            Concat("cannot listen on ", server_.address(), ": Address already in use"));
+            Concat("cannot listen on ", server_.address(), ": Address already in use; ",
+                   "stop the program that uses the port, or choose another port"));
 }
 
 TEST_F(StatusServerTest, IsAnErrorOnAnAddressOfAnotherMachine) {
@@ -114,7 +115,9 @@ TEST_F(StatusServerTest, IsAnErrorOnAnAddressOfAnotherMachine) {
   // 192.0.2.0/24 is reserved for documentation, so no machine has this address.
   const absl::Status status = second.Start("192.0.2.1:1");
   EXPECT_EQ(status.code(), absl::StatusCode::kUnavailable);
-  EXPECT_EQ(MessageOf(status), "cannot listen on 192.0.2.1:1: Cannot assign requested address");
+  EXPECT_EQ(MessageOf(status),
+            "cannot listen on 192.0.2.1:1: Cannot assign requested address; "
+            "choose an address of this machine");
 }
 
 TEST_F(StatusServerTest, IsAnErrorOnAMalformedAddress) {

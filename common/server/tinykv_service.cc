@@ -2,26 +2,25 @@
 
 #include <array>
 #include <exception>
+#include <memory>
 #include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
 
-#include <grpcpp/support/server_callback.h>
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 
 #include "common/base/log.h"
-#include "common/base/strings.h"
+#include "common/base/status.h"
 #include "common/base/your_code_here.h"
 #include "common/env/coroutine.h"
 #include "common/server/error_response.h"
-#include "common/server/response_budget.h"
-#include "common/transport/wire_bytes.h"
-#include "proto/tinykvpb.grpc.pb.h"
 
 namespace tinykv {
 namespace {
+
+constexpr char kPathPrefix[] = "/tinykvpb.TinyKv/";
 
 constexpr char kRaw[] = "raw requests come with stage 1";
 constexpr char kStatus[] = "the status of stores comes with stage 2";
@@ -37,19 +36,18 @@ enum class Outcome { kOk, kError, kRegionError, kBusy, kClosed, kUnimplemented, 
 constexpr std::array kOutcomeNames = {"ok",     "error",         "region_error", "busy",
                                       "closed", "unimplemented", "failed"};
 
-grpc::Status NotServedHere(const char* rpc, const char* comes_with) {
-  return {grpc::StatusCode::UNIMPLEMENTED, Concat(rpc, " is not served here: ", comes_with)};
+absl::Status NotServedHere(const char* rpc, const char* comes_with) {
+  return Unimplemented(rpc, " is not served here: ", comes_with);
 }
 
-grpc::Status Dropped() {
-  return {grpc::StatusCode::INTERNAL, "the handler was dropped before its end"};
-}
-
-// Method holds the name of an rpc, the stage that adds it, and its metrics, which it creates once.
+// Method holds what all calls to one rpc share.
 struct Method {
-  Method(const char* rpc, const char* comes_with_text, Metrics& metrics)
+  Method(const char* rpc, const char* comes_with_text, RequestGate& request_gate, Metrics& metrics,
+         Clock& server_clock)
       : name(rpc),
         comes_with(comes_with_text),
+        gate(request_gate),
+        clock(server_clock),
         latency(metrics.AddLatency("tinykv_request_seconds", "Time a handler took, by method.",
                                    {{"method", name}})) {
     for (size_t i = 0; i < outcomes.size(); ++i) {
@@ -63,28 +61,29 @@ struct Method {
 
   const char* name;
   const char* comes_with;
+  RequestGate& gate;
+  Clock& clock;
   std::array<Counter*, kOutcomeNames.size()> outcomes;
   LatencyHistogram& latency;
 };
 
-// Call is a running request. Its destructor updates the metrics and sends the answer. So the client
-// gets an answer even if the coroutine is destroyed while it waits for an actor that is gone.
-struct Call {
-  ~Call() {
+// Running is a running request. Its destructor updates the metrics and sends the answer. So the
+// client gets an answer even if the coroutine is destroyed while it waits for an actor that is
+// gone.
+struct Running {
+  ~Running() {
     method.Count(outcome);
-    method.latency.Observe(clock.Now() - start);
-    gate.Leave();
-    // This must be the last step. After it, the request, the response and the service may be gone.
-    reactor->Finish(status.has_value() ? *std::move(status) : Dropped());
+    method.latency.Observe(method.clock.Now() - start);
+    method.gate.Leave();
+    // This must be the last step. After it, the call and the service may be gone.
+    call.Finish(status.has_value() ? *status : Internal("the handler was dropped before its end"));
   }
 
   Method& method;
-  RequestGate& gate;
-  Clock& clock;
-  grpc::ServerUnaryReactor* reactor;
-  const Duration start = clock.Now();
+  UnaryCall& call;
+  const Duration start = method.clock.Now();
   Outcome outcome = Outcome::kFailed;
-  std::optional<grpc::Status> status = std::nullopt;
+  std::optional<absl::Status> status = std::nullopt;
 };
 
 // These responses contain data, so they can be large. All others are small. A write must get its
@@ -108,267 +107,120 @@ std::string DescribeException() {
   }
 }
 
-// RefusedStream is a stream that the server refuses immediately. It deletes itself when gRPC has
-// finished with it.
-class RefusedStream final : public grpc::ServerReadReactor<grpc::ByteBuffer> {
- public:
-  explicit RefusedStream(const grpc::Status& status) { Finish(status); }
-  void OnDone() override { delete this; }
-};
+// Stores a response or an error in the call, and returns the outcome.
+template <typename Response>
+Outcome Respond(UnaryCall& call, absl::StatusOr<Response> result) {
+  if constexpr (kHasData<Response>) {
+    absl::Status reserved = result.ok() ? call.ReserveFor(*result) : absl::OkStatus();
+    if (!reserved.ok()) result = std::move(reserved);
+  }
+  if (!result.ok()) {
+    Response response;
+    SetError(response, call.WithoutPaths(result.status()));
+    call.SetResponse(response);
+    return response.has_region_error() ? Outcome::kRegionError : Outcome::kError;
+  }
+  if constexpr (std::is_same_v<Response, kvrpcpb::StoreStatusResponse>) {
+    result->set_stopped(call.WithoutPaths(result->stopped()));
+  }
+  call.SetResponse(*result);
+  return Outcome::kOk;
+}
 
-// With this base class, the handlers of streams between stores receive unparsed bytes.
-using ServiceBase = tinykvpb::TinyKv::WithRawCallbackMethod_Raft<
-    tinykvpb::TinyKv::WithRawCallbackMethod_RaftBatches<
-        tinykvpb::TinyKv::WithRawCallbackMethod_Snapshot<tinykvpb::TinyKv::CallbackService>>>;
-
-// TinyKvService runs the handlers. The path of a request is short on purpose: pass the gate, run
-// the handler on the gRPC thread, fill in the response, and count it. It takes no lock.
-//
-// Thread-safety: safe.
-class TinyKvService final : public ServiceBase {
- public:
-  TinyKvService(TinyKvHandlers handlers, StreamHandlers stream_handlers, RequestGate& gate,
-                uint64_t response_bytes_max, Metrics& metrics, Clock& clock)
-      : handlers_(std::move(handlers)),
-        stream_handlers_(std::move(stream_handlers)),
-        gate_(gate),
-        responses_(response_bytes_max),
-        clock_(clock),
-        raw_get_("RawGet", kRaw, metrics),
-        raw_put_("RawPut", kRaw, metrics),
-        raw_delete_("RawDelete", kRaw, metrics),
-        raw_scan_("RawScan", kRaw, metrics),
-        kv_get_("KvGet", kTransactions, metrics),
-        kv_scan_("KvScan", kTransactions, metrics),
-        kv_prewrite_("KvPrewrite", kTransactions, metrics),
-        kv_commit_("KvCommit", kTransactions, metrics),
-        kv_check_txn_status_("KvCheckTxnStatus", kTransactions, metrics),
-        kv_batch_rollback_("KvBatchRollback", kTransactions, metrics),
-        kv_resolve_lock_("KvResolveLock", kTransactions, metrics),
-        kv_batch_get_("KvBatchGet", kTransactions, metrics),
-        kv_txn_heart_beat_("KvTxnHeartBeat", kTransactions, metrics),
-        kv_scan_lock_("KvScanLock", kTransactions, metrics),
-        kv_gc_("KvGC", kTransactions, metrics),
-        coprocessor_("Coprocessor", kCoprocessor, metrics),
-        store_status_("StoreStatus", kStatus, metrics),
-        backup_("Backup", kBackup, metrics),
-        check_("Check", kCheck, metrics),
-        change_region_("ChangeRegion", kChangeRegion, metrics) {
-    SetMessageAllocatorFor_RawGet(&raw_get_messages_);
-    SetMessageAllocatorFor_RawScan(&raw_scan_messages_);
-    SetMessageAllocatorFor_KvGet(&kv_get_messages_);
-    SetMessageAllocatorFor_KvScan(&kv_scan_messages_);
-    SetMessageAllocatorFor_KvBatchGet(&kv_batch_get_messages_);
-    SetMessageAllocatorFor_Coprocessor(&coprocessor_messages_);
-  }
-
-  using Context = grpc::CallbackServerContext;
-  using Reactor = grpc::ServerUnaryReactor;
-  using ByteStream = grpc::ServerReadReactor<grpc::ByteBuffer>;
-
-  Reactor* RawGet(Context* context, const kvrpcpb::RawGetRequest* request,
-                  kvrpcpb::RawGetResponse* response) override {
-    return Run(context, raw_get_, handlers_.raw_get, request, response);
-  }
-  Reactor* RawPut(Context* context, const kvrpcpb::RawPutRequest* request,
-                  kvrpcpb::RawPutResponse* response) override {
-    return Run(context, raw_put_, handlers_.raw_put, request, response);
-  }
-  Reactor* RawDelete(Context* context, const kvrpcpb::RawDeleteRequest* request,
-                     kvrpcpb::RawDeleteResponse* response) override {
-    return Run(context, raw_delete_, handlers_.raw_delete, request, response);
-  }
-  Reactor* RawScan(Context* context, const kvrpcpb::RawScanRequest* request,
-                   kvrpcpb::RawScanResponse* response) override {
-    return Run(context, raw_scan_, handlers_.raw_scan, request, response);
-  }
-  Reactor* KvGet(Context* context, const kvrpcpb::GetRequest* request,
-                 kvrpcpb::GetResponse* response) override {
-    return Run(context, kv_get_, handlers_.kv_get, request, response);
-  }
-  Reactor* KvScan(Context* context, const kvrpcpb::ScanRequest* request,
-                  kvrpcpb::ScanResponse* response) override {
-    return Run(context, kv_scan_, handlers_.kv_scan, request, response);
-  }
-  Reactor* KvPrewrite(Context* context, const kvrpcpb::PrewriteRequest* request,
-                      kvrpcpb::PrewriteResponse* response) override {
-    return Run(context, kv_prewrite_, handlers_.kv_prewrite, request, response);
-  }
-  Reactor* KvCommit(Context* context, const kvrpcpb::CommitRequest* request,
-                    kvrpcpb::CommitResponse* response) override {
-    return Run(context, kv_commit_, handlers_.kv_commit, request, response);
-  }
-  Reactor* KvCheckTxnStatus(Context* context, const kvrpcpb::CheckTxnStatusRequest* request,
-                            kvrpcpb::CheckTxnStatusResponse* response) override {
-    return Run(context, kv_check_txn_status_, handlers_.kv_check_txn_status, request, response);
-  }
-  Reactor* KvBatchRollback(Context* context, const kvrpcpb::BatchRollbackRequest* request,
-                           kvrpcpb::BatchRollbackResponse* response) override {
-    return Run(context, kv_batch_rollback_, handlers_.kv_batch_rollback, request, response);
-  }
-  Reactor* KvResolveLock(Context* context, const kvrpcpb::ResolveLockRequest* request,
-                         kvrpcpb::ResolveLockResponse* response) override {
-    return Run(context, kv_resolve_lock_, handlers_.kv_resolve_lock, request, response);
-  }
-  Reactor* Coprocessor(Context* context, const coprocessor::Request* request,
-                       coprocessor::Response* response) override {
-    return Run(context, coprocessor_, handlers_.coprocessor, request, response);
-  }
-  Reactor* KvBatchGet(Context* context, const kvrpcpb::BatchGetRequest* request,
-                      kvrpcpb::BatchGetResponse* response) override {
-    return Run(context, kv_batch_get_, handlers_.kv_batch_get, request, response);
-  }
-  Reactor* KvTxnHeartBeat(Context* context, const kvrpcpb::TxnHeartBeatRequest* request,
-                          kvrpcpb::TxnHeartBeatResponse* response) override {
-    return Run(context, kv_txn_heart_beat_, handlers_.kv_txn_heart_beat, request, response);
-  }
-  Reactor* KvScanLock(Context* context, const kvrpcpb::ScanLockRequest* request,
-                      kvrpcpb::ScanLockResponse* response) override {
-    return Run(context, kv_scan_lock_, handlers_.kv_scan_lock, request, response);
-  }
-  Reactor* KvGC(Context* context, const kvrpcpb::GCRequest* request,
-                kvrpcpb::GCResponse* response) override {
-    return Run(context, kv_gc_, handlers_.kv_gc, request, response);
-  }
-  Reactor* StoreStatus(Context* context, const kvrpcpb::StoreStatusRequest* request,
-                       kvrpcpb::StoreStatusResponse* response) override {
-    return Run(context, store_status_, handlers_.store_status, request, response);
-  }
-  Reactor* Backup(Context* context, const kvrpcpb::BackupRequest* request,
-                  kvrpcpb::BackupResponse* response) override {
-    return Run(context, backup_, handlers_.backup, request, response);
-  }
-  Reactor* Check(Context* context, const kvrpcpb::CheckRequest* request,
-                 kvrpcpb::CheckResponse* response) override {
-    return Run(context, check_, handlers_.check, request, response);
-  }
-  Reactor* ChangeRegion(Context* context, const kvrpcpb::ChangeRegionRequest* request,
-                        kvrpcpb::ChangeRegionResponse* response) override {
-    return Run(context, change_region_, handlers_.change_region, request, response);
-  }
-
-  ByteStream* Raft(Context* context, grpc::ByteBuffer* response) override {
-    return Open(context, stream_handlers_.raft, "Raft", response);
-  }
-  ByteStream* RaftBatches(Context* context, grpc::ByteBuffer* response) override {
-    return Open(context, stream_handlers_.raft_batches, "RaftBatches", response);
-  }
-  ByteStream* Snapshot(Context* context, grpc::ByteBuffer* response) override {
-    return Open(context, stream_handlers_.snapshot, "Snapshot", response);
-  }
-
- private:
-  template <typename Request, typename Response>
-  Reactor* Run(Context* context, Method& method, const Handler<Request, Response>& handler,
-               const Request* request, Response* response) {
-    Reactor* reactor = context->DefaultReactor();
-    if (!handler) {
-      method.Count(Outcome::kUnimplemented);
-      reactor->Finish(NotServedHere(method.name, method.comes_with));
-      return reactor;
+template <typename Request, typename Response>
+asio::awaitable<void> Handle(Method& method, const Handler<Request, Response>& handler,
+                             UnaryCall& call) {
+  Running running{.method = method, .call = call};
+  try {
+    Request request;
+    const absl::Status parsed = call.Parse(request);
+    if (parsed.ok()) {
+      running.outcome = Respond(call, co_await handler(request));
+    } else if (absl::IsUnavailable(parsed)) {
+      Respond<Response>(call, parsed);
+      running.outcome = Outcome::kBusy;
     }
-    switch (gate_.Enter()) {
-      case RequestGate::Verdict::kEntered:
-        // Run the handler on this thread until it first suspends.
-        asio::co_spawn(InlineExecutor(),
-                       Handle(*context, method, handler, *request, response, reactor),
-                       asio::detached);
-        break;
-      case RequestGate::Verdict::kFull:
-        method.Count(Outcome::kBusy);
-        SetError(*response, ServerIsBusy("too many requests are running"));
-        reactor->Finish(grpc::Status::OK);
-        break;
-      case RequestGate::Verdict::kClosed:
-        method.Count(Outcome::kClosed);
-        reactor->Finish({grpc::StatusCode::UNAVAILABLE, "the server is shutting down"});
-        break;
-    }
-    return reactor;
+    running.status = absl::IsInvalidArgument(parsed) ? parsed : absl::OkStatus();
+  } catch (const NotStarted& missing) {
+    running.outcome = Outcome::kUnimplemented;
+    running.status = Unimplemented(missing.what());
+  } catch (...) {
+    const std::string text = DescribeException();
+    log::Error("handler failed", {{"method", method.name}, {"exception", text}});
+    running.status = Internal(method.name, " failed: ", text);
   }
+}
 
-  template <typename Request, typename Response>
-  asio::awaitable<void> Handle(Context& context, Method& method,
-                               const Handler<Request, Response>& handler, const Request& request,
-                               Response* response, Reactor* reactor) {
-    Call call{.method = method, .gate = gate_, .clock = clock_, .reactor = reactor};
-    try {
-      absl::StatusOr<Response> result = co_await handler(request);
-      if constexpr (kHasData<Response>) {
-        using Messages = CountedMessages<Request, Response>;
-        if (result.ok() && !Messages::Reserve(context, result->ByteSizeLong())) {
-          result = ServerIsBusy("the responses to other requests use up the memory");
-        }
-      }
-      if (result.ok()) {
-        *response = *std::move(result);
-        call.outcome = Outcome::kOk;
-      } else {
-        SetError(*response, result.status());
-        call.outcome = response->has_region_error() ? Outcome::kRegionError : Outcome::kError;
-      }
-      call.status = grpc::Status::OK;
-    } catch (const NotStarted& missing) {
-      call.outcome = Outcome::kUnimplemented;
-      call.status = grpc::Status(grpc::StatusCode::UNIMPLEMENTED, missing.what());
-    } catch (...) {
-      const std::string text = DescribeException();
-      log::Error("handler failed", {{"method", method.name}, {"exception", text}});
-      call.status =
-          grpc::Status(grpc::StatusCode::INTERNAL, Concat(method.name, " failed: ", text));
-    }
+// Runs a handler. The path of a small request is short on purpose: pass the gate, run the handler
+// on the gRPC thread, fill in the response, and count it. It takes no lock.
+template <typename Request, typename Response>
+void Run(Method& method, const Handler<Request, Response>& handler, UnaryCall& call) {
+  if (!handler) {
+    method.Count(Outcome::kUnimplemented);
+    return call.Finish(NotServedHere(method.name, method.comes_with));
   }
-
-  static ByteStream* Open(Context* context, const StreamHandlers::Handler& handler, const char* rpc,
-                          grpc::ByteBuffer* response) {
-    if (!handler) return new RefusedStream(NotServedHere(rpc, kStoreToStore));
-    *response = ToByteBuffer("");  // an empty Done message
-    const absl::StatusOr<ByteStream*> stream = handler(*context);
-    return stream.ok() ? *stream : new RefusedStream(ToGrpc(stream.status()));
+  switch (method.gate.Enter()) {
+    case RequestGate::Verdict::kEntered:
+      // Run the handler on this thread until it first suspends.
+      return asio::co_spawn(InlineExecutor(), Handle(method, handler, call), asio::detached);
+    case RequestGate::Verdict::kFull:
+      method.Count(Outcome::kBusy);
+      Respond<Response>(call, ServerIsBusy("too many requests are running"));
+      return call.Finish(absl::OkStatus());
+    case RequestGate::Verdict::kClosed:
+      method.Count(Outcome::kClosed);
+      return call.Finish(Unavailable("the server is shutting down"));
   }
-
-  const TinyKvHandlers handlers_;
-  const StreamHandlers stream_handlers_;
-  RequestGate& gate_;
-  ResponseBudget responses_;
-  CountedMessages<kvrpcpb::RawGetRequest, kvrpcpb::RawGetResponse> raw_get_messages_{responses_};
-  CountedMessages<kvrpcpb::RawScanRequest, kvrpcpb::RawScanResponse> raw_scan_messages_{responses_};
-  CountedMessages<kvrpcpb::GetRequest, kvrpcpb::GetResponse> kv_get_messages_{responses_};
-  CountedMessages<kvrpcpb::ScanRequest, kvrpcpb::ScanResponse> kv_scan_messages_{responses_};
-  CountedMessages<kvrpcpb::BatchGetRequest, kvrpcpb::BatchGetResponse> kv_batch_get_messages_{
-      responses_};
-  CountedMessages<coprocessor::Request, coprocessor::Response> coprocessor_messages_{responses_};
-  Clock& clock_;
-  Method raw_get_;
-  Method raw_put_;
-  Method raw_delete_;
-  Method raw_scan_;
-  Method kv_get_;
-  Method kv_scan_;
-  Method kv_prewrite_;
-  Method kv_commit_;
-  Method kv_check_txn_status_;
-  Method kv_batch_rollback_;
-  Method kv_resolve_lock_;
-  Method kv_batch_get_;
-  Method kv_txn_heart_beat_;
-  Method kv_scan_lock_;
-  Method kv_gc_;
-  Method coprocessor_;
-  Method store_status_;
-  Method backup_;
-  Method check_;
-  Method change_region_;
-};
+}
 
 }  // namespace
 
-std::unique_ptr<grpc::Service> MakeTinyKvService(TinyKvHandlers handlers,
-                                                 StreamHandlers stream_handlers, RequestGate& gate,
-                                                 uint64_t response_bytes_max, Metrics& metrics,
-                                                 Clock& clock) {
-  return std::make_unique<TinyKvService>(std::move(handlers), std::move(stream_handlers), gate,
-                                         response_bytes_max, metrics, clock);
+std::vector<Rpc> TinyKvRpcs(const TinyKvHandlers& handlers, RequestGate& gate, Metrics& metrics,
+                            Clock& clock) {
+  std::vector<Rpc> rpcs;
+  const auto add_choice = [&](const char* name, Role role, const char* comes_with, auto choose) {
+    const auto method = std::make_shared<Method>(name, comes_with, gate, metrics, clock);
+    const Rpc::Unary serve = [=](UnaryCall& call) { Run(*method, *choose(call), call); };
+    rpcs.push_back({Concat(kPathPrefix, name), role, serve});
+  };
+  const auto add = [&](const char* name, Role role, const char* comes_with, const auto& handler) {
+    add_choice(name, role, comes_with, [&handler](const UnaryCall&) { return &handler; });
+  };
+  using enum Role;
+  add("RawGet", kRead, kRaw, handlers.raw_get);
+  add("RawScan", kRead, kRaw, handlers.raw_scan);
+  add("RawPut", kWrite, kRaw, handlers.raw_put);
+  add("RawDelete", kWrite, kRaw, handlers.raw_delete);
+  add("KvGet", kRead, kTransactions, handlers.kv_get);
+  add("KvBatchGet", kRead, kTransactions, handlers.kv_batch_get);
+  add("KvScan", kRead, kTransactions, handlers.kv_scan);
+  add("KvScanLock", kRead, kTransactions, handlers.kv_scan_lock);
+  add("Coprocessor", kRead, kCoprocessor, handlers.coprocessor);
+  // A reader needs the next two calls to get past the locks of clients that have died.
+  add("KvCheckTxnStatus", kRead, kTransactions, handlers.kv_check_txn_status);
+  add_choice("KvResolveLock", kRead, kTransactions, [&handlers](const UnaryCall& call) {
+    const bool is_trusted = call.CheckRole(kWrite).ok();
+    return is_trusted ? &handlers.kv_resolve_lock : &handlers.kv_resolve_lock_for_reader;
+  });
+  add("KvPrewrite", kWrite, kTransactions, handlers.kv_prewrite);
+  add("KvCommit", kWrite, kTransactions, handlers.kv_commit);
+  add("KvBatchRollback", kWrite, kTransactions, handlers.kv_batch_rollback);
+  add("KvTxnHeartBeat", kWrite, kTransactions, handlers.kv_txn_heart_beat);
+  add("KvGC", kAdmin, kTransactions, handlers.kv_gc);
+  add("StoreStatus", kRead, kStatus, handlers.store_status);
+  add("Backup", kAdmin, kBackup, handlers.backup);
+  add("Check", kAdmin, kCheck, handlers.check);
+  add("ChangeRegion", kAdmin, kChangeRegion, handlers.change_region);
+  return rpcs;
+}
+
+std::vector<Rpc> StoreRpcs(const StreamHandlers& handlers) {
+  const auto upload = [](const char* name, Rpc::Upload serve) {
+    if (!serve) serve = [name](const auto&) { return NotServedHere(name, kStoreToStore); };
+    return Rpc{Concat(kPathPrefix, name), Role::kStore, std::move(serve)};
+  };
+  return {upload("Raft", handlers.raft), upload("RaftBatches", handlers.raft_batches),
+          upload("Snapshot", handlers.snapshot)};
 }
 
 }  // namespace tinykv

@@ -103,7 +103,7 @@ void GrpcTransport::Transfer(StoreId to, std::unique_ptr<ChunkSource> source, Tr
     transfer_sender_.Fail(std::move(request), NotFound("no address is known for store ", to));
     return;
   }
-  request.address = sender->address();
+  request.address = sender->stream_address();
   transfer_sender_.Start(std::move(request));
 }
 

@@ -4,12 +4,15 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 
 #include "common/env/clock.h"
 #include "common/env/transport.h"
 
 namespace tinykv {
+
+class Credentials;
 
 struct GrpcTransportOptions {
   uint64_t cluster_id = 0;
@@ -22,6 +25,7 @@ struct GrpcTransportOptions {
   bool stores_are_fixed = false;
   // If true, streams that do not say which store sends them are accepted (store_identity.h).
   bool allow_anonymous = false;
+  std::shared_ptr<const Credentials> credentials = {};  // null without TLS and without a secret
   uint64_t seed = 0;  // for the random part of the pause between attempts to connect
 
   // This limits one message or chunk. It must not exceed the limit of the servers (ServerOptions).

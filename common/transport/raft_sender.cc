@@ -10,6 +10,7 @@
 #include <grpcpp/impl/codegen/proto_utils.h>
 #include <grpcpp/support/client_callback.h>
 
+#include "common/base/address.h"
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/transport/store_channel.h"
@@ -74,6 +75,13 @@ class RaftSender::Stream final
   uint64_t written() const { return written_; }
   uint64_t written_bytes() const { return written_bytes_; }
 
+  // Returns the address that the other store has named in its refusal, or "". REQUIRES: ended.
+  std::string Redirection() const {
+    const auto& metadata = context_.GetServerTrailingMetadata();
+    const auto found = metadata.find(kClusterAddressKey);
+    return found == metadata.end() ? "" : std::string(found->second.data(), found->second.size());
+  }
+
   void Cancel() { context_.TryCancel(); }
   void LetGo() { RemoveHold(); }
 
@@ -103,7 +111,11 @@ class RaftSender::Stream final
 };
 
 RaftSender::RaftSender(StoreId to, std::string address, Random random, const Parts& parts)
-    : to_(to), parts_(parts), address_(std::move(address)), random_(random) {}
+    : to_(to),
+      parts_(parts),
+      address_(std::move(address)),
+      stream_address_(address_),
+      random_(random) {}
 
 RaftSender::~RaftSender() = default;
 
@@ -138,6 +150,7 @@ void RaftSender::SetAddress(std::string address) {
   MutexLock lock(mutex_);
   if (address == address_) return;
   address_ = std::move(address);
+  stream_address_ = address_;
   failures_ = 0;
   backoff_ = {};
   if (stream_ != nullptr) {
@@ -152,6 +165,11 @@ void RaftSender::SetAddress(std::string address) {
 std::string RaftSender::address() const {
   MutexLock lock(mutex_);
   return address_;
+}
+
+std::string RaftSender::stream_address() const {
+  MutexLock lock(mutex_);
+  return stream_address_;
 }
 
 void RaftSender::Close() {
@@ -205,6 +223,7 @@ void RaftSender::OnBroken() {
 
 void RaftSender::OnStreamDone(const grpc::Status& status) {
   MutexLock lock(mutex_);
+  const std::string redirection = stream_->Redirection();
   // The stream may own the last channel of the process. To destroy that channel, gRPC 1.51 joins
   // its callback threads, but this thread is one of them. So destroy the stream on the executor.
   parts_.executor.Post([self = shared_from_this(), gone = std::move(stream_)]() mutable {
@@ -216,7 +235,10 @@ void RaftSender::OnStreamDone(const grpc::Status& status) {
   if (closed_) return;
   // Stores of the original TinyKV know only the rpc Raft, so try the other rpc next.
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) in_batches_ = !in_batches_;
+  if (FollowRedirection(redirection)) return WaitFor(Duration::zero());
   LogEnd(status);
+  // Ask at the port for clients again, because the store may have another port after a restart.
+  if (state_ != State::kOpen) stream_address_ = address_;
   WaitFor(NextDelay());
 }
 
@@ -239,7 +261,7 @@ void RaftSender::Connect() {
   opened_ = parts_.clock.Now();
   if (++streams_opened_ > 1) parts_.counters.reconnects.Add();
   ++streams_alive_;
-  stream_ = std::make_unique<Stream>(shared_from_this(), address_, in_batches_);
+  stream_ = std::make_unique<Stream>(shared_from_this(), stream_address_, in_batches_);
   stream_->Start();
 }
 
@@ -275,6 +297,17 @@ raft_serverpb::RaftBatch RaftSender::PopBatch() {
   return batch;
 }
 
+bool RaftSender::FollowRedirection(const std::string& named) {
+  // Follow only one redirection in a row, so that wrong settings cannot cause a busy loop.
+  if (named.empty() || moved_ || stream_address_ != address_) return false;
+  absl::StatusOr<Address> next = ParseAddress(named);
+  const absl::StatusOr<Address> asked = ParseAddress(address_);
+  if (!next.ok() || !asked.ok()) return false;
+  if (next->IsWildcard()) next->host = asked->host;
+  stream_address_ = next->ToString();
+  return stream_address_ != address_;
+}
+
 void RaftSender::LogEnd(const grpc::Status& status) {
   if (state_ == State::kOpen) {
     failures_ = 0;
@@ -282,14 +315,16 @@ void RaftSender::LogEnd(const grpc::Status& status) {
   }
   ++failures_;
   const absl::Status reason = FromGrpc(status);
-  const bool refused = reason.code() == absl::StatusCode::kFailedPrecondition ||
-                       reason.code() == absl::StatusCode::kUnimplemented;
+  const bool refused = absl::IsFailedPrecondition(reason) || absl::IsUnimplemented(reason) ||
+                       absl::IsUnauthenticated(reason) || absl::IsPermissionDenied(reason);
   if (refused) {
-    // The address is probably wrong. An operator must correct it, so log every attempt.
+    // A setting is probably wrong. An operator must correct it, so log every attempt.
     parts_.counters.streams_refused_by_others.Add();
-    log::Warning("raft stream refused", {{"store", to_}, {"address", address_}, {"error", reason}});
+    log::Warning("raft stream refused",
+                 {{"store", to_}, {"address", stream_address_}, {"error", reason}});
   } else if (failures_ == 1 && !moved_) {
-    log::Info("raft stream broken", {{"store", to_}, {"address", address_}, {"error", reason}});
+    log::Info("raft stream broken",
+              {{"store", to_}, {"address", stream_address_}, {"error", reason}});
   }
 }
 

@@ -55,6 +55,8 @@ class RaftSender : public std::enable_shared_from_this<RaftSender> {
   // the new one without a pause. Does nothing if the address is the same.
   void SetAddress(std::string address);
   std::string address() const;
+  // Returns the address for streams. It differs from address() if the store has cluster.listen.
+  std::string stream_address() const;
 
   // Cancels the stream and waits for its end. Later messages are rejected.
   // REQUIRES: the executor is running, and Close() does not run on it.
@@ -91,6 +93,9 @@ class RaftSender : public std::enable_shared_from_this<RaftSender> {
   // Removes the messages of the next write. REQUIRES: the queue is not empty.
   raft_serverpb::RaftBatch PopBatch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::string PopFront() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Learns from the end of a stream where the next one should go. Returns whether it was
+  // redirected.
+  bool FollowRedirection(const std::string& named) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void LogEnd(const grpc::Status& status) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Duration NextDelay() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WaitFor(Duration delay) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -102,6 +107,7 @@ class RaftSender : public std::enable_shared_from_this<RaftSender> {
   mutable Mutex mutex_;
   CondVar stream_gone_;
   std::string address_ ABSL_GUARDED_BY(mutex_);
+  std::string stream_address_ ABSL_GUARDED_BY(mutex_);
   Random random_ ABSL_GUARDED_BY(mutex_);
   std::deque<Queued> queue_ ABSL_GUARDED_BY(mutex_);
   uint64_t queue_bytes_ ABSL_GUARDED_BY(mutex_) = 0;

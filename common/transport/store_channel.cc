@@ -1,7 +1,8 @@
 #include "common/transport/store_channel.h"
 
-#include <grpcpp/create_channel.h>
+#include <grpcpp/support/channel_arguments.h>
 
+#include "common/security/credentials.h"
 #include "common/transport/wire_bytes.h"
 
 namespace tinykv {
@@ -16,7 +17,7 @@ std::shared_ptr<grpc::Channel> MakeStoreChannel(const std::string& address,
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, ToGrpcMillis(options.keepalive_interval));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, ToGrpcMillis(options.keepalive_timeout));
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);  // 0 means no limit.
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  return Credentials::MakeChannel(options.credentials.get(), address, arguments);
 }
 
 }  // namespace tinykv

@@ -4,7 +4,8 @@
 // A receiver refuses a stream of another cluster or for another store, because the sender has used
 // a wrong address. It also refuses an anonymous stream, whose metadata is incomplete: otherwise
 // every client that reaches the port could act as a store. The original TinyKV sends anonymous
-// streams, which allow_anonymous accepts. The metadata does not protect against a sender that lies.
+// streams, which allow_anonymous accepts. The metadata protects against mistakes. Against a sender
+// that lies, the server first checks a secret or a certificate (common/security/guard.h).
 #pragma once
 
 #include <cstdint>
@@ -30,6 +31,9 @@ inline constexpr char kClusterIdKey[] = "tinykv-cluster-id";
 inline constexpr char kStoreIdKey[] = "tinykv-store-id";       // the sender
 inline constexpr char kToStoreIdKey[] = "tinykv-to-store-id";  // the receiver
 inline constexpr char kAddressKey[] = "tinykv-store-address";  // the sender's, if it has one
+// If a store has a port for other stores (cluster.listen), it refuses streams on the port for
+// clients. This field in the metadata of the refusal has the right address.
+inline constexpr char kClusterAddressKey[] = "tinykv-cluster-address";
 
 void AddIdentity(const StoreIdentity& self, StoreId to, grpc::ClientContext& context);
 

@@ -25,9 +25,10 @@ tinykv_test(bench_parts_test
 
 # bench_client is the load generator's gRPC client.
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
+pkg_check_modules(OPENSSL REQUIRED IMPORTED_TARGET openssl)
 tinykv_library(bench_client
-  SOURCES unary_client.cc unary_connection.cc
-  DEPENDS common_base PkgConfig::NGHTTP2)
+  SOURCES link.cc unary_client.cc unary_connection.cc
+  DEPENDS common_base PkgConfig::NGHTTP2 PkgConfig::OPENSSL)
 tinykv_test(bench_client_test
   SOURCES unary_client_test.cc
   DEPENDS bench_client bench_proto

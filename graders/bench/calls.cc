@@ -80,7 +80,7 @@ size_t KeyBytes(const CallOptions& options) { return KeyOf(options, 0).size(); }
 StartCall EchoCalls(UnaryClient& client, const CallOptions& options) {
   using C = UnaryCalls<EchoMessage, EchoMessage>;
   return C::Make(client, options.in_flight,
-                 {.path = "/tinykv.bench.Echo/Echo",
+                 {.path = kEchoPath,
                   .fill = [](Random&, EchoMessage&) {},
                   .check = [](const EchoMessage&) { return std::string(); }});
 }

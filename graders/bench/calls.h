@@ -39,6 +39,7 @@ size_t KeyBytes(const CallOptions& options);
 
 // Returns calls with an empty request and an empty response.
 StartCall EchoCalls(UnaryClient& client, const CallOptions& options);
+inline constexpr char kEchoPath[] = "/tinykv.bench.Echo/Echo";
 
 // These functions return gets or puts. A get fails unless it finds a value of value_bytes bytes.
 StartCall RawGetCalls(UnaryClient& client, const CallOptions& options);

@@ -48,7 +48,7 @@ struct Subject {
 // Returns the subject with whose rate that of `subject` is compared, in addition to echo.
 std::string BaselineOf(const std::string& subject) {
   if (subject == "tinykv") return "etcd";
-  return subject == "stage3" ? "tinykv" : "";
+  return subject == "stage3" || subject == "tls" ? "tinykv" : "";
 }
 
 CallOptions CallsOf(const Workload& workload, const Subject& subject,
@@ -81,7 +81,10 @@ StartCall StartOf(const Workload& workload, const Subject& subject,
 
 absl::StatusOr<Subject> SubjectOf(const std::string& name, const ClusterBenchOptions& options) {
   TKV_ASSIGN_OR_RETURN(Servers servers, FindServers(name, options.subjects));
-  TKV_ASSIGN_OR_RETURN(auto client, UnaryClient::Connect(servers.address, options.connections));
+  const std::string& folder = options.certificates;
+  const TlsFiles tls = {folder + "/ca.crt", folder + "/writer.crt", folder + "/writer.key"};
+  TKV_ASSIGN_OR_RETURN(auto client, UnaryClient::Connect(servers.address, options.connections,
+                                                         name == "tls" ? tls : TlsFiles()));
   Subject subject = {
       .name = name, .client = std::move(client), .pids = std::move(servers.pids), .regions = {}};
   if (name == "stage3") {

@@ -17,12 +17,13 @@ struct ClusterBenchOptions {
   uint32_t keys = 100000;
   uint32_t connections = 4;
   std::vector<std::string> only;     // workloads; all if empty
-  std::vector<std::string> against;  // other systems: etcd, and stage3 for stores of stage 3
+  std::vector<std::string> against;  // other systems: etcd, stage3, and tls for stores with TLS
   // Each element describes a system as "NAME,HOST:PORT,PID,PID…": the address of its leader, and
   // the processes of its servers. The system "echo" is one server that answers empty calls.
   std::vector<std::string> subjects;
-  std::string json_file;    // none if empty
-  bool only_check = false;  // Check the flags and exit.
+  std::string certificates;  // the folder with the files of the client for tls
+  std::string json_file;     // none if empty
+  bool only_check = false;   // Check the flags and exit.
 };
 
 // Returns the names of all workloads.
@@ -34,8 +35,8 @@ std::vector<std::string> ClusterWorkloads();
 //
 // Prints a table, and whether the performance targets are met. Each row compares the rate with that
 // of echo for the same number of calls in flight, and shows the resources that all servers of the
-// system have used. Rows of tinykv also show the ratio to etcd, and those of stage3 to tinykv.
-// Errors: a subject is missing, or a call has failed (after the table is printed).
+// system have used. Rows of tinykv also show the ratio to etcd, and those of stage3 and tls to
+// tinykv. Errors: a subject is missing, or a call has failed (after the table is printed).
 absl::Status RunClusterBench(const ClusterBenchOptions& options);
 
 }  // namespace tinykv::bench

@@ -64,9 +64,9 @@ CLI::App* AddRaft(CLI::App& app, tinykv::bench::RaftBenchOptions& options) {
 CLI::App* AddCluster(CLI::App& app, tinykv::bench::ClusterBenchOptions& options) {
   CLI::App* cluster = app.add_subcommand(
       "cluster", "puts and gets of a cluster of three stores, compared with empty calls and peers");
-  cluster->add_option("--against", options.against, "also measure these peers: etcd, stage3")
+  cluster->add_option("--against", options.against, "also measure these peers: etcd, stage3, tls")
       ->delimiter(',')
-      ->check(CLI::IsMember({"etcd", "stage3"}));
+      ->check(CLI::IsMember({"etcd", "stage3", "tls"}));
   cluster->add_option("--only", options.only, "measure only these workloads, separated by commas")
       ->delimiter(',')
       ->check(CLI::IsMember(tinykv::bench::ClusterWorkloads()));
@@ -88,6 +88,7 @@ CLI::App* AddCluster(CLI::App& app, tinykv::bench::ClusterBenchOptions& options)
   cluster->add_option("--json", options.json_file, "also write the rows to this file, as JSON");
   // `./tinykv bench cluster` passes these flags. The help does not show them.
   cluster->add_option("--subject", options.subjects)->group("");
+  cluster->add_option("--certificates", options.certificates)->group("");
   cluster->add_flag("--check", options.only_check)->group("");
   return cluster;
 }

@@ -28,12 +28,14 @@ absl::StatusOr<asio::ip::tcp::socket> OpenSocket(asio::io_context& context,
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<UnaryClient>> UnaryClient::Connect(const std::string& address,
-                                                                  uint32_t connections) {
+                                                                  uint32_t connections,
+                                                                  const TlsFiles& tls) {
   TKV_CHECK(connections > 0);
   std::unique_ptr<UnaryClient> client(new UnaryClient);
   for (uint32_t i = 0; i < connections; ++i) {
     TKV_ASSIGN_OR_RETURN(auto socket, OpenSocket(client->context_, address));
-    client->connections_.push_back(std::make_unique<UnaryConnection>(std::move(socket), address));
+    TKV_ASSIGN_OR_RETURN(auto link, Link::Open(std::move(socket), tls));
+    client->connections_.push_back(std::make_unique<UnaryConnection>(std::move(link), address));
   }
   client->thread_ = std::thread([&context = client->context_] { context.run(); });
   return client;

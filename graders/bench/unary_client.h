@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "common/security/key_files.h"
 #include "graders/bench/unary_connection.h"
 
 namespace tinykv::bench {
@@ -21,10 +22,11 @@ namespace tinykv::bench {
 class UnaryClient {
  public:
   // Opens `connections` connections to HOST:PORT. If a connection breaks, all its later calls fail.
-  // REQUIRES: connections > 0.
+  // They use mutual TLS if `tls` names files. REQUIRES: connections > 0.
   // Errors: kUnavailable if it cannot connect; kInvalidArgument if `address` is not HOST:PORT.
   static absl::StatusOr<std::unique_ptr<UnaryClient>> Connect(const std::string& address,
-                                                              uint32_t connections);
+                                                              uint32_t connections,
+                                                              const TlsFiles& tls = {});
 
   UnaryClient(const UnaryClient&) = delete;
   UnaryClient& operator=(const UnaryClient&) = delete;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <asio/buffer.hpp>
 #include <asio/post.hpp>
-#include <asio/write.hpp>
 #include <cstring>
 #include <utility>
 
@@ -55,8 +54,8 @@ absl::StatusOr<std::string> Unframe(std::string_view framed) {
   return std::string(framed);
 }
 
-UnaryConnection::UnaryConnection(asio::ip::tcp::socket socket, std::string address)
-    : socket_(std::move(socket)), address_(std::move(address)) {
+UnaryConnection::UnaryConnection(std::unique_ptr<Link> link, std::string address)
+    : link_(std::move(link)), address_(std::move(address)) {
   MakeSession();
   Write();
   Read();
@@ -104,7 +103,7 @@ absl::Status UnaryConnection::Submit(const std::string& path, std::string_view m
 }
 
 void UnaryConnection::Read() {
-  socket_.async_read_some(asio::buffer(in_), [this](const asio::error_code& error, size_t bytes) {
+  link_->ReadSome(asio::buffer(in_), [this](const asio::error_code& error, size_t bytes) {
     if (error) return Break(error.message());
     in_session_ = true;
     const ssize_t taken = nghttp2_session_mem_recv(session_.get(), in_.data(), bytes);
@@ -128,7 +127,7 @@ void UnaryConnection::Write() {
   if (bytes < 0) return Break(nghttp2_strerror(static_cast<int>(bytes)));
   if (out_.empty()) return CheckSession();
   writing_ = true;
-  asio::async_write(socket_, asio::buffer(out_), [this](const asio::error_code& error, size_t) {
+  link_->Write(asio::buffer(out_), [this](const asio::error_code& error, size_t) {
     writing_ = false;
     if (error) return Break(error.message());
     Write();
@@ -147,12 +146,12 @@ void UnaryConnection::Break(std::string_view why) {
   if (!broken_.ok()) return;
   broken_ = Unavailable("the connection to ", address_, " broke: ", why);
   asio::error_code ignored;
-  socket_.close(ignored);
+  link_->socket().close(ignored);
   for (auto& [id, stream] : std::exchange(streams_, {})) Fail(std::move(stream.answer), broken_);
 }
 
 void UnaryConnection::Fail(Answer answer, absl::Status status) {
-  asio::post(socket_.get_executor(),
+  asio::post(link_->socket().get_executor(),
              [answer = std::move(answer), status = std::move(status)]() mutable {
                answer(std::move(status));
              });

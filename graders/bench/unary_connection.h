@@ -5,7 +5,6 @@
 #include <nghttp2/nghttp2.h>
 
 #include <array>
-#include <asio/ip/tcp.hpp>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -14,6 +13,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
+#include "graders/bench/link.h"
 
 namespace tinykv::bench {
 
@@ -30,8 +30,8 @@ absl::StatusOr<std::string> Unframe(std::string_view framed);
 // Thread-safety: none. Only the thread that runs the socket's executor may use it.
 class UnaryConnection {
  public:
-  // REQUIRES: `socket` is connected to `address`.
-  UnaryConnection(asio::ip::tcp::socket socket, std::string address);
+  // REQUIRES: `link` is connected to `address`.
+  UnaryConnection(std::unique_ptr<Link> link, std::string address);
 
   UnaryConnection(const UnaryConnection&) = delete;
   UnaryConnection& operator=(const UnaryConnection&) = delete;
@@ -74,7 +74,7 @@ class UnaryConnection {
                     void* self);
   static int OnClose(nghttp2_session*, int32_t id, uint32_t error, void* self);
 
-  asio::ip::tcp::socket socket_;
+  const std::unique_ptr<Link> link_;
   const std::string address_;
   std::unique_ptr<nghttp2_session, DeleteSession> session_;
   std::unordered_map<int32_t, Stream> streams_;

@@ -172,7 +172,7 @@ TEST_F(Stage2Server, RefusesWritesAndNotReadsWhileItsDiskIsNearlyFull) {
   EXPECT_EQ(WaitForLeader(), 1);
   EXPECT_TRUE(Eventually([&] {
     const auto error = RegionErrorOf(ClientOf(1, milliseconds(300))->Put("k", "v"));
-    return error && Contains(error->server_is_busy().reason(), DataOf(1));
+    return error && Contains(error->server_is_busy().reason(), "DATA");  // and not the path
   }));
   EXPECT_EQ(WaitForLeader(), 1);
   EXPECT_TRUE(Contains(StatusOf(1)["store"].value("refuses_writes", ""), "in reserve"));

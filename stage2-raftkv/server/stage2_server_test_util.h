@@ -119,6 +119,7 @@ class Stage2Server : public testing::Test {
                    {"--cluster.store-id", Concat(store)},
                    {"--cluster.stores", stores_},
                    {"--raft.tick-ms", "30"}};
+    if (!changes.contains("--cluster.scheduler")) flags["--cluster.id"] = "1";
     for (const auto& [flag, value] : changes) flags[flag] = value;
     std::vector<std::string> words;
     for (const auto& [flag, value] : flags) words.insert(words.end(), {flag, value});

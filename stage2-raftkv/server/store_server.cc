@@ -87,7 +87,14 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   return options;
 }
 
-GrpcTransportOptions TransportOptions(const ServerConfig& config, Stores stores, bool are_fixed) {
+// Returns a number for a new cluster. JavaScript and jq read it exactly, because it has 53 bits.
+uint64_t RandomClusterId() {
+  std::random_device device;
+  return std::uniform_int_distribution<uint64_t>(1, (uint64_t{1} << 53) - 1)(device);
+}
+
+GrpcTransportOptions TransportOptions(const ServerConfig& config, const Server& server,
+                                      Stores stores, bool are_fixed) {
   const std::string own_address = stores[config.cluster.store_id];
   stores.erase(config.cluster.store_id);
   return {.cluster_id = config.cluster.id,
@@ -96,6 +103,7 @@ GrpcTransportOptions TransportOptions(const ServerConfig& config, Stores stores,
           .own_address = own_address,
           .stores_are_fixed = are_fixed,
           .allow_anonymous = config.cluster.allow_anonymous_stores,
+          .credentials = server.credentials(),
           .seed = std::random_device()(),
           .message_bytes_max = config.limits.message_bytes};
 }
@@ -125,7 +133,8 @@ absl::Status StoreServer::Open(Server& server, Metrics& metrics) {
   TKV_RETURN_IF_ERROR(backups_->Open());
   own_address_ = stores.at(config_.cluster.store_id);
   transport_ = std::make_unique<GrpcTransport>(
-      TransportOptions(config_, stores, options_.stores_are_fixed), *bulk_, SystemClock(), metrics);
+      TransportOptions(config_, server, stores, options_.stores_are_fixed), *bulk_, SystemClock(),
+      metrics);
   TKV_RETURN_IF_ERROR(WithAdvice(Annotate(OpenStore(), Concat("data directory ", config_.data))));
   if (options_.stores_are_fixed) TKV_RETURN_IF_ERROR(WithAdvice(CheckMembers(stores)));
   InstallHandlers(server);
@@ -143,7 +152,8 @@ absl::StatusOr<Stores> StoreServer::Begin() {
     return Stores{{ident->store_id(), AddressOf(config_)}};
   }
   TKV_ASSIGN_OR_RETURN(Stores stores, ParseStores(config_.cluster.stores));
-  const absl::Status is_ours = CheckOrBegin(stores);
+  absl::Status is_ours = CompleteClusterId(stores);
+  if (is_ours.ok()) is_ours = CheckOrBegin(stores);
   if (!is_ours.ok()) return WithAdvice(Annotate(is_ours, place));
   return stores;
 }
@@ -252,6 +262,25 @@ absl::Status StoreServer::OpenEngines() {
       std::make_unique<raftstore::Snapshots>(*kv_, kv, JoinPath(config_.data, "snapshots"), rate_);
   backups_ = std::make_unique<raftstore::Backups>(
       *kv_, kv, std::filesystem::absolute(JoinPath(config_.data, "backups")).string());
+  return absl::OkStatus();
+}
+
+absl::Status StoreServer::CompleteClusterId(const Stores& stores) {
+  ServerConfig::Cluster& cluster = config_.cluster;
+  if ((cluster.id & kClusterNumberBits) != 0) return absl::OkStatus();
+  TKV_ASSIGN_OR_RETURN(const auto stored, raftstore::ReadStoreIdent(engines()));
+  if (!stored && (cluster.join || cluster.rejoin)) {
+    return FailedPrecondition(
+        "the store has no data, so it needs the number of its cluster; set cluster.id to "
+        "cluster_id in the /status of another store");
+  }
+  if (!stored && cluster.is_new && stores.size() > 1) {
+    return FailedPrecondition(
+        "the stores of a new cluster need a number that no other cluster has; start all of them "
+        "with the same random one, such as --cluster.id ",
+        RandomClusterId());
+  }
+  cluster.id |= stored ? stored->cluster_id() & kClusterNumberBits : RandomClusterId();
   return absl::OkStatus();
 }
 

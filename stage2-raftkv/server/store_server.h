@@ -30,6 +30,10 @@
 
 namespace tinykv {
 
+// These bits of a cluster id have the number that operators see. A program may set the remaining
+// bit, so that its servers and those of other programs refuse each other's messages and data.
+inline constexpr uint64_t kClusterNumberBits = ~uint64_t{0} >> 1;
+
 struct StoreServerOptions {
   // If true, the cluster always consists of the stores in config.cluster.stores. Otherwise, stores
   // may join it, regions may move to them, and idle regions sleep.
@@ -80,6 +84,9 @@ class StoreServer : public StageParts {
   // Makes sure that the engines belong to this store. Returns the known addresses of stores,
   // including its own.
   absl::StatusOr<Stores> Begin();
+  // If the configuration has no cluster.id, takes it from the data, or chooses a random one for a
+  // new cluster. Several stores cannot agree on a random one, so their operator must choose it.
+  absl::Status CompleteClusterId(const Stores& stores);
   // Checks that the engines belong to this store. If no store has started with them yet,
   // initializes them for a new, joining or rejoining store, if the configuration allows this.
   absl::Status CheckOrBegin(const Stores& stores) const;

@@ -10,12 +10,13 @@
 #include <optional>
 #include <utility>
 
+#include "common/transport/wire_bytes.h"
 #include "stage3-multiraft/server/call_runner.h"
 
 namespace tinykv {
 
 template <typename Request, typename Response>
-class BidiStream final : public grpc::ServerBidiReactor<Request, Response> {
+class BidiStream final : public Rpc::StreamReactor {
  public:
   using Handler = std::function<scheduler::Answer<std::optional<Response>>(const Request&)>;
 
@@ -26,19 +27,22 @@ class BidiStream final : public grpc::ServerBidiReactor<Request, Response> {
         handler_(std::move(handler)),
         is_admitted_(runner.Enter()) {
     if (is_admitted_) {
-      this->StartRead(&request_);
+      StartRead(&request_bytes_);
     } else {
-      this->Finish(CallRunner::TooManyCalls());
+      Finish(ToGrpc(CallRunner::TooManyCalls()));
     }
   }
 
   void OnReadDone(bool ok) override {
-    if (!ok) return this->Finish(grpc::Status::OK);  // The client has closed the stream.
+    if (!ok) return Finish(grpc::Status::OK);  // The client has closed the stream.
+    if (const absl::Status parsed = ParseMessage(request_bytes_, request_); !parsed.ok()) {
+      return Finish(ToGrpc(parsed));
+    }
     asio::co_spawn(executor_, Handle(), asio::detached);
   }
   void OnWriteDone(bool ok) override {
-    if (!ok) return this->Finish(grpc::Status::CANCELLED);
-    this->StartRead(&request_);
+    if (!ok) return Finish(grpc::Status::CANCELLED);
+    StartRead(&request_bytes_);
   }
   void OnDone() override {
     if (is_admitted_) runner_.Leave();
@@ -51,12 +55,13 @@ class BidiStream final : public grpc::ServerBidiReactor<Request, Response> {
         co_await WithoutExceptions(handler_(request_));
     // After each of the following calls, another thread may use or delete this object.
     if (!response.ok()) {
-      this->Finish(ToGrpc(response.status()));
+      Finish(ToGrpc(response.status()));
     } else if (*response) {
-      response_ = **std::move(response);
-      this->StartWrite(&response_);
+      response_bytes_.Clear();
+      SerializeMessage(**response, response_bytes_);
+      StartWrite(&response_bytes_);
     } else {
-      this->StartRead(&request_);
+      StartRead(&request_bytes_);
     }
   }
 
@@ -65,7 +70,8 @@ class BidiStream final : public grpc::ServerBidiReactor<Request, Response> {
   const Handler handler_;
   const bool is_admitted_;
   Request request_;
-  Response response_;
+  grpc::ByteBuffer request_bytes_;
+  grpc::ByteBuffer response_bytes_;
 };
 
 }  // namespace tinykv

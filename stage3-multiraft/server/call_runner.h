@@ -4,18 +4,17 @@
 // Thread-safety: safe.
 #pragma once
 
-#include <grpcpp/support/server_callback.h>
-
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
 #include <exception>
+#include <functional>
 #include <utility>
 
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/server/request_gate.h"
-#include "common/transport/wire_bytes.h"
+#include "common/server/rpc.h"
 #include "stage3-multiraft/scheduler/service/calls.h"
 
 namespace tinykv {
@@ -36,48 +35,49 @@ class CallRunner {
   // `actor` must outlive this object. An open stream counts as one call.
   CallRunner(Executor& actor, uint64_t calls_max) : actor_(AsioExecutor(actor)), gate_(calls_max) {}
 
-  // Runs `answer` on the actor, and sends its result to the client.
-  template <typename Response>
-  grpc::ServerUnaryReactor* Run(grpc::CallbackServerContext* context,
-                                scheduler::Answer<Response> answer, Response* response) {
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-    if (Enter()) {
-      asio::co_spawn(actor_, Handle(std::move(answer), response, reactor), asio::detached);
-    } else {
-      reactor->Finish(TooManyCalls());
-    }
-    return reactor;
+  template <typename Request, typename Response>
+  using Handler = std::function<scheduler::Answer<Response>(const Request&)>;
+
+  // Returns an rpc that runs `handler` on the actor, and sends its result to the client.
+  template <typename Request, typename Response>
+  Rpc::Unary Unary(Handler<Request, Response> handler) {
+    return [this, handler = std::move(handler)](UnaryCall& call) {
+      if (!Enter()) return call.Finish(TooManyCalls());
+      asio::co_spawn(actor_, Handle(handler, call), asio::detached);
+    };
   }
 
   // Returns whether another call may run. If so, Leave() must follow at its end.
   bool Enter() { return gate_.Enter() == RequestGate::Verdict::kEntered; }
   void Leave() { gate_.Leave(); }
-  static grpc::Status TooManyCalls() {
-    return {grpc::StatusCode::RESOURCE_EXHAUSTED, "too many requests are running"};
-  }
+  static absl::Status TooManyCalls() { return ResourceExhausted("too many requests are running"); }
 
   const asio::any_io_executor& actor() const { return actor_; }
 
  private:
-  // Call is a running request. Its destructor sends the answer, even if the coroutine is destroyed
-  // while it waits for an actor that is gone.
-  struct Call {
-    ~Call() {
+  // Running is a running request. Its destructor sends the answer, even if the coroutine is
+  // destroyed while it waits for an actor that is gone.
+  struct Running {
+    ~Running() {
       runner.Leave();
-      reactor->Finish(status);  // After this, the request and the service may be gone.
+      call.Finish(status);  // After this, the call and the service may be gone.
     }
     CallRunner& runner;
-    grpc::ServerUnaryReactor* reactor;
-    grpc::Status status = {grpc::StatusCode::UNAVAILABLE, "the scheduler is shutting down"};
+    UnaryCall& call;
+    absl::Status status = Unavailable("the scheduler is shutting down");
   };
 
-  template <typename Response>
-  asio::awaitable<void> Handle(scheduler::Answer<Response> answer, Response* response,
-                               grpc::ServerUnaryReactor* reactor) {
-    Call call{.runner = *this, .reactor = reactor};
-    absl::StatusOr<Response> result = co_await WithoutExceptions(std::move(answer));
-    call.status = ToGrpc(result.status());
-    if (result.ok()) *response = *std::move(result);
+  template <typename Request, typename Response>
+  asio::awaitable<void> Handle(const Handler<Request, Response>& handler, UnaryCall& call) {
+    Running running{.runner = *this, .call = call};
+    Request request;
+    if (absl::Status parsed = call.Parse(request); !parsed.ok()) {
+      running.status = std::move(parsed);
+      co_return;
+    }
+    const absl::StatusOr<Response> result = co_await WithoutExceptions(handler(request));
+    running.status = result.status();
+    if (result.ok()) call.SetResponse(*result);
   }
 
   const asio::any_io_executor actor_;

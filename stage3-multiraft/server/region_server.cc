@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/env/wait_for.h"
+#include "common/server/rpc.h"
 #include "stage3-multiraft/raftstore/begin_store.h"
 #include "stage3-multiraft/raftstore/region_extensions.h"
 #include "stage3-multiraft/server/sampled_storage.h"
@@ -61,6 +62,18 @@ metapb::Store RecordOf(const ServerConfig& config) {
   return store;
 }
 
+// Returns the only call of the scheduler that a store serves. With it, clients find the scheduler
+// at the address of any store. `scheduler` must outlive the rpc.
+Rpc SchedulerFinder(const SchedulerConnection& scheduler) {
+  const Rpc::Unary serve = [&scheduler](UnaryCall& call) {
+    schedulerpb::GetMembersRequest request;
+    const absl::Status parsed = call.Parse(request);
+    call.SetResponse(scheduler.LastAnswer());
+    call.Finish(parsed);
+  };
+  return {"/schedulerpb.Scheduler/GetMembers", Role::kRead, serve};
+}
+
 }  // namespace
 
 // Observations are what a store learns about its regions while it serves them.
@@ -70,9 +83,10 @@ struct RegionServer::Observations {
 };
 
 absl::StatusOr<std::unique_ptr<GrpcSchedulerClient>> RegionServer::ConnectScheduler(
-    const ServerConfig& config) {
+    const ServerConfig& config, const Server& server) {
   if (!config.cluster.scheduler.empty()) {
-    return GrpcSchedulerClient::Open({.address = config.cluster.scheduler});
+    return GrpcSchedulerClient::Open(
+        {.address = config.cluster.scheduler, .credentials = server.credentials()});
   }
   if (config.cluster.store_id < IdSource::kStoresMax) return nullptr;
   return InvalidArgument("cluster.store_id is ", config.cluster.store_id,
@@ -123,8 +137,7 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   };
   if (scheduler_ != nullptr) {
     StartReporter(metrics);
-    finder_.emplace(scheduler_->connection());
-    server.AddService(*finder_);
+    server.AddRpc(SchedulerFinder(scheduler_->connection()));
   }
   upkeep_ = MakeThreadExecutor({.threads = 1, .name = "upkeep"});
   upkeep_->Post([this, &upkeep = *upkeep_] { DoUpkeep(upkeep); });

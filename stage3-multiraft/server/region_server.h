@@ -17,7 +17,6 @@
 #include "stage2-raftkv/server/store_server.h"
 #include "stage3-multiraft/raftstore/reporter.h"
 #include "stage3-multiraft/server/region_changes.h"
-#include "stage3-multiraft/server/scheduler_finder.h"
 
 namespace tinykv {
 
@@ -33,7 +32,7 @@ class RegionServer : public StoreServer {
   // Connects to the scheduler, if `config` names one. `config` must outlive the server. Errors: the
   // setting that is wrong.
   static absl::StatusOr<std::unique_ptr<GrpcSchedulerClient>> ConnectScheduler(
-      const ServerConfig& config);
+      const ServerConfig& config, const Server& server);
 
   // `scheduler` is the result of ConnectScheduler().
   RegionServer(const ServerConfig& config, std::unique_ptr<GrpcSchedulerClient> scheduler,
@@ -66,7 +65,6 @@ class RegionServer : public StoreServer {
   const SplitKeyRule split_key_;
   const std::shared_ptr<Observations> observed_;
   std::unique_ptr<GrpcSchedulerClient> scheduler_;  // null if the cluster has none
-  std::optional<SchedulerFinder> finder_;
   std::optional<RegionChanges> changes_;
   std::unique_ptr<Executor> reporting_;
   std::unique_ptr<raftstore::Reporter> reporter_;

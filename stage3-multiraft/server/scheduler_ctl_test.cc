@@ -57,7 +57,7 @@ class SchedulerCtl : public TinyKvCtl {
   const std::string address_ = Local(FreePort());
   StoreProcess scheduler_{
       {"--data", Path("scheduler"), "--listen", address_, "--status-listen", Local(FreePort()),
-       "--cluster.stores", "1=" + address_, "--cluster.new", "true"},
+       "--cluster.stores", "1=" + address_, "--cluster.new", "true", "--cluster.id", "1"},
       Path("scheduler-errors")};
   const std::unique_ptr<Executor> executor_ = MakeThreadExecutor({});
   const std::unique_ptr<GrpcSchedulerClient> client_ =

@@ -16,7 +16,7 @@ constexpr Duration kGreetInterval = std::chrono::seconds(5);
 
 // The scheduler's own Raft group has this bit in its cluster id. So its members and the stores of
 // the cluster refuse messages of each other.
-constexpr uint64_t kSchedulerBit = uint64_t{1} << 63;
+constexpr uint64_t kSchedulerBit = ~kClusterNumberBits;
 
 // The scheduler never gives out a number that an administrator may have chosen for a store.
 static_assert(scheduler::IdRange::kFirst >= IdSource::kStoresMax);
@@ -36,8 +36,7 @@ raftstore::Extensions GroupExtensions() {
 }  // namespace
 
 SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServerOptions& options)
-    : cluster_id_(config.cluster.id),
-      config_(GroupConfigOf(config)),
+    : config_(GroupConfigOf(config)),
       group_(config_, {.stores_are_fixed = false,
                        .serves_raw_requests = options.serves_raw_requests,
                        .has_transactions = options.has_transactions,
@@ -47,6 +46,7 @@ SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServ
 
 absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
   TKV_RETURN_IF_ERROR(group_.Open(server, metrics));
+  cluster_id_ = group_.cluster_id() & kClusterNumberBits;
   const auto addresses = [this] { return group_.Addresses(); };
   changes_.emplace(group_.store(), group_.engines(), addresses);
   server.handlers().change_region = [this](const kvrpcpb::ChangeRegionRequest& request) {
@@ -62,12 +62,7 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
                                         .views = group_.store().views(),
                                         .clock = SystemClock(),
                                         .actor = *actor_});
-  service_ = MakeSchedulerService(*scheduler_, runner_);
-  etcd_keys_.emplace(group_.storage(), runner_);
-  etcd_members_.emplace(*scheduler_, runner_);
-  server.AddService(*service_);
-  server.AddService(*etcd_keys_);
-  server.AddService(*etcd_members_);
+  InstallScheduler(server, *scheduler_, group_.storage(), runner_);
   scheduler_->Start();
   dashboard_.emplace(config_.cluster.store_id, *scheduler_, *actor_, SystemClock());
   dashboard_->Start();

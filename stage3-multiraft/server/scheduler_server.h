@@ -8,7 +8,6 @@
 #include <optional>
 #include <vector>
 
-#include <grpcpp/impl/service_type.h>
 #include <asio/awaitable.hpp>
 #include <nlohmann/json_fwd.hpp>
 
@@ -23,7 +22,6 @@
 #include "stage3-multiraft/scheduler/service/scheduler.h"
 #include "stage3-multiraft/server/call_runner.h"
 #include "stage3-multiraft/server/dashboard/dashboard.h"
-#include "stage3-multiraft/server/etcd_services.h"
 #include "stage3-multiraft/server/region_changes.h"
 
 namespace tinykv {
@@ -57,16 +55,13 @@ class SchedulerServer : public StageParts {
   // `actor` is *actor_, which is already null while the actor's last tasks run.
   void Greet(Executor& actor);
 
-  const uint64_t cluster_id_;
+  uint64_t cluster_id_ = 0;  // constant after Begin()
   const ServerConfig config_;
   StoreServer group_;
   std::unique_ptr<Executor> actor_;
   CallRunner runner_;
   std::optional<RegionChanges> changes_;
   std::optional<scheduler::Scheduler> scheduler_;
-  std::unique_ptr<grpc::Service> service_;
-  std::optional<EtcdKeys> etcd_keys_;
-  std::optional<EtcdMembers> etcd_members_;
   std::optional<Dashboard> dashboard_;
   std::unique_ptr<Metrics::Registration> collector_;
 };

@@ -1,7 +1,9 @@
 #include "stage3-multiraft/server/scheduler_service.h"
 
-#include "proto/schedulerpb.grpc.pb.h"
+#include <utility>
+
 #include "stage3-multiraft/scheduler/service/cluster_calls.h"
+#include "stage3-multiraft/scheduler/service/etcd_calls.h"
 #include "stage3-multiraft/scheduler/service/region_calls.h"
 #include "stage3-multiraft/scheduler/service/store_calls.h"
 #include "stage3-multiraft/server/bidi_stream.h"
@@ -9,129 +11,73 @@
 namespace tinykv {
 namespace {
 
-// SchedulerService passes each request to the function with the same name.
-//
-// Thread-safety: safe.
-class SchedulerService final : public schedulerpb::Scheduler::CallbackService {
- public:
-  SchedulerService(scheduler::Scheduler& scheduler, CallRunner& runner)
-      : scheduler_(scheduler), runner_(runner) {}
+std::string PathOf(const char* method) { return Concat("/schedulerpb.Scheduler/", method); }
 
-  using Context = grpc::CallbackServerContext;
-  using Reactor = grpc::ServerUnaryReactor;
-  using TsoStream = BidiStream<schedulerpb::TsoRequest, schedulerpb::TsoResponse>;
-  using HeartbeatStream = BidiStream<scheduler::RegionReport, scheduler::Order>;
+// Returns an rpc that only the leading scheduler answers.
+template <typename Request, typename Response>
+Rpc::Unary AtLeader(scheduler::Scheduler& scheduler, CallRunner& runner,
+                    scheduler::Answer<Response> (*call)(scheduler::Leadership&, const Request&)) {
+  return runner.Unary<Request, Response>(
+      [&scheduler, call](const Request& request) { return scheduler.Serve(call, request); });
+}
 
-  Reactor* GetMembers(Context* context, const schedulerpb::GetMembersRequest* request,
-                      schedulerpb::GetMembersResponse* response) override {
-    return runner_.Run(context, scheduler_.GetMembers(*request), response);
-  }
-  Reactor* Bootstrap(Context* context, const schedulerpb::BootstrapRequest* request,
-                     schedulerpb::BootstrapResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::Bootstrap, *request), response);
-  }
-  Reactor* IsBootstrapped(Context* context, const schedulerpb::IsBootstrappedRequest* request,
-                          schedulerpb::IsBootstrappedResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::IsBootstrapped, *request), response);
-  }
-  Reactor* AllocID(Context* context, const schedulerpb::AllocIDRequest* request,
-                   schedulerpb::AllocIDResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::AllocID, *request), response);
-  }
-  Reactor* PutStore(Context* context, const schedulerpb::PutStoreRequest* request,
-                    schedulerpb::PutStoreResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::PutStore, *request), response);
-  }
-  Reactor* GetStore(Context* context, const schedulerpb::GetStoreRequest* request,
-                    schedulerpb::GetStoreResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetStore, *request), response);
-  }
-  Reactor* GetAllStores(Context* context, const schedulerpb::GetAllStoresRequest* request,
-                        schedulerpb::GetAllStoresResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetAllStores, *request), response);
-  }
-  Reactor* GetRegion(Context* context, const schedulerpb::GetRegionRequest* request,
-                     schedulerpb::GetRegionResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetRegion, *request), response);
-  }
-  Reactor* GetPrevRegion(Context* context, const schedulerpb::GetRegionRequest* request,
-                         schedulerpb::GetRegionResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetPrevRegion, *request), response);
-  }
-  Reactor* GetRegionByID(Context* context, const schedulerpb::GetRegionByIDRequest* request,
-                         schedulerpb::GetRegionResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetRegionByID, *request), response);
-  }
-  Reactor* ScanRegions(Context* context, const schedulerpb::ScanRegionsRequest* request,
-                       schedulerpb::ScanRegionsResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::ScanRegions, *request), response);
-  }
-  Reactor* StoreHeartbeat(Context* context, const schedulerpb::StoreHeartbeatRequest* request,
-                          schedulerpb::StoreHeartbeatResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::StoreHeartbeat, *request), response);
-  }
-  Reactor* AskSplit(Context* context, const schedulerpb::AskSplitRequest* request,
-                    schedulerpb::AskSplitResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::AskSplit, *request), response);
-  }
-  Reactor* GetClusterConfig(Context* context, const schedulerpb::GetClusterConfigRequest* request,
-                            schedulerpb::GetClusterConfigResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetClusterConfig, *request), response);
-  }
-  Reactor* PutClusterConfig(Context* context, const schedulerpb::PutClusterConfigRequest* request,
-                            schedulerpb::PutClusterConfigResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::PutClusterConfig, *request), response);
-  }
-  Reactor* GetGCSafePoint(Context* context, const schedulerpb::GetGCSafePointRequest* request,
-                          schedulerpb::GetGCSafePointResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetGCSafePoint, *request), response);
-  }
-  Reactor* UpdateGCSafePoint(Context* context, const schedulerpb::UpdateGCSafePointRequest* request,
-                             schedulerpb::UpdateGCSafePointResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::UpdateGCSafePoint, *request), response);
-  }
-  Reactor* ScatterRegion(Context* context, const schedulerpb::ScatterRegionRequest* request,
-                         schedulerpb::ScatterRegionResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::ScatterRegion, *request), response);
-  }
-  Reactor* GetOperator(Context* context, const schedulerpb::GetOperatorRequest* request,
-                       schedulerpb::GetOperatorResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetOperator, *request), response);
-  }
-  Reactor* GetAllOperators(Context* context, const schedulerpb::GetAllOperatorsRequest* request,
-                           schedulerpb::GetAllOperatorsResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::GetAllOperators, *request), response);
-  }
-  Reactor* SetStoreState(Context* context, const schedulerpb::SetStoreStateRequest* request,
-                         schedulerpb::SetStoreStateResponse* response) override {
-    return runner_.Run(context, scheduler_.Serve(scheduler::SetStoreState, *request), response);
-  }
+void AddLeaderCalls(Server& server, scheduler::Scheduler& scheduler, CallRunner& runner) {
+  const auto add = [&](const char* name, Role role, auto call) {
+    server.AddRpc({PathOf(name), role, AtLeader(scheduler, runner, call)});
+  };
+  using enum Role;
+  add("IsBootstrapped", kRead, scheduler::IsBootstrapped);
+  add("GetStore", kRead, scheduler::GetStore);
+  add("GetAllStores", kRead, scheduler::GetAllStores);
+  add("GetRegion", kRead, scheduler::GetRegion);
+  add("GetPrevRegion", kRead, scheduler::GetPrevRegion);
+  add("GetRegionByID", kRead, scheduler::GetRegionByID);
+  add("ScanRegions", kRead, scheduler::ScanRegions);
+  add("GetClusterConfig", kRead, scheduler::GetClusterConfig);
+  add("GetGCSafePoint", kRead, scheduler::GetGCSafePoint);
+  add("GetOperator", kRead, scheduler::GetOperator);
+  add("GetAllOperators", kRead, scheduler::GetAllOperators);
+  add("PutClusterConfig", kAdmin, scheduler::PutClusterConfig);
+  add("UpdateGCSafePoint", kAdmin, scheduler::UpdateGCSafePoint);
+  add("ScatterRegion", kAdmin, scheduler::ScatterRegion);
+  add("SetStoreState", kAdmin, scheduler::SetStoreState);
+  add("Bootstrap", kStore, scheduler::Bootstrap);
+  add("AllocID", kStore, scheduler::AllocID);
+  add("PutStore", kStore, scheduler::PutStore);
+  add("StoreHeartbeat", kStore, scheduler::StoreHeartbeat);
+  add("AskSplit", kStore, scheduler::AskSplit);
+}
 
+void AddStreams(Server& server, scheduler::Scheduler& scheduler, CallRunner& runner) {
   // Timestamps do not wait for the scheduler's actor.
-  grpc::ServerBidiReactor<schedulerpb::TsoRequest, schedulerpb::TsoResponse>* Tso(
-      Context*) override {
-    return new TsoStream(runner_, InlineExecutor(), [this](const schedulerpb::TsoRequest& request) {
-      return scheduler_.Tso(request);
-    });
-  }
-  grpc::ServerBidiReactor<scheduler::RegionReport, scheduler::Order>* RegionHeartbeat(
-      Context*) override {
-    return new HeartbeatStream(runner_, runner_.actor(),
-                               [this](const scheduler::RegionReport& report) {
-                                 return scheduler_.Serve(scheduler::RegionHeartbeat, report);
-                               });
-  }
-
- private:
-  scheduler::Scheduler& scheduler_;
-  CallRunner& runner_;
-};
+  const Rpc::Stream timestamps = [&] {
+    return new BidiStream<schedulerpb::TsoRequest, schedulerpb::TsoResponse>(
+        runner, InlineExecutor(), [&](const auto& request) { return scheduler.Tso(request); });
+  };
+  server.AddRpc({PathOf("Tso"), Role::kRead, timestamps});
+  const Rpc::Stream reports = [&] {
+    return new BidiStream<scheduler::RegionReport, scheduler::Order>(
+        runner, runner.actor(),
+        [&](const auto& report) { return scheduler.Serve(scheduler::RegionHeartbeat, report); });
+  };
+  server.AddRpc({PathOf("RegionHeartbeat"), Role::kStore, reports});
+}
 
 }  // namespace
 
-std::unique_ptr<grpc::Service> MakeSchedulerService(scheduler::Scheduler& scheduler,
-                                                    CallRunner& runner) {
-  return std::make_unique<SchedulerService>(scheduler, runner);
+void InstallScheduler(Server& server, scheduler::Scheduler& scheduler, Storage& records,
+                      CallRunner& runner) {
+  AddLeaderCalls(server, scheduler, runner);
+  AddStreams(server, scheduler, runner);
+  server.AddRpc({PathOf("GetMembers"), Role::kRead,
+                 runner.Unary<schedulerpb::GetMembersRequest, schedulerpb::GetMembersResponse>(
+                     [&](const auto& request) { return scheduler.GetMembers(request); })});
+  server.AddRpc({"/etcdserverpb.KV/Range", Role::kRead,
+                 runner.Unary<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>(
+                     [&](const auto& request) { return scheduler::Range(records, request); })});
+  server.AddRpc({"/etcdserverpb.Cluster/MemberList", Role::kRead,
+                 runner.Unary<etcdserverpb::MemberListRequest, etcdserverpb::MemberListResponse>(
+                     [&](const auto&) { return scheduler::MemberList(scheduler); })});
 }
 
 }  // namespace tinykv

@@ -1,17 +1,16 @@
 // This header serves a scheduler over gRPC.
 #pragma once
 
-#include <memory>
-
-#include <grpcpp/impl/service_type.h>
-
+#include "common/server/server.h"
+#include "common/storage/storage.h"
 #include "stage3-multiraft/scheduler/service/scheduler.h"
 #include "stage3-multiraft/server/call_runner.h"
 
 namespace tinykv {
 
-// Returns the service schedulerpb.Scheduler. Both arguments must outlive the service.
-std::unique_ptr<grpc::Service> MakeSchedulerService(scheduler::Scheduler& scheduler,
-                                                    CallRunner& runner);
+// Adds the service schedulerpb.Scheduler, and the part of etcd's API that TinySQL needs. `records`
+// is the storage of the scheduler. All other arguments must outlive `server`.
+void InstallScheduler(Server& server, scheduler::Scheduler& scheduler, Storage& records,
+                      CallRunner& runner);
 
 }  // namespace tinykv

@@ -11,7 +11,7 @@ namespace {
 
 absl::StatusOr<std::unique_ptr<StageParts>> Open(const ServerConfig& config, Server& server,
                                                  Metrics& metrics) {
-  TKV_ASSIGN_OR_RETURN(auto scheduler, RegionServer::ConnectScheduler(config));
+  TKV_ASSIGN_OR_RETURN(auto scheduler, RegionServer::ConnectScheduler(config, server));
   auto store = std::make_unique<RegionServer>(config, std::move(scheduler), RegionServerOptions());
   TKV_RETURN_IF_ERROR(store->Start(server, metrics));
   return store;

@@ -23,9 +23,9 @@ class CheckCtl : public TinyKvCtl {
       servers_[store] = std::make_unique<StoreProcess>(
           std::vector<std::string>{"--data", DataOf(store), "--listen", addresses_[store - 1],
                                    "--status-listen", Local(FreePort()), "--cluster.store-id",
-                                   Concat(store), "--cluster.stores", stores, "--cluster.new",
-                                   "true", "--engine.zstd-level", "0", "--engine.block-cache-bytes",
-                                   "0"},
+                                   Concat(store), "--cluster.stores", stores, "--cluster.id", "1",
+                                   "--cluster.new", "true", "--engine.zstd-level", "0",
+                                   "--engine.block-cache-bytes", "0"},
           Path(Concat("errors-", store)));
     }
     ASSERT_TRUE(Succeeds({"cluster"}));

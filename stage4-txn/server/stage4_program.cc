@@ -14,6 +14,7 @@
 #include "stage4-txn/coprocessor/coprocessor.h"
 #include "stage4-txn/server/garbage_collector.h"
 #include "stage4-txn/server/raw_access.h"
+#include "stage4-txn/server/resolve_for_reader.h"
 #include "stage4-txn/server/split_key.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
@@ -32,8 +33,9 @@ class TxnParts {
                                                         Storage& storage, Server& server,
                                                         txn::TimestampSource new_timestamp) {
     // The store is a client of its own cluster. It needs this to delete old versions.
-    TKV_ASSIGN_OR_RETURN(auto database,
-                         Database::Open({.address = AddressOf(config), .deadline = kDeadline}));
+    TKV_ASSIGN_OR_RETURN(auto database, Database::Open({.address = AddressOf(config),
+                                                        .credentials = server.credentials(),
+                                                        .deadline = kDeadline}));
     return std::make_unique<TxnParts>(config, storage, server, std::move(database),
                                       std::move(new_timestamp));
   }
@@ -54,6 +56,9 @@ class TxnParts {
     txn::InstallTxn(server, handlers_);
     server.handlers().coprocessor = [this](const coprocessor::Request& request) {
       return coprocessor_.Handle(request);
+    };
+    server.handlers().kv_resolve_lock_for_reader = [this, &storage](const auto& request) {
+      return ResolveForReader(storage, *database_, request);
     };
     RefuseRawWrites(server);
   }
@@ -83,6 +88,7 @@ class ClusterStore final : public RegionServer {
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(Start(server, metrics));
     TKV_ASSIGN_OR_RETURN(timestamps_, TimestampClient::Open({.address = config.cluster.scheduler,
+                                                             .credentials = server.credentials(),
                                                              .deadline = kTimestampTimeout,
                                                              .clock = &SystemClock(),
                                                              .executor = timers_.get()}));
@@ -142,7 +148,7 @@ absl::StatusOr<std::unique_ptr<StageParts>> Open(const ServerConfig& config, Ser
   if (config.cluster.scheduler.empty()) {
     return Begin(std::make_unique<Standalone>(config), config, server, metrics);
   }
-  TKV_ASSIGN_OR_RETURN(auto scheduler, RegionServer::ConnectScheduler(config));
+  TKV_ASSIGN_OR_RETURN(auto scheduler, RegionServer::ConnectScheduler(config, server));
   return Begin(std::make_unique<ClusterStore>(config, std::move(scheduler)), config, server,
                metrics);
 }

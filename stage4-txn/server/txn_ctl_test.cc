@@ -1,15 +1,21 @@
 // These tests run the commands of tinykv-ctl for transactions, with a real server.
 #include <chrono>
 #include <cstdint>
+#include <future>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
+
+#include <grpcpp/generic/generic_stub.h>
 
 #include "common/base/text_test_util.h"
 #include "common/client/connection.h"
 #include "common/client/ctl/tinykv_ctl_test_util.h"
+#include "common/security/access_policy.h"
 #include "common/storage/timestamp.h"
+#include "common/transport/wire_bytes.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
 
 namespace tinykv::ctl {
@@ -100,8 +106,11 @@ TEST_F(TxnCtl, RunsASession) {
 // LockingClient sends the requests of transactions one by one, and never ends them by itself.
 class LockingClient {
  public:
-  explicit LockingClient(const std::string& address)
-      : connection_(*Connection::Open({.address = address, .deadline = std::chrono::minutes(1)})) {}
+  explicit LockingClient(const std::string& address,
+                         std::shared_ptr<const Credentials> credentials = {})
+      : connection_(*Connection::Open({.address = address,
+                                       .credentials = std::move(credentials),
+                                       .deadline = std::chrono::minutes(1)})) {}
 
   // Locks some keys. The first one is the primary key.
   void Lock(uint64_t start, uint64_t ttl_ms, const std::vector<std::string>& keys) {
@@ -124,6 +133,12 @@ class LockingClient {
     request.set_start_version(start);
     request.add_keys(key);
     EXPECT_FALSE(connection_->Call(&Connection::Rpcs::KvBatchRollback, request)->has_error());
+  }
+  void Resolve(uint64_t start, uint64_t commit) {
+    kvrpcpb::ResolveLockRequest claim;
+    claim.set_start_version(start);
+    claim.set_commit_version(commit);
+    EXPECT_TRUE(connection_->Call(&Connection::Rpcs::KvResolveLock, claim).ok());
   }
 
  private:
@@ -168,6 +183,110 @@ TEST_F(TxnCtl, CannotWriteRawKeys) {
   EXPECT_TRUE(Contains(put.err, "this cluster stores transactions")) << put.err;
   EXPECT_EQ(Command({"raw", "delete", "k"}).exit, 2);
   EXPECT_EQ(Command({"put", "k", "1", "--cf", "write"}).exit, 2);
+}
+
+// Roles runs a server without TLS that has a user for each role. The user has the name of the role.
+class Roles : public TinyKvCtl {
+ protected:
+  Result As(const std::string& user, std::vector<std::string> words) {
+    words.insert(words.begin(),
+                 {"--address", address_, "--deadline", "60s", "--token-file", TokenFile(user)});
+    return Run(std::move(words));
+  }
+
+  std::shared_ptr<const Credentials> CredentialsOf(const std::string& user) const {
+    return *Credentials::Load({}, TokenFile(user));
+  }
+
+  // Returns the first user whom the server allows to call `method`. The requests are malformed, so
+  // that they have no effect.
+  std::string LowestUserFor(const std::string& method) const {
+    for (const std::string user : {"stranger", "read", "write", "admin", "store"}) {
+      grpc::GenericStub stub(
+          Credentials::MakeChannel(CredentialsOf(user).get(), address_, grpc::ChannelArguments()));
+      grpc::ClientContext context;
+      const grpc::ByteBuffer request = ToByteBuffer("\xff");
+      grpc::ByteBuffer response;
+      std::promise<absl::Status> done;
+      stub.UnaryCall(&context, method, grpc::StubOptions(), &request, &response,
+                     [&](const grpc::Status& status) { done.set_value(FromGrpc(status)); });
+      const absl::Status status = done.get_future().get();
+      if (!absl::IsUnauthenticated(status) && !absl::IsPermissionDenied(status)) return user;
+    }
+    return "none";
+  }
+
+  std::string TokenFile(const std::string& user) const {
+    if (!PosixFileSystem().Exists(Path(user))) WriteFile(Path(user), kTokenStart + user);
+    return Path(user);
+  }
+  std::string UsersFile() const {
+    std::string text;
+    for (const std::string user : {"read", "write", "admin"}) {
+      text += Concat(user, " ", user, " ", HashOfToken(kTokenStart + user), "\n");
+    }
+    WriteFile(Path("users"), text);
+    return Path("users");
+  }
+
+  static constexpr char kTokenStart[] = "the-long-token-of-";
+  const std::string address_ = Local(FreePort());
+  StoreProcess server_{
+      {"--data", Path("data"), "--listen", address_, "--status-listen", Local(FreePort()),
+       "--cluster.store-id", "1", "--cluster.stores", "1=" + address_, "--cluster.new",
+       "--security.users-file", UsersFile(), "--security.secret-file", TokenFile("store")},
+      Path("errors")};
+};
+
+TEST_F(Roles, DecideWhichCommandsWork) {
+  EXPECT_EQ(As("write", {"put", "k", "1"}).exit, 0);
+  EXPECT_EQ(As("read", {"get", "k"}).out, "1\n");
+  EXPECT_TRUE(Contains(As("stranger", {"get", "k"}).err, "no user has this token"));
+  const std::string refusal = As("read", {"put", "k", "2"}).err;
+  EXPECT_TRUE(Contains(refusal, "needs the role write, but user \"read\" has the role read"));
+  EXPECT_TRUE(Contains(As("write", {"backup", "monday"}).err, "needs the role admin"));
+  EXPECT_EQ(As("admin", {"backup", "monday"}).exit, 0);
+}
+
+// This test asks for all methods in the proto files, so a new one cannot be open by accident.
+TEST_F(Roles, AreNeededForEveryMethod) {
+  ASSERT_EQ(As("read", {"get", "k"}).exit, 1);  // Wait for the server.
+  std::map<std::string, std::set<std::string>> methods;
+  for (const char* name : {"tinykvpb.TinyKv", "schedulerpb.Scheduler"}) {
+    const auto* service =
+        google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
+    for (int i = 0; i < service->method_count(); ++i) {
+      const std::string& method = service->method(i)->name();
+      methods[LowestUserFor(Concat("/", name, "/", method))].insert(method);
+    }
+  }
+  using Names = std::set<std::string>;
+  EXPECT_EQ(methods["stranger"], Names());
+  EXPECT_EQ(methods["none"], Names());
+  EXPECT_EQ(methods["write"], Names({"RawPut", "RawDelete", "KvPrewrite", "KvCommit",
+                                     "KvBatchRollback", "KvTxnHeartBeat"}));
+  EXPECT_EQ(methods["admin"], Names({"Backup", "ChangeRegion", "Check", "KvGC", "PutClusterConfig",
+                                     "ScatterRegion", "SetStoreState", "UpdateGCSafePoint"}));
+  EXPECT_EQ(methods["store"],
+            Names({"Raft", "RaftBatches", "Snapshot", "AllocID", "AskSplit", "Bootstrap",
+                   "PutStore", "RegionHeartbeat", "StoreHeartbeat"}));
+}
+
+TEST_F(Roles, LetAReaderResolveLocksButNotDecideTheirEnd) {
+  const Json put = ParseJsonLines(As("write", {"--json", "put", "k", "1"}).out).at(0);
+  const uint64_t start = std::stoull(put["committed"].get<std::string>()) - (1000 << kLogicalBits);
+  LockingClient writer(address_, CredentialsOf("write"));
+  writer.Lock(start, 1, {"primary-1", "committed"});
+  writer.Commit(start, start + 1, "primary-1");
+  writer.Lock(start + 2, 1, {"primary-2", "failed"});
+  writer.Lock(start + 4, 1, {"primary-3", "left"});
+  writer.Commit(start + 4, start + 5, "primary-3");
+
+  LockingClient liar(address_, CredentialsOf("read"));
+  liar.Resolve(start, 0);
+  liar.Resolve(start + 2, start + 3);
+  EXPECT_EQ(As("read", {"scan"}).out, "committed\t\nk\t1\nleft\t\nprimary-1\t\nprimary-3\t\n");
+  EXPECT_EQ(As("read", {"locks"}).out, "no locks\n");
 }
 
 }  // namespace

@@ -11,6 +11,7 @@ import json
 import os
 import signal
 import socket
+import ssl
 import sys
 
 NAME = os.path.basename(sys.argv[0])
@@ -134,7 +135,13 @@ def main():
 
     bind(settings["--status-listen"]).close()  # Prints the error message if the port is in use.
     host, port = settings["--status-listen"].rsplit(":", 1)
-    http.server.HTTPServer((host, int(port)), Handler).serve_forever()
+    page = http.server.HTTPServer((host, int(port)), Handler)
+    if "--security.ca" in settings:
+        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=settings["--security.ca"])
+        tls.load_cert_chain(settings["--security.certificate"], settings["--security.key"])
+        tls.verify_mode = ssl.CERT_REQUIRED
+        page.socket = tls.wrap_socket(page.socket, server_side=True)
+    page.serve_forever()
     clients.close()
 
 

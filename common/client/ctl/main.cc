@@ -52,7 +52,8 @@ constexpr char kFooter[] =
     "parent, or else 127.0.0.1:20160. For a cluster, the address of one running store is enough,\n"
     "because that names the others. If a store does not answer, the next address is tried.\n"
     "The commands store, operator, scheduler and tso ask the scheduler. Stores know where it is,\n"
-    "but its own address works, too.\n"
+    "but its own address works, too. In a cluster of ./tinykv up --tls, the user is admin unless\n"
+    "you name other files.\n"
     "\n"
     "The commands get, put, delete, scan, load and dump use transactions if the cluster stores\n"
     "them, and raw requests otherwise.\n"
@@ -82,6 +83,8 @@ struct GlobalOptions {
   std::optional<std::string> address;
   double deadline_seconds = 5;
   bool json = false;
+  TlsFiles tls;
+  std::string token_file;
 };
 
 void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
@@ -97,6 +100,15 @@ void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
                  "Time limit for a call with its retries, such as 500ms, 5s or 1m [5s]")
       ->transform(with_unit)
       ->type_name("TIME");
+  const auto add_file = [&](const char* flag, const char* variable, std::string& path,
+                            const char* help) {
+    app.add_option(flag, path, help)->type_name("FILE")->envname(variable);
+  };
+  add_file("--tls-ca", "TINYKV_TLS_CA", options.tls.ca, "Use TLS, and trust this authority");
+  add_file("--tls-certificate", "TINYKV_TLS_CERTIFICATE", options.tls.certificate,
+           "Show this certificate to the servers");
+  add_file("--tls-key", "TINYKV_TLS_KEY", options.tls.key, "The private key of the certificate");
+  add_file("--token-file", "TINYKV_TOKEN_FILE", options.token_file, "Send the token in this file");
   app.add_flag("--json", options.json, "Print one JSON object per line, also for errors");
 }
 
@@ -126,32 +138,45 @@ absl::StatusOr<std::optional<std::string>> AddressesIn(const std::string& path,
   return addresses;
 }
 
-// Returns the addresses in .tinykv/cluster.json, which ./tinykv up writes. Looks for this file in
-// `folder` and its parents. Returns nullopt if there is no such file, or no address in it.
-// Errors: kDataLoss if the file does not have the format of ./tinykv up; those of ReadFile().
-absl::StatusOr<std::optional<std::string>> AddressesOfRunningCluster(const std::string& folder) {
-  std::filesystem::path place = folder;
-  while (true) {
-    const std::string path = place / ".tinykv" / "cluster.json";
-    const auto text = ReadFile(PosixFileSystem(), path);
-    if (text.ok()) return AddressesIn(path, *text);
-    if (!absl::IsNotFound(text.status())) return text.status();
-    if (!place.has_relative_path()) return std::nullopt;
-    place = place.parent_path();
+// Returns the folder .tinykv in which ./tinykv up has written cluster.json. Looks for it in the
+// current folder and its parents.
+std::optional<std::filesystem::path> FolderOfRunningCluster() {
+  std::error_code error;  // The current folder may have been deleted.
+  for (std::filesystem::path place = std::filesystem::current_path(error); !error;
+       place = place.parent_path()) {
+    if (PosixFileSystem().Exists(place / ".tinykv" / "cluster.json")) return place / ".tinykv";
+    if (!place.has_relative_path()) break;
   }
+  return std::nullopt;
 }
 
-// Returns the addresses of the stores to use.
-absl::StatusOr<std::string> AddressOf(const GlobalOptions& options) {
-  if (options.address) return *options.address;
-  std::error_code error;
-  const std::string folder = std::filesystem::current_path(error);
-  if (error) return ClientOptions().address;  // The current folder was deleted.
-  TKV_ASSIGN_OR_RETURN(const auto running, AddressesOfRunningCluster(folder));
-  return running.value_or(ClientOptions().address);
+// Fills in the address and the files for TLS of the cluster that ./tinykv up has started, if any.
+// Errors: kDataLoss if cluster.json does not have the format of ./tinykv up; those of ReadFile().
+absl::Status UseRunningCluster(GlobalOptions& options) {
+  const auto folder = FolderOfRunningCluster();
+  if (!folder) return absl::OkStatus();
+  const std::string path = *folder / "cluster.json";
+  TKV_ASSIGN_OR_RETURN(const std::string text, ReadFile(PosixFileSystem(), path));
+  TKV_ASSIGN_OR_RETURN(options.address, AddressesIn(path, text));
+  const std::filesystem::path tls = *folder / "tls";
+  if (!options.tls.ca.empty() || !PosixFileSystem().Exists(tls)) return absl::OkStatus();
+  options.tls.ca = tls / "ca.crt";
+  if (options.tls.certificate.empty()) options.tls.certificate = tls / "admin.crt";
+  if (options.tls.key.empty()) options.tls.key = tls / "admin.key";
+  return absl::OkStatus();
 }
 
-ExitCode RunSession(Session& session, const std::string& address) {
+absl::StatusOr<ClientOptions> ClientOptionsOf(GlobalOptions options) {
+  if (!options.address) TKV_RETURN_IF_ERROR(UseRunningCluster(options));
+  TKV_ASSIGN_OR_RETURN(auto credentials, Credentials::Load(options.tls, options.token_file));
+  const std::chrono::duration<double> deadline(options.deadline_seconds);
+  return ClientOptions{.address = options.address.value_or(ClientOptions().address),
+                       .credentials = std::move(credentials),
+                       .deadline = std::chrono::duration_cast<Duration>(deadline),
+                       .seed = std::random_device()()};
+}
+
+ExitCode RunSession(Session& session) {
   if (!isatty(STDIN_FILENO)) {
     session.in = nullptr;
     return RunRepl(session, []() -> std::optional<std::string> {
@@ -160,6 +185,7 @@ ExitCode RunSession(Session& session, const std::string& address) {
       return line;
     });
   }
+  const std::string& address = session.options.address;
   const bool is_cluster = address.find(',') != std::string::npos;
   std::cout << (is_cluster ? "Stores " : "Store ") << address
             << ". Type help for the commands, Ctrl-D to end.\n";
@@ -172,18 +198,15 @@ ExitCode RunSession(Session& session, const std::string& address) {
 }
 
 ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
-  const std::chrono::duration<double> deadline(options.deadline_seconds);
-  const auto address = AddressOf(options);
-  const ClientOptions client_options = {.address = address.ok() ? *address : "",
-                                        .deadline = std::chrono::duration_cast<Duration>(deadline),
-                                        .seed = std::random_device()()};
-  const auto client = address.ok() ? RawClient::Open(client_options) : address.status();
+  const auto client_options = ClientOptionsOf(options);
+  const auto client =
+      client_options.ok() ? RawClient::Open(*client_options) : client_options.status();
   if (!client.ok()) {
     std::cerr << "tinykv-ctl: " << MessageOf(client.status()) << '\n';
     return ExitCode::kError;
   }
   Session session{.client = **client,
-                  .options = client_options,
+                  .options = *client_options,
                   .clock = SystemClock(),
                   .out = std::cout,
                   .err = std::cerr,
@@ -191,7 +214,7 @@ ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
                   .in = &std::cin,
                   .show_progress = isatty(STDERR_FILENO) == 1};
   const ExitCode code =
-      arguments.run != nullptr ? arguments.run(session, arguments) : RunSession(session, *address);
+      arguments.run != nullptr ? arguments.run(session, arguments) : RunSession(session);
   if (!std::cout.flush()) {
     std::cerr << "tinykv-ctl: " << MessageOf(ErrnoStatus("write", "standard output", errno))
               << '\n';

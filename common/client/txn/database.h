@@ -93,6 +93,12 @@ class Database {
   // after `stop` was requested.
   asio::awaitable<absl::Status> CollectGarbage(uint64_t oldest, std::stop_token stop = {});
 
+  // Removes a lock that another transaction has left. Snapshots do this by themselves.
+  // Errors: those of LockResolver::Resolve().
+  asio::awaitable<absl::Status> Resolve(const kvrpcpb::LockInfo& lock) {
+    return services_.resolver.Resolve(lock);
+  }
+
   // Begin() and Commit() are the steps of Run(), for programs that can't pass a body.
   asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Begin();
   // Commits the transaction, which can't be used after this. Never repeats it.

@@ -14,9 +14,17 @@ asio::awaitable<absl::Status> LockResolver::ResolveQuickly(kvrpcpb::LockInfo loc
                           lock.lock_version(), " of this client");
   }
   if (!commit) co_return co_await Resolve(std::move(lock));
+  const absl::Status status = co_await ResolveOne(lock, *commit);
+  // A user who may only read must let the store find out how the transaction has ended.
+  if (absl::IsPermissionDenied(status)) co_return co_await Resolve(std::move(lock));
+  co_return status;
+}
+
+asio::awaitable<absl::Status> LockResolver::ResolveOne(const kvrpcpb::LockInfo& lock,
+                                                       uint64_t commit) {
   // The requests of the transaction itself do the same. The store ignores the second one.
   const KeySpan locked(lock.key());
-  if (*commit == 0) {
+  if (commit == 0) {
     kvrpcpb::BatchRollbackRequest rollback;
     rollback.set_start_version(lock.lock_version());
     rollback.add_keys(lock.key());
@@ -26,7 +34,7 @@ asio::awaitable<absl::Status> LockResolver::ResolveQuickly(kvrpcpb::LockInfo loc
   }
   kvrpcpb::CommitRequest late;
   late.set_start_version(lock.lock_version());
-  late.set_commit_version(*commit);
+  late.set_commit_version(commit);
   late.add_keys(lock.key());
   TKV_CO_ASSIGN_OR_RETURN(const kvrpcpb::CommitResponse answer,
                           co_await cluster_.Call(locked, std::move(late)));

@@ -77,6 +77,8 @@ class LockResolver {
     int single_locks = 0;  // that ResolveQuickly() has resolved
   };
 
+  // Commits or rolls back a single lock. `commit` is the same as in Remember().
+  asio::awaitable<absl::Status> ResolveOne(const kvrpcpb::LockInfo& lock, uint64_t commit);
   // Returns how the transaction has ended if ResolveQuickly() should resolve another single lock.
   std::optional<uint64_t> RecallForOne(uint64_t start);
   bool IsLive(uint64_t start) const;

@@ -106,6 +106,35 @@ class ScheduledTest(RunningTest):
         self.assertEqual(set(flags), set(self.flags("store-1")))
         self.assertIn("up already", self.up(stores=4))
 
+    def test_tls_is_used_by_all_servers_until_down(self) -> None:
+        self.assertIn(f"https://{self.options.status_listen}/", self.up(tls=True))
+        self.add_store()
+        authority = Path(self.flags("store-4")["--security.ca"])
+        self.assertEqual(self.flags("scheduler-1")["--security.ca"], str(authority))
+        self.assertEqual(self.status()[0], 0)
+        self.assertIsNone(server.ask(self.options.status_listen))
+        self.down()
+        self.assertFalse(authority.exists())
+        self.up()
+        with self.assertRaisesRegex(Failure, "up without TLS"):
+            self.up(tls=True)
+
+    def test_each_new_cluster_has_another_id(self) -> None:
+        self.up(schedulers=3, stores=1)
+        first = self.flags("scheduler-1")["--cluster.id"]
+        self.assertEqual(self.flags("scheduler-3")["--cluster.id"], first)
+        self.down()
+        shutil.rmtree(self.data)
+        self.up(stores=1)
+        self.assertNotEqual(self.flags("scheduler-1")["--cluster.id"], first)
+
+    def test_a_store_that_joins_later_gets_the_id_of_the_cluster(self) -> None:
+        self.up(schedulers=0, scheduler_listen=None, stores=1)
+        first = self.flags("store-1")["--cluster.id"]
+        self.down()
+        self.up(schedulers=0, scheduler_listen=None, stores=2)
+        self.assertEqual(self.flags("store-2")["--cluster.id"], first)
+
     def test_add_store_needs_a_running_cluster_with_a_scheduler(self) -> None:
         with self.assertRaisesRegex(Failure, "first run: ./tinykv up"):
             self.add_store()

@@ -78,11 +78,14 @@ class SqlTest(ScratchTest):
         self.assertIn("no such store", caught.exception.details)
 
     def test_wrong_flags_are_refused_before_anything_starts(self) -> None:
-        flags = argparse.Namespace(stage=None, standalone=False, schedulers=None)
+        flags = argparse.Namespace(stage=None, standalone=False, schedulers=None, tls=False)
         with self.assertRaisesRegex(UsageError, "no program"):
             sql.check(self.root / "missing", flags)
         program = self.program("tidb-server", script(""))
         sql.check(program, flags)
+        flags.tls = True
+        with self.assertRaisesRegex(UsageError, "leave out --tls"):
+            sql.check(program, flags)
         flags.stage = 3
         with self.assertRaisesRegex(UsageError, "leave out --stage"):
             sql.check(program, flags)

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from .. import setup
-from ..cluster import group, leader, plans, server
+from ..cluster import group, leader, plans, security, server
 from ..cluster.address import Address
 from ..cluster.server import Plan
 from ..console import Failure, Step
@@ -90,9 +90,13 @@ def measure(
         if "stage3" in peers:
             program = programs.server.with_name(plans.SERVERS[3])
             subjects.append(start_tinykv(program, folder, stack, "stage3", FIXED_REGIONS))
+        if "tls" in peers:
+            protection = security.create(folder / "certificates", stage=2)
+            subjects.append(start_tinykv(programs.server, folder, stack, "tls", protection))
         subjects.append(start_tinykv(programs.server, folder, stack))
         led = [subject.leads() for subject in subjects]
         flags = [word for subject in subjects for word in ("--subject", subject.flag)]
+        flags += ["--certificates", str(folder / "certificates")] if "tls" in peers else []
         status = call([programs.bench, "cluster", *words, *flags])
         for subject, before in zip(subjects, led):
             if status == 0 and subject.leads() != before:
@@ -192,6 +196,7 @@ def store_plan(
         "--data": str(folder / f"store-{number}"),
         "--listen": str(clients[number - 1]),
         "--status-listen": str(status),
+        "--cluster.id": "1",  # graders/bench/timestamp_bench.cc has the same number.
         "--cluster.store-id": str(number),
         "--cluster.stores": ",".join(f"{n}={client}" for n, client in enumerate(clients, 1)),
         **more,

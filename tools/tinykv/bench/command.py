@@ -23,8 +23,8 @@ usage: ./tinykv bench WHAT [--against NAMES] [--json FILE] [FLAGS]
 Builds a benchmark and runs it. WHAT is
   server     raw gets and puts over gRPC, next to an empty call to the same server
   cluster    puts and gets on three stores of stage 2, next to an empty call; with --against
-             etcd,stage3 also next to three servers of etcd and three stores of stage 3; shows
-             the processor time and the bytes written to disk, too
+             etcd,stage3,tls also next to three servers of etcd, three stores of stage 3, and
+             three stores with TLS; shows the processor time and the bytes written to disk, too
   regions    puts to many regions on three stores, next to one region, and puts while regions
              split, get another leader, or move to a fourth store
   txn        transactions on stores of stage 4, next to raw requests to stores of stage 3; with
@@ -35,9 +35,9 @@ Builds a benchmark and runs it. WHAT is
   lsm        reads and writes of the storage engine; with --against rocksdb,leveldb next to
              RocksDB and LevelDB
 
-  --against NAMES  other systems to measure, separated by commas; cluster supports etcd and
-                   stage3, txn supports etcd and postgres, and lsm supports rocksdb and
-                   leveldb; installs them if necessary
+  --against NAMES  other systems to measure, separated by commas; cluster supports etcd,
+                   stage3 and tls, txn supports etcd and postgres, and lsm supports rocksdb
+                   and leveldb; installs them if necessary
   --json FILE      also write the rows to FILE: {"rows": [{"workload": ..., "subject": ...,
                    "ops_per_second": ..., "p50_ms": ..., "p99_ms": ..., ...}]}
 

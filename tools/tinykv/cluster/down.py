@@ -8,7 +8,7 @@ from pathlib import Path
 from ..console import Step, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import server, sql, state
+from . import security, server, sql, state
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -34,4 +34,5 @@ def down(workspace: Workspace) -> int:
                 server.stop(member)
                 step.result("stopped")
         state.remove(workspace)
+        security.remove(workspace)
     return 0

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import secrets
+import tomllib
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
+from ..console import UsageError
 from . import address as addresses
 from .address import Address
 from .server import Plan
@@ -13,6 +16,9 @@ from .server import Plan
 # Servers are sorted by name, so their numbers must have one digit.
 NUMBER_MAX = 9
 STORES_DEFAULT = 3
+
+# This file in the data folder has the number of the cluster. Servers that join later need it.
+CLUSTER_ID_FILE = "cluster-id"
 
 
 @dataclass(frozen=True)
@@ -27,6 +33,7 @@ class Group:
     listen: Address  # of server 1
     status_listen: Address  # of server 1
     port_step: int = 1  # The difference between the ports of two neighbours.
+    protection: dict[str, str] = field(default_factory=dict)  # The flags about security.
 
     def address(self, number: int) -> Address:
         """Returns the address of a server."""
@@ -45,6 +52,7 @@ class Group:
             "--data": str(place),
             "--listen": str(self.address(number)),
             "--status-listen": str(status),
+            **self.protection,
             **more,
         }
         log = self.logs / f"{self.role}-{number}.log"
@@ -59,15 +67,42 @@ class Group:
         """
         known = self.known()
         members = ",".join(f"{n}={self.address(n).reachable}" for n in numbers)
+        cluster_id = self.cluster_id(is_new=not known)
         found = []
         for number in numbers:
             flags = {"--cluster.store-id": str(number), "--cluster.stores": members}
             if not known:
-                flags["--cluster.new"] = "true"
+                flags |= {"--cluster.new": "true", "--cluster.id": cluster_id}
             elif may_join and number not in known:
-                flags["--cluster.join"] = "true"
+                flags |= {"--cluster.join": "true", "--cluster.id": cluster_id}
             found.append(self.plan(number, flags))
         return found
+
+    def cluster_id(self, is_new: bool) -> str:
+        """Returns the number of the cluster: the configured one, or else a random one."""
+        configured = settings(self.config).get("cluster") if self.config else None
+        if isinstance(configured, dict) and configured.get("id"):
+            return str(configured["id"])
+        if is_new:
+            return str(1 + secrets.randbelow(2**53 - 1))  # The servers use the same range.
+        file = self.data / CLUSTER_ID_FILE
+        # Older versions of this script wrote no file, and all their clusters had the number 1.
+        return file.read_text().strip() if file.exists() else "1"
+
+
+def remember_cluster_id(plan: Plan) -> None:
+    """Saves the number of the cluster if the server of `plan` has begun a new one."""
+    flags = pairs(plan.flags)
+    if "--cluster.new" in flags:
+        (Path(flags["--data"]).parent / CLUSTER_ID_FILE).write_text(flags["--cluster.id"] + "\n")
+
+
+def settings(config: Path) -> dict[str, object]:
+    """Returns the top-level keys of a configuration file."""
+    try:
+        return tomllib.loads(config.read_text(encoding="utf-8"))
+    except tomllib.TOMLDecodeError as error:
+        raise UsageError(f"{config}: {error}") from error
 
 
 def nth(first: Address, number: int, flag: str, step: int = 1) -> Address:

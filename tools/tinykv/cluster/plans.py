@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
 from ..console import UsageError
 from ..workspace import Workspace
-from . import address as addresses, scheduled
+from . import address as addresses, scheduled, security
 from .address import Address
-from .group import NUMBER_MAX, STORES_DEFAULT, Group, pairs, words
+from .group import NUMBER_MAX, STORES_DEFAULT, Group, pairs, settings, words
 from .server import Plan, check_config
 from .state import Member
 
@@ -44,6 +43,8 @@ class Options:
     status_listen: Address | None = None
     scheduler_listen: Address | None = None
     config: Path | None = None
+    tls: bool = False
+    insecure: bool = False
 
     @property
     def has_scheduler(self) -> bool:
@@ -83,15 +84,27 @@ def check(options: Options) -> None:
         )
     if options.scheduler_listen is not None and not options.has_scheduler:
         raise UsageError("--scheduler-listen: this cluster has no scheduler")
+    if options.tls and options.insecure:
+        raise UsageError("--tls and --insecure contradict each other; remove one")
     if options.config is not None and not options.config.is_file():
         raise UsageError(f"--config {options.config}: no such file")
 
 
 def all_plans(workspace: Workspace, program: Path, options: Options) -> list[Plan]:
-    """Returns the plans for all servers of the stage."""
+    """Returns the plans for all servers of the stage. REQUIRES: no server runs."""
     if options.stage < 2:
         return [plan(workspace, program, options)]
     return cluster_plans(workspace, program, options)
+
+
+def protect(workspace: Workspace, options: Options) -> dict[str, str]:
+    """Returns the flags about security that all servers get, and creates the files for them."""
+    security.remove(workspace)
+    if not options.tls:
+        return {"--insecure": "true"} if options.insecure else {}
+    given = (options.listen, options.status_listen, options.scheduler_listen)
+    hosts = [address.reachable.host for address in given if address is not None]
+    return security.create(security.folder_of(workspace), options.stage, hosts)
 
 
 def plan(workspace: Workspace, program: Path, options: Options) -> Plan:
@@ -99,7 +112,7 @@ def plan(workspace: Workspace, program: Path, options: Options) -> Plan:
 
     Flags of the user override the configuration file, which overrides our defaults.
     """
-    flags: dict[str, str] = {}
+    flags = protect(workspace, options)
     if options.config:
         flags["--config"] = str(options.config)
     if options.data:
@@ -156,6 +169,7 @@ def store_group(workspace: Workspace, program: Path, options: Options) -> Group:
         options.listen or first_address(configured, "listen", FIRST_STORE_LISTEN_DEFAULT),
         options.status_listen
         or first_address(configured, "status_listen", FIRST_STORE_STATUS_LISTEN_DEFAULT),
+        protection=protect(workspace, options),
     )
 
 
@@ -188,11 +202,3 @@ def revival(program: Path, member: Member) -> Plan:
 def key_of(flag: str) -> str:
     """Returns the configuration key that a flag overrides."""
     return flag.removeprefix("--").replace("-", "_")
-
-
-def settings(config: Path) -> dict[str, object]:
-    """Returns the top-level keys of a configuration file."""
-    try:
-        return tomllib.loads(config.read_text(encoding="utf-8"))
-    except tomllib.TOMLDecodeError as error:
-        raise UsageError(f"{config}: {error}") from error

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import dataclasses
 from pathlib import Path
 
 from ..console import Failure, UsageError
-from . import address as addresses
+from . import address as addresses, security
 from .address import Address
 from .group import NUMBER_MAX, STORES_DEFAULT, Group, nth, pairs
 from .server import Plan
@@ -28,8 +29,13 @@ def scheduler_group(stores: Group, listen: Address | None) -> Group:
     listen = listen or addresses.parse(LISTEN_DEFAULT, "--scheduler-listen")
     status = Address(listen.host, listen.port + STATUS_PORT_OFFSET)
     program = stores.program.with_name(PROGRAM)
-    return Group(
-        "scheduler", program, stores.config, stores.data, stores.logs, listen, status, PORT_STEP
+    return dataclasses.replace(
+        stores,
+        role="scheduler",
+        program=program,
+        listen=listen,
+        status_listen=status,
+        port_step=PORT_STEP,
     )
 
 
@@ -106,6 +112,7 @@ def addition(program: Path, cluster: Cluster) -> Plan:
         Path(first.log).parent,
         nth(addresses.parse(flags["--listen"], "--listen"), to_first, "--listen"),
         nth(addresses.parse(first.status_address, "--status-listen"), to_first, "--status-listen"),
+        protection={flag: value for flag, value in flags.items() if security.is_protection(flag)},
     )
     taken = {*stores.known(), *(member.number for member in cluster.stores)}
     return store_plan(stores, free_number(sorted(taken)), flags["--cluster.scheduler"])

@@ -10,11 +10,12 @@ import subprocess
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass
+from http import HTTPStatus
 from pathlib import Path
 
 from ..console import Failure, warn
 from ..workspace import shown
-from . import address as addresses
+from . import address as addresses, security
 from .address import Address
 from .state import Member, birth
 
@@ -102,14 +103,19 @@ def wait_until_serving(plan: Plan, child: subprocess.Popen, log_begin: int) -> d
     while True:
         if child.poll() is not None:
             raise ended(plan, child, log_begin)
-        answer = ask(plan.status_address)
+        answer = ask(plan.status_address, plan.flags)
+        if answer and answer.get("status") in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
+            raise Failure(
+                f"{plan.name} does not show its status: {answer.get('error')}; give the role read "
+                "to the name in its own certificate, or start it without ./tinykv"
+            )
         if answer and answer.get("pid") == child.pid:
             if answer.get("serving") or was_removed(answer):
                 return answer
         if time.monotonic() > deadline:
             raise Failure(
                 f"{plan.name} did not serve within {START_SECONDS_MAX:.0f} s, according to "
-                f"http://{plan.status_address.reachable}/status; its log: {shown(plan.log)}",
+                f"{status_url(plan.status_address, plan.flags)}status; its log: {shown(plan.log)}",
                 tail(plan.log),
             )
         time.sleep(POLL_SECONDS)
@@ -126,16 +132,31 @@ def ended(plan: Plan, child: subprocess.Popen, log_begin: int) -> Failure:
     return Failure(f"{plan.name}: {words}", words.details) if plan.number else words
 
 
-def ask(where: Address) -> dict | None:
-    """Returns a server's answer to GET /status, or None if there is no valid answer."""
-    return ask_json(where.reachable, "GET", "/status")
+def status_url(where: Address, flags: Sequence[str]) -> str:
+    """Returns the URL of the status page of a server with these flags."""
+    return f"{security.scheme_of(flags)}://{where.reachable}/"
 
 
-def ask_json(where: Address, method: str, path: str, body: str | None = None) -> dict | None:
+def ask(where: Address, flags: Sequence[str] = ()) -> dict | None:
+    """Returns the answer to GET /status of a server with these flags, or None if it is invalid."""
+    return ask_json(where.reachable, "GET", "/status", flags=flags)
+
+
+def ask_json(
+    where: Address, method: str, path: str, body: str | None = None, flags: Sequence[str] = ()
+) -> dict | None:
     """Sends an HTTP request and returns the JSON object of the answer, or None."""
-    connection = http.client.HTTPConnection(where.host.strip("[]"), where.port, timeout=2)
     try:
-        connection.request(method, path, body)
+        tls, headers = security.credentials_of(flags)
+    except OSError:
+        return None
+    host = where.host.strip("[]")
+    if tls is None:
+        connection = http.client.HTTPConnection(host, where.port, timeout=2)
+    else:
+        connection = http.client.HTTPSConnection(host, where.port, timeout=2, context=tls)
+    try:
+        connection.request(method, path, body, headers)
         answer = json.loads(connection.getresponse().read())
         return answer if isinstance(answer, dict) else None
     except (OSError, http.client.HTTPException, ValueError):
@@ -146,7 +167,7 @@ def ask_json(where: Address, method: str, path: str, body: str | None = None) ->
 
 def ask_member(member: Member) -> dict | None:
     """Returns a member's answer to GET /status, or None if another process answers."""
-    answer = ask(addresses.parse(member.status_address, "status address"))
+    answer = ask(addresses.parse(member.status_address, "status address"), member.flags)
     return answer if answer and answer.get("pid") == member.pid else None
 
 

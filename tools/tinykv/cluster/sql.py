@@ -17,7 +17,7 @@ from pathlib import Path
 from ..console import Failure, Step, UsageError, say
 from ..files import write_atomically
 from ..workspace import Workspace, shown
-from . import address as addresses, server, state
+from . import address as addresses, security, server, state
 from .address import Address
 from .plans import TRANSACTIONS
 from .state import Cluster, Member
@@ -48,6 +48,8 @@ def check(program: Path, arguments: argparse.Namespace) -> None:
         raise UsageError(f"--sql {shown(program)}: this is no program; name a TinySQL server")
     if arguments.stage not in (None, TRANSACTIONS) or arguments.standalone:
         raise UsageError("--sql needs a cluster with transactions; leave out --stage and --standalone")
+    if arguments.tls:
+        raise UsageError("--sql: TinySQL cannot use TLS; leave out --tls")
     if arguments.schedulers == 0:
         raise UsageError("--sql needs a scheduler; leave out --schedulers 0")
 
@@ -59,6 +61,8 @@ def start(workspace: Workspace, program: Path) -> None:
         cluster = state.load(workspace)
         if cluster is None or not cluster.schedulers:
             raise Failure("--sql needs a running cluster with a scheduler")
+        if security.scheme_of(cluster.members[0].flags) == "https":
+            raise Failure("--sql: TinySQL cannot use TLS; start the cluster without it")
         if member is None:
             member = spawn(workspace, cluster, program)
             with Step("starting TinySQL") as step:

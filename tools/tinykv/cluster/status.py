@@ -126,13 +126,17 @@ def trouble_text(found: str, report: dict | None) -> str:
     return {"crashed": "has died", "silent": "runs but does not answer"}.get(found, found)
 
 
+def status_page(member: Member) -> str:
+    """Returns the URL of a server's status page."""
+    return server.status_url(addresses.parse(member.status_address, "status address"), member.flags)
+
+
 def print_member(member: Member, found: str, report: dict | None) -> None:
     """Prints one line for a server of a cluster, and the end of its log if it has died."""
     if found == "serving":
-        status_page = addresses.parse(member.status_address, "status address").reachable
         line = (
             f"{member.address}  {leader.role(report) or 'silent':<9} "
-            f"http://{status_page}/  pid {member.pid}"
+            f"{status_page(member)}  pid {member.pid}"
         )
         if "--cluster.scheduler" in member.flags:  # The scheduler has chosen the id of the store.
             say(f"  {member.name:<11}  {line}  id {(report or {}).get('store', {}).get('id')}")
@@ -186,11 +190,10 @@ def describe_all(cluster: Cluster) -> None:
 
 def describe(member: Member) -> None:
     """Prints the addresses and the folders of a single server."""
-    status_page = addresses.parse(member.status_address, "status address").reachable
     say(f"  address      {member.address}")
     say(f"  data         {shown(Path(member.data))}")
     say(f"  log          {shown(Path(member.log))}")
-    say(f"  status page  http://{status_page}/")
+    say(f"  status page  {status_page(member)}")
 
 
 def print_folders(cluster: Cluster) -> None:

@@ -11,9 +11,9 @@ from .. import build
 from ..console import Failure, UsageError, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import address as addresses, plans, scheduled, sql, state
+from . import address as addresses, plans, scheduled, security, sql, state
 from .address import Address
-from .group import STORES_DEFAULT
+from .group import STORES_DEFAULT, remember_cluster_id
 from .plans import Options
 from .start import revive, start
 from .state import Cluster
@@ -33,8 +33,8 @@ status page is two ports above. The addresses of scheduler 2 are ten ports highe
 """
 
 
-def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
-    """Runs ./tinykv up with the flags in `words`."""
+def add_flags(workspace: Workspace, parser: Parser) -> None:
+    """Adds the flags of ./tinykv up to `parser`."""
     parser.epilog = HELP
     flag = parser.add_argument
     newest = plans.newest(workspace)
@@ -86,10 +86,21 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     )
     flag("--config", metavar="FILE", help="a configuration file in TOML")
     flag(
+        "--tls",
+        action="store_true",
+        help="use mutual TLS and three users, with a temporary authority (see docs/security.md)",
+    )
+    flag("--insecure", action="store_true", help="allow addresses beyond loopback without TLS")
+    flag(
         "--sql",
         metavar="PROGRAM",
         help="also start this TinySQL server, for MySQL clients (see docs/sql.md)",
     )
+
+
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv up with the flags in `words`."""
+    add_flags(workspace, parser)
     arguments = parser.parse(words)
     if not arguments.add_store:
         program = None if arguments.sql is None else Path(os.path.abspath(arguments.sql))
@@ -124,6 +135,8 @@ def options_of(workspace: Workspace, arguments: argparse.Namespace) -> Options:
         status_listen=address(arguments.status_listen, "--status-listen"),
         scheduler_listen=address(arguments.scheduler_listen, "--scheduler-listen"),
         config=path(arguments.config),
+        tls=arguments.tls,
+        insecure=arguments.insecure,
     )
 
 
@@ -158,9 +171,9 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
                 warn(f"the server of stage {cluster.stage} had died; starting it again")
                 state.remove(workspace)
             program = program or built(workspace, options.stage, options.has_scheduler)
-            cluster = start(
-                workspace, Cluster(options.stage, []), plans.all_plans(workspace, program, options)
-            )
+            wanted = plans.all_plans(workspace, program, options)
+            cluster = start(workspace, Cluster(options.stage, []), wanted)
+            remember_cluster_id(wanted[0])
     say(f"stage {options.stage} is up")
     describe_all(cluster)
     suggest(workspace, cluster)
@@ -217,6 +230,8 @@ def check_same(cluster: Cluster, options: Options) -> None:
                 "first run: ./tinykv down"
             )
     first = cluster.stores[0]
+    if options.tls and security.scheme_of(first.flags) != "https":
+        raise Failure(f"stage {cluster.stage} is up without TLS; first run: ./tinykv down")
     data = str(Path(first.data).parent) if cluster.stage >= 2 else first.data
     asked = {
         "--data": (options.data, data),
@@ -246,9 +261,12 @@ def already_up(cluster: Cluster) -> int:
 def suggest(workspace: Workspace, cluster: Cluster) -> None:
     """Prints some commands that the user can paste."""
     client = shown(workspace.program("release", "tinykv-ctl"))
+    tls = security.folder_of(workspace)
     if not client_finds(workspace):
         reachable = [addresses.parse(m.address, "address").reachable for m in cluster.stores]
         client += f" --address {','.join(str(where) for where in reachable)}"
+        if tls.exists():
+            client += f" --tls-ca {shown(tls / 'ca.crt')} {as_user(tls, 'admin')}"
     say("try")
     say(f"  {client} put hello world")
     say(f"  {client} get hello")
@@ -256,7 +274,14 @@ def suggest(workspace: Workspace, cluster: Cluster) -> None:
     if cluster.schedulers:
         say(f"  {client} store list")
         say("  ./tinykv up --add-store")
+    if tls.exists() and client_finds(workspace):
+        say(f"  {client} {as_user(tls, 'reader')} put hello world    # is refused")
     say("stop it with ./tinykv down")
+
+
+def as_user(tls: Path, user: str) -> str:
+    """Returns the flags with which tinykv-ctl shows the certificate of a user."""
+    return f"--tls-certificate {shown(tls / f'{user}.crt')} --tls-key {shown(tls / f'{user}.key')}"
 
 
 def client_finds(workspace: Workspace) -> bool:

@@ -71,7 +71,11 @@ class Plans:
         """Returns the flags of a server that knows its group. `members` has the hosts of all."""
         host = members[number]
         places = [f"{n}={self.network.seen_from(host, other)}" for n, other in members.items()]
-        return {"--cluster.store-id": str(number), "--cluster.stores": ",".join(places)}
+        return {
+            "--cluster.id": "1",  # graders/soak/timestamp_probe.h has the same number.
+            "--cluster.store-id": str(number),
+            "--cluster.stores": ",".join(places),
+        }
 
     def _plan(
         self, role: str, number: int, host: int, program: Path, place: Path, flags: dict[str, str]
@@ -87,6 +91,7 @@ class Plans:
             "--raft.disk-reserve": str(disk.RESERVE_BYTES),
             "--txn.keep-versions": f"{KEEP_VERSIONS_SECONDS}s",
             "--shutdown-patience": "5s",
+            "--insecure": "true",  # The network exists only on this machine.
             **flags,
         }
         log = self.logs / f"{role}-{number}.log"

@@ -1,0 +1,143 @@
+#include "common/security/guard.h"
+
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+#include <grpcpp/security/auth_context.h>
+#include <grpcpp/security/server_credentials.h>
+#include <grpcpp/server_context.h>
+
+#include "common/base/log.h"
+#include "common/base/status.h"
+#include "common/env/file_system.h"
+
+namespace tinykv {
+namespace {
+
+// Parses names that are separated by commas.
+AccessPolicy::Names ParseNames(const std::string& text) {
+  AccessPolicy::Names names;
+  std::istringstream list(text);
+  for (std::string name; std::getline(list >> std::ws, name, ',');) {
+    name.erase(name.find_last_not_of(' ') + 1);
+    if (!name.empty()) names.insert(name);
+  }
+  return names;
+}
+
+Caller CallerOf(const grpc::CallbackServerContext& call, bool has_tls) {
+  Caller caller;
+  const auto field = call.client_metadata().find(kTokenField);
+  if (field != call.client_metadata().end() && field->second.starts_with(kTokenPrefix)) {
+    const grpc::string_ref token = field->second.substr(std::string_view(kTokenPrefix).size());
+    caller.token.assign(token.data(), token.size());
+  }
+  if (!has_tls) return caller;
+  const std::shared_ptr<const grpc::AuthContext> peer = call.auth_context();
+  for (const char* property : {GRPC_X509_CN_PROPERTY_NAME, GRPC_PEER_DNS_PROPERTY_NAME}) {
+    for (const grpc::string_ref& name : peer->FindPropertyValues(property)) {
+      caller.names.emplace_back(name.data(), name.size());
+    }
+  }
+  return caller;
+}
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<Guard>> Guard::Open(const ServerConfig::Security& settings) {
+  auto guard = std::make_shared<Guard>();
+  guard->settings_ = settings;
+  AccessPolicy::Options options = {.store_names = ParseNames(settings.store_names),
+                                   .client_names = ParseNames(settings.client_names)};
+  if (!settings.secret_file.empty()) {
+    auto secret = ReadToken(settings.secret_file);
+    if (!secret.ok()) return Annotate(secret.status(), "security.secret_file");
+    options.secret = *std::move(secret);
+  }
+  {
+    MutexLock lock(guard->mutex_);
+    guard->policy_ = std::make_shared<AccessPolicy>(std::move(options));
+  }
+  TKV_RETURN_IF_ERROR(guard->ReadTls());
+  TKV_RETURN_IF_ERROR(guard->ReadUsers());
+  guard->role_of_everyone_ = guard->policy()->RoleOfEveryone();
+  TKV_ASSIGN_OR_RETURN(guard->own_credentials_,
+                       Credentials::Load(guard->TlsPaths(), settings.secret_file));
+  return guard;
+}
+
+absl::Status Guard::Check(const grpc::CallbackServerContext& call, Role needed) const {
+  if (needed <= role_of_everyone_) return absl::OkStatus();
+  return Check(CallerOf(call, !settings_.ca.empty()), needed);
+}
+
+absl::Status Guard::Check(const Caller& caller, Role needed) const {
+  return needed <= role_of_everyone_ ? absl::OkStatus() : policy()->Check(caller, needed);
+}
+
+bool Guard::Reload() {
+  const std::optional<TlsFiles> before = tls();
+  absl::Status problem = ReadTls();
+  problem.Update(ReadUsers());
+  MutexLock lock(mutex_);
+  if (!problem.ok() && problem != problem_) {
+    log::Warning("a changed file of [security] is invalid", {{"error", problem}});
+  }
+  problem_ = problem;
+  if (tls_ != before) log::Info("uses new certificates");
+  return tls_ != before;
+}
+
+absl::Status Guard::problem() const {
+  MutexLock lock(mutex_);
+  return problem_;
+}
+
+std::optional<TlsFiles> Guard::tls() const {
+  MutexLock lock(mutex_);
+  return tls_;
+}
+
+std::shared_ptr<grpc::ServerCredentials> Guard::MakeServerCredentials() const {
+  if (settings_.ca.empty()) return grpc::InsecureServerCredentials();
+  grpc::experimental::TlsServerCredentialsOptions options(
+      std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
+          settings_.key, settings_.certificate, settings_.ca, kReloadSeconds));
+  options.watch_root_certs();
+  options.watch_identity_key_cert_pairs();
+  options.set_cert_request_type(requires_certificates()
+                                    ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
+                                    : GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY);
+  return grpc::experimental::TlsServerCredentials(options);
+}
+
+std::shared_ptr<const AccessPolicy> Guard::policy() const {
+  MutexLock lock(mutex_);
+  return policy_;
+}
+
+absl::Status Guard::ReadTls() {
+  if (settings_.ca.empty()) return absl::OkStatus();
+  auto contents = ReadTlsFiles(TlsPaths());
+  if (!contents.ok()) return Annotate(contents.status(), "[security]");
+  MutexLock lock(mutex_);
+  tls_ = *std::move(contents);
+  return absl::OkStatus();
+}
+
+absl::Status Guard::ReadUsers() {
+  if (settings_.users_file.empty()) return absl::OkStatus();
+  auto text = ReadFile(PosixFileSystem(), settings_.users_file);
+  if (!text.ok()) return Annotate(text.status(), "security.users_file");
+  if (*text == users_text_) return absl::OkStatus();
+  auto next = std::make_shared<AccessPolicy>(*policy());
+  TKV_RETURN_IF_ERROR(Annotate(next->SetUsers(*text), settings_.users_file));
+  if (users_text_) log::Info("uses new users", {{"file", settings_.users_file}});
+  users_text_ = *std::move(text);
+  MutexLock lock(mutex_);
+  policy_ = std::move(next);
+  return absl::OkStatus();
+}
+
+}  // namespace tinykv

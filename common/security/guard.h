@@ -1,0 +1,70 @@
+// Guard applies the settings of [security] to a server. It has the certificates for all ports, and
+// checks the role of each caller.
+//
+// Thread-safety: safe. Only one thread may call Reload().
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "common/base/mutex.h"
+#include "common/config/server_config.h"
+#include "common/security/access_policy.h"
+#include "common/security/credentials.h"
+#include "common/security/key_files.h"
+
+namespace grpc {
+class CallbackServerContext;
+class ServerCredentials;
+}  // namespace grpc
+
+namespace tinykv {
+
+class Guard {
+ public:
+  // Creates a guard without TLS that admits every caller.
+  Guard() = default;
+
+  // Reads the files that `settings` names. Errors: those of the files, naming the setting.
+  static absl::StatusOr<std::shared_ptr<Guard>> Open(const ServerConfig::Security& settings);
+
+  // Returns OK if the caller has the role `needed`. Errors: those of AccessPolicy::Check().
+  absl::Status Check(const grpc::CallbackServerContext& call, Role needed) const;
+  absl::Status Check(const Caller& caller, Role needed) const;
+
+  // Reads the users and the files for TLS again. If a file is invalid, it keeps the last valid
+  // content, and problem() says why. Returns whether tls() has changed.
+  bool Reload();
+  absl::Status problem() const;
+
+  // Returns the contents of the files for TLS, or nothing if the server does not use TLS.
+  std::optional<TlsFiles> tls() const;
+  bool requires_certificates() const { return settings_.require_client_certificate; }
+
+  // Returns the credentials for a gRPC port of this server.
+  std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials() const;
+  // Returns the credentials with which this server calls other servers. They may be null.
+  const std::shared_ptr<const Credentials>& own_credentials() const { return own_credentials_; }
+
+ private:
+  TlsFiles TlsPaths() const { return {settings_.ca, settings_.certificate, settings_.key}; }
+  std::shared_ptr<const AccessPolicy> policy() const;
+  absl::Status ReadTls();
+  absl::Status ReadUsers();
+
+  // These members are constant after Open().
+  ServerConfig::Security settings_;
+  std::shared_ptr<const Credentials> own_credentials_;
+  Role role_of_everyone_ = Role::kStore;
+
+  std::optional<std::string> users_text_;  // what the policy was made from
+  mutable Mutex mutex_;
+  std::shared_ptr<const AccessPolicy> policy_ ABSL_GUARDED_BY(mutex_);
+  std::optional<TlsFiles> tls_ ABSL_GUARDED_BY(mutex_);
+  absl::Status problem_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace tinykv

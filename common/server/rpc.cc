@@ -1,0 +1,185 @@
+#include "common/server/rpc.h"
+
+#include <deque>
+#include <map>
+#include <utility>
+
+#include <google/protobuf/message.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
+#include <grpcpp/impl/codegen/server_callback_handlers.h>
+#include <grpcpp/impl/service_type.h>
+#include <grpcpp/server_context.h>
+
+#include "common/base/check.h"
+#include "common/base/status.h"
+#include "common/security/guard.h"
+#include "common/storage/region_error.h"
+#include "common/transport/wire_bytes.h"
+
+namespace tinykv {
+namespace {
+
+using Bytes = grpc::ByteBuffer;
+using CallContext = grpc::CallbackServerContext;
+using MessageTraits = grpc::SerializationTraits<google::protobuf::Message>;
+
+// Refused is a stream that the server refuses immediately. It deletes itself when gRPC has finished
+// with it.
+template <typename Reactor>
+class Refused final : public Reactor {
+ public:
+  explicit Refused(const absl::Status& status) { this->Finish(ToGrpc(status)); }
+  void OnDone() override { delete this; }
+};
+
+// RpcService is a service that consists of Rpcs. It registers them in the same way as the code that
+// gRPC generates.
+class RpcService final : public grpc::Service, private grpc::MessageAllocator<Bytes, Bytes> {
+ public:
+  explicit RpcService(CallRules& rules) : rules_(rules) {}
+
+  void Add(Rpc added) {
+    const Rpc& rpc = rpcs_.emplace_back(std::move(added));
+    std::visit([&](const auto& serve) { Register(rpc, serve); }, rpc.serve);
+  }
+
+ private:
+  using Method = grpc::internal::RpcMethod;
+
+  void Register(const Rpc& rpc, const Rpc::Unary& serve) {
+    auto handler = std::make_unique<grpc::internal::CallbackUnaryHandler<Bytes, Bytes>>(
+        [&](CallContext* context, const Bytes*, Bytes*) {
+          auto& call = *static_cast<UnaryCall*>(context->GetRpcAllocatorState());
+          grpc::ServerUnaryReactor* const reactor = call.Begin(*context);
+          if (const absl::Status admitted = call.CheckRole(rpc.role); admitted.ok()) {
+            serve(call);
+          } else {
+            call.Finish(admitted);
+          }
+          return reactor;
+        });
+    handler->SetMessageAllocator(this);
+    AddHandler(rpc, Method::NORMAL_RPC, std::move(handler));
+  }
+
+  void Register(const Rpc& rpc, const Rpc::Upload& serve) {
+    using Reactor = grpc::ServerReadReactor<Bytes>;
+    const auto open = [&, this](CallContext* context, Bytes* response) -> Reactor* {
+      *response = ToByteBuffer("");
+      const absl::Status admitted = rules_.guard.Check(*context, rpc.role);
+      const absl::StatusOr<Reactor*> stream = admitted.ok() ? serve(*context) : admitted;
+      return stream.ok() ? *stream : new Refused<Reactor>(stream.status());
+    };
+    AddHandler(
+        rpc, Method::CLIENT_STREAMING,
+        std::make_unique<grpc::internal::CallbackClientStreamingHandler<Bytes, Bytes>>(open));
+  }
+
+  void Register(const Rpc& rpc, const Rpc::Stream& serve) {
+    const auto open = [&, this](CallContext* context) -> Rpc::StreamReactor* {
+      const absl::Status admitted = rules_.guard.Check(*context, rpc.role);
+      return admitted.ok() ? serve() : new Refused<Rpc::StreamReactor>(admitted);
+    };
+    AddHandler(rpc, Method::BIDI_STREAMING,
+               std::make_unique<grpc::internal::CallbackBidiHandler<Bytes, Bytes>>(open));
+  }
+
+  void AddHandler(const Rpc& rpc, Method::RpcType type,
+                  std::unique_ptr<grpc::internal::MethodHandler> handler) {
+    AddMethod(new grpc::internal::RpcServiceMethod(rpc.path.c_str(), type, nullptr));
+    MarkMethodRawCallback(static_cast<int>(rpcs_.size() - 1), handler.release());
+  }
+
+  grpc::MessageHolder<Bytes, Bytes>* AllocateMessages() override { return new UnaryCall(rules_); }
+
+  CallRules& rules_;
+  std::deque<Rpc> rpcs_;  // Their addresses must not change.
+};
+
+}  // namespace
+
+UnaryCall::UnaryCall(CallRules& rules) : rules_(rules) {
+  set_request(&request_bytes_);
+  set_response(&response_bytes_);
+}
+
+grpc::ServerUnaryReactor* UnaryCall::Begin(grpc::CallbackServerContext& context) {
+  context_ = &context;
+  reactor_ = context.DefaultReactor();
+  return reactor_;
+}
+
+absl::Status UnaryCall::CheckRole(Role role) const { return rules_.guard.Check(*context_, role); }
+
+absl::Status UnaryCall::Parse(google::protobuf::Message& request) {
+  const bool is_small = request_bytes_.Length() <= MemoryBudget::kSmallBytes;
+  TKV_RETURN_IF_ERROR(ParseMessage(request_bytes_, request));
+  // A request with many short fields needs much more memory than its bytes.
+  if (is_small || rules_.requests.Reserve(request.SpaceUsedLong(), nullptr, request_memory_)) {
+    return absl::OkStatus();
+  }
+  return ServerIsBusy("other requests use up the memory");
+}
+
+absl::Status UnaryCall::ReserveFor(const google::protobuf::Message& response) {
+  if (rules_.responses.Reserve(response.ByteSizeLong(), context_->c_call(), response_memory_)) {
+    return absl::OkStatus();
+  }
+  return ServerIsBusy("the responses to other requests use up the memory");
+}
+
+void UnaryCall::SetResponse(const google::protobuf::Message& response) {
+  SerializeMessage(response, response_bytes_);
+}
+
+void UnaryCall::Finish(const absl::Status& status) {
+  request_bytes_.Clear();
+  request_memory_.Release();
+  reactor_->Finish(status.ok() ? grpc::Status::OK : ToGrpc(WithoutPaths(status)));
+}
+
+std::string UnaryCall::WithoutPaths(std::string text) const {
+  constexpr std::string_view kReplacement = "DATA";
+  const std::string& path = rules_.data_directory;
+  if (path.empty()) return text;
+  for (size_t at = text.find(path); at != std::string::npos;
+       at = text.find(path, at + kReplacement.size())) {
+    text.replace(at, path.size(), kReplacement);
+  }
+  return text;
+}
+
+absl::Status UnaryCall::WithoutPaths(const absl::Status& status) const {
+  std::optional<errorpb::Error> error = RegionErrorOf(status);
+  if (!error) return WithMessage(status, WithoutPaths(std::string(MessageOf(status))));
+  error->set_message(WithoutPaths(error->message()));
+  if (error->has_server_is_busy()) {
+    error->mutable_server_is_busy()->set_reason(WithoutPaths(error->server_is_busy().reason()));
+  }
+  return RegionErrorStatus(*error);
+}
+
+absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message) {
+  if (bytes.Valid() && MessageTraits::Deserialize(&bytes, &message).ok()) return absl::OkStatus();
+  return InvalidArgument("the request is not a valid ", message.GetTypeName());
+}
+
+void SerializeMessage(const google::protobuf::Message& message, grpc::ByteBuffer& bytes) {
+  bool is_owner = false;
+  TKV_CHECK(MessageTraits::Serialize(message, &bytes, &is_owner).ok());
+}
+
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(std::vector<Rpc> rpcs, CallRules& rules) {
+  std::map<std::string, std::unique_ptr<RpcService>> by_name;
+  for (Rpc& rpc : rpcs) {
+    auto& service = by_name[rpc.path.substr(0, rpc.path.rfind('/'))];
+    if (service == nullptr) service = std::make_unique<RpcService>(rules);
+    service->Add(std::move(rpc));
+  }
+  std::vector<std::unique_ptr<grpc::Service>> services;
+  services.reserve(by_name.size());
+  for (auto& [name, service] : by_name) services.push_back(std::move(service));
+  return services;
+}
+
+}  // namespace tinykv

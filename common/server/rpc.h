@@ -1,0 +1,105 @@
+// An Rpc is one method of a gRPC service, with the role that its callers need.
+//
+// The server gets all messages as bytes, and parses them itself. So it can check the role and the
+// size first, and can say what is wrong with a malformed request.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include <grpcpp/support/byte_buffer.h>
+#include <grpcpp/support/message_allocator.h>
+#include <grpcpp/support/server_callback.h>
+
+#include "absl/status/status.h"
+#include "common/security/role.h"
+#include "common/server/memory_budget.h"
+#include "common/transport/stream_handlers.h"
+
+namespace google::protobuf {
+class Message;
+}
+namespace grpc {
+class Service;
+}
+
+namespace tinykv {
+
+class Guard;
+
+// CallRules is what all calls to one server share.
+struct CallRules {
+  const Guard& guard;
+  MemoryBudget requests;       // of the handlers that are running
+  MemoryBudget responses;      // that are being sent
+  std::string data_directory;  // Clients do not see this path in errors. It may be empty.
+};
+
+// UnaryCall is a call with one request and one response. It exists until the client has received
+// the response.
+//
+// Thread-safety: none.
+class UnaryCall final : public grpc::MessageHolder<grpc::ByteBuffer, grpc::ByteBuffer> {
+ public:
+  explicit UnaryCall(CallRules& rules);
+
+  // Connects the call to gRPC, before all other methods. Returns its reactor.
+  grpc::ServerUnaryReactor* Begin(grpc::CallbackServerContext& context);
+
+  // Returns OK if the caller has `role`. Errors: those of Guard::Check().
+  absl::Status CheckRole(Role role) const;
+
+  // Parses the request. Errors: kInvalidArgument if it is malformed; "server is busy" if the
+  // running requests use up the memory.
+  absl::Status Parse(google::protobuf::Message& request);
+
+  // Reserves memory for a response that may be large. Errors: "server is busy".
+  absl::Status ReserveFor(const google::protobuf::Message& response);
+  void SetResponse(const google::protobuf::Message& response);
+
+  // Ends the call, and sends the response if `status` is OK. After this, the call may be gone.
+  void Finish(const absl::Status& status);
+
+  // Return their argument without the path of the data directory.
+  std::string WithoutPaths(std::string text) const;
+  absl::Status WithoutPaths(const absl::Status& status) const;
+
+  void Release() override { delete this; }
+
+ private:
+  CallRules& rules_;
+  grpc::CallbackServerContext* context_ = nullptr;
+  grpc::ServerUnaryReactor* reactor_ = nullptr;
+  grpc::ByteBuffer request_bytes_;
+  grpc::ByteBuffer response_bytes_;
+  MemoryBudget::Reservation request_memory_;
+  MemoryBudget::Reservation response_memory_;
+};
+
+struct Rpc {
+  // Unary must call UnaryCall::Finish() once, on any thread.
+  using Unary = std::function<void(UnaryCall& call)>;
+  // Upload serves a stream of requests, which has an empty answer.
+  using Upload = StreamHandlers::Handler;
+  // Stream serves a stream in both directions. It returns a new reactor, which deletes itself.
+  using StreamReactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
+  using Stream = std::function<StreamReactor*()>;
+
+  std::string path;  // for example "/tinykvpb.TinyKv/RawGet"
+  Role role;
+  std::variant<Unary, Upload, Stream> serve;
+};
+
+// Parses `bytes`, which are empty afterwards. Errors: kInvalidArgument, naming the type.
+absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message);
+// Serializes `message` into the empty buffer `bytes`.
+void SerializeMessage(const google::protobuf::Message& message, grpc::ByteBuffer& bytes);
+
+// Returns the services that `rpcs` belong to. They refuse callers that lack the role of an rpc.
+// `rules` must outlive them.
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(std::vector<Rpc> rpcs, CallRules& rules);
+
+}  // namespace tinykv
