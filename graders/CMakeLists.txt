@@ -31,6 +31,9 @@ endif()
 if(TINYKV_WITH_GRPC)
   add_subdirectory(bench)   # load generators and comparisons
 endif()
+if(TINYKV_WITH_GRPC AND NOT EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
+  add_subdirectory(fuzz)    # the fuzzers of ./tinykv fuzz, and a test with their inputs
+endif()
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
   add_subdirectory(soak)    # the load of ./tinykv soak, which checks all answers
 endif()

@@ -81,15 +81,18 @@ tinykv_test(stage3_raftstore_test
   DEPENDS stage3_raftstore stage3_scheduler sim
   LABELS stage3)
 
+# stage3_region_changes handles the rpc ChangeRegion.
+tinykv_library(stage3_region_changes
+  SOURCES server/id_source.cc server/region_changes.cc
+  DEPENDS stage3_raftstore common_server)
+
 # stage3-server is the server program.
 tinykv_library(stage3_program
   SOURCES
-    server/id_source.cc
-    server/region_changes.cc
     server/region_server.cc
     server/sampled_storage.cc
     server/stage3_program.cc
-  DEPENDS stage3_raftstore stage2_program common_client)
+  DEPENDS stage3_region_changes stage2_program common_client)
 tinykv_test(region_changes_test
   SOURCES server/region_changes_test.cc
   DEPENDS stage3_program stage3_scheduler sim

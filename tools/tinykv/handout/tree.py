@@ -28,15 +28,18 @@ REFERENCE_ONLY = (
     "README.md",  # Students get graders/handout/README.md instead.
     "docs/development.md",
     "docs/instructor.md",
+    "graders/fuzz/",
     "graders/handout/",
     "graders/mutants/",
     "graders/self/",
     "tools/tinykv/copies.py",
+    "tools/tinykv/fuzz.py",
     "tools/tinykv/handout/",
     "tools/tinykv/mutants/",
     "tools/tests/handout/",
     "tools/tests/mutants/",
     "tools/tests/test_copies.py",
+    "tools/tests/test_fuzz.py",
 )
 
 # In a hand-out, the files of this folder are in the root, or at a place in PLACES.

@@ -1,0 +1,58 @@
+# Generate the messages of fuzz_inputs.proto, in the same way as proto/CMakeLists.txt.
+set(gen ${CMAKE_CURRENT_BINARY_DIR}/gen)
+file(MAKE_DIRECTORY ${gen}/proto)
+tinykv_generate(fuzz_inputs pb -I ${PROJECT_SOURCE_DIR}/proto --cpp_out=${gen}/proto)
+add_custom_target(fuzz_headers DEPENDS ${generated})
+add_dependencies(generated_headers fuzz_headers)
+add_library(fuzz_inputs STATIC ${generated})
+add_dependencies(fuzz_inputs fuzz_headers)
+target_include_directories(fuzz_inputs SYSTEM PUBLIC ${gen})
+target_link_libraries(fuzz_inputs PUBLIC tinykv_proto)
+
+# Each fuzzer links only the code that it tests, because libFuzzer reads all coverage counters after each input.
+tinykv_library(fuzz_files SOURCES engine_files.cc memory_files.cc DEPENDS fuzz_inputs lsm_format)
+tinykv_library(fuzz_engine SOURCES log_fuzzer.cc manifest_fuzzer.cc table_fuzzer.cc DEPENDS fuzz_files lsm sim)
+tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_server)
+tinykv_library(fuzz_raft SOURCES raft_fuzzer.cc DEPENDS fuzz_inputs stage2_raft_wire stage3_raft)
+tinykv_library(fuzz_requests
+  SOURCES client_handlers.cc requests_fuzzer.cc
+  DEPENDS fuzz_inputs model_storage stage1_raw stage4_coprocessor)
+tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs model_storage stage3_scheduler_service)
+tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage3_region_changes)
+set(libraries fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_scheduler fuzz_store)
+
+tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS ${libraries} LABELS fuzz)
+target_compile_definitions(fuzz_corpus_test PRIVATE TINYKV_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
+if(NOT TINYKV_FUZZ)
+  # Only the test uses this code then, and it compiles faster without optimization.
+  foreach(library fuzz_files fuzz_inputs ${libraries})
+    target_compile_options(${library} PRIVATE -O0)
+  endforeach()
+endif()
+
+tinykv_library(fuzz_mutator SOURCES mutator.cc DEPENDS common_base tinykv_proto)
+set_target_properties(fuzz_mutator PROPERTIES EXCLUDE_FROM_ALL ON)
+if(TINYKV_FUZZ)
+  # The mutator runs for each input, and is not the code under test.
+  set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/fuzz_mutator_0.cc PROPERTIES COMPILE_OPTIONS
+    "-O2;-fno-sanitize=all;-fno-sanitize-coverage=inline-8bit-counters,pc-table")
+endif()
+
+# tinykv_fuzzer(Name LIBRARY) creates the program name-fuzzer. Only the preset fuzz can link it. In the other presets,
+# the target tells clang-tidy how to read main.cc.
+function(tinykv_fuzzer name library)
+  string(TOLOWER ${name}-fuzzer program)
+  tinykv_program(${program} SOURCES main.cc DEPENDS fuzz_mutator ${library})
+  target_compile_definitions(${program} PRIVATE TINYKV_FUZZER=${name}Fuzzer)
+  target_link_options(${program} PRIVATE -fsanitize=fuzzer)
+  set_target_properties(${program} PROPERTIES EXCLUDE_FROM_ALL ON)
+endfunction()
+
+tinykv_fuzzer(Config fuzz_config)
+tinykv_fuzzer(Log fuzz_engine)
+tinykv_fuzzer(Manifest fuzz_engine)
+tinykv_fuzzer(Raft fuzz_raft)
+tinykv_fuzzer(Requests fuzz_requests)
+tinykv_fuzzer(Scheduler fuzz_scheduler)
+tinykv_fuzzer(Store fuzz_store)
+tinykv_fuzzer(Table fuzz_engine)
