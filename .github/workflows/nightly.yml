@@ -1,5 +1,5 @@
 # Searches for rare bugs: runs the simulations and property tests with seeds that no run has used
-# before, and a long soak test. A failure prints the command that repeats it.
+# before, the fuzzers, and a long soak test. A failure prints the command that repeats it.
 name: nightly
 
 on:
@@ -23,6 +23,7 @@ jobs:
           - {name: simulations with asan, command: grade --preset asan --seed-base "$SEED" --json report.json}
           - {name: properties, command: test}
           - {name: engine with asan, command: test --preset asan --label lsm, scale: 2}
+          - {name: fuzzers, command: fuzz --seconds 60}
           - {name: soak, command: soak --minutes 60 --seed "$SEED" --json report.json}
           - {name: soak with raw keys, command: soak --stage 3 --minutes 60 --seed "$SEED" --json report.json}
     env:
@@ -49,4 +50,6 @@ jobs:
             build/*/Testing/Temporary/LastTest.log
             build/traces
             .tinykv/soak
+            .tinykv/fuzz/*.log
+            .tinykv/fuzz/*-*
           if-no-files-found: ignore

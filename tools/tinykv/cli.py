@@ -50,6 +50,7 @@ COMMANDS = {
         "soak": Command(
             "soak.command", "inject faults into a loaded cluster, and check every answer"
         ),
+        "fuzz": Command("fuzz", "search for invalid inputs that crash TinyKV"),
     },
     "Prepare the machine": {
         "setup": Command("setup", "install missing packages (the other commands do this too)"),
@@ -61,7 +62,7 @@ COMMANDS = {
 }
 
 # These commands are missing in a hand-out.
-REFERENCE_ONLY = {"handout", "mutants"}
+REFERENCE_ONLY = {"fuzz", "handout", "mutants"}
 
 
 def main(words: Sequence[str]) -> int:

@@ -50,6 +50,13 @@ LINT = {
     "clang-format-16": "formatting",
 }
 
+# Only `./tinykv fuzz` needs these.
+FUZZ = {
+    "clang-16": "the compiler of the fuzzers",
+    "libclang-rt-16-dev": "libFuzzer and clang's sanitizers",
+    "llvm-16": "finds the source lines of a crash",
+}
+
 # Only `./tinykv bench cluster --against etcd` and `./tinykv bench txn --against etcd` need these.
 ETCD = {
     "etcd-server": "etcd, for comparison",
