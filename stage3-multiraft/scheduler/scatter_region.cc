@@ -16,7 +16,7 @@ std::vector<StoreId> ChooseRandomStores(const RegionReport& region, const StoreT
 
   std::vector<StoreId> chosen;
   RegionReport scattered;  // the region with a peer on each chosen store
-  while (scattered.region().peers_size() < region.region().peers_size()) {
+  while (!candidates.empty() && scattered.region().peers_size() < region.region().peers_size()) {
     const auto closeness = [&](StoreId store) {
       return Closeness(stores.Get(store), scattered, /*except=*/0, stores);
     };

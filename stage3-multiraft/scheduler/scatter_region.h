@@ -14,6 +14,7 @@ namespace tinykv::scheduler {
 // Returns one store for each peer of the region. The first one should lead the region. The stores
 // are random, but as far from each other as possible. They depend only on the id of the region and
 // on the stores that can take it, so a request that is repeated usually has no further effect.
+// Returns fewer stores if there are not enough, for example because a peer is on an unknown store.
 std::vector<StoreId> ChooseRandomStores(const RegionReport& region, const StoreTable& stores);
 
 // Returns the next operator that brings the peers of the region to the stores `chosen`. Returns

@@ -61,7 +61,11 @@ absl::StatusOr<std::optional<Order>> SchedulerCore::OnRegionReport(RegionReport 
 absl::Status SchedulerCore::Scatter(RegionId region) {
   const RegionReport* known = regions_.Find(region);
   if (known == nullptr) return NotFound("region ", region, " has not reported yet; try again");
-  scattered_[region] = ChooseRandomStores(*known, stores_);
+  std::vector<StoreId> chosen = ChooseRandomStores(*known, stores_);
+  if (std::ssize(chosen) < known->region().peers_size()) {
+    return FailedPrecondition("region ", region, " has more peers than there are stores for them");
+  }
+  scattered_[region] = std::move(chosen);
   return absl::OkStatus();
 }
 

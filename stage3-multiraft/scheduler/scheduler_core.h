@@ -58,7 +58,7 @@ class SchedulerCore {
   absl::StatusOr<std::optional<Order>> OnRegionReport(RegionReport report, Duration now);
 
   // Moves the peers of a region to random stores, after its next reports (scatter_region.h).
-  // Errors: kNotFound if the region has not reported yet.
+  // Errors: kNotFound if the region has not reported; kFailedPrecondition for too few stores.
   absl::Status Scatter(RegionId region);
 
   struct Running {

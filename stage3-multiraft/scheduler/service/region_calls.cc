@@ -113,8 +113,9 @@ Answer<schedulerpb::ScatterRegionResponse> ScatterRegion(
     Leadership& leadership, const schedulerpb::ScatterRegionRequest& request) {
   const absl::Status status = leadership.core().Scatter(request.region_id());
   if (!status.ok()) {
-    co_return Refusal<schedulerpb::ScatterRegionResponse>(schedulerpb::REGION_NOT_FOUND,
-                                                          std::string(MessageOf(status)));
+    const auto type =
+        absl::IsNotFound(status) ? schedulerpb::REGION_NOT_FOUND : schedulerpb::UNKNOWN;
+    co_return Refusal<schedulerpb::ScatterRegionResponse>(type, std::string(MessageOf(status)));
   }
   co_return schedulerpb::ScatterRegionResponse();
 }
