@@ -10,8 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/status.h"
 #include "common/storage/column_family.h"
-#include "lsm/format/internal_key.h"
-#include "lsm/table/table.h"
+#include "lsm/db/ingest_job.h"
 #include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv::raftstore {
@@ -76,20 +75,9 @@ uint64_t TotalBytes(const raft_serverpb::RaftSnapshotData& data) {
 // stop the store, or change other regions.
 absl::Status CheckTable(FileSystem& file_system, const std::string& path,
                         const metapb::Region& region) {
-  TKV_ASSIGN_OR_RETURN(auto file, file_system.Open(path));
-  TKV_ASSIGN_OR_RETURN(const auto table, lsm::Table::Open(std::move(file), path, /*file_number=*/0,
-                                                          /*cache=*/nullptr));
-  const auto iterator = table->NewIterator(/*fill_cache=*/false);
-  for (const auto seek : {&lsm::Iterator::SeekToFirst, &lsm::Iterator::SeekToLast}) {
-    (*iterator.*seek)();
-    TKV_RETURN_IF_ERROR(iterator->status());
-    lsm::ParsedInternalKey key;
-    if (!iterator->Valid() || !lsm::ParseInternalKey(iterator->key(), &key) ||
-        !Contains(region, key.user_key)) {
-      return InvalidArgument("a file of a snapshot has keys that are not in ", NameOf(region.id()));
-    }
-  }
-  return absl::OkStatus();
+  TKV_ASSIGN_OR_RETURN(const lsm::CheckedFile table, lsm::CheckFile(file_system, {.path = path}));
+  if (Contains(region, table.smallest) && Contains(region, table.largest)) return absl::OkStatus();
+  return InvalidArgument("a file of a snapshot has keys that are not in ", NameOf(region.id()));
 }
 
 // A store removes its snapshots when it starts, so those that it sends need not survive a crash.
