@@ -123,7 +123,7 @@ void Store::OnRepair(Peer& peer, Incoming incoming) {
 void Store::OnStranger(Incoming incoming) {
   const auto found = tombstones_.find(incoming.region);
   const metapb::Region* tombstone = found == tombstones_.end() ? nullptr : &found->second;
-  if (incoming.is_tombstone) return;
+  if (incoming.is_tombstone || incoming.to.id() == raft::kNone) return;
   if (incoming.asking) {
     // Pass the question on to the peer that reported the removal of this store's peer.
     const uint64_t known = incoming.known.region_epoch().conf_ver();
@@ -191,6 +191,7 @@ absl::Status Store::Begin(Birth birth) {
       return absl::OkStatus();
     }
   }
+  if (birth.self.id() == raft::kNone) return DataLoss(NameOf(region), " has no peers");
   const Engines engines = environment_.engines;
   TKV_ASSIGN_OR_RETURN(LoadedPeer loaded, has_data ? LoadPeer(engines, region)
                                                    : LoadPeerWithoutData(engines, birth.region));
