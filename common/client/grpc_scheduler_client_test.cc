@@ -69,6 +69,19 @@ TEST_F(SchedulerClientTest, LearnsNewMembers) {
   EXPECT_TRUE(id.ok()) << id.status();
 }
 
+TEST_F(SchedulerClientTest, AsksAnotherMemberAfterItsLeaderHasFailed) {
+  ToyScheduler scheduler(4);
+  scheduler.Announce(2);  // Like stores, the last two know the members, but are none.
+  const auto connection = *SchedulerConnection::Open(
+      {.address = Concat(scheduler.address(2), ",", scheduler.address(3))});
+  const auto leader = Wait(connection->FindLeader());
+  ASSERT_TRUE(leader.ok()) << leader.status();
+  scheduler.SetLeader(ToyScheduler::kNoLeader);
+  connection->ForgetLeader(*leader);
+  EXPECT_EQ(MessageOf(Wait(connection->FindLeader()).status()),
+            Concat(scheduler.address(1), ": the scheduler has no leader at the moment"));
+}
+
 TEST_F(SchedulerClientTest, GivesUpAtTheDeadline) {
   ToyScheduler scheduler;
   scheduler.SetLeader(ToyScheduler::kNoLeader);

@@ -13,6 +13,12 @@ constexpr size_t kMembersMax = 64;
 // The connection asks for the members again after this time.
 constexpr Duration kAnswerAgeMax = std::chrono::seconds(10);
 
+bool IsListed(const schedulerpb::GetMembersResponse& answer, const std::string& address) {
+  return std::any_of(answer.members().begin(), answer.members().end(), [&](const auto& member) {
+    return member.client_urls_size() > 0 && AddressInUrl(member.client_urls(0)) == address;
+  });
+}
+
 }  // namespace
 
 std::string AddressInUrl(const std::string& url) {
@@ -59,7 +65,17 @@ SchedulerConnection::FindLeader() {
 
 void SchedulerConnection::ForgetLeader(const Member* leader) {
   MutexLock lock(mutex_);
-  if (leader_ == leader) leader_ = nullptr;
+  if (leader == nullptr || leader_ != leader) return;
+  leader_ = nullptr;
+  // Ask another member next. The old leader may be silent, and a store may still name it for some
+  // seconds. Each such detour costs a third of the deadline.
+  for (size_t place = 0; place < members_.size(); ++place) {
+    const size_t next = (members_asked_ + place) % members_.size();
+    if (members_[next].get() == leader || !IsListed(last_answer_, members_[next]->address))
+      continue;
+    members_asked_ = next;
+    return;
+  }
 }
 
 schedulerpb::GetMembersResponse SchedulerConnection::LastAnswer() const {
