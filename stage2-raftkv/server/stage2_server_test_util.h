@@ -1,5 +1,4 @@
-// This file runs whole clusters for tests: stage2-server processes that talk to each other over
-// sockets.
+// This file runs whole clusters for tests: server processes that talk to each other over sockets.
 #pragma once
 
 #include <arpa/inet.h>
