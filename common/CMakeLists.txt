@@ -82,6 +82,7 @@ if(TINYKV_WITH_GRPC)
       transport/transport_counters.cc
       security/access_policy.cc
       security/guard.cc
+      server/handler_runner.cc
       server/memory_budget.cc
       server/open_connections.cc
       server/rpc.cc

@@ -28,7 +28,7 @@ function(tinykv_generate package suffix)
 endfunction()
 
 foreach(package metapb errorpb kvrpcpb coprocessor eraftpb raft_cmdpb raft_serverpb schedulerpb
-                tinykvpb etcdserverpb tipb)
+                kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb)
   tinykv_generate(${package} pb --cpp_out=${gen}/proto)
 endforeach()
 foreach(package schedulerpb tinykvpb etcdserverpb)

@@ -64,9 +64,10 @@ class RawHandlers {
   asio::awaitable<absl::StatusOr<kvrpcpb::RawScanResponse>> RawScan(
       const kvrpcpb::RawScanRequest& request);
 
- private:
+  // Checks the rules for both fields, and returns the column family.
   absl::StatusOr<ColumnFamily> CheckKey(const std::string& key, const std::string& cf) const;
 
+ private:
   Storage& storage_;
   const RawLimits limits_;
 };

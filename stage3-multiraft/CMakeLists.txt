@@ -86,13 +86,32 @@ tinykv_library(stage3_region_changes
   SOURCES server/id_source.cc server/region_changes.cc
   DEPENDS stage3_raftstore common_server)
 
+# stage3_raw adds expiry, compare-and-swap and batches to the raw requests of stage 1.
+tinykv_library(stage3_raw
+  SOURCES
+    raw/expiry_sweeper.cc
+    raw/raw_commands.cc
+    raw/raw_storage.cc
+    raw/stored_value.cc
+    raw/write_gate.cc
+  DEPENDS stage1_raw stage2_raftstore)
+
+# stage3_tikv lets a store speak TiKV's protocol.
+tinykv_library(stage3_tikv
+  SOURCES tikv/batch_commands.cc tikv/raw_calls.cc tikv/tikv_service.cc
+  DEPENDS stage3_raw)
+tinykv_test(stage3_raw_test
+  SOURCES raw/raw_commands_test.cc tikv/tikv_service_test.cc
+  DEPENDS stage3_tikv model_storage sim
+  LABELS stage3)
+
 # stage3-server is the server program.
 tinykv_library(stage3_program
   SOURCES
     server/region_server.cc
     server/sampled_storage.cc
     server/stage3_program.cc
-  DEPENDS stage3_region_changes stage2_program common_client)
+  DEPENDS stage3_region_changes stage3_tikv stage2_program common_client)
 tinykv_test(region_changes_test
   SOURCES server/region_changes_test.cc
   DEPENDS stage3_program stage3_scheduler sim
@@ -115,6 +134,7 @@ tinykv_library(stage3_scheduler_program
     server/scheduler_program.cc
     server/scheduler_server.cc
     server/scheduler_service.cc
+    tikv/pd_service.cc
   DEPENDS stage3_cluster_json stage3_scheduler_service stage3_program)
 tinykv_embed(stage3_scheduler_program
   FUNCTION DashboardFiles

@@ -13,6 +13,7 @@ tinykv_library(stage4_mvcc
 # stage4_txn handles the requests of transactions on any Storage.
 tinykv_library(stage4_txn
   SOURCES
+    txn/changes.cc
     txn/check_status.cc
     txn/collect_garbage.cc
     txn/collected_storage.cc
@@ -25,6 +26,7 @@ tinykv_library(stage4_txn
     txn/one_phase.cc
     txn/pending_commits.cc
     txn/prewrite.cc
+    txn/recent_commits.cc
     txn/resolve_lock.cc
     txn/roll_back.cc
     txn/scan.cc
@@ -60,13 +62,20 @@ tinykv_library(stage4_coprocessor
     coprocessor/top_n.cc
   DEPENDS common_sql stage4_txn)
 
+# stage4_tikv translates the transactional requests of TiKV's clients.
+tinykv_library(stage4_tikv SOURCES tikv/tikv_txn_calls.cc DEPENDS stage3_tikv stage4_txn)
+tinykv_test(stage4_tikv_test
+  SOURCES tikv/tikv_txn_calls_test.cc
+  DEPENDS stage4_tikv model_storage sim
+  LABELS stage4)
+
 # stage4-server is the server program.
 tinykv_library(stage4_program
   SOURCES
     server/garbage_collector.cc
     server/resolve_for_reader.cc
     server/stage4_program.cc
-  DEPENDS common_txn stage4_coprocessor stage4_txn stage3_scheduler_program)
+  DEPENDS common_txn stage4_coprocessor stage4_tikv stage3_scheduler_program)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test

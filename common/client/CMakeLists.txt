@@ -54,6 +54,7 @@ tinykv_library(common_ctl
     ctl/time_text.cc
     ctl/transfer_commands.cc
     ctl/txn_session.cc
+    ctl/watch_command.cc
   DEPENDS common_client common_sql common_txn nlohmann_json::nlohmann_json PkgConfig::LIBEDIT)
 
 tinykv_program(tinykv-ctl SOURCES ctl/main.cc DEPENDS common_ctl)

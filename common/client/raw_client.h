@@ -31,6 +31,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -52,6 +53,19 @@ struct KeyValue {
   std::string value;
 
   bool operator==(const KeyValue&) const = default;
+};
+
+// Swap describes a write that depends on the current value. nullopt means that the key does not
+// exist.
+struct Swap {
+  std::optional<std::string> expected = std::nullopt;
+  std::optional<std::string> next = std::nullopt;
+  std::chrono::seconds ttl{0};  // of the next value; 0 means forever
+};
+
+struct SwapResult {
+  bool is_swapped = false;
+  std::optional<std::string> previous = std::nullopt;
 };
 
 class RawClient {
@@ -80,6 +94,22 @@ class RawClient {
   // an empty result means that there are no more pairs.
   absl::StatusOr<std::vector<KeyValue>> Scan(std::string_view start, uint32_t limit,
                                              ColumnFamily column_family = ColumnFamily::kDefault);
+
+  // The next three calls need a cluster of stage 3.
+
+  // Puts a value that expires after `ttl`, by the clock of the region's leader. 0 means never.
+  absl::Status PutWithTtl(std::string_view key, std::string_view value, std::chrono::seconds ttl,
+                          ColumnFamily column_family = ColumnFamily::kDefault);
+
+  // Returns the remaining time of a value, 0 if it never expires, or nullopt if there is none.
+  absl::StatusOr<std::optional<std::chrono::seconds>> GetTtl(
+      std::string_view key, ColumnFamily column_family = ColumnFamily::kDefault);
+
+  // Writes the key only if it has the expected value, atomically. If an answer is lost, the retry
+  // may find the value of the first attempt, and report that it has not swapped. To recognize this,
+  // write values that no other client writes.
+  absl::StatusOr<SwapResult> CompareAndSwap(std::string_view key, const Swap& swap,
+                                            ColumnFamily column_family = ColumnFamily::kDefault);
 
  private:
   friend class RawLoader;

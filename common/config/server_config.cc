@@ -174,6 +174,8 @@ void AddServerKeys(Config& config, ServerConfig* server) {
                      "How long a server that stops waits for running requests");
   config.Add("insecure", &server->insecure,
              "Listen beyond loopback although there is neither TLS nor a secret");
+  config.Add("tikv_protocol", &server->tikv_protocol,
+             "Also serve TiKV's clients, on the same port (from stage 3 on)");
   AddSecurityKeys(config, &server->security);
   AddLimitKeys(config, &server->limits);
   AddEngineKeys(config, &server->engine);

@@ -22,7 +22,8 @@ struct ServerConfig {
   bool sync_writes = true;
   std::string log_level = "info";
   Duration shutdown_patience = std::chrono::seconds(10);
-  bool insecure = false;  // allows to listen beyond loopback without any protection
+  bool insecure = false;      // allows to listen beyond loopback without any protection
+  bool tikv_protocol = true;  // serves TiKV's clients, too, from stage 3 on
 
   // Security says who may use the server. docs/security.md explains it. Empty paths are not used.
   struct Security {

@@ -9,6 +9,7 @@
 #include <grpcpp/impl/codegen/server_callback_handlers.h>
 #include <grpcpp/impl/service_type.h>
 #include <grpcpp/server_context.h>
+#include <grpcpp/support/message_allocator.h>
 
 #include "common/base/check.h"
 #include "common/base/status.h"
@@ -32,6 +33,28 @@ class Refused final : public Reactor {
   void OnDone() override { delete this; }
 };
 
+// GrpcCall is a unary call of gRPC, which releases it after the response is sent.
+class GrpcCall final : public UnaryCall, public grpc::MessageHolder<Bytes, Bytes> {
+ public:
+  explicit GrpcCall(CallRules& rules) : UnaryCall(rules) {
+    set_request(&request_bytes_);
+    set_response(&response_bytes_);
+  }
+
+  // Connects the call to gRPC, before all other methods. Returns its reactor.
+  grpc::ServerUnaryReactor* Begin(CallContext& context) {
+    context_ = &context;
+    return reactor_ = context.DefaultReactor();
+  }
+
+  void Release() override { delete this; }
+
+ private:
+  void Send(const grpc::Status& status) override { reactor_->Finish(status); }
+
+  grpc::ServerUnaryReactor* reactor_ = nullptr;
+};
+
 // RpcService is a service that consists of Rpcs. It registers them in the same way as the code that
 // gRPC generates.
 class RpcService final : public grpc::Service, private grpc::MessageAllocator<Bytes, Bytes> {
@@ -49,7 +72,7 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
   void Register(const Rpc& rpc, const Rpc::Unary& serve) {
     auto handler = std::make_unique<grpc::internal::CallbackUnaryHandler<Bytes, Bytes>>(
         [&](CallContext* context, const Bytes*, Bytes*) {
-          auto& call = *static_cast<UnaryCall*>(context->GetRpcAllocatorState());
+          auto& call = *static_cast<GrpcCall*>(context->GetRpcAllocatorState());
           grpc::ServerUnaryReactor* const reactor = call.Begin(*context);
           if (const absl::Status admitted = call.CheckRole(rpc.role); admitted.ok()) {
             serve(call);
@@ -78,7 +101,7 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
   void Register(const Rpc& rpc, const Rpc::Stream& serve) {
     const auto open = [&, this](CallContext* context) -> Rpc::StreamReactor* {
       const absl::Status admitted = rules_.guard.Check(*context, rpc.role);
-      return admitted.ok() ? serve() : new Refused<Rpc::StreamReactor>(admitted);
+      return admitted.ok() ? serve(*context, rules_) : new Refused<Rpc::StreamReactor>(admitted);
     };
     AddHandler(rpc, Method::BIDI_STREAMING,
                std::make_unique<grpc::internal::CallbackBidiHandler<Bytes, Bytes>>(open));
@@ -90,24 +113,13 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
     MarkMethodRawCallback(static_cast<int>(rpcs_.size() - 1), handler.release());
   }
 
-  grpc::MessageHolder<Bytes, Bytes>* AllocateMessages() override { return new UnaryCall(rules_); }
+  grpc::MessageHolder<Bytes, Bytes>* AllocateMessages() override { return new GrpcCall(rules_); }
 
   CallRules& rules_;
   std::deque<Rpc> rpcs_;  // Their addresses must not change.
 };
 
 }  // namespace
-
-UnaryCall::UnaryCall(CallRules& rules) : rules_(rules) {
-  set_request(&request_bytes_);
-  set_response(&response_bytes_);
-}
-
-grpc::ServerUnaryReactor* UnaryCall::Begin(grpc::CallbackServerContext& context) {
-  context_ = &context;
-  reactor_ = context.DefaultReactor();
-  return reactor_;
-}
 
 absl::Status UnaryCall::CheckRole(Role role) const { return rules_.guard.Check(*context_, role); }
 
@@ -135,7 +147,7 @@ void UnaryCall::SetResponse(const google::protobuf::Message& response) {
 void UnaryCall::Finish(const absl::Status& status) {
   request_bytes_.Clear();
   request_memory_.Release();
-  reactor_->Finish(status.ok() ? grpc::Status::OK : ToGrpc(WithoutPaths(status)));
+  Send(status.ok() ? grpc::Status::OK : ToGrpc(WithoutPaths(status)));
 }
 
 std::string UnaryCall::WithoutPaths(std::string text) const {
@@ -150,6 +162,7 @@ std::string UnaryCall::WithoutPaths(std::string text) const {
 }
 
 absl::Status UnaryCall::WithoutPaths(const absl::Status& status) const {
+  if (MessageOf(status).find(rules_.data_directory) == std::string_view::npos) return status;
   std::optional<errorpb::Error> error = RegionErrorOf(status);
   if (!error) return WithMessage(status, WithoutPaths(std::string(MessageOf(status))));
   error->set_message(WithoutPaths(error->message()));
@@ -157,6 +170,12 @@ absl::Status UnaryCall::WithoutPaths(const absl::Status& status) const {
     error->mutable_server_is_busy()->set_reason(WithoutPaths(error->server_is_busy().reason()));
   }
   return RegionErrorStatus(*error);
+}
+
+Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other) {
+  return [role, trusted = std::move(trusted), other = std::move(other)](UnaryCall& call) {
+    call.CheckRole(role).ok() ? trusted(call) : other(call);
+  };
 }
 
 absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message) {

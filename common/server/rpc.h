@@ -11,7 +11,6 @@
 #include <vector>
 
 #include <grpcpp/support/byte_buffer.h>
-#include <grpcpp/support/message_allocator.h>
 #include <grpcpp/support/server_callback.h>
 
 #include "absl/status/status.h"
@@ -38,16 +37,14 @@ struct CallRules {
   std::string data_directory;  // Clients do not see this path in errors. It may be empty.
 };
 
-// UnaryCall is a call with one request and one response. It exists until the client has received
-// the response.
+// UnaryCall is a call with one request and one response. It is a call of gRPC, or one of many in a
+// stream. It exists until the client has received the response.
 //
 // Thread-safety: none.
-class UnaryCall final : public grpc::MessageHolder<grpc::ByteBuffer, grpc::ByteBuffer> {
+class UnaryCall {
  public:
-  explicit UnaryCall(CallRules& rules);
-
-  // Connects the call to gRPC, before all other methods. Returns its reactor.
-  grpc::ServerUnaryReactor* Begin(grpc::CallbackServerContext& context);
+  explicit UnaryCall(CallRules& rules) : rules_(rules) {}
+  virtual ~UnaryCall() = default;
 
   // Returns OK if the caller has `role`. Errors: those of Guard::Check().
   absl::Status CheckRole(Role role) const;
@@ -67,14 +64,16 @@ class UnaryCall final : public grpc::MessageHolder<grpc::ByteBuffer, grpc::ByteB
   std::string WithoutPaths(std::string text) const;
   absl::Status WithoutPaths(const absl::Status& status) const;
 
-  void Release() override { delete this; }
+ protected:
+  // Implements Finish().
+  virtual void Send(const grpc::Status& status) = 0;
+
+  grpc::CallbackServerContext* context_ = nullptr;  // The subclass sets it before all calls.
+  grpc::ByteBuffer request_bytes_;
+  grpc::ByteBuffer response_bytes_;
 
  private:
   CallRules& rules_;
-  grpc::CallbackServerContext* context_ = nullptr;
-  grpc::ServerUnaryReactor* reactor_ = nullptr;
-  grpc::ByteBuffer request_bytes_;
-  grpc::ByteBuffer response_bytes_;
   MemoryBudget::Reservation request_memory_;
   MemoryBudget::Reservation response_memory_;
 };
@@ -86,12 +85,15 @@ struct Rpc {
   using Upload = StreamHandlers::Handler;
   // Stream serves a stream in both directions. It returns a new reactor, which deletes itself.
   using StreamReactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
-  using Stream = std::function<StreamReactor*()>;
+  using Stream = std::function<StreamReactor*(grpc::CallbackServerContext&, CallRules&)>;
 
   std::string path;  // for example "/tinykvpb.TinyKv/RawGet"
   Role role;
   std::variant<Unary, Upload, Stream> serve;
 };
+
+// Returns an rpc that runs `trusted` for callers that have `role`, and `other` for all others.
+Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other);
 
 // Parses `bytes`, which are empty afterwards. Errors: kInvalidArgument, naming the type.
 absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message);

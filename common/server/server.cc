@@ -21,6 +21,7 @@
 #include "common/security/guard.h"
 #include "common/server/connection_acceptor.h"
 #include "common/server/descriptor_limit.h"
+#include "common/server/handler_runner.h"
 #include "common/server/request_gate.h"
 #include "common/server/rpc.h"
 #include "common/server/tinykv_service.h"
@@ -179,6 +180,7 @@ struct Server::State {
   const std::shared_ptr<const Guard> guard;
   CallRules rules;
   RequestGate gate;
+  HandlerRunner runner{gate, metrics, clock};
   const std::unique_ptr<Metrics::Registration> collector;
   TinyKvHandlers handlers;
   StreamHandlers stream_handlers;
@@ -198,6 +200,8 @@ TinyKvHandlers& Server::handlers() { return state_->handlers; }
 StreamHandlers& Server::stream_handlers() { return state_->stream_handlers; }
 
 void Server::AddRpc(Rpc rpc) { state_->added_rpcs.push_back(std::move(rpc)); }
+
+HandlerRunner& Server::runner() { return state_->runner; }
 
 const std::shared_ptr<const Credentials>& Server::credentials() const {
   return state_->guard->own_credentials();
@@ -220,8 +224,7 @@ absl::Status Server::Start() {
                   state.options, state.rules);
     state.ports.push_back(std::move(stores));
   }
-  std::ranges::move(TinyKvRpcs(state.handlers, state.gate, state.metrics, state.clock),
-                    std::back_inserter(rpcs));
+  std::ranges::move(TinyKvRpcs(state.handlers, state.runner), std::back_inserter(rpcs));
   std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
   state.address = clients->address();
   clients->Serve(std::move(rpcs), state.options, state.rules);

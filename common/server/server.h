@@ -26,12 +26,14 @@
 #include "common/env/clock.h"
 #include "common/transport/stream_handlers.h"
 #include "proto/coprocessor.pb.h"
+#include "proto/kvextpb.pb.h"
 #include "proto/kvrpcpb.pb.h"
 
 namespace tinykv {
 
 class Credentials;
 class Guard;
+class HandlerRunner;
 struct Rpc;
 
 // Handler implements one rpc. `request` is valid until the coroutine ends. An error that carries a
@@ -48,6 +50,9 @@ struct TinyKvHandlers {
   Handler<kvrpcpb::RawPutRequest, kvrpcpb::RawPutResponse> raw_put;
   Handler<kvrpcpb::RawDeleteRequest, kvrpcpb::RawDeleteResponse> raw_delete;
   Handler<kvrpcpb::RawScanRequest, kvrpcpb::RawScanResponse> raw_scan;
+  Handler<kvextpb::RawPutWithTTLRequest, kvrpcpb::RawPutResponse> raw_put_with_ttl;
+  Handler<kvextpb::RawGetKeyTTLRequest, kvextpb::RawGetKeyTTLResponse> raw_get_key_ttl;
+  Handler<kvextpb::RawCASRequest, kvextpb::RawCASResponse> raw_compare_and_swap;
   Handler<kvrpcpb::GetRequest, kvrpcpb::GetResponse> kv_get;
   Handler<kvrpcpb::ScanRequest, kvrpcpb::ScanResponse> kv_scan;
   Handler<kvrpcpb::PrewriteRequest, kvrpcpb::PrewriteResponse> kv_prewrite;
@@ -60,6 +65,7 @@ struct TinyKvHandlers {
   Handler<coprocessor::Request, coprocessor::Response> coprocessor;
   Handler<kvrpcpb::BatchGetRequest, kvrpcpb::BatchGetResponse> kv_batch_get;
   Handler<kvrpcpb::TxnHeartBeatRequest, kvrpcpb::TxnHeartBeatResponse> kv_txn_heart_beat;
+  Handler<kvextpb::ChangesRequest, kvextpb::ChangesResponse> kv_changes;
   Handler<kvrpcpb::ScanLockRequest, kvrpcpb::ScanLockResponse> kv_scan_lock;
   Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse> kv_gc;
   Handler<kvrpcpb::StoreStatusRequest, kvrpcpb::StoreStatusResponse> store_status;
@@ -114,6 +120,8 @@ class Server {
 
   // Adds an rpc of another service on the port of clients. REQUIRES: not started.
   void AddRpc(Rpc rpc);
+  // Returns the object that turns handlers into such rpcs. REQUIRES: not started.
+  HandlerRunner& runner();
 
   // Returns the credentials with which this server calls other servers. They may be null.
   const std::shared_ptr<const Credentials>& credentials() const;

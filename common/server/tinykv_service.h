@@ -5,17 +5,13 @@
 
 #include <vector>
 
-#include "common/base/metrics.h"
-#include "common/env/clock.h"
-#include "common/server/request_gate.h"
 #include "common/server/rpc.h"
 #include "common/server/server.h"
 
 namespace tinykv {
 
-// Returns the rpcs for clients. All arguments must outlive them.
-std::vector<Rpc> TinyKvRpcs(const TinyKvHandlers& handlers, RequestGate& gate, Metrics& metrics,
-                            Clock& clock);
+// Returns the rpcs for clients. `runner` must outlive them.
+std::vector<Rpc> TinyKvRpcs(const TinyKvHandlers& handlers, HandlerRunner& runner);
 
 // Returns the rpcs with which stores send each other messages and snapshots.
 std::vector<Rpc> StoreRpcs(const StreamHandlers& handlers);

@@ -15,7 +15,7 @@
 #include "common/env/coroutine.h"
 #include "common/server/request_gate.h"
 #include "common/server/rpc.h"
-#include "stage3-multiraft/scheduler/service/calls.h"
+#include "stage3-multiraft/scheduler/service/scheduler.h"
 
 namespace tinykv {
 
@@ -45,6 +45,14 @@ class CallRunner {
       if (!Enter()) return call.Finish(TooManyCalls());
       asio::co_spawn(actor_, Handle(handler, call), asio::detached);
     };
+  }
+
+  // Returns an rpc that only the leading scheduler answers.
+  template <typename Request, typename Response>
+  Rpc::Unary AtLeader(scheduler::Scheduler& scheduler,
+                      scheduler::Answer<Response> (*call)(scheduler::Leadership&, const Request&)) {
+    return Unary<Request, Response>(
+        [&scheduler, call](const Request& request) { return scheduler.Serve(call, request); });
   }
 
   // Returns whether another call may run. If so, Leave() must follow at its end.

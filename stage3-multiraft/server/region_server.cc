@@ -164,6 +164,8 @@ absl::Status RegionServer::Close() {
   return StoreServer::Close();
 }
 
+const raftstore::LedRegions& RegionServer::led_regions() const { return observed_->regions; }
+
 void RegionServer::StartReporter(const Metrics& metrics) {
   metapb::Store record = RecordOf(config_);
   record.set_id(store().id());

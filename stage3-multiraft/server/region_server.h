@@ -45,6 +45,9 @@ class RegionServer : public StoreServer {
   nlohmann::json Status() override;
   absl::Status Close() override;
 
+ protected:
+  const raftstore::LedRegions& led_regions() const;
+
  private:
   struct Observations;
 

@@ -7,6 +7,7 @@
 #include "common/storage/timestamp.h"
 #include "stage3-multiraft/raftstore/region_extensions.h"
 #include "stage3-multiraft/server/scheduler_service.h"
+#include "stage3-multiraft/tikv/pd_service.h"
 
 namespace tinykv {
 namespace {
@@ -37,6 +38,8 @@ raftstore::Extensions GroupExtensions() {
 
 SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServerOptions& options)
     : config_(GroupConfigOf(config)),
+      // A standalone server reports no regions, so TiKV's clients could not find its data.
+      serves_pd_(config.tikv_protocol && !options.has_transactions),
       group_(config_, {.stores_are_fixed = false,
                        .serves_raw_requests = options.serves_raw_requests,
                        .has_transactions = options.has_transactions,
@@ -57,12 +60,14 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
           .cluster_id = cluster_id_,
           .self = config_.cluster.store_id,
           .addresses = addresses,
+          .uses_tls = !config_.security.certificate.empty(),
           .core = {.stores = {.down_time_max = config_.scheduler.max_store_down_time}}},
       scheduler::Scheduler::Environment{.storage = group_.storage(),
                                         .views = group_.store().views(),
                                         .clock = SystemClock(),
                                         .actor = *actor_});
   InstallScheduler(server, *scheduler_, group_.storage(), runner_);
+  if (serves_pd_) InstallPd(server, *scheduler_, runner_, *actor_);
   scheduler_->Start();
   dashboard_.emplace(config_.cluster.store_id, *scheduler_, *actor_, SystemClock());
   dashboard_->Start();

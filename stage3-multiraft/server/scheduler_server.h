@@ -57,6 +57,7 @@ class SchedulerServer : public StageParts {
 
   uint64_t cluster_id_ = 0;  // constant after Begin()
   const ServerConfig config_;
+  const bool serves_pd_;
   StoreServer group_;
   std::unique_ptr<Executor> actor_;
   CallRunner runner_;

@@ -13,17 +13,9 @@ namespace {
 
 std::string PathOf(const char* method) { return Concat("/schedulerpb.Scheduler/", method); }
 
-// Returns an rpc that only the leading scheduler answers.
-template <typename Request, typename Response>
-Rpc::Unary AtLeader(scheduler::Scheduler& scheduler, CallRunner& runner,
-                    scheduler::Answer<Response> (*call)(scheduler::Leadership&, const Request&)) {
-  return runner.Unary<Request, Response>(
-      [&scheduler, call](const Request& request) { return scheduler.Serve(call, request); });
-}
-
 void AddLeaderCalls(Server& server, scheduler::Scheduler& scheduler, CallRunner& runner) {
   const auto add = [&](const char* name, Role role, auto call) {
-    server.AddRpc({PathOf(name), role, AtLeader(scheduler, runner, call)});
+    server.AddRpc({PathOf(name), role, runner.AtLeader(scheduler, call)});
   };
   using enum Role;
   add("IsBootstrapped", kRead, scheduler::IsBootstrapped);
@@ -49,13 +41,8 @@ void AddLeaderCalls(Server& server, scheduler::Scheduler& scheduler, CallRunner&
 }
 
 void AddStreams(Server& server, scheduler::Scheduler& scheduler, CallRunner& runner) {
-  // Timestamps do not wait for the scheduler's actor.
-  const Rpc::Stream timestamps = [&] {
-    return new BidiStream<schedulerpb::TsoRequest, schedulerpb::TsoResponse>(
-        runner, InlineExecutor(), [&](const auto& request) { return scheduler.Tso(request); });
-  };
-  server.AddRpc({PathOf("Tso"), Role::kRead, timestamps});
-  const Rpc::Stream reports = [&] {
+  server.AddRpc({PathOf("Tso"), Role::kRead, ServeTimestamps(scheduler, runner)});
+  const Rpc::Stream reports = [&](auto&, auto&) {
     return new BidiStream<scheduler::RegionReport, scheduler::Order>(
         runner, runner.actor(),
         [&](const auto& report) { return scheduler.Serve(scheduler::RegionHeartbeat, report); });
@@ -65,13 +52,24 @@ void AddStreams(Server& server, scheduler::Scheduler& scheduler, CallRunner& run
 
 }  // namespace
 
+Rpc::Stream ServeTimestamps(scheduler::Scheduler& scheduler, CallRunner& runner) {
+  return [&](auto&, auto&) {
+    // Timestamps do not wait for the scheduler's actor.
+    return new BidiStream<schedulerpb::TsoRequest, schedulerpb::TsoResponse>(
+        runner, InlineExecutor(), [&](const auto& request) { return scheduler.Tso(request); });
+  };
+}
+
+Rpc::Unary ServeMembers(scheduler::Scheduler& scheduler, CallRunner& runner) {
+  return runner.Unary<schedulerpb::GetMembersRequest, schedulerpb::GetMembersResponse>(
+      [&](const auto& request) { return scheduler.GetMembers(request); });
+}
+
 void InstallScheduler(Server& server, scheduler::Scheduler& scheduler, Storage& records,
                       CallRunner& runner) {
   AddLeaderCalls(server, scheduler, runner);
   AddStreams(server, scheduler, runner);
-  server.AddRpc({PathOf("GetMembers"), Role::kRead,
-                 runner.Unary<schedulerpb::GetMembersRequest, schedulerpb::GetMembersResponse>(
-                     [&](const auto& request) { return scheduler.GetMembers(request); })});
+  server.AddRpc({PathOf("GetMembers"), Role::kRead, ServeMembers(scheduler, runner)});
   server.AddRpc({"/etcdserverpb.KV/Range", Role::kRead,
                  runner.Unary<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>(
                      [&](const auto& request) { return scheduler::Range(records, request); })});

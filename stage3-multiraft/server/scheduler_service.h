@@ -13,4 +13,8 @@ namespace tinykv {
 void InstallScheduler(Server& server, scheduler::Scheduler& scheduler, Storage& records,
                       CallRunner& runner);
 
+// Return the rpcs Tso and GetMembers, which other services have, too.
+Rpc::Stream ServeTimestamps(scheduler::Scheduler& scheduler, CallRunner& runner);
+Rpc::Unary ServeMembers(scheduler::Scheduler& scheduler, CallRunner& runner);
+
 }  // namespace tinykv

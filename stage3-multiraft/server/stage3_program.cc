@@ -1,19 +1,64 @@
 #include "stage3-multiraft/server/stage3_program.h"
 
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/env/coroutine.h"
+#include "common/env/wait_for.h"
+#include "stage3-multiraft/raw/expiry_sweeper.h"
+#include "stage3-multiraft/raw/raw_commands.h"
 #include "stage3-multiraft/server/region_server.h"
+#include "stage3-multiraft/tikv/raw_calls.h"
 
 namespace tinykv {
 namespace {
 
+// RawStore is a store of a cluster with raw keys.
+class RawStore final : public RegionServer {
+ public:
+  RawStore(const ServerConfig& config, std::unique_ptr<GrpcSchedulerClient> scheduler)
+      : RegionServer(config, std::move(scheduler), {}) {}
+
+  absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
+    TKV_RETURN_IF_ERROR(Start(server, metrics));
+    raw_ = std::make_unique<RawStorage>(client_storage(), SystemClock(), *waiting_);
+    commands_ = std::make_unique<RawCommands>(*raw_, RawLimitsOf(config.limits), *ranges_);
+    InstallRawCommands(server, *commands_);
+    if (config.tikv_protocol) InstallTikvRaw(server, *commands_);
+    sweeper_ = std::make_unique<ExpirySweeper>(
+        *raw_, engines().kv, std::bind_front(&raftstore::LedRegions::After, &led_regions()));
+    sweeping_->Post([this, &sweeping = *sweeping_] { Sweep(sweeping); });
+    return absl::OkStatus();
+  }
+
+  absl::Status Close() override {
+    sweeping_.reset();
+    return RegionServer::Close();
+  }
+
+ private:
+  // Does not use sweeping_, because Close() clears it before this has ended.
+  void Sweep(Executor& sweeping) {
+    sweeping.PostAfter(WaitFor(InlineExecutor(), sweeper_->Step()),
+                       [this, &sweeping] { Sweep(sweeping); });
+  }
+
+  std::unique_ptr<RawStorage> raw_;
+  std::unique_ptr<RawCommands> commands_;
+  std::unique_ptr<ExpirySweeper> sweeper_;
+  // The threads end before the members above, which their tasks use.
+  const std::unique_ptr<Executor> waiting_ = MakeThreadExecutor({.name = "commands"});
+  const std::unique_ptr<Executor> ranges_ = MakeThreadExecutor({.name = "ranges"});
+  std::unique_ptr<Executor> sweeping_ = MakeThreadExecutor({.name = "expiry"});
+};
+
 absl::StatusOr<std::unique_ptr<StageParts>> Open(const ServerConfig& config, Server& server,
                                                  Metrics& metrics) {
   TKV_ASSIGN_OR_RETURN(auto scheduler, RegionServer::ConnectScheduler(config, server));
-  auto store = std::make_unique<RegionServer>(config, std::move(scheduler), RegionServerOptions());
-  TKV_RETURN_IF_ERROR(store->Start(server, metrics));
+  auto store = std::make_unique<RawStore>(config, std::move(scheduler));
+  TKV_RETURN_IF_ERROR(store->Begin(config, server, metrics));
   return store;
 }
 

@@ -2,6 +2,7 @@
 #include "stage3-multiraft/server/stage3_program.h"
 
 #include <grpcpp/create_channel.h>
+#include <grpcpp/impl/codegen/client_unary_call.h>
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -242,6 +243,41 @@ TEST_F(Stage3Server, SpreadsOverAllStoresWithAScheduler) {
     return leaders >= 4 && peers == 3 * leaders;
   }));
   EXPECT_EQ(client->Get("k100")->value_or(""), "y");
+}
+
+TEST_F(Stage3Server, KeepsSwapsAndTimesToLiveWhenTheLeaderDies) {
+  using std::chrono::hours;
+  StartNewCluster();
+  const int leader = WaitForLeader();
+  const auto client = ClientOf(leader, kTimeout);
+  ASSERT_TRUE(client->PutWithTtl("short", "1", std::chrono::seconds(1)).ok());
+  ASSERT_TRUE(client->CompareAndSwap("lease", {.next = "ann", .ttl = hours(2)}).ok());
+  running_.erase(leader);
+  const auto other = ClientOf(WaitForLeader(), kTimeout);
+  const SwapResult refused = other->CompareAndSwap("lease", {.next = "bob"}).value();
+  EXPECT_FALSE(refused.is_swapped);
+  EXPECT_EQ(refused.previous, "ann");
+  EXPECT_GT(other->GetTtl("lease").value(), hours(1));
+  EXPECT_TRUE(Eventually([&] { return other->Scan("m", 1).value().empty(); }));
+}
+
+TEST_F(Stage3Server, SpeaksTheProtocolOfTikvUnlessItIsSwitchedOff) {
+  const auto call = [&](int store) {
+    grpc::ClientContext context;
+    context.set_wait_for_ready(true);
+    kvrpcpb::RawGetResponse response;
+    const auto channel =
+        grpc::CreateChannel(places_.at(store).address, grpc::InsecureChannelCredentials());
+    const grpc::internal::RpcMethod get("/tikvpb.Tikv/RawGet",
+                                        grpc::internal::RpcMethod::NORMAL_RPC);
+    return grpc::internal::BlockingUnaryCall(channel.get(), get, &context, kvrpcpb::RawGetRequest(),
+                                             &response)
+        .error_code();
+  };
+  Start(1, {{"--cluster.new", "true"}});
+  Start(2, {{"--cluster.new", "true"}, {"--tikv-protocol", "false"}});
+  EXPECT_EQ(call(1), grpc::StatusCode::OK);
+  EXPECT_EQ(call(2), grpc::StatusCode::UNIMPLEMENTED);
 }
 
 TEST_F(Stage3Server, SplitsALargeRegionByItself) {

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -16,6 +17,7 @@
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/resolve_for_reader.h"
 #include "stage4-txn/server/split_key.h"
+#include "stage4-txn/tikv/tikv_txn_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 namespace tinykv {
@@ -61,6 +63,10 @@ class TxnParts {
       return ResolveForReader(storage, *database_, request);
     };
     RefuseRawWrites(server);
+    if (config.tikv_protocol && !config.cluster.scheduler.empty()) {
+      tikv_.emplace(handlers_, server.handlers().kv_resolve_lock_for_reader);
+      txn::InstallTikvTxn(server, *tikv_);
+    }
   }
 
   // Stops the work in the background. The handlers remain.
@@ -75,6 +81,7 @@ class TxnParts {
   txn::TxnHandlers handlers_;
   const std::unique_ptr<Executor> queries_;
   sql::Coprocessor coprocessor_;
+  std::optional<txn::TikvTxnCalls> tikv_;
   std::unique_ptr<GarbageCollector> garbage_;
 };
 

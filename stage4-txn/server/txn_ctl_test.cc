@@ -77,6 +77,36 @@ TEST_F(TxnCtl, UsesTransactionsByDefault) {
   EXPECT_TRUE(Contains(wrong.err, "1 records were acknowledged")) << wrong.err;
 }
 
+TEST_F(TxnCtl, WritesOnlyIfTheKeyIsAsExpected) {
+  EXPECT_EQ(Command({"put", "k", "1", "--if-value", ""}).err,
+            "not written: the key does not exist\n");
+  EXPECT_EQ(Command({"put", "k", "1", "--if-missing"}).exit, 0);
+  const Result second = Command({"--json", "put", "k", "2", "--if-missing"});
+  EXPECT_EQ(second.exit, 1);
+  EXPECT_EQ(second.out, R"({"key":"k","ok":false,"value":"1"})" + std::string("\n"));
+  EXPECT_EQ(Command({"delete", "k", "--if-value", "2"}).err, "not written: the value is 1\n");
+  EXPECT_EQ(Command({"put", "k", "3", "--if-value", "1"}).exit, 0);
+  EXPECT_TRUE(Contains(Command({"put", "k", "4", "--ttl", "5s"}).err, "only raw keys can expire"));
+  EXPECT_EQ(Command({"get", "k"}).out, "3\n");
+}
+
+TEST_F(TxnCtl, PrintsTheChangesAfterATimestamp) {
+  const auto commit = [&](std::vector<std::string> words) -> std::string {
+    words.insert(words.begin(), "--json");
+    return ParseJsonLines(Command(std::move(words)).out).at(0)["committed"];
+  };
+  const std::string first = commit({"put", "b", "1"});
+  const std::string second = commit({"put", "b", "2"});
+  commit({"put", "c", "3"});
+  const std::string last = commit({"delete", "b"});
+  EXPECT_EQ(Command({"watch", "b", "--end", "c", "--after", first, "--no-follow"}).out,
+            Concat(second, "\tput\tb\t2\n", last, "\tdelete\tb\n"));
+  const auto lines =
+      ParseJsonLines(Command({"--json", "watch", "--after", "1m", "--no-follow"}).out);
+  ASSERT_EQ(lines.size(), 5u);
+  EXPECT_EQ(Command({"watch", "--after", lines[4]["complete"], "--no-follow"}).out, "");
+}
+
 TEST_F(TxnCtl, ShowsTheRecordsOfAKey) {
   const std::string value(300, 'v');
   ASSERT_EQ(Command({"txn", "put", "k", value}).exit, 0);
@@ -263,8 +293,9 @@ TEST_F(Roles, AreNeededForEveryMethod) {
   using Names = std::set<std::string>;
   EXPECT_EQ(methods["stranger"], Names());
   EXPECT_EQ(methods["none"], Names());
-  EXPECT_EQ(methods["write"], Names({"RawPut", "RawDelete", "KvPrewrite", "KvCommit",
-                                     "KvBatchRollback", "KvTxnHeartBeat"}));
+  EXPECT_EQ(methods["write"],
+            Names({"RawPut", "RawPutWithTTL", "RawCompareAndSwap", "RawDelete", "KvPrewrite",
+                   "KvCommit", "KvBatchRollback", "KvTxnHeartBeat"}));
   EXPECT_EQ(methods["admin"], Names({"Backup", "ChangeRegion", "Check", "KvGC", "PutClusterConfig",
                                      "ScatterRegion", "SetStoreState", "UpdateGCSafePoint"}));
   EXPECT_EQ(methods["store"],

@@ -24,6 +24,7 @@
 #include "stage4-txn/txn/latches.h"
 #include "stage4-txn/txn/one_phase.h"
 #include "stage4-txn/txn/pending_commits.h"
+#include "stage4-txn/txn/recent_commits.h"
 
 namespace tinykv::txn {
 
@@ -44,7 +45,8 @@ class TxnHandlers {
   // outlive the handlers, and the handlers must outlive all requests.
   TxnHandlers(Storage& storage, Executor& executor, const TxnLimits& limits,
               SchedulerAnswers scheduler = {})
-      : storage_(storage, std::move(scheduler.safe_point)),
+      : recent_(storage),
+        storage_(recent_, std::move(scheduler.safe_point)),
         executor_(executor),
         limits_(limits),
         new_timestamp_(std::move(scheduler.new_timestamp)) {}
@@ -78,6 +80,8 @@ class TxnHandlers {
   asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> KvScanLock(
       const kvrpcpb::ScanLockRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> KvGC(const kvrpcpb::GCRequest& request);
+  asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> KvChanges(
+      const kvextpb::ChangesRequest& request);
 
  private:
   using KeyCommand = absl::FunctionRef<KeyResult(const MvccReader& reader, const std::string& key,
@@ -96,6 +100,7 @@ class TxnHandlers {
   absl::Status CheckKey(const std::string& key) const;
   absl::Status CheckMutation(const kvrpcpb::Mutation& mutation) const;
 
+  RecentCommits recent_;
   CollectedStorage storage_;
   Executor& executor_;
   const TxnLimits limits_;

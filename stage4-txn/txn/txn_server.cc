@@ -68,6 +68,7 @@ void InstallTxn(Server& server, TxnHandlers& handlers) {
   };
   installed.kv_scan_lock = [&](const auto& request) { return handlers.KvScanLock(request); };
   installed.kv_gc = [&](const auto& request) { return handlers.KvGC(request); };
+  installed.kv_changes = [&](const auto& request) { return handlers.KvChanges(request); };
   installed.kv_resolve_lock = [&](const auto& request) { return handlers.KvResolveLock(request); };
 }
 

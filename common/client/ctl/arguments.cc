@@ -1,5 +1,7 @@
 #include "common/client/ctl/arguments.h"
 
+#include <map>
+
 #include <CLI/CLI.hpp>
 
 #include "common/base/status.h"
@@ -23,6 +25,25 @@ void AddColumnFamily(CLI::App& command, Arguments& arguments) {
 void AddLiteral(CLI::App& command, Arguments& arguments) {
   command.add_flag("--raw", arguments.literal, "Read and print keys and values without escapes");
   command.footer(kEscapesHelp);
+}
+
+CLI::Option* AddExpectedValue(CLI::App& command, Arguments& arguments) {
+  return command
+      .add_option("--if-value", arguments.expected_value,
+                  "Only if the key has this value; otherwise the exit status is 1")
+      ->type_name("VALUE");
+}
+
+void AddTtl(CLI::App& command, Arguments& arguments) {
+  const std::map<std::string, int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
+  CLI::AsNumberWithUnit with_unit(
+      units, CLI::AsNumberWithUnit::Options(CLI::AsNumberWithUnit::UNIT_REQUIRED));
+  with_unit.description("");  // The help text below explains the units.
+  command
+      .add_option("--ttl", arguments.ttl_seconds,
+                  "The raw key expires after this time, such as 30s, 5m, 2h or 7d")
+      ->transform(with_unit)
+      ->type_name("TIME");
 }
 
 // Adds get, put, delete and scan.
@@ -55,9 +76,14 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
                   "Read the value from there, byte by byte; - for standard input")
       ->type_name("FILE")
       ->excludes(value);
+  put->add_flag("--if-missing", arguments.expects_missing,
+                "Only if the key does not exist; otherwise the exit status is 1")
+      ->excludes(AddExpectedValue(*put, arguments));
+  if (access != Arguments::Access::kTransactions) AddTtl(*put, arguments);
 
   CLI::App* del = add("delete", "Remove a key, if it is there", &RunDelete);
   del->add_option("KEY", arguments.key)->required()->type_name("");
+  AddExpectedValue(*del, arguments);
 
   CLI::App* scan = add("scan", "List keys and values in order", &RunScan);
   scan->add_option("START", arguments.start, "The first key; without it, the first of all")
@@ -104,13 +130,19 @@ void AddKeyCommands(CLI::App& app, Arguments& arguments) {
   using Access = Arguments::Access;
   AddFourCommands(app, arguments, Access::kAny);
 
-  CLI::App* raw = app.add_subcommand("raw", "The same four commands with raw requests");
+  CLI::App* ttl =
+      AddCommand(app, "ttl", "Print the seconds until a raw key expires", arguments, &RunTtl);
+  ttl->add_option("KEY", arguments.key)->required()->type_name("");
+  AddColumnFamily(*ttl, arguments);
+  AddLiteral(*ttl, arguments);
+
+  CLI::App* raw = app.add_subcommand("raw", "get, put, delete and scan with raw requests");
   AddFourCommands(*raw, arguments, Access::kRaw);
   // The callback of a group runs after that of its command.
   raw->callback([&arguments] { arguments.access = Access::kRaw; });
 
   CLI::App* txn = app.add_subcommand(
-      "txn", "The same four commands in transactions; alone, it starts a session");
+      "txn", "get, put, delete and scan in transactions; alone, it starts a session");
   AddFourCommands(*txn, arguments, Access::kTransactions);
   txn->callback([&arguments] {
     arguments.access = Access::kTransactions;

@@ -47,7 +47,11 @@ struct Arguments {
   std::string setting;  // of the cluster; empty or "replicas"
   std::optional<uint32_t> replicas;
   std::optional<uint64_t> timestamp;
-  std::string moment;  // for ParseMoment(); empty means now
+  std::string moment;                         // for ParseMoment(); empty means now
+  std::optional<std::string> expected_value;  // a text like `value`
+  bool expects_missing = false;
+  int64_t ttl_seconds = 0;
+  bool follows = true;  // whether watch waits for further changes
   bool literal = false;
   Access access = Access::kAny;
 

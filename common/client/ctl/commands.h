@@ -18,6 +18,8 @@ namespace tinykv::ctl {
 ExitCode RunGet(Session& session, const Arguments& arguments);
 
 // These commands print {"key":"a","committed":"466857811845120001"}, with the commit timestamp.
+// If the key does not have the expected value, they print {"key":"a","ok":false,"value":"1"},
+// without "value" if the key does not exist, and return kNotFound.
 ExitCode RunPut(Session& session, const Arguments& arguments);
 ExitCode RunDelete(Session& session, const Arguments& arguments);
 
@@ -27,6 +29,19 @@ ExitCode RunDelete(Session& session, const Arguments& arguments);
 
 // Prints {"key":"a","value":"1"} for each pair. Returns kOk even if there are no pairs.
 ExitCode RunScan(Session& session, const Arguments& arguments);
+
+// Prints {"key":"a","found":true,"ttl_seconds":30}. 0 means that the key never expires. Returns
+// kNotFound if the key does not exist.
+ExitCode RunTtl(Session& session, const Arguments& arguments);
+
+// ---- watch_command.cc ----
+
+// Prints the changes of a range until it is interrupted. It waits while the cluster is not
+// available. With --json, prints an object for each change, without "value" if the key was deleted:
+//   {"timestamp":"466857811845120001","key":"a","value":"1"}
+// After some changes, and once a second, it prints up to which timestamp the output is complete:
+//   {"complete":"466857811845120007"}
+ExitCode RunWatch(Session& session, const Arguments& arguments);
 
 // ---- txn_session.cc ----
 

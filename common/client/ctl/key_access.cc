@@ -36,11 +36,20 @@ class RawKeys final : public KeyAccess {
   absl::StatusOr<std::optional<std::string>> Get(const std::string& key) override {
     return client_.Get(key, column_family_);
   }
-  absl::StatusOr<uint64_t> Write(const std::string& key,
-                                 const std::optional<std::string>& value) override {
-    TKV_RETURN_IF_ERROR(value ? client_.Put(key, *value, column_family_)
-                              : client_.Delete(key, column_family_));
-    return 0;
+  absl::StatusOr<Written> Write(const std::string& key, const KeyWrite& write) override {
+    const Swap& swap = write.swap;
+    if (write.is_conditional) {
+      TKV_ASSIGN_OR_RETURN(SwapResult result, client_.CompareAndSwap(key, swap, column_family_));
+      return Written{.is_done = result.is_swapped, .found = std::move(result.previous)};
+    }
+    if (!swap.next) {
+      TKV_RETURN_IF_ERROR(client_.Delete(key, column_family_));
+    } else if (swap.ttl.count() == 0) {
+      TKV_RETURN_IF_ERROR(client_.Put(key, *swap.next, column_family_));
+    } else {
+      TKV_RETURN_IF_ERROR(client_.PutWithTtl(key, *swap.next, swap.ttl, column_family_));
+    }
+    return Written();
   }
   absl::StatusOr<PageSource> Scan(const std::string& start, const std::string& end,
                                   uint32_t page_pairs) override {
@@ -72,13 +81,23 @@ class TxnKeys final : public KeyAccess {
     TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, ReadSnapshot());
     return snapshot.Get(key);
   }
-  absl::StatusOr<uint64_t> Write(const std::string& key,
-                                 const std::optional<std::string>& value) override {
+  absl::StatusOr<Written> Write(const std::string& key, const KeyWrite& write) override {
+    const Swap& swap = write.swap;
     if (key.empty()) return InvalidArgument("the key is empty");
-    return blocking::Run(*database_, [&](blocking::Transaction& txn) {
-      value ? txn.Put(key, *value) : txn.Delete(key);
+    if (swap.ttl.count() != 0) {
+      return InvalidArgument("--ttl: only raw keys can expire, in a cluster of stage 3");
+    }
+    Written written;
+    const auto body = [&](blocking::Transaction& txn) -> absl::Status {
+      if (write.is_conditional) {
+        TKV_ASSIGN_OR_RETURN(written.found, txn.Get(key));
+        written.is_done = written.found == swap.expected;
+      }
+      if (written.is_done) swap.next ? txn.Put(key, *swap.next) : txn.Delete(key);
       return absl::OkStatus();
-    });
+    };
+    TKV_ASSIGN_OR_RETURN(written.committed, blocking::Run(*database_, body));
+    return written;
   }
   absl::StatusOr<PageSource> Scan(const std::string& start, const std::string& end,
                                   uint32_t page_pairs) override {

@@ -20,6 +20,18 @@
 
 namespace tinykv::ctl {
 
+// KeyWrite puts swap.next, or deletes the key if that is nullopt.
+struct KeyWrite {
+  Swap swap = {};
+  bool is_conditional = false;  // If it is false, swap.expected does not count.
+};
+
+struct Written {
+  bool is_done = true;                              // false if the condition does not hold
+  std::optional<std::string> found = std::nullopt;  // the value that is not the expected one
+  uint64_t committed = 0;                           // the commit timestamp; 0 after a raw request
+};
+
 // Thread-safety: none.
 class KeyAccess {
  public:
@@ -38,10 +50,8 @@ class KeyAccess {
   // Returns the value, or nullopt if the key does not exist.
   virtual absl::StatusOr<std::optional<std::string>> Get(const std::string& key) = 0;
 
-  // Puts `value`, or deletes the key if `value` is nullopt. Returns the commit timestamp, or 0
-  // after a raw request.
-  virtual absl::StatusOr<uint64_t> Write(const std::string& key,
-                                         const std::optional<std::string>& value) = 0;
+  // Does `write`, unless it has a condition that does not hold.
+  virtual absl::StatusOr<Written> Write(const std::string& key, const KeyWrite& write) = 0;
 
   // Returns the pairs from `start` on and before `end`, in pages with at most `page_pairs` pairs.
   // An empty `end` means that the range has no end. This object must outlive the result.

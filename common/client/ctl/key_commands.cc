@@ -102,12 +102,38 @@ absl::StatusOr<ExitCode> GetKey(Session& session, const Arguments& arguments) {
   return ExitCode::kNotFound;
 }
 
+void PrintMismatch(Session& session, const Arguments& arguments, Json object,
+                   const std::optional<std::string>& found) {
+  if (session.json) {
+    object["ok"] = false;
+    if (found) object["value"] = Escape(*found);
+    session.PrintJson(object);
+  } else if (found) {
+    session.err << "not written: the value is " << TextOfBytes(*found, arguments.form()) << '\n';
+  } else {
+    session.err << "not written: the key does not exist\n";
+  }
+}
+
 // Puts `value`, or deletes the key if it is nullopt.
-absl::Status WriteKey(Session& session, const Arguments& arguments,
-                      const std::optional<std::string>& value) {
+absl::StatusOr<ExitCode> WriteKey(Session& session, const Arguments& arguments,
+                                  std::optional<std::string> value) {
   TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
+  if (arguments.ttl_seconds < 0) return InvalidArgument("--ttl: the time must not be negative");
+  KeyWrite write = {
+      .swap = {.next = std::move(value), .ttl = std::chrono::seconds(arguments.ttl_seconds)},
+      .is_conditional = arguments.expected_value || arguments.expects_missing};
+  if (arguments.expected_value) {
+    TKV_ASSIGN_OR_RETURN(write.swap.expected,
+                         BytesOfText(*arguments.expected_value, arguments.form()));
+  }
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
-  TKV_ASSIGN_OR_RETURN(const uint64_t committed, keys->Write(key, value));
+  TKV_ASSIGN_OR_RETURN(const Written written, keys->Write(key, write));
+  if (!written.is_done) {
+    PrintMismatch(session, arguments, ObjectOfKey(*keys, key), written.found);
+    return ExitCode::kNotFound;
+  }
+  const uint64_t committed = written.committed;
   const bool is_raw = committed == 0;
   if (session.json) {
     Json object = ObjectOfKey(*keys, key);
@@ -120,7 +146,27 @@ absl::Status WriteKey(Session& session, const Arguments& arguments,
   } else {
     session.out << (is_raw ? "ok" : Concat("committed at ", TimeOfDay(committed))) << '\n';
   }
-  return absl::OkStatus();
+  return ExitCode::kOk;
+}
+
+absl::StatusOr<ExitCode> PrintTtl(Session& session, const Arguments& arguments) {
+  TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
+  TKV_ASSIGN_OR_RETURN(const ColumnFamily column_family, arguments.column_family());
+  TKV_ASSIGN_OR_RETURN(const auto ttl, session.client.GetTtl(key, column_family));
+  if (session.json) {
+    Json object = {{"key", Escape(key)}, {"found", ttl.has_value()}};
+    if (ttl) object["ttl_seconds"] = ttl->count();
+    session.PrintJson(object);
+  } else if (ttl) {
+    session.out << (ttl->count() == 0 ? "never" : Concat(ttl->count())) << '\n';
+  } else {
+    session.err << "not found\n";
+  }
+  return ttl ? ExitCode::kOk : ExitCode::kNotFound;
+}
+
+ExitCode CodeOf(Session& session, const absl::StatusOr<ExitCode>& code) {
+  return code.ok() ? *code : session.Fail(code.status());
 }
 
 // Prints one page of a scan. `left` is the number of pairs that the user still wants. Returns false
@@ -158,20 +204,20 @@ absl::Status ScanKeys(Session& session, const Arguments& arguments) {
 }  // namespace
 
 ExitCode RunGet(Session& session, const Arguments& arguments) {
-  const absl::StatusOr<ExitCode> code = GetKey(session, arguments);
-  return code.ok() ? *code : session.Fail(code.status());
+  return CodeOf(session, GetKey(session, arguments));
 }
 
 ExitCode RunPut(Session& session, const Arguments& arguments) {
   const auto value = ValueToPut(session, arguments);
-  const absl::Status status =
-      value.ok() ? WriteKey(session, arguments, *value) : absl::Status(value.status());
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
+  return CodeOf(session, value.ok() ? WriteKey(session, arguments, *value) : value.status());
 }
 
 ExitCode RunDelete(Session& session, const Arguments& arguments) {
-  const absl::Status status = WriteKey(session, arguments, std::nullopt);
-  return status.ok() ? ExitCode::kOk : session.Fail(status);
+  return CodeOf(session, WriteKey(session, arguments, std::nullopt));
+}
+
+ExitCode RunTtl(Session& session, const Arguments& arguments) {
+  return CodeOf(session, PrintTtl(session, arguments));
 }
 
 ExitCode RunScan(Session& session, const Arguments& arguments) {

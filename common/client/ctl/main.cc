@@ -45,6 +45,8 @@ constexpr char kFooter[] =
     "  tinykv-ctl region split 1 m\n"
     "  tinykv-ctl store list\n"
     "  tinykv-ctl get hello --at 5m\n"
+    "  tinykv-ctl put lock me --if-missing\n"
+    "  tinykv-ctl watch order/ --end order0\n"
     "  tinykv-ctl locks --older 3s\n"
     "  tinykv-ctl table shop.orders --limit 5\n"
     "\n"

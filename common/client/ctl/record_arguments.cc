@@ -32,6 +32,19 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments) {
   AddMoment(*locks, "--older", "Show only transactions that began at this time or before",
             arguments);
 
+  CLI::App* watch = AddCommand(app, "watch", "Print the changes of a range as they are committed",
+                               arguments, &RunWatch);
+  watch->add_option("START", arguments.start, "The first key; without it, the first of all")
+      ->type_name("");
+  watch->add_option("--end", arguments.end, "Stop before this key")->type_name("KEY");
+  watch->add_flag("!--no-follow", arguments.follows, "End after the changes up to now");
+  watch->add_flag("--raw", arguments.literal, "Read and print keys and values without escapes");
+  watch->footer(
+      "Each line has a commit timestamp, put or delete, the key, and the value of a put. To\n"
+      "continue without gaps, start again with --after and the timestamp of the last transaction\n"
+      "that you have processed completely. Stores keep the changes for txn.keep_versions.");
+  AddMoment(*watch, "--after", "Begin with the changes after this time; default: now", arguments);
+
   CLI::App* table =
       AddCommand(app, "table", "List the SQL tables, or show the indexes, regions and rows of one",
                  arguments, &RunTable);

@@ -30,9 +30,9 @@ TEST(SplitLine, WantsQuotesClosed) {
 
 TEST(ReplWords, AreAllCommands) {
   EXPECT_EQ(ReplWords(),
-            (Words{"backup", "check", "cluster",   "delete", "dump",     "exit", "get",
-                   "help",   "load",  "locks",     "mvcc",   "operator", "put",  "quit",
-                   "region", "scan",  "scheduler", "store",  "table",    "tso",  "txn"}));
+            (Words{"backup",    "check", "cluster", "delete",   "dump", "exit", "get",    "help",
+                   "load",      "locks", "mvcc",    "operator", "put",  "quit", "region", "scan",
+                   "scheduler", "store", "table",   "tso",      "ttl",  "txn",  "watch"}));
 }
 
 }  // namespace

@@ -74,4 +74,9 @@ absl::StatusOr<uint64_t> Run(Database& database,
 // Does the same as Database::Read().
 absl::StatusOr<Snapshot> Read(Database& database);
 
+// Does the same as ChangeStream::Next().
+inline absl::StatusOr<std::vector<Change>> Next(ChangeStream& stream) {
+  return WaitFor(InlineExecutor(), stream.Next());
+}
+
 }  // namespace tinykv::blocking

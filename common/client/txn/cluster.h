@@ -17,6 +17,7 @@
 
 #include "absl/status/statusor.h"
 #include "common/base/status.h"
+#include "proto/kvextpb.pb.h"
 #include "proto/kvrpcpb.pb.h"
 
 namespace tinykv {
@@ -39,12 +40,14 @@ using TxnRequest =
     std::variant<kvrpcpb::GetRequest, kvrpcpb::BatchGetRequest, kvrpcpb::ScanRequest,
                  kvrpcpb::PrewriteRequest, kvrpcpb::CommitRequest, kvrpcpb::BatchRollbackRequest,
                  kvrpcpb::CheckTxnStatusRequest, kvrpcpb::ResolveLockRequest,
-                 kvrpcpb::TxnHeartBeatRequest, kvrpcpb::ScanLockRequest, kvrpcpb::GCRequest>;
+                 kvrpcpb::TxnHeartBeatRequest, kvrpcpb::ScanLockRequest, kvrpcpb::GCRequest,
+                 kvextpb::ChangesRequest>;
 using TxnResponse =
     std::variant<kvrpcpb::GetResponse, kvrpcpb::BatchGetResponse, kvrpcpb::ScanResponse,
                  kvrpcpb::PrewriteResponse, kvrpcpb::CommitResponse, kvrpcpb::BatchRollbackResponse,
                  kvrpcpb::CheckTxnStatusResponse, kvrpcpb::ResolveLockResponse,
-                 kvrpcpb::TxnHeartBeatResponse, kvrpcpb::ScanLockResponse, kvrpcpb::GCResponse>;
+                 kvrpcpb::TxnHeartBeatResponse, kvrpcpb::ScanLockResponse, kvrpcpb::GCResponse,
+                 kvextpb::ChangesResponse>;
 
 namespace internal {
 

@@ -27,6 +27,8 @@
 #include <cstdint>
 #include <memory>
 #include <stop_token>
+#include <string>
+#include <utility>
 
 #include <asio/awaitable.hpp>
 
@@ -34,6 +36,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/client/client_options.h"
+#include "common/client/txn/change_stream.h"
 #include "common/client/txn/cluster.h"
 #include "common/client/txn/services.h"
 #include "common/client/txn/snapshot.h"
@@ -76,6 +79,13 @@ class Database {
 
   // Returns a snapshot of past data. `timestamp` is that of an earlier snapshot or commit.
   Snapshot ReadAt(uint64_t timestamp) { return Snapshot(services_, timestamp); }
+
+  // Returns a stream of the changes that are committed after the timestamp `after`, to the keys
+  // from `start` on and before `end`. An empty `end` means that the range has no end.
+  ChangeStream Watch(std::string start, std::string end, uint64_t after,
+                     const WatchOptions& options = {}) {
+    return ChangeStream(services_, std::move(start), std::move(end), after, options);
+  }
 
   // Keeps the data of `timestamp` readable for as long as the current data, which is 10 minutes by
   // default (txn.keep_versions). A longer reader must repeat the call.

@@ -41,6 +41,9 @@ MethodFor<kvrpcpb::ScanLockRequest> MethodOf(const kvrpcpb::ScanLockRequest&) {
   return &Rpcs::KvScanLock;
 }
 MethodFor<kvrpcpb::GCRequest> MethodOf(const kvrpcpb::GCRequest&) { return &Rpcs::KvGC; }
+MethodFor<kvextpb::ChangesRequest> MethodOf(const kvextpb::ChangesRequest&) {
+  return &Rpcs::KvChanges;
+}
 
 template <typename Request>
 asio::awaitable<absl::StatusOr<TxnResponse>> CallRegion(Connection& connection, KeySpan keys,

@@ -18,7 +18,10 @@ tinykv_library(txn_cluster
   DEPENDS txn_clients cluster_world)
 tinykv_test(txn_cluster_test SOURCES txn_cluster_test.cc DEPENDS txn_cluster LABELS simulation)
 
-tinykv_test(txn_clients_test SOURCES txn_world_test.cc DEPENDS txn_clients LABELS stage4)
+tinykv_test(txn_clients_test
+  SOURCES change_stream_test.cc txn_world_test.cc
+  DEPENDS model_storage txn_clients
+  LABELS stage4)
 
 # grade-4d runs the tasks of part 4d.
 tinykv_library(stage4d_tasks

@@ -28,6 +28,7 @@ auto HandlerOf(const kvrpcpb::ResolveLockRequest&) { return &TxnHandlers::KvReso
 auto HandlerOf(const kvrpcpb::TxnHeartBeatRequest&) { return &TxnHandlers::KvTxnHeartBeat; }
 auto HandlerOf(const kvrpcpb::ScanLockRequest&) { return &TxnHandlers::KvScanLock; }
 auto HandlerOf(const kvrpcpb::GCRequest&) { return &TxnHandlers::KvGC; }
+auto HandlerOf(const kvextpb::ChangesRequest&) { return &TxnHandlers::KvChanges; }
 
 template <typename Request>
 asio::awaitable<TxnResponse> HandleTyped(TxnHandlers& handlers, Request request) {

@@ -19,12 +19,12 @@ constexpr Duration kWorkInterval = std::chrono::milliseconds(50);
 constexpr Duration kTsoTimeout = std::chrono::seconds(2);
 constexpr Duration kTsoRetryInterval = std::chrono::milliseconds(10);
 
-schedulerpb::Member MemberOf(StoreId id, const std::string& address) {
+schedulerpb::Member MemberOf(StoreId id, const std::string& url) {
   schedulerpb::Member member;
   member.set_name(Concat("scheduler-", id));
   member.set_member_id(id);
-  member.add_peer_urls(Concat("http://", address));
-  member.add_client_urls(Concat("http://", address));
+  member.add_peer_urls(url);
+  member.add_client_urls(url);
   return member;
 }
 
@@ -90,8 +90,9 @@ Answer<schedulerpb::GetMembersResponse> Scheduler::GetMembers(
   schedulerpb::GetMembersResponse response;
   SetCluster(response);
   for (const auto& [id, address] : options_.addresses()) {
-    *response.add_members() = MemberOf(id, address);
-    if (id == leader) *response.mutable_leader() = MemberOf(id, address);
+    const std::string url = Concat(options_.uses_tls ? "https://" : "http://", address);
+    *response.add_members() = MemberOf(id, url);
+    if (id == leader) *response.mutable_leader() = MemberOf(id, url);
   }
   co_return response;
 }

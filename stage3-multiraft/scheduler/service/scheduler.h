@@ -24,6 +24,7 @@ class Scheduler {
     StoreId self = 1;         // the number of this member
     // Returns the addresses (HOST:PORT) of all members.
     std::function<std::map<StoreId, std::string>()> addresses = {};
+    bool uses_tls = false;  // for the URLs of the members
     SchedulerOptions core = {};
   };
   // All members must outlive the scheduler.

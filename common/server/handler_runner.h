@@ -1,0 +1,164 @@
+// HandlerRunner turns handlers into rpcs. It limits how many requests run, counts them in the
+// metrics, and puts the errors of handlers into their responses.
+//
+// Thread-safety: none, but the rpcs are safe.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <optional>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+#include <asio/co_spawn.hpp>
+#include <asio/detached.hpp>
+
+#include "common/base/metrics.h"
+#include "common/env/clock.h"
+#include "common/env/coroutine.h"
+#include "common/server/error_response.h"
+#include "common/server/request_gate.h"
+#include "common/server/rpc.h"
+#include "common/server/server.h"
+
+namespace tinykv {
+
+class HandlerRunner {
+ public:
+  // All arguments must outlive this object, which must outlive its rpcs.
+  HandlerRunner(RequestGate& gate, Metrics& metrics, Clock& clock)
+      : gate_(gate), metrics_(metrics), clock_(clock) {}
+
+  // Returns an rpc that runs `handler`. Rpcs with the same `name` share their metrics.
+  template <typename Request, typename Response>
+  Rpc::Unary Serve(const std::string& name, Handler<Request, Response> handler) {
+    return [this, &method = MethodOf(name), handler = std::move(handler)](UnaryCall& call) {
+      Run(method, handler, call);
+    };
+  }
+
+  // Returns an rpc that answers UNIMPLEMENTED with `reason`.
+  Rpc::Unary Refuse(const std::string& name, const std::string& reason);
+
+ private:
+  // Outcome is how a request ended, as the metrics show it.
+  enum class Outcome { kOk, kError, kRegionError, kBusy, kClosed, kUnimplemented, kFailed };
+
+  // Method holds the metrics of one rpc.
+  struct Method {
+    Method(const std::string& rpc, Metrics& metrics);
+    void Count(Outcome outcome) { outcomes[static_cast<size_t>(outcome)]->Add(); }
+
+    const std::string name;
+    std::array<Counter*, static_cast<size_t>(Outcome::kFailed) + 1> outcomes;
+    LatencyHistogram& latency;
+  };
+
+  // Running is a running request. Its destructor updates the metrics and sends the answer. So the
+  // client gets an answer even if the coroutine is destroyed while it waits for an actor that is
+  // gone.
+  struct Running {
+    ~Running();
+    // Ends the request with the current exception. REQUIRES: the caller is inside a catch clause.
+    void Fail();
+
+    HandlerRunner& runner;
+    Method& method;
+    UnaryCall& call;
+    const Duration start = runner.clock_.Now();
+    Outcome outcome = Outcome::kFailed;
+    std::optional<absl::Status> status = std::nullopt;
+  };
+
+  Method& MethodOf(const std::string& name);
+
+  // The path of a small request is short on purpose: pass the gate, run the handler on the gRPC
+  // thread, fill in the response, and count it. It takes no lock.
+  template <typename Request, typename Response>
+  void Run(Method& method, const Handler<Request, Response>& handler, UnaryCall& call) {
+    switch (gate_.Enter()) {
+      case RequestGate::Verdict::kEntered:
+        // Run the handler on this thread until it first suspends.
+        return asio::co_spawn(InlineExecutor(), Handle(method, handler, call), asio::detached);
+      case RequestGate::Verdict::kFull:
+        method.Count(Outcome::kBusy);
+        Respond<Response>(call, ServerIsBusy("too many requests are running"));
+        return call.Finish(absl::OkStatus());
+      case RequestGate::Verdict::kClosed:
+        method.Count(Outcome::kClosed);
+        return call.Finish(Unavailable("the server is shutting down"));
+    }
+  }
+
+  template <typename Request, typename Response>
+  asio::awaitable<void> Handle(Method& method, const Handler<Request, Response>& handler,
+                               UnaryCall& call) {
+    Running running{.runner = *this, .method = method, .call = call};
+    try {
+      Request request;
+      const absl::Status parsed = call.Parse(request);
+      if (parsed.ok()) {
+        running.outcome = Respond(call, co_await handler(request));
+      } else if (absl::IsUnavailable(parsed)) {
+        Respond<Response>(call, parsed);
+        running.outcome = Outcome::kBusy;
+      }
+      running.status = absl::IsInvalidArgument(parsed) ? parsed : absl::OkStatus();
+    } catch (...) {
+      running.Fail();
+    }
+  }
+
+  // Stores a response or an error in the call, and returns the outcome.
+  template <typename Response>
+  static Outcome Respond(UnaryCall& call, absl::StatusOr<Response> result) {
+    if (result.ok()) {
+      absl::Status reserved = Reserve(call, *result);
+      if (!reserved.ok()) result = std::move(reserved);
+    }
+    if (!result.ok()) {
+      Response response;
+      SetError(response, call.WithoutPaths(result.status()));
+      call.SetResponse(response);
+      return response.has_region_error() ? Outcome::kRegionError : Outcome::kError;
+    }
+    if constexpr (std::is_same_v<Response, kvrpcpb::StoreStatusResponse>) {
+      result->set_stopped(call.WithoutPaths(result->stopped()));
+    }
+    call.SetResponse(*result);
+    return Outcome::kOk;
+  }
+
+  // Reserves memory for a response with data, which can be large. A write must get its response in
+  // any case, because "server is busy" would mean that nothing was written.
+  template <typename Response>
+  static absl::Status Reserve(UnaryCall& call, Response& response) {
+    if constexpr (requires { response.succeed(); }) {
+      absl::Status reserved = call.ReserveFor(response);
+      if (reserved.ok() || !response.succeed()) return reserved;
+      response.clear_previous_value();  // The client of a successful swap knows this value.
+    } else if constexpr (kHasData<Response>) {
+      return call.ReserveFor(response);
+    }
+    return absl::OkStatus();
+  }
+
+  template <typename Response>
+  static constexpr bool kHasData = std::max({requires(Response response) { response.value();
+}, requires(Response response) { response.kvs(); },
+    requires(Response response) { response.pairs(); },
+    requires(Response response) { response.locks(); },
+    requires(Response response) { response.data(); }
+}  // namespace tinykv
+);
+
+RequestGate& gate_;
+Metrics& metrics_;
+Clock& clock_;
+std::map<std::string, Method> methods_;
+}
+;
+
+}  // namespace tinykv

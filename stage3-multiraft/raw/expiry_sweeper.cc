@@ -1,0 +1,104 @@
+#include "stage3-multiraft/raw/expiry_sweeper.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/base/status.h"
+#include "stage1-standalone/engine_access.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/raw/stored_value.h"
+
+namespace tinykv {
+namespace {
+
+// A step reads this much. Each pair and each seek counts as some additional bytes.
+constexpr int64_t kSweepBytes = 4 << 20;
+constexpr int64_t kPairCostBytes = 256;
+constexpr int64_t kSeekCostBytes = 4 << 10;
+constexpr size_t kExpiredKeysMax = 512;
+
+constexpr Duration kSweepInterval = std::chrono::seconds(1);
+// While there is much to delete, the sweeper must keep up with the clients.
+constexpr Duration kBusySweepInterval = std::chrono::milliseconds(10);
+// Most clusters have no values that expire. Their stores check this only from time to time.
+constexpr int64_t kIdleRoundIntervalMillis = int64_t{10} * 60 * 1000;
+
+}  // namespace
+
+asio::awaitable<Duration> ExpirySweeper::Step() {
+  if (storage_.TakeHasEncodedTtl()) {
+    has_seen_ttl_ = true;
+    next_round_ms_ = 0;
+  }
+  if (storage_.now_ms() < next_round_ms_) co_return kSweepInterval;
+  for (int64_t budget = kSweepBytes; budget > 0;) {
+    const std::optional<metapb::Region> region = region_after_(region_ == 0 ? 0 : region_ - 1);
+    if (!region) {
+      // A store that has just started leads nothing yet, so this round says nothing about the data.
+      const bool is_idle = !std::exchange(has_seen_ttl_, false) && region_ != 0;
+      if (is_idle) next_round_ms_ = storage_.now_ms() + kIdleRoundIntervalMillis;
+      region_ = 0;
+      break;
+    }
+    if (std::exchange(region_, region->id()) != region->id()) {
+      column_family_ = 0;
+      key_.clear();
+    }
+    const auto column_family = static_cast<ColumnFamily>(column_family_);
+    const std::vector<std::string> expired = FindExpired(*region, budget);
+    if (expired.empty()) continue;
+    // End the step here, because the coroutine may now run on an actor of the store.
+    const absl::Status deleted = co_await Delete(*region, column_family, expired);
+    if (!deleted.ok()) break;
+    if (expired.size() == kExpiredKeysMax) co_return kBusySweepInterval;
+    co_return std::max(kBusySweepInterval, kSweepInterval * (kSweepBytes - budget) / kSweepBytes);
+  }
+  co_return kSweepInterval;
+}
+
+std::vector<std::string> ExpirySweeper::FindExpired(const metapb::Region& region, int64_t& budget) {
+  const auto at = kv_.NewIterator({.lower_bound = std::max(key_, region.start_key()),
+                                   .upper_bound = raftstore::EndOf(region),
+                                   .fill_cache = false},
+                                  EngineId(static_cast<ColumnFamily>(column_family_)));
+  const int64_t now_ms = storage_.now_ms();
+  std::vector<std::string> expired;
+  budget -= kSeekCostBytes;
+  for (at->SeekToFirst(); at->Valid(); at->Next()) {
+    if (budget <= 0 || expired.size() == kExpiredKeysMax) {
+      key_ = at->key();
+      return expired;
+    }
+    budget -= kPairCostBytes + static_cast<int64_t>(at->key().size() + at->value().size());
+    const StoredValue stored = DecodeValue(at->value());
+    has_seen_ttl_ = has_seen_ttl_ || stored.expires_ms != 0;
+    if (stored.HasExpired(now_ms)) expired.emplace_back(at->key());
+  }
+  key_.clear();
+  column_family_ = (column_family_ + 1) % kColumnFamilyNames.size();
+  if (column_family_ == 0) ++region_;
+  return expired;
+}
+
+asio::awaitable<absl::Status> ExpirySweeper::Delete(const metapb::Region& region,
+                                                    ColumnFamily column_family,
+                                                    const std::vector<std::string>& keys) {
+  kvrpcpb::Context context;
+  context.set_region_id(region.id());
+  *context.mutable_region_epoch() = region.region_epoch();
+  // Clients may have written the keys again since the search.
+  const auto delete_expired = [&](StorageReader& stored) -> absl::StatusOr<WriteSet> {
+    WriteSet deletions;
+    for (const std::string& key : keys) {
+      TKV_ASSIGN_OR_RETURN(const auto bytes, stored.Get(column_family, key));
+      if (bytes && DecodeValue(*bytes).HasExpired(storage_.now_ms())) {
+        deletions.Delete(column_family, key);
+      }
+    }
+    return deletions;
+  };
+  co_return co_await storage_.Update(std::move(context), keys, delete_expired);
+}
+
+}  // namespace tinykv

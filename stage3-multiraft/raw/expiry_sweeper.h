@@ -1,0 +1,59 @@
+// ExpirySweeper deletes expired values from the regions that a store leads, to free their space.
+// Readers do not depend on it, because they skip these values anyway.
+//
+// It searches the store's own engine in small steps, so sleeping regions do not wake up unless they
+// have something to delete.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <asio/awaitable.hpp>
+
+#include "common/env/clock.h"
+#include "lsm/db.h"
+#include "proto/metapb.pb.h"
+#include "stage3-multiraft/raw/raw_storage.h"
+
+namespace tinykv {
+
+class ExpirySweeper {
+ public:
+  // Returns the region with the lowest id above `region` that the store leads, or nothing.
+  using RegionAfter = std::function<std::optional<metapb::Region>(uint64_t region)>;
+
+  // `kv` has the data of `storage`. Both must outlive the sweeper.
+  ExpirySweeper(RawStorage& storage, lsm::DB& kv, RegionAfter region_after)
+      : storage_(storage), kv_(kv), region_after_(std::move(region_after)) {}
+
+  // Searches the next few megabytes, and deletes what has expired. Returns the pause before the
+  // next call. After an error, the next round finds the values again.
+  asio::awaitable<Duration> Step();
+
+ private:
+  // Returns the next expired keys, and moves the position behind them. Subtracts the bytes that it
+  // reads from `budget`.
+  std::vector<std::string> FindExpired(const metapb::Region& region, int64_t& budget);
+  asio::awaitable<absl::Status> Delete(const metapb::Region& region, ColumnFamily column_family,
+                                       const std::vector<std::string>& keys);
+
+  RawStorage& storage_;
+  lsm::DB& kv_;
+  const RegionAfter region_after_;
+
+  // The next step begins at this position.
+  uint64_t region_ = 0;
+  size_t column_family_ = 0;
+  std::string key_;
+
+  bool has_seen_ttl_ = false;  // in this round
+  int64_t next_round_ms_ = 0;  // unless a client writes a value that expires
+};
+
+}  // namespace tinykv

@@ -1,0 +1,53 @@
+#include "stage3-multiraft/tikv/raw_calls.h"
+
+#include <string>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/storage/region_error.h"
+#include "stage3-multiraft/tikv/tikv_service.h"
+
+namespace tinykv {
+namespace {
+
+using Pairs = RawCommands::Answer<tikvpb::RawPairsResponse>;
+
+// Clients would take a response with any other error for an empty result.
+Pairs WithOnlyRegionErrors(Pairs answer) {
+  absl::StatusOr<tikvpb::RawPairsResponse> result = co_await std::move(answer);
+  if (result.ok() || RegionErrorOf(result.status())) co_return result;
+  co_return FinalRegionError(std::string(MessageOf(result.status())));
+}
+
+template <typename Request>
+Handler<Request, tikvpb::RawPairsResponse> PairsHandler(
+    RawCommands& commands, Pairs (RawCommands::*method)(const Request&)) {
+  return [&commands, method](const Request& request) {
+    return WithOnlyRegionErrors((commands.*method)(request));
+  };
+}
+
+}  // namespace
+
+void InstallTikvRaw(Server& server, RawCommands& commands) {
+  const TinyKvHandlers& same = server.handlers();
+  TikvService service(server);
+  using enum Role;
+  service.Add("RawGet", kRead, same.raw_get);
+  service.Add("RawGetKeyTTL", kRead, same.raw_get_key_ttl);
+  service.Add("RawBatchGet", kRead, PairsHandler(commands, &RawCommands::BatchGet));
+  service.Add("RawScan", kRead, PairsHandler(commands, &RawCommands::Scan));
+  service.Add("RawBatchScan", kRead, PairsHandler(commands, &RawCommands::BatchScan));
+  service.Add("RawChecksum", kRead, commands, &RawCommands::Checksum);
+  service.Add("RawPut", kWrite, same.raw_put_with_ttl);
+  service.Add("RawDelete", kWrite, same.raw_delete);
+  service.Add("RawCompareAndSwap", kWrite, same.raw_compare_and_swap);
+  service.Add("RawBatchPut", kWrite, commands, &RawCommands::BatchPut);
+  service.Add("RawBatchDelete", kWrite, commands, &RawCommands::BatchDelete);
+  service.Add("RawDeleteRange", kWrite, commands, &RawCommands::DeleteRange);
+  std::move(service).Install(
+      "this cluster stores raw keys; use a raw client, or start a cluster of stage 4 for "
+      "transactions");
+}
+
+}  // namespace tinykv

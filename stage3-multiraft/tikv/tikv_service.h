@@ -1,0 +1,62 @@
+// TikvService is the service tikvpb.Tikv, which TiKV's clients expect on a store. A stage adds the
+// calls that it supports. Clients can then make each of them alone, or in a stream of batches.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+
+#include <asio/awaitable.hpp>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "common/server/handler_runner.h"
+#include "common/server/rpc.h"
+#include "common/server/server.h"
+
+namespace tinykv {
+
+class TikvService {
+ public:
+  // `server` must not be started yet.
+  explicit TikvService(Server& server) : server_(server) {}
+
+  // Adds the call `name` for callers that have `role`.
+  void Add(const std::string& name, Role role, Rpc::Unary serve);
+
+  template <typename Request, typename Response>
+  void Add(const std::string& name, Role role, Handler<Request, Response> handler) {
+    Add(name, role, server_.runner().Serve(name, std::move(handler)));
+  }
+
+  // `object` must outlive the server.
+  template <typename Object, typename Request, typename Response>
+  void Add(const std::string& name, Role role, Object& object,
+           asio::awaitable<absl::StatusOr<Response>> (Object::*method)(const Request&)) {
+    Add(name, role, Handler<Request, Response>(std::bind_front(method, &object)));
+  }
+
+  // Adds a call whose response always has the error `reason`.
+  void Refuse(const std::string& name, const std::string& reason);
+
+  // Adds the service to the server. All remaining calls are refused with `reason`.
+  void Install(const std::string& reason) &&;
+
+ private:
+  struct Call {
+    Role role;
+    Rpc::Unary serve;
+  };
+
+  Server& server_;
+  std::map<std::string, Call> calls_;
+};
+
+// Returns a region error after which TiKV's clients give up at once, and report `text`. Use it for
+// responses that have no other field for errors.
+absl::Status FinalRegionError(const std::string& text);
+
+}  // namespace tinykv

@@ -1,0 +1,159 @@
+#include "stage4-txn/tikv/tikv_txn_calls.h"
+
+#include <google/protobuf/text_format.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "common/base/status.h"
+#include "common/base/text_test_util.h"
+#include "common/storage/timestamp.h"
+#include "graders/sim/coroutines.h"
+#include "graders/stage1/model_storage.h"
+
+namespace tinykv::txn {
+namespace {
+
+class TikvTxn : public testing::Test {
+ protected:
+  // Calls `method` with a request in protobuf's text format. Returns the response in this format,
+  // or the message of the error.
+  template <typename Object, typename Request, typename Response>
+  std::string Call(Object& object, TikvTxnCalls::Answer<Response> (Object::*method)(const Request&),
+                   const std::string& text) {
+    Request request;
+    EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &request)) << text;
+    const auto pending = sim::Spawn(executor_, (object.*method)(request));
+    executor_.RunUntilIdle();
+    const absl::StatusOr<Response> response = pending->Take();
+    return response.ok() ? response->ShortDebugString() : std::string(MessageOf(response.status()));
+  }
+
+  // `more` has further fields of the request.
+  std::string Prewrite(const std::string& op, const std::string& key, uint64_t start,
+                       const std::string& more = "") {
+    return Call(
+        calls_, &TikvTxnCalls::Prewrite,
+        Concat("mutations { op: ", op, " key: '", key, "' value: 'v", start, "' } primary_lock: '",
+               key, "' lock_ttl: 50 start_version: ", start, ' ', more));
+  }
+  std::string Get(const std::string& key, const std::string& more = "") {
+    return Call(calls_, &TikvTxnCalls::Get, Concat("key: '", key, "' version: 1000 ", more));
+  }
+  std::string Resolve(const std::string& text) {
+    return Call(calls_, &TikvTxnCalls::ResolveLock, text);
+  }
+  std::string Status(const std::string& text) {
+    return Call(calls_, &TikvTxnCalls::CheckTxnStatus, "primary_key: 'a' lock_ts: 10 " + text);
+  }
+
+  static constexpr uint64_t kAfterTheTtl = uint64_t{60} << kLogicalBits;
+  uint64_t timestamp_ = 100;
+  sim::SimClock clock_;
+  sim::SimExecutor executor_{clock_};
+  grading::ModelStorage storage_{executor_};
+  TxnHandlers handlers_{
+      storage_, executor_, {}, {.new_timestamp = [this]() -> TikvTxnCalls::Answer<uint64_t> {
+        co_return ++timestamp_;
+      }}};
+  TikvTxnCalls calls_{handlers_, nullptr};
+};
+
+TEST_F(TikvTxn, CommitsInOnePhaseOnlyIfTheClientAsks) {
+  EXPECT_EQ(Prewrite("Put", "a", 10, "try_one_pc: true"), "one_pc_commit_ts: 101");
+  EXPECT_EQ(Prewrite("Put", "a", 10, "try_one_pc: true"), "one_pc_commit_ts: 101");
+  EXPECT_EQ(Get("a"), "value: \"v10\"");
+  EXPECT_TRUE(Contains(Prewrite("Put", "a", 20), "conflict_ts: 101"));
+  EXPECT_EQ(Prewrite("Put", "b", 30), "");
+  EXPECT_TRUE(Contains(Get("b"), "locked"));
+}
+
+TEST_F(TikvTxn, DeclinesAsyncCommitOnlyIfTheClientNoticesIt) {
+  EXPECT_TRUE(Contains(Prewrite("Put", "a", 10, "use_async_commit: true"), "no async commit"));
+  EXPECT_TRUE(Contains(Prewrite("Put", "a", 10, "for_update_ts: 11"), "no pessimistic"));
+  EXPECT_TRUE(Contains(Prewrite("3", "a", 10), "operation 3 is not"));
+  EXPECT_EQ(Get("a"), "not_found: true");
+  EXPECT_EQ(Prewrite("Put", "a", 10, "use_async_commit: true min_commit_ts: 11"), "");
+}
+
+TEST_F(TikvTxn, InsertsOnlyMissingKeys) {
+  EXPECT_EQ(Prewrite("Insert", "a", 10), "");
+  EXPECT_EQ(Prewrite("Insert", "a", 10), "");
+  EXPECT_TRUE(Contains(Prewrite("CheckNotExists", "a", 20), "locked"));
+  EXPECT_EQ(Resolve("start_version: 10 commit_version: 15"), "");
+  EXPECT_TRUE(Contains(Prewrite("Insert", "a", 12), "conflict"));
+  EXPECT_EQ(Prewrite("Insert", "a", 20), "errors { already_exist { key: \"a\" } }");
+  EXPECT_EQ(Prewrite("CheckNotExists", "a", 20), "errors { already_exist { key: \"a\" } }");
+  EXPECT_EQ(Prewrite("CheckNotExists", "b", 20), "");
+  EXPECT_EQ(Get("b"), "not_found: true");
+  EXPECT_EQ(Prewrite("Lock", "a", 30, "try_one_pc: true"), "one_pc_commit_ts: 101");
+  EXPECT_EQ(Get("a"), "value: \"v10\"");
+}
+
+TEST_F(TikvTxn, RollsBackAMissingPrimaryOnlyIfTheClientAsks) {
+  EXPECT_EQ(Status(Concat("current_ts: ", kAfterTheTtl)),
+            "error { txn_not_found { start_ts: 10 primary_key: \"a\" } }");
+  EXPECT_TRUE(storage_.seen().writes.empty());
+  EXPECT_EQ(Status(Concat("rollback_if_not_exist: true current_ts: ", kAfterTheTtl)),
+            "action: LockNotExistRollback");
+  EXPECT_TRUE(Contains(Prewrite("Put", "a", 10), "conflict"));
+}
+
+TEST_F(TikvTxn, TellsTheStateOfATransactionInBothWays) {
+  const auto cleanup = [&](const std::string& text) {
+    return Call(calls_, &TikvTxnCalls::Cleanup, text);
+  };
+  ASSERT_EQ(Prewrite("Put", "a", 10), "");
+  EXPECT_TRUE(Status("current_ts: 20").starts_with("lock_ttl: 50 lock_info {"));
+  EXPECT_TRUE(Contains(cleanup("key: 'a' start_version: 10 current_ts: 20"), "locked"));
+  ASSERT_EQ(Resolve("start_version: 10 commit_version: 15 keys: 'a'"), "");
+  EXPECT_EQ(Status("current_ts: 20"), "commit_version: 15");
+  EXPECT_EQ(cleanup("key: 'a' start_version: 10"), "commit_version: 15");
+  ASSERT_EQ(Prewrite("Put", "a", 30), "");
+  EXPECT_EQ(cleanup("key: 'a' start_version: 30"), "");
+  EXPECT_EQ(Get("a"), "value: \"v10\"");
+}
+
+TEST_F(TikvTxn, ResolvesLocksByKeyOrForSeveralTransactions) {
+  const auto locks = [&](const std::string& text) {
+    return Call(calls_, &TikvTxnCalls::ScanLock, "max_version: 99 " + text);
+  };
+  for (const char* key : {"a", "b"}) ASSERT_EQ(Prewrite("Put", key, 10), "");
+  ASSERT_EQ(Prewrite("Put", "c", 20), "");
+  EXPECT_EQ(locks("limit: 1"), locks("end_key: 'b'"));
+  EXPECT_NE(locks("limit: 2"), locks(""));
+  EXPECT_EQ(Resolve("start_version: 10 keys: 'a'"), "");
+  EXPECT_EQ(Get("a"), "not_found: true");
+  EXPECT_TRUE(Contains(Get("b"), "locked"));
+  EXPECT_EQ(Resolve("txn_infos { txn: 10 } txn_infos { txn: 20 status: 25 }"), "");
+  EXPECT_EQ(locks(""), "");
+  EXPECT_EQ(Get("c"), "value: \"v20\"");
+}
+
+TEST_F(TikvTxn, ScansDownwardsFromTheStartKey) {
+  for (const char* key : {"a", "b", "c", "d"}) Prewrite("Put", key, 10, "try_one_pc: true");
+  EXPECT_EQ(Call(calls_, &TikvTxnCalls::Scan,
+                 "start_key: 'd' end_key: 'b' reverse: true key_only: true limit: 9 version: 1000"),
+            R"(pairs { key: "c" } pairs { key: "b" })");
+}
+
+TEST_F(TikvTxn, ReadsPastTheLocksThatTheClientNames) {
+  Prewrite("Put", "a", 10, "try_one_pc: true");
+  ASSERT_EQ(Prewrite("Put", "a", 200), "");
+  const auto get = [&](uint64_t resolved) {
+    tikvpb::ContextAdditions additions;
+    additions.add_resolved_locks(resolved);
+    kvrpcpb::GetRequest request;
+    EXPECT_TRUE(request.mutable_context()->ParseFromString(additions.SerializeAsString()));
+    request.set_key("a");
+    request.set_version(1000);
+    const auto pending = sim::Spawn(executor_, calls_.Get(request));
+    executor_.RunUntilIdle();
+    return pending->Take()->ShortDebugString();
+  };
+  EXPECT_TRUE(Contains(get(199), "locked"));
+  EXPECT_EQ(get(200), "value: \"v10\"");
+}
+
+}  // namespace
+}  // namespace tinykv::txn
