@@ -24,6 +24,7 @@ jobs:
           - {name: properties, command: test}
           - {name: engine with asan, command: test --preset asan --label lsm, scale: 2}
           - {name: fuzzers, command: fuzz --seconds 60}
+          - {name: packages, command: package --check}
           - {name: soak, command: soak --minutes 60 --seed "$SEED" --json report.json}
           - {name: soak with raw keys, command: soak --stage 3 --minutes 60 --seed "$SEED" --json report.json}
     env:

@@ -38,6 +38,7 @@ COMMANDS = {
         "up": Command("cluster.up", "build and start a server or a cluster; print its addresses"),
         "status": Command("cluster.status", "show which servers run and whether they are healthy"),
         "down": Command("cluster.down", "stop the servers; their data is kept"),
+        "package": Command("debs", "make Debian packages of the servers and the client"),
     },
     "Work on the project": {
         "build": Command("build", "compile a preset: release (default), debug, asan or tsan"),

@@ -57,6 +57,18 @@ FUZZ = {
     "llvm-16": "finds the source lines of a crash",
 }
 
+# Only `./tinykv package` needs these.
+DEB = {
+    "debhelper": "makes Debian packages",
+    "build-essential": "dpkg-buildpackage requires it",
+}
+
+# Only `./tinykv package --check` needs these.
+DEB_CHECK = {
+    "lintian": "checks Debian packages",
+    "systemd": "systemd-analyze checks the units",
+}
+
 # Only `./tinykv bench cluster --against etcd` and `./tinykv bench txn --against etcd` need these.
 ETCD = {
     "etcd-server": "etcd, for comparison",

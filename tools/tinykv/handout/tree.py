@@ -38,7 +38,10 @@ REFERENCE_ONLY = (
     "tools/tinykv/mutants/",
     "tools/tests/handout/",
     "tools/tests/mutants/",
+    "tools/tests/prometheus-alerts-test.yml",
+    "tools/tests/prometheus.py",
     "tools/tests/test_copies.py",
+    "tools/tests/test_deployment.py",
     "tools/tests/test_fuzz.py",
 )
 

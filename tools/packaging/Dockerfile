@@ -1,0 +1,23 @@
+# An image with all programs of TinyKV. Build it in the root of the repository:
+#
+#   docker build --file tools/packaging/Dockerfile --tag tinykv .
+
+FROM debian:12 AS build
+COPY . /source
+RUN /source/tinykv package
+
+FROM debian:12
+# The user has a fixed number, so that later images can read the same volumes. Without systemd-standalone-sysusers, apt
+# would install all of systemd.
+RUN --mount=from=build,source=/source/build/packages,target=/packages \
+    groupadd --gid 10001 tinykv \
+    && useradd --uid 10001 --gid 10001 --home-dir /var/lib/tinykv --shell /usr/sbin/nologin tinykv \
+    && install -d -o tinykv -g tinykv -m 700 /var/lib/tinykv \
+    && apt-get update \
+    && apt-get install -y --no-install-recommends systemd-standalone-sysusers /packages/*.deb \
+    && rm -rf /var/lib/apt/lists/*
+USER 10001:10001
+# The servers keep their data in the current folder by default.
+WORKDIR /var/lib/tinykv
+VOLUME /var/lib/tinykv
+CMD ["tinykv-server", "--help"]
