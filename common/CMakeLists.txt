@@ -18,6 +18,7 @@ tinykv_library(common_base
     base/status.cc
     base/strings.cc
     base/your_code_here.cc
+    env/memory_file_system.cc
   DEPENDS tinykv_absl PkgConfig::SPDLOG)
 
 tinykv_test(common_base_test
@@ -33,6 +34,7 @@ tinykv_test(common_base_test
     base/your_code_here_test.cc
     env/coroutine_test.cc
     env/inbox_test.cc
+    env/memory_file_system_test.cc
     env/posix_file_system_test.cc
     env/run_all_test.cc
     env/thread_executor_test.cc

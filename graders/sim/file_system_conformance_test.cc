@@ -1,6 +1,6 @@
 // These tests check the contract of FileSystem. They run the same assertions on the real file
-// system, in a temporary folder, and on the simulated one. Without faults, both must behave the
-// same.
+// system, in a temporary folder, on the simulated one, and on the one in memory. Without faults,
+// all must behave the same.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "common/base/status.h"
 #include "common/env/file_system.h"
+#include "common/env/memory_file_system.h"
 #include "common/env/temporary_directory.h"
 #include "graders/sim/sim_file_system.h"
 
@@ -16,9 +17,12 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-class FileSystemTest : public testing::TestWithParam<bool> {
+class FileSystemTest : public testing::TestWithParam<std::string> {
  protected:
-  FileSystem& fs() { return GetParam() ? PosixFileSystem() : sim_; }
+  FileSystem& fs() {
+    if (GetParam() == "Memory") return memory_;
+    return GetParam() == "Posix" ? PosixFileSystem() : sim_;
+  }
 
   std::string Path(std::string_view name) const { return JoinPath(directory_.path(), name); }
 
@@ -39,12 +43,11 @@ class FileSystemTest : public testing::TestWithParam<bool> {
  private:
   TemporaryDirectory directory_;
   sim::SimFileSystem sim_;
+  MemoryFileSystem memory_{1 << 20};
 };
 
-std::string NameOf(const testing::TestParamInfo<bool>& real) {
-  return real.param ? "Posix" : "Sim";
-}
-INSTANTIATE_TEST_SUITE_P(Both, FileSystemTest, testing::Values(true, false), NameOf);
+std::string NameOf(const testing::TestParamInfo<std::string>& kind) { return kind.param; }
+INSTANTIATE_TEST_SUITE_P(All, FileSystemTest, testing::Values("Posix", "Sim", "Memory"), NameOf);
 
 TEST_P(FileSystemTest, ReadsWhatWasAppended) {
   auto file = *fs().Create(Path("f"));
