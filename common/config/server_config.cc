@@ -6,6 +6,7 @@
 
 #include "common/base/address.h"
 #include "common/base/status.h"
+#include "common/env/memory_file_system.h"
 
 namespace tinykv {
 namespace {
@@ -208,6 +209,10 @@ absl::StatusOr<std::map<StoreId, std::string>> ParseStores(std::string_view text
     }
   }
   return stores;
+}
+
+FileSystem& FileSystemOf(const ServerConfig& server) {
+  return server.memory != nullptr ? *server.memory : PosixFileSystem();
 }
 
 std::string AddressOf(const ServerConfig& server) {

@@ -15,10 +15,15 @@
 
 namespace tinykv {
 
+class FileSystem;
+class MemoryFileSystem;
+
 struct ServerConfig {
   std::string listen = "127.0.0.1:20160";
   std::string status_listen = "127.0.0.1:20180";
   std::string data = "data";
+  // If this is not null, `data` is a path in it, and it must outlive the server. It has no key.
+  MemoryFileSystem* memory = nullptr;
   bool sync_writes = true;
   std::string log_level = "info";
   Duration shutdown_patience = std::chrono::seconds(10);
@@ -127,6 +132,9 @@ absl::Status CheckStageConfig(const ServerConfig& server, int stage);
 // Parses cluster.stores, which has the addresses of the stores: "1=HOST:PORT,2=HOST:PORT".
 // Errors: kInvalidArgument; the message says what is wrong with `text` and what would be right.
 absl::StatusOr<std::map<StoreId, std::string>> ParseStores(std::string_view text);
+
+// Returns the file system that has the data directory.
+FileSystem& FileSystemOf(const ServerConfig& server);
 
 // Returns the address at which other stores and clients reach a store that has a scheduler.
 std::string AddressOf(const ServerConfig& server);

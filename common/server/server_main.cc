@@ -46,18 +46,7 @@ void PrepareSignals() {
 }
 
 // The server checks its parts, and the free space of a full disk, at this interval.
-constexpr timespec kLookInterval = {.tv_sec = 1, .tv_nsec = 0};
-
-// Waits up to kLookInterval for a stop signal, and returns whether one has arrived. After that, a
-// second signal has its default effect: it ends the process immediately.
-bool WaitForStopSignal() {
-  const sigset_t signals = StopSignals();
-  const int number = sigtimedwait(&signals, nullptr, &kLookInterval);
-  if (number < 0) return false;
-  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
-  log::Info("stopping", {{"signal", number == SIGINT ? "SIGINT" : "SIGTERM"}});
-  return true;
-}
+constexpr Duration kLookInterval = std::chrono::seconds(1);
 
 // The server warns if it may open fewer files. Thousands of clients and a large store need no more.
 constexpr uint64_t kDescriptorsWanted = 10'000;
@@ -74,9 +63,9 @@ bool NeedsOperator(const absl::Status& health) {
   return absl::IsDataLoss(health) || absl::IsFailedPrecondition(health);
 }
 
-// Process holds all parts of a running server. Start() starts them, and Stop() ends them in the
+// Process holds all parts of a running server. Open() starts them, and Stop() ends them in the
 // opposite order.
-class Process {
+class Process final : public RunningServer {
  public:
   Process(const ServerProgram& program, const ServerConfig& config,
           const std::shared_ptr<Guard>& guard)
@@ -96,12 +85,12 @@ class Process {
         status_server_([this] { return Status(); }, metrics_, guard) {}
 
   // Starts all parts. The caller must call Stop() even after an error.
-  absl::Status Start() {
+  absl::Status Open() {
     descriptor_limit_ = RaiseDescriptorLimit();
     TKV_ASSIGN_OR_RETURN(data_lock_,
-                         ClaimDataDirectory(PosixFileSystem(), config_.data, program_.stage));
+                         ClaimDataDirectory(FileSystemOf(config_), config_.data, program_.stage));
     // The directory may have existed before.
-    if (chmod(config_.data.c_str(), S_IRWXU) != 0) {
+    if (config_.memory == nullptr && chmod(config_.data.c_str(), S_IRWXU) != 0) {
       log::Warning("other users may be able to read the data",
                    {{"error", ErrnoStatus("chmod", config_.data, errno)}});
     }
@@ -115,6 +104,8 @@ class Process {
     return absl::OkStatus();
   }
 
+  absl::Status Health() override { return parts_->Health(); }
+
   absl::Status Stop() {
     serving_.store(false);
     server_.Shutdown(config_.shutdown_patience);
@@ -125,7 +116,7 @@ class Process {
   // Serves until a stop signal arrives, and then returns OK. If the parts stop, returns their error
   // as soon as opening them again can help.
   absl::Status Serve() {
-    while (!WaitForStopSignal()) {
+    while (!WaitForStopSignal(kLookInterval)) {
       if (guard_.Reload()) TKV_RETURN_IF_ERROR(status_server_.Restart());
       absl::Status health = parts_->Health();
       server_.SetServing(health.ok());
@@ -138,7 +129,7 @@ class Process {
 
   const std::string& address() const { return server_.address(); }
   const std::string& cluster_address() const { return server_.cluster_address(); }
-  const std::string& status_address() const { return status_server_.address(); }
+  const std::string& status_address() const override { return status_server_.address(); }
 
   void LogServing() const {
     log::Info("serving", {{"program", program_.name},
@@ -209,18 +200,8 @@ absl::StatusOr<ProgramAction> ReadConfig(const ServerProgram& program, int argc,
   Config config;
   AddServerKeys(config, server);
   TKV_ASSIGN_OR_RETURN(const ProgramAction action,
-                       LoadConfig(PosixFileSystem(), description, argc, argv, config));
-  switch (action) {
-    case ProgramAction::kHelp:
-      std::printf("%s", HelpText(description, config).c_str());
-      return action;
-    case ProgramAction::kPrintVersion:
-      std::printf("%s %s\n", description.name.c_str(), kVersion);
-      return action;
-    case ProgramAction::kRun:
-    case ProgramAction::kCheckConfig:
-      break;
-  }
+                       ReadCommandLine(description, argc, argv, config));
+  if (action == ProgramAction::kHelp || action == ProgramAction::kPrintVersion) return action;
   TKV_RETURN_IF_ERROR(CheckServerConfig(*server));
   TKV_RETURN_IF_ERROR(CheckStageConfig(*server, program.stage));
   TKV_RETURN_IF_ERROR(log::SetLevel(server->log_level));
@@ -250,7 +231,7 @@ struct End {
 End RunOnce(const ServerProgram& program, ServerConfig& config, const std::shared_ptr<Guard>& guard,
             bool& is_announced) {
   Process process(program, config, guard);
-  absl::Status status = process.Start();
+  absl::Status status = process.Open();
   const bool has_started = status.ok();
   if (has_started) {
     process.LogServing();
@@ -266,8 +247,7 @@ End RunOnce(const ServerProgram& program, ServerConfig& config, const std::share
 }  // namespace
 
 int RunServer(const ServerProgram& program, int argc, char** argv) {
-  PrepareSignals();
-  PrepareThreads();
+  PrepareProcess();
   umask(S_IRWXG | S_IRWXO);  // Other users must not read the data.
   ServerConfig config = program.defaults;
   const auto action = ReadConfig(program, argc, argv, &config);
@@ -287,11 +267,48 @@ int RunServer(const ServerProgram& program, int argc, char** argv) {
     log::Warning("the disk is full or too many files are open; the server opens again when it can",
                  {{"error", end.status}});
     do {
-      if (WaitForStopSignal()) return 0;
+      if (WaitForStopSignal(kLookInterval)) return 0;
     } while (!program.has_disk_space(config));
   }
   log::Info("stopped");
   return 0;
+}
+
+void PrepareProcess() {
+  PrepareSignals();
+  PrepareThreads();
+}
+
+absl::StatusOr<ProgramAction> ReadCommandLine(const ProgramDescription& program, int argc,
+                                              char** argv, const Config& config) {
+  TKV_ASSIGN_OR_RETURN(const ProgramAction action,
+                       LoadConfig(PosixFileSystem(), program, argc, argv, config));
+  if (action == ProgramAction::kHelp) std::printf("%s", HelpText(program, config).c_str());
+  if (action == ProgramAction::kPrintVersion) {
+    std::printf("%s %s\n", program.name.c_str(), kVersion);
+  }
+  return action;
+}
+
+bool WaitForStopSignal(Duration timeout) {
+  const sigset_t signals = StopSignals();
+  const auto seconds = std::chrono::floor<std::chrono::seconds>(timeout);
+  const timespec time = {.tv_sec = seconds.count(), .tv_nsec = (timeout - seconds).count()};
+  const int number = sigtimedwait(&signals, nullptr, &time);
+  if (number < 0) return false;
+  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+  log::Info("stopping", {{"signal", number == SIGINT ? "SIGINT" : "SIGTERM"}});
+  return true;
+}
+
+absl::StatusOr<RunningServer*> RunningServer::Start(const ServerProgram& program,
+                                                    const ServerConfig& config) {
+  TKV_ASSIGN_OR_RETURN(const std::shared_ptr<Guard> guard, Guard::Open({}));
+  auto process = std::make_unique<Process>(program, config, guard);
+  const absl::Status status = process->Open();
+  if (status.ok()) return process.release();
+  process->Stop().IgnoreError();  // The first error is more useful.
+  return status;
 }
 
 }  // namespace tinykv

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/base/metrics.h"
+#include "common/config/config_flags.h"
 #include "common/config/server_config.h"
 #include "common/server/server.h"
 #include "common/server/status_server.h"
@@ -79,5 +80,36 @@ struct ServerProgram {
 // 2 for an invalid flag or setting. After an error, one line on standard error gives the reason,
 // and everything that was started is closed.
 int RunServer(const ServerProgram& program, int argc, char** argv);
+
+// The following are parts of RunServer(), for a process with several servers.
+
+// Prepares threads and signals. REQUIRES: no other thread runs yet.
+void PrepareProcess();
+
+// Does the same as LoadConfig(), and also prints the help or the version if a flag asks for it.
+absl::StatusOr<ProgramAction> ReadCommandLine(const ProgramDescription& program, int argc,
+                                              char** argv, const Config& config);
+
+// Waits up to `timeout` for SIGTERM or SIGINT, and returns whether one has arrived. After that, a
+// second signal ends the process immediately. REQUIRES: PrepareProcess() was called.
+bool WaitForStopSignal(Duration timeout);
+
+// RunningServer is a server with its parts and its status page.
+//
+// Thread-safety: none.
+class RunningServer {
+ public:
+  // Starts a server without TLS and roles, which runs until the process ends. `program` and
+  // `config` must live as long. Errors: the reason why it cannot start, with what to do.
+  static absl::StatusOr<RunningServer*> Start(const ServerProgram& program,
+                                              const ServerConfig& config);
+  virtual ~RunningServer() = default;
+
+  // Returns HOST:PORT of the status page, with the actual port.
+  virtual const std::string& status_address() const = 0;
+
+  // See StageParts.
+  virtual absl::Status Health() = 0;
+};
 
 }  // namespace tinykv

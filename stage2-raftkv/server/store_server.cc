@@ -15,6 +15,7 @@
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "common/env/file_system.h"
+#include "common/env/memory_file_system.h"
 #include "common/transport/grpc_transport.h"
 #include "stage1-standalone/raw_handlers.h"
 #include "stage1-standalone/server_engine.h"
@@ -85,6 +86,10 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   options.command_bytes_max = config.limits.message_bytes - kRaftMessageOverheadBytes;
   options.idle_regions_sleep = has_many_regions;
   return options;
+}
+
+absl::StatusOr<uint64_t> FreeBytesOf(const ServerConfig& config) {
+  return config.memory != nullptr ? config.memory->free_bytes() : FreeBytes(config.data);
 }
 
 // Returns a number for a new cluster. JavaScript and jq read it exactly, because it has 53 bits.
@@ -223,6 +228,7 @@ nlohmann::json StoreServer::Status() {
 
 lsm::Options StoreServer::KvOptions() const {
   lsm::Options kv = EngineOptions(config_.engine, *background_);
+  kv.file_system = &FileSystemOf(config_);
   kv.column_families = kv_names_.column_families;
   kv.repairable_column_families.assign(kColumnFamilyNames.begin(), kColumnFamilyNames.end());
   if (options_.has_transactions) {
@@ -235,7 +241,7 @@ lsm::Options StoreServer::KvOptions() const {
 
 absl::Status StoreServer::MaybeRestore() const {
   const std::string kv = JoinPath(config_.data, "kv");
-  FileSystem& disk = PosixFileSystem();
+  FileSystem& disk = FileSystemOf(config_);
   if (config_.cluster.restore.empty() || disk.Exists(kv) ||
       disk.Exists(JoinPath(config_.data, "raft"))) {
     return absl::OkStatus();
@@ -252,6 +258,7 @@ absl::Status StoreServer::MaybeRestore() const {
 
 absl::Status StoreServer::OpenEngines() {
   lsm::Options raft = EngineOptions(config_.engine, *background_);
+  raft.file_system = &FileSystemOf(config_);
   raft.column_families = raft_names_.column_families;
   raft.block_cache_bytes = std::min(raft.block_cache_bytes, kRaftBlockCacheBytesMax);
   TKV_ASSIGN_OR_RETURN(raft_, OpenEngine(raft, "raft"));
@@ -376,7 +383,7 @@ absl::Status StoreServer::OpenStore() {
       .snapshot = *snapshot_actor_,
       .disk_space = {.directory = config_.data,
                      .reserve_bytes = config_.raft.disk_reserve,
-                     .free_bytes = [directory = config_.data] { return FreeBytes(directory); }}};
+                     .free_bytes = [config = config_] { return FreeBytesOf(config); }}};
   TKV_ASSIGN_OR_RETURN(
       store_,
       raftstore::Store::Open(OptionsOf(config_, /*has_many_regions=*/!options_.stores_are_fixed),

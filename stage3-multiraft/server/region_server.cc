@@ -9,6 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
+#include "common/env/memory_file_system.h"
 #include "common/env/wait_for.h"
 #include "common/server/rpc.h"
 #include "stage3-multiraft/raftstore/begin_store.h"
@@ -44,10 +45,15 @@ class RequestRate {
 };
 
 // Returns the size and the free space of the disk, or 0 if they are unknown.
-schedulerpb::StoreStats MeasureDisk(const std::string& directory) {
+schedulerpb::StoreStats MeasureDisk(const ServerConfig& config) {
   schedulerpb::StoreStats stats;
+  if (config.memory != nullptr) {
+    stats.set_capacity(config.memory->capacity_bytes());
+    stats.set_available(config.memory->free_bytes());
+    return stats;
+  }
   std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(directory, error);
+  const std::filesystem::space_info space = std::filesystem::space(config.data, error);
   if (error) return stats;
   stats.set_capacity(space.capacity);
   stats.set_available(space.available);
@@ -181,8 +187,8 @@ void RegionServer::StartReporter(const Metrics& metrics) {
       .cluster_id = cluster_id(),
       .record = std::move(record),
       .measure_disk =
-          [directory = config_.data, rate = RequestRate(metrics)]() mutable {
-            schedulerpb::StoreStats stats = MeasureDisk(directory);
+          [&server_config = config_, rate = RequestRate(metrics)]() mutable {
+            schedulerpb::StoreStats stats = MeasureDisk(server_config);
             stats.set_requests_per_second(rate.Measure());
             return stats;
           },
