@@ -87,3 +87,12 @@ target_compile_definitions(txn_ctl_test
     TINYKV_CTL="$<TARGET_FILE:tinykv-ctl>"
     TINYKV_STORE_SERVER="$<TARGET_FILE:stage4-server>")
 add_dependencies(txn_ctl_test tinykv-ctl stage4-server)
+
+# tinykv-dev is a whole cluster in one process and in memory, for the tests of applications.
+tinykv_server(tinykv-dev SOURCES server/dev_cluster.cc server/dev_main.cc DEPENDS stage4_program)
+
+tinykv_test(tinykv_dev_test
+  SOURCES server/dev_test.cc
+  DEPENDS child_process common_txn PkgConfig::HTTPLIB
+  LABELS server)
+add_dependencies(tinykv_dev_test tinykv-ctl tinykv-dev)

@@ -39,6 +39,7 @@ COMMANDS = {
         "status": Command("cluster.status", "show which servers run and whether they are healthy"),
         "down": Command("cluster.down", "stop the servers; their data is kept"),
         "package": Command("debs", "make Debian packages of the servers and the client"),
+        "dev": Command("cluster.dev", "run a whole cluster in one process and in memory, for tests"),
     },
     "Work on the project": {
         "build": Command("build", "compile a preset: release (default), debug, asan or tsan"),
