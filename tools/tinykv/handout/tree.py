@@ -261,10 +261,11 @@ def verify(
         # Ignore functions with a single long line, because given code may use the same idiom.
         solutions += [solution for solution in found if len(solution.distinctive()) > 1]
     texts = texts_of(tree)
+    binary = tree.keys() - texts.keys()  # The hand-out has these files, such as pictures.
     findings = [
         *leaks.marks(texts),
         *leaks.solutions(texts, solutions),
-        *leaks.dead_links(texts, reference),
+        *leaks.dead_links(texts, reference.keys() - binary),
     ]
     if findings:
         raise Failure("the hand-out would be wrong; see above", "\n".join(findings))
