@@ -26,6 +26,7 @@ jobs:
           - {name: release, command: test --preset release}
           - {name: asan, command: test --preset asan}
           - {name: tsan, command: test --preset tsan}
+          - {name: clients, command: clients}
           - {name: hand-out, command: handout --check}
           - {name: mutants, command: mutants --jobs 2}
           - {name: lint, command: lint}
@@ -34,6 +35,10 @@ jobs:
       CCACHE_MAXSIZE: 1G
     steps:
       - uses: actions/checkout@v4
+      - if: matrix.name == 'clients'
+        uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"  # PyPI's tikv-client has no wheel for later versions.
       - uses: actions/cache@v4
         with:
           path: /tmp/ccache
@@ -47,4 +52,6 @@ jobs:
           path: |
             build/*/Testing/Temporary/LastTest.log
             build/mutants/logs
+            .tinykv/clients/*/*.log
+          include-hidden-files: true
           if-no-files-found: ignore

@@ -1,5 +1,6 @@
 # Searches for rare bugs: runs the simulations and property tests with seeds that no run has used
-# before, the fuzzers, and a long soak test. A failure prints the command that repeats it.
+# before, the fuzzers, all of TiKV's clients, and a long soak test. A failure prints the command
+# that repeats it.
 name: nightly
 
 on:
@@ -25,6 +26,7 @@ jobs:
           - {name: engine with asan, command: test --preset asan --label lsm, scale: 2}
           - {name: fuzzers, command: fuzz --seconds 60}
           - {name: packages, command: package --check}
+          - {name: clients, command: clients --all}
           - {name: soak, command: soak --minutes 60 --seed "$SEED" --json report.json}
           - {name: soak with raw keys, command: soak --stage 3 --minutes 60 --seed "$SEED" --json report.json}
     env:
@@ -32,6 +34,10 @@ jobs:
       CCACHE_MAXSIZE: 1G
     steps:
       - uses: actions/checkout@v4
+      - if: matrix.name == 'clients'
+        uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"  # PyPI's tikv-client has no wheel for later versions.
       - uses: actions/cache@v4
         with:
           path: /tmp/ccache
@@ -50,7 +56,9 @@ jobs:
             report.json
             build/*/Testing/Temporary/LastTest.log
             build/traces
+            .tinykv/clients/*/*.log
             .tinykv/soak
             .tinykv/fuzz/*.log
             .tinykv/fuzz/*-*
+          include-hidden-files: true
           if-no-files-found: ignore

@@ -52,6 +52,7 @@ COMMANDS = {
         "soak": Command(
             "soak.command", "inject faults into a loaded cluster, and check every answer"
         ),
+        "clients": Command("clients.command", "test a cluster with TiKV's clients, under faults"),
         "fuzz": Command("fuzz", "search for invalid inputs that crash TinyKV"),
     },
     "Prepare the machine": {

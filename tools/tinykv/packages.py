@@ -69,6 +69,17 @@ DEB_CHECK = {
     "systemd": "systemd-analyze checks the units",
 }
 
+# `./tinykv clients` and `./tinykv bench ycsb` need these if the machine has no Go.
+GO = {
+    "golang-go": "downloads a newer version of Go",
+    "ca-certificates": "verifies the registry of Go",
+}
+
+# `./tinykv clients` needs these if Python cannot create virtual environments.
+VENV = {
+    "python3-venv": "installs the clients for Python",
+}
+
 # Only `./tinykv bench cluster --against etcd` and `./tinykv bench txn --against etcd` need these.
 ETCD = {
     "etcd-server": "etcd, for comparison",

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .. import build
+from ..clients import ycsb
 from ..cluster import plans, scheduled
 from ..console import Failure, UsageError, say
 from ..flags import Parser
@@ -29,6 +30,7 @@ Builds a benchmark and runs it. WHAT is
              split, get another leader, or move to a fourth store
   txn        transactions on stores of stage 4, next to raw requests to stores of stage 3; with
              --against etcd,postgres also next to three servers of etcd and one of PostgreSQL
+  ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
   tso        timestamps of a scheduler with three members
   scheduler  processor time of a scheduler with 100,000 regions
   raft       proposals through three Raft cores in memory, next to three plain logs
@@ -66,6 +68,8 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         raise UsageError("which benchmark? Try ./tinykv bench server, or see ./tinykv bench -h")
     if words[0] == "lsm":
         return compare_engines(workspace, words[1:])
+    if words[0] == "ycsb":
+        return ycsb.bench(workspace, words[1:])
     program = workspace.program("release", PROGRAM)
     if words[0] not in CLUSTERS:
         build.build(workspace, "release", [PROGRAM])

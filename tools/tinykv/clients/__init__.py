@@ -1,0 +1,1 @@
+"""Tests a cluster with the clients that were written for TiKV."""
