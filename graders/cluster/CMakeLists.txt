@@ -25,7 +25,7 @@ tinykv_library(cluster_world
     situations.cc
     wrong_requests.cc
   DEPENDS store_process leader_faults history_check stage3_raftstore stage3_scheduler_service
-          common_region_routes)
+          common_region_routes jepsen_writer)
 
 tinykv_test(cluster_world_test
   SOURCES cluster_world_test.cc rejoin_property_test.cc DEPENDS cluster_world LABELS simulation)

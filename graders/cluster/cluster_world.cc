@@ -5,12 +5,15 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "graders/check/to_jepsen.h"
 #include "graders/raft/offer_trace.h"
 #include "graders/raft/script_group.h"
 #include "graders/sim/transfer_frame.h"
 #include "graders/stage1/check_history.h"
+#include "graders/task/history_request.h"
 #include "graders/task/trace_request.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -341,6 +344,9 @@ Result ClusterWorld::Found() {
 }
 
 Result ClusterWorld::Run() {
+  const absl::Cleanup offer = [this] {
+    OfferHistory([this] { return check::ToJepsen(clients_.recorder().history()); });
+  };
   if (!prepare_error_.ok())
     return Wrong(Concat("a new store cannot be created: ", MessageOf(prepare_error_)));
   if (Result found = RunFaultyTime()) return found;

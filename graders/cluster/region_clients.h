@@ -15,6 +15,7 @@
 
 #include "common/client/region_routes.h"
 #include "graders/check/recorder.h"
+#include "graders/check/to_jepsen.h"
 #include "graders/cluster/client_data.h"
 #include "graders/cluster/regions_plan.h"
 #include "graders/cluster/world_clients.h"
@@ -36,6 +37,7 @@ class RegionClients final : public WorldClients {
   // Reads every key, each with a new client.
   void ReadAll() override;
   Result Check() const override { return CheckHistory(recorder_); }
+  std::string JepsenHistory() const override { return check::ToJepsen(recorder_.history()); }
   std::exception_ptr exception() const override { return exception_; }
   std::string Describe() const override;
   std::string AnyBound(Random& random) const override {

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/cluster/region_clients.h"
@@ -13,6 +14,7 @@
 #include "graders/raft/script_group.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
+#include "graders/task/history_request.h"
 #include "graders/task/trace_request.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -342,6 +344,9 @@ raft_cmdpb::AdminRequest RegionsWorld::MoveOf(const metapb::Region& region, uint
 // ---- the phases of a run ----
 
 Result RegionsWorld::Run() {
+  const absl::Cleanup offer = [this] {
+    OfferHistory([this] { return clients_->JepsenHistory(); });
+  };
   if (!prepare_error_.ok()) {
     return Wrong(Concat("a new store cannot be created: ", MessageOf(prepare_error_)));
   }

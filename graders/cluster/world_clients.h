@@ -41,6 +41,8 @@ class WorldClients {
   // Checks everything that the clients have seen. REQUIRES: ReadAll() was called, and they are
   // idle.
   virtual Result Check() const = 0;
+  // Returns what the clients have seen so far, in Jepsen's format.
+  virtual std::string JepsenHistory() const = 0;
   // Returns the exception that a handler has thrown, or null.
   virtual std::exception_ptr exception() const = 0;
   // Describes what the clients wait for.

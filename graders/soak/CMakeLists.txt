@@ -6,13 +6,14 @@ tinykv_library(soak_parts
     bank_load.cc
     cluster_load.cc
     counters.cc
+    recorded_txns.cc
     register_checker.cc
     soak_load.cc
     soak_values.cc
     store_probe.cc
     timestamp_checker.cc
     timestamp_probe.cc
-  DEPENDS common_client common_txn nlohmann_json::nlohmann_json)
+  DEPENDS common_client common_txn jepsen_writer nlohmann_json::nlohmann_json)
 tinykv_test(soak_parts_test
   SOURCES
     counters_test.cc

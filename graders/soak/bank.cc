@@ -104,6 +104,7 @@ void Bank::Check(uint64_t timestamp, const std::vector<KeyValue>& records,
   int64_t surplus = 0;
   std::map<std::string, std::string> journals;
   for (const KeyValue& record : records) {
+    if (record.key.find(kForeignMark) != std::string::npos) continue;
     if (record.key.starts_with(kJournalPrefix)) {
       journals[record.key] = record.value;
     } else {

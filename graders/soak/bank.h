@@ -24,6 +24,8 @@ namespace tinykv::soak {
 class Bank {
  public:
   static constexpr int64_t kStartBalance = 100;
+  // The bank ignores keys that contain this character.
+  static constexpr char kForeignMark = '/';
 
   struct Options {
     uint32_t accounts = 2000;

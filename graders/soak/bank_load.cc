@@ -12,7 +12,15 @@ namespace {
 
 // A transfer needs about this many requests. They count as calls.
 constexpr uint64_t kRequestsPerTransfer = 6;
-constexpr Duration kAuditPause = std::chrono::milliseconds(500);
+// An audit reads the whole bank, so a light load has fewer: one for this many calls.
+constexpr uint64_t kCallsPerAudit = 300;
+constexpr Duration kAuditPauseMin = std::chrono::milliseconds(500);
+
+// The workers of RecordedTxns begin their transactions together, in rounds. So the transactions
+// overlap, although there are few enough for the checkers. Half of the workers use lists.
+constexpr int kRecordedWorkers = 8;
+constexpr Duration kRoundInterval = std::chrono::milliseconds(400);
+constexpr Duration kRoundSpread = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -35,18 +43,24 @@ absl::StatusOr<std::unique_ptr<BankLoad>> BankLoad::Make(const SoakLoadOptions& 
   load->bank_ = std::make_unique<Bank>(
       *load->database_, Bank::Options{.accounts = options.keys, .clerks = options.workers},
       [&base = *load](const std::string& what) { base.Report(what); });
+  if (options.history != nullptr) {
+    load->recorded_ =
+        std::make_unique<RecordedTxns>(*load->database_, *options.history, options.keys);
+  }
   TKV_RETURN_IF_ERROR(load->AddTimestampProbes(options.schedulers));
   return load;
 }
 
 void BankLoad::Start() {
-  // One thread for each clerk, one for the auditor, and one for the probes, which do not wait.
-  threads_ =
-      MakeThreadExecutor({.threads = static_cast<int>(options_.workers) + 2, .name = "bank"});
+  // One thread for each worker, one for the auditor, and one for the probes, which do not wait.
+  const int recorded = recorded_ ? kRecordedWorkers : 0;
+  threads_ = MakeThreadExecutor(
+      {.threads = static_cast<int>(options_.workers) + recorded + 2, .name = "bank"});
   Random random(options_.seed);
   for (uint32_t clerk = 0; clerk < options_.workers; ++clerk)
     StartClerk(clerk, random.Fork(), *threads_);
   StartAuditor(random.Fork(), *threads_);
+  for (int i = 0; i < recorded; ++i) StartRecorded(i % 2 == 0, random.Fork(), *threads_);
   StartTimestampProbes(*threads_);
 }
 
@@ -65,10 +79,24 @@ void BankLoad::StartClerk(uint32_t clerk, Random random, Executor& executor) {
 }
 
 void BankLoad::StartAuditor(Random random, Executor& executor) {
-  executor.PostAfter(kAuditPause, [this, random, &executor]() mutable {
+  const Duration pause(uint64_t{1'000'000'000} * kCallsPerAudit /
+                       std::max(options_.calls_per_second, 1U));
+  executor.PostAfter(std::max(pause, kAuditPauseMin), [this, random, &executor]() mutable {
     counters().Call("audit", false, bank_->Audit());
     counters().Call("past audit", false, bank_->AuditPast(random));
     StartAuditor(random, executor);
+  });
+}
+
+void BankLoad::StartRecorded(bool uses_lists, Random random, Executor& executor) {
+  const Duration until_round = kRoundInterval - SystemClock().Now() % kRoundInterval;
+  const Duration pause = until_round + Duration(random.Uniform(kRoundSpread.count()));
+  executor.PostAfter(pause, [this, uses_lists, random, &executor]() mutable {
+    const absl::Status status =
+        uses_lists ? recorded_->UseLists(random) : recorded_->UseRegister(random);
+    // A conflict is a correct answer.
+    if (!absl::IsAborted(status)) counters().Call(uses_lists ? "lists" : "register", false, status);
+    StartRecorded(uses_lists, random, executor);
   });
 }
 

@@ -1,7 +1,8 @@
 // BankLoad runs a Bank on a cluster with transactions, while another program injects faults.
 //
 // Each worker is a clerk, and makes one transfer after the other. An auditor checks the bank all
-// the time, as it is now and as it was in the last minutes.
+// the time, as it is now and as it was in the last minutes. If a history is wanted, more workers
+// run RecordedTxns.
 //
 // Thread-safety: safe.
 #pragma once
@@ -15,6 +16,7 @@
 #include "common/env/executor.h"
 #include "graders/soak/bank.h"
 #include "graders/soak/cluster_load.h"
+#include "graders/soak/recorded_txns.h"
 
 namespace tinykv::soak {
 
@@ -33,13 +35,15 @@ class BankLoad final : public ClusterLoad {
  private:
   BankLoad(const SoakLoadOptions& options, OnViolation on_violation);
 
-  // Let a clerk or the auditor work until Stop().
+  // Let a clerk, the auditor or a worker of RecordedTxns work until Stop().
   void StartClerk(uint32_t clerk, Random random, Executor& executor);
   void StartAuditor(Random random, Executor& executor);
+  void StartRecorded(bool uses_lists, Random random, Executor& executor);
 
   const SoakLoadOptions options_;
   std::unique_ptr<Database> database_;
   std::unique_ptr<Bank> bank_;
+  std::unique_ptr<RecordedTxns> recorded_;  // null if no history is wanted
   // This is destroyed first, because its tasks use the other members.
   std::unique_ptr<Executor> threads_;
 };

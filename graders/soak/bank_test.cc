@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <memory>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -76,12 +77,17 @@ class BankTest : public Stage2Server {
 
 TEST_F(BankTest, NoMoneyIsLostWhileARegionSplitsAndAStoreIsKilled) {
   ASSERT_TRUE(Eventually([&] { return IsWhole(); }));
-  const auto load = BankLoad::Make(
-      {.addresses = Addresses(), .keys = kAccounts, .workers = 8, .calls_per_second = 100'000},
-      [this](const std::string& what) {
-        MutexLock lock(mutex_);
-        violations_.push_back(what);
-      });
+  std::ostringstream lines;
+  check::JepsenWriter history(lines);
+  const auto load = BankLoad::Make({.addresses = Addresses(),
+                                    .keys = kAccounts,
+                                    .workers = 8,
+                                    .calls_per_second = 100'000,
+                                    .history = &history},
+                                   [this](const std::string& what) {
+                                     MutexLock lock(mutex_);
+                                     violations_.push_back(what);
+                                   });
   ASSERT_TRUE(load.ok()) << load.status();
   (*load)->Start();
   // Audits the bank until there were some more transfers and some more audits of the past.
@@ -105,6 +111,9 @@ TEST_F(BankTest, NoMoneyIsLostWhileARegionSplitsAndAStoreIsKilled) {
   (*load)->Stop();
   EXPECT_TRUE((*load)->ReadAll().ok());
   EXPECT_EQ(violations_, std::vector<std::string>());
+  for (const char* event : {R"("ok","f":"txn")", R"("ok","f":"read")", R"("ok","f":"write")"}) {
+    EXPECT_NE(lines.str().find(event), std::string::npos) << event;
+  }
 
   // A load that never complains would pass until here.
   const auto database = Database::Open({.address = Addresses()});

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
+#include "graders/check/jepsen_writer.h"
 #include "graders/soak/counters.h"
 #include "graders/soak/timestamp_checker.h"
 #include "graders/soak/timestamp_probe.h"
@@ -33,6 +34,7 @@ struct SoakLoadOptions {
   Duration deadline = std::chrono::seconds(10);  // for each call
   Duration rest = std::chrono::seconds(60);
   uint64_t seed = 1;
+  check::JepsenWriter* history = nullptr;  // null if none is wanted; must outlive the load
 };
 
 class ClusterLoad {

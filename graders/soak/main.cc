@@ -11,6 +11,7 @@
 #include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdio>
+#include <fstream>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -88,6 +89,16 @@ int Run(const SoakLoadOptions& options, bool has_transactions) {
   return (*load)->violations() == 0 ? 0 : 1;
 }
 
+int RunWithHistory(SoakLoadOptions options, bool has_transactions, const std::string& path) {
+  std::ofstream file(path, std::ios::binary);
+  check::JepsenWriter history(file);
+  options.history = &history;
+  const int status = file ? Run(options, has_transactions) : 0;
+  if (file) return status;
+  std::cerr << "tinykv-soak-load: cannot write the history to " << path << '\n';
+  return 2;
+}
+
 int Main(int argc, char** argv) {
   CLI::App app("Loads a cluster and checks every answer. ./tinykv soak starts it.",
                "tinykv-soak-load");
@@ -95,6 +106,7 @@ int Main(int argc, char** argv) {
   bool has_transactions = false;
   double deadline_seconds = 10;
   double rest_seconds = 60;
+  std::string history_path;
   app.add_option("--address", options.addresses, "all stores, separated by commas")->required();
   app.add_option("--schedulers", options.schedulers, "all schedulers, separated by commas");
   app.add_option("--transactions", has_transactions,
@@ -121,11 +133,13 @@ int Main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("--seed", options.seed, "determines keys, values and pauses")
       ->capture_default_str();
+  app.add_option("--history", history_path, "write a history in Jepsen's format to this file");
   CLI11_PARSE(app, argc, argv);
   using Seconds = std::chrono::duration<double>;
   options.deadline = std::chrono::duration_cast<Duration>(Seconds(deadline_seconds));
   options.rest = std::chrono::duration_cast<Duration>(Seconds(rest_seconds));
-  return Run(options, has_transactions);
+  if (history_path.empty()) return Run(options, has_transactions);
+  return RunWithHistory(options, has_transactions, history_path);
 }
 
 }  // namespace

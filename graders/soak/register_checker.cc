@@ -7,11 +7,26 @@
 
 namespace tinykv::soak {
 
+RegisterChecker::Recorded::~Recorded() {
+  if (!has_ended_) history_.End(call_, otherwise_);
+}
+
+void RegisterChecker::Recorded::Succeed() {
+  history_.End(call_, Writer::Outcome::kOk);
+  has_ended_ = true;
+}
+
 uint64_t RegisterChecker::BeginWrite(uint32_t key, Write write) {
   MutexLock lock(mutex_);
   Register& found = registers_.at(key);
   ++found.attempted;
   if (write == Write::kDelete) found.deleted = found.attempted;
+  if (history_ != nullptr) {
+    nlohmann::json value = nlohmann::json::array({key, nullptr});
+    if (write == Write::kPut) value[1] = found.attempted;
+    found.write = std::make_unique<Recorded>(*history_, history_->Begin("write", std::move(value)),
+                                             check::JepsenWriter::Outcome::kUnknown);
+  }
   return found.attempted;
 }
 
@@ -19,18 +34,29 @@ void RegisterChecker::Acknowledge(uint32_t key, uint64_t sequence, const std::st
   MutexLock lock(mutex_);
   Register& found = registers_.at(key);
   TKV_CHECK(sequence == found.attempted);  // There is one writer per key.
+  if (found.write) found.write->Succeed();
   See(found, sequence, server, "acknowledged");
 }
 
 RegisterChecker::Read RegisterChecker::BeginRead(uint32_t key) const {
   MutexLock lock(mutex_);
-  return {.key = key, .at_least = registers_.at(key).seen};
+  Read read = {.key = key, .at_least = registers_.at(key).seen};
+  if (history_ != nullptr) {
+    read.recorded = std::make_unique<Recorded>(
+        *history_, history_->Begin("read", nlohmann::json::array({key, nullptr})),
+        check::JepsenWriter::Outcome::kFailed);
+  }
+  return read;
 }
 
 std::optional<std::string> RegisterChecker::EndRead(const Read& read,
                                                     std::optional<uint64_t> sequence,
                                                     const std::string& server) {
   MutexLock lock(mutex_);
+  if (read.recorded) {
+    if (sequence) read.recorded->Found(*sequence);
+    read.recorded->Succeed();
+  }
   Register& found = registers_.at(read.key);
   const std::string what =
       Concat("key ", read.key, ": ", server, " answered ",

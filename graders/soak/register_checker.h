@@ -12,6 +12,8 @@
 // Every key begins as deleted by write 0. A failed write may have taken effect or not, so it raises
 // only the upper bound.
 //
+// The checker can also write all operations to a history, so that another checker can judge them.
+//
 // REQUIRES: no write takes effect after the next write to its key was started. If an attempt to
 // write was not answered, the client must wait until this attempt can no longer arrive at any
 // store.
@@ -20,12 +22,15 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/mutex.h"
 #include "common/env/clock.h"
+#include "graders/check/jepsen_writer.h"
 
 namespace tinykv::soak {
 
@@ -33,14 +38,41 @@ class RegisterChecker {
  public:
   enum class Write { kPut, kDelete };
 
+  // Recorded is an operation in the history. If it has not succeeded when it is destroyed, the
+  // history says `otherwise`.
+  class Recorded {
+   public:
+    using Writer = check::JepsenWriter;
+
+    Recorded(Writer& history, Writer::Call call, Writer::Outcome otherwise)
+        : history_(history), call_(std::move(call)), otherwise_(otherwise) {}
+    ~Recorded();
+
+    Recorded(const Recorded&) = delete;
+    Recorded& operator=(const Recorded&) = delete;
+
+    void Succeed();
+    // Sets the answer of a read.
+    void Found(uint64_t sequence) { call_.value[1] = sequence; }
+
+   private:
+    Writer& history_;
+    Writer::Call call_;
+    const Writer::Outcome otherwise_;
+    bool has_ended_ = false;
+  };
+
   // Read is a read that has begun.
   struct Read {
     uint32_t key = 0;
     uint64_t at_least = 0;
+    std::unique_ptr<Recorded> recorded = {};  // null without a history
   };
 
-  // Creates a checker for the keys from 0 to `keys` - 1.
-  RegisterChecker(uint32_t keys, const Clock& clock) : clock_(clock), registers_(keys) {}
+  // Creates a checker for the keys from 0 to `keys` - 1. `history` may be null. It must outlive the
+  // checker and all reads.
+  RegisterChecker(uint32_t keys, const Clock& clock, check::JepsenWriter* history = nullptr)
+      : clock_(clock), history_(history), registers_(keys) {}
 
   // Returns the sequence number of a write that starts now.
   uint64_t BeginWrite(uint32_t key, Write write);
@@ -64,6 +96,7 @@ class RegisterChecker {
     Duration seen_at{};
     std::string seen_by;
     const char* seen_as = "";
+    std::unique_ptr<Recorded> write;  // the last write; null without a history
   };
 
   void See(Register& seen, uint64_t sequence, const std::string& server, const char* how)
@@ -72,6 +105,7 @@ class RegisterChecker {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Clock& clock_;
+  check::JepsenWriter* const history_;
   mutable Mutex mutex_;
   std::vector<Register> registers_ ABSL_GUARDED_BY(mutex_);
 };

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <optional>
+#include <sstream>
 #include <string>
 
 namespace tinykv::soak {
@@ -130,6 +131,27 @@ TEST_F(Registers, AReadMaySeeAConcurrentDeletion) {
 TEST_F(Registers, KeysAreIndependent) {
   PutAcknowledged();
   EXPECT_FALSE(checker_.EndRead(checker_.BeginRead(0), std::nullopt, kStore).has_value());
+}
+
+TEST(RegisterHistory, HasTheOutcomeOfEachOperation) {
+  std::ostringstream lines;
+  check::JepsenWriter history(lines);
+  {
+    RegisterChecker checker(1, SystemClock(), &history);
+    checker.Acknowledge(0, checker.BeginWrite(0, RegisterChecker::Write::kPut), "store");
+    checker.BeginWrite(0, RegisterChecker::Write::kDelete);
+    EXPECT_EQ(checker.EndRead(checker.BeginRead(0), 1, "store"), std::nullopt);
+    checker.BeginRead(0);
+  }
+  EXPECT_EQ(lines.str(), R"({"index":0,"process":0,"type":"invoke","f":"write","value":[0,1]}
+{"index":1,"process":0,"type":"ok","f":"write","value":[0,1]}
+{"index":2,"process":0,"type":"invoke","f":"write","value":[0,null]}
+{"index":3,"process":1,"type":"invoke","f":"read","value":[0,null]}
+{"index":4,"process":1,"type":"ok","f":"read","value":[0,1]}
+{"index":5,"process":1,"type":"invoke","f":"read","value":[0,null]}
+{"index":6,"process":1,"type":"fail","f":"read","value":[0,null]}
+{"index":7,"process":0,"type":"info","f":"write","value":[0,null]}
+)");
 }
 
 }  // namespace

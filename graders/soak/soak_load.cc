@@ -165,7 +165,7 @@ absl::StatusOr<std::unique_ptr<SoakLoad>> SoakLoad::Make(const SoakLoadOptions& 
 SoakLoad::SoakLoad(const SoakLoadOptions& options, OnViolation on_violation)
     : ClusterLoad(std::move(on_violation)),
       options_(options),
-      checker_(options.keys, SystemClock()),
+      checker_(options.keys, SystemClock(), options.history),
       timers_(MakeThreadExecutor({.threads = 1, .name = "client-timers"})) {}
 
 SoakLoad::~SoakLoad() { Stop(); }

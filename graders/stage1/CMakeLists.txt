@@ -33,7 +33,8 @@ tinykv_library(stage1_grading
     storage_snapshot_task.cc
     storage_write_task.cc
     with_reader.cc
-  DEPENDS grader_task history_check model_storage running_server sim_store stage1_storage stage1_raw)
+  DEPENDS grader_task history_check jepsen_writer model_storage running_server sim_store
+          stage1_storage stage1_raw)
 
 tinykv_program(grade-1 SOURCES main.cc DEPENDS stage1_grading)
 add_dependencies(grade-1 stage1-server)

@@ -7,9 +7,11 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/check/recorder.h"
+#include "graders/check/to_jepsen.h"
 #include "graders/stage1/check_history.h"
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
+#include "graders/task/history_request.h"
 #include "graders/task/property.h"
 #include "stage1-standalone/raw_handlers.h"
 
@@ -118,6 +120,7 @@ class Session {
     RawHandlers handlers(storage, {});
     handlers_ = &handlers;
     Result finding = RunClients();
+    OfferHistory([this] { return check::ToJepsen(recorder_.history()); });
     if (!finding.has_value()) finding = CheckHistory(recorder_);
     if (!finding.has_value()) finding = CheckSnapshots();
     // CheckHistory() has already selected the events of the wrong key.

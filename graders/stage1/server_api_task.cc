@@ -10,9 +10,11 @@
 #include "common/base/strings.h"
 #include "common/env/temporary_directory.h"
 #include "graders/check/recorder.h"
+#include "graders/check/to_jepsen.h"
 #include "graders/stage1/check_history.h"
 #include "graders/stage1/running_server.h"
 #include "graders/stage1/tasks.h"
+#include "graders/task/history_request.h"
 
 namespace tinykv::grading {
 namespace server_api {
@@ -165,6 +167,7 @@ class Crowd {
     }
     for (std::thread& thread : threads) thread.join();
     MutexLock lock(mutex_);
+    OfferHistory([&recorder = recorder_] { return check::ToJepsen(recorder.history()); });
     if (finding_.has_value()) return finding_;
     return CheckHistory(recorder_);
   }

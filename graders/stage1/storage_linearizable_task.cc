@@ -10,9 +10,11 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/check/recorder.h"
+#include "graders/check/to_jepsen.h"
 #include "graders/stage1/check_history.h"
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
+#include "graders/task/history_request.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -89,6 +91,7 @@ class Session {
       store_.End(SimStore::Crash::kProcess);
       finding = Live(program_.clients_after_crash, 0);
     }
+    OfferHistory([this] { return check::ToJepsen(recorder_.history()); });
     if (!finding.has_value()) finding = CheckHistory(recorder_);
     // CheckHistory() has already selected the events of the wrong key.
     if (finding.has_value() && finding->events.empty()) {

@@ -8,6 +8,7 @@ tinykv_library(grader_task
     crash_stack.cc
     finding.cc
     grader_main.cc
+    history_request.cc
     property.cc
     trace_request.cc
   DEPENDS

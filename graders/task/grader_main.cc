@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "graders/task/crash_stack.h"
+#include "graders/task/history_request.h"
 #include "graders/task/task.h"
 #include "graders/task/trace_request.h"
 
@@ -23,6 +24,7 @@ struct Flags {
   uint64_t seeds = 1;
   int result_fd = STDOUT_FILENO;
   std::string trace_file;
+  std::string history_file;
 };
 
 // Writes one event. Its text may come from student code, so bytes that are not UTF-8 are replaced.
@@ -48,6 +50,14 @@ void WriteTrace(const Task& task, const Flags& flags, uint64_t seed, const Resul
   if (!file.flush()) std::cerr << "cannot write the trace to " << flags.trace_file << '\n';
 }
 
+// Writes the history that the run has offered, if any.
+void WriteHistory(const Flags& flags, const std::optional<std::string>& history) {
+  if (!history) return;
+  std::ofstream file(flags.history_file, std::ios::binary);
+  file << *history;
+  if (!file.flush()) std::cerr << "cannot write the history to " << flags.history_file << '\n';
+}
+
 int RunTask(const Task& task, const Flags& flags) {
   const GraderChecks checks;
   const auto begin = std::chrono::steady_clock::now();
@@ -55,7 +65,11 @@ int RunTask(const Task& task, const Flags& flags) {
     const uint64_t seed = flags.seed_base + i;
     Emit(flags.result_fd, {{"event", "seed"}, {"seed", seed}});
     const Result finding = Guarded([&] { return task.run(seed); });
-    if (finding.has_value() || i + 1 == flags.seeds) WriteTrace(task, flags, seed, finding);
+    const std::optional<std::string> history = TakeOfferedHistory();
+    if (finding.has_value() || i + 1 == flags.seeds) {
+      WriteTrace(task, flags, seed, finding);
+      WriteHistory(flags, history);
+    }
     if (!finding.has_value()) continue;
     const std::chrono::duration<double> failed_after = finding->failed_at - begin;
     Emit(flags.result_fd, {{"event", "finished"},
@@ -102,12 +116,14 @@ int GraderMain(const std::vector<Task>& tasks, int argc, char** argv) {
   app.add_option("--result-fd", flags.result_fd, "the file descriptor for events")
       ->capture_default_str();
   app.add_option("--trace", flags.trace_file, "write a page that shows the last run to this file");
+  app.add_option("--history", flags.history_file, "write the history of the last run to this file");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
   }
   if (!flags.trace_file.empty()) WantTrace();
+  if (!flags.history_file.empty()) WantHistory();
   // Servers that a task starts must not keep the pipe open after the task has ended.
   if (flags.result_fd > STDERR_FILENO) fcntl(flags.result_fd, F_SETFD, FD_CLOEXEC);
   return RunWithFlags(tasks, flags);

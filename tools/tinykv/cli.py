@@ -53,6 +53,7 @@ COMMANDS = {
             "soak.command", "inject faults into a loaded cluster, and check every answer"
         ),
         "clients": Command("clients.command", "test a cluster with TiKV's clients, under faults"),
+        "check-history": Command("history", "check what clients have seen with adya and Porcupine"),
         "fuzz": Command("fuzz", "search for invalid inputs that crash TinyKV"),
     },
     "Prepare the machine": {
@@ -132,7 +133,7 @@ def help_text(workspace: Workspace) -> str:
     ]
     for title, group in commands(workspace).items():
         lines += ["", colour(title, BOLD)]
-        lines += [f"  {name:<8} {command.summary}" for name, command in group.items()]
+        lines += [f"  {name:<13} {command.summary}" for name, command in group.items()]
     lines += [
         "",
         "To start:              ./tinykv up",

@@ -224,7 +224,7 @@ def run_module(name: str) -> Tally:
     failed = [
         FailedCase(str(case), text) for case, text in [*result.failures, *result.errors]
     ]
-    skipped = [str(case) for case, _ in result.skipped]
+    skipped = [f"{case}: {why}" for case, why in result.skipped]
     return Tally(result.testsRun - len(failed) - len(skipped), failed, skipped)
 
 

@@ -10,7 +10,7 @@ tinykv_library(txn_clients
     txn_recorder.cc
     txn_workload.cc
     txn_world.cc
-  DEPENDS common_txn grader_task history_check sim_store stage4_txn)
+  DEPENDS common_txn grader_task history_check jepsen_writer sim_store stage4_txn)
 
 # txn_cluster runs them on simulated clusters of whole stores.
 tinykv_library(txn_cluster

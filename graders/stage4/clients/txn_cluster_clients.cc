@@ -10,6 +10,7 @@
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
+#include "graders/check/to_jepsen.h"
 #include "graders/stage4/clients/read_versions.h"
 #include "graders/stage4/clients/txn_history.h"
 
@@ -153,6 +154,10 @@ asio::awaitable<absl::StatusOr<std::vector<kvrpcpb::LockInfo>>> TxnClusterClient
 
 Result TxnClusterClients::Check() const {
   return CheckTxnHistory({.transactions = recorder_.transactions(), .versions = versions_.All()});
+}
+
+std::string TxnClusterClients::JepsenHistory() const {
+  return check::ToJepsen(recorder_.transactions());
 }
 
 std::exception_ptr TxnClusterClients::exception() const {

@@ -38,6 +38,7 @@ class TxnClusterClients final : public WorldClients {
   // Removes all locks and reads all versions.
   void ReadAll() override;
   Result Check() const override;
+  std::string JepsenHistory() const override;
   std::exception_ptr exception() const override;
   std::string Describe() const override;
   std::string AnyBound(Random& random) const override;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "graders/task/history_request.h"
 
 namespace tinykv::grading {
 namespace {
@@ -47,8 +48,11 @@ asio::awaitable<absl::StatusOr<std::vector<KeyValue>>> TxnSteps::Scan(std::strin
 }
 
 void TxnSteps::Put(const std::string& key, const std::string& value) {
-  txn_->Put(key, value);
-  recorded_.push_back({.kind = Kind::kPut, .key = key, .value = value});
+  // Other checkers recognize a write by its value. The workloads ignore text after a number.
+  const std::string written =
+      HistoryWanted() ? Concat(value, " @", snapshot_.timestamp(), '.', recorded_.size()) : value;
+  txn_->Put(key, written);
+  recorded_.push_back({.kind = Kind::kPut, .key = key, .value = written});
 }
 
 void TxnSteps::Delete(const std::string& key) {

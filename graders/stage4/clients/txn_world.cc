@@ -4,11 +4,14 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
+#include "graders/check/to_jepsen.h"
 #include "graders/stage4/clients/read_versions.h"
 #include "graders/stage4/clients/txn_history.h"
+#include "graders/task/history_request.h"
 
 namespace tinykv::grading {
 namespace {
@@ -29,6 +32,9 @@ TxnWorld::~TxnWorld() {
 }
 
 Result TxnWorld::Run() {
+  const absl::Cleanup offer = [this] {
+    OfferHistory([this] { return check::ToJepsen(recorder_.transactions()); });
+  };
   if (const absl::Status status = store_.Start(); !status.ok()) return Wrong(status.ToString());
   const SimTxnServer::Faults store_faults = {.held = faults_.held,
                                              .no_timestamp = faults_.no_timestamp};

@@ -354,6 +354,14 @@ class CommandTest(GradeTest):
         self.assertTrue(out.startswith('{\n  "points": 5,'))
         self.assertIn("5 of 5 points", err)
 
+    def test_a_task_without_a_history_says_so(self) -> None:
+        self.tasks("passes")
+        old = str(self.file("history.jsonl", "old"))
+        with self.assertRaisesRegex(Failure, "passes has recorded no history. Only tasks"):
+            self.command("--only", "passes", "--history", old)
+        with self.assertRaisesRegex(UsageError, "select one task with --only"):
+            self.command("--history", old)
+
     def test_an_old_result_is_removed(self) -> None:
         self.file("grade.json", "old")
         with self.assertRaises(Failure):

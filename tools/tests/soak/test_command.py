@@ -48,6 +48,14 @@ class SoakCommandTest(ScratchTest):
             with self.assertRaisesRegex(UsageError, f"{words[0]} '{words[1]}' must be"):
                 self.soak(*words)
 
+    def test_a_history_must_be_short_enough_and_writable(self) -> None:
+        file = self.root / "history.jsonl"
+        self.assertEqual(self.soak("--history", str(file)).history, file)
+        with self.assertRaisesRegex(UsageError, "--history allows at most --minutes 120"):
+            self.soak("--history", str(file), "--minutes", "121")
+        with self.assertRaisesRegex(UsageError, "--history: cannot write"):
+            self.soak("--history", str(file / "below"))
+
     def test_stage_2_has_no_scheduler_to_break(self) -> None:
         with self.assertRaisesRegex(UsageError, "--only kill-scheduler: stage 2 has no scheduler"):
             self.soak("--stage", "2", "--only", "kill-scheduler")

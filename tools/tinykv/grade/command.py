@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .. import build
+from ..console import Failure
 from ..flags import Parser, seed, seed_count
 from ..workspace import Workspace
 from . import export, report
@@ -17,6 +18,13 @@ HELP = """\
 Exits 0 only if all selected tasks have passed. docs/grading.md documents the files, and the
 book (docs/book/grading.md) explains how to read a failure.
 """
+
+WITH_HISTORY = (
+    "Only tasks with concurrent clients have one: "
+    "1-storage-linearizable, 1-raw-clients, 1-server-api, the simulated clusters of stages 2 and 3 "
+    "(such as 2b-network and 3b-crash), and 4d-clients. For these, there is none if the task "
+    "has crashed, or if no client has made a request with this seed"
+)
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -51,11 +59,19 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         action="store_true",
         help="with one --only TASK: draw its last run in build/traces",
     )
+    flag(
+        "--history",
+        type=Path,
+        metavar="FILE",
+        help="with one --only TASK: write what its clients have seen, for ./tinykv check-history",
+    )
     flag("--json", type=Path, metavar="FILE", help="write the report as JSON; - is stdout")
     flag("--junit", type=Path, metavar="FILE", help="write the report as JUnit XML, for CI systems")
     read = parser.parse(words)
     if read.trace and len(read.only) != 1:
         parser.error("--trace draws one run: select one task with --only")
+    if read.history and len(read.only) != 1:
+        parser.error("--history writes one run: select one task with --only")
     if read.preset not in SLOWNESS:
         parser.error(f"the preset {read.preset} cannot grade, because it excludes gRPC")
     if read.seed is not None and (read.seeds is not None or read.seed_base is not None):
@@ -68,6 +84,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         seeds=read.seeds,
         seed_base=1 if read.seed_base is None else read.seed_base,
         trace=read.trace,
+        history=read.history,
     )
     return run(workspace, options, read.json, read.junit)
 
@@ -77,7 +94,7 @@ def run(
 ) -> int:
     """Grades and reports. If `json` is "-", stdout gets only JSON, and stderr all other output."""
     to_stdout = json == Path("-")
-    for file in (None if to_stdout else json, junit):
+    for file in (None if to_stdout else json, junit, options.history):
         if file:
             file.write_text("")  # If grading fails, no old result remains.
     with contextlib.redirect_stdout(sys.stderr) if to_stdout else contextlib.nullcontext():
@@ -90,4 +107,6 @@ def run(
         export.add_step_summary(graded)
     if to_stdout:
         print(export.as_json(graded), end="", flush=True)
+    if options.history and options.history.stat().st_size == 0:
+        raise Failure(f"{options.only[0]} has recorded no history. {WITH_HISTORY}")
     return 0 if graded.passed else 1

@@ -43,6 +43,7 @@ class Options:
     seeds: int | None = None  # Run this many seeds instead of the number in the manifest.
     seed_base: int = 1
     trace: bool = False  # Draw the last run of each task.
+    history: Path | None = None  # Write what the clients of the last run have seen.
 
     def seeds_of(self, task: Task) -> range:
         """Returns the seeds to run for a task."""
@@ -179,13 +180,14 @@ class Grader:
         seeds = self._options.seeds_of(task)
         limit_seconds = self._options.limit_seconds(task)
         program = self._programs[task.part]
-        trace = self._trace_file(task)
+        trace, history = self._trace_file(task), self._options.history
         try:
             ended = task_process.run(
                 [
                     *(self._workspace.program(self._options.preset, program), "--task", task.id),
                     *("--seed-base", seeds[0], "--seeds", len(seeds)),
                     *(("--trace", trace) if trace else ()),
+                    *(("--history", history.absolute()) if history else ()),
                 ],
                 cwd=self._workspace.root,
                 limit_seconds=limit_seconds,

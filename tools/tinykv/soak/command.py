@@ -8,7 +8,7 @@ from pathlib import Path
 
 from .. import build
 from ..cluster import plans, scheduled
-from ..console import UsageError
+from ..console import UsageError, say
 from ..flags import Parser, seed, whole_number
 from ..workspace import Workspace
 from . import ctl
@@ -20,6 +20,8 @@ from .plans import STORES
 from .run import Options, Outcome, best_network, run, show, write_json
 
 MINUTES_MAX = 60 * 24
+# The checkers keep a whole history in memory. In stage 4, its keys also stay in the cluster.
+HISTORY_MINUTES_MAX = 120
 
 FAULT_LINES = "\n".join(f"  {fault.name:<18} {fault.what}" for fault in FAULTS)
 HELP = f"""\
@@ -85,12 +87,24 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help="how connections are cut (default: the most realistic way that is allowed)",
     )
     flag("--json", type=Path, metavar="FILE", help="also write the result as JSON")
+    flag(
+        "--history",
+        type=Path,
+        metavar="FILE",
+        help="write what the clients have seen, for ./tinykv check-history",
+    )
     read = parser.parse(words)
     network = read.network or best_network()
     stage = read.stage or newest(workspace, network)
     check(workspace, stage, network, read.only)
-    options = Options(stage, read.minutes, read.seed, read.rate, network, read.only, read.json)
+    if read.history:
+        check_history(read.history, read.minutes)
+    options = Options(
+        stage, read.minutes, read.seed, read.rate, network, read.only, read.json, read.history
+    )
     outcome = build_and_run(workspace, options)
+    if options.history:
+        say(f"the history is not checked yet: ./tinykv check-history {options.history}")
     show(outcome)
     if options.json:
         write_json(outcome, options.json)
@@ -128,6 +142,19 @@ def check(workspace: Workspace, stage: int, network: str, only: Sequence[str]) -
     for fault in FAULTS:
         if stage == 2 and fault.needs_scheduler and fault.name in only:
             raise UsageError(f"--only {fault.name}: stage 2 has no scheduler")
+
+
+def check_history(file: Path, duration_minutes: float) -> None:
+    """Rejects a history that is too long or cannot be written."""
+    if duration_minutes > HISTORY_MINUTES_MAX:
+        raise UsageError(
+            f"--history allows at most --minutes {HISTORY_MINUTES_MAX}, because the checkers keep "
+            "the whole history in memory; use several runs with different seeds"
+        )
+    try:
+        file.write_bytes(b"")
+    except OSError as error:
+        raise UsageError(f"--history: cannot write {file}: {error.strerror}") from None
 
 
 def run_once(workspace: Workspace) -> Outcome:

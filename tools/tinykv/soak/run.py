@@ -81,6 +81,7 @@ class Options:
     network: str = Namespaces.name
     only: list[str] = field(default_factory=list)
     json: Path | None = None
+    history: Path | None = None
 
 
 @dataclass
@@ -247,6 +248,8 @@ def load_command(programs: Path, network: Network, options: Options) -> list[str
         "--rest": REST_SECONDS,
         "--seed": options.seed,
     }
+    if options.history:
+        flags["--history"] = options.history
     return [programs / PROGRAM, *group.words({key: str(value) for key, value in flags.items()})]
 
 
