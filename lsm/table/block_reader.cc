@@ -11,6 +11,9 @@
 namespace tinykv::lsm {
 namespace {
 
+// In a zstd frame, each part of at most 128 KiB takes at least four bytes (RFC 8878, 3.1.1.2).
+constexpr uint64_t kCompressionRatioMax = (128 << 10) / 4;
+
 // Creating a context is slower than decompressing a block, so each thread keeps one.
 ZSTD_DCtx* DecompressionContext() {
   struct Free {
@@ -99,8 +102,9 @@ std::map<uint64_t, absl::Status> BlockReader::damage() const {
 
 absl::StatusOr<Buffer> BlockReader::Decompress(const BlockHandle& handle, std::string_view stored,
                                                uint32_t raw_bytes) const {
-  // Before allocating memory, compare the size in the trailer with the size in the zstd frame.
-  if (raw_bytes > kBlockBytesMax ||
+  // Before allocating memory, compare the size in the trailer with the size in the zstd frame,
+  // and with the most that the stored bytes can hold.
+  if (raw_bytes > kBlockBytesMax || raw_bytes > stored.size() * kCompressionRatioMax ||
       ZSTD_getFrameContentSize(stored.data(), stored.size()) != raw_bytes) {
     return Damage(handle.offset, "a block has the wrong uncompressed size");
   }

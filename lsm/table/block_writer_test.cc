@@ -4,7 +4,10 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "common/base/coding.h"
 #include "common/base/random.h"
+#include "common/base/text_test_util.h"
+#include "lsm/format/checksum.h"
 #include "lsm/string_file.h"
 #include "lsm/table/block_reader.h"
 
@@ -89,6 +92,27 @@ TEST(BlockWriter, AppendsLargeBlocksDirectly) {
   const auto block = ReaderOf(content).Read(*handle);
   ASSERT_TRUE(block.ok());
   EXPECT_EQ(std::string_view(*block), large);
+}
+
+TEST(BlockReader, ReadsABlockThatCompressesBest) {
+  std::string content;
+  StringWritableFile file(content);
+  BlockWriter writer(file, 3);
+  const std::string block = MakeBlock(0, 32 << 20);
+  const BlockHandle handle = *writer.Write(block);
+  ASSERT_TRUE(writer.Finish({}).ok());
+  EXPECT_TRUE(std::string_view(ReaderOf(content).Read(handle).value()) == block);
+}
+
+TEST(BlockReader, RefusesASizeThatTheStoredBytesCannotHold) {
+  std::string content = "\x28\xb5\x2f\xfd\xa0";  // A zstd frame begins, and its size follows.
+  PutFixed32(&content, kBlockBytesMax);
+  const BlockHandle handle = {0, content.size()};
+  content.push_back(static_cast<char>(BlockCompression::kZstd));
+  PutFixed32(&content, kBlockBytesMax);
+  PutFixed64(&content, Checksum(content, 0));
+  const absl::Status status = ReaderOf(content).Read(handle).status();
+  EXPECT_TRUE(Contains(MessageOf(status), "wrong uncompressed size")) << status;
 }
 
 TEST(BlockReader, RefusesHandlesThatDoNotFitTheFile) {

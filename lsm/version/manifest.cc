@@ -1,5 +1,6 @@
 #include "lsm/version/manifest.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
@@ -9,6 +10,21 @@
 
 namespace tinykv::lsm {
 namespace {
+
+// No database counts this far: ten million writes a second would take 158 years. The engine can add
+// to a lower number without checking for an overflow.
+constexpr uint64_t kManifestNumberMax = 50'000'000'000'000'000;
+static_assert(kManifestNumberMax < kMaxSequenceNumber / 4 * 3);
+
+absl::Status CheckNumbers(const VersionEdit& edit) {
+  uint64_t largest = std::max({edit.last_sequence.value_or(0), edit.next_file_number.value_or(0),
+                               edit.oldest_log_number.value_or(0)});
+  for (const AddedTable& added : edit.added) {
+    largest = std::max({largest, added.table.number, added.table.global_sequence});
+  }
+  if (largest <= kManifestNumberMax) return absl::OkStatus();
+  return DataLoss("the sequence or file number ", largest, " is too large");
+}
 
 // Returns the number of the manifest that CURRENT refers to.
 absl::StatusOr<FileNumber> ReadCurrent(FileSystem& file_system, const std::string& path) {
@@ -88,6 +104,7 @@ absl::StatusOr<std::optional<ManifestState>> ReadManifest(FileSystem& file_syste
       return DataLoss(place, ": the first record is not a snapshot");
     }
     first = false;
+    TKV_RETURN_IF_ERROR(Annotate(CheckNumbers(*edit), place));
     TKV_RETURN_IF_ERROR(Annotate(state.Apply(*edit), place));
   }
   // The first record was synced before CURRENT referred to this file, so it must exist.

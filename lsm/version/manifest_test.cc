@@ -162,6 +162,16 @@ TEST_F(ManifestTest, MissingFileAndGarbageInCurrentAreDataLoss) {
   }
 }
 
+TEST_F(ManifestTest, NumbersThatWouldSoonOverflowAreDataLoss) {
+  for (uint64_t* number : {&state_.last_sequence, &state_.next_file_number,
+                           &state_.oldest_log_number, &state_.tables[3].table.global_sequence}) {
+    const uint64_t before = std::exchange(*number, kMaxSequenceNumber);
+    Start(4);
+    EXPECT_EQ(ReadManifest(disk_, "db").status().code(), absl::StatusCode::kDataLoss);
+    *number = before;
+  }
+}
+
 TEST_F(ManifestTest, EditsThatContradictTheStateAreDataLoss) {
   VersionEdit removes_unknown;
   removes_unknown.removed = {{0, 1, 99}};
