@@ -38,6 +38,10 @@ absl::Status SchedulerCore::OnStoreReport(const schedulerpb::StoreStats& stats, 
 
 absl::StatusOr<std::optional<Order>> SchedulerCore::OnRegionReport(RegionReport report,
                                                                    Duration now) {
+  const std::string& end = report.region().end_key();
+  if (!end.empty() && end <= report.region().start_key()) {
+    return InvalidArgument("region ", report.region().id(), " must end after its first key");
+  }
   TKV_RETURN_IF_ERROR(CheckReport(report, regions_));
   stores_.AdvanceTo(now);
   const RegionReport* known = regions_.Find(report.region().id());

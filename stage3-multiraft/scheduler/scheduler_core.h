@@ -54,7 +54,7 @@ class SchedulerCore {
   absl::Status OnStoreReport(const schedulerpb::StoreStats& stats, Duration now);
 
   // Handles the heartbeat of a region. Returns the order for its leader, or nothing if there is
-  // nothing to do. Errors: those of CheckReport().
+  // nothing to do. Errors: kInvalidArgument if the range of keys is empty; those of CheckReport().
   absl::StatusOr<std::optional<Order>> OnRegionReport(RegionReport report, Duration now);
 
   // Moves the peers of a region to random stores, after its next reports (scatter_region.h).

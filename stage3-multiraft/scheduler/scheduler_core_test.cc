@@ -57,6 +57,14 @@ TEST_F(SchedulerCoreTest, RepeatsAnOrderUntilItIsExecuted) {
   EXPECT_EQ(core_.FindOperator(1), nullptr);
 }
 
+TEST_F(SchedulerCoreTest, RefusesARegionWithoutKeys) {
+  for (const char* end : {"a", "g"}) {
+    const auto order = core_.OnRegionReport(ReportOf({.start = "g", .end = end}), now_);
+    EXPECT_TRUE(absl::IsInvalidArgument(order.status())) << end;
+  }
+  EXPECT_EQ(core_.regions().size(), 0u);
+}
+
 TEST_F(SchedulerCoreTest, WaitsUntilMostRegionsHaveReported) {
   ReportStores({1, 2, 3});
   EXPECT_EQ(OrderFor({.id = 1, .end = "b", .stores = {1, 2}}), "") << "store 4 has not reported";
