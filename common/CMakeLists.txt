@@ -88,6 +88,7 @@ if(TINYKV_WITH_GRPC)
       server/memory_budget.cc
       server/open_connections.cc
       server/rpc.cc
+      server/call_limit.cc
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
 

@@ -66,6 +66,14 @@ class RudeClient {
     }
   }
 
+  // Returns false once the client has noticed that the server has closed the connection.
+  bool IsOpen() {
+    SendFrame(kSettings, 0, "");
+    while (!error_ && ReadFrame() != kSettings) {
+    }
+    return !error_;
+  }
+
   // Answers pings until the server closes the connection.
   void WaitForClose() {
     while (!error_) ReadFrame();

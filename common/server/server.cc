@@ -1,5 +1,7 @@
 #include "common/server/server.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <limits>
 #include <utility>
@@ -19,6 +21,7 @@
 #include "common/base/log_limit.h"
 #include "common/base/status.h"
 #include "common/security/guard.h"
+#include "common/server/call_limit.h"
 #include "common/server/connection_acceptor.h"
 #include "common/server/descriptor_limit.h"
 #include "common/server/handler_runner.h"
@@ -45,6 +48,13 @@ constexpr char kServiceName[] = "tinykvpb.TinyKv";
 
 // A connection may have this many calls at a time. Its client holds back further ones.
 constexpr int kCallsPerConnectionMax = 1024;
+
+// Returns the limit for all open calls. It allows a stream on each connection, the running
+// requests, and two full connections whose requests are still arriving.
+int64_t OpenCallsMax(const ServerOptions& options) {
+  return static_cast<int64_t>(options.connections_max + options.requests_in_flight_max) +
+         int64_t{2} * kCallsPerConnectionMax;
+}
 
 void ForwardGrpcLog(gpr_log_func_args* args) {
   if (args->severity != GPR_LOG_SEVERITY_ERROR) {
@@ -104,7 +114,8 @@ class Port {
     return port;
   }
 
-  void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules) {
+  void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules,
+             CallLimit& calls) {
     grpc::ServerBuilder builder;
     Configure(options, builder);
     using ConnectionType = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
@@ -117,7 +128,8 @@ class Port {
     server_->GetHealthCheckService()->SetServingStatus(kServiceName, true);
     const ConnectionLimits limits = {.connections_max = options.connections_max,
                                      .send_timeout = options.keepalive_timeout};
-    acceptor_->Start(limits, [connections = std::move(connections)](int socket) {
+    acceptor_->Start(limits, [&calls, connections = std::move(connections)](int socket) {
+      if (!calls.Admits(socket)) return static_cast<void>(close(socket));
       grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
       connection.fd = socket;
       connections->HandleNewConnection(&connection);
@@ -185,6 +197,7 @@ struct Server::State {
   TinyKvHandlers handlers;
   StreamHandlers stream_handlers;
   std::vector<Rpc> added_rpcs;
+  std::unique_ptr<CallLimit> call_limit;
   std::vector<std::unique_ptr<Port>> ports;  // empty before Start() and after Shutdown()
   std::string address;
   std::string cluster_address;
@@ -214,6 +227,7 @@ absl::Status Server::Start() {
   grpc::reflection::InitProtoReflectionServerBuilderPlugin();
   gpr_set_log_function(ForwardGrpcLog);
   google::protobuf::SetLogHandler(ForwardProtobufLog);
+  state.call_limit = std::make_unique<CallLimit>(OpenCallsMax(state.options));
 
   TKV_ASSIGN_OR_RETURN(auto clients, Port::Listen(state.options.listen));
   std::vector<Rpc> rpcs = StoreRpcs(state.stream_handlers);
@@ -221,13 +235,13 @@ absl::Status Server::Start() {
     TKV_ASSIGN_OR_RETURN(auto stores, Port::Listen(state.options.cluster_listen));
     state.cluster_address = stores->address();
     stores->Serve(std::exchange(rpcs, StoreRpcs(Redirections(state.cluster_address))),
-                  state.options, state.rules);
+                  state.options, state.rules, *state.call_limit);
     state.ports.push_back(std::move(stores));
   }
   std::ranges::move(TinyKvRpcs(state.handlers, state.runner), std::back_inserter(rpcs));
   std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
   state.address = clients->address();
-  clients->Serve(std::move(rpcs), state.options, state.rules);
+  clients->Serve(std::move(rpcs), state.options, state.rules, *state.call_limit);
   state.ports.push_back(std::move(clients));
   return absl::OkStatus();
 }
@@ -251,6 +265,7 @@ void Server::Shutdown(Duration timeout) {
   const std::chrono::system_clock::time_point deadline(now + kShutdownGrace);
   for (const auto& port : state_->ports) port->Shutdown(deadline);
   state_->ports.clear();
+  state_->call_limit.reset();
 }
 
 }  // namespace tinykv

@@ -53,6 +53,28 @@ TEST_F(RudeClients, CannotFillTheMemoryWithIncompleteRequests) {
   EXPECT_TRUE(PutsAtLeader("large", std::string(4 * kMiB, 'x')));
 }
 
+TEST_F(RudeClients, CannotFillTheMemoryWithCallsThatHaveOnlyHeaders) {
+  StartAlone({{"--limits.connections", "100"}, {"--limits.requests-in-flight", "2000"}});
+  const auto start_calls = [](RudeClient& client, int count) {
+    for (int i = 0; i < count; ++i) client.StartCall("RawPut", 100);
+  };
+  RudeClient other_host(address_, "127.0.0.2");
+  ASSERT_TRUE(other_host.Greet());
+  start_calls(other_host, 1000);
+  for (int round = 0; round < 8; ++round) {
+    // The host may connect again as soon as enough of its calls have ended.
+    ASSERT_TRUE(Eventually([&] { return RudeClient(address_, "127.0.0.3").Greet(); }));
+    clients_.clear();
+    for (int i = 0; i < 5; ++i) clients_.emplace_back(address_, "127.0.0.3").Greet();
+    for (int i = 1; i < 5; ++i) start_calls(clients_[i], 900);
+    // The limit is 4,148 calls. The host also loses the connection that has none.
+    ASSERT_TRUE(Eventually([&] { return !clients_.front().IsOpen(); }));
+  }
+  ExpectPeakMemoryBelow(300 * kMiB);
+  EXPECT_EQ(GetAtLeader("k"), "v");
+  for (int i = 0; i < 5; ++i) EXPECT_TRUE(other_host.IsOpen());
+}
+
 // gRPC checks the size of a request only when all of it has arrived.
 TEST_F(RudeClients, CannotFillTheMemoryWithOneHugeRequest) {
   StartAlone({{"--limits.buffer-bytes", "32MiB"}});
