@@ -4,16 +4,68 @@
 #include <string_view>
 #include <utility>
 
+#include <grpc/grpc.h>
+#include <grpc/grpc_security.h>
 #include <grpcpp/security/auth_context.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server_context.h>
 
+#include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/env/file_system.h"
 
 namespace tinykv {
 namespace {
+
+// Unchanged files are parsed again at this interval, to notice that the certificate has expired.
+constexpr std::chrono::minutes kExpiryCheckInterval{1};
+
+// RenewedCredentials gives each new connection the last valid files of a guard. gRPC could watch
+// the files itself, but would then refuse connections while the key and the certificate differ.
+class RenewedCredentials final : public grpc::ServerCredentials {
+ public:
+  explicit RenewedCredentials(const Guard& guard) : guard_(guard) {}
+
+  void SetAuthMetadataProcessor(const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {
+    TKV_CHECK(false && "the guard checks the callers");
+  }
+
+ private:
+  int AddPortToServer(const std::string& address, grpc_server* server) override {
+    const auto request = guard_.requires_certificates()
+                             ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
+                             : GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY;
+    grpc_server_credentials* credentials = grpc_ssl_server_credentials_create_with_options(
+        grpc_ssl_server_credentials_create_options_using_config_fetcher(request, Fetch, this));
+    const int port = grpc_server_add_http2_port(server, address.c_str(), credentials);
+    grpc_server_credentials_release(credentials);
+    return port;
+  }
+
+  // gRPC calls this before each handshake, one call at a time.
+  static grpc_ssl_certificate_config_reload_status Fetch(
+      void* self, grpc_ssl_server_certificate_config** config) {
+    auto& credentials = *static_cast<RenewedCredentials*>(self);
+    const TlsFiles files = credentials.guard_.tls().value();
+    if (std::exchange(credentials.in_use_, files) == files) {
+      return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
+    }
+    const grpc_ssl_pem_key_cert_pair pair = {files.key.c_str(), files.certificate.c_str()};
+    *config = grpc_ssl_server_certificate_config_create(files.ca.c_str(), &pair, 1);
+    return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
+  }
+
+  const Guard& guard_;
+  TlsFiles in_use_;
+};
+
+bool FilesContain(const TlsFiles& paths, const TlsFiles& contents) {
+  const auto read = [](const std::string& path) {
+    return ReadFile(PosixFileSystem(), path).value_or("");
+  };
+  return TlsFiles{read(paths.ca), read(paths.certificate), read(paths.key)} == contents;
+}
 
 // Parses names that are separated by commas.
 AccessPolicy::Names ParseNames(const std::string& text) {
@@ -101,15 +153,7 @@ std::optional<TlsFiles> Guard::tls() const {
 
 std::shared_ptr<grpc::ServerCredentials> Guard::MakeServerCredentials() const {
   if (settings_.ca.empty()) return grpc::InsecureServerCredentials();
-  grpc::experimental::TlsServerCredentialsOptions options(
-      std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
-          settings_.key, settings_.certificate, settings_.ca, kReloadSeconds));
-  options.watch_root_certs();
-  options.watch_identity_key_cert_pairs();
-  options.set_cert_request_type(requires_certificates()
-                                    ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
-                                    : GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY);
-  return grpc::experimental::TlsServerCredentials(options);
+  return std::make_shared<RenewedCredentials>(*this);
 }
 
 std::shared_ptr<const AccessPolicy> Guard::policy() const {
@@ -119,8 +163,11 @@ std::shared_ptr<const AccessPolicy> Guard::policy() const {
 
 absl::Status Guard::ReadTls() {
   if (settings_.ca.empty()) return absl::OkStatus();
+  const Duration now = SystemClock().Now();
+  if (now < next_expiry_check_ && FilesContain(TlsPaths(), tls().value())) return absl::OkStatus();
   auto contents = ReadTlsFiles(TlsPaths());
   if (!contents.ok()) return Annotate(contents.status(), "[security]");
+  next_expiry_check_ = now + kExpiryCheckInterval;
   MutexLock lock(mutex_);
   tls_ = *std::move(contents);
   return absl::OkStatus();

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "common/base/mutex.h"
 #include "common/config/server_config.h"
+#include "common/env/clock.h"
 #include "common/security/access_policy.h"
 #include "common/security/credentials.h"
 #include "common/security/key_files.h"
@@ -45,6 +46,7 @@ class Guard {
   bool requires_certificates() const { return settings_.require_client_certificate; }
 
   // Returns the credentials for a gRPC port of this server.
+  // They use the last valid files, so this guard must outlive the port.
   std::shared_ptr<grpc::ServerCredentials> MakeServerCredentials() const;
   // Returns the credentials with which this server calls other servers. They may be null.
   const std::shared_ptr<const Credentials>& own_credentials() const { return own_credentials_; }
@@ -60,6 +62,7 @@ class Guard {
   std::shared_ptr<const Credentials> own_credentials_;
   Role role_of_everyone_ = Role::kStore;
 
+  Duration next_expiry_check_ = Duration::zero();
   std::optional<std::string> users_text_;  // what the policy was made from
   mutable Mutex mutex_;
   std::shared_ptr<const AccessPolicy> policy_ ABSL_GUARDED_BY(mutex_);

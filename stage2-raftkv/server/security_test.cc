@@ -118,6 +118,19 @@ TEST_F(SecureStores, UseRenewedCertificatesWithoutARestart) {
   EXPECT_TRUE(Eventually([&] { return Puts(early); }));
 }
 
+TEST_F(SecureStores, KeepTheOldPairWhileTheKeyDoesNotMatchTheCertificate) {
+  StartAloneWithTls();
+  const TlsFiles renewed = authority_.Issue("renewed");
+  authority_.Write("store.key", *ReadFile(PosixFileSystem(), renewed.key));
+  EXPECT_TRUE(Eventually([&] { return Contains(running_.at(1)->Errors(), "does not belong"); }));
+  // Wait until a watcher in gRPC would also have read the files.
+  const Duration later = SystemClock().Now() + 2 * std::chrono::seconds(kReloadSeconds);
+  EXPECT_TRUE(Eventually([&] {
+    const bool is_late = SystemClock().Now() > later;
+    return Puts(*Credentials::Load(ann_)) && is_late;
+  }));
+}
+
 TEST_F(SecureStores, CheckTokensAndNoticeChangesOfTheUsers) {
   const std::string token = "0123456789abcdef";
   const std::string hash = "9f9f5111f7b27a781f1f1ddde5ebc2dd2b796bfc7365c9c28b548e564176929f";
