@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import secrets
-import tomllib
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -11,6 +10,7 @@ from pathlib import Path
 from ..console import UsageError
 from . import address as addresses
 from .address import Address
+from .arguments import pairs, settings
 from .server import Plan
 
 # Servers are sorted by name, so their numbers must have one digit.
@@ -97,14 +97,6 @@ def remember_cluster_id(plan: Plan) -> None:
         (Path(flags["--data"]).parent / CLUSTER_ID_FILE).write_text(flags["--cluster.id"] + "\n")
 
 
-def settings(config: Path) -> dict[str, object]:
-    """Returns the top-level keys of a configuration file."""
-    try:
-        return tomllib.loads(config.read_text(encoding="utf-8"))
-    except tomllib.TOMLDecodeError as error:
-        raise UsageError(f"{config}: {error}") from error
-
-
 def nth(first: Address, number: int, flag: str, step: int = 1) -> Address:
     """Returns the address of server `number`. `first` is the address of server 1."""
     return addresses.parse(f"{first.host}:{first.port + step * (number - 1)}", flag)
@@ -113,8 +105,3 @@ def nth(first: Address, number: int, flag: str, step: int = 1) -> Address:
 def words(flags: dict[str, str]) -> list[str]:
     """Returns the words of a command line: each flag, followed by its value."""
     return [word for pair in flags.items() for word in pair]
-
-
-def pairs(flags: Sequence[str]) -> dict[str, str]:
-    """Does the inverse of words()."""
-    return dict(zip(flags[::2], flags[1::2]))

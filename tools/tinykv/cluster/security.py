@@ -5,13 +5,13 @@ from __future__ import annotations
 import ipaddress
 import shutil
 import ssl
-import tomllib
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from ..console import Failure
+from ..console import Failure, UsageError
 from ..process import capture
 from ..workspace import Workspace
+from . import arguments
 
 # All servers share one certificate with this name.
 STORE = "store"
@@ -83,12 +83,12 @@ def is_protection(flag: str) -> bool:
 
 def settings_of(flags: Sequence[str]) -> dict[str, str]:
     """Returns the table [security] of a server with these flags."""
-    given = dict(zip(flags[::2], flags[1::2]))
+    given = arguments.pairs(flags)
     found: dict[str, str] = {}
     if "--config" in given:
         try:
-            found |= tomllib.loads(Path(given["--config"]).read_text("utf-8")).get("security", {})
-        except (OSError, ValueError):
+            found |= arguments.settings(Path(given["--config"])).get("security", {})
+        except (OSError, ValueError, UsageError):
             pass  # The file has changed since the start of the server. Try the flags alone.
     for flag, value in given.items():
         if flag.startswith("--security."):
