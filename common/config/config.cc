@@ -61,8 +61,9 @@ absl::Status CheckRange(std::string_view text, T value, Config::Range<T> range,
 std::string FormatCount(uint64_t count) { return std::to_string(count); }
 
 // Returns how many letters must be added, removed or changed to turn one word into the other (the
-// Levenshtein distance).
-size_t EditDistance(std::string_view a, std::string_view b) {
+// Levenshtein distance). Returns `limit` as soon as the result cannot be lower.
+size_t EditDistance(std::string_view a, std::string_view b, size_t limit) {
+  if (std::max(a.size(), b.size()) - std::min(a.size(), b.size()) >= limit) return limit;
   std::vector<size_t> row(b.size() + 1);  // distances from a prefix of `a` to each prefix of `b`
   std::iota(row.begin(), row.end(), size_t{0});
   for (size_t i = 0; i < a.size(); ++i) {
@@ -72,6 +73,7 @@ size_t EditDistance(std::string_view a, std::string_view b) {
       diagonal = row[j + 1];
       row[j + 1] = std::min({changed, row[j] + 1, row[j + 1] + 1});
     }
+    if (std::ranges::min(row) >= limit) return limit;
   }
   return row.back();
 }
@@ -170,7 +172,7 @@ std::string DidYouMean(std::string_view wrong, const std::vector<std::string>& n
   std::string_view nearest;
   size_t distance = 1 + std::max<size_t>(2, wrong.size() / 3);  // Similar names are below this.
   for (const std::string& name : names) {
-    const size_t candidate = EditDistance(wrong, name);
+    const size_t candidate = EditDistance(wrong, name, distance);
     if (candidate >= distance) continue;
     distance = candidate;
     nearest = name;

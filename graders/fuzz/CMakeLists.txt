@@ -18,7 +18,7 @@ tinykv_library(fuzz_requests
   SOURCES client_handlers.cc requests_fuzzer.cc
   DEPENDS fuzz_inputs model_storage stage1_raw stage4_coprocessor)
 tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs model_storage stage3_scheduler_service)
-tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage3_region_changes)
+tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage2_program stage3_region_changes)
 set(libraries fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_scheduler fuzz_store)
 
 tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS ${libraries} LABELS fuzz)
@@ -34,7 +34,9 @@ tinykv_library(fuzz_mutator SOURCES mutator.cc DEPENDS common_base tinykv_proto)
 set_target_properties(fuzz_mutator PROPERTIES EXCLUDE_FROM_ALL ON)
 if(TINYKV_FUZZ)
   # The mutator runs for each input, and is not the code under test.
-  set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/fuzz_mutator_0.cc PROPERTIES COMPILE_OPTIONS
+  # Set the flags for the file, so that they come after those of tinykv_flags.
+  get_target_property(sources fuzz_mutator SOURCES)
+  set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS
     "-O2;-fno-sanitize=all;-fno-sanitize-coverage=inline-8bit-counters,pc-table")
 endif()
 

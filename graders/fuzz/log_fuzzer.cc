@@ -12,6 +12,9 @@
 namespace tinykv::fuzz {
 namespace {
 
+// Further logs would reach no other code, and opening them would take most of the time.
+constexpr size_t kLogsMax = 4;
+
 // Checks that the reader returns only records that were written, in their order.
 void CheckRecords(FileSystem& files, const std::string& path, uint64_t number, const LogFile& log) {
   const auto reader = lsm::LogReader::Open(files, path, {.log_number = number});
@@ -29,6 +32,7 @@ absl::Status RunLog(const LogInput& input) {
   lsm::LogReplayRequest request{
       .file_system = files, .directory = "db", .column_families = {1, 0}, .column_families_now = 2};
   for (const LogFile& log : input.logs()) {
+    if (request.logs.size() == kLogsMax) break;
     const uint64_t number = request.logs.emplace_back(request.logs.size() + 1);
     const std::string path = lsm::LogPath("db", number);
     files.Put(path, ContentOf(log, number));

@@ -13,6 +13,9 @@
 
 extern "C" size_t LLVMFuzzerMutate(uint8_t* data, size_t size, size_t size_max);
 
+// An actor lets other threads run before each turn. A fuzzer has none, so save the system call.
+extern "C" int sched_yield() noexcept { return 0; }
+
 namespace tinykv::fuzz {
 namespace {
 

@@ -16,7 +16,10 @@ absl::Status OpenAndWrite(MemoryFiles& files, const lsm::ManifestState& state) {
   files.Put(lsm::LogPath("db", state.oldest_log_number), ContentOf({}, state.oldest_log_number));
   sim::SimClock clock;
   sim::SimExecutor background(clock);
-  const lsm::Options options = {.file_system = &files, .background = &background, .zstd_level = 0};
+  const lsm::Options options = {.file_system = &files,
+                                .background = &background,
+                                .zstd_level = 0,
+                                .block_cache_bytes = 1 << 20};  // A larger one has more shards.
   TKV_ASSIGN_OR_RETURN(auto db, lsm::DB::Open(options, "db"));
   lsm::WriteBatch batch;
   batch.Put(0, "key", "value");

@@ -41,6 +41,11 @@ absl::StatusOr<std::unique_ptr<RandomAccessFile>> MemoryFiles::Open(const std::s
 }
 
 absl::Status MemoryFiles::Rename(const std::string& from, const std::string& to) {
+  const std::vector<std::string> children = *List(from);
+  for (const std::string& name : children) {
+    TKV_RETURN_IF_ERROR(Rename(JoinPath(from, name), JoinPath(to, name)));
+  }
+  if (!children.empty()) return absl::OkStatus();
   TKV_ASSIGN_OR_RETURN(files_[to], Find(from));
   return Remove(from);
 }
@@ -73,6 +78,10 @@ absl::StatusOr<std::vector<std::string>> MemoryFiles::List(const std::string& pa
 absl::StatusOr<uint64_t> MemoryFiles::FileSize(const std::string& path) {
   TKV_ASSIGN_OR_RETURN(const auto content, Find(path));
   return content->size();
+}
+
+bool MemoryFiles::Exists(const std::string& path) {
+  return files_.contains(path) || !List(path)->empty();
 }
 
 absl::StatusOr<std::shared_ptr<std::string>> MemoryFiles::Find(const std::string& path) const {

@@ -33,7 +33,7 @@ class MemoryFiles final : public FileSystem {
   absl::Status SyncDirectory(const std::string&) override { return absl::OkStatus(); }
   absl::StatusOr<std::vector<std::string>> List(const std::string& path) override;
   absl::StatusOr<uint64_t> FileSize(const std::string& path) override;
-  bool Exists(const std::string& path) override { return files_.contains(path); }
+  bool Exists(const std::string& path) override;
   absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string&) override {
     return std::make_unique<FileLock>();
   }

@@ -29,7 +29,11 @@ struct Slot {
 // Parts lists everything that an input contains.
 struct Parts {
   explicit Parts(Message& input) : messages{&input} {
+    constexpr size_t kUsualCount = 64;  // AddressSanitizer makes allocations slow.
     std::vector<const FieldDescriptor*> fields;
+    fields.reserve(kUsualCount);
+    messages.reserve(kUsualCount);
+    slots.reserve(2 * kUsualCount);
     for (size_t next = 0; next < messages.size(); ++next) {
       Message* owner = messages[next];
       const Reflection& reflection = *owner->GetReflection();

@@ -19,6 +19,8 @@
 #include "graders/sim/sim_executor.h"
 #include "stage2-raftkv/raftstore/operations/bootstrap.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
+#include "stage2-raftkv/server/backup_handler.h"
+#include "stage2-raftkv/server/region_report.h"
 #include "stage3-multiraft/raftstore/region_extensions.h"
 #include "stage3-multiraft/server/region_changes.h"
 
@@ -124,6 +126,9 @@ class RunningStore {
     RaftStorage storage(*store, *kv_, clock_);
     RegionChanges changes(*store, engines, StoreAddressesOfCluster);
     ClientHandlers handlers(storage, actor_, /*safe_point=*/0);
+    raftstore::Backups backups(*kv_, EngineOptions(raftstore::KvColumnFamilies()), "backups");
+    BackupHandler backup(storage, *store, backups, actor_);
+    RegionReportHandler reports(*store, 1, StoreAddressesOfCluster, /*has_transactions=*/true);
     Calls calls(actor_);
     for (const StoreInput::Step* step : steps) {
       if (step->has_message()) Receive(step->message());
@@ -131,6 +136,8 @@ class RunningStore {
       if (step->has_snapshot()) refusal.Update(Receive(step->snapshot()));
       if (step->has_request()) handlers.Start(step->request(), calls);
       if (step->has_change()) calls.Start(changes.ChangeRegion(step->change()));
+      if (step->has_backup()) calls.Start(backup.Backup(step->backup()));
+      if (step->has_store_status()) calls.Start(reports.StoreStatus(step->store_status()));
       if (!step->overlaps_next()) actor_.RunFor(step->ticks() % 16 * kStoreTick);
     }
     actor_.RunUntilIdle();
@@ -148,7 +155,8 @@ class RunningStore {
     return {.file_system = &files_,
             .background = &background_,
             .column_families = std::move(column_families),
-            .zstd_level = 0};
+            .zstd_level = 0,
+            .block_cache_bytes = 1 << 20};  // A larger cache has more shards to create.
   }
 
   void Receive(const PeerMessage& sent) {

@@ -18,14 +18,18 @@ PRESET = "fuzz"
 SECONDS_DEFAULT = 60
 
 # Longer inputs are slow. An input that takes longer than the timeout counts as an endless loop.
-LIMITS = ["-max_len=1024", "-timeout=20", "-rss_limit_mb=2048"]
+LIMITS = ["-max_len=1024", "-timeout=20", "-rss_limit_mb=2048", "-malloc_limit_mb=256"]
 # The entropic schedule took 70 to 80 % of the time of the larger fuzzers. Looking up the names of
 # newly covered functions is slow, too.
 FLAGS = ["-entropic=0", "-print_funcs=0", "-print_final_stats=1"]
 
-# Without these options, AddressSanitizer records a stack for each allocation and keeps much freed
-# memory, which is slow. The command that repeats a failure does not have them.
-ASAN_OPTIONS = "malloc_context_size=0:quarantine_size_mb=8:allocator_release_to_os_interval_ms=-1"
+# Without these options, AddressSanitizer records a stack for each allocation, keeps much freed
+# memory, and watches protobuf's thread-local variables. This is slow. The command that repeats a
+# failure does not have the options.
+ASAN_OPTIONS = (
+    "malloc_context_size=0:quarantine_size_mb=8:allocator_release_to_os_interval_ms=-1"
+    ":intercept_tls_get_addr=0"
+)
 
 # These patterns match lines that libFuzzer and the sanitizers print.
 INPUTS = re.compile(r"^stat::number_of_executed_units: (\d+)", re.MULTILINE)

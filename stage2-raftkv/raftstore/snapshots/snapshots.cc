@@ -347,11 +347,11 @@ metapb::Region RegionOf(const raft::Snapshot& snapshot) {
 
 absl::StatusOr<uint32_t> ChecksumOf(FileSystem& file_system, const std::string& path) {
   TKV_ASSIGN_OR_RETURN(const auto file, file_system.Open(path));
-  std::string buffer(kSnapshotChunkBytes, '\0');
+  const auto buffer = std::make_unique_for_overwrite<char[]>(kSnapshotChunkBytes);
   uint32_t checksum = 0;
   for (uint64_t offset = 0;;) {
     TKV_ASSIGN_OR_RETURN(const std::string_view bytes,
-                         file->Read(offset, buffer.size(), buffer.data()));
+                         file->Read(offset, kSnapshotChunkBytes, buffer.get()));
     if (bytes.empty()) return checksum;
     checksum = AddToChecksum(checksum, bytes);
     offset += bytes.size();
