@@ -107,16 +107,19 @@ class Repair : public RegionLifeTest {
   void HoldTransfers() {
     for (auto& [id, node] : nodes_) node->wire->holds_transfers = true;
   }
+  // Returns the transfers that are waiting. They arrive when the caller runs them.
+  std::vector<Task> TakeTransfers() {
+    std::vector<Task> all;
+    for (auto& [id, node] : nodes_) {
+      for (Task& transfer : std::exchange(node->wire->held, {})) all.push_back(std::move(transfer));
+    }
+    return all;
+  }
   // Delivers the transfers that are waiting, and returns their number. Later ones wait again.
   int DeliverTransfers() {
-    int count = 0;
-    for (auto& [id, node] : nodes_) {
-      for (Task& transfer : std::exchange(node->wire->held, {})) {
-        transfer();
-        ++count;
-      }
-    }
-    return count;
+    std::vector<Task> all = TakeTransfers();
+    for (Task& transfer : all) transfer();
+    return static_cast<int>(all.size());
   }
 
   Random random_{1};
@@ -268,14 +271,24 @@ TEST_F(Repair, DropsABlockWithKeysOfARegionThatIsElsewhere) {
 TEST_F(Repair, IgnoresACopyFromBeforeASplit) {
   Fill();
   const StoreId store = FollowerOf(LeaderOf(1));
+  // The block must have keys of both halves. Otherwise, the old region would not need the copy.
+  for (char letter = 'k'; letter <= 'n'; ++letter) Write(letter);
+  Pass(seconds(1));
+  ASSERT_TRUE(Kv(store).Flush().ok());
   HoldTransfers();
   Damage(store, 'n');
   ASSERT_FALSE(Verify(store));
   Pass(milliseconds(300));
+  std::vector<Task> old_copy = TakeTransfers();
+  ASSERT_EQ(old_copy.size(), 1u);
   ASSERT_TRUE(Split().ok());
   is_split_ = true;
+  Pass(seconds(3));  // Write() would deliver other copies while the new region has no leader.
   Write('n');
   Pass(milliseconds(300));
+  old_copy[0]();
+  Pass(milliseconds(300));
+  Unreadable(store);
   for (int i = 0; i < 10; ++i) {
     DeliverTransfers();
     Pass(milliseconds(500));
