@@ -62,6 +62,7 @@ tinykv_library(stage3_scheduler_service
     scheduler/service/cluster_calls.cc
     scheduler/service/etcd_calls.cc
     scheduler/service/leadership.cc
+    scheduler/service/pd_calls.cc
     scheduler/service/records.cc
     scheduler/service/region_calls.cc
     scheduler/service/scheduler.cc

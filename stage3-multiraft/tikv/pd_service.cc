@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "proto/pdpb.pb.h"
 #include "stage3-multiraft/scheduler/service/cluster_calls.h"
+#include "stage3-multiraft/scheduler/service/pd_calls.h"
 #include "stage3-multiraft/scheduler/service/region_calls.h"
 #include "stage3-multiraft/scheduler/service/store_calls.h"
 #include "stage3-multiraft/server/scheduler_service.h"
@@ -19,53 +19,9 @@ using schedulerpb::GetRegionRequest;
 using schedulerpb::GetRegionResponse;
 using RegionFinder = Answer<GetRegionResponse> (*)(Leadership&, const GetRegionRequest&);
 
-// The Java client resolves locks with KvCheckTxnStatus only if a store has at least version 4.
-constexpr char kTikvVersion[] = "6.5.0";
-
 // Together, the attempts take less than the shortest timeout of the clients, which is 2 s.
 constexpr int kFindAttempts = 75;
 constexpr Duration kFindInterval = std::chrono::milliseconds(20);
-
-pdpb::Store PdStoreOf(const metapb::Store& record) {
-  pdpb::Store store;
-  store.set_id(record.id());
-  store.set_address(record.address());
-  store.set_state(record.state());
-  store.set_version(kTikvVersion);
-  return store;
-}
-
-Answer<pdpb::GetStoreResponse> GetPdStore(Leadership& leadership,
-                                          const schedulerpb::GetStoreRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(const auto found, co_await scheduler::GetStore(leadership, request));
-  pdpb::GetStoreResponse response;
-  *response.mutable_header() = found.header();
-  if (found.has_store()) *response.mutable_store() = PdStoreOf(found.store());
-  co_return response;
-}
-
-Answer<pdpb::GetAllStoresResponse> GetAllPdStores(Leadership& leadership,
-                                                  const schedulerpb::GetAllStoresRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(const auto all, co_await scheduler::GetAllStores(leadership, request));
-  pdpb::GetAllStoresResponse response;
-  *response.mutable_header() = all.header();
-  for (const metapb::Store& store : all.stores()) *response.add_stores() = PdStoreOf(store);
-  co_return response;
-}
-
-Answer<pdpb::ScanRegionsResponse> ScanPdRegions(Leadership& leadership,
-                                                const schedulerpb::ScanRegionsRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(const auto scan, co_await scheduler::ScanRegions(leadership, request));
-  pdpb::ScanRegionsResponse response;
-  *response.mutable_region_metas() = scan.regions();
-  *response.mutable_leaders() = scan.leaders();
-  for (int i = 0; i < scan.regions_size(); ++i) {
-    pdpb::Region& region = *response.add_regions();
-    *region.mutable_region() = scan.regions(i);
-    *region.mutable_leader() = scan.leaders(i);
-  }
-  co_return response;
-}
 
 // A region is unknown for a moment after a split, and after the scheduler has got a new leader.
 // Some clients would pass this on to their users as an error.
@@ -93,12 +49,12 @@ void InstallPd(Server& server, scheduler::Scheduler& scheduler, CallRunner& runn
   add("GetMembers", kRead, ServeMembers(scheduler, runner));
   add("Tso", kRead, ServeTimestamps(scheduler, runner));
   add("IsBootstrapped", kRead, runner.AtLeader(scheduler, scheduler::IsBootstrapped));
-  add("GetStore", kRead, runner.AtLeader(scheduler, GetPdStore));
-  add("GetAllStores", kRead, runner.AtLeader(scheduler, GetAllPdStores));
+  add("GetStore", kRead, runner.AtLeader(scheduler, scheduler::GetPdStore));
+  add("GetAllStores", kRead, runner.AtLeader(scheduler, scheduler::GetAllPdStores));
   add("GetRegion", kRead, waiting(scheduler::GetRegion));
   add("GetPrevRegion", kRead, waiting(scheduler::GetPrevRegion));
   add("GetRegionByID", kRead, runner.AtLeader(scheduler, scheduler::GetRegionByID));
-  add("ScanRegions", kRead, runner.AtLeader(scheduler, ScanPdRegions));
+  add("ScanRegions", kRead, runner.AtLeader(scheduler, scheduler::ScanPdRegions));
   add("GetGCSafePoint", kRead, runner.AtLeader(scheduler, scheduler::GetGCSafePoint));
   add("UpdateGCSafePoint", kAdmin, runner.AtLeader(scheduler, scheduler::UpdateGCSafePoint));
 }
