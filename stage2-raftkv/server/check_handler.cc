@@ -28,14 +28,14 @@ kvrpcpb::DamagedTable DescribeDamage(const std::string& path, const absl::Status
 }  // namespace
 
 TableCheckHandler::TableCheckHandler(const ServerConfig::Engine& config, raftstore::Engines engines,
-                                     const raftstore::Store& store, Executor& timers)
+                                     const raftstore::Store& store, Executor& background,
+                                     Executor& timers)
     : engines_(engines),
       store_(store),
       timers_(timers),
-      executor_(MakeThreadExecutor({.threads = 1, .name = "check", .has_low_priority = true})),
       checker_(
           {.interval = config.check_interval, .bytes_per_second = config.check_bytes_per_second},
-          {&engines.raft, &engines.kv}, *executor_) {}
+          {&engines.raft, &engines.kv}, background) {}
 
 asio::awaitable<absl::StatusOr<kvrpcpb::CheckResponse>> TableCheckHandler::Check(
     const kvrpcpb::CheckRequest& request) {

@@ -4,7 +4,6 @@
 // Thread-safety: safe.
 #pragma once
 
-#include <memory>
 #include <vector>
 
 #include <asio/awaitable.hpp>
@@ -22,10 +21,10 @@ namespace tinykv {
 
 class TableCheckHandler {
  public:
-  // `engines` must be those of `store`. The handler uses `timers` only to delay answers. All
-  // arguments must outlive the handler.
+  // `engines` must be those of `store`. The checks run on `background`. The handler uses `timers`
+  // only to delay answers. All arguments must outlive the handler.
   TableCheckHandler(const ServerConfig::Engine& config, raftstore::Engines engines,
-                    const raftstore::Store& store, Executor& timers);
+                    const raftstore::Store& store, Executor& background, Executor& timers);
 
   // Returns the progress of the check. While one runs, waits a moment first, so that the caller can
   // ask again at once.
@@ -42,7 +41,6 @@ class TableCheckHandler {
   const raftstore::Engines engines_;
   const raftstore::Store& store_;
   Executor& timers_;
-  const std::unique_ptr<Executor> executor_;
   lsm::TableChecker checker_;
 };
 

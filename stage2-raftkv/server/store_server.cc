@@ -176,8 +176,9 @@ void StoreServer::InstallHandlers(Server& server) {
   backup_handler_ =
       std::make_unique<BackupHandler>(*addressing_, *store_, *backups_, *snapshot_actor_);
   InstallBackup(server, *backup_handler_);
-  check_handler_ =
-      std::make_unique<TableCheckHandler>(config_.engine, engines(), *store_, *raft_actor_);
+  check_thread_ = MakeThreadExecutor({.threads = 1, .name = "check", .has_low_priority = true});
+  check_handler_ = std::make_unique<TableCheckHandler>(config_.engine, engines(), *store_,
+                                                       *check_thread_, *raft_actor_);
   server.handlers().check = [this](const kvrpcpb::CheckRequest& request) {
     return check_handler_->Check(request);
   };
@@ -193,6 +194,7 @@ std::map<StoreId, std::string> StoreServer::Addresses() const {
 absl::Status StoreServer::Close() {
   collector_.reset();
   check_handler_.reset();
+  check_thread_.reset();
   // Close the store before the transport that it sends through.
   store_->Close();
   transport_.reset();

@@ -131,6 +131,7 @@ class StoreServer : public StageParts {
   std::unique_ptr<RawHandlers> handlers_;
   std::unique_ptr<RegionReportHandler> reporter_;
   std::unique_ptr<BackupHandler> backup_handler_;
+  std::unique_ptr<Executor> check_thread_;
   std::unique_ptr<TableCheckHandler> check_handler_;
   std::unique_ptr<Metrics::Registration> collector_;
 };
