@@ -12,14 +12,15 @@ target_link_libraries(fuzz_inputs PUBLIC tinykv_proto)
 # Each fuzzer links only the code that it tests, because libFuzzer reads all coverage counters after each input.
 tinykv_library(fuzz_files SOURCES engine_files.cc memory_files.cc DEPENDS fuzz_inputs lsm_format)
 tinykv_library(fuzz_engine SOURCES log_fuzzer.cc manifest_fuzzer.cc table_fuzzer.cc DEPENDS fuzz_files lsm sim)
+tinykv_library(fuzz_batches SOURCES batches_fuzzer.cc DEPENDS fuzz_inputs sim stage3_tikv)
 tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_server)
 tinykv_library(fuzz_raft SOURCES raft_fuzzer.cc DEPENDS fuzz_inputs stage2_raft_wire stage3_raft)
 tinykv_library(fuzz_requests
   SOURCES client_handlers.cc requests_fuzzer.cc
-  DEPENDS fuzz_inputs model_storage stage1_raw stage4_coprocessor)
+  DEPENDS fuzz_inputs model_storage stage4_coprocessor stage4_tikv)
 tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs model_storage stage3_scheduler_service)
 tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage2_program stage3_region_changes)
-set(libraries fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_scheduler fuzz_store)
+set(libraries fuzz_batches fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_scheduler fuzz_store)
 
 tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS ${libraries} LABELS fuzz)
 target_compile_definitions(fuzz_corpus_test PRIVATE TINYKV_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
@@ -40,8 +41,8 @@ if(TINYKV_FUZZ)
     "-O2;-fno-sanitize=all;-fno-sanitize-coverage=inline-8bit-counters,pc-table")
 endif()
 
-# tinykv_fuzzer(Name LIBRARY) creates the program name-fuzzer. Only the preset fuzz can link it. In the other presets,
-# the target tells clang-tidy how to read main.cc.
+# tinykv_fuzzer(Name LIBRARY) creates the program name-fuzzer. Only the presets fuzz and fuzz-fast can link it. In
+# the others, the target tells clang-tidy how to read main.cc.
 function(tinykv_fuzzer name library)
   string(TOLOWER ${name}-fuzzer program)
   tinykv_program(${program} SOURCES main.cc DEPENDS fuzz_mutator ${library})
@@ -50,6 +51,7 @@ function(tinykv_fuzzer name library)
   set_target_properties(${program} PROPERTIES EXCLUDE_FROM_ALL ON)
 endfunction()
 
+tinykv_fuzzer(Batches fuzz_batches)
 tinykv_fuzzer(Config fuzz_config)
 tinykv_fuzzer(Log fuzz_engine)
 tinykv_fuzzer(Manifest fuzz_engine)

@@ -34,6 +34,7 @@ void Replay(const std::string& name, const Fuzzer& fuzzer) {
   EXPECT_GT(refused, 0);
 }
 
+TEST(Corpus, RevealsNoBugInTheStreamOfBatches) { Replay("batches", BatchesFuzzer()); }
 TEST(Corpus, RevealsNoBugInTheConfiguration) { Replay("config", ConfigFuzzer()); }
 TEST(Corpus, RevealsNoBugInTheLogReader) { Replay("log", LogFuzzer()); }
 TEST(Corpus, RevealsNoBugInTheManifestReader) { Replay("manifest", ManifestFuzzer()); }

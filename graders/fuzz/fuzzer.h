@@ -34,6 +34,7 @@ Fuzzer MakeFuzzer(absl::Status (*run)(const Input&)) {
           }};
 }
 
+Fuzzer BatchesFuzzer();
 Fuzzer ConfigFuzzer();
 Fuzzer LogFuzzer();
 Fuzzer ManifestFuzzer();

@@ -18,11 +18,12 @@ absl::Status RunRequests(const RequestsInput& input) {
         .start = 1, .short_value = row.value().substr(0, txn::kShortValueBytesMax)};
     storage.content()[{ColumnFamily::kWrite, Encode(version)}] = Encode(record);
   }
-  ClientHandlers handlers(storage, executor, input.safe_point());
+  ClientHandlers handlers(storage, clock, executor, input.safe_point());
   Calls calls(executor);
   for (const ClientRequest& request : input.requests()) {
     handlers.Start(request, calls);
-    if (!request.overlaps_next()) executor.RunUntilIdle();
+    // Each request takes a second, so that raw keys can expire.
+    if (!request.overlaps_next()) executor.RunFor(std::chrono::seconds(1));
   }
   executor.RunFor(std::chrono::minutes(1));
   return calls.Finish();

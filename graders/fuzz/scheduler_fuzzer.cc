@@ -10,6 +10,7 @@
 #include "proto/fuzz_inputs.pb.h"
 #include "stage3-multiraft/scheduler/service/cluster_calls.h"
 #include "stage3-multiraft/scheduler/service/etcd_calls.h"
+#include "stage3-multiraft/scheduler/service/pd_calls.h"
 #include "stage3-multiraft/scheduler/service/region_calls.h"
 #include "stage3-multiraft/scheduler/service/store_calls.h"
 
@@ -77,6 +78,9 @@ class LeadingScheduler {
     if (step.has_get_operator()) Serve(GetOperator, step.get_operator());
     if (step.has_get_all_operators()) Serve(GetAllOperators, step.get_all_operators());
     if (step.has_set_store_state()) Serve(SetStoreState, step.set_store_state());
+    if (step.has_get_pd_store()) Serve(GetPdStore, step.get_pd_store());
+    if (step.has_get_all_pd_stores()) Serve(GetAllPdStores, step.get_all_pd_stores());
+    if (step.has_scan_pd_regions()) Serve(ScanPdRegions, step.scan_pd_regions());
   }
 
   template <typename Call, typename Request>

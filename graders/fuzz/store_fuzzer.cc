@@ -20,6 +20,7 @@
 #include "stage2-raftkv/raftstore/operations/bootstrap.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/server/backup_handler.h"
+#include "stage2-raftkv/server/check_handler.h"
 #include "stage2-raftkv/server/region_report.h"
 #include "stage3-multiraft/raftstore/region_extensions.h"
 #include "stage3-multiraft/server/region_changes.h"
@@ -30,6 +31,8 @@ namespace {
 using Stores = std::vector<uint64_t>;
 
 constexpr Duration kStoreTick = std::chrono::milliseconds(100);
+// Each start opens two engines, so inputs with many restarts would take most of the time.
+constexpr size_t kStoreRunsMax = 3;
 
 // Inlet delivers the input to a store, and drops what the store sends.
 struct Inlet final : Transport {
@@ -125,10 +128,11 @@ class RunningStore {
                                raftstore::RegionExtensions()));
     RaftStorage storage(*store, *kv_, clock_);
     RegionChanges changes(*store, engines, StoreAddressesOfCluster);
-    ClientHandlers handlers(storage, actor_, /*safe_point=*/0);
+    ClientHandlers handlers(storage, clock_, actor_, /*safe_point=*/0);
     raftstore::Backups backups(*kv_, EngineOptions(raftstore::KvColumnFamilies()), "backups");
     BackupHandler backup(storage, *store, backups, actor_);
     RegionReportHandler reports(*store, 1, StoreAddressesOfCluster, /*has_transactions=*/true);
+    TableCheckHandler checks({}, engines, *store, actor_, actor_);
     Calls calls(actor_);
     for (const StoreInput::Step* step : steps) {
       if (step->has_message()) Receive(step->message());
@@ -138,6 +142,7 @@ class RunningStore {
       if (step->has_change()) calls.Start(changes.ChangeRegion(step->change()));
       if (step->has_backup()) calls.Start(backup.Backup(step->backup()));
       if (step->has_store_status()) calls.Start(reports.StoreStatus(step->store_status()));
+      if (step->has_check()) calls.Start(checks.Check(step->check()));
       if (!step->overlaps_next()) actor_.RunFor(step->ticks() % 16 * kStoreTick);
     }
     actor_.RunUntilIdle();
@@ -184,7 +189,7 @@ absl::Status RunStore(const StoreInput& input) {
   std::vector<std::vector<const StoreInput::Step*>> runs(1);
   bool has_entries = false;
   for (const StoreInput::Step& step : input.steps()) {
-    if (step.restart()) runs.emplace_back();
+    if (step.restart() && runs.size() < kStoreRunsMax) runs.emplace_back();
     runs.back().push_back(&step);
     has_entries = has_entries || !step.message().message().message().entries().empty();
   }
