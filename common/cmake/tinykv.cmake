@@ -90,12 +90,12 @@ endif()
 target_compile_options(tinykv_flags INTERFACE ${TINYKV_SANITIZE_FLAGS})
 add_link_options(${TINYKV_SANITIZE_FLAGS})
 
-# The preset fuzz sets TINYKV_FUZZ. libFuzzer then sees which branches an input has taken. For speed, it does not see
-# the operands of comparisons, and AddressSanitizer does not look for uses of a stack frame after its return.
+# The presets for fuzzers set TINYKV_FUZZ. libFuzzer then sees which branches an input has taken. For speed, it does not
+# see the operands of comparisons, and AddressSanitizer does not look for uses of a stack frame after its return.
 option(TINYKV_FUZZ "build the fuzzers of graders/fuzz; needs clang" OFF)
 if(TINYKV_FUZZ)
-  target_compile_options(tinykv_flags INTERFACE
-    -fsanitize-coverage=inline-8bit-counters,pc-table -fsanitize-address-use-after-return=never)
+  target_compile_options(tinykv_flags INTERFACE -fsanitize-coverage=inline-8bit-counters,pc-table
+    $<$<BOOL:${TINYKV_SANITIZE}>:-fsanitize-address-use-after-return=never>)
 endif()
 
 # TINYKV_UNITY compiles up to eight source files of a target at once ("unity build"). This takes less than half of the

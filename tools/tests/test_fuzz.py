@@ -70,6 +70,15 @@ class FuzzTest(ScratchTest):
         self.assertRegex(text, r"to repeat: .*bin/table-fuzzer \S*/table-crash-12ab\n")
         self.assertIn("1 passed, 1 failed", text)
 
+    def test_a_fast_search_ends_with_a_replay_under_the_sanitizers(self) -> None:
+        for name in ("log", "table"):
+            self.file(f"build/fuzz-fast/bin/{name}-fuzzer", PASSES).chmod(0o755)
+        status, text = self.fuzz("--fast", "--runs", "5000")
+        self.assertEqual(status, 1)
+        self.assertRegex(text, r"table +ok .*without sanitizers\ntable +FAILED")
+        self.assertIn("-runs=5000", (self.root / ".tinykv/fuzz/log.fast.log").read_text())
+        self.assertIn("-runs=0", self.arguments())
+
     def test_wrong_arguments_are_refused_before_the_build(self) -> None:
         with self.assertRaisesRegex(UsageError, "did you mean 'table'"):
             self.fuzz("tabel")

@@ -15,6 +15,7 @@ from .process import follow
 from .workspace import Workspace, shown
 
 PRESET = "fuzz"
+FAST_PRESET = "fuzz-fast"
 SECONDS_DEFAULT = 60
 
 # Longer inputs are slow. An input that takes longer than the timeout counts as an endless loop.
@@ -58,6 +59,11 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         metavar="N",
         help="run each fuzzer with this many inputs",
     )
+    parser.add_argument(
+        "--fast",
+        action="store_true",
+        help="search without sanitizers, and use them only for the inputs that reach new code",
+    )
     options = parser.parse(words)
     for name in options.names:
         if name not in known:
@@ -65,9 +71,12 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
             raise UsageError(f"unknown fuzzer '{name}'{guess} (fuzzers: {', '.join(known)})")
     names = options.names or known
     setup.ensure({**packages.BUILD, **packages.FUZZ})
-    build.build(workspace, PRESET, [f"{name}-fuzzer" for name in names])
     limit = f"-runs={options.runs}" if options.runs else f"-max_total_time={options.seconds}"
-    passed = sum(run(workspace, name, limit) for name in names)
+    # With -runs=0, libFuzzer only repeats the inputs that it has kept.
+    limits = {FAST_PRESET: limit, PRESET: "-runs=0"} if options.fast else {PRESET: limit}
+    for preset in limits:
+        build.build(workspace, preset, [f"{name}-fuzzer" for name in names])
+    passed = sum(all(run(workspace, name, *step) for step in limits.items()) for name in names)
     say(f"{passed} passed, {len(names) - passed} failed")
     return 0 if passed == len(names) else 1
 
@@ -77,12 +86,12 @@ def corpus(workspace: Workspace) -> Path:
     return workspace.root / "graders" / "fuzz" / "corpus"
 
 
-def run(workspace: Workspace, name: str, limit: str) -> bool:
+def run(workspace: Workspace, name: str, preset: str, limit: str) -> bool:
     """Runs one fuzzer and prints the result. Returns whether it has found no bug."""
-    program = workspace.program(PRESET, f"{name}-fuzzer")
+    program = workspace.program(preset, f"{name}-fuzzer")
     found = workspace.state / "fuzz" / name
     found.mkdir(parents=True, exist_ok=True)
-    log = found.with_suffix(".log")
+    log = found.with_suffix(".fast.log" if preset == FAST_PRESET else ".log")
     # libFuzzer reads both folders, and writes new inputs to the first one.
     words = [program, *LIMITS, *FLAGS, limit, f"-artifact_prefix={found}-"]
     words += [found, corpus(workspace) / name]
@@ -96,6 +105,7 @@ def run(workspace: Workspace, name: str, limit: str) -> bool:
     say(
         f"{name:<10} {verdict} {last_number(INPUTS, output):>11,} inputs in {duration(seconds)}, "
         f"{last_number(COVERAGE, output):,} branches covered"
+        + (", without sanitizers" if preset == FAST_PRESET else "")
     )
     if status == 0:
         return True
