@@ -48,7 +48,7 @@ struct Subject {
 // Returns the subject with whose rate that of `subject` is compared, in addition to echo.
 std::string BaselineOf(const std::string& subject) {
   if (subject == "tinykv") return "etcd";
-  return subject == "stage3" || subject == "tls" ? "tinykv" : "";
+  return subject == "echo" || subject == "etcd" ? "" : "tinykv";
 }
 
 CallOptions CallsOf(const Workload& workload, const Subject& subject,
@@ -212,6 +212,7 @@ absl::Status RunClusterBench(const ClusterBenchOptions& options) {
   if (options.only_check) return absl::OkStatus();
   std::vector<std::string> names = options.against;
   names.insert(names.begin(), "echo");
+  if (!options.earlier.empty()) names.emplace_back("earlier");
   names.emplace_back("tinykv");
   std::vector<Subject> subjects;
   for (const std::string& name : names) {

@@ -18,6 +18,7 @@ struct ClusterBenchOptions {
   uint32_t connections = 4;
   std::vector<std::string> only;     // workloads; all if empty
   std::vector<std::string> against;  // other systems: etcd, stage3, and tls for stores with TLS
+  std::string earlier;               // the program of the system "earlier"; none if empty
   // Each element describes a system as "NAME,HOST:PORT,PID,PID…": the address of its leader, and
   // the processes of its servers. The system "echo" is one server that answers empty calls.
   std::vector<std::string> subjects;
@@ -35,7 +36,7 @@ std::vector<std::string> ClusterWorkloads();
 //
 // Prints a table, and whether the performance targets are met. Each row compares the rate with that
 // of echo for the same number of calls in flight, and shows the resources that all servers of the
-// system have used. Rows of tinykv also show the ratio to etcd, and those of stage3 and tls to
+// system have used. Rows of tinykv also show the ratio to etcd, and those of our other stores to
 // tinykv. Errors: a subject is missing, or a call has failed (after the table is printed).
 absl::Status RunClusterBench(const ClusterBenchOptions& options);
 

@@ -67,6 +67,8 @@ CLI::App* AddCluster(CLI::App& app, tinykv::bench::ClusterBenchOptions& options)
   cluster->add_option("--against", options.against, "also measure these peers: etcd, stage3, tls")
       ->delimiter(',')
       ->check(CLI::IsMember({"etcd", "stage3", "tls"}));
+  cluster->add_option("--earlier", options.earlier, "also measure another build of stage2-server")
+      ->check(CLI::ExistingFile);
   cluster->add_option("--only", options.only, "measure only these workloads, separated by commas")
       ->delimiter(',')
       ->check(CLI::IsMember(tinykv::bench::ClusterWorkloads()));

@@ -136,6 +136,14 @@ class MeasureTest(ScratchTest):
         self.assertEqual(fixed, 3 * [("stage3-server", True)] + 3 * [("stage2-server", False)])
         self.assert_nothing_left()
 
+    def test_an_earlier_build_gets_stores_of_its_own(self) -> None:
+        earlier = self.program("earlier-server", python_program(FAKE_SERVER))
+        with mock.patch.object(cluster, "start_tinykv", wraps=cluster.start_tinykv) as start:
+            self.assertEqual(self.measure("--earlier", str(earlier)), 0)
+        self.assertEqual([c.args[0] for c in start.call_args_list], [earlier, self.programs.server])
+        self.assertTrue(any(word.startswith("earlier,") for word in self.calls[0]))
+        self.assert_nothing_left()
+
     def test_without_peers_none_is_started(self) -> None:
         self.assertEqual(self.measure(), 0)
         self.assertEqual(len(self.pids), 4)

@@ -49,15 +49,20 @@ class Subject:
         return ",".join([self.name, str(self.address), *map(str, self.pids)])
 
 
-def peers_of(words: Sequence[str]) -> list[str]:
-    """Returns the systems that --against names."""
+def values_of(flag: str, words: Sequence[str]) -> list[str]:
+    """Returns the values of a flag in a command line of tinykv-bench."""
     found: list[str] = []
     for place, word in enumerate(words):
-        if word == "--against":
-            found += [name for names in words[place + 1 : place + 2] for name in names.split(",")]
-        elif word.startswith("--against="):
-            found += word.removeprefix("--against=").split(",")
+        if word == flag:
+            found += words[place + 1 : place + 2]
+        elif word.startswith(f"{flag}="):
+            found.append(word.removeprefix(f"{flag}="))
     return found
+
+
+def peers_of(words: Sequence[str]) -> list[str]:
+    """Returns the systems that --against names."""
+    return [name for names in values_of("--against", words) for name in names.split(",")]
 
 
 def find_etcd() -> Path:
@@ -93,6 +98,8 @@ def measure(
         if "tls" in peers:
             protection = security.create(folder / "certificates", stage=2)
             subjects.append(start_tinykv(programs.server, folder, stack, "tls", protection))
+        for earlier in values_of("--earlier", words):
+            subjects.append(start_tinykv(Path(earlier).absolute(), folder, stack, "earlier"))
         subjects.append(start_tinykv(programs.server, folder, stack))
         led = [subject.leads() for subject in subjects]
         flags = [word for subject in subjects for word in ("--subject", subject.flag)]
