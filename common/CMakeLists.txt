@@ -66,6 +66,7 @@ if(TINYKV_WITH_GRPC)
   tinykv_library(common_server
     SOURCES
       server/connection_acceptor.cc
+      server/connection_watch.cc
       server/data_directory.cc
       server/descriptor_limit.cc
       transport/grpc_transport.cc
@@ -88,7 +89,7 @@ if(TINYKV_WITH_GRPC)
       server/memory_budget.cc
       server/open_connections.cc
       server/rpc.cc
-      server/call_limit.cc
+      server/channelz.cc
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
 

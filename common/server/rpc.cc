@@ -147,7 +147,7 @@ void UnaryCall::SetResponse(const google::protobuf::Message& response) {
 void UnaryCall::Finish(const absl::Status& status) {
   request_bytes_.Clear();
   request_memory_.Release();
-  Send(status.ok() ? grpc::Status::OK : ToGrpc(WithoutPaths(status)));
+  status.ok() ? Send(grpc::Status::OK) : Send(ToGrpc(WithoutPaths(status)));
 }
 
 std::string UnaryCall::WithoutPaths(std::string text) const {
@@ -179,13 +179,21 @@ Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other) {
 }
 
 absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message) {
-  if (bytes.Valid() && MessageTraits::Deserialize(&bytes, &message).ok()) return absl::OkStatus();
+  // Most requests arrive in one piece. Protobuf parses this faster than gRPC's stream of pieces.
+  grpc::Slice whole;
+  const bool is_valid = bytes.TrySingleSlice(&whole).ok()
+                            ? message.ParseFromArray(whole.begin(), static_cast<int>(whole.size()))
+                            : bytes.Valid() && MessageTraits::Deserialize(&bytes, &message).ok();
+  bytes.Clear();
+  if (is_valid) return absl::OkStatus();
   return InvalidArgument("the request is not a valid ", message.GetTypeName());
 }
 
 void SerializeMessage(const google::protobuf::Message& message, grpc::ByteBuffer& bytes) {
-  bool is_owner = false;
-  TKV_CHECK(MessageTraits::Serialize(message, &bytes, &is_owner).ok());
+  grpc_slice piece = grpc_slice_malloc(message.ByteSizeLong());
+  message.SerializeWithCachedSizesToArray(GRPC_SLICE_START_PTR(piece));
+  const grpc::Slice whole(piece, grpc::Slice::STEAL_REF);
+  grpc::ByteBuffer(&whole, 1).Swap(&bytes);
 }
 
 std::vector<std::unique_ptr<grpc::Service>> MakeServices(std::vector<Rpc> rpcs, CallRules& rules) {

@@ -21,8 +21,8 @@
 #include "common/base/log_limit.h"
 #include "common/base/status.h"
 #include "common/security/guard.h"
-#include "common/server/call_limit.h"
 #include "common/server/connection_acceptor.h"
+#include "common/server/connection_watch.h"
 #include "common/server/descriptor_limit.h"
 #include "common/server/handler_runner.h"
 #include "common/server/request_gate.h"
@@ -86,7 +86,6 @@ void Configure(const ServerOptions& options, grpc::ServerBuilder& builder) {
                              static_cast<int>(options.keepalive_interval.count()));
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
                              static_cast<int>(options.keepalive_timeout.count()));
-  builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, ToGrpcMillis(options.idle_timeout));
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
                              ToGrpcMillis(options.handshake_timeout));
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsPerConnectionMax);
@@ -115,7 +114,7 @@ class Port {
   }
 
   void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules,
-             CallLimit& calls) {
+             ConnectionWatch& watch) {
     grpc::ServerBuilder builder;
     Configure(options, builder);
     using ConnectionType = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
@@ -128,8 +127,8 @@ class Port {
     server_->GetHealthCheckService()->SetServingStatus(kServiceName, true);
     const ConnectionLimits limits = {.connections_max = options.connections_max,
                                      .send_timeout = options.keepalive_timeout};
-    acceptor_->Start(limits, [&calls, connections = std::move(connections)](int socket) {
-      if (!calls.Admits(socket)) return static_cast<void>(close(socket));
+    acceptor_->Start(limits, [&watch, connections = std::move(connections)](int socket) {
+      if (!watch.Admits(socket)) return static_cast<void>(close(socket));
       grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
       connection.fd = socket;
       connections->HandleNewConnection(&connection);
@@ -197,7 +196,7 @@ struct Server::State {
   TinyKvHandlers handlers;
   StreamHandlers stream_handlers;
   std::vector<Rpc> added_rpcs;
-  std::unique_ptr<CallLimit> call_limit;
+  std::unique_ptr<ConnectionWatch> watch;
   std::vector<std::unique_ptr<Port>> ports;  // empty before Start() and after Shutdown()
   std::string address;
   std::string cluster_address;
@@ -227,7 +226,8 @@ absl::Status Server::Start() {
   grpc::reflection::InitProtoReflectionServerBuilderPlugin();
   gpr_set_log_function(ForwardGrpcLog);
   google::protobuf::SetLogHandler(ForwardProtobufLog);
-  state.call_limit = std::make_unique<CallLimit>(OpenCallsMax(state.options));
+  state.watch = std::make_unique<ConnectionWatch>(ConnectionWatch::Limits{
+      .open_calls_max = OpenCallsMax(state.options), .idle_timeout = state.options.idle_timeout});
 
   TKV_ASSIGN_OR_RETURN(auto clients, Port::Listen(state.options.listen));
   std::vector<Rpc> rpcs = StoreRpcs(state.stream_handlers);
@@ -235,13 +235,13 @@ absl::Status Server::Start() {
     TKV_ASSIGN_OR_RETURN(auto stores, Port::Listen(state.options.cluster_listen));
     state.cluster_address = stores->address();
     stores->Serve(std::exchange(rpcs, StoreRpcs(Redirections(state.cluster_address))),
-                  state.options, state.rules, *state.call_limit);
+                  state.options, state.rules, *state.watch);
     state.ports.push_back(std::move(stores));
   }
   std::ranges::move(TinyKvRpcs(state.handlers, state.runner), std::back_inserter(rpcs));
   std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
   state.address = clients->address();
-  clients->Serve(std::move(rpcs), state.options, state.rules, *state.call_limit);
+  clients->Serve(std::move(rpcs), state.options, state.rules, *state.watch);
   state.ports.push_back(std::move(clients));
   return absl::OkStatus();
 }
@@ -265,7 +265,7 @@ void Server::Shutdown(Duration timeout) {
   const std::chrono::system_clock::time_point deadline(now + kShutdownGrace);
   for (const auto& port : state_->ports) port->Shutdown(deadline);
   state_->ports.clear();
-  state_->call_limit.reset();
+  state_->watch.reset();
 }
 
 }  // namespace tinykv

@@ -144,7 +144,24 @@ TEST_F(RudeClients, LoseIdleConnections) {
   RudeClient client(address_);
   ASSERT_TRUE(client.Greet());
   client.WaitForClose();
-  EXPECT_TRUE(polite->Get("k").ok());
+  EXPECT_TRUE(polite->Put("k", "v").ok());
+}
+
+TEST_F(RudeClients, KeepConnectionsWithOpenOrRecentCalls) {
+  StartAlone({{"--limits.idle-time", "4s"}});
+  RudeClient waiting(address_);
+  ASSERT_TRUE(waiting.Greet());
+  waiting.StartCall("RawGet", 100);
+  RudeClient busy(address_);
+  ASSERT_TRUE(busy.Greet());
+  RudeClient idle(address_);
+  ASSERT_TRUE(idle.Greet());
+  ASSERT_TRUE(Eventually([&] {
+    busy.Call("Unknown", "");  // This ends at once, so it is rarely open when the server looks.
+    return PutsAtLeader("k", "v") && busy.IsOpen() && !idle.IsOpen();
+  }));
+  EXPECT_TRUE(waiting.IsOpen());
+  EXPECT_TRUE(busy.IsOpen());
 }
 
 }  // namespace
