@@ -4,7 +4,6 @@
 // Thread-safety: none, but the rpcs are safe.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <map>
 #include <optional>
@@ -24,6 +23,13 @@
 #include "common/server/server.h"
 
 namespace tinykv {
+
+// A ResponseWithData carries keys or values, so it can be large.
+template <typename Response>
+concept ResponseWithData =
+    (requires(Response r) { r.value(); }) || (requires(Response r) { r.data(); }) ||
+    (requires(Response r) { r.kvs(); }) || (requires(Response r) { r.pairs(); }) ||
+    (requires(Response r) { r.locks(); });
 
 class HandlerRunner {
  public:
@@ -126,6 +132,8 @@ class HandlerRunner {
     }
     if constexpr (std::is_same_v<Response, kvrpcpb::StoreStatusResponse>) {
       result->set_stopped(call.WithoutPaths(result->stopped()));
+    } else if constexpr (std::is_same_v<Response, kvrpcpb::BackupResponse>) {
+      result->set_directory(call.WithoutPaths(result->directory()));
     }
     call.SetResponse(*result);
     return Outcome::kOk;
@@ -139,26 +147,16 @@ class HandlerRunner {
       absl::Status reserved = call.ReserveFor(response);
       if (reserved.ok() || !response.succeed()) return reserved;
       response.clear_previous_value();  // The client of a successful swap knows this value.
-    } else if constexpr (kHasData<Response>) {
+    } else if constexpr (ResponseWithData<Response>) {
       return call.ReserveFor(response);
     }
     return absl::OkStatus();
   }
 
-  template <typename Response>
-  static constexpr bool kHasData = std::max({requires(Response response) { response.value();
-}, requires(Response response) { response.kvs(); },
-    requires(Response response) { response.pairs(); },
-    requires(Response response) { response.locks(); },
-    requires(Response response) { response.data(); }
-}  // namespace tinykv
-);
-
-RequestGate& gate_;
-Metrics& metrics_;
-Clock& clock_;
-std::map<std::string, Method> methods_;
-}
-;
+  RequestGate& gate_;
+  Metrics& metrics_;
+  Clock& clock_;
+  std::map<std::string, Method> methods_;
+};
 
 }  // namespace tinykv

@@ -134,6 +134,7 @@ TEST_F(Stage2Server, RestoresABackupThatWasMadeUnderLoadAsANewCluster) {
   const auto backup = MakeBackup({.address = Addresses()}, "monday");
   load.join();
   ASSERT_TRUE(backup.ok()) << backup.status();
+  EXPECT_EQ(backup->directory(), "DATA/backups/monday");
   EXPECT_TRUE(Contains(MessageOf(MakeBackup({.address = Addresses()}, "monday").status()),
                        "is a backup \"monday\" already"));
   EXPECT_TRUE(Contains(MessageOf(MakeBackup({.address = Addresses()}, "../x").status()),

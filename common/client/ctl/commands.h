@@ -99,7 +99,7 @@ ExitCode RunDump(Session& session, const Arguments& arguments);
 ExitCode RunCluster(Session& session, const Arguments& arguments);
 
 // Makes a backup of the region on the disk of its leader. Prints:
-//   {"store":2,"directory":"/data/store-2/backups/monday","applied":1234,"bytes":5678}
+//   {"store":2,"directory":"DATA/backups/monday","applied":1234,"bytes":5678}
 ExitCode RunBackup(Session& session, const Arguments& arguments);
 
 // ---- check_command.cc ----
