@@ -33,12 +33,12 @@ asio::awaitable<Duration> ExpirySweeper::Step() {
   }
   if (storage_.now_ms() < next_round_ms_) co_return kSweepInterval;
   for (int64_t budget = kSweepBytes; budget > 0;) {
-    const std::optional<metapb::Region> region = region_after_(region_ == 0 ? 0 : region_ - 1);
+    const std::optional<metapb::Region> region = region_after_(finished_region_);
     if (!region) {
       // A store that has just started leads nothing yet, so this round says nothing about the data.
-      const bool is_idle = !std::exchange(has_seen_ttl_, false) && region_ != 0;
+      const bool is_idle = !std::exchange(has_seen_ttl_, false) && finished_region_ != 0;
       if (is_idle) next_round_ms_ = storage_.now_ms() + kIdleRoundIntervalMillis;
-      region_ = 0;
+      finished_region_ = 0;
       break;
     }
     if (std::exchange(region_, region->id()) != region->id()) {
@@ -77,7 +77,7 @@ std::vector<std::string> ExpirySweeper::FindExpired(const metapb::Region& region
   }
   key_.clear();
   column_family_ = (column_family_ + 1) % kColumnFamilyNames.size();
-  if (column_family_ == 0) ++region_;
+  if (column_family_ == 0) finished_region_ = region.id();
   return expired;
 }
 

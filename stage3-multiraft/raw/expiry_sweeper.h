@@ -47,7 +47,8 @@ class ExpirySweeper {
   lsm::DB& kv_;
   const RegionAfter region_after_;
 
-  // The next step begins at this position.
+  uint64_t finished_region_ = 0;  // the last one in this round
+  // The search continues at this position, if the store still leads the region.
   uint64_t region_ = 0;
   size_t column_family_ = 0;
   std::string key_;
