@@ -135,7 +135,8 @@ class MistakesTest(ScratchTest):
                 ("1.100.0", "cargo cannot install adya"),
             ]:
                 if version:
-                    self.program("cargo", f"#!/bin/sh\necho cargo {version}\nexit 1\n")
+                    script = f'#!/bin/sh\necho cargo {version}\n[ "$1" = --version ]\n'
+                    self.program("cargo", script)
                 with self.assertRaisesRegex(history.Unavailable, message):
                     with contextlib.redirect_stdout(io.StringIO()):
                         history.adya(self.workspace)

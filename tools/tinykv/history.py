@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
-import shutil
 import time
 from collections import Counter
 from collections.abc import Sequence
@@ -13,7 +11,7 @@ from pathlib import Path
 
 from .console import GREEN, RED, Failure, Step, UsageError, colour, duration, say
 from .flags import Parser, whole_number
-from .process import capture
+from .process import capture, version_of
 from .workspace import Workspace, shown
 
 ADYA_VERSION = "0.1.0"
@@ -201,10 +199,9 @@ def porcupine(workspace: Workspace) -> Path:
 def require(checker: str, toolchain: str) -> None:
     """Raises Unavailable if a toolchain is missing or too old."""
     words, oldest, remedy = TOOLCHAINS[toolchain]
-    said = capture(words)[1] if shutil.which(toolchain) else ""
-    version = re.search(r"(\d+)\.(\d+)", said)
-    if not version or (int(version[1]), int(version[2])) < oldest:
-        found = f"version {version[0]}" if version else "none"
+    version = version_of(*words)
+    if version < oldest:
+        found = f"version {version[0]}.{version[1]}" if version else "none"
         raise Unavailable(
             f"{checker} needs {toolchain} {oldest[0]}.{oldest[1]} or newer, but this machine has "
             f"{found}; install it ({remedy})"

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
+import shutil
 import subprocess
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -67,6 +69,15 @@ def capture(command: Sequence[str | Path], *, cwd: Path | None = None) -> tuple[
     lines: list[str] = []
     status = follow(command, lines.append, cwd=cwd)
     return status, "\n".join(lines)
+
+
+def version_of(*command: str | Path) -> tuple[int, ...]:
+    """Returns the version that a command prints, or () if the program is missing."""
+    if shutil.which(command[0]) is None:
+        return ()
+    status, text = capture(command, cwd=Path("/"))  # In a module, go would switch its version.
+    match = re.search(r"(\d+)\.(\d+)\.?(\d*)", text)
+    return tuple(int(part or 0) for part in match.groups()) if match and status == 0 else ()
 
 
 @cache

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from .. import packages, setup
 from ..console import Failure
-from ..process import capture, follow
+from ..process import capture, follow, version_of
 from ..workspace import Workspace
 
 # The go.mod files need this version of Go. An older one downloads GO_TOOLCHAIN.
@@ -81,15 +81,6 @@ def output(workspace: Workspace) -> Path:
     folder = workspace.build("clients")
     folder.mkdir(parents=True, exist_ok=True)
     return folder
-
-
-def version_of(*command: str | Path) -> tuple[int, ...]:
-    """Returns the version that a command prints, or () if the program is missing."""
-    if shutil.which(command[0]) is None:
-        return ()
-    status, text = capture(command, cwd=Path("/"))  # In a module, go would switch its version.
-    match = re.search(r"(\d+)\.(\d+)\.?(\d*)", text)
-    return tuple(int(part or 0) for part in match.groups()) if match and status == 0 else ()
 
 
 def install_packages(wanted: dict[str, str]) -> None:
