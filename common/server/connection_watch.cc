@@ -37,9 +37,11 @@ void Disconnect(int socket, const channelz::Ends& ends) {
 }  // namespace
 
 ConnectionWatch::ConnectionWatch(const Limits& limits)
-    : limits_(limits), executor_(MakeThreadExecutor({.name = "connections"})) {
+    : limits_(limits), executor_(MakeThreadExecutor({.name = "connections"})) {}
+
+void ConnectionWatch::Start() {
   Repeat(kCallCheckInterval, &ConnectionWatch::LimitCalls);
-  Repeat(std::max<Duration>(limits.idle_timeout / kIdleChecksPerTimeout, kCallCheckInterval),
+  Repeat(std::max<Duration>(limits_.idle_timeout / kIdleChecksPerTimeout, kCallCheckInterval),
          &ConnectionWatch::CloseIdleConnections);
 }
 

@@ -37,6 +37,10 @@ class ConnectionWatch {
 
   explicit ConnectionWatch(const Limits& limits);
 
+  // Begins to watch. Call this after the gRPC servers are built, because gRPC lists a server in its
+  // statistics while it is still constructing the entry.
+  void Start();
+
   // Returns whether the host of a new connection may connect. If so, this object may later end the
   // connection. It never closes the descriptor.
   bool Admits(int socket);

@@ -243,6 +243,7 @@ absl::Status Server::Start() {
   state.address = clients->address();
   clients->Serve(std::move(rpcs), state.options, state.rules, *state.watch);
   state.ports.push_back(std::move(clients));
+  state.watch->Start();
   return absl::OkStatus();
 }
 
