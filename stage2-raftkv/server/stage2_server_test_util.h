@@ -1,13 +1,10 @@
 // This file runs whole clusters for tests: server processes that talk to each other over sockets.
 #pragma once
 
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <httplib.h>
-#include <netinet/in.h>
 #include <spawn.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -30,30 +27,12 @@
 #include "common/env/file_system.h"
 #include "common/env/temporary_directory.h"
 #include "common/storage/region_error.h"
+#include "stage2-raftkv/server/ports_test_util.h"
 
 namespace tinykv {
 
 // This timeout is for elections and starts, which usually take about a second.
 constexpr Duration kTimeout = std::chrono::seconds(60);
-
-// Returns a port on which no process listens. It is below the ports that the system gives to
-// clients, so no client can take it before the server does.
-inline int FreePort() {
-  static Random random(SystemClock().UnixMillis() * 100'000 + getpid());
-  for (;;) {
-    const int port = static_cast<int>(random.Between(10'000, 32'000));
-    const int fd = socket(AF_INET, SOCK_STREAM, 0);
-    sockaddr_in address = {};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    address.sin_port = htons(static_cast<uint16_t>(port));
-    const bool is_free = bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0;
-    close(fd);
-    if (is_free) return port;
-  }
-}
-
-inline std::string Local(int port) { return Concat("127.0.0.1:", port); }
 
 // StoreProcess is a process that runs a store.
 class StoreProcess {
@@ -75,7 +54,11 @@ class StoreProcess {
     posix_spawn_file_actions_destroy(&actions);
   }
   ~StoreProcess() {
-    if (pid_ != 0) End(SIGKILL);
+    if (pid_ == 0) return;
+    const int status = End(SIGKILL);
+    if (status == -SIGKILL || !testing::Test::HasFailure()) return;
+    ADD_FAILURE() << "a server has ended by itself, with status " << status << ":\n"
+                  << ReadFile(PosixFileSystem(), errors_).value_or("");
   }
   StoreProcess(const StoreProcess&) = delete;
   StoreProcess& operator=(const StoreProcess&) = delete;
