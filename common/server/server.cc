@@ -262,11 +262,11 @@ void Server::Shutdown(Duration timeout) {
   SetServing(false);
   for (const auto& port : state_->ports) port->StopAccepting();
   state_->gate.Close(timeout);
+  state_->watch.reset();  // It reads the statistics of gRPC, which ends with its last server.
   const std::chrono::milliseconds now(state_->clock.UnixMillis());
   const std::chrono::system_clock::time_point deadline(now + kShutdownGrace);
   for (const auto& port : state_->ports) port->Shutdown(deadline);
   state_->ports.clear();
-  state_->watch.reset();
 }
 
 }  // namespace tinykv
