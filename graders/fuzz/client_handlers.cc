@@ -44,12 +44,14 @@ void ClientHandlers::StartRaw(const ClientRequest& request, Calls& calls) {
   }
   if (request.has_raw_batch_get()) calls.Start(commands_.BatchGet(request.raw_batch_get()));
   if (request.has_raw_batch_put()) calls.Start(commands_.BatchPut(request.raw_batch_put()));
-  if (request.has_raw_batch_delete())
+  if (request.has_raw_batch_delete()) {
     calls.Start(commands_.BatchDelete(request.raw_batch_delete()));
+  }
   if (request.has_raw_range_scan()) calls.Start(commands_.Scan(request.raw_range_scan()));
   if (request.has_raw_batch_scan()) calls.Start(commands_.BatchScan(request.raw_batch_scan()));
-  if (request.has_raw_delete_range())
+  if (request.has_raw_delete_range()) {
     calls.Start(commands_.DeleteRange(request.raw_delete_range()));
+  }
   if (request.has_raw_checksum()) calls.Start(commands_.Checksum(request.raw_checksum()));
 }
 
@@ -73,8 +75,9 @@ void ClientHandlers::StartTikvTxn(const ClientRequest& request, Calls& calls) {
   if (request.has_tikv_get()) calls.Start(tikv_.Get(RequestOf(request.tikv_get())));
   if (request.has_tikv_scan()) calls.Start(tikv_.Scan(request.tikv_scan()));
   if (request.has_tikv_prewrite()) calls.Start(tikv_.Prewrite(request.tikv_prewrite()));
-  if (request.has_tikv_check_status())
+  if (request.has_tikv_check_status()) {
     calls.Start(tikv_.CheckTxnStatus(request.tikv_check_status()));
+  }
   if (request.has_tikv_cleanup()) calls.Start(tikv_.Cleanup(request.tikv_cleanup()));
   if (request.has_tikv_resolve_lock()) calls.Start(tikv_.ResolveLock(request.tikv_resolve_lock()));
   if (request.has_tikv_resolve_lock_for_reader()) {
