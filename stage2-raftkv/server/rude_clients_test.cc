@@ -141,9 +141,14 @@ TEST_F(RudeClients, LoseIdleConnections) {
   StartAlone({{"--limits.idle-time", "1s"}});
   const auto polite = ClientOf(1, kTimeout);
   ASSERT_TRUE(polite->Get("k").ok());
-  RudeClient client(address_);
-  ASSERT_TRUE(client.Greet());
-  client.WaitForClose();
+  const auto wait_for_idle_time = [this] {
+    RudeClient client(address_);
+    ASSERT_TRUE(client.Greet());
+    client.WaitForClose();
+  };
+  wait_for_idle_time();
+  EXPECT_TRUE(polite->Get("k").ok());
+  wait_for_idle_time();
   EXPECT_TRUE(polite->Put("k", "v").ok());
 }
 

@@ -99,6 +99,16 @@ TEST_F(SecureStores, AreRefusedByClientsIfTheirCertificateIsForAnotherHost) {
   EXPECT_FALSE((*RawClient::Open(options))->Put("k", "v").ok());
 }
 
+TEST_F(SecureStores, CloseIdleConnections) {
+  StartAloneWithTls({{"--limits.idle-time", "1s"}});
+  const SharedCredentials credentials = *Credentials::Load(ann_);
+  const auto channel =
+      Credentials::MakeChannel(credentials.get(), places_[1].address, grpc::ChannelArguments());
+  const auto deadline = std::chrono::system_clock::now() + std::chrono::seconds(30);
+  ASSERT_TRUE(channel->WaitForConnected(deadline));
+  EXPECT_TRUE(channel->WaitForStateChange(GRPC_CHANNEL_READY, deadline));
+}
+
 TEST_F(SecureStores, UseRenewedCertificatesWithoutARestart) {
   StartAloneWithTls();
   const SharedCredentials early = *Credentials::Load(ann_);

@@ -187,7 +187,7 @@ class SmallDisk {
     is_mounted_ = mount("tmpfs", path_.c_str(), "tmpfs", 0, "size=64m,nr_inodes=1000") == 0;
   }
   ~SmallDisk() {
-    if (is_mounted_) umount(path_.c_str());
+    if (is_mounted_) umount2(path_.c_str(), MNT_DETACH);  // A store may still use the disk.
   }
   SmallDisk(const SmallDisk&) = delete;
   SmallDisk& operator=(const SmallDisk&) = delete;
