@@ -8,6 +8,7 @@
 #include "graders/bench/cluster_bench.h"
 #include "graders/bench/raft_bench.h"
 #include "graders/bench/region_bench.h"
+#include "graders/bench/region_cluster.h"
 #include "graders/bench/scheduler_bench.h"
 #include "graders/bench/server_bench.h"
 #include "graders/bench/timestamp_bench.h"
@@ -120,6 +121,14 @@ CLI::App* AddRegions(CLI::App& app, tinykv::bench::RegionBenchOptions& options) 
   return regions;
 }
 
+// `./tinykv bench idle` creates its regions with this command. The help does not show it.
+CLI::App* AddSplit(CLI::App& app, std::string& addresses, uint32_t& count) {
+  CLI::App* split = app.add_subcommand("split")->group("");
+  split->add_option("--addresses", addresses)->required();
+  split->add_option("--regions", count)->required()->check(CLI::PositiveNumber);
+  return split;
+}
+
 CLI::App* AddTimestamps(CLI::App& app, tinykv::bench::TimestampBenchOptions& options) {
   CLI::App* tso = app.add_subcommand("tso", "timestamps of a scheduler with three members");
   tso->add_option("--rounds", options.rounds, "number of rounds; the table shows medians")
@@ -211,7 +220,11 @@ int main(int argc, char** argv) {
   const CLI::App* scheduler = AddScheduler(app, scheduler_options);
   tinykv::bench::TxnBenchOptions txn_options;
   const CLI::App* txn = AddTxn(app, txn_options);
+  std::string addresses;
+  uint32_t count = 0;
+  const CLI::App* split = AddSplit(app, addresses, count);
   CLI11_PARSE(app, argc, argv);
+  if (split->parsed()) return Report(tinykv::bench::RegionCluster(addresses).SplitInto(count));
   if (txn->parsed()) return Report(tinykv::bench::RunTxnBench(txn_options));
   if (scheduler->parsed()) return Report(tinykv::bench::RunSchedulerBench(scheduler_options));
   if (timestamps->parsed()) return Report(tinykv::bench::RunTimestampBench(timestamp_options));

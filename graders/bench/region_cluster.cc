@@ -4,7 +4,10 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/connection.h"
+#include "common/client/raw_status.h"
 #include "common/client/region_change.h"
+#include "common/storage/region_error.h"
 
 namespace tinykv::bench {
 namespace {
@@ -29,6 +32,18 @@ bool HasCaughtUp(const ClusterStatus& cluster, uint64_t store, uint64_t region) 
     return leader->store_id != 0 && peer->applied() >= leader->committed;
   }
   return false;
+}
+
+// A leader answers a change a moment before it accepts the new epoch. So this function repeats a
+// request whose epoch is refused.
+absl::Status ChangeWithNewEpoch(Connection& connection,
+                                const kvrpcpb::ChangeRegionRequest& request) {
+  const Duration end = SystemClock().Now() + kWaitMax;
+  while (true) {
+    absl::Status status = RawStatusOf(connection.Call(&Connection::Rpcs::ChangeRegion, request));
+    const auto error = RegionErrorOf(status);
+    if (!error || !error->has_epoch_not_match() || SystemClock().Now() > end) return status;
+  }
 }
 
 }  // namespace
@@ -68,6 +83,22 @@ absl::Status RegionCluster::Split(const std::string& key) const {
     const RegionLeader* half = cluster.FindKey(key);
     return half != nullptr && half->region.start_key() == key && half->store_id != 0;
   });
+}
+
+absl::Status RegionCluster::SplitInto(uint32_t count) const {
+  TKV_ASSIGN_OR_RETURN(const RegionLeader first, Find(""));
+  TKV_ASSIGN_OR_RETURN(const auto connection, Connection::Open(options_));
+  kvrpcpb::ChangeRegionRequest split;
+  split.mutable_context()->set_region_id(first.region_id);
+  metapb::RegionEpoch& epoch = *split.mutable_context()->mutable_region_epoch();
+  epoch = first.region.region_epoch();
+  // The region keeps its first half, so the keys descend. All have the same number of digits.
+  for (uint64_t number = count - 1; number > 0; --number) {
+    split.set_split_at(Concat("key-", 10'000'000'000 + number));
+    TKV_RETURN_IF_ERROR(ChangeWithNewEpoch(*connection, split));
+    epoch.set_version(epoch.version() + 1);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RegionCluster::Transfer(std::string_view key, uint64_t store) const {

@@ -35,6 +35,9 @@ class RegionCluster {
 
   // Makes `key` the first key of a new region.
   absl::Status Split(const std::string& key) const;
+  // Splits the only region of a new cluster into `count` regions. This is much faster than Split(),
+  // which reads the state of all regions each time. The new regions may have no leader yet.
+  absl::Status SplitInto(uint32_t count) const;
   // Makes the peer on `store` the leader.
   absl::Status Transfer(std::string_view key, uint64_t store) const;
   // Waits until a store has no peer of the region, and returns this store.

@@ -80,6 +80,22 @@ def version_of(*command: str | Path) -> tuple[int, ...]:
     return tuple(int(part or 0) for part in match.groups()) if match and status == 0 else ()
 
 
+def memory_bytes(pid: int) -> int:
+    """Returns the resident memory of a process, or 0 if it has ended."""
+    try:
+        pages = Path(f"/proc/{pid}/statm").read_text(encoding="ascii").split()[1]
+    except (OSError, IndexError):
+        return 0
+    return int(pages) * os.sysconf("SC_PAGE_SIZE")
+
+
+def processor_seconds(pid: int) -> float:
+    """Returns the processor time that a running process has used."""
+    stat = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace")
+    fields = stat[stat.rindex(")") + 2 :].split()  # The fields from number 3 on; see proc(5).
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
 @cache
 def can_mount() -> bool:
     """Returns whether this process may create mount namespaces, by trying it."""

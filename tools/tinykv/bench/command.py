@@ -13,7 +13,7 @@ from ..cluster import plans, scheduled
 from ..console import Failure, UsageError, say
 from ..flags import Parser
 from ..workspace import Workspace
-from . import cluster, lsm, regions, scheduler, transactions
+from . import cluster, idle, lsm, regions, scheduler, transactions
 
 PROGRAM = "tinykv-bench"
 LSM_PROGRAM = "lsm-bench"
@@ -28,6 +28,8 @@ Builds a benchmark and runs it. WHAT is
              three stores with TLS; shows the processor time and the bytes written to disk, too
   regions    puts to many regions on three stores, next to one region, and puts while regions
              split, get another leader, or move to a fourth store
+  idle       processor time and memory of 10,000 idle regions, next to one region, and their
+             time without a leader after a crash
   txn        transactions on stores of stage 4, next to raw requests to stores of stage 3; with
              --against etcd,postgres also next to three servers of etcd and one of PostgreSQL
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
@@ -71,6 +73,11 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
     if words[0] == "ycsb":
         return ycsb.bench(workspace, words[1:])
     program = workspace.program("release", PROGRAM)
+    if words[0] == "idle":
+        options = idle.parse(words[1:])
+        build_with_servers(workspace, "idle", {3: plans.SERVERS[3]})
+        programs = cluster.Programs(program, workspace.program("release", plans.SERVERS[3]))
+        return idle.bench(workspace.state, programs, options)
     if words[0] not in CLUSTERS:
         build.build(workspace, "release", [PROGRAM])
         return call([program, *words])
@@ -78,19 +85,24 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
     servers = {stage: server}
     if "stage3" in cluster.peers_of(words) or words[0] == "txn":
         servers[3] = plans.SERVERS[3]
-    for stage in servers:
-        if not (workspace.root / plans.SOURCES[stage]).is_file():
-            raise UsageError(f"bench {words[0]}: this tree has no server of stage {stage} yet")
-    targets = [PROGRAM, *servers.values()]
-    if words[0] == "txn":
-        targets.append(scheduled.PROGRAM)
-    build.build(workspace, "release", targets)
+    build_with_servers(workspace, words[0], servers)
     # Check the flags before starting any server. This also handles -h.
     status = call([program, *words, "--check"])
     if status != 0 or {"-h", "--help"} & set(words):
         return status
     programs = cluster.Programs(program, workspace.program("release", server))
     return measure(workspace.state, programs, words[1:], call)
+
+
+def build_with_servers(workspace: Workspace, benchmark: str, servers: dict[int, str]) -> None:
+    """Builds the programs of a benchmark. `servers` has the program of each stage."""
+    for stage in servers:
+        if not (workspace.root / plans.SOURCES[stage]).is_file():
+            raise UsageError(f"bench {benchmark}: this tree has no server of stage {stage} yet")
+    targets = [PROGRAM, *servers.values()]
+    if benchmark == "txn":
+        targets.append(scheduled.PROGRAM)
+    build.build(workspace, "release", targets)
 
 
 def compare_engines(workspace: Workspace, words: Sequence[str]) -> int:

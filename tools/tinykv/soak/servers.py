@@ -13,6 +13,7 @@ from pathlib import Path
 from ..cluster import group, server
 from ..cluster.server import Plan
 from ..console import Failure
+from ..process import memory_bytes
 
 
 class Server:
@@ -96,11 +97,7 @@ class Server:
 
     def memory_bytes(self) -> int:
         """Returns the resident memory of the process, or 0."""
-        try:
-            pages = Path(f"/proc/{self.pid}/statm").read_text(encoding="ascii").split()[1]
-        except (OSError, IndexError):
-            return 0
-        return int(pages) * os.sysconf("SC_PAGE_SIZE")
+        return memory_bytes(self.pid)
 
     def disk_bytes(self) -> int:
         """Returns the size of the data on disk."""
