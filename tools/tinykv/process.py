@@ -89,10 +89,15 @@ def memory_bytes(pid: int) -> int:
     return int(pages) * os.sysconf("SC_PAGE_SIZE")
 
 
+def stat_fields(pid: int) -> list[str]:
+    """Returns the fields of /proc/PID/stat from number 3 on; see proc(5). Errors: OSError."""
+    stat = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace")
+    return stat[stat.rindex(")") + 2 :].split()
+
+
 def processor_seconds(pid: int) -> float:
     """Returns the processor time that a running process has used."""
-    stat = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace")
-    fields = stat[stat.rindex(")") + 2 :].split()  # The fields from number 3 on; see proc(5).
+    fields = stat_fields(pid)
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 

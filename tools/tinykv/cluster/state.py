@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ..console import Failure, warn
 from ..files import write_atomically
+from ..process import stat_fields
 from ..workspace import Workspace, shown
 
 
@@ -66,11 +67,10 @@ def birth(pid: int) -> str:
     A zombie does not count as running. In a container, it may stay until the container ends.
     """
     try:
-        stat = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace")
+        fields = stat_fields(pid)
         boot = Path("/proc/sys/kernel/random/boot_id").read_text(encoding="utf-8").strip()
     except OSError:
         return ""
-    fields = stat[stat.rindex(")") + 2 :].split()  # The fields from number 3 on; see proc(5).
     process_state, start_time = fields[0], fields[19]
     return "" if process_state in "ZX" else f"{boot}/{start_time}"
 
