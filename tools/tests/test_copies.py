@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import io
 import subprocess
 import unittest
 from unittest import mock
 
 from tinykv import copies
+from tinykv.console import Failure
 
 from .helpers import ScratchTest
 
@@ -18,6 +20,8 @@ class CopiesTest(ScratchTest):
         super().setUp()
         self.file("lsm/a.cc", "reference")
         self.file("build/release/lsm/a.o", "object")
+        self.file("build/release/lsm/b.o")
+        self.file("build/release/bin/lsm_test")
         self.file("build/debug/lsm/a.o")
         self.copy = self.root / "build/copies/1"
 
@@ -33,6 +37,22 @@ class CopiesTest(ScratchTest):
             before, after = (self.root / name).stat(), (self.copy / name).stat()
             self.assertEqual(before.st_mtime_ns, after.st_mtime_ns)
         self.assertFalse((self.copy / "build/debug").exists())
+
+    def test_programs_are_not_copied(self) -> None:
+        with mock.patch.object(copies, "can_mount", return_value=True):
+            self.assertTrue(self.create())
+        self.assertFalse((self.copy / "build/release/bin").exists())
+
+    def test_a_full_disk_is_reported_once_and_leaves_no_files(self) -> None:
+        full = OSError(errno.ENOSPC, "No space left on device")
+        with (
+            mock.patch.object(copies, "can_mount", return_value=True),
+            mock.patch("shutil.copyfile", side_effect=full),
+            self.assertRaises(Failure) as raised,
+        ):
+            self.create()
+        self.assertEqual(str(raised.exception).count("No space left on device"), 1)
+        self.assertEqual(list(self.copy.parent.iterdir()), [])
 
     def test_without_namespaces_a_copy_starts_empty(self) -> None:
         with mock.patch.object(copies, "can_mount", return_value=False):

@@ -12,12 +12,15 @@ import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
-from .console import Step
+from .console import Failure, Step
 from .files import listed
 from .process import can_mount
 from .workspace import Workspace, shown
 
 PRESET = "release"
+
+# Programs take most of the space of a build. A copy links only those that it needs.
+WITHOUT_PROGRAMS = shutil.ignore_patterns("bin")
 
 # Mounts the folder $1 at the path $2, then runs the other arguments as a command in $2.
 IN_PLACE = 'mount --bind "$1" "$2" && cd "$2" && shift 2 && exec "$@"'
@@ -27,19 +30,33 @@ def create(workspace: Workspace, copy: Path) -> bool:
     """Copies the checkout and its release build. Returns False if nothing was copied.
 
     This happens if the copy exists already, if there is no such build, or if can_mount() is false.
-    All files keep their times, which ninja compares.
+    All files keep their times, which ninja compares. Errors: Failure, such as for a full disk.
     """
     if copy.exists() or not can_mount() or not workspace.build(PRESET).exists():
         return False
     draft = copy.with_name(f"{copy.name}.new")
     with Step(f"copying the {PRESET} build to {shown(copy)}"):
         shutil.rmtree(draft, ignore_errors=True)
-        shutil.copytree(workspace.build(PRESET), Workspace(draft).build(PRESET))
-        for name in listed(workspace):
-            (draft / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy2(workspace.root / name, draft / name)
+        try:
+            copy_files(workspace, Workspace(draft))
+        except OSError as error:
+            shutil.rmtree(draft, ignore_errors=True)
+            raise Failure(f"cannot create {shown(copy)}: {reason(error)}") from error
         draft.rename(copy)
     return True
+
+
+def copy_files(source: Workspace, target: Workspace) -> None:
+    """Copies the files of the project, and the objects and libraries of the release build."""
+    shutil.copytree(source.build(PRESET), target.build(PRESET), ignore=WITHOUT_PROGRAMS)
+    for name in listed(source):
+        (target.root / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy2(source.root / name, target.root / name)
+
+
+def reason(error: OSError) -> str:
+    """Returns the text of an error. copytree() lists all failed files, of which one is enough."""
+    return error.args[0][0][2] if isinstance(error, shutil.Error) else str(error)
 
 
 def command(workspace: Workspace, copy: Path, words: Sequence[str]) -> list[str]:
