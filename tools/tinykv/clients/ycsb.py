@@ -31,6 +31,11 @@ SCAN_ROWS_MAX = 100
 # The test runs this workload during the faults.
 MIXED = dict.fromkeys(OPERATIONS, 0.2)
 
+# These workloads prefer new rows, and choose only rows whose insert has ended. The others may also
+# choose a row that is being inserted. An update of such a row reads nothing and writes one field,
+# which replaces the whole row. The test would then report a lost write.
+ON_LATEST_ROWS = (WORKLOADS["D"], MIXED)
+
 TEST_RECORDS = 1000
 TEST_THREADS = 8
 TEST_OPERATIONS = 400
@@ -57,7 +62,7 @@ class Table:
     def run(self, shares: dict[str, float], operations: int = 10**9, seconds: int = 0) -> dict:
         """Runs a workload for a number of operations or seconds, and returns the result."""
         settings = {f"{name}proportion": shares.get(name, 0) for name in OPERATIONS} | {
-            "requestdistribution": "latest" if shares is WORKLOADS["D"] else "zipfian",
+            "requestdistribution": "latest" if shares in ON_LATEST_ROWS else "zipfian",
             "maxscanlength": SCAN_ROWS_MAX,
             "recordcount": self._records,
             "insertcount": self._records - 1,  # go-ycsb chooses among one more row than this.
