@@ -99,7 +99,6 @@ void Applier::ApplyAll(ApplyEntries& entries, Round& round) {
     absl::Status status = ApplyEntry(committed.entry, region, round);
     if (committed.done) round.answers.push_back({std::move(committed.done), std::move(status)});
   }
-  round.batch.Put(kMetaFamily, ApplyStateKey(entries.region), region.state.SerializeAsString());
 
   Applied& applied = round.touched[entries.region];
   applied.region = entries.region;
@@ -167,6 +166,11 @@ absl::Status Applier::Remove(const EndRegion& end) {
 
 void Applier::Finish(Round& round) {
   if (round.touched.empty()) return;
+  // The states come last, because the engine is faster if the column family rarely changes.
+  for (const auto& [region, applied] : round.touched) {
+    const raft_serverpb::RaftApplyState& state = regions_.at(region).state;
+    round.batch.Put(kMetaFamily, ApplyStateKey(region), state.SerializeAsString());
+  }
   const absl::Status status = Write(round);
   for (Round::Answer& answer : round.answers) {
     answer.done(status.ok() ? answer.status : status);
