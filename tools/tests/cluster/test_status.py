@@ -12,13 +12,23 @@ from tinykv.cluster import state, status
 
 
 class StatusTest(unittest.TestCase):
-    def test_shows_the_error_that_has_stopped_a_store(self) -> None:
+    def shown(self, **answer: object) -> tuple[str, str]:
+        """Returns the state of a cluster, and the line for its store that does not serve."""
         pid = os.getpid()
         member = state.Member("store-1", pid, state.birth(pid), "a:1", "a:2", "data", "log")
-        report = {"serving": False, "pid": pid, "error": "entry 7 cannot be applied"}
+        report = {"serving": False, "pid": pid, **answer}
         with mock.patch.object(status.server, "ask_member", return_value=report):
             found, _ = status.condition(member)
-        self.assertEqual(status.worst(["serving", found]), "failed")
         with contextlib.redirect_stdout(io.StringIO()) as text:
             status.print_member(member, found, report)
-        self.assertIn("has stopped: entry 7 cannot be applied", text.getvalue())
+        return status.worst(["serving", found]), text.getvalue()
+
+    def test_shows_the_error_that_has_stopped_a_store(self) -> None:
+        found, line = self.shown(error="entry 7 cannot be applied")
+        self.assertEqual(found, "failed")
+        self.assertIn("has stopped: entry 7 cannot be applied", line)
+
+    def test_shows_that_a_store_refuses_connections(self) -> None:
+        found, line = self.shown(error="", refuses_connections=True)
+        self.assertEqual(found, "refusing")
+        self.assertIn("too few file descriptors", line)

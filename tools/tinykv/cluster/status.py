@@ -17,9 +17,10 @@ HELP = """\
 Exits 0 if the servers accept requests, else 1.
 
 --json prints one object:
-  state    serving, removed (from the cluster, by the scheduler), starting, silent (runs but
-           does not answer), failed (runs, but an error has stopped it), crashed or stopped;
-           with several servers, the worst of their states
+  state    serving, removed (from the cluster, by the scheduler), starting, refusing (has too
+           few file descriptors for new connections), silent (runs but does not answer),
+           failed (runs, but an error has stopped it), crashed or stopped; with several
+           servers, the worst of their states
   stage    the stage that is up, or null
   servers  for each server: name (the program, or store-N or scheduler-N), pid, address,
            status_address, data, log, state, and report, its answer to GET /status
@@ -82,12 +83,14 @@ def condition(member: Member) -> tuple[str, dict | None]:
         return "removed", report
     if report and report.get("error"):
         return "failed", report
+    if report and report.get("refuses_connections"):
+        return "refusing", report
     return ("serving" if report and report.get("serving") else "silent"), report
 
 
 def worst(states: list[str]) -> str:
     """Returns the worst of several states."""
-    order = ("crashed", "failed", "silent", "starting", "serving", "removed")
+    order = ("crashed", "failed", "silent", "refusing", "starting", "serving", "removed")
     return next(state for state in order if state in states)
 
 
@@ -123,7 +126,11 @@ def trouble_text(found: str, report: dict | None) -> str:
     """Describes the state of a server that does not serve."""
     if found == "failed" and report:
         return f"has stopped: {report['error']}"
-    return {"crashed": "has died", "silent": "runs but does not answer"}.get(found, found)
+    return {
+        "crashed": "has died",
+        "silent": "runs but does not answer",
+        "refusing": "refuses new connections, because it has too few file descriptors",
+    }.get(found, found)
 
 
 def status_page(member: Member) -> str:
