@@ -44,7 +44,7 @@ absl::Status WriteFileAtomically(FileSystem& file_system, const std::string& pat
 
 absl::Status RemoveTree(FileSystem& file_system, const std::string& path) {
   // Try this first, because it does not follow symbolic links. It fails for a folder.
-  const absl::Status removed = file_system.Remove(path);
+  absl::Status removed = file_system.Remove(path);
   if (removed.ok() || absl::IsNotFound(removed)) return absl::OkStatus();
   const auto names = file_system.List(path);
   if (!names.ok()) return removed;  // `path` is a file.

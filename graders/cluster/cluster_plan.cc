@@ -26,7 +26,7 @@ rc::Gen<bool> Usually(int percent) {
 
 // Draws faults. If logs are compacted, one store is cut off for so long that it needs a snapshot.
 rc::Gen<std::vector<WorldFault>> AnyFaults(const ClusterPlanKind& kind) {
-  const auto drawn = AnyWorldFaults(kind.faults, kFaultyMsMax);
+  auto drawn = AnyWorldFaults(kind.faults, kFaultyMsMax);
   if (!kind.compaction) return drawn;
   return gen::map(gen::pair(InRange<uint64_t>(1, 4), drawn), [](auto pair) {
     auto& [peer, faults] = pair;

@@ -141,7 +141,7 @@ void RegionsWorld::AddStores() {
     const int32_t rate =
         drift == 0
             ? 0
-            : static_cast<int32_t>(world_.random().Uniform(static_cast<uint64_t>(2 * drift))) -
+            : static_cast<int32_t>(world_.random().Uniform(2 * static_cast<uint64_t>(drift))) -
                   drift;
     processes_[store] = nullptr;
     world_.AddNode({.clock_rate_ppm = rate},

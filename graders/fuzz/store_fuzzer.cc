@@ -198,7 +198,7 @@ absl::Status RunStore(const StoreInput& input) {
   for (const auto& steps : runs) {
     RunningStore store(files);
     if (&steps == &runs.front()) store.Initialize(input.is_alone() ? Stores{1} : Stores{1, 2, 3});
-    const absl::Status stop = store.Run(steps, refusal);
+    absl::Status stop = store.Run(steps, refusal);
     if (stop.ok()) continue;
     log::Error("the store does not run", {{"error", stop}});
     TKV_CHECK(has_entries && "only committed entries can stop a store");

@@ -92,7 +92,8 @@ SqlRow RandomRow(const SqlTable& table, bool has_limits, Random& random) {
     if (i == 0 || !random.OneIn(5)) {
       value = RandomValue(KindOf(column), IsUnsigned(column), has_limits, random);
     }
-    row.values.push_back(i > 0 && random.OneIn(6) ? table.defaults[i] : std::move(value));
+    if (i > 0 && random.OneIn(6)) value = table.defaults[i];
+    row.values.push_back(std::move(value));
   }
   // Small handles would repeat too often.
   if (random.OneIn(2)) return row;

@@ -148,6 +148,7 @@ absl::Status ModelStorage::Meet(Call call) {
 asio::awaitable<absl::Status> ModelStorage::Write(const kvrpcpb::Context& context,
                                                   WriteSet writes) {
   seen_.region_id = context.region_id();
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it must survive the pause.
   const kvrpcpb::Context own = context;
   co_await pause_(Moment::kBeforeWrite, own);
   TKV_CO_RETURN_IF_ERROR(Meet(Call::kWrite));
@@ -168,6 +169,7 @@ asio::awaitable<absl::Status> ModelStorage::Write(const kvrpcpb::Context& contex
 asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ModelStorage::Reader(
     const kvrpcpb::Context& context) {
   seen_.region_id = context.region_id();
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it must survive the pause.
   const kvrpcpb::Context own = context;
   co_await pause_(Moment::kBeforeReader, own);
   TKV_CO_RETURN_IF_ERROR(Meet(Call::kReader));

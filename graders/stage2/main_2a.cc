@@ -2,9 +2,10 @@
 #include "graders/stage2/tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain(
-      {RaftLogTask(), RaftVote(), RaftTimeout(), RaftElection(), RaftFollower(), RaftReplication(),
-       RaftReady(), RaftBudget(), RaftSearch(), RaftNetwork(), RaftCrash()},
+  namespace grading = tinykv::grading;
+  return grading::GraderMain(
+      {grading::RaftLogTask(), grading::RaftVote(), grading::RaftTimeout(), grading::RaftElection(),
+       grading::RaftFollower(), grading::RaftReplication(), grading::RaftReady(),
+       grading::RaftBudget(), grading::RaftSearch(), grading::RaftNetwork(), grading::RaftCrash()},
       argc, argv);
 }

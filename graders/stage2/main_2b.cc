@@ -2,7 +2,9 @@
 #include "graders/stage2/kv_tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({KvSave(), KvApply(), KvAnswers(), KvCalm(), KvNetwork(), KvCrash(), KvDisk()},
-                    argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain(
+      {grading::KvSave(), grading::KvApply(), grading::KvAnswers(), grading::KvCalm(),
+       grading::KvNetwork(), grading::KvCrash(), grading::KvDisk()},
+      argc, argv);
 }

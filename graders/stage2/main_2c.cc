@@ -2,8 +2,9 @@
 #include "graders/stage2/kv_tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({KvLog(), KvSnapshot(), KvSnapshotNetwork(), KvSnapshotInterrupt(),
-                     KvSnapshotCrash(), KvSnapshotDisk(), KvRejoin()},
-                    argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain({grading::KvLog(), grading::KvSnapshot(), grading::KvSnapshotNetwork(),
+                              grading::KvSnapshotInterrupt(), grading::KvSnapshotCrash(),
+                              grading::KvSnapshotDisk(), grading::KvRejoin()},
+                             argc, argv);
 }

@@ -2,6 +2,8 @@
 #include "graders/stage3/member_tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({MemberTransfer(), MemberChange(), MemberSearch(), MemberCrash()}, argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain({grading::MemberTransfer(), grading::MemberChange(),
+                              grading::MemberSearch(), grading::MemberCrash()},
+                             argc, argv);
 }

@@ -2,8 +2,10 @@
 #include "graders/stage3/region_tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain({RegionSplit(), RegionChange(), RegionBegin(), RegionCalm(), RegionNetwork(),
-                     RegionCrash(), RegionSnapshot()},
-                    argc, argv);
+  namespace grading = tinykv::grading;
+  return grading::GraderMain(
+      {grading::RegionSplit(), grading::RegionChange(), grading::RegionBegin(),
+       grading::RegionCalm(), grading::RegionNetwork(), grading::RegionCrash(),
+       grading::RegionSnapshot()},
+      argc, argv);
 }

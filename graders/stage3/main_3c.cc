@@ -2,9 +2,10 @@
 #include "graders/stage3/scheduler_tasks.h"
 
 int main(int argc, char** argv) {
-  using namespace tinykv::grading;
-  return GraderMain(
-      {SchedulerReport(), SchedulerStep(), SchedulerRepair(), SchedulerBalance(), SchedulerMoves(),
-       SchedulerRecovery(), SchedulerTimestamps(), SchedulerGroup()},
+  namespace grading = tinykv::grading;
+  return grading::GraderMain(
+      {grading::SchedulerReport(), grading::SchedulerStep(), grading::SchedulerRepair(),
+       grading::SchedulerBalance(), grading::SchedulerMoves(), grading::SchedulerRecovery(),
+       grading::SchedulerTimestamps(), grading::SchedulerGroup()},
       argc, argv);
 }

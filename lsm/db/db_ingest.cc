@@ -70,7 +70,7 @@ absl::Status DBImpl::InstallIngestion(const Ingestion& ingestion,
                        MakeIngestedTables(*context_, {.ingestion = ingestion,
                                                       .files = files,
                                                       .last_sequence = last_sequence_.load()}));
-  const absl::Status status = Install(made.edit, made.tables, nullptr);
+  absl::Status status = Install(made.edit, made.tables, nullptr);
   MutexLock lock(mutex_);
   SetError(status);
   ScheduleWork();

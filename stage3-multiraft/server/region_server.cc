@@ -151,7 +151,7 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
 }
 
 absl::Status RegionServer::Health() {
-  const absl::Status health = StoreServer::Health();
+  absl::Status health = StoreServer::Health();
   const bool was_removed = reporter_ != nullptr && reporter_->was_removed();
   if (!health.ok() || !was_removed) return health;
   return FailedPrecondition("the store was removed from the cluster");
