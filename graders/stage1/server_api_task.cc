@@ -167,8 +167,8 @@ class Crowd {
     }
     for (std::thread& thread : threads) thread.join();
     MutexLock lock(mutex_);
-    const check::Recorder& recorder = recorder_;
-    OfferHistory([&recorder] { return check::ToJepsen(recorder.history()); });
+    // NOLINTNEXTLINE(clang-diagnostic-thread-safety-analysis): the lambda runs under the lock.
+    OfferHistory([&recorder = recorder_] { return check::ToJepsen(recorder.history()); });
     if (finding_.has_value()) return finding_;
     return CheckHistory(recorder_);
   }
