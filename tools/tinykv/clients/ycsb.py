@@ -31,9 +31,9 @@ SCAN_ROWS_MAX = 100
 # The test runs this workload during the faults.
 MIXED = dict.fromkeys(OPERATIONS, 0.2)
 
-# These workloads prefer new rows, and choose only rows whose insert has ended. The others may also
-# choose a row that is being inserted. An update of such a row reads nothing and writes one field,
-# which replaces the whole row. The test would then report a lost write.
+# These workloads prefer new rows, and choose only rows whose insert has ended. With "zipfian",
+# MIXED could update a row that is being inserted. The update would read nothing and write one
+# field, which replaces the whole row. The test would then report a lost write.
 ON_LATEST_ROWS = (WORKLOADS["D"], MIXED)
 
 TEST_RECORDS = 1000
