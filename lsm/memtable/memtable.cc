@@ -39,9 +39,10 @@ MemTable::MemTable(size_t column_families, FileNumber log_number) : log_number_(
 }
 
 void MemTable::Add(const WriteBatch& batch) {
+  constexpr size_t kGroupMax = 1024;  // limits the memory for a large batch
   if (batch.empty()) return;
   TKV_CHECK(batch.sequence() > largest_sequence() && "sequence numbers only grow");
-  absl::InlinedVector<SkipList::Entry, SkipList::kGroup> group;  // all for the column family `of`
+  absl::InlinedVector<SkipList::Entry, 8> group;  // all for the column family `of`
   ColumnFamilyId of = 0;
   const auto insert_group = [&] {
     lists_[of]->Insert(group);
@@ -52,7 +53,7 @@ void MemTable::Add(const WriteBatch& batch) {
       tombstones_[record.column_family]->Add({record.key, record.value, record.sequence});
       return;
     }
-    if (group.size() == SkipList::kGroup || record.column_family != of) insert_group();
+    if (group.size() == kGroupMax || record.column_family != of) insert_group();
     of = record.column_family;
     group.push_back({{record.key, record.sequence, record.type}, record.value});
   });

@@ -33,15 +33,25 @@ struct SkipList::Node {
     Prefetch(level);
     return CompareInternalKeys(key(), internal_key) < 0;
   }
+  // Returns whether the key belongs between this node and the next one.
+  bool IsDirectlyBefore(std::string_view internal_key) const {
+    const Node* after = next(0);
+    return CompareInternalKeys(key(), internal_key) < 0 &&
+           (after == nullptr || CompareInternalKeys(internal_key, after->key()) < 0);
+  }
 };
 
-// Search finds the place of a new node. It runs in steps, so that several searches can be
-// interleaved.
+// Search finds the places of new nodes, one after the other. It runs in steps, so that several
+// searches can be interleaved.
 struct SkipList::Search {
-  // On levels that do not contain any nodes yet, the head precedes the new node.
-  Search(Node* head, int max_height, Node* new_node)
-      : target(new_node), node(head), level(max_height - 1) {
+  explicit Search(std::span<const Entry> entries) : rest(entries) {}
+
+  void Start(Node* head, int max_height) {
+    // On levels that do not contain any nodes yet, the head precedes the new node.
     std::fill(previous, previous + kMaxHeight, head);
+    node = head;
+    level = max_height - 1;
+    after = nullptr;
     Fetch();
   }
 
@@ -67,9 +77,10 @@ struct SkipList::Search {
     if (level > 0) node->Prefetch(level - 1);
   }
 
-  Node* target;
-  Node* node;
-  int level;
+  std::span<const Entry> rest;  // the entries after the target
+  Node* target = nullptr;
+  Node* node = nullptr;
+  int level = 0;
   Node* next = nullptr;
   Node* after = nullptr;  // known to be at or after the target, so it need not be compared again
   Node* previous[kMaxHeight];
@@ -97,18 +108,35 @@ SkipList::Node* SkipList::NewNode(int height, const ParsedInternalKey& key,
   return node;
 }
 
-void SkipList::Insert(std::span<const Entry> group) {
-  TKV_CHECK(group.size() <= kGroup);
-  absl::InlinedVector<Search, kGroup> searches;
-  for (const Entry& entry : group) {
-    Node* node = NewNode(RandomHeight(), entry.key, entry.value);
-    searches.emplace_back(head_, max_height_.load(std::memory_order_relaxed), node);
+void SkipList::Insert(std::span<const Entry> entries) {
+  absl::InlinedVector<Search, kSearchesMax> searches;
+  const size_t share = (entries.size() + kSearchesMax - 1) / kSearchesMax;
+  for (size_t first = 0; first < entries.size(); first += share) {
+    searches.emplace_back(entries.subspan(first, std::min(share, entries.size() - first)));
+    Continue(searches.back());
   }
-  for (bool unfinished = true; unfinished;) {
-    unfinished = false;
-    for (Search& search : searches) unfinished |= search.Step();
+  for (size_t running = searches.size(); running > 0;) {
+    for (Search& search : searches) {
+      if (search.target == nullptr || search.Step()) continue;
+      Link(search.target, search.previous);
+      if (!Continue(search)) --running;
+    }
   }
-  for (Search& search : searches) Link(search.target, search.previous);
+}
+
+bool SkipList::Continue(Search& search) {
+  for (const Node* last = search.target; !search.rest.empty(); last = search.target) {
+    const Entry& entry = search.rest.front();
+    search.rest = search.rest.subspan(1);
+    search.target = NewNode(RandomHeight(), entry.key, entry.value);
+    if (last == nullptr || !last->IsDirectlyBefore(search.target->key())) {
+      search.Start(head_, max_height_.load(std::memory_order_relaxed));
+      return true;
+    }
+    Link(search.target, search.previous);
+  }
+  search.target = nullptr;
+  return false;
 }
 
 void SkipList::Link(Node* node, Node** previous) {
@@ -120,13 +148,14 @@ void SkipList::Link(Node* node, Node** previous) {
     // Relaxed loads are sufficient, because no other thread writes links. A relaxed store into
     // `node` is sufficient, because readers reach this link only through the release store below.
     Node* next = previous[level]->links()[level].load(std::memory_order_relaxed);
-    // Nodes of the same group may have been inserted here since the search.
+    // Other searches may have inserted nodes here since this one has passed.
     while (next != nullptr && CompareInternalKeys(next->key(), node->key()) < 0) {
       previous[level] = next;
       next = next->links()[level].load(std::memory_order_relaxed);
     }
     node->links()[level].store(next, std::memory_order_relaxed);
     previous[level]->links()[level].store(node, std::memory_order_release);
+    previous[level] = node;
   }
 }
 

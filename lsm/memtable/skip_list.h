@@ -39,11 +39,10 @@ class SkipList {
     ParsedInternalKey key;
     std::string_view value;
   };
-  static constexpr size_t kGroup = 8;
-  // Inserts copies of up to kGroup entries. Inserting a group is faster than inserting single
-  // entries, because the searches of a group wait for memory at the same time.
-  // REQUIRES: the keys are unique and not in the list yet.
-  void Insert(std::span<const Entry> group);
+  // Inserts copies of the entries, in any order. This is faster than inserting single entries:
+  // several searches wait for memory at the same time, and an entry needs no search if it belongs
+  // directly after the previous one. REQUIRES: the keys are unique and not in the list yet.
+  void Insert(std::span<const Entry> entries);
   void Insert(const ParsedInternalKey& key, std::string_view value) {
     const Entry entry{key, value};
     Insert({&entry, 1});
@@ -79,12 +78,18 @@ class SkipList {
   };
 
  private:
-  static constexpr int kMaxHeight = 12;  // 4^12 entries are more than a memtable usually has
+  static constexpr int kMaxHeight = 12;      // 4^12 entries are more than a memtable usually has
+  static constexpr size_t kSearchesMax = 8;  // that run at the same time
 
   struct Search;
 
   Node* NewNode(int height, const ParsedInternalKey& key, std::string_view value);
   int RandomHeight();
+  // Links the next entries of `search` while each belongs directly after the last one. Then starts
+  // the search for the following entry. Returns false if no entry is left.
+  bool Continue(Search& search);
+  // Links `node`. `previous` has an earlier node for each level. On the levels of `node`, this
+  // function replaces it by `node`.
   void Link(Node* node, Node** previous);
   // Returns the first node at or after `internal_key`, or null.
   const Node* FirstAtOrAfter(std::string_view internal_key) const;

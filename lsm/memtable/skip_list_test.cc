@@ -112,23 +112,7 @@ void ReadWhileWriting(const SkipList& list, const std::atomic<uint64_t>& publish
   }
 }
 
-TEST(SkipList, GroupsAgreeWithAMap) {
-  Arena arena;
-  SkipList list(arena);
-  Model model;
-  Random random(4);
-  SequenceNumber sequence = 0;
-  for (int i = 0; i < 1000; ++i) {
-    // Use few different user keys, so that entries of one group are often neighbors in the list.
-    std::vector<std::string> user_keys(random.Uniform(SkipList::kGroup + 1));
-    std::vector<SkipList::Entry> group;
-    for (std::string& user_key : user_keys) {
-      user_key = std::to_string(random.Uniform(i < 500 ? 5 : 500));
-      group.push_back({{user_key, ++sequence, ValueType::kPut}, user_key});
-      model[EncodeInternalKey(group.back().key)] = user_key;
-    }
-    list.Insert(group);
-  }
+void ExpectSameEntries(const SkipList& list, const Model& model) {
   SkipList::Cursor cursor(list);
   cursor.SeekToFirst();
   for (auto it = model.begin(); it != model.end(); ++it, cursor.Next()) ExpectAt(cursor, model, it);
@@ -137,6 +121,48 @@ TEST(SkipList, GroupsAgreeWithAMap) {
     cursor.Seek(it->first);
     ExpectAt(cursor, model, it);
   }
+}
+
+TEST(SkipList, GroupsAgreeWithAMap) {
+  Arena arena;
+  SkipList list(arena);
+  Model model;
+  Random random(4);
+  SequenceNumber sequence = 0;
+  for (int i = 0; i < 1000; ++i) {
+    // Use few different user keys, so that entries of one group are often neighbors in the list.
+    std::vector<std::string> user_keys(random.Uniform(40));
+    std::vector<SkipList::Entry> group;
+    for (std::string& user_key : user_keys) {
+      user_key = std::to_string(random.Uniform(i < 500 ? 5 : 500));
+      group.push_back({{user_key, ++sequence, ValueType::kPut}, user_key});
+      model[EncodeInternalKey(group.back().key)] = user_key;
+    }
+    list.Insert(group);
+  }
+  ExpectSameEntries(list, model);
+}
+
+TEST(SkipList, InsertsSortedRunsBetweenOldEntries) {
+  Arena arena;
+  SkipList list(arena);
+  Model model;
+  Random random(5);
+  SequenceNumber sequence = 0;
+  for (int i = 0; i < 100; ++i) {
+    // The keys ascend. Some of them are neighbors in the list, and others have old keys in between.
+    std::vector<std::string> user_keys(random.Uniform(200));
+    std::vector<SkipList::Entry> group;
+    uint64_t number = 1'000'000 + random.Uniform(10'000);
+    for (std::string& user_key : user_keys) {
+      number += random.OneIn(5) ? random.Uniform(1000) : 1;
+      user_key = std::to_string(number);
+      group.push_back({{user_key, ++sequence, ValueType::kPut}, user_key});
+      model[EncodeInternalKey(group.back().key)] = user_key;
+    }
+    list.Insert(group);
+  }
+  ExpectSameEntries(list, model);
 }
 
 TEST(SkipList, ReadersSeeAllThatWasPublishedWhileAWriterInserts) {
