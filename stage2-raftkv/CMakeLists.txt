@@ -65,6 +65,7 @@ tinykv_library(stage2_raftstore
     raftstore/operations/backup.cc
     raftstore/operations/bootstrap.cc
     raftstore/operations/copier.cc
+    raftstore/command_batcher.cc
     raftstore/compact_log.cc
     raftstore/compact_log_command.cc
     raftstore/operations/disk_space.cc
@@ -99,6 +100,7 @@ tinykv_test(raftstore_test
     raftstore/applier_test.cc
     raftstore/operations/backup_test.cc
     raftstore/operations/bootstrap_test.cc
+    raftstore/command_batcher_test.cc
     raftstore/compact_log_test.cc
     raftstore/operations/disk_space_test.cc
     raftstore/engines_test.cc

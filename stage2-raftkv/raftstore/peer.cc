@@ -75,7 +75,7 @@ void Peer::AddFeatures(std::vector<std::unique_ptr<raft::Feature>> features) {
 
 // ---- what comes in ----
 
-void Peer::Step(Incoming incoming) {
+void Peer::Step(const Incoming& incoming) {
   if (incoming.to.id() != self_.id()) return;
   // A leader may get late answers to its heartbeats while it sleeps.
   if (!raft::Is<raft::HeartbeatResponse>(incoming.message)) Wake();
@@ -96,10 +96,10 @@ void Peer::Step(Incoming incoming) {
   if (const auto* sleep = std::get_if<raft::Sleep>(&incoming.message.body)) {
     OnSleep(incoming.from.id(), *sleep);
   }
-  // Keep the files only if the log now begins after this snapshot. Otherwise they are removed here.
+  // Keep the files only if the log now begins after this snapshot.
   if (snapshot != nullptr && core().log().last_included() == snapshot->last) {
     if (!HasRegion()) services_.map.Set(RegionOf(*snapshot));  // No other peer may get these keys.
-    received_.push_back({snapshot->last, std::move(incoming.files)});
+    received_.push_back({snapshot->last, incoming.files});
   }
 }
 
@@ -179,6 +179,7 @@ void Peer::OnApplied(const Applied& applied) {
   }
   if (applied.description) {
     region_ = *applied.description;
+    view_term_.reset();
     services_.map.Set(region_);
     for (const metapb::Region& begun : applied.begun) services_.map.Set(begun);
     snapshot_sender_.OnRegionChange(applied_.index);
@@ -356,7 +357,14 @@ void Peer::Accept(Command command) {
   const raft_cmdpb::AdminRequest& admin = command.request.admin_request();
   const auto handler = FindHandler(services_.handlers, admin.cmd_type());
   const bool is_change = admin.cmd_type() == raft_cmdpb::ChangePeer;
-  if (!handler.ok() || (!(*handler)->act && !is_change)) return Propose(std::move(command));
+  if (!handler.ok() || (!(*handler)->act && !is_change)) {
+    Propose(std::move(command));
+    // Free the writes while they are still in the processor's cache.
+    if (!proposing_.empty() && !proposing_.back().request.has_admin_request()) {
+      proposing_.back().request = raft_cmdpb::RaftCmdRequest();
+    }
+    return;
+  }
   absl::Status status = CheckCommand(command.request);
   if (!status.ok()) return command.done(std::move(status));
   if (is_change) return ProposeChange(std::move(command));
@@ -405,9 +413,8 @@ void Peer::GiveUp(std::string_view why) {
 // this leader's own term is applied, because then all earlier acknowledged writes are applied, too.
 void Peer::PublishView() {
   if (!HasRegion()) return;
-  if (view_ == nullptr || view_->term != core().term() ||
-      view_->description.region_epoch().version() != region_.region_epoch().version() ||
-      view_->description.region_epoch().conf_ver() != region_.region_epoch().conf_ver()) {
+  if (view_term_ != core().term()) {
+    view_term_ = core().term();
     view_ = std::make_shared<RegionView>(region_, self_, core().term());
     services_.views.Replace(view_);
   }

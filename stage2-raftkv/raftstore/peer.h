@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "stage2-raftkv/raft/raft_node.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage2-raftkv/raftstore/operations/rejoin.h"
@@ -64,7 +65,7 @@ class Peer {
 
   // ---- what comes in ----
 
-  void Step(Incoming incoming);
+  void Step(const Incoming& incoming);
   void Tick();
   // Handles a command of a client.
   void Accept(Command command);
@@ -199,7 +200,7 @@ class Peer {
   std::optional<uint64_t> asleep_since_;
   uint64_t campaign_tick_ = 0;  // This peer campaigns at this tick, if it hears no leader.
 
-  std::vector<Command> proposing_;
+  std::vector<Command> proposing_;  // Only admin commands keep their `request` here.
   ProposalQueue proposals_;
   WaitingReads reads_;
 
@@ -221,6 +222,10 @@ class Peer {
   std::vector<ReceivedFiles> received_;
 
   std::shared_ptr<RegionView> view_;
+  std::optional<raft::Term> view_term_;  // empty if view_ does not show the current region_
 };
+
+// Peers contains all peers of a store. A B-tree causes fewer cache misses than a std::map.
+using Peers = absl::btree_map<RegionId, std::unique_ptr<Peer>>;
 
 }  // namespace tinykv::raftstore

@@ -11,9 +11,9 @@
 #pragma once
 
 #include <atomic>
-#include <map>
 #include <memory>
 
+#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "common/base/mutex.h"
@@ -97,7 +97,7 @@ class RegionViews {
 
  private:
   mutable Mutex mutex_;
-  std::map<RegionId, std::shared_ptr<RegionView>> views_ ABSL_GUARDED_BY(mutex_);
+  absl::btree_map<RegionId, std::shared_ptr<RegionView>> views_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tinykv::raftstore

@@ -39,8 +39,8 @@ absl::Status CheckSender(const raft_serverpb::RaftMessage& message, StoreId send
   return absl::OkStatus();
 }
 
-absl::StatusOr<Incoming> Decode(const raft_serverpb::RaftMessage& message, StoreId sender,
-                                StoreId store) {
+absl::StatusOr<std::unique_ptr<Incoming>> Decode(const raft_serverpb::RaftMessage& message,
+                                                 StoreId sender, StoreId store) {
   if (message.to_peer().store_id() != store) {
     return InvalidArgument("a message for store ", message.to_peer().store_id(), " came to store ",
                            store);
@@ -51,21 +51,20 @@ absl::StatusOr<Incoming> Decode(const raft_serverpb::RaftMessage& message, Store
     const auto type = static_cast<raft::EntryType>(entry.entry_type());
     TKV_RETURN_IF_ERROR(ParseCommand(entry.data(), type).status());
   }
-  metapb::Region known;
-  known.set_id(message.region_id());
-  *known.mutable_region_epoch() = message.region_epoch();
-  known.set_start_key(message.start_key());
-  known.set_end_key(message.end_key());
-  Incoming incoming{.region = message.region_id(),
-                    .from = message.from_peer(),
-                    .to = message.to_peer(),
-                    .message = raft::FromWire(message.message()),
-                    .known = std::move(known),
-                    .is_tombstone = message.is_tombstone(),
-                    .running_since = message.running_since()};
-  if (message.has_asking_peer()) incoming.asking = message.asking_peer();
+  auto incoming = std::make_unique<Incoming>();
+  incoming->region = message.region_id();
+  incoming->from = message.from_peer();
+  incoming->to = message.to_peer();
+  incoming->message = raft::FromWire(message.message());
+  incoming->known.set_id(message.region_id());
+  *incoming->known.mutable_region_epoch() = message.region_epoch();
+  if (!message.start_key().empty()) incoming->known.set_start_key(message.start_key());
+  if (!message.end_key().empty()) incoming->known.set_end_key(message.end_key());
+  incoming->is_tombstone = message.is_tombstone();
+  incoming->running_since = message.running_since();
+  if (message.has_asking_peer()) incoming->asking = message.asking_peer();
   if (message.has_repair()) {
-    incoming.repair = std::make_shared<const raft_serverpb::Repair>(message.repair());
+    incoming->repair = std::make_shared<const raft_serverpb::Repair>(message.repair());
   }
   return incoming;
 }
@@ -107,6 +106,7 @@ Store::Store(const StoreOptions& options, const StoreEnvironment& environment,
                 .transfer_ended = nullptr},
       repairs_(services_, environment.engines, peers_),
       copier_(services_, environment.snapshot),
+      batcher_(options_.waiting_bytes_max, environment.apply, [this] { Post(CommandsWait{}); }),
       started_at_(static_cast<uint64_t>(environment_.clock.UnixMillis())),
       inbox_(std::make_shared<Inbox<Message>>(
           environment.raft,
@@ -147,7 +147,7 @@ void Store::Start() {
         const auto deliver = [inbox, sender, store, log_refused](ReceivedSnapshot received) {
           auto incoming = Decode(received.message, sender, store);
           if (!incoming.ok()) return log_refused(incoming.status());
-          incoming->files = std::move(received.files);
+          (*incoming)->files = std::move(received.files);
           inbox->Post(*std::move(incoming));
         };
         return snapshots.Receive(deliver, [disk_space](const SnapshotSize& size) {
@@ -170,27 +170,14 @@ void Store::Propose(raft_cmdpb::RaftCmdRequest request, CommandDone done) {
   const bool is_admin = request.has_admin_request();
   const absl::Status full = is_admin ? absl::OkStatus() : disk_space_->MayPropose();
   if (!full.ok()) return done(full);
-  if (waiting_bytes_.fetch_add(bytes) + bytes > options_.waiting_bytes_max) {
-    waiting_bytes_.fetch_sub(bytes);
-    return done(ServerIsBusy(
-        Concat("commands of ", options_.waiting_bytes_max, " bytes wait to be replicated")));
-  }
-  Post(Command{.request = std::move(request),
-               .data = std::move(data),
-               .done = [this, bytes, done = std::move(done)](absl::Status status) mutable {
-                 waiting_bytes_.fetch_sub(bytes);
-                 done(std::move(status));
-               }});
+  batcher_.Add({.request = std::move(request), .data = std::move(data), .done = std::move(done)});
 }
 
 void Store::AskToRead(raft_cmdpb::RaftRequestHeader header, PermitDone done) {
   Post(Read{.header = std::move(header), .done = std::move(done)});
 }
 
-void Store::Inspect(
-    absl::AnyInvocable<void(const std::map<RegionId, std::unique_ptr<Peer>>&)> look) {
-  Post(Look{std::move(look)});
-}
+void Store::Inspect(absl::AnyInvocable<void(const Peers&)> look) { Post(Look{std::move(look)}); }
 
 absl::Status Store::status() const {
   MutexLock lock(mutex_);
@@ -202,6 +189,7 @@ void Store::Close() {
   builder_->Close();
   copier_.Close();
   applier_.Close();
+  batcher_.Close();
   for (const auto& [region, peer] : peers_) peer->GiveUp("the store is shutting down");
 }
 
@@ -230,12 +218,10 @@ void Store::Handle(std::vector<Message> messages) {
 }
 
 void Store::HandleOne(Message& message, Touched& touched) {
-  if (auto* incoming = std::get_if<Incoming>(&message)) {
-    OnIncoming(std::move(*incoming), touched);
-  } else if (auto* command = std::get_if<Command>(&message)) {
-    const RegionId region = command->request.header().region_id();
-    if (Peer* peer = Touch(region, touched)) return peer->Accept(std::move(*command));
-    command->done(RegionNotFound(region, id()));
+  if (auto* incoming = std::get_if<std::unique_ptr<Incoming>>(&message)) {
+    OnIncoming(**incoming, touched);
+  } else if (std::holds_alternative<CommandsWait>(message)) {
+    for (Command& command : batcher_.Take()) OnCommand(command, touched);
   } else if (auto* read = std::get_if<Read>(&message)) {
     const RegionId region = read->header.region_id();
     if (Peer* peer = Touch(region, touched)) return peer->AskToRead(std::move(*read));
@@ -261,10 +247,17 @@ void Store::HandleOne(Message& message, Touched& touched) {
   }
 }
 
+void Store::OnCommand(Command& command, Touched& touched) {
+  const RegionId region = command.request.header().region_id();
+  if (Peer* peer = Touch(region, touched)) return peer->Accept(std::move(command));
+  command.done(RegionNotFound(region, id()));
+}
+
 void Store::TickAll(Touched& touched) {
   disk_space_->Check(environment_.clock.Now());
+  batcher_.Tick();
   if (++ticks_ % kKeptMessageTicks == 0) kept_.clear();
-  std::erase_if(awake_, [](const auto& entry) { return entry.second->IsAsleep(); });
+  absl::erase_if(awake_, [](const auto& entry) { return entry.second->IsAsleep(); });
   touched.insert(awake_.begin(), awake_.end());
   for (const auto& [region, peer] : awake_) {
     peer->Tick();
@@ -315,8 +308,8 @@ void Store::Fail(absl::Status status) {
 
 void Store::Refuse(Message& message) {
   const absl::Status why = ServerIsBusy(MessageOf(status()));
-  if (auto* command = std::get_if<Command>(&message)) {
-    command->done(why);
+  if (std::holds_alternative<CommandsWait>(message)) {
+    for (Command& command : batcher_.Take()) command.done(why);
   } else if (auto* read = std::get_if<Read>(&message)) {
     read->done(why);
   } else if (auto* look = std::get_if<Look>(&message)) {

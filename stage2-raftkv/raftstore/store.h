@@ -12,6 +12,8 @@
 //                                         v
 //                                      applier -----------------> kv engine, answers to clients
 //
+// Commands and their answers pass through a CommandBatcher, which makes the turns larger.
+//
 // After an error of an engine, the store stops. It ignores all messages, and refuses requests with
 // "server is busy" and the reason, until it is opened again. After kResourceExhausted (a full
 // disk), the server opens it again automatically (common/server/server_main.h).
@@ -19,7 +21,6 @@
 // Thread-safety: safe.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -36,6 +37,7 @@
 #include "common/env/inbox.h"
 #include "common/env/transport.h"
 #include "stage2-raftkv/raftstore/applier.h"
+#include "stage2-raftkv/raftstore/command_batcher.h"
 #include "stage2-raftkv/raftstore/operations/copier.h"
 #include "stage2-raftkv/raftstore/operations/disk_space.h"
 #include "stage2-raftkv/raftstore/operations/repairs.h"
@@ -107,10 +109,10 @@ class Store {
   }
 
   // Returns all peers. REQUIRES: same as peer().
-  const std::map<RegionId, std::unique_ptr<Peer>>& peers() const { return peers_; }
+  const Peers& peers() const { return peers_; }
 
   // Calls `look` with all peers, on the store's actor.
-  void Inspect(absl::AnyInvocable<void(const std::map<RegionId, std::unique_ptr<Peer>>&)> look);
+  void Inspect(absl::AnyInvocable<void(const Peers&)> look);
 
   // Returns OK while the store works, or the error that has stopped it.
   absl::Status status() const;
@@ -121,6 +123,7 @@ class Store {
 
  private:
   struct Ticked {};
+  struct CommandsWait {};  // in batcher_
   struct Failed {
     absl::Status status;
   };
@@ -136,10 +139,11 @@ class Store {
     absl::Status status;
   };
   struct Look {
-    absl::AnyInvocable<void(const std::map<RegionId, std::unique_ptr<Peer>>&)> look;
+    absl::AnyInvocable<void(const Peers&)> look;
   };
-  using Message =
-      std::variant<Ticked, Incoming, Command, Read, Applied, Failed, Built, TransferOver, Look>;
+  // A message holds an Incoming by pointer, because it is large and slow to move.
+  using Message = std::variant<Ticked, std::unique_ptr<Incoming>, CommandsWait, Read, Applied,
+                               Failed, Built, TransferOver, Look>;
   // Capture contains a region at one moment, from which a snapshot is built.
   struct Capture {
     AppliedRegion region;
@@ -147,7 +151,7 @@ class Store {
     std::unique_ptr<const lsm::Snapshot> moment;
   };
   // Touched contains the peers that received a message in the current turn.
-  using Touched = std::map<RegionId, Peer*>;
+  using Touched = absl::btree_map<RegionId, Peer*>;
 
   // Birth describes a peer that is created at the end of the turn.
   struct Birth {
@@ -168,13 +172,14 @@ class Store {
   // These run on the store's actor.
   void Handle(std::vector<Message> messages);
   void HandleOne(Message& message, Touched& touched);
+  void OnCommand(Command& command, Touched& touched);
   void TickAll(Touched& touched);
   // Returns the peer and adds it to `touched`, or returns null if there is no such peer.
   Peer* Touch(RegionId region, Touched& touched);
   // Writes the output of all `peers` with one batch and one sync. Returns those that have more
   // output.
   std::vector<Peer*> WriteReadies(const std::vector<Peer*>& peers);
-  void OnIncoming(Incoming incoming, Touched& touched);
+  void OnIncoming(Incoming& incoming, Touched& touched);
   // Exchange heartbeats with other stores, and wake regions (store_watch.h).
   void WatchStores(Touched& touched);
   void SendHeartbeats();
@@ -207,9 +212,10 @@ class Store {
   RegionMap map_;
   StoreWatch watch_;
   PeerServices services_;
-  std::map<RegionId, std::unique_ptr<Peer>> peers_;
+  Peers peers_;
   Repairs repairs_;
   Copier copier_;
+  CommandBatcher batcher_;
   Touched awake_;              // gets ticks; TickAll() removes the peers that have fallen asleep
   RegionId checked_last_ = 0;  // the region that CheckSleeper() has checked last
   const uint64_t started_at_;  // in milliseconds since 1970
@@ -227,7 +233,6 @@ class Store {
 
   mutable Mutex mutex_;
   absl::Status status_ ABSL_GUARDED_BY(mutex_);
-  std::atomic<uint64_t> waiting_bytes_{0};
   std::shared_ptr<Inbox<Message>> inbox_;
   std::shared_ptr<Inbox<Capture>> builder_;
 };

@@ -87,7 +87,7 @@ absl::Status Store::LoadTombstone(const metapb::Region& region) {
 
 // ---- messages ----
 
-void Store::OnIncoming(Incoming incoming, Touched& touched) {
+void Store::OnIncoming(Incoming& incoming, Touched& touched) {
   if (incoming.running_since > 0) return OnStoreHeartbeat(incoming, touched);
   if (NeedsDiskSpace(incoming.message) && !disk_space_->MayFollow()) return;
   // Ignore messages for a peer that is being created or removed, because Raft repeats them.
@@ -103,7 +103,7 @@ void Store::OnIncoming(Incoming incoming, Touched& touched) {
                                                           : IsForSuccessor(*peer, incoming))) {
     ends_.insert_or_assign(incoming.region, std::move(incoming));
   } else if (!incoming.is_tombstone) {
-    peer->Step(std::move(incoming));
+    peer->Step(incoming);
   }
 }
 
@@ -173,7 +173,7 @@ void Store::ChangePeers() {
   for (const auto& [region, birth] : std::exchange(births_, {})) {
     if (absl::Status status = Begin(birth); !status.ok()) return Fail(std::move(status));
     const auto kept = kept_.extract(region);
-    if (!kept.empty()) Post(std::move(kept.mapped()));
+    if (!kept.empty()) Post(std::make_unique<Incoming>(std::move(kept.mapped())));
   }
 }
 

@@ -34,9 +34,7 @@ RegionReport ReportOf(const raftstore::Peer& peer) {
 
 // Returns a report on each peer. `peers` comes from Store::Inspect(). A stopped store reports
 // no peers, because their roles are out of date.
-std::vector<RegionReport> ReportsOf(
-    const raftstore::Store& store,
-    const std::map<raftstore::RegionId, std::unique_ptr<raftstore::Peer>>& peers) {
+std::vector<RegionReport> ReportsOf(const raftstore::Store& store, const raftstore::Peers& peers) {
   std::vector<RegionReport> reports;
   if (!store.status().ok()) return reports;
   reports.reserve(peers.size());

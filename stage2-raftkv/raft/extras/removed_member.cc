@@ -23,12 +23,13 @@ RaftLog CommittedPartOf(const RaftLog& log) {
 }  // namespace
 
 std::optional<Message> AskRemovedMember(const RaftCore& core, const Message& message) {
+  if (!Is<RequestVote>(message) && !Is<PreVote>(message)) return std::nullopt;
   const Membership& remaining = core.members();
   if (remaining.contains(core.id()) || remaining.size() % 2 == 0) return std::nullopt;
   Message equal = message;
   EntryId* last = LastOf(equal);
   const RaftLog& log = core.log();
-  if (last == nullptr || log.IsUpToDate(*last)) return std::nullopt;
+  if (log.IsUpToDate(*last)) return std::nullopt;
   if (!CommittedPartOf(log).IsUpToDate(*last)) return std::nullopt;
   *last = log.last();
   return equal;

@@ -37,8 +37,6 @@ namespace tinykv::raftstore {
 
 class Repairs {
  public:
-  using Peers = std::map<RegionId, std::unique_ptr<Peer>>;
-
   // All arguments must outlive this object.
   Repairs(const PeerServices& services, Engines engines, const Peers& peers)
       : services_(services), engines_(engines), peers_(peers) {}

@@ -1,0 +1,169 @@
+#include "stage2-raftkv/raftstore/command_batcher.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/status.h"
+#include "common/storage/region_error.h"
+#include "graders/sim/sim_executor.h"
+
+namespace tinykv::raftstore {
+namespace {
+
+// The name of each command is one letter, which is also its data. So each command has one byte.
+class CommandBatcherTest : public testing::Test {
+ protected:
+  static constexpr uint64_t kBytesMax = 10;
+
+  void Add(std::string_view names) {
+    for (const char name : names) {
+      batcher_.Add({.data = {name}, .done = [this, name](const absl::Status& status) {
+                      (status.ok() ? answered_ : refused_) += name;
+                      error_ = status;
+                    }});
+    }
+  }
+
+  // Takes the commands if the batcher has asked for this, and returns their names.
+  std::string Take() {
+    if (std::exchange(wakes_, 0) == 0) return "";
+    std::string names;
+    for (auto& command : batcher_.Take()) {
+      names += command.data;
+      taken_[command.data.front()] = std::move(command.done);
+    }
+    return names;
+  }
+
+  // Finishes the commands in one task of the applier's executor.
+  void Apply(std::string names) {
+    apply_.Post([this, names = std::move(names)] {
+      for (const char name : names) taken_.at(name)(absl::OkStatus());
+    });
+  }
+
+  // Runs the applier's executor until the commands are answered, and no longer.
+  void RunUntilAnswered(std::string_view names) {
+    while (answered_ != names) ASSERT_TRUE(apply_.RunOne()) << "answered: " << answered_;
+  }
+
+  // Leaves the batcher just after it has answered "a", while `others` still wait for their answers.
+  void BeginToAnswer(const std::string& others) {
+    Add("a" + others);
+    ASSERT_EQ(Take(), "a" + others);
+    Apply("a");
+    RunUntilAnswered("a");
+  }
+
+  bool WasBusy() const {
+    const auto error = RegionErrorOf(error_);
+    return error && error->has_server_is_busy();
+  }
+
+  sim::SimClock clock_;
+  sim::SimExecutor apply_{clock_};
+  int wakes_ = 0;
+  std::string answered_;
+  std::string refused_;
+  absl::Status error_;  // of the last answer
+  std::map<char, CommandDone> taken_;
+  CommandBatcher batcher_{kBytesMax, apply_, [this] { ++wakes_; }};
+};
+
+TEST_F(CommandBatcherTest, WakesTheStoreOnceForAllCommands) {
+  Add("abc");
+  EXPECT_EQ(wakes_, 1);
+  EXPECT_EQ(Take(), "abc");
+}
+
+TEST_F(CommandBatcherTest, DoesNotWaitForCommandsThatAreBeingReplicated) {
+  Add("abcde");
+  EXPECT_EQ(Take(), "abcde");
+  Add("f");
+  EXPECT_EQ(Take(), "f");
+}
+
+TEST_F(CommandBatcherTest, AnswersABatchInTheOrderOfArrival) {
+  Add("abcde");
+  Take();
+  Apply("dbea");
+  apply_.RunUntilIdle();
+  EXPECT_EQ(answered_, "abde");  // They do not wait for "c".
+}
+
+TEST_F(CommandBatcherTest, PassesErrorsOnAtOnce) {
+  Add("ab");
+  Take();
+  taken_.at('b')(NotFound("no such region"));
+  EXPECT_EQ(refused_, "b");
+  EXPECT_TRUE(absl::IsNotFound(error_));
+}
+
+TEST_F(CommandBatcherTest, HoldsCommandsBackUntilTheApplierHasNoMoreAnswers) {
+  Add("abcdef");
+  Take();
+  Apply("a");
+  ASSERT_TRUE(apply_.RunOne());
+  Apply("b");  // The next batch waits while "a" is answered.
+  RunUntilAnswered("a");
+  Add("x");
+  RunUntilAnswered("ab");
+  Add("y");
+  EXPECT_EQ(Take(), "");
+  apply_.RunUntilIdle();
+  EXPECT_EQ(Take(), "xy");
+  Add("z");
+  EXPECT_EQ(Take(), "z");
+}
+
+TEST_F(CommandBatcherTest, HoldsBackLessThanHalfOfTheWaitingBytes) {
+  BeginToAnswer("bcd");
+  Add("xy");
+  EXPECT_EQ(Take(), "");
+  Add("z");
+  EXPECT_EQ(Take(), "xyz");
+}
+
+TEST_F(CommandBatcherTest, HoldsCommandsBackForTwoTicksIfTheApplierIsBlocked) {
+  BeginToAnswer("bcd");
+  for (const std::string name : {"x", "y"}) {
+    batcher_.Tick();  // Ticks before the arrival do not count.
+    Add(name);
+    batcher_.Tick();
+    EXPECT_EQ(Take(), "");
+    batcher_.Tick();
+    EXPECT_EQ(Take(), name);
+  }
+}
+
+TEST_F(CommandBatcherTest, LimitsTheBytesOfUnansweredCommands) {
+  Add("abcdefghij");
+  Take();
+  Add("kl");
+  EXPECT_EQ(refused_, "kl");
+  EXPECT_TRUE(WasBusy());
+  taken_.at('a')(NotFound("no such region"));
+  Apply("b");
+  apply_.RunUntilIdle();
+  Add("xyz");
+  EXPECT_EQ(Take(), "xy");
+  EXPECT_EQ(refused_, "klaz");
+}
+
+TEST_F(CommandBatcherTest, AnswersAllCommandsThatItHasWhenItCloses) {
+  BeginToAnswer("bcd");
+  taken_.at('b')(absl::OkStatus());
+  Add("x");
+  batcher_.Close();
+  EXPECT_EQ(answered_, "ab");
+  Add("y");
+  EXPECT_EQ(refused_, "xy");
+  EXPECT_TRUE(WasBusy());
+}
+
+}  // namespace
+}  // namespace tinykv::raftstore
