@@ -357,14 +357,7 @@ void Peer::Accept(Command command) {
   const raft_cmdpb::AdminRequest& admin = command.request.admin_request();
   const auto handler = FindHandler(services_.handlers, admin.cmd_type());
   const bool is_change = admin.cmd_type() == raft_cmdpb::ChangePeer;
-  if (!handler.ok() || (!(*handler)->act && !is_change)) {
-    Propose(std::move(command));
-    // Free the writes while they are still in the processor's cache.
-    if (!proposing_.empty() && !proposing_.back().request.has_admin_request()) {
-      proposing_.back().request = raft_cmdpb::RaftCmdRequest();
-    }
-    return;
-  }
+  if (!handler.ok() || (!(*handler)->act && !is_change)) return Propose(std::move(command));
   absl::Status status = CheckCommand(command.request);
   if (!status.ok()) return command.done(std::move(status));
   if (is_change) return ProposeChange(std::move(command));

@@ -200,7 +200,7 @@ class Peer {
   std::optional<uint64_t> asleep_since_;
   uint64_t campaign_tick_ = 0;  // This peer campaigns at this tick, if it hears no leader.
 
-  std::vector<Command> proposing_;  // Only admin commands keep their `request` here.
+  std::vector<Command> proposing_;
   ProposalQueue proposals_;
   WaitingReads reads_;
 
