@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <map>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "graders/sim/sim_executor.h"
+#include "stage2-raftkv/raftstore/store_test_util.h"
 
 namespace tinykv::raftstore {
 namespace {
@@ -163,6 +165,34 @@ TEST_F(CommandBatcherTest, AnswersAllCommandsThatItHasWhenItCloses) {
   Add("y");
   EXPECT_EQ(refused_, "xy");
   EXPECT_TRUE(WasBusy());
+}
+
+class StoreWithBusyApplier : public WholeStoreTest {
+ protected:
+  // Runs the store's actor for a time that is much shorter than a tick.
+  void Replicate() { actor_.RunFor(std::chrono::milliseconds(1)); }
+
+  Members network_;
+};
+
+TEST_F(StoreWithBusyApplier, ProposesAHeldCommandAfterTwoTicks) {
+  apply_ = &own_apply_;
+  Start({1, 2, 3}, network_, {});
+  actor_.RunFor(std::chrono::seconds(5));
+  own_apply_.RunUntilIdle();
+  Put("a");
+  Replicate();
+  ASSERT_TRUE(own_apply_.RunOne());  // applies "a"
+  for (const char* key : {"b", "c", "d"}) Put(key);
+  Replicate();
+  ASSERT_TRUE(own_apply_.RunOne());  // answers "a"; the others wait for the applier
+
+  const raft::Index last = core().log().last_index();
+  Put("x");
+  Replicate();
+  EXPECT_EQ(core().log().last_index(), last);
+  actor_.RunFor(2 * StoreOptions().tick_interval);
+  EXPECT_EQ(core().log().last_index(), last + 1);
 }
 
 }  // namespace

@@ -128,6 +128,9 @@ class WholeStoreTest : public testing::Test {
   RateLimit rate_{0, machine_.clock()};
   std::optional<Snapshots> snapshots_;
   sim::SimExecutor actor_{machine_.clock()};
+  // A test can hold the applier if it sets apply_ to &own_apply_ before Start().
+  sim::SimExecutor own_apply_{machine_.clock()};
+  Executor* apply_ = &actor_;
   uint64_t free_bytes_ = 1000;
   std::unique_ptr<Store> store_;
 
@@ -144,7 +147,7 @@ class WholeStoreTest : public testing::Test {
         .transport = network,
         .snapshots = *snapshots_,
         .raft = actor_,
-        .apply = actor_,
+        .apply = *apply_,
         .snapshot = actor_,
         .disk_space = {
             .directory = "data", .reserve_bytes = 1000, .free_bytes = [&] { return free_bytes_; }}};
