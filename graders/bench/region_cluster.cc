@@ -1,5 +1,6 @@
 #include "graders/bench/region_cluster.h"
 
+#include <algorithm>
 #include <future>
 #include <utility>
 
@@ -13,7 +14,10 @@ namespace tinykv::bench {
 namespace {
 
 constexpr Duration kWaitMax = std::chrono::seconds(60);
-constexpr Duration kPollInterval = std::chrono::milliseconds(20);
+// Each poll connects to all stores, which slows the measured puts down. So polls become rare during
+// a long wait. A measured time can be too long by one pause.
+constexpr Duration kFirstPause = std::chrono::milliseconds(20);
+constexpr Duration kPauseMax = std::chrono::milliseconds(250);
 
 // Returns the peer of a region on a store, or null.
 const kvrpcpb::PeerStatus* PeerIn(const StoreCondition& store, uint64_t region) {
@@ -164,15 +168,15 @@ absl::Status RegionCluster::Change(const metapb::Region& region,
 absl::Status RegionCluster::WaitUntil(
     std::string_view what, const std::function<bool(const ClusterStatus&)>& holds) const {
   const Duration end = SystemClock().Now() + kWaitMax;
-  while (true) {
+  for (Duration pause = kFirstPause;; pause = std::min(2 * pause, kPauseMax)) {
     TKV_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadClusterStatus(options_));
     if (holds(cluster)) return absl::OkStatus();
     if (SystemClock().Now() > end) {
       return DeadlineExceeded("waited for a minute, but not until ", what);
     }
-    std::promise<void> pause;
-    const std::future<void> is_over = pause.get_future();
-    timer_->PostAfter(kPollInterval, [pause = std::move(pause)]() mutable { pause.set_value(); });
+    std::promise<void> alarm;
+    const std::future<void> is_over = alarm.get_future();
+    timer_->PostAfter(pause, [alarm = std::move(alarm)]() mutable { alarm.set_value(); });
     is_over.wait();
   }
 }
