@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <latch>
 #include <map>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -165,6 +167,36 @@ TEST_F(CommandBatcherTest, AnswersAllCommandsThatItHasWhenItCloses) {
   Add("y");
   EXPECT_EQ(refused_, "xy");
   EXPECT_TRUE(WasBusy());
+}
+
+// This test uses threads and no ticks. So it never ends if a held command is not released.
+TEST(CommandBatcherOnThreads, AnswersEachCommandOnce) {
+  constexpr int kClients = 3;
+  constexpr int kCommands = 2000;
+  const auto apply = MakeThreadExecutor({});
+  const auto store = MakeThreadExecutor({});
+  std::vector<int> answers(size_t{kClients} * kCommands);  // Only `apply` changes these.
+  std::latch answered(std::ssize(answers));
+  CommandBatcher batcher(answers.size(), *apply, [&] {
+    store->Post([&] {
+      apply->Post([commands = batcher.Take()]() mutable {
+        for (auto& command : commands) command.done(absl::OkStatus());
+      });
+    });
+  });
+  std::vector<std::jthread> clients;
+  for (int client = 0; client < kClients; ++client) {
+    clients.emplace_back([&, client] {
+      for (int i = client * kCommands; i < (client + 1) * kCommands; ++i) {
+        batcher.Add({.data = "x", .done = [&, i](const absl::Status& status) {
+                       if (status.ok()) ++answers[i];
+                       answered.count_down();
+                     }});
+      }
+    });
+  }
+  answered.wait();
+  EXPECT_EQ(answers, std::vector<int>(answers.size(), 1));
 }
 
 class StoreWithBusyApplier : public WholeStoreTest {
