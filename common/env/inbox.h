@@ -37,11 +37,17 @@ class Inbox : public std::enable_shared_from_this<Inbox<Message>> {
     MutexLock lock(mutex_);
     if (closed_) return false;
     waiting_.push_back(std::move(message));
-    if (!running_) {
-      running_ = true;
-      executor_.Post([self = this->shared_from_this()] { self->HandleAll(); });
-    }
+    Schedule();
     return true;
+  }
+
+  // Adds `messages` to the queue in one step, so that the actor gets all of them in the same call.
+  // A closed inbox drops them.
+  void PostAll(std::vector<Message> messages) {
+    MutexLock lock(mutex_);
+    if (closed_ || messages.empty()) return;
+    for (Message& message : messages) waiting_.push_back(std::move(message));
+    Schedule();
   }
 
   // Posts `message` after `delay` has passed.
@@ -67,6 +73,11 @@ class Inbox : public std::enable_shared_from_this<Inbox<Message>> {
   }
 
  private:
+  void Schedule() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (std::exchange(running_, true)) return;
+    executor_.Post([self = this->shared_from_this()] { self->HandleAll(); });
+  }
+
   bool IsRunning() {
     MutexLock lock(mutex_);
     return running_;

@@ -50,6 +50,16 @@ TEST_F(InboxTest, AllThatWaitsIsHandledAtOnceAndInOrder) {
   EXPECT_EQ(executor_.run_count(), 2u);  // Without messages, no task runs.
 }
 
+TEST_F(InboxTest, PostAllAppendsItsMessagesAndRunsNothingWithoutAny) {
+  const auto inbox = Make();
+  inbox->PostAll({});
+  EXPECT_EQ(executor_.ready_count(), 0u);
+  inbox->Post(1);
+  inbox->PostAll({2, 3});
+  executor_.RunUntilIdle();
+  EXPECT_EQ(batches_, (Batches{{1, 2, 3}}));
+}
+
 TEST_F(InboxTest, WhatTheHandlerPostsIsHandledNextAndNotInsideOfIt) {
   bool is_inside = false;
   std::shared_ptr<IntInbox> inbox;
@@ -72,6 +82,7 @@ TEST_F(InboxTest, AClosedInboxDropsWhatIsPosted) {
   const auto inbox = Make();
   inbox->Close();
   EXPECT_FALSE(inbox->Post(1));
+  inbox->PostAll({2, 3});
   EXPECT_EQ(executor_.ready_count(), 0u);
   inbox->Close();  // A second call does no harm.
   EXPECT_TRUE(batches_.empty());
@@ -166,6 +177,22 @@ TEST(InboxOnThreads, NeverRunsTwoHandlersAtATimeAndLosesNothing) {
   for (std::thread& poster : posters) poster.join();
   inbox->Close();
   EXPECT_EQ(handled, kPosters * kPosts);
+}
+
+TEST(InboxOnThreads, NeverSplitsTheMessagesOfOnePostAll) {
+  constexpr size_t kGroups = 500;
+  constexpr size_t kGroupSize = 1000;
+  const auto executor = MakeThreadExecutor({});
+  size_t handled = 0;
+  size_t split = 0;
+  const auto inbox = std::make_shared<IntInbox>(*executor, [&](const std::vector<int>& messages) {
+    handled += messages.size();
+    if (messages.size() % kGroupSize != 0) ++split;
+  });
+  for (size_t i = 0; i < kGroups; ++i) inbox->PostAll(std::vector<int>(kGroupSize));
+  inbox->Close();
+  EXPECT_EQ(handled, kGroups * kGroupSize);
+  EXPECT_EQ(split, 0u);
 }
 
 TEST(InboxOnThreads, CloseWaitsForAHandlerThatRuns) {

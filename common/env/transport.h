@@ -10,6 +10,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -51,9 +53,10 @@ class ChunkSink {
 // Thread-safety: safe.
 class Transport {
  public:
-  // Receives each message that arrives. `from` is 0 if the sender is anonymous. In production,
-  // gRPC's threads call this concurrently, so it must be thread-safe and must not block.
-  using Receiver = absl::AnyInvocable<void(StoreId from, std::string message)>;
+  // Receives the messages that have arrived together. `from` is 0 if the sender is anonymous. In
+  // production, gRPC's threads call this concurrently, so it must be thread-safe and must not
+  // block.
+  using Receiver = absl::AnyInvocable<void(StoreId from, std::vector<std::string> messages)>;
   // Creates a sink for each transfer that arrives. It is called on the executor for sinks. An error
   // rejects the transfer.
   using Acceptor = absl::AnyInvocable<absl::StatusOr<std::unique_ptr<ChunkSink>>(StoreId from)>;
@@ -83,5 +86,12 @@ class Transport {
   virtual void SetReceiver(Receiver receiver) = 0;
   virtual void SetAcceptor(Acceptor acceptor) = 0;
 };
+
+// Returns a receiver that calls `receive` for each message.
+inline Transport::Receiver OneByOne(absl::AnyInvocable<void(StoreId, std::string)> receive) {
+  return [receive = std::move(receive)](StoreId from, std::vector<std::string> messages) mutable {
+    for (std::string& message : messages) receive(from, std::move(message));
+  };
+}
 
 }  // namespace tinykv

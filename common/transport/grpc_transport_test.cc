@@ -102,6 +102,22 @@ TEST(GrpcTransport, SendsTogetherWhatWaits) {
   a.WaitUntilItShows("tinykv_transport_writes_total 1");
 }
 
+TEST(GrpcTransport, DeliversABatchInOneCall) {
+  using Batch = std::vector<std::string>;
+  Watched<std::vector<Batch>> calls;
+  TestStore a(1), b(2);
+  b.transport().SetReceiver([&](StoreId, const Batch& batch) {
+    calls.Change([&](std::vector<Batch>& all) { all.push_back(batch); });
+  });
+  b.StartServer();
+  a.transport().SetAddress(2, b.address());
+  const Batch sent = {"x", "y", "z"};
+  for (const std::string& message : sent) EXPECT_TRUE(a.transport().Send(2, message).ok());
+  a.transport().Flush();
+  EXPECT_EQ(calls.WaitUntil([](const auto& all) { return !all.empty(); }).front(), sent);
+  EXPECT_TRUE(b.Shows("tinykv_transport_messages_received_total 3"));
+}
+
 TEST(GrpcTransport, SendsSingleMessagesToAStoreThatKnowsNoBatches) {
   TestStore a(1), b(2);
   b.Receive();

@@ -117,9 +117,9 @@ class TestStore {
 
   // Records all messages that arrive.
   void Receive() {
-    transport_->SetReceiver([this](StoreId from, std::string message) {
+    transport_->SetReceiver(OneByOne([this](StoreId from, std::string message) {
       received_.Change([&](Messages& all) { all.emplace_back(from, std::move(message)); });
-    });
+    }));
   }
   // Sends a message without waiting for others.
   absl::Status Send(StoreId to, std::string message) {

@@ -1,7 +1,9 @@
 #include "common/transport/stream_receiver.h"
 
 #include <atomic>
+#include <iterator>
 #include <utility>
+#include <vector>
 
 #include <grpcpp/impl/codegen/proto_utils.h>
 #include <grpcpp/server_context.h>
@@ -64,9 +66,10 @@ class StreamReceiver::RaftStream final : public grpc::ServerReadReactor<grpc::By
         Finish(status);
         return;
       }
-      for (std::string& message : *batch.mutable_messages()) Deliver(std::move(message));
+      auto& messages = *batch.mutable_messages();
+      Deliver({std::make_move_iterator(messages.begin()), std::make_move_iterator(messages.end())});
     } else {
-      Deliver(ToString(buffer_));
+      Deliver({ToString(buffer_)});
     }
     buffer_.Clear();
     StartRead(&buffer_);
@@ -74,10 +77,12 @@ class StreamReceiver::RaftStream final : public grpc::ServerReadReactor<grpc::By
   void OnDone() override { delete this; }
 
  private:
-  void Deliver(std::string message) {
-    receiver_.parts_.counters.messages_received.Add();
-    receiver_.parts_.counters.message_bytes_received.Add(message.size());
-    receiver_.receiver_(from_, std::move(message));
+  void Deliver(std::vector<std::string> messages) {
+    uint64_t bytes = 0;
+    for (const std::string& message : messages) bytes += message.size();
+    receiver_.parts_.counters.messages_received.Add(messages.size());
+    receiver_.parts_.counters.message_bytes_received.Add(bytes);
+    receiver_.receiver_(from_, std::move(messages));
   }
 
   const Presence presence_;

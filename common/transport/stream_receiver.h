@@ -1,9 +1,9 @@
 // StreamReceiver is the receiving end of the streams between stores.
 //
-// It passes each message to the function of SetReceiver(), directly on gRPC's thread. This function
-// posts the message to an actor. StreamReceiver calls the sink of a transfer on the executor, and
-// reads the next chunk only after the sink has processed the last one. So a slow sink slows down
-// the sender and does not fill the memory.
+// It passes each batch of messages to the function of SetReceiver(), directly on gRPC's thread.
+// This function posts the messages to an actor. StreamReceiver calls the sink of a transfer on the
+// executor, and reads the next chunk only after the sink has processed the last one. So a slow sink
+// slows down the sender and does not fill the memory.
 //
 // Thread-safety: safe.
 #pragma once

@@ -49,6 +49,12 @@ void ApplierBench::FailPower() {
   disk_.Crash(random_);
 }
 
+void ApplierBench::Apply(raftstore::ApplyEntries entries) {
+  std::vector<raftstore::ApplyEntries> regions;
+  regions.push_back(std::move(entries));
+  applier_->Apply(std::move(regions));
+}
+
 absl::StatusOr<KvContent> ApplierBench::Content() {
   KvContent content;
   for (lsm::ColumnFamilyId family = 0; family < kColumnFamilyNames.size(); ++family) {

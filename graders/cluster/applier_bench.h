@@ -34,6 +34,9 @@ class ApplierBench {
   // Destroys the applier and the engine. Unsynced data may be lost.
   void FailPower();
 
+  // Gives the applier the entries of one region.
+  void Apply(raftstore::ApplyEntries entries);
+
   lsm::DB& kv() { return *kv_; }
   lsm::Options options();
   raftstore::Applier& applier() { return *applier_; }

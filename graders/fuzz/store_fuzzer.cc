@@ -136,7 +136,7 @@ class RunningStore {
     Calls calls(actor_);
     for (const StoreInput::Step* step : steps) {
       if (step->has_message()) Receive(step->message());
-      if (step->has_garbage()) inlet_.receive(2, step->garbage());
+      if (step->has_garbage()) inlet_.receive(2, {step->garbage()});
       if (step->has_snapshot()) refusal.Update(Receive(step->snapshot()));
       if (step->has_request()) handlers.Start(step->request(), calls);
       if (step->has_change()) calls.Start(changes.ChangeRegion(step->change()));
@@ -165,7 +165,7 @@ class RunningStore {
   }
 
   void Receive(const PeerMessage& sent) {
-    inlet_.receive(sent.message().from_peer().store_id(), BytesOf(sent));
+    inlet_.receive(sent.message().from_peer().store_id(), {BytesOf(sent)});
   }
 
   absl::Status Receive(const PeerSnapshot& sent) {

@@ -49,10 +49,10 @@ RaftProcess::RaftProcess(sim::Machine& machine, const Setup& setup, RaftDisk& di
       observer_(observer),
       executor_(machine.NewExecutor()),
       member_(setup.options, disk, machine.clock(), setup.features) {
-  machine_.transport().SetReceiver([this](StoreId, std::string message) {
+  machine_.transport().SetReceiver(OneByOne([this](StoreId, std::string message) {
     // Messages that arrive while the actor is busy must wait.
     executor_.Post([this, message = std::move(message)] { OnMessage(message); });
-  });
+  }));
   observer_.OnStart(*this);
   ScheduleTick();
   executor_.Post([this] { Input([](raft::RaftNode&) {}); });

@@ -52,7 +52,7 @@ void Machine::Port::Deliver(NodeId from, std::string message) {
   if (IsTransferFrame(message)) {
     transfers_.Deliver(from, message);
   } else {
-    receiver_(from, std::move(message));
+    receiver_(from, {std::move(message)});
   }
 }
 

@@ -23,10 +23,11 @@ class NetworkTest : public testing::Test {
   explicit NetworkTest(bool keep_trace = true) : world_({.seed = 1, .keep_trace = keep_trace}) {
     for (int i = 0; i < 3; ++i) {
       const NodeId node = world_.AddNode({}, [this](Machine& machine) {
-        machine.transport().SetReceiver([this, &machine](StoreId from, std::string message) {
-          arrived_.push_back(Concat(from, ">", machine.id(), " ", message));
-          times_.push_back(world_.clock().Now());
-        });
+        machine.transport().SetReceiver(
+            OneByOne([this, &machine](StoreId from, std::string message) {
+              arrived_.push_back(Concat(from, ">", machine.id(), " ", message));
+              times_.push_back(world_.clock().Now());
+            }));
         return std::make_unique<Process>();
       });
       world_.Start(node);
@@ -336,7 +337,8 @@ TEST(Network, TheSeedOrdersSimultaneousMessagesOfDifferentSenders) {
     std::string seen;
     for (int i = 0; i < 4; ++i) {
       const NodeId node = world.AddNode({}, [&seen](Machine& machine) {
-        machine.transport().SetReceiver([&](StoreId, const std::string& m) { seen += m; });
+        machine.transport().SetReceiver(
+            OneByOne([&](StoreId, const std::string& m) { seen += m; }));
         return std::make_unique<Process>();
       });
       world.Start(node);

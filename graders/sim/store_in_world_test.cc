@@ -62,9 +62,9 @@ class LogServer final : public Process {
     // Names are not reused, because the file of an earlier process may have survived in part.
     file_ = *disk_.Create(JoinPath(kDirectory, Concat("log-", names->size())));
     EXPECT_TRUE(disk_.SyncDirectory(kDirectory).ok());
-    transport_.SetReceiver([this](StoreId from, std::string message) {
+    transport_.SetReceiver(OneByOne([this](StoreId from, std::string message) {
       actor_.Post([this, from, message = std::move(message)] { Handle(from, message); });
-    });
+    }));
   }
 
   const std::set<uint64_t>& values() const { return values_; }
@@ -105,9 +105,9 @@ class LogWorld {
       world_.Start(node);
     }
     const NodeId client = world_.AddNode({}, [this](Machine& machine) {
-      machine.transport().SetReceiver([this](StoreId, const std::string& message) {
+      machine.transport().SetReceiver(OneByOne([this](StoreId, const std::string& message) {
         acknowledged_.insert(std::stoull(message));
-      });
+      }));
       SendNext(machine, machine.NewExecutor());
       return std::make_unique<Process>();
     });

@@ -118,7 +118,7 @@ class TransferWorld {
               [this, &machine](StoreId from) { return Accept(machine, from); });
         }
         machine.transport().SetReceiver(
-            [this](StoreId, const std::string& message) { messages.push_back(message); });
+            OneByOne([this](StoreId, const std::string& message) { messages.push_back(message); }));
         return std::make_unique<Process>();
       });
       world.Start(node);

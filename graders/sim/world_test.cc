@@ -156,7 +156,7 @@ TEST_F(WorldTest, ACrashDropsTasksTimersAndReceiver) {
     executor.Post([this, kept = token] { Note("task"); });
     executor.PostAfter(milliseconds(5), [this, kept = token] { Note("timer"); });
     machine.transport().SetReceiver(
-        [this, kept = token](StoreId, const std::string&) { Note("message"); });
+        OneByOne([this, kept = token](StoreId, const std::string&) { Note("message"); }));
   });
   const long count = token.use_count();
   world_.network().Send(node, node, "m");
@@ -174,8 +174,8 @@ TEST_F(WorldTest, ARestartedProcessIsANewOne) {
   const NodeId node = Add([&](Machine& machine) {
     executors.push_back(&machine.NewExecutor());
     executors.back()->PostAfter(milliseconds(5), Noting(Concat("of ", ++starts)));
-    machine.transport().SetReceiver(
-        [this, starts](StoreId, const std::string&) { Note(Concat("message to ", starts)); });
+    machine.transport().SetReceiver(OneByOne(
+        [this, starts](StoreId, const std::string&) { Note(Concat("message to ", starts)); }));
   });
   world_.RunFor(milliseconds(2));
   world_.Crash(node, World::CrashKind::kProcess);
@@ -277,7 +277,8 @@ TEST_F(WorldTest, APausedMachineRunsDueTasksLater) {
     for (const int delay : {10, 20, 30}) {
       executor.PostAfter(milliseconds(delay), Noting(Concat("timer ", delay)));
     }
-    machine.transport().SetReceiver([&](StoreId, const std::string& message) { Note(message); });
+    machine.transport().SetReceiver(
+        OneByOne([&](StoreId, const std::string& message) { Note(message); }));
   });
   world_.network().SetLinks({.capacity_messages = 2});
   world_.RunFor(milliseconds(15));
@@ -320,7 +321,8 @@ TEST_F(WorldTest, DiskOperationsDelayOnlyTheirActor) {
     });
     writer.PostAfter(milliseconds(2), Noting("next"));
     other.PostAfter(milliseconds(2), Noting("other"));
-    machine.transport().SetReceiver([&](StoreId, const std::string& message) { Note(message); });
+    machine.transport().SetReceiver(
+        OneByOne([&](StoreId, const std::string& message) { Note(message); }));
   });
   world_.RunFor(seconds(1));
   EXPECT_EQ(seen_, (Names{"creates@1", "other@2", "next@6", "written@7"}));
@@ -330,7 +332,8 @@ TEST_F(WorldTest, TheChargeOfTheStartDelaysTheWholeMachine) {
   const NodeId node = world_.AddNode({}, [&](Machine& machine) {
     Executor& executor = machine.NewExecutor();
     executor.Post(Noting("task"));
-    machine.transport().SetReceiver([&](StoreId, const std::string& message) { Note(message); });
+    machine.transport().SetReceiver(
+        OneByOne([&](StoreId, const std::string& message) { Note(message); }));
     EXPECT_TRUE(machine.disk().Create("f").ok());
     return std::make_unique<Process>();
   });
@@ -345,7 +348,8 @@ TEST_F(WorldTest, TheChargeOfTheStartDelaysTheWholeMachine) {
 TEST_F(WorldTest, ChargesDoNotDelayTheNextProcess) {
   const NodeId node = world_.AddNode({}, [&](Machine& machine) {
     EXPECT_TRUE(machine.disk().Create("f").ok());
-    machine.transport().SetReceiver([&](StoreId, const std::string& message) { Note(message); });
+    machine.transport().SetReceiver(
+        OneByOne([&](StoreId, const std::string& message) { Note(message); }));
     return std::make_unique<Process>();
   });
   world_.machine(node).disk().SetFaults({.operation_delay = milliseconds(5)});
@@ -361,10 +365,10 @@ TEST_F(WorldTest, ChargesDoNotDelayTheNextProcess) {
 TEST_F(WorldTest, TheChargeOfTheReceiverDelaysTheNextMessage) {
   Add([&](Machine& machine) {
     machine.disk().SetFaults({.operation_delay = milliseconds(5)});
-    machine.transport().SetReceiver([&](StoreId, const std::string& message) {
+    machine.transport().SetReceiver(OneByOne([&](StoreId, const std::string& message) {
       Note(message);
       EXPECT_TRUE(machine.disk().Create("f").ok());
-    });
+    }));
   });
   world_.network().Send(1, 1, "a");
   world_.network().Send(1, 1, "b");
@@ -431,9 +435,9 @@ TEST_F(WorldTest, TheTraceShowsTheFaultsOfANode) {
 class Gossip final : public Process {
  public:
   explicit Gossip(Machine& machine) : machine_(machine), executor_(machine.NewExecutor()) {
-    machine.transport().SetReceiver([this](StoreId, std::string message) {
+    machine.transport().SetReceiver(OneByOne([this](StoreId, std::string message) {
       executor_.Post([this, message = std::move(message)] { Hear(message); });
-    });
+    }));
     Tick();
   }
 

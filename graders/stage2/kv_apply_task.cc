@@ -138,7 +138,7 @@ class Session {
           {EntryAt(index), [&answers, index](absl::Status status) { answers[index] = status; }});
     }
     const size_t first = applied_ + 1;
-    if (first <= last) bench_.applier().Apply(std::move(apply));
+    if (first <= last) bench_.Apply(std::move(apply));
     bench_.Work();
     for (size_t index = first; index <= last; ++index) {
       if (Result found = CheckAnswer(index, answers[index])) return found;

@@ -135,7 +135,7 @@ class Session {
     for (raft::Index index = applied_ + 1; index <= log_.size(); ++index) {
       apply.entries.push_back({EntryAt(index), nullptr});
     }
-    bench_.applier().Apply(std::move(apply));
+    bench_.Apply(std::move(apply));
     bench_.Work();
     applied_ = log_.size();
     const raft::Index wanted = TruncatedAfter(applied_);

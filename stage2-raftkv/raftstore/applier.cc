@@ -42,7 +42,7 @@ Applier::Applier(lsm::DB& kv, const AdminHandlers& handlers, Executor& executor,
 Applier::~Applier() { Close(); }
 
 void Applier::Add(AppliedRegion region) { inbox_->Post(std::move(region)); }
-void Applier::Apply(ApplyEntries entries) { inbox_->Post(std::move(entries)); }
+void Applier::Apply(std::vector<ApplyEntries> regions) { inbox_->Post(std::move(regions)); }
 void Applier::Apply(ApplySnapshot snapshot) { inbox_->Post(std::move(snapshot)); }
 void Applier::Apply(RestoreKeys restore) { inbox_->Post(std::move(restore)); }
 void Applier::Apply(ClearKeys clear) { inbox_->Post(std::move(clear)); }
@@ -53,8 +53,8 @@ void Applier::Close() { inbox_->Close(); }
 void Applier::Handle(std::vector<Message> messages) {
   Round round;
   for (Message& message : messages) {
-    if (auto* entries = std::get_if<ApplyEntries>(&message)) {
-      ApplyAll(*entries, round);
+    if (auto* regions = std::get_if<std::vector<ApplyEntries>>(&message)) {
+      for (ApplyEntries& entries : *regions) ApplyAll(entries, round);
       continue;
     }
     Finish(round);  // write the pending entries before handling other messages

@@ -103,7 +103,8 @@ class Applier {
 
   // Adds a region in its current state. The other methods accept only regions that were added.
   void Add(AppliedRegion region);
-  void Apply(ApplyEntries entries);
+  // Applies the entries of all these regions in the same batch.
+  void Apply(std::vector<ApplyEntries> regions);
   void Apply(ApplySnapshot snapshot);
   void Apply(RestoreKeys restore);
   void Apply(ClearKeys clear);
@@ -116,8 +117,8 @@ class Applier {
   void Close();
 
  private:
-  using Message = std::variant<AppliedRegion, ApplyEntries, ApplySnapshot, CaptureRegion, EndRegion,
-                               RestoreKeys, ClearKeys>;
+  using Message = std::variant<AppliedRegion, std::vector<ApplyEntries>, ApplySnapshot,
+                               CaptureRegion, EndRegion, RestoreKeys, ClearKeys>;
   // A Round collects one batch, and the answers to send after it is written.
   struct Round;
 

@@ -114,6 +114,11 @@ class ApplierTest : public StartedStoreTest {
     Open();
   }
 
+  void PostEntries(ApplyEntries entries) {
+    std::vector<ApplyEntries> regions;
+    regions.push_back(std::move(entries));
+    applier_->Apply(std::move(regions));
+  }
   // Posts the next entries of the region, one for each command.
   void Post(const std::vector<Command>& commands, RegionId region = 1) {
     ApplyEntries apply{.region = region};
@@ -126,7 +131,7 @@ class ApplierTest : public StartedStoreTest {
              last_error_ = status;
            }});
     }
-    applier_->Apply(std::move(apply));
+    PostEntries(std::move(apply));
   }
   void Apply(const std::vector<Command>& commands, RegionId region = 1) {
     Post(commands, region);
@@ -170,7 +175,7 @@ TEST_F(ApplierTest, AnAnsweredWriteIsVisible) {
          EXPECT_EQ(StoredState().applied_index(), 6u);
          EXPECT_TRUE(applied_.empty());
        }});
-  applier_->Apply(std::move(apply));
+  PostEntries(std::move(apply));
   EXPECT_FALSE(answered);
   executor_.RunUntilIdle();
   EXPECT_TRUE(answered);
@@ -227,7 +232,7 @@ TEST_F(ApplierTest, AnUnknownAdminCommandIsRefused) {
 TEST_F(ApplierTest, ANoOpOnlyAdvancesTheAppliedIndex) {
   ApplyEntries apply{.region = 1};
   apply.entries.push_back({.entry = {.term = kTerm, .index = 6}, .done = nullptr});
-  applier_->Apply(std::move(apply));
+  PostEntries(std::move(apply));
   executor_.RunUntilIdle();
   EXPECT_EQ(StoredState().applied_index(), 6u);
   ASSERT_EQ(applied_.size(), 1u);
@@ -240,7 +245,7 @@ TEST_F(ApplierTest, AnEntryThatIsNoCommandStopsItWithAnError) {
       {.entry = {.term = kTerm, .index = 6, .data = Puts({"c"}).SerializeAsString()},
        .done = nullptr});
   apply.entries.push_back({.entry = {.term = kTerm, .index = 7, .data = "\xff"}, .done = nullptr});
-  applier_->Apply(std::move(apply));
+  PostEntries(std::move(apply));
   executor_.RunUntilIdle();
   EXPECT_EQ(failed_.code(), absl::StatusCode::kDataLoss);
   EXPECT_TRUE(Says(failed_, "entry 7 of term 6 of region 1 cannot be applied")) << failed_;

@@ -220,7 +220,8 @@ bool Peer::HasWork() const {
   return false;
 }
 
-bool Peer::BeginWrite(lsm::WriteBatch& batch, bool* must_sync) {
+bool Peer::BeginWrite(lsm::WriteBatch& batch, bool* must_sync,
+                      std::vector<ApplyEntries>& committed) {
   if (!proposing_.empty()) {
     const bool moves_boundaries = MovesBoundaries(proposing_, services_.handlers);
     ProposeAll();
@@ -246,7 +247,7 @@ bool Peer::BeginWrite(lsm::WriteBatch& batch, bool* must_sync) {
   if (rejoin_ && rejoin_->Save(ready_, batch)) rejoin_.reset();
   *must_sync = *must_sync || ready_.must_sync;
   SendBeforeSync();
-  HandOverCommitted();
+  HandOverCommitted(committed);
   return true;
 }
 
@@ -264,9 +265,10 @@ void Peer::EndWrite() {
   stage_ = Stage::kNone;
 }
 
-void Peer::HandOverCommitted() {
+void Peer::HandOverCommitted(std::vector<ApplyEntries>& committed) {
   if (ready_.committed.empty()) return;
   ApplyEntries apply{.region = region_.id()};
+  apply.entries.reserve(ready_.committed.size());
   uint64_t bytes = 0;
   for (raft::Entry& entry : ready_.committed) {
     bytes += raft::SizeOf(entry);
@@ -279,7 +281,7 @@ void Peer::HandOverCommitted() {
   }
   apply_backlog_bytes_ += bytes;
   backlog_[ready_.committed.back().index] = bytes;
-  services_.applier.Apply(std::move(apply));
+  committed.push_back(std::move(apply));
 }
 
 void Peer::Install() {

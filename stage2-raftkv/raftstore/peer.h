@@ -4,8 +4,9 @@
 // The store's actor drives the peer in turns. In each turn, the actor first passes all waiting
 // messages to the peer (Step(), Accept(), …). Then
 //   1. BeginWrite() takes a Ready. It adds everything that must be stored to the store's batch,
-//      gives committed entries to the applier, and sends messages that need not wait for the disk;
-//   2. the store writes the batch of all its peers, with one sync;
+//      hands out committed entries, and sends messages that need not wait for the disk;
+//   2. the store gives the committed entries of all its peers to the applier, and writes the batch
+//      with one sync;
 //   3. EndWrite() sends the other messages.
 //
 // Thread-safety: none.
@@ -104,10 +105,10 @@ class Peer {
 
   // ---- what goes out ----
 
-  // Adds to `batch` what this peer must store, and sets `must_sync` if it must be synced. Takes the
-  // next Ready, if there is one and the last one is finished. Returns whether EndWrite() must
-  // follow.
-  bool BeginWrite(lsm::WriteBatch& batch, bool* must_sync);
+  // Takes the next Ready, if there is one and the last one is finished. Adds to `batch` what this
+  // peer must store, and sets `must_sync` if it must be synced. Adds to `committed` what the
+  // applier must get before the next call to this peer. Returns whether EndWrite() must follow.
+  bool BeginWrite(lsm::WriteBatch& batch, bool* must_sync, std::vector<ApplyEntries>& committed);
   // Finishes the Ready. REQUIRES: everything that BeginWrite() has added is written, and synced if
   // necessary.
   void EndWrite();
@@ -166,7 +167,7 @@ class Peer {
   // Sends the other messages in ready_. REQUIRES: the Ready is on disk.
   void SendAfterSync();
   void Send(const raft::Message& message);
-  void HandOverCommitted();
+  void HandOverCommitted(std::vector<ApplyEntries>& committed);
   // Returns the address of a member, or of a peer that has sent a message.
   const metapb::Peer* FindReceiver(raft::PeerId id) const;
   // Makes the applier replace all data of the region with the snapshot in the Ready.

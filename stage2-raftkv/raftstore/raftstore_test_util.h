@@ -164,7 +164,7 @@ class Wire final : public Transport {
     if (is_for_region) ++region_messages;
     if (on_send) on_send(message);
     if (is_for_region && wire->second->is_deaf) return absl::OkStatus();
-    wire->second->receiver_(id_, std::move(bytes));
+    wire->second->receiver_(id_, {std::move(bytes)});
     return absl::OkStatus();
   }
   void Transfer(StoreId to, std::unique_ptr<ChunkSource> source, TransferDone done) override {

@@ -69,6 +69,15 @@ absl::StatusOr<std::unique_ptr<Incoming>> Decode(const raft_serverpb::RaftMessag
   return incoming;
 }
 
+absl::StatusOr<std::unique_ptr<Incoming>> Parse(const std::string& bytes, StoreId sender,
+                                                StoreId store) {
+  // An arena saves the allocation of each part of the message.
+  google::protobuf::Arena arena;
+  auto& message = *google::protobuf::Arena::CreateMessage<raft_serverpb::RaftMessage>(&arena);
+  if (!message.ParseFromString(bytes)) return InvalidArgument("it is not a RaftMessage");
+  return Decode(message, sender, store);
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(const StoreOptions& options,
@@ -128,19 +137,20 @@ void Store::Start() {
                             &clock = environment_.clock](const absl::Status& why) {
     limit->Warning(clock.Now(), "refused a message", {{"error", why}});
   };
-  environment_.transport.SetReceiver(
-      [inbox = inbox_, store = id(), log_refused](StoreId sender, const std::string& bytes) {
-        if (bytes.empty()) return;  // It is only a greeting (GrpcTransport::Greet()).
-        // An arena saves the allocation of each part of the message.
-        google::protobuf::Arena arena;
-        auto& message = *google::protobuf::Arena::CreateMessage<raft_serverpb::RaftMessage>(&arena);
-        if (!message.ParseFromString(bytes)) {
-          return log_refused(InvalidArgument("it is not a RaftMessage"));
-        }
-        auto incoming = Decode(message, sender, store);
-        if (!incoming.ok()) return log_refused(incoming.status());
-        inbox->Post(*std::move(incoming));
-      });
+  environment_.transport.SetReceiver([inbox = inbox_, store = id(), log_refused](
+                                         StoreId sender, const std::vector<std::string>& batch) {
+    std::vector<Message> messages;
+    messages.reserve(batch.size());
+    for (const std::string& bytes : batch) {
+      if (bytes.empty()) continue;  // It is only a greeting (GrpcTransport::Greet()).
+      if (auto incoming = Parse(bytes, sender, store); incoming.ok()) {
+        messages.emplace_back(*std::move(incoming));
+      } else {
+        log_refused(incoming.status());
+      }
+    }
+    inbox->PostAll(std::move(messages));  // Keep the batch together (store.h).
+  });
   environment_.transport.SetAcceptor(
       [inbox = inbox_, disk_space = disk_space_, store = id(), &snapshots = environment_.snapshots,
        log_refused](StoreId sender) -> absl::StatusOr<std::unique_ptr<ChunkSink>> {
@@ -279,10 +289,12 @@ Peer* Store::Touch(RegionId region, Touched& touched) {
 std::vector<Peer*> Store::WriteReadies(const std::vector<Peer*>& peers) {
   lsm::WriteBatch batch;
   bool must_sync = false;
+  std::vector<ApplyEntries> committed;
   std::vector<Peer*> writing;
   for (Peer* peer : peers) {
-    if (peer->BeginWrite(batch, &must_sync)) writing.push_back(peer);
+    if (peer->BeginWrite(batch, &must_sync, committed)) writing.push_back(peer);
   }
+  if (!committed.empty()) applier_.Apply(std::move(committed));
   environment_.transport.Flush();  // These messages need not wait for the sync.
   if (!batch.empty()) {
     const absl::Status status = environment_.engines.raft.Write({.sync = must_sync}, batch);

@@ -12,7 +12,10 @@
 //                                         v
 //                                      applier -----------------> kv engine, answers to clients
 //
-// Commands and their answers pass through a CommandBatcher, which makes the turns larger.
+// Commands and their answers pass through a CommandBatcher, which makes the turns larger. The
+// commands of one turn then stay together: the receiving store and the applier get those of all
+// regions at once. Otherwise, they would begin with the first regions, and need a second turn for
+// the others. Clients would get their answers in smaller batches and out of order, which is slower.
 //
 // After an error of an engine, the store stops. It ignores all messages, and refuses requests with
 // "server is busy" and the reason, until it is opened again. After kResourceExhausted (a full

@@ -55,7 +55,10 @@ class Members final : public Transport {
 
   // Delivers messages of the store `from` to store 1.
   void Deliver(StoreId from, const raft_serverpb::RaftMessage& message) {
-    receiver_(from, message.SerializeAsString());
+    DeliverBatch(from, {message.SerializeAsString()});
+  }
+  void DeliverBatch(StoreId from, std::vector<std::string> messages) {
+    receiver_(from, std::move(messages));
   }
   absl::StatusOr<std::unique_ptr<ChunkSink>> Accept(StoreId from) { return acceptor_(from); }
   absl::Status DeliverSnapshot(StoreId from,

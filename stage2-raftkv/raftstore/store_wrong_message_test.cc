@@ -84,6 +84,16 @@ TEST_F(WrongMessage, ATermThatNobodyHasCountedToLeavesTheGroupWithALeader) {
   }
 }
 
+TEST_F(WrongMessage, TheOtherMessagesOfItsBatchAreAccepted) {
+  const raft::Term next = NextTerm();
+  const std::string forged = From(3, next + 1, raft::Heartbeat{}).SerializeAsString();
+  const std::string correct = From(2, next, raft::Heartbeat{}).SerializeAsString();
+  network_.DeliverBatch(2, {"\xff", "", forged, correct, "\xff"});
+  actor_.RunFor(std::chrono::milliseconds(10));
+  EXPECT_EQ(core().term(), next);
+  ExpectThatItServes();
+}
+
 TEST_F(WrongMessage, AnEntryThatIsNoCommandIsNotAccepted) {
   const raft::Index last = core().log().last_index();
   network_.Deliver(2, From(2, NextTerm(), Append("\xff")));
