@@ -9,6 +9,15 @@
 #include "common/base/check.h"
 
 namespace tinykv::lsm {
+namespace {
+
+// Returns the part of a user key that it shares with the other keys of its run.
+std::string_view RunOf(std::string_view user_key) {
+  constexpr size_t kChangingBytes = 2;
+  return user_key.substr(0, user_key.size() - std::min(user_key.size(), kChangingBytes));
+}
+
+}  // namespace
 
 // Node is stored in a single allocation, so that each step of a search accesses one place in
 // memory. The struct is followed by `height` links, the internal key and the value.
@@ -48,7 +57,7 @@ struct SkipList::Search {
 
   void Start(Node* head, int max_height) {
     // On levels that do not contain any nodes yet, the head precedes the new node.
-    std::fill(previous, previous + kMaxHeight, head);
+    previous.fill(head);
     node = head;
     level = max_height - 1;
     after = nullptr;
@@ -83,7 +92,7 @@ struct SkipList::Search {
   int level = 0;
   Node* next = nullptr;
   Node* after = nullptr;  // known to be at or after the target, so it need not be compared again
-  Node* previous[kMaxHeight];
+  Place previous;
 };
 
 SkipList::SkipList(Arena& arena) : arena_(arena), head_(NewNode(kMaxHeight, {}, {})) {}
@@ -113,7 +122,7 @@ void SkipList::Insert(std::span<const Entry> entries) {
   const size_t share = (entries.size() + kSearchesMax - 1) / kSearchesMax;
   for (size_t first = 0; first < entries.size(); first += share) {
     searches.emplace_back(entries.subspan(first, std::min(share, entries.size() - first)));
-    Continue(searches.back());
+    if (!Continue(searches.back())) searches.pop_back();
   }
   for (size_t running = searches.size(); running > 0;) {
     for (Search& search : searches) {
@@ -129,17 +138,35 @@ bool SkipList::Continue(Search& search) {
     const Entry& entry = search.rest.front();
     search.rest = search.rest.subspan(1);
     search.target = NewNode(RandomHeight(), entry.key, entry.value);
-    if (last == nullptr || !last->IsDirectlyBefore(search.target->key())) {
+    const bool follows_last = last != nullptr && last->IsDirectlyBefore(search.target->key());
+    if (!follows_last && !FindRun(search)) {
       search.Start(head_, max_height_.load(std::memory_order_relaxed));
       return true;
     }
     Link(search.target, search.previous);
+    NoteRun(search);
   }
   search.target = nullptr;
   return false;
 }
 
-void SkipList::Link(Node* node, Node** previous) {
+bool SkipList::FindRun(Search& search) const {
+  if (run_ends_.empty()) return false;
+  const std::string_view key = search.target->key();
+  const auto end = run_ends_.find(RunOf(UserKeyOf(key)));
+  if (end == run_ends_.end() || !end->second[0]->IsDirectlyBefore(key)) return false;
+  search.previous = end->second;
+  return true;
+}
+
+void SkipList::NoteRun(const Search& search) {
+  const std::string_view run = RunOf(UserKeyOf(search.target->key()));
+  if (!search.rest.empty() && RunOf(search.rest.front().key.user_key) == run) return;
+  if (run_ends_.size() == kRunsMax) run_ends_.clear();
+  run_ends_[run] = search.previous;
+}
+
+void SkipList::Link(Node* node, Place& previous) {
   const int height = static_cast<int>(node->height);
   if (height > max_height_.load(std::memory_order_relaxed)) {
     max_height_.store(height, std::memory_order_relaxed);
@@ -148,7 +175,7 @@ void SkipList::Link(Node* node, Node** previous) {
     // Relaxed loads are sufficient, because no other thread writes links. A relaxed store into
     // `node` is sufficient, because readers reach this link only through the release store below.
     Node* next = previous[level]->links()[level].load(std::memory_order_relaxed);
-    // Other searches may have inserted nodes here since this one has passed.
+    // Other nodes may have been inserted here since `previous` was found.
     while (next != nullptr && CompareInternalKeys(next->key(), node->key()) < 0) {
       previous[level] = next;
       next = next->links()[level].load(std::memory_order_relaxed);

@@ -13,10 +13,12 @@
 // Thread-safety: one writer at a time, and any number of concurrent readers.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <span>
 #include <string_view>
 
+#include "absl/container/flat_hash_map.h"
 #include "common/base/random.h"
 #include "common/base/sync_point.h"
 #include "lsm/format/internal_key.h"
@@ -41,7 +43,8 @@ class SkipList {
   };
   // Inserts copies of the entries, in any order. This is faster than inserting single entries:
   // several searches wait for memory at the same time, and an entry needs no search if it belongs
-  // directly after the previous one. REQUIRES: the keys are unique and not in the list yet.
+  // directly after the previous one, or continues such a run of an earlier call (see run_ends_).
+  // REQUIRES: the keys are unique and not in the list yet.
   void Insert(std::span<const Entry> entries);
   void Insert(const ParsedInternalKey& key, std::string_view value) {
     const Entry entry{key, value};
@@ -80,17 +83,25 @@ class SkipList {
  private:
   static constexpr int kMaxHeight = 12;      // 4^12 entries are more than a memtable usually has
   static constexpr size_t kSearchesMax = 8;  // that run at the same time
+  static constexpr size_t kRunsMax = 1024;   // whose ends are remembered
 
   struct Search;
+  // A Place has, for each level, a node that comes before a certain key.
+  using Place = std::array<Node*, kMaxHeight>;
 
   Node* NewNode(int height, const ParsedInternalKey& key, std::string_view value);
   int RandomHeight();
-  // Links the next entries of `search` while each belongs directly after the last one. Then starts
-  // the search for the following entry. Returns false if no entry is left.
+  // Links the next entries of `search` while they need no search. Then starts the search for the
+  // following entry. Returns false if no entry is left.
   bool Continue(Search& search);
+  // Returns whether the target of `search` belongs directly after the end of a run. If so, moves
+  // `search` to this place.
+  bool FindRun(Search& search) const;
+  // Remembers the target of `search` if it is the last one of its run. REQUIRES: it is linked.
+  void NoteRun(const Search& search);
   // Links `node`. `previous` has an earlier node for each level. On the levels of `node`, this
   // function replaces it by `node`.
-  void Link(Node* node, Node** previous);
+  void Link(Node* node, Place& previous);
   // Returns the first node at or after `internal_key`, or null.
   const Node* FirstAtOrAfter(std::string_view internal_key) const;
   // Returns the last node before `internal_key`, or the head.
@@ -100,6 +111,10 @@ class SkipList {
   Node* const head_;            // precedes all entries and has no key
   Atomic<int> max_height_ = 1;  // of all entries; a stale value only slows reads down
   Random random_{0x5ee0};       // fixed seed, so that equal writes create equal lists
+  // A run is a sequence of neighbouring keys that differ only in their last bytes, such as a Raft
+  // log. This map finds the end of a run by the other bytes, which are in the arena. So a store can
+  // append to many logs without a search for each.
+  absl::flat_hash_map<std::string_view, Place> run_ends_;
 };
 
 }  // namespace tinykv::lsm

@@ -165,6 +165,37 @@ TEST(SkipList, InsertsSortedRunsBetweenOldEntries) {
   ExpectSameEntries(list, model);
 }
 
+// Appends to many logs in turn, as a store with many regions does.
+void ExpectThatLogsGrow(uint64_t logs) {
+  Arena arena;
+  SkipList list(arena);
+  Model model;
+  Random random(logs);
+  SequenceNumber sequence = 0;
+  std::vector<uint64_t> next(logs);
+  for (int i = 0; i < 500; ++i) {
+    std::vector<std::string> user_keys;
+    for (uint64_t appends = random.Uniform(10); appends > 0; --appends) {
+      const uint64_t log = random.Uniform(logs);
+      // Sometimes, the end of a log is replaced, or the log has a gap.
+      if (random.OneIn(4)) next[log] = random.Uniform(next[log] + 5);
+      for (uint64_t entries = random.Between(1, 6); entries > 0; --entries) {
+        user_keys.push_back(Concat(log, "-", 10'000 + next[log]++));
+      }
+    }
+    std::vector<SkipList::Entry> group;
+    for (const std::string& user_key : user_keys) {
+      group.push_back({{user_key, ++sequence, ValueType::kPut}, user_key});
+      model[EncodeInternalKey(group.back().key)] = user_key;
+    }
+    list.Insert(group);
+  }
+  ExpectSameEntries(list, model);
+}
+
+TEST(SkipList, ContinuesTheRunsOfEarlierCalls) { ExpectThatLogsGrow(20); }
+TEST(SkipList, HasMoreRunsThanItRemembers) { ExpectThatLogsGrow(3000); }
+
 TEST(SkipList, ReadersSeeAllThatWasPublishedWhileAWriterInserts) {
   Arena arena;
   SkipList list(arena);
