@@ -140,7 +140,6 @@ void Store::Start() {
   environment_.transport.SetReceiver([inbox = inbox_, store = id(), log_refused](
                                          StoreId sender, const std::vector<std::string>& batch) {
     std::vector<Message> messages;
-    messages.reserve(batch.size());
     for (const std::string& bytes : batch) {
       if (bytes.empty()) continue;  // It is only a greeting (GrpcTransport::Greet()).
       if (auto incoming = Parse(bytes, sender, store); incoming.ok()) {
