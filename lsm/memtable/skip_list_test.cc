@@ -84,23 +84,29 @@ TEST(SkipList, AgreesWithAMap) {
   EXPECT_FALSE(cursor.Valid());
 }
 
-// The test with concurrent readers inserts entries 0 to kEntries - 1. Their keys are neither in
-// ascending nor in descending order. The value of an entry can be computed from its key.
+// The tests with concurrent readers insert entries 0 to kEntries - 1. The value of an entry is its
+// key, and a function computes the key from the number.
 constexpr uint64_t kEntries = 20'000;
-std::string ConcurrentKey(uint64_t i) { return Concat("key", (i * 7919) % kEntries + 100'000); }
+using KeyOf = std::string (*)(uint64_t i);
+
+// These keys are neither in ascending nor in descending order.
+std::string ScatteredKey(uint64_t i) { return Concat("key", (i * 7919) % kEntries + 100'000); }
+// Ten logs get four entries in turn.
+std::string LogKey(uint64_t i) { return Concat(i / 4 % 10, "-", i / 40 * 4 + i % 4 + 100'000); }
 
 // Checks what a reader may rely on during writes: it finds every entry that was published before
 // its search started, and the entries that it iterates over are sorted and complete.
-void ReadWhileWriting(const SkipList& list, const std::atomic<uint64_t>& published, uint64_t seed) {
+void ReadWhileWriting(const SkipList& list, KeyOf key_of, const std::atomic<uint64_t>& published,
+                      uint64_t seed) {
   Random random(seed);
   while (true) {
     const uint64_t count = published.load(std::memory_order_acquire);
     SkipList::Cursor cursor(list);
     if (count > 0) {
       const uint64_t i = random.Uniform(count);
-      cursor.Seek(EncodeInternalKey({ConcurrentKey(i), i + 1}));
+      cursor.Seek(EncodeInternalKey({key_of(i), i + 1}));
       ASSERT_TRUE(cursor.Valid());
-      ASSERT_EQ(cursor.value(), ConcurrentKey(i));
+      ASSERT_EQ(cursor.value(), key_of(i));
     }
     std::string last;
     for (int steps = 0; cursor.Valid() && steps < 20; ++steps, cursor.Next()) {
@@ -196,19 +202,34 @@ void ExpectThatLogsGrow(uint64_t logs) {
 TEST(SkipList, ContinuesTheRunsOfEarlierCalls) { ExpectThatLogsGrow(20); }
 TEST(SkipList, HasMoreRunsThanItRemembers) { ExpectThatLogsGrow(3000); }
 
-TEST(SkipList, ReadersSeeAllThatWasPublishedWhileAWriterInserts) {
+// Inserts groups of `group_size` entries while three threads read.
+void WriteWhileReading(KeyOf key_of, uint64_t group_size) {
   Arena arena;
   SkipList list(arena);
   std::atomic<uint64_t> published = 0;
   std::vector<std::thread> readers;
   for (uint64_t seed = 0; seed < 3; ++seed) {
-    readers.emplace_back([&, seed] { ReadWhileWriting(list, published, seed); });
+    readers.emplace_back([&, seed] { ReadWhileWriting(list, key_of, published, seed); });
   }
-  for (uint64_t i = 0; i < kEntries; ++i) {
-    list.Insert({ConcurrentKey(i), i + 1, ValueType::kPut}, ConcurrentKey(i));
-    published.store(i + 1, std::memory_order_release);
+  for (uint64_t first = 0; first < kEntries; first += group_size) {
+    std::vector<std::string> keys(group_size);
+    std::vector<SkipList::Entry> group;
+    for (uint64_t i = 0; i < group_size; ++i) {
+      keys[i] = key_of(first + i);
+      group.push_back({{keys[i], first + i + 1, ValueType::kPut}, keys[i]});
+    }
+    list.Insert(group);
+    published.store(first + group_size, std::memory_order_release);
   }
   for (std::thread& reader : readers) reader.join();
+}
+
+TEST(SkipList, ReadersSeeAllThatWasPublishedWhileAWriterInserts) {
+  WriteWhileReading(ScatteredKey, 1);
+}
+
+TEST(SkipList, ReadersSeeAllThatWasPublishedWhileAWriterContinuesRuns) {
+  WriteWhileReading(LogKey, 40);
 }
 
 }  // namespace
