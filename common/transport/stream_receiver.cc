@@ -1,7 +1,6 @@
 #include "common/transport/stream_receiver.h"
 
 #include <atomic>
-#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -59,6 +58,7 @@ class StreamReceiver::RaftStream final : public grpc::ServerReadReactor<grpc::By
       Finish(grpc::Status::OK);
       return;
     }
+    std::vector<std::string> messages;
     if (in_batches_) {
       raft_serverpb::RaftBatch batch;
       const grpc::Status status = Batches::Deserialize(&buffer_, &batch);
@@ -66,11 +66,12 @@ class StreamReceiver::RaftStream final : public grpc::ServerReadReactor<grpc::By
         Finish(status);
         return;
       }
-      auto& messages = *batch.mutable_messages();
-      Deliver({std::make_move_iterator(messages.begin()), std::make_move_iterator(messages.end())});
+      messages.reserve(batch.messages_size());
+      for (std::string& message : *batch.mutable_messages()) messages.push_back(std::move(message));
     } else {
-      Deliver({ToString(buffer_)});
+      messages.push_back(ToString(buffer_));
     }
+    Deliver(std::move(messages));
     buffer_.Clear();
     StartRead(&buffer_);
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "common/base/check.h"
 #include "common/base/status.h"
@@ -52,7 +53,9 @@ void Machine::Port::Deliver(NodeId from, std::string message) {
   if (IsTransferFrame(message)) {
     transfers_.Deliver(from, message);
   } else {
-    receiver_(from, {std::move(message)});
+    std::vector<std::string> batch;
+    batch.push_back(std::move(message));
+    receiver_(from, std::move(batch));
   }
 }
 
