@@ -11,7 +11,8 @@
 namespace tinykv::bench {
 
 struct RegionBenchOptions {
-  uint32_t rounds = 5;  // of puts to many regions and to one
+  // Rounds of puts to many regions and to one. With few, a flush of an engine decides the result.
+  uint32_t rounds = 30;
   uint32_t seconds_per_workload = 3;
   uint32_t changes = 10;          // splits, and as many transfers of the leader
   uint32_t moves = 4;             // of a region to another store
