@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <utility>
 
@@ -189,6 +190,33 @@ bool IsDirectory(const std::string& path) {
   return ::stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode);
 }
 
+// Returns whether `file` is the only way to its data: the file has no name any more, and no other
+// descriptor in any process.
+bool IsLastReference(const Descriptor& file) {
+  struct stat info;
+  if (::fstat(file.fd(), &info) != 0 || info.st_nlink > 0) return false;
+  // The kernel grants this lease only if the file is not open elsewhere. It reports a later open()
+  // with a signal, so choose one that is ignored by default.
+  return ::fcntl(file.fd(), F_SETSIG, SIGURG) == 0 && ::fcntl(file.fd(), F_SETLEASE, F_WRLCK) == 0;
+}
+
+// Removes a name like unlink(), but frees the space of a large file in small steps. Some file
+// systems tell the disk about freed space at once ("discard"), and all syncs must wait meanwhile.
+// For a whole log or table, this would block every write for tens of milliseconds.
+absl::Status RemoveInSteps(const std::string& path) {
+  constexpr off_t kStepBytes = 1 << 20;
+  struct stat info;
+  const bool is_large =
+      ::lstat(path.c_str(), &info) == 0 && S_ISREG(info.st_mode) && info.st_size > kStepBytes;
+  const Descriptor file(is_large ? ::open(path.c_str(), O_WRONLY | O_CLOEXEC) : -1);
+  if (::unlink(path.c_str()) != 0) return ErrnoStatus("remove", path, errno);
+  if (file.fd() < 0 || !IsLastReference(file)) return absl::OkStatus();
+  for (off_t size = info.st_size - kStepBytes; size > 0; size -= kStepBytes) {
+    if (::ftruncate(file.fd(), size) != 0) break;  // Closing the file frees the rest.
+  }
+  return absl::OkStatus();
+}
+
 class RealFileSystem final : public FileSystem {
  public:
   absl::StatusOr<std::unique_ptr<WritableFile>> Create(const std::string& path) override {
@@ -209,9 +237,7 @@ class RealFileSystem final : public FileSystem {
     return Check("link", to, ::link(from.c_str(), to.c_str()));
   }
 
-  absl::Status Remove(const std::string& path) override {
-    return Check("remove", path, ::unlink(path.c_str()));
-  }
+  absl::Status Remove(const std::string& path) override { return RemoveInSteps(path); }
 
   absl::Status Truncate(const std::string& path, uint64_t size) override {
     TKV_ASSIGN_OR_RETURN(const Descriptor file, OpenDescriptor(path, O_WRONLY));

@@ -115,6 +115,52 @@ TEST_F(PosixFileSystemTest, RemovesATreeButNotWhatItsLinksReferTo) {
   EXPECT_EQ(*ReadFile(fs_, Path("other/f")), "content");
 }
 
+class RemovalOfALargeFile : public PosixFileSystemTest {
+ protected:
+  static constexpr uint64_t kBytes = (3 << 20) + 7;
+
+  void SetUp() override {
+    ASSERT_TRUE((*fs_.Create(Path("large")))->Append(std::string(kBytes, 'x')).ok());
+  }
+
+  bool HasLeases() const {
+    const int fd = open(Path("large").c_str(), O_WRONLY);
+    const bool has_leases = fcntl(fd, F_SETLEASE, F_WRLCK) == 0;
+    close(fd);
+    return has_leases;
+  }
+};
+
+TEST_F(RemovalOfALargeFile, FreesItsSpaceInSteps) {
+  if (!HasLeases()) GTEST_SKIP() << "this file system cannot tell whether a file is open";
+  // This descriptor shows the size of the file, but does not count as a reader.
+  const int observer = open(Path("large").c_str(), O_PATH);
+  EXPECT_TRUE(fs_.Remove(Path("large")).ok());
+  struct stat info;
+  ASSERT_EQ(fstat(observer, &info), 0);
+  close(observer);
+  EXPECT_EQ(info.st_size, 7) << "only the last step is left to close()";
+  EXPECT_FALSE(fs_.Exists(Path("large")));
+}
+
+TEST_F(RemovalOfALargeFile, KeepsTheDataForAReader) {
+  const auto reader = *fs_.Open(Path("large"));
+  ASSERT_TRUE(fs_.Remove(Path("large")).ok());
+  EXPECT_EQ(*reader->Size(), kBytes);
+}
+
+TEST_F(RemovalOfALargeFile, KeepsTheDataOfItsOtherName) {
+  ASSERT_TRUE(fs_.Link(Path("large"), Path("other")).ok());
+  ASSERT_TRUE(fs_.Remove(Path("large")).ok());
+  EXPECT_EQ(*fs_.FileSize(Path("other")), kBytes);
+}
+
+TEST_F(RemovalOfALargeFile, DoesNotHappenThroughASymbolicLink) {
+  ASSERT_EQ(symlink("large", Path("link").c_str()), 0);
+  ASSERT_TRUE(fs_.Remove(Path("link")).ok());
+  EXPECT_EQ(*fs_.FileSize(Path("large")), kBytes);
+}
+
 TEST(Paths, JoinAndSplit) {
   EXPECT_EQ(JoinPath("a/b", "c"), "a/b/c");
   EXPECT_EQ(JoinPath("/", "c"), "/c");
