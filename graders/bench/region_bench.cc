@@ -23,9 +23,8 @@ constexpr uint32_t kRegions = 64;
 constexpr uint32_t kConnections = 4;
 constexpr uint32_t kMovedValueBytes = 16 << 10;
 constexpr uint32_t kMovedKeys = (96 << 20) / kMovedValueBytes;
-// While a region changes, this many puts are in flight, for at least kWindow.
+// While a region changes, this many puts are in flight.
 constexpr uint32_t kChangeInFlight = 16;
-constexpr Duration kWindow = std::chrono::seconds(1);
 
 // The keys for one region are as long as those for many, so both take the same time.
 const CallOptions kManyRegions = {.in_flight = 1024, .key_prefix = "many-"};
@@ -89,13 +88,15 @@ absl::Status MeasurePuts(const RegionCluster& cluster, const RegionBenchOptions&
 struct Change {
   const char* name;
   uint32_t rounds;
+  // New puts begin until the change is complete, and at least for this time. All of them count.
+  Duration window = std::chrono::seconds(1);
   std::function<std::string(uint32_t round)> key_prefix;     // of the puts
   std::function<absl::Status(uint32_t round)> prepare = {};  // not measured
   std::function<absl::Status(uint32_t round)> make = {};
 };
 
-// Runs puts while `change` runs, and at least for kWindow. Sets `seconds` to the time of `change`.
-absl::StatusOr<LoadResult> LoadDuring(const StartCall& start,
+// Runs puts while `change` runs, and at least for `window`. Sets `seconds` to the time of `change`.
+absl::StatusOr<LoadResult> LoadDuring(const StartCall& start, Duration window,
                                       const std::function<absl::Status()>& change,
                                       double* seconds) {
   std::atomic<bool> is_over = false;
@@ -107,7 +108,7 @@ absl::StatusOr<LoadResult> LoadDuring(const StartCall& start,
     is_over = true;
   });
   const LoadResult result = RunLoad({.in_flight = kChangeInFlight,
-                                     .duration = kWindow,
+                                     .duration = window,
                                      .goes_on = [&is_over] { return !is_over; }},
                                     SystemClock(), start);
   thread.join();
@@ -131,7 +132,7 @@ absl::Status MeasureChange(const Change& change, const RegionBenchOptions& optio
     if (change.prepare) TKV_RETURN_IF_ERROR(change.prepare(round));
     const StartCall start = ClientPutCalls(
         *connection, {.in_flight = kChangeInFlight, .key_prefix = change.key_prefix(round)});
-    const LoadOptions load = {.in_flight = kChangeInFlight, .duration = kWindow};
+    const LoadOptions load = {.in_flight = kChangeInFlight, .duration = change.window};
     RunLoad(load, SystemClock(), start);  // The client learns the regions.
     const LoadResult before = RunLoad(load, SystemClock(), start);
     AddResult(before, quiet);
@@ -139,7 +140,7 @@ absl::Status MeasureChange(const Change& change, const RegionBenchOptions& optio
     double seconds = 0;
     TKV_ASSIGN_OR_RETURN(const LoadResult during,
                          LoadDuring(
-                             start, [&] { return change.make(round); }, &seconds));
+                             start, change.window, [&] { return change.make(round); }, &seconds));
     AddResult(during, changing);
     slowest_ms.push_back(during.LatencyMs(1));
     taken_seconds.push_back(seconds);
@@ -169,8 +170,11 @@ absl::Status MeasureSplits(const RegionCluster& cluster, const RegionBenchOption
 absl::Status MeasureTransfers(const RegionCluster& cluster, const RegionBenchOptions& options,
                               std::vector<Row>& rows) {
   const std::string& key = kOneRegion.key_prefix;
+  // A transfer is over long before the end of this window. In a longer one, the slowest put is
+  // often one that has met a slow sync, long after the transfer.
   return MeasureChange({.name = "transfer",
                         .rounds = options.changes,
+                        .window = std::chrono::milliseconds(200),
                         .key_prefix = [&](uint32_t) { return key; },
                         .make = [&](uint32_t) -> absl::Status {
                           TKV_ASSIGN_OR_RETURN(const RegionLeader region, cluster.Find(key));
