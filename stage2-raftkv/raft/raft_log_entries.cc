@@ -85,15 +85,15 @@ void RaftLog::TruncateFrom(Index index) {
 }
 
 std::vector<Entry> RaftLog::Copy(Index first, Index last, size_t bytes_max) const {
-  std::vector<Entry> copy;
-  size_t bytes = 0;
-  for (Index index = first; index <= last; ++index) {
-    const Entry& entry = At(index);
-    bytes += SizeOf(entry);
-    if (!copy.empty() && bytes > bytes_max) break;
-    copy.push_back(entry);
+  if (first > last) return {};
+  size_t bytes = SizeOf(At(first));
+  Index end = first + 1;
+  for (; end <= last; ++end) {
+    bytes += SizeOf(At(end));
+    if (bytes > bytes_max) break;
   }
-  return copy;
+  const auto begin = entries_.begin() + static_cast<ptrdiff_t>(first - first_index());
+  return {begin, begin + static_cast<ptrdiff_t>(end - first)};
 }
 
 }  // namespace tinykv::raft

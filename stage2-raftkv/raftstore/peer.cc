@@ -341,13 +341,14 @@ absl::Status Peer::CheckHeader(const raft_cmdpb::RaftRequestHeader& header) cons
     return StaleCommand(Concat("the request knows term ", header.term(), ", the region is in term ",
                                core().term()));
   }
-  return CheckVersion(header, region_, services_.map.FindNext(region_));
+  if (CheckVersion(header, region_).ok()) return absl::OkStatus();
+  return EpochNotMatch(region_, services_.map.FindNext(region_));
 }
 
 absl::Status Peer::CheckCommand(const raft_cmdpb::RaftCmdRequest& request) const {
   TKV_RETURN_IF_ERROR(CheckHeader(request.header()));
-  TKV_RETURN_IF_ERROR(CheckEpoch(request, region_, services_.map.FindNext(region_)));
   if (!request.has_admin_request()) return CheckKeys(request, region_);
+  TKV_RETURN_IF_ERROR(CheckEpoch(request, region_, services_.map.FindNext(region_)));
   const raft_cmdpb::AdminRequest& admin = request.admin_request();
   TKV_ASSIGN_OR_RETURN(const AdminHandler* handler,
                        FindHandler(services_.handlers, admin.cmd_type()));

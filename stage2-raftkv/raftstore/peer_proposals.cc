@@ -14,6 +14,8 @@ void Peer::Propose(Command command) {
   // >>> SOLUTION 2B-propose: refuse what this peer may not do, and queue the rest
   const absl::Status status = CheckCommand(command.request);
   if (!status.ok()) return command.done(status);
+  // The log needs only `data`. Freeing the request is fastest now, while it is still in the cache.
+  if (!command.request.has_admin_request()) command.request = {};
   proposing_.push_back(std::move(command));
   // <<< SOLUTION
 }

@@ -206,7 +206,8 @@ void Store::Close() {
 
 void Store::Handle(std::vector<Message> messages) {
   Touched touched;
-  for (Message& message : messages) {
+  for (Message& waiting : messages) {
+    Message message = std::move(waiting);  // So it is freed while it is still in the cache.
     if (status().ok()) {
       HandleOne(message, touched);
     } else {
