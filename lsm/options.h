@@ -86,6 +86,11 @@ struct Options {
   int level_multiplier = 10;
   int levels = 7;
 
+  // Set this if most writes are not synced, but a rare sync must be fast. The log then goes to the
+  // disk in the background. Without syncs, this is a waste: most logs are removed before the kernel
+  // would write them.
+  bool write_back_log = false;
+
   // Only TableWriter uses this option. Set it to false for a table that will not be ingested here,
   // because it is sent to another machine and then removed. It may be lost in a crash.
   bool table_survives_crash = true;

@@ -40,8 +40,13 @@ class WritableFile {
   // the appended data. If the disk is full, no zeros are written.
   virtual void KeepZerosAhead([[maybe_unused]] uint64_t bytes) {}
 
-  // Says that the file need not survive a crash. From now on, Sync() does nothing, and the kernel
-  // writes the file when the disk has nothing better to do. So other files are synced faster.
+  // Normally, appended data begins to go to the disk soon, so that Sync() has little left to do.
+  // After this call, the kernel writes the file only when the disk has nothing better to do. This
+  // is faster for a file that is usually removed without a sync.
+  virtual void DelayWriteBack() {}
+
+  // Says that the file need not survive a crash. From now on, Sync() does nothing, and write-back
+  // is delayed. So other files are synced faster.
   virtual void MakeTemporary() = 0;
 
   // Makes all appended bytes durable, with the file size that is needed to read them (fdatasync).

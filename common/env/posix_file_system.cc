@@ -78,11 +78,17 @@ class PosixWritableFile final : public WritableFile {
 
   void KeepZerosAhead(uint64_t bytes) override { zeros_ahead_ = bytes; }
 
-  void MakeTemporary() override { is_temporary_ = true; }
+  void DelayWriteBack() override { delays_write_back_ = true; }
+
+  void MakeTemporary() override {
+    is_temporary_ = true;
+    DelayWriteBack();
+  }
 
   absl::Status Sync() override {
     if (is_temporary_) return absl::OkStatus();
     if (zeros_ahead_ > 0 && size_ >= zeros_end_) AddZeros();
+    write_back_end_ = size_;
     if (RetryInterrupted([&] { return ::fdatasync(descriptor_.fd()); }) == 0) {
       return absl::OkStatus();
     }
@@ -98,13 +104,9 @@ class PosixWritableFile final : public WritableFile {
  private:
   // Tells the kernel to begin writing to the disk once there is enough new data. Otherwise, Sync()
   // of a large file would write everything at once, and the syncs of all other files would wait.
-  //
-  // Excludes logs, for which KeepZerosAhead() was called. While the disk is busy, the kernel blocks
-  // the caller here, and with it all writers of the database. Besides, a log that is not synced is
-  // usually removed before the kernel writes it.
+  // While the disk is busy, the kernel blocks the caller here.
   void StartWriteBack() {
-    const bool is_log = zeros_ahead_ > 0;
-    if (is_temporary_ || is_log || size_ - write_back_end_ < kWriteBackBytes) return;
+    if (delays_write_back_ || size_ - write_back_end_ < kWriteBackBytes) return;
     ::sync_file_range(descriptor_.fd(), static_cast<off_t>(write_back_end_),
                       static_cast<off_t>(size_ - write_back_end_), SYNC_FILE_RANGE_WRITE);
     write_back_end_ = size_;
@@ -142,6 +144,7 @@ class PosixWritableFile final : public WritableFile {
   uint64_t write_back_end_ = 0;  // The kernel writes the bytes before this one already.
   uint64_t zeros_ahead_ = 0;
   uint64_t zeros_end_ = 0;
+  bool delays_write_back_ = false;
   bool is_temporary_ = false;
 };
 

@@ -65,7 +65,8 @@ absl::Status DBImpl::FlushOldestMemTable() {
                                                  .older = version.get()}));
   version = nullptr;  // releases the tables that compactions have replaced meanwhile
   TKV_RETURN_IF_ERROR(Install(flushed.edit, flushed.tables, memtable.get()));
-  const std::shared_ptr<const WriteAheadLog> log = TakeOldLog(memtable->log_number());
+  // Close the log first, because only the space of a closed file can be freed in small steps.
+  CloseOldLog(memtable->log_number());
   // The log is no longer needed after the edit has become durable. If removing it fails, the next
   // Open() removes it.
   context_->file_system()
@@ -74,14 +75,13 @@ absl::Status DBImpl::FlushOldestMemTable() {
   return absl::OkStatus();
 }
 
-std::shared_ptr<const WriteAheadLog> DBImpl::TakeOldLog(FileNumber number) {
+void DBImpl::CloseOldLog(FileNumber number) {
+  std::shared_ptr<const WriteAheadLog> log;  // It is closed after the mutex is released.
   MutexLock lock(mutex_);
-  std::shared_ptr<const WriteAheadLog> log;
   if (!old_logs_.empty() && old_logs_.front()->number == number) {
     log = std::move(old_logs_.front());
     old_logs_.erase(old_logs_.begin());
   }
-  return log;
 }
 
 void DBImpl::CompactionTask() {

@@ -149,8 +149,8 @@ class DBImpl final : public DB {
   void ScheduleWork() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void FlushTask();
   absl::Status FlushOldestMemTable();
-  // Removes log `number` from old_logs_, and returns it. Returns null if it is not there.
-  std::shared_ptr<const WriteAheadLog> TakeOldLog(FileNumber number) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Removes log `number` from old_logs_, if it is there. This closes it, unless a sync is running.
+  void CloseOldLog(FileNumber number) ABSL_LOCKS_EXCLUDED(mutex_);
   void CompactionTask();
   CompactionWork NextCompaction() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Returns the column family whose compaction is most urgent, or nullopt if none is due.

@@ -205,7 +205,7 @@ void DBImpl::WaitForProgress() {
 absl::Status DBImpl::SwitchMemTable() {
   mutex_.Unlock();
   auto next =
-      WriteAheadLog::Create(context_->file_system(), context_->directory, context_->NewFileNumber(),
+      WriteAheadLog::Create(context_->options, context_->directory, context_->NewFileNumber(),
                             {.last = last_sequence_.load(),
                              .durable = durable_sequence_,
                              .stamp = context_->options.log_stamp});

@@ -179,8 +179,8 @@ absl::Status SwitchToNewFiles(Context& context, ManifestState state, Recovered* 
   const LogMark mark = {.last = result->last_sequence,
                         .durable = result->last_sequence,
                         .stamp = context.options.log_stamp};
-  TKV_ASSIGN_OR_RETURN(result->log, WriteAheadLog::Create(context.file_system(), context.directory,
-                                                          log_number, mark));
+  TKV_ASSIGN_OR_RETURN(result->log,
+                       WriteAheadLog::Create(context.options, context.directory, log_number, mark));
   TKV_RETURN_IF_ERROR(result->log->writer.Sync());
   TKV_RETURN_IF_ERROR(context.file_system().SyncDirectory(context.directory));
   return result->log->AddTo(*result->manifest);

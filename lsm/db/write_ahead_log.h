@@ -16,6 +16,7 @@
 #include "common/env/file_system.h"
 #include "lsm/format/internal_key.h"
 #include "lsm/log/log_writer.h"
+#include "lsm/options.h"
 #include "lsm/version/file_names.h"
 #include "lsm/version/manifest.h"
 
@@ -54,12 +55,13 @@ struct WriteAheadLog {
 
   // Creates a log that contains only `mark`. Syncs nothing, so power loss may remove the log.
   // REQUIRES: `mark` has a stamp.
-  static absl::StatusOr<std::unique_ptr<WriteAheadLog>> Create(FileSystem& file_system,
+  static absl::StatusOr<std::unique_ptr<WriteAheadLog>> Create(const Options& options,
                                                                const std::string& directory,
                                                                FileNumber number,
                                                                const LogMark& mark) {
-    TKV_ASSIGN_OR_RETURN(auto file, file_system.Create(LogPath(directory, number)));
+    TKV_ASSIGN_OR_RETURN(auto file, options.file_system->Create(LogPath(directory, number)));
     file->KeepZerosAhead(kZerosAhead);
+    if (!options.write_back_log) file->DelayWriteBack();
     auto log = std::make_unique<WriteAheadLog>(number, mark, std::move(file));
     TKV_RETURN_IF_ERROR(log->writer.WriteHeader());
     TKV_RETURN_IF_ERROR(log->AddMark(mark));

@@ -231,6 +231,7 @@ nlohmann::json StoreServer::Status() {
 lsm::Options StoreServer::KvOptions() const {
   lsm::Options kv = EngineOptions(config_.engine, *background_);
   kv.file_system = &FileSystemOf(config_);
+  kv.write_back_log = true;  // All writes wait while the applier syncs for a split or a compaction.
   kv.column_families = kv_names_.column_families;
   kv.repairable_column_families.assign(kColumnFamilyNames.begin(), kColumnFamilyNames.end());
   if (options_.has_transactions) {
