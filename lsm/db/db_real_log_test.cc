@@ -93,6 +93,7 @@ TEST_F(RealLog, IsFreedInStepsEvenIfItWasNeverSynced) {
   ASSERT_EQ(fstat(observer, &info), 0);
   close(observer);
   const int next_log = open(FindLog().c_str(), O_RDONLY);
+  ASSERT_GE(next_log, 0);
   const bool has_leases = fcntl(next_log, F_SETLEASE, F_RDLCK) == 0;
   close(next_log);
   if (!has_leases) GTEST_SKIP() << "this file system cannot tell whether a file is open";
