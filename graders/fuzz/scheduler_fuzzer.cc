@@ -73,6 +73,7 @@ class LeadingScheduler {
     if (step.has_get_cluster_config()) Serve(GetClusterConfig, step.get_cluster_config());
     if (step.has_put_cluster_config()) Serve(PutClusterConfig, step.put_cluster_config());
     if (step.has_scatter_region()) Serve(ScatterRegion, step.scatter_region());
+    if (step.has_move_region()) Serve(MoveRegion, step.move_region());
     if (step.has_get_safe_point()) Serve(GetGCSafePoint, step.get_safe_point());
     if (step.has_update_safe_point()) Serve(UpdateGCSafePoint, step.update_safe_point());
     if (step.has_get_operator()) Serve(GetOperator, step.get_operator());

@@ -60,6 +60,10 @@ class SchedulerCore {
   // Moves the peers of a region to random stores, after its next reports (scatter_region.h).
   // Errors: kNotFound if the region has not reported; kFailedPrecondition for too few stores.
   absl::Status Scatter(RegionId region);
+  // Moves the peer of a region from one store to another, after its next reports. The move is given
+  // up if the store `to` cannot take the peer any more. Errors: kNotFound if the region has not
+  // reported; kFailedPrecondition if the move is not possible now.
+  absl::Status Move(RegionId region, StoreId from, StoreId to);
 
   struct Running {
     Operator plan;
@@ -82,8 +86,8 @@ class SchedulerCore {
   bool CanContinue(const RegionReport& region, const Operator& plan) const;
   // Plans and starts a new operator if the region needs one. Returns its first order.
   std::optional<Order> Begin(const RegionReport& region, Duration now);
-  // Returns the next move of a region that is being scattered.
-  std::optional<Operator> ContinueToScatter(const RegionReport& region);
+  // Returns the next operator that Scatter() or Move() needs.
+  std::optional<Operator> PlanWantedMove(const RegionReport& region);
   bool HasCapacity(const RegionReport& region, const Operator& plan, size_t operators_max) const;
   // Ends the operator of a region, if there is one.
   void End(RegionId region, bool is_finished, Duration now);
@@ -98,7 +102,8 @@ class SchedulerCore {
   StoreTable stores_;
   std::map<RegionId, Running> operators_;
   OperatorLog ended_operators_;
-  std::map<RegionId, std::vector<StoreId>> scattered_;  // to these stores
+  // Scatter() and Move() have chosen these stores for the peers. The first one should lead.
+  std::map<RegionId, std::vector<StoreId>> wanted_;
   bool knows_most_regions_ = false;
 };
 

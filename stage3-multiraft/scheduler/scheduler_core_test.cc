@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "common/base/status.h"
 #include "common/base/strings.h"
+#include "common/base/text_test_util.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
 
 namespace tinykv::scheduler {
@@ -36,6 +38,10 @@ class SchedulerCoreTest : public testing::Test {
                   change.peer().store_id());
   }
   std::string OrderFor(const ReportOptions& options) { return OrderFor(ReportOf(options)); }
+  // Asks for a move of region 1. Returns the error, or "" if the scheduler accepts it.
+  std::string Move(StoreId from, StoreId to) {
+    return std::string(MessageOf(core_.Move(1, from, to)));
+  }
 
   IdRange ids_{1000};
   Duration now_{0};
@@ -147,6 +153,65 @@ TEST_F(SchedulerCoreTest, KeepsThePeerOfADeadStoreThatComesBack) {
   ReportStores({1, 2, 4}, minutes(31));
   EXPECT_EQ(OrderFor({.id = 1}), "remove 3");
   EXPECT_EQ(OrderFor({.id = 1}), "remove 3") << "the first order was lost";
+  ReportStores({1, 2, 3, 4});
+  EXPECT_EQ(OrderFor({.id = 1}), "");
+}
+
+TEST_F(SchedulerCoreTest, MovesAPeerOnRequest) {
+  ReportStores({1, 2, 3, 4});
+  EXPECT_EQ(OrderFor({.leader = 2}), "");
+  EXPECT_EQ(Move(3, 4), "");
+  EXPECT_EQ(Move(3, 4), "") << "a client may repeat its request";
+  EXPECT_EQ(OrderFor({.leader = 2}), "add 4");
+  RegionReport region = ReportOf({.conf_ver = 2, .leader = 2});
+  *region.mutable_region()->add_peers() = core_.FindOperator(1)->add;
+  EXPECT_EQ(OrderFor(region), "remove 3");
+  region.mutable_region()->mutable_peers()->DeleteSubrange(2, 1);
+  region.mutable_region()->mutable_region_epoch()->set_conf_ver(3);
+  EXPECT_EQ(OrderFor(region), "") << "store 2 remains the leader";
+  EXPECT_EQ(Move(1, 3), "") << "the first move is over";
+}
+
+TEST_F(SchedulerCoreTest, HandsOverTheLeadershipIfTheLeaderMoves) {
+  ReportStores({1, 2, 3, 4});
+  OrderFor({.leader = 2});
+  EXPECT_EQ(Move(2, 4), "");
+  EXPECT_EQ(OrderFor({.leader = 2}), "add 4");
+  RegionReport region = ReportOf({.conf_ver = 2, .leader = 2});
+  *region.mutable_region()->add_peers() = core_.FindOperator(1)->add;
+  EXPECT_EQ(OrderFor(region), "transfer 4");
+}
+
+TEST_F(SchedulerCoreTest, ExplainsWhyAMoveIsNotPossible) {
+  ReportStores({1, 2, 3, 4});
+  EXPECT_TRUE(Contains(Move(3, 4), "region 1 does not exist"));
+  OrderFor({.pending = {2}});
+  EXPECT_TRUE(Contains(Move(3, 4), "lacks its data"));
+  OrderFor({.id = 1});
+  EXPECT_TRUE(Contains(Move(4, 3), "has no peer on store 4"));
+  EXPECT_TRUE(Contains(Move(3, 2), "already has a peer on store 2"));
+  EXPECT_TRUE(Contains(Move(3, 9), "store 9 cannot take region 1"));
+  for (const StoreId store : {1, 4}) core_.SetStore(RecordOf(store, "east"), now_);
+  EXPECT_TRUE(Contains(Move(3, 4), "store 4 is too close"));
+  EXPECT_EQ(OrderFor({.id = 1}), "") << "a refused move has no effect";
+}
+
+TEST_F(SchedulerCoreTest, RefusesAMoveDuringAnotherChange) {
+  ReportStores({1, 2, 3, 4});
+  OrderFor({.stores = {1, 2}});
+  EXPECT_TRUE(Contains(Move(2, 4), "is changing region 1"));
+  OrderFor({.conf_ver = 5});
+  EXPECT_EQ(Move(3, 4), "");
+  EXPECT_TRUE(Contains(Move(2, 4), "is changing region 1"));
+}
+
+TEST_F(SchedulerCoreTest, ForgetsAMoveIfTheNewStoreFails) {
+  ReportStores({1, 2, 3, 4});
+  OrderFor({.id = 1});
+  EXPECT_EQ(Move(3, 4), "");
+  EXPECT_EQ(OrderFor({.id = 1}), "add 4");
+  ReportStores({1, 2, 3}, seconds(40));
+  EXPECT_EQ(OrderFor({.id = 1}), "");
   ReportStores({1, 2, 3, 4});
   EXPECT_EQ(OrderFor({.id = 1}), "");
 }

@@ -36,12 +36,34 @@ class SchedulerCtl : public TinyKvCtl {
     EXPECT_TRUE(Wait(client_->ReportStore(stats)).ok());
   }
 
+  // Reports region 8 with peers on the stores 1 to `peers`. The report arrives a little later.
+  void ReportRegion(uint64_t peers) {
+    ReportStore(4);  // The scheduler changes nothing before all stores have reported.
+    schedulerpb::RegionHeartbeatRequest report;
+    report.mutable_region()->set_id(8);
+    for (uint64_t store = 1; store <= peers; ++store) {
+      metapb::Peer& peer = *report.mutable_region()->add_peers();
+      peer.set_id(8 + store);
+      peer.set_store_id(store);
+    }
+    *report.mutable_leader() = report.region().peers(0);
+    client_->SetReceiver([](const SchedulerClient::Order&) {});
+    EXPECT_TRUE(Wait(client_->ReportRegion(report)).ok());
+  }
+
   // Runs a command like "store list".
   Result Command(const std::string& command) {
     std::istringstream words(command);
     std::vector<std::string> arguments = {"--address", address_};
     arguments.insert(arguments.end(), std::istream_iterator<std::string>(words), {});
     return Run(std::move(arguments));
+  }
+  // Repeats a command until it prints `text`.
+  void Await(const std::string& command, const std::string& text) {
+    const Duration end = SystemClock().Now() + kTimeout;
+    std::string out;
+    while (!Contains(out, text) && SystemClock().Now() < end) out = Command(command).out;
+    EXPECT_TRUE(Contains(out, text)) << out;
   }
   Json Object(const std::string& command) {
     const Result r = Command("--json " + command);
@@ -96,24 +118,20 @@ TEST_F(SchedulerCtl, ChangesTheStateOfAStore) {
 }
 
 TEST_F(SchedulerCtl, ShowsTheOperatorOfARegion) {
-  ReportStore(4);  // The scheduler changes nothing before all stores have reported.
-  schedulerpb::RegionHeartbeatRequest report;
-  report.mutable_region()->set_id(8);
-  report.mutable_region()->add_peers()->set_id(9);
-  report.mutable_region()->mutable_peers(0)->set_store_id(1);
-  *report.mutable_leader() = report.region().peers(0);
-  client_->SetReceiver([](const SchedulerClient::Order&) {});
-  ASSERT_TRUE(Wait(client_->ReportRegion(report)).ok());
-  // The region has one peer, and needs three.
-  Result r;
-  const Duration end = SystemClock().Now() + kTimeout;
-  do {
-    r = Command("--json operator list");
-  } while (r.out.empty() && SystemClock().Now() < end);
-  ASSERT_FALSE(r.out.empty());
-  EXPECT_EQ(ParseJsonLines(r.out)[0]["region"], 8);
-  r = Command("operator list");
-  EXPECT_TRUE(Contains(r.out, "region  goal\n8       add a peer on store ")) << r.out;
+  ReportRegion(1);  // It needs three peers.
+  Await("operator list", "region  goal\n8       add a peer on store ");
+  EXPECT_EQ(Object("operator list")["region"], 8);
+}
+
+TEST_F(SchedulerCtl, MovesARegion) {
+  ReportRegion(3);
+  Await("region move 8 2 4", "the scheduler will move the region");
+  EXPECT_EQ(Object("region move 8 2 4").dump(), R"({"region":8,"ok":true})");
+  const Result r = Command("region move 8 4 2");
+  EXPECT_EQ(r.exit, 2);
+  EXPECT_TRUE(Contains(r.err, "region 8 has no peer on store 4")) << r.err;
+  ReportRegion(3);
+  Await("operator list", "add a peer on store 4, remove the peer on store 2");
 }
 
 TEST_F(SchedulerCtl, ShowsMembersAndSettings) {

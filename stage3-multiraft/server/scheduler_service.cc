@@ -32,6 +32,7 @@ void AddLeaderCalls(Server& server, scheduler::Scheduler& scheduler, CallRunner&
   add("PutClusterConfig", kAdmin, scheduler::PutClusterConfig);
   add("UpdateGCSafePoint", kAdmin, scheduler::UpdateGCSafePoint);
   add("ScatterRegion", kAdmin, scheduler::ScatterRegion);
+  add("MoveRegion", kAdmin, scheduler::MoveRegion);
   add("SetStoreState", kAdmin, scheduler::SetStoreState);
   add("Bootstrap", kStore, scheduler::Bootstrap);
   add("AllocID", kStore, scheduler::AllocID);

@@ -296,8 +296,9 @@ TEST_F(Roles, AreNeededForEveryMethod) {
   EXPECT_EQ(methods["write"],
             Names({"RawPut", "RawPutWithTTL", "RawCompareAndSwap", "RawDelete", "KvPrewrite",
                    "KvCommit", "KvBatchRollback", "KvTxnHeartBeat"}));
-  EXPECT_EQ(methods["admin"], Names({"Backup", "ChangeRegion", "Check", "KvGC", "PutClusterConfig",
-                                     "ScatterRegion", "SetStoreState", "UpdateGCSafePoint"}));
+  EXPECT_EQ(methods["admin"],
+            Names({"Backup", "ChangeRegion", "Check", "KvGC", "MoveRegion", "PutClusterConfig",
+                   "ScatterRegion", "SetStoreState", "UpdateGCSafePoint"}));
   EXPECT_EQ(methods["store"],
             Names({"Raft", "RaftBatches", "Snapshot", "AllocID", "AskSplit", "Bootstrap",
                    "PutStore", "RegionHeartbeat", "StoreHeartbeat"}));

@@ -105,6 +105,20 @@ CLI::App* AddRegionCommand(CLI::App& app, const std::string& name, const std::st
   return command;
 }
 
+void AddMoveCommand(CLI::App& app, Arguments& arguments) {
+  CLI::App* move = AddRegionCommand(app, "move", "Let the scheduler move a region to another store",
+                                    arguments, &RunRegionMove);
+  move->add_option("FROM", arguments.from_store_id, "This store loses its peer")
+      ->required()
+      ->type_name("");
+  move->add_option("TO", arguments.store_id, "This store gets the new peer")
+      ->required()
+      ->type_name("");
+  move->footer(
+      "The command returns at once. The move usually begins within 10 s; the commands\n"
+      "operator list and region list show its progress.");
+}
+
 }  // namespace
 
 CLI::App* AddCommand(CLI::App& app, const std::string& name, const std::string& description,
@@ -244,14 +258,15 @@ void AddRegionCommands(CLI::App& app, Arguments& arguments) {
 
   const auto add = [&](const char* name, const char* description, const char* store_help,
                        decltype(Arguments::run) run) {
-    AddRegionCommand(app, name, description, arguments, run)
-        ->add_option("STORE", arguments.store_id, store_help)
-        ->required()
-        ->type_name("");
+    CLI::App* command = AddRegionCommand(app, name, description, arguments, run);
+    command->add_option("STORE", arguments.store_id, store_help)->required()->type_name("");
+    return command;
   };
   add("transfer", "Make another store the leader of a region", "Must have a peer of the region",
       &RunRegionTransfer);
-  add("add-peer", "Copy a region to another store", "Gets the new peer", &RunRegionAddPeer);
+  AddMoveCommand(app, arguments);
+  add("add-peer", "Copy a region to another store", "Gets the new peer", &RunRegionAddPeer)
+      ->footer("A scheduler removes surplus peers. If the cluster has one, use the command move.");
   add("remove-peer", "Remove a region from a store", "Must not be the leader",
       &RunRegionRemovePeer);
 }

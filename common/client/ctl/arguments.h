@@ -44,7 +44,8 @@ struct Arguments {
   uint64_t region_id = 0;
   std::optional<std::string> region_key;
   uint64_t store_id = 0;
-  std::string setting;  // of the cluster; empty or "replicas"
+  uint64_t from_store_id = 0;  // of a move
+  std::string setting;         // of the cluster; empty or "replicas"
   std::optional<uint32_t> replicas;
   std::optional<uint64_t> timestamp;
   std::string moment;                         // for ParseMoment(); empty means now
@@ -72,7 +73,7 @@ void AddTransferCommands(CLI::App& app, Arguments& arguments);
 // Adds cluster, check and backup in the same way.
 void AddClusterCommands(CLI::App& app, Arguments& arguments);
 
-// Adds list, show, split, transfer, add-peer and remove-peer in the same way.
+// Adds list, show, split, transfer, move, add-peer and remove-peer in the same way.
 void AddRegionCommands(CLI::App& app, Arguments& arguments);
 
 // Adds store, operator, scheduler and tso in the same way.

@@ -137,6 +137,8 @@ ExitCode RunRegionSplit(Session& session, const Arguments& arguments);
 ExitCode RunRegionTransfer(Session& session, const Arguments& arguments);
 ExitCode RunRegionAddPeer(Session& session, const Arguments& arguments);
 ExitCode RunRegionRemovePeer(Session& session, const Arguments& arguments);
+// Asks the scheduler for a move, and prints the same. Does not wait for the move.
+ExitCode RunRegionMove(Session& session, const Arguments& arguments);
 
 // ---- store_commands.cc: the stores of a cluster with a scheduler ----
 

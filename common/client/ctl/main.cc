@@ -237,7 +237,7 @@ int Main(int argc, char** argv) {
   AddTransferCommands(app, arguments);
   AddClusterCommands(app, arguments);
   AddRegionCommands(
-      *app.add_subcommand("region", "list, show, split, transfer, add-peer, remove-peer"),
+      *app.add_subcommand("region", "list, show, split, transfer, move, add-peer, remove-peer"),
       arguments);
   AddSchedulerCommands(app, arguments);
   AddRecordCommands(app, arguments);

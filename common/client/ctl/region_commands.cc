@@ -11,6 +11,7 @@
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/client/cluster_status.h"
+#include "common/client/ctl/ask_scheduler.h"
 #include "common/client/ctl/cluster_view.h"
 #include "common/client/ctl/commands.h"
 #include "common/client/ctl/table.h"
@@ -218,15 +219,19 @@ absl::Status Change(const Session& session, uint64_t id, kvrpcpb::ChangeRegionRe
   return ChangeRegion(session.options, std::move(change));
 }
 
-ExitCode RunChange(Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest change) {
-  const absl::Status status = Change(session, id, std::move(change));
+// Prints the result of a command for region `id`. `text` reports a success.
+ExitCode Report(Session& session, uint64_t id, const absl::Status& status, std::string_view text) {
   if (!status.ok()) return session.Fail(status);
   if (session.json) {
     session.PrintJson({{"region", id}, {"ok", true}});
   } else {
-    session.out << "ok\n";
+    session.out << text << "\n";
   }
   return ExitCode::kOk;
+}
+
+ExitCode RunChange(Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest change) {
+  return Report(session, id, Change(session, id, std::move(change)), "ok");
 }
 
 }  // namespace
@@ -267,6 +272,16 @@ ExitCode RunRegionRemovePeer(Session& session, const Arguments& arguments) {
   kvrpcpb::ChangeRegionRequest change;
   change.set_remove_peer_from(arguments.store_id);
   return RunChange(session, arguments.region_id, std::move(change));
+}
+
+ExitCode RunRegionMove(Session& session, const Arguments& arguments) {
+  schedulerpb::MoveRegionRequest request;
+  request.set_region_id(arguments.region_id);
+  request.set_from_store_id(arguments.from_store_id);
+  request.set_to_store_id(arguments.store_id);
+  return Report(session, arguments.region_id,
+                AskScheduler(session, &SchedulerRpcs::MoveRegion, request).status(),
+                "the scheduler will move the region; the command region list shows the progress");
 }
 
 }  // namespace tinykv::ctl

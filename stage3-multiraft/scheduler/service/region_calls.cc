@@ -120,6 +120,13 @@ Answer<schedulerpb::ScatterRegionResponse> ScatterRegion(
   co_return schedulerpb::ScatterRegionResponse();
 }
 
+Answer<schedulerpb::MoveRegionResponse> MoveRegion(Leadership& leadership,
+                                                   const schedulerpb::MoveRegionRequest& request) {
+  TKV_CO_RETURN_IF_ERROR(
+      leadership.core().Move(request.region_id(), request.from_store_id(), request.to_store_id()));
+  co_return schedulerpb::MoveRegionResponse();
+}
+
 Answer<schedulerpb::GetOperatorResponse> GetOperator(
     Leadership& leadership, const schedulerpb::GetOperatorRequest& request) {
   const Operator* plan = leadership.core().FindOperator(request.region_id());

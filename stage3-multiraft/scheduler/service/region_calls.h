@@ -23,6 +23,8 @@ Answer<schedulerpb::AskSplitResponse> AskSplit(Leadership& leadership,
 
 Answer<schedulerpb::ScatterRegionResponse> ScatterRegion(
     Leadership& leadership, const schedulerpb::ScatterRegionRequest& request);
+Answer<schedulerpb::MoveRegionResponse> MoveRegion(Leadership& leadership,
+                                                   const schedulerpb::MoveRegionRequest& request);
 Answer<schedulerpb::GetOperatorResponse> GetOperator(
     Leadership& leadership, const schedulerpb::GetOperatorRequest& request);
 Answer<schedulerpb::GetAllOperatorsResponse> GetAllOperators(
