@@ -30,6 +30,8 @@ void CommandBatcher::Add(Command command) {
 std::vector<Command> CommandBatcher::Take() {
   MutexLock lock(mutex_);
   has_woken_ = false;
+  batch_after_ = arrivals_ - queue_.size();
+  large_batch_bytes_ = queue_.size() >= kLargeBatchCommands ? queue_bytes_ : 0;
   queue_bytes_ = 0;
   queue_ticks_ = 0;
   return std::exchange(queue_, {});
@@ -61,7 +63,7 @@ absl::Status CommandBatcher::Queue(Command& command) {
   queue_bytes_ += bytes;
   Answer answer{.arrival = ++arrivals_, .bytes = bytes, .done = std::move(command.done)};
   command.done = [this, answer = std::move(answer)](absl::Status status) mutable {
-    if (!status.ok()) return Finish(std::move(answer), std::move(status));
+    if (!status.ok()) return Refuse(std::move(answer), std::move(status));
     answers_->Post(std::move(answer));
   };
   queue_.push_back(std::move(command));
@@ -74,25 +76,40 @@ void CommandBatcher::Finish(Answer answer, absl::Status status) {
   answer.done(std::move(status));
 }
 
+void CommandBatcher::Refuse(Answer answer, absl::Status status) {
+  {
+    MutexLock lock(mutex_);
+    NoteAnswer(answer.arrival);
+    MaybeWake();
+  }
+  Finish(std::move(answer), std::move(status));
+}
+
 void CommandBatcher::AnswerAll(std::vector<Answer> answers) {
   std::erase_if(answers, [](const Answer& answer) { return answer.done == nullptr; });
+  std::sort(answers.begin(), answers.end(),
+            [](const Answer& a, const Answer& b) { return a.arrival < b.arrival; });
   {
     MutexLock lock(mutex_);
     is_answering_ = !answers.empty();
+    if (is_answering_) NoteAnswer(answers.back().arrival);
     MaybeWake();
   }
   if (answers.empty()) return;
-  std::sort(answers.begin(), answers.end(),
-            [](const Answer& a, const Answer& b) { return a.arrival < b.arrival; });
   for (Answer& answer : answers) Finish(std::move(answer), absl::OkStatus());
   // If the applier has more entries, its task runs before this marker is handled. So the marker
   // arrives alone only if there is nothing more to answer.
   answers_->Post({});
 }
 
+void CommandBatcher::NoteAnswer(uint64_t arrival) {
+  if (arrival > batch_after_) large_batch_bytes_ = 0;
+}
+
 void CommandBatcher::MaybeWake() {
-  const bool holds_back =
-      is_answering_ && 2 * queue_bytes_ < unanswered_bytes_ && queue_ticks_ < kHeldTicksMax;
+  const bool waits_for_applier = is_answering_ && 2 * queue_bytes_ < unanswered_bytes_;
+  const bool is_too_small = 2 * queue_bytes_ < large_batch_bytes_;
+  const bool holds_back = (waits_for_applier || is_too_small) && queue_ticks_ < kHeldTicksMax;
   if (queue_.empty() || holds_back || has_woken_) return;
   has_woken_ = true;
   wake_();

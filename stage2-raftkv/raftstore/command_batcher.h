@@ -5,11 +5,12 @@
 //     for the applier anyway. The store takes them together, so each region gets more entries for
 //     each Raft message. But at most half of all waiting bytes are held back, so that Raft can
 //     replicate one half while the applier answers the other half.
+//   - A large batch is not followed by a small one, which would cost almost as many Raft messages.
+//     Until the first of its commands is answered, the next batch must have half of its bytes.
 //   - The applier finishes commands region by region. The batcher answers them in the order of
 //     their arrival instead. This is also their order in memory, so it causes fewer cache misses.
 //
-// An idle store takes each command at once. No command is held back for the network, or for
-// more than two ticks.
+// An idle store takes each command at once. No command is held back for more than two ticks.
 //
 // Thread-safety: safe.
 #pragma once
@@ -28,6 +29,8 @@ namespace tinykv::raftstore {
 
 class CommandBatcher {
  public:
+  static constexpr size_t kLargeBatchCommands = 64;
+
   // The data of all unanswered commands may have `bytes_max` bytes. `apply` is the applier's
   // executor, and must outlive the batcher. `wake` asks the store to call Take() soon. It is called
   // on any thread, and must not call the batcher itself.
@@ -61,7 +64,9 @@ class CommandBatcher {
   // Moves `command` to the queue, unless this returns an error.
   absl::Status Queue(Command& command);
   void Finish(Answer answer, absl::Status status);
+  void Refuse(Answer answer, absl::Status status);
   void AnswerAll(std::vector<Answer> answers);
+  void NoteAnswer(uint64_t arrival) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void MaybeWake() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const uint64_t bytes_max_;
@@ -74,6 +79,10 @@ class CommandBatcher {
   uint64_t queue_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   uint32_t queue_ticks_ ABSL_GUARDED_BY(mutex_) = 0;  // the age of the oldest command
   uint64_t arrivals_ ABSL_GUARDED_BY(mutex_) = 0;
+  // The last batch has the commands after this arrival. It has these bytes, or 0 if it was small
+  // or one of its commands is answered.
+  uint64_t batch_after_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t large_batch_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_answering_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_woken_ ABSL_GUARDED_BY(mutex_) = false;  // wake_ was called since the last Take()
   bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;

@@ -21,7 +21,8 @@ namespace {
 // The name of each command is one letter, which is also its data. So each command has one byte.
 class CommandBatcherTest : public testing::Test {
  protected:
-  static constexpr uint64_t kBytesMax = 10;
+  static constexpr uint64_t kBytesMax = 200;
+  static constexpr size_t kLarge = CommandBatcher::kLargeBatchCommands;
 
   void Add(std::string_view names) {
     for (const char name : names) {
@@ -63,6 +64,12 @@ class CommandBatcherTest : public testing::Test {
     RunUntilAnswered("a");
   }
 
+  // Lets the store take a large batch, which begins with "a".
+  void TakeLargeBatch() {
+    Add("a" + std::string(kLarge - 1, '.'));
+    ASSERT_EQ(Take().size(), kLarge);
+  }
+
   bool WasBusy() const {
     const auto error = RegionErrorOf(error_);
     return error && error->has_server_is_busy();
@@ -84,11 +91,53 @@ TEST_F(CommandBatcherTest, WakesTheStoreOnceForAllCommands) {
   EXPECT_EQ(Take(), "abc");
 }
 
-TEST_F(CommandBatcherTest, DoesNotWaitForCommandsThatAreBeingReplicated) {
-  Add("abcde");
-  EXPECT_EQ(Take(), "abcde");
-  Add("f");
-  EXPECT_EQ(Take(), "f");
+TEST_F(CommandBatcherTest, DoesNotWaitForASmallBatch) {
+  Add(std::string(kLarge - 1, '.'));
+  EXPECT_EQ(Take().size(), kLarge - 1);
+  Add("x");
+  EXPECT_EQ(Take(), "x");
+}
+
+TEST_F(CommandBatcherTest, FollowsALargeBatchWithOneOfHalfItsSize) {
+  TakeLargeBatch();
+  Add(std::string(kLarge / 2 - 1, '.'));
+  EXPECT_EQ(Take(), "");
+  Add("x");
+  EXPECT_EQ(Take().size(), kLarge / 2);
+  Add("y");
+  EXPECT_EQ(Take(), "y");
+}
+
+// The other commands of the batch may be for a region that cannot commit.
+TEST_F(CommandBatcherTest, WaitsOnlyForTheFirstAnswerOfALargeBatch) {
+  Add("o");
+  Take();
+  TakeLargeBatch();
+  Add("x");
+  Apply("o");
+  apply_.RunUntilIdle();
+  EXPECT_EQ(Take(), "") << "this answer belongs to an older batch";
+  Apply("a");
+  apply_.RunUntilIdle();
+  EXPECT_EQ(Take(), "x");
+}
+
+TEST_F(CommandBatcherTest, DoesNotWaitForALargeBatchThatIsRefused) {
+  TakeLargeBatch();
+  Add("x");
+  taken_.at('a')(NotFound("no such region"));
+  EXPECT_EQ(Take(), "x");
+}
+
+TEST_F(CommandBatcherTest, WaitsTwoTicksForALargeBatchThatIsNeverAnswered) {
+  TakeLargeBatch();
+  Add("x");
+  batcher_.Tick();
+  EXPECT_EQ(Take(), "");
+  batcher_.Tick();
+  EXPECT_EQ(Take(), "x");
+  Add("y");
+  EXPECT_EQ(Take(), "y");
 }
 
 TEST_F(CommandBatcherTest, AnswersABatchInTheOrderOfArrival) {
@@ -145,7 +194,7 @@ TEST_F(CommandBatcherTest, HoldsCommandsBackForTwoTicksIfTheApplierIsBlocked) {
 }
 
 TEST_F(CommandBatcherTest, LimitsTheBytesOfUnansweredCommands) {
-  Add("abcdefghij");
+  Add("ab" + std::string(kBytesMax - 2, '.'));
   Take();
   Add("kl");
   EXPECT_EQ(refused_, "kl");
