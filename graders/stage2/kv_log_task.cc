@@ -90,7 +90,7 @@ class Session {
     bench_.Start({.region = raftstore::FirstRegion({1}),
                   .state = std::move(state),
                   .applied_term = applied_ == 0 ? 0 : kTerm},
-                 {.applied = [this](const raftstore::Applied& applied) { OnApplied(applied); },
+                 {.applied = [this](const auto& reports) { OnApplied(reports.at(0)); },
                   .failed = [](const absl::Status&) {}});
   }
 

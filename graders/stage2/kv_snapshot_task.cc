@@ -138,8 +138,8 @@ class Session {
     TKV_RETURN_IF_ERROR(Put(receiver_, program_.old, "old"));
     receiver_.Start({.region = RegionOfVersion(1), .state = state, .applied_term = 5},
                     {.applied =
-                         [this](const raftstore::Applied& applied) {
-                           is_in_place_ = is_in_place_ || applied.snapshot;
+                         [this](const std::vector<raftstore::Applied>& reports) {
+                           is_in_place_ = is_in_place_ || reports.at(0).snapshot;
                          },
                      .failed = [](const auto&) {}});
     receiver_.Work();

@@ -59,6 +59,7 @@ void RaftCore::BroadcastHeartbeat() {
   if (leader == nullptr) return;
   leader->heartbeat_elapsed = 0;
   const uint64_t round = leader->extras.rounds.Begin(now_);
+  UpdateLease();
   ForEachPeer([&](PeerId peer) { Send(peer, Heartbeat{.round = round}); });
 }
 
@@ -70,6 +71,7 @@ void RaftCore::SwitchMembership(Membership next) {
   Leader* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr) return;
   std::erase_if(leader->progress, has_left);
+  UpdateLease();
   ForEachPeer([&](PeerId peer) {
     leader->progress.try_emplace(peer, Progress(log_.last_index() + 1, options_.flow));
   });

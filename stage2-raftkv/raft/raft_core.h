@@ -1,9 +1,7 @@
 // RaftCore implements the Raft algorithm for one member of a group, as a pure state machine.
 //
-// It does not read a clock, use a disk or start threads, and its only randomness comes from the
-// seed in its options. The owner calls Step(), Tick() and Propose(), and collects the results with
-// TakeReady() (ready.h). Equal inputs give equal outputs, so every test in this course can be
-// replayed. The functions are in these files:
+// It uses no clock, disk or thread, and gets a seed, so every test can be replayed. The owner calls
+// Step(), Tick() and Propose(), and gets the results from TakeReady() (ready.h). The files are:
 //   raft_core_election.cc     terms, votes and timeouts (Raft paper 5.1, 5.2, 5.4.1)
 //   raft_core_replication.cc  appends, heartbeats and the commit index (5.3, 5.4.2)
 //   raft_core_messages.cc     which function handles a message, and messages to all members
@@ -46,6 +44,7 @@ struct LeaderExtras {
   std::set<PeerId> heard_before = {};  // the same between the last two quorum checks
   uint32_t quorum_elapsed = 0;         // ticks since the last quorum check
   HeartbeatRounds rounds = {};
+  std::optional<Duration> lease_begin = {};  // UpdateLease() sets it
   ReadIndexQueue reads = {};
   bool has_called_election = false;  // this leader has told a member to start an election
 };
@@ -219,6 +218,7 @@ class RaftCore {
   bool ProtectsLeaderFrom(const Message& message) const;
   void CheckQuorum();
   void ServeReads();
+  void UpdateLease();
 
   RaftOptions options_;
   Random random_;

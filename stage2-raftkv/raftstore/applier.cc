@@ -1,6 +1,7 @@
 #include "stage2-raftkv/raftstore/applier.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "common/base/check.h"
@@ -72,7 +73,7 @@ void Applier::Handle(std::vector<Message> messages) {
       if (const absl::Status status = Remove(*end); !status.ok()) {
         Fail(status);
       } else {
-        listener_.applied({.region = end->last.id(), .ended = true});
+        listener_.applied({{.region = end->last.id(), .ended = true}});
       }
     } else if (error_.ok()) {
       const auto* restore = std::get_if<RestoreKeys>(&message);
@@ -176,7 +177,10 @@ void Applier::Finish(Round& round) {
     answer.done(status.ok() ? answer.status : status);
   }
   if (status.ok()) {
-    for (auto& [region, applied] : round.touched) listener_.applied(std::move(applied));
+    std::vector<Applied> reports;
+    reports.reserve(round.touched.size());
+    for (auto& [region, applied] : round.touched) reports.push_back(std::move(applied));
+    listener_.applied(std::move(reports));
   } else {
     Fail(status);
   }
@@ -199,10 +203,10 @@ void Applier::Ingest(ApplySnapshot snapshot) {
   if (!error_.ok()) return;
   const absl::Status status = Replace(snapshot, regions_[snapshot.region.id()]);
   if (!status.ok()) return Fail(status);
-  listener_.applied({.region = snapshot.region.id(),
-                     .last = snapshot.last,
-                     .description = snapshot.region,
-                     .snapshot = true});
+  listener_.applied({{.region = snapshot.region.id(),
+                      .last = snapshot.last,
+                      .description = snapshot.region,
+                      .snapshot = true}});
 }
 
 void Applier::Fail(absl::Status status) {

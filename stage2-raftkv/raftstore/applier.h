@@ -13,13 +13,13 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "common/env/inbox.h"
 #include "stage2-raftkv/raftstore/admin_handlers.h"
 #include "stage2-raftkv/raftstore/engines.h"
@@ -89,9 +89,10 @@ struct Applied {
 
 class Applier {
  public:
-  // `failed` is called with the reason when the applier stops for good.
+  // `applied` gets the reports of all regions of a batch at once, so that the store handles them in
+  // one turn. `failed` is called with the reason when the applier stops for good.
   struct Listener {
-    std::function<void(Applied)> applied;
+    std::function<void(std::vector<Applied>)> applied;
     std::function<void(absl::Status)> failed;
   };
   // All arguments must outlive the applier. It calls the listener on `executor`.
@@ -151,7 +152,7 @@ class Applier {
   lsm::DB& kv_;
   const AdminHandlers& handlers_;
   const Listener listener_;
-  std::map<RegionId, AppliedRegion> regions_;
+  absl::flat_hash_map<RegionId, AppliedRegion> regions_;
   absl::Status error_;
   std::shared_ptr<Inbox<Message>> inbox_;
 };

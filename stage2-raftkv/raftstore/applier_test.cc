@@ -93,9 +93,11 @@ class ApplierTest : public StartedStoreTest {
     next_ = {{1, 6}, {2, 6}};
     applier_ = std::make_unique<Applier>(
         machine_.kv(), handlers_, executor_,
-        Applier::Listener{
-            .applied = [this](Applied applied) { applied_.push_back(std::move(applied)); },
-            .failed = [this](absl::Status status) { failed_ = std::move(status); }});
+        Applier::Listener{.applied =
+                              [this](const std::vector<Applied>& reports) {
+                                applied_.insert(applied_.end(), reports.begin(), reports.end());
+                              },
+                          .failed = [this](absl::Status status) { failed_ = std::move(status); }});
     applier_->Add(RegionBy(1));
     applier_->Add(RegionBy(2));
   }

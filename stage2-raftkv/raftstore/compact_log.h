@@ -27,13 +27,19 @@ struct LogLimits {
 // Returns the limits for each log of a store with this many regions.
 LogLimits ShareOf(const LogLimits& limits, size_t regions);
 
-// LogBytes counts the bytes of a log's applied entries (raft::SizeOf()). It looks at each entry
-// only once, since a log has tens of thousands of them.
+// LogBytes counts the bytes of a log's applied entries (raft::SizeOf()). A log has tens of
+// thousands of them, and most are no longer in the cache. So it reads them only at the start.
 //
 // Thread-safety: none.
 class LogBytes {
  public:
-  // Returns the bytes of all entries up to `applied`, which must never decrease. Deleted entries
+  // Counts the entries of `log` that are already applied.
+  explicit LogBytes(const raft::RaftLog& log);
+
+  // Counts the bytes of the entries that were applied next.
+  void Add(uint64_t bytes) { added_ += bytes; }
+
+  // Returns the bytes of all entries up to `applied`, which is the last added one. Deleted entries
   // still count until all entries that were new in the same call are deleted.
   uint64_t Count(const raft::RaftLog& log, raft::Index applied);
 
@@ -44,6 +50,7 @@ class LogBytes {
   };
   std::deque<Piece> pieces_;  // one for each call, oldest first
   uint64_t bytes_ = 0;        // the sum of all pieces
+  uint64_t added_ = 0;        // since the last call of Count()
 };
 
 // Returns the last entry that the leader `core` should delete from its log now, or nothing.

@@ -1,5 +1,6 @@
 // This file creates and checks the admin command CompactLog, and counts the bytes of a log.
 #include <algorithm>
+#include <utility>
 
 #include "common/base/status.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
@@ -26,17 +27,17 @@ LogLimits ShareOf(const LogLimits& limits, size_t regions) {
   return result;
 }
 
+LogBytes::LogBytes(const raft::RaftLog& log) {
+  for (raft::Index i = log.first_index(); i <= log.applied(); ++i) Add(raft::SizeOf(log.At(i)));
+}
+
 uint64_t LogBytes::Count(const raft::RaftLog& log, raft::Index applied) {
-  raft::Index next = pieces_.empty() ? log.first_index() : pieces_.back().last + 1;
-  next = std::max(next, log.first_index());
+  if (added_ > 0) pieces_.push_back({.last = applied, .bytes = added_});
+  bytes_ += std::exchange(added_, 0);
   while (!pieces_.empty() && pieces_.front().last < log.first_index()) {
     bytes_ -= pieces_.front().bytes;
     pieces_.pop_front();
   }
-  Piece piece{.last = applied};
-  for (; next <= applied; ++next) piece.bytes += raft::SizeOf(log.At(next));
-  if (piece.bytes > 0) pieces_.push_back(piece);
-  bytes_ += piece.bytes;
   return bytes_;
 }
 

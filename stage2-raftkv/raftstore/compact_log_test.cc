@@ -38,20 +38,23 @@ TEST(LogBytes, CountsTheAppliedEntriesInTheLog) {
   for (size_t i = 1; i <= 20; ++i) log.Append({.term = 1, .data = std::string(i, 'x')});
   log.StableTo(log.last());
   log.CommitTo(20);
-  LogBytes counted;
-  EXPECT_EQ(counted.Count(log, 0), 0u);
-  for (const raft::Index applied : {1, 7, 7, 12}) {
-    EXPECT_EQ(counted.Count(log, applied), bytes_of(applied));
-  }
+  log.AppliedTo(3);
+  LogBytes counted(log);
+  raft::Index added = 3;
+  const auto count_to = [&](raft::Index applied) {
+    while (added < applied) counted.Add(raft::SizeOf({.data = std::string(++added, 'x')}));
+    return counted.Count(log, applied);
+  };
+  for (const raft::Index applied : {3, 7, 7, 12}) EXPECT_EQ(count_to(applied), bytes_of(applied));
   log.AppliedTo(20);
   log.CompactTo(7);
-  EXPECT_EQ(counted.Count(log, 15), bytes_of(15));
+  EXPECT_EQ(count_to(15), bytes_of(15));
   log.CompactTo(13);  // inside the piece (12, 15], which still counts in full
-  EXPECT_EQ(counted.Count(log, 15), bytes_of(15) + raft::SizeOf({.data = std::string(13, 'x')}));
-  log.CompactTo(17);  // after everything that was counted
-  EXPECT_EQ(counted.Count(log, 19), bytes_of(19));
-  log.CompactTo(20);
-  EXPECT_EQ(counted.Count(log, 20), 0u);
+  EXPECT_EQ(count_to(15), bytes_of(15) + raft::SizeOf({.data = std::string(13, 'x')}));
+  log.CompactTo(15);
+  EXPECT_EQ(count_to(19), bytes_of(19));
+  log.CompactTo(20);  // includes an entry that was not counted yet
+  EXPECT_EQ(count_to(20), 0u);
 }
 
 struct Wanted {

@@ -60,7 +60,8 @@ Peer::Peer(const PeerServices& services, const metapb::Peer& self, LoadedPeer lo
       rejoin_(RejoinOf(services.options, loaded, self_)),
       applied_{.index = loaded.apply_state.applied_index(), .term = loaded.applied_term},
       // Repeat the last deletion of log entries, because a crash may have interrupted it.
-      delete_log_to_(loaded.apply_state.truncated_state().index()) {
+      delete_log_to_(loaded.apply_state.truncated_state().index()),
+      log_bytes_(core().log()) {
   services_.applier.Add(
       {.region = region_, .state = loaded.apply_state, .applied_term = loaded.applied_term});
   if (HasRegion()) services_.map.Set(region_);
@@ -175,6 +176,7 @@ void Peer::OnApplied(const Applied& applied) {
   applied_ = applied.last;
   while (!backlog_.empty() && backlog_.begin()->first <= applied_.index) {
     apply_backlog_bytes_ -= backlog_.begin()->second;
+    log_bytes_.Add(backlog_.begin()->second);
     backlog_.erase(backlog_.begin());
   }
   if (applied.description) {
@@ -277,7 +279,7 @@ void Peer::HandOverCommitted(std::vector<ApplyEntries>& committed) {
       node_.HoldElections(true);
     }
     CommandDone done = proposals_.Take({.index = entry.index, .term = entry.term});
-    apply.entries.push_back({entry, std::move(done)});
+    apply.entries.push_back({std::move(entry), std::move(done)});  // Its index stays in ready_.
   }
   apply_backlog_bytes_ += bytes;
   backlog_[ready_.committed.back().index] = bytes;

@@ -13,7 +13,7 @@
 #include <atomic>
 #include <memory>
 
-#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "common/base/mutex.h"
@@ -97,7 +97,7 @@ class RegionViews {
 
  private:
   mutable Mutex mutex_;
-  absl::btree_map<RegionId, std::shared_ptr<RegionView>> views_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<RegionId, std::shared_ptr<RegionView>> views_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tinykv::raftstore

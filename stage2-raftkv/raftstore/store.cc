@@ -1,5 +1,6 @@
 #include "stage2-raftkv/raftstore/store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <google/protobuf/arena.h>
@@ -96,7 +97,7 @@ Store::Store(const StoreOptions& options, const StoreEnvironment& environment,
       extensions_(std::move(extensions)),
       disk_space_(std::make_shared<DiskSpace>(environment.disk_space)),
       applier_(environment.engines.kv, extensions_.handlers, environment.apply,
-               {.applied = [this](Applied applied) { Post(std::move(applied)); },
+               {.applied = [this](std::vector<Applied> applied) { Post(std::move(applied)); },
                 .failed = [this](absl::Status status) { Post(Failed{std::move(status)}); }}),
       watch_(options_.raft.election_ticks),
       services_{.options = options_,
@@ -214,15 +215,15 @@ void Store::Handle(std::vector<Message> messages) {
       Refuse(message);
     }
   }
+  // The order must be the same in each run of a simulation.
+  std::vector<std::pair<RegionId, Peer*>> sorted(touched.begin(), touched.end());
+  std::sort(sorted.begin(), sorted.end());
   std::vector<Peer*> writing;
   if (status().ok()) {
-    for (const auto& [region, peer] : touched) writing.push_back(peer);
+    for (const auto& [region, peer] : sorted) writing.push_back(peer);
   }
   while (!writing.empty()) writing = WriteReadies(writing);
-  awake_.insert(touched.begin(), touched.end());
-  if (extensions_.observe) {
-    for (const auto& [region, peer] : touched) extensions_.observe(*peer);
-  }
+  awake_.insert(sorted.begin(), sorted.end());
   if (status().ok()) ChangePeers();
   environment_.transport.Flush();
 }
@@ -236,8 +237,8 @@ void Store::HandleOne(Message& message, Touched& touched) {
     const RegionId region = read->header.region_id();
     if (Peer* peer = Touch(region, touched)) return peer->AskToRead(std::move(*read));
     read->done(RegionNotFound(region, id()));
-  } else if (auto* applied = std::get_if<Applied>(&message)) {
-    OnApplied(*applied, touched);
+  } else if (auto* reports = std::get_if<std::vector<Applied>>(&message)) {
+    for (const Applied& applied : *reports) OnApplied(applied, touched);
   } else if (std::holds_alternative<Ticked>(message)) {
     TickAll(touched);
   } else if (auto* built = std::get_if<Built>(&message)) {
@@ -267,6 +268,9 @@ void Store::TickAll(Touched& touched) {
   disk_space_->Check(environment_.clock.Now());
   batcher_.Tick();
   if (++ticks_ % kKeptMessageTicks == 0) kept_.clear();
+  if (extensions_.observe) {  // This includes peers that have fallen asleep since the last tick.
+    for (const auto& [region, peer] : awake_) extensions_.observe(*peer);
+  }
   absl::erase_if(awake_, [](const auto& entry) { return entry.second->IsAsleep(); });
   touched.insert(awake_.begin(), awake_.end());
   for (const auto& [region, peer] : awake_) {
@@ -280,6 +284,7 @@ void Store::TickAll(Touched& touched) {
 }
 
 Peer* Store::Touch(RegionId region, Touched& touched) {
+  if (const auto known = touched.find(region); known != touched.end()) return known->second;
   const auto found = peers_.find(region);
   if (found == peers_.end()) return nullptr;
   touched[region] = found->second.get();

@@ -32,6 +32,8 @@
 #include <variant>
 #include <vector>
 
+#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -72,7 +74,8 @@ struct Extensions {
   std::function<std::vector<std::unique_ptr<raft::Feature>>()> features = {};
   // If this is empty, the store drops all messages for peers that it does not have.
   PeerPolicy policy = {};
-  // Called on the store's actor for each peer that has done something, so not for sleeping peers.
+  // Called on the store's actor for each peer that is awake: at each tick, and when its region has
+  // changed.
   std::function<void(const Peer&)> observe = {};
 };
 
@@ -145,16 +148,16 @@ class Store {
     absl::AnyInvocable<void(const Peers&)> look;
   };
   // A message holds an Incoming by pointer, because it is large and slow to move.
-  using Message = std::variant<Ticked, std::unique_ptr<Incoming>, CommandsWait, Read, Applied,
-                               Failed, Built, TransferOver, Look>;
+  using Message = std::variant<Ticked, std::unique_ptr<Incoming>, CommandsWait, Read,
+                               std::vector<Applied>, Failed, Built, TransferOver, Look>;
   // Capture contains a region at one moment, from which a snapshot is built.
   struct Capture {
     AppliedRegion region;
     raft::PeerId peer;
     std::unique_ptr<const lsm::Snapshot> moment;
   };
-  // Touched contains the peers that received a message in the current turn.
-  using Touched = absl::btree_map<RegionId, Peer*>;
+  // Touched contains the peers that received a message in the current turn. Their order is random.
+  using Touched = absl::flat_hash_map<RegionId, Peer*>;
 
   // Birth describes a peer that is created at the end of the turn.
   struct Birth {
@@ -219,7 +222,8 @@ class Store {
   Repairs repairs_;
   Copier copier_;
   CommandBatcher batcher_;
-  Touched awake_;              // gets ticks; TickAll() removes the peers that have fallen asleep
+  // These peers get ticks. TickAll() removes those that have fallen asleep.
+  absl::btree_map<RegionId, Peer*> awake_;
   RegionId checked_last_ = 0;  // the region that CheckSleeper() has checked last
   const uint64_t started_at_;  // in milliseconds since 1970
 

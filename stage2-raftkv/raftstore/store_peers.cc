@@ -158,6 +158,7 @@ void Store::OnApplied(const Applied& applied, Touched& touched) {
   Peer* peer = Touch(applied.region, touched);
   if (peer == nullptr) return;
   peer->OnApplied(applied);
+  if (applied.description && extensions_.observe) extensions_.observe(*peer);
   // All members apply the split at about the same time. If the new peer on the store of the old
   // region's leader campaigns at once, clients hardly notice the split.
   const bool campaigns = peer->core().role() == raft::Role::kLeader;

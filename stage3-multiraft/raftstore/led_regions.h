@@ -27,7 +27,7 @@ class LedRegions {
   static constexpr Duration kInterval = std::chrono::seconds(10);
 
   // Learns the current state of a peer. This function is fast if nothing has changed, because the
-  // store's actor calls it often (Extensions::observe).
+  // store's actor calls it at each tick (Extensions::observe).
   void Update(const Peer& peer);
 
   struct Due {

@@ -105,6 +105,7 @@ void RaftCore::NoteContact(const Message& message) {
   extras.heard.insert(message.from);
   if (const auto* response = std::get_if<HeartbeatResponse>(&message.body)) {
     extras.rounds.Acknowledge(message.from, response->round);
+    UpdateLease();
     ServeReads();
   }
 }
@@ -179,13 +180,20 @@ bool RaftCore::HearsFrom(PeerId member) const {
 
 // ---- Leader lease (thesis 6.4.1; options.h explains its duration) ----
 
+// Finds the beginning of the lease. It changes only with the rounds of heartbeats and with the
+// members, but the owner asks for the lease much more often. REQUIRES: this member is the leader.
+void RaftCore::UpdateLease() {
+  LeaderExtras& extras = std::get<Leader>(role_).extras;
+  extras.lease_begin = extras.rounds.ConfirmedAt(members_, id());
+}
+
 std::optional<Duration> RaftCore::LeaseEnd() const {
   const Leader* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || !options_.lease) return std::nullopt;
   // The member that this leader has told to campaign may win at any time, because the others vote
   // for it although they still hear from this leader (thesis 6.4.1).
   if (leader->extras.has_called_election) return std::nullopt;
-  const std::optional<Duration> begun = leader->extras.rounds.ConfirmedAt(members_, id());
+  const std::optional<Duration> begun = leader->extras.lease_begin;
   if (!begun) return std::nullopt;
   return *begun + LeaseDuration(*options_.lease, options_.election_ticks);
 }
