@@ -33,6 +33,7 @@ tinykv_library(stage3_scheduler
     scheduler/region_report.cc
     scheduler/region_tree.cc
     scheduler/repair_region.cc
+    scheduler/requested_move.cc
     scheduler/scatter_region.cc
     scheduler/scheduler_core.cc
     scheduler/store_state.cc

@@ -1,6 +1,7 @@
 #include "stage3-multiraft/scheduler/scheduler_core.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/status.h"
 #include "stage3-multiraft/scheduler/balance_leader.h"
@@ -11,44 +12,6 @@
 #include "stage3-multiraft/scheduler/scatter_region.h"
 
 namespace tinykv::scheduler {
-namespace {
-
-absl::Status CheckMove(const RegionReport& region, StoreId from, StoreId to,
-                       const StoreTable& stores) {
-  const RegionId id = region.region().id();
-  if (FindPeerOn(region, from) == nullptr) {
-    return FailedPrecondition("region ", id, " has no peer on store ", from);
-  }
-  if (FindPeerOn(region, to) != nullptr) {
-    return FailedPrecondition("region ", id, " already has a peer on store ", to);
-  }
-  if (!stores.CanTake(stores.Get(to), WeightOf(region))) {
-    return FailedPrecondition("store ", to, " cannot take region ", id,
-                              "; choose a store that is up, answers, and has enough free space");
-  }
-  if (!IsHealthy(region, stores)) {
-    return FailedPrecondition("a peer of region ", id, " lacks its data or does not answer; ",
-                              "try again when the region is repaired");
-  }
-  if (Closeness(stores.Get(to), region, from, stores) >
-      Closeness(stores.Get(from), region, from, stores)) {
-    return FailedPrecondition("store ", to, " is too close to the other peers of region ", id,
-                              "; choose a store at another location");
-  }
-  return absl::OkStatus();
-}
-
-// Returns the stores of the region after a move. The one that leads is the first.
-std::vector<StoreId> StoresAfterMove(const RegionReport& region, StoreId from, StoreId to) {
-  std::vector<StoreId> stores = {region.leader().store_id()};
-  for (const metapb::Peer& peer : region.region().peers()) {
-    if (peer.store_id() != stores.front()) stores.push_back(peer.store_id());
-  }
-  std::replace(stores.begin(), stores.end(), from, to);
-  return stores;
-}
-
-}  // namespace
 
 SchedulerCore::SchedulerCore(const SchedulerOptions& options, IdRange& ids)
     : options_(options), ids_(ids), stores_(options.stores) {}
@@ -90,7 +53,8 @@ absl::StatusOr<std::optional<Order>> SchedulerCore::OnRegionReport(RegionReport 
   }
   for (const RegionId replaced : regions_.Set(report)) {
     End(replaced, /*is_finished=*/false, now);
-    wanted_.erase(replaced);
+    scattered_.erase(replaced);
+    moves_.erase(replaced);
     stores_.Forget(replaced);
   }
   std::optional<Order> order = Continue(report, now);
@@ -107,21 +71,23 @@ absl::Status SchedulerCore::Scatter(RegionId region) {
   if (std::ssize(chosen) < known->region().peers_size()) {
     return FailedPrecondition("region ", region, " has more peers than there are stores for them");
   }
-  wanted_[region] = std::move(chosen);
+  scattered_[region] = std::move(chosen);
   return absl::OkStatus();
 }
 
-absl::Status SchedulerCore::Move(RegionId region, StoreId from, StoreId to) {
+absl::Status SchedulerCore::Move(RegionId region, const RequestedMove& move) {
   const RegionReport* known = regions_.Find(region);
   if (known == nullptr) return NotFound("region ", region, " does not exist, or has not reported");
-  TKV_RETURN_IF_ERROR(CheckMove(*known, from, to, stores_));
-  const std::vector<StoreId> stores = StoresAfterMove(*known, from, to);
-  const auto earlier = wanted_.find(region);
-  if (earlier != wanted_.end() && earlier->second == stores) return absl::OkStatus();
-  if (earlier != wanted_.end() || operators_.contains(region) || stores.size() != replicas()) {
+  const auto earlier = moves_.find(region);
+  if (earlier != moves_.end() && earlier->second == move) return absl::OkStatus();
+  TKV_RETURN_IF_ERROR(CheckMove(move, *known, stores_));
+  const bool is_changing = earlier != moves_.end() || scattered_.contains(region) ||
+                           operators_.contains(region) ||
+                           std::cmp_not_equal(known->region().peers_size(), replicas());
+  if (is_changing) {
     return FailedPrecondition("the scheduler is changing region ", region, "; try again later");
   }
-  wanted_[region] = stores;
+  moves_[region] = move;
   return absl::OkStatus();
 }
 
@@ -161,7 +127,8 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
   std::optional<Operator> plan = RepairRegion(region, options_.replicas, stores_);
   if (!plan && IsHealthy(region, stores_)) {
     operators_max /= 2;
-    plan = PlanWantedMove(region);
+    plan = ContinueToMove(region);
+    if (!plan) plan = ContinueToScatter(region);
     if (!plan) plan = BalanceRegion(region, stores_);
     if (!plan) plan = BalanceLeader(region, stores_);
   }
@@ -179,11 +146,19 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
   return first.order;
 }
 
-std::optional<Operator> SchedulerCore::PlanWantedMove(const RegionReport& region) {
-  const auto stores = wanted_.find(region.region().id());
-  if (stores == wanted_.end()) return std::nullopt;
+std::optional<Operator> SchedulerCore::ContinueToMove(const RegionReport& region) {
+  const auto move = moves_.find(region.region().id());
+  if (move == moves_.end()) return std::nullopt;
+  std::optional<Operator> plan = PlanRequestedMove(move->second, region, stores_);
+  if (!plan) moves_.erase(move);
+  return plan;
+}
+
+std::optional<Operator> SchedulerCore::ContinueToScatter(const RegionReport& region) {
+  const auto stores = scattered_.find(region.region().id());
+  if (stores == scattered_.end()) return std::nullopt;
   std::optional<Operator> plan = MoveTowards(stores->second, region, stores_);
-  if (!plan) wanted_.erase(stores);
+  if (!plan) scattered_.erase(stores);
   return plan;
 }
 

@@ -20,6 +20,7 @@
 #include "stage3-multiraft/scheduler/id_range.h"
 #include "stage3-multiraft/scheduler/operator_log.h"
 #include "stage3-multiraft/scheduler/region_tree.h"
+#include "stage3-multiraft/scheduler/requested_move.h"
 #include "stage3-multiraft/scheduler/store_table.h"
 
 namespace tinykv::scheduler {
@@ -61,9 +62,9 @@ class SchedulerCore {
   // Errors: kNotFound if the region has not reported; kFailedPrecondition for too few stores.
   absl::Status Scatter(RegionId region);
   // Moves the peer of a region from one store to another, after its next reports. The move is given
-  // up if the store `to` cannot take the peer any more. Errors: kNotFound if the region has not
-  // reported; kFailedPrecondition if the move is not possible now.
-  absl::Status Move(RegionId region, StoreId from, StoreId to);
+  // up if it becomes impossible. Until it ends, the same request has no further effect. Errors:
+  // kNotFound if the region has not reported; kFailedPrecondition if the move is not possible now.
+  absl::Status Move(RegionId region, const RequestedMove& move);
 
   struct Running {
     Operator plan;
@@ -86,8 +87,9 @@ class SchedulerCore {
   bool CanContinue(const RegionReport& region, const Operator& plan) const;
   // Plans and starts a new operator if the region needs one. Returns its first order.
   std::optional<Order> Begin(const RegionReport& region, Duration now);
-  // Returns the next operator that Scatter() or Move() needs.
-  std::optional<Operator> PlanWantedMove(const RegionReport& region);
+  // Return the next operator that Move() or Scatter() needs.
+  std::optional<Operator> ContinueToMove(const RegionReport& region);
+  std::optional<Operator> ContinueToScatter(const RegionReport& region);
   bool HasCapacity(const RegionReport& region, const Operator& plan, size_t operators_max) const;
   // Ends the operator of a region, if there is one.
   void End(RegionId region, bool is_finished, Duration now);
@@ -102,8 +104,8 @@ class SchedulerCore {
   StoreTable stores_;
   std::map<RegionId, Running> operators_;
   OperatorLog ended_operators_;
-  // Scatter() and Move() have chosen these stores for the peers. The first one should lead.
-  std::map<RegionId, std::vector<StoreId>> wanted_;
+  std::map<RegionId, RequestedMove> moves_;
+  std::map<RegionId, std::vector<StoreId>> scattered_;  // to these stores
   bool knows_most_regions_ = false;
 };
 

@@ -40,7 +40,7 @@ class SchedulerCoreTest : public testing::Test {
   std::string OrderFor(const ReportOptions& options) { return OrderFor(ReportOf(options)); }
   // Asks for a move of region 1. Returns the error, or "" if the scheduler accepts it.
   std::string Move(StoreId from, StoreId to) {
-    return std::string(MessageOf(core_.Move(1, from, to)));
+    return std::string(MessageOf(core_.Move(1, {from, to})));
   }
 
   IdRange ids_{1000};
@@ -166,9 +166,11 @@ TEST_F(SchedulerCoreTest, MovesAPeerOnRequest) {
   RegionReport region = ReportOf({.conf_ver = 2, .leader = 2});
   *region.mutable_region()->add_peers() = core_.FindOperator(1)->add;
   EXPECT_EQ(OrderFor(region), "remove 3");
+  EXPECT_EQ(Move(3, 4), "") << "the move is still under way";
   region.mutable_region()->mutable_peers()->DeleteSubrange(2, 1);
   region.mutable_region()->mutable_region_epoch()->set_conf_ver(3);
-  EXPECT_EQ(OrderFor(region), "") << "store 2 remains the leader";
+  *region.mutable_leader() = region.region().peers(0);
+  EXPECT_EQ(OrderFor(region), "") << "any store may lead after the move";
   EXPECT_EQ(Move(1, 3), "") << "the first move is over";
 }
 

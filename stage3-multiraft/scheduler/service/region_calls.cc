@@ -122,8 +122,8 @@ Answer<schedulerpb::ScatterRegionResponse> ScatterRegion(
 
 Answer<schedulerpb::MoveRegionResponse> MoveRegion(Leadership& leadership,
                                                    const schedulerpb::MoveRegionRequest& request) {
-  TKV_CO_RETURN_IF_ERROR(
-      leadership.core().Move(request.region_id(), request.from_store_id(), request.to_store_id()));
+  const RequestedMove move{.from = request.from_store_id(), .to = request.to_store_id()};
+  TKV_CO_RETURN_IF_ERROR(leadership.core().Move(request.region_id(), move));
   co_return schedulerpb::MoveRegionResponse();
 }
 
