@@ -219,19 +219,8 @@ absl::Status Change(const Session& session, uint64_t id, kvrpcpb::ChangeRegionRe
   return ChangeRegion(session.options, std::move(change));
 }
 
-// Prints the result of a command for region `id`. `text` reports a success.
-ExitCode Report(Session& session, uint64_t id, const absl::Status& status, std::string_view text) {
-  if (!status.ok()) return session.Fail(status);
-  if (session.json) {
-    session.PrintJson({{"region", id}, {"ok", true}});
-  } else {
-    session.out << text << "\n";
-  }
-  return ExitCode::kOk;
-}
-
 ExitCode RunChange(Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest change) {
-  return Report(session, id, Change(session, id, std::move(change)), "ok");
+  return session.Report(Change(session, id, std::move(change)), "region", id);
 }
 
 }  // namespace
@@ -279,9 +268,10 @@ ExitCode RunRegionMove(Session& session, const Arguments& arguments) {
   request.set_region_id(arguments.region_id);
   request.set_from_store_id(arguments.from_store_id);
   request.set_to_store_id(arguments.store_id);
-  return Report(session, arguments.region_id,
-                AskScheduler(session, &SchedulerRpcs::MoveRegion, request).status(),
-                "the scheduler will move the region; the command region list shows the progress");
+  return session.Report(
+      AskScheduler(session, &SchedulerRpcs::MoveRegion, request).status(), "region",
+      arguments.region_id,
+      "the scheduler will move the region; the command region list shows the progress");
 }
 
 }  // namespace tinykv::ctl

@@ -28,6 +28,17 @@ void Session::PrintJson(const Json& object) {
   out << object.dump(-1, ' ', false, Json::error_handler_t::replace) << '\n';
 }
 
+ExitCode Session::Report(const absl::Status& status, const char* kind, uint64_t id,
+                         std::string_view text) {
+  if (!status.ok()) return Fail(status);
+  if (json) {
+    PrintJson({{kind, id}, {"ok", true}});
+  } else {
+    out << text << '\n';
+  }
+  return ExitCode::kOk;
+}
+
 ExitCode Session::Fail(const absl::Status& status) { return Fail(status, Json::object()); }
 
 ExitCode Session::Fail(const absl::Status& status, Json details) {

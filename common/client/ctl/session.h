@@ -1,9 +1,11 @@
 // Session contains what the commands of tinykv-ctl use: a client, and streams for input and output.
 #pragma once
 
+#include <cstdint>
 #include <istream>
 #include <optional>
 #include <ostream>
+#include <string_view>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -46,6 +48,11 @@ struct Session {
 
   // Prints `object` in one line. Replaces invalid UTF-8, which can occur only in messages.
   void PrintJson(const nlohmann::ordered_json& object);
+
+  // Prints the result of a command that changes something, such as the "region" with this id.
+  // After a success, prints `text` unless `json` is set.
+  ExitCode Report(const absl::Status& status, const char* kind, uint64_t id,
+                  std::string_view text = "ok");
 
   // Reports `status` and returns kError. `details` are additional members of the JSON object,
   // before "error" and "code". REQUIRES: !status.ok().

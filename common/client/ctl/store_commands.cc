@@ -107,13 +107,7 @@ ExitCode SetState(Session& session, uint64_t id, metapb::StoreState state) {
   request.set_state(state);
   const absl::Status status =
       AskScheduler(session, &SchedulerRpcs::SetStoreState, request).status();
-  if (!status.ok()) return session.Fail(status);
-  if (session.json) {
-    session.PrintJson({{"store", id}, {"ok", true}});
-  } else {
-    session.out << "ok\n";
-  }
-  return ExitCode::kOk;
+  return session.Report(status, "store", id);
 }
 
 }  // namespace
