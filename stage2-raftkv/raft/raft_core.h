@@ -12,11 +12,9 @@
 // Thread-safety: none. A core is a value: a copy continues independently.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -26,7 +24,7 @@
 #include "common/base/random.h"
 #include "common/env/clock.h"
 #include "stage2-raftkv/raft/bootstrap.h"
-#include "stage2-raftkv/raft/extras/heartbeat_rounds.h"
+#include "stage2-raftkv/raft/extras/leader_extras.h"
 #include "stage2-raftkv/raft/extras/read_index.h"
 #include "stage2-raftkv/raft/extras/removed_member.h"
 #include "stage2-raftkv/raft/message.h"
@@ -36,18 +34,6 @@
 #include "stage2-raftkv/raft/ready.h"
 
 namespace tinykv::raft {
-
-// LeaderExtras is the state of a leader that only the features in extras/ need.
-struct LeaderExtras {
-  size_t uncommitted_bytes = 0;        // the data of this leader's own uncommitted entries
-  std::set<PeerId> heard = {};         // the members that have answered since the last quorum check
-  std::set<PeerId> heard_before = {};  // the same between the last two quorum checks
-  uint32_t quorum_elapsed = 0;         // ticks since the last quorum check
-  HeartbeatRounds rounds = {};
-  std::optional<Duration> lease_begin = {};  // UpdateLease() sets it
-  ReadIndexQueue reads = {};
-  bool has_called_election = false;  // this leader has told a member to start an election
-};
 
 // Each role owns the state that only it needs. A new role begins with new state.
 struct Follower {
