@@ -271,7 +271,7 @@ void Peer::HandOverCommitted(std::vector<ApplyEntries>& committed) {
   if (ready_.committed.empty()) return;
   ApplyEntries apply{.region = region_.id()};
   apply.entries.reserve(ready_.committed.size());
-  uint64_t bytes = 0;
+  uint64_t& bytes = backlog_[ready_.committed.back().index];
   for (raft::Entry& entry : ready_.committed) {
     bytes += raft::SizeOf(entry);
     if (entry.type == raft::EntryType::kConfChange) {
@@ -279,10 +279,9 @@ void Peer::HandOverCommitted(std::vector<ApplyEntries>& committed) {
       node_.HoldElections(true);
     }
     CommandDone done = proposals_.Take({.index = entry.index, .term = entry.term});
-    apply.entries.push_back({std::move(entry), std::move(done)});  // Its index stays in ready_.
+    apply.entries.push_back({std::move(entry), std::move(done)});  // Advance() needs no data.
   }
   apply_backlog_bytes_ += bytes;
-  backlog_[ready_.committed.back().index] = bytes;
   committed.push_back(std::move(apply));
 }
 

@@ -215,15 +215,12 @@ void Store::Handle(std::vector<Message> messages) {
       Refuse(message);
     }
   }
-  // The order must be the same in each run of a simulation.
-  std::vector<std::pair<RegionId, Peer*>> sorted(touched.begin(), touched.end());
-  std::sort(sorted.begin(), sorted.end());
+  awake_.insert(touched.begin(), touched.end());
   std::vector<Peer*> writing;
-  if (status().ok()) {
-    for (const auto& [region, peer] : sorted) writing.push_back(peer);
-  }
-  while (!writing.empty()) writing = WriteReadies(writing);
-  awake_.insert(sorted.begin(), sorted.end());
+  for (const auto& [region, peer] : touched) writing.push_back(peer);
+  // The order must be the same in each run of a simulation.
+  std::ranges::sort(writing, {}, &Peer::region_id);
+  while (!writing.empty() && status().ok()) writing = WriteReadies(writing);
   if (status().ok()) ChangePeers();
   environment_.transport.Flush();
 }
