@@ -2,8 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <chrono>
-#include <latch>
+#include <future>
 #include <map>
 #include <string>
 #include <thread>
@@ -13,6 +14,7 @@
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "graders/sim/sim_executor.h"
+#include "stage2-raftkv/raftstore/region_life_test_util.h"
 #include "stage2-raftkv/raftstore/store_test_util.h"
 
 namespace tinykv::raftstore {
@@ -218,14 +220,15 @@ TEST_F(CommandBatcherTest, AnswersAllCommandsThatItHasWhenItCloses) {
   EXPECT_TRUE(WasBusy());
 }
 
-// This test uses threads and no ticks. So it never ends if a held command is not released.
+// This test uses threads and no ticks. So it times out if a held command is not released.
 TEST(CommandBatcherOnThreads, AnswersEachCommandOnce) {
   constexpr int kClients = 3;
   constexpr int kCommands = 2000;
   const auto apply = MakeThreadExecutor({});
   const auto store = MakeThreadExecutor({});
   std::vector<int> answers(size_t{kClients} * kCommands);  // Only `apply` changes these.
-  std::latch answered(std::ssize(answers));
+  std::atomic<size_t> unanswered = answers.size();
+  std::promise<void> all_answered;
   CommandBatcher batcher(answers.size(), *apply, [&] {
     store->Post([&] {
       apply->Post([commands = batcher.Take()]() mutable {
@@ -239,12 +242,12 @@ TEST(CommandBatcherOnThreads, AnswersEachCommandOnce) {
       for (int i = client * kCommands; i < (client + 1) * kCommands; ++i) {
         batcher.Add({.data = "x", .done = [&, i](const absl::Status& status) {
                        if (status.ok()) ++answers[i];
-                       answered.count_down();
+                       if (--unanswered == 0) all_answered.set_value();
                      }});
       }
     });
   }
-  answered.wait();
+  ASSERT_EQ(all_answered.get_future().wait_for(std::chrono::minutes(1)), std::future_status::ready);
   EXPECT_EQ(answers, std::vector<int>(answers.size(), 1));
 }
 
@@ -274,6 +277,28 @@ TEST_F(StoreWithBusyApplier, ProposesAHeldCommandAfterTwoTicks) {
   EXPECT_EQ(core().log().last_index(), last);
   actor_.RunFor(2 * StoreOptions().tick_interval);
   EXPECT_EQ(core().log().last_index(), last + 1);
+}
+
+using BatchesOfTwoRegions = RegionLifeTest;
+
+TEST_F(BatchesOfTwoRegions, ALargeBatchThatCannotCommitDelaysOtherRegionsOnlyBriefly) {
+  ASSERT_TRUE(Split().ok());
+  RunFor(seconds(1));
+  const StoreId leader = LeaderOf(1);
+  ASSERT_EQ(LeaderOf(2), leader);
+  // Region 1 keeps two of its three members, but region 2 only two of four.
+  ASSERT_TRUE(Change(2, eraftpb::AddNode, 40, 4).ok());
+  for (const StoreId store : {StoreId{4}, FollowerOf(leader)}) nodes_[store]->wire->is_cut = true;
+  for (size_t i = 0; i < CommandBatcher::kLargeBatchCommands; ++i) {
+    Put(2, "x", /*waits=*/false).IgnoreError();
+  }
+  RunFor(milliseconds(1));
+
+  const Duration begin = clock_.Now();
+  EXPECT_TRUE(Put(1, "a").ok());
+  EXPECT_GT(clock_.Now() - begin, options_.tick_interval / 2) << "the put was not held back";
+  EXPECT_LE(clock_.Now() - begin, 2 * options_.tick_interval + milliseconds(10));
+  EXPECT_EQ(KeysOn(leader), "a");
 }
 
 }  // namespace

@@ -110,6 +110,7 @@ class RegionLifeTest : public testing::Test {
     std::unique_ptr<Snapshots> snapshots;
     std::unique_ptr<Wire> wire;
     std::unique_ptr<Store> store;
+    int observed_asleep = 0;  // calls of Extensions::observe with a sleeping peer
   };
 
   static constexpr StoreId kStores = 6;
@@ -140,6 +141,8 @@ class RegionLifeTest : public testing::Test {
     options.store_id = id;
     options.random_seed = id;
     if (has_lease_) options.raft.lease = {.tick_interval = options.tick_interval};
+    Extensions extensions = TestExtensions(during_split_);
+    extensions.observe = [&node](const Peer& peer) { node.observed_asleep += peer.IsAsleep(); };
     auto store = Store::Open(options,
                              {.engines = node.machine.engines(),
                               .clock = clock_,
@@ -148,7 +151,7 @@ class RegionLifeTest : public testing::Test {
                               .raft = executor_,
                               .apply = node.apply,
                               .snapshot = executor_},
-                             TestExtensions(during_split_));
+                             std::move(extensions));
     ASSERT_TRUE(store.ok()) << store.status();
     node.store = *std::move(store);
   }
@@ -176,7 +179,7 @@ class RegionLifeTest : public testing::Test {
   // Returns a member of region 1 that does not lead it.
   StoreId FollowerOf(StoreId leader) { return leader == 1 ? 2 : 1; }
 
-  absl::Status Propose(RegionId region, raft_cmdpb::RaftCmdRequest command) {
+  absl::Status Propose(RegionId region, raft_cmdpb::RaftCmdRequest command, bool waits = true) {
     const StoreId leader = LeaderOf(region);
     if (leader == 0) return Unavailable("no leader");
     command.mutable_header()->set_region_id(region);
@@ -186,15 +189,15 @@ class RegionLifeTest : public testing::Test {
     const auto result = std::make_shared<std::optional<absl::Status>>();
     nodes_[leader]->store->Propose(std::move(command),
                                    [result](absl::Status status) { *result = std::move(status); });
-    for (int i = 0; i < 100 && !*result; ++i) RunFor(milliseconds(10));
+    for (int i = 0; waits && i < 100 && !*result; ++i) RunFor(milliseconds(10));
     return result->value_or(Unavailable("no answer"));
   }
-  absl::Status Put(RegionId region, const std::string& key) {
+  absl::Status Put(RegionId region, const std::string& key, bool waits = true) {
     WriteSet writes;
     writes.Put(ColumnFamily::kDefault, key, "v");
     raft_cmdpb::RaftCmdRequest command;
     AddRequests(writes, command);
-    return Propose(region, std::move(command));
+    return Propose(region, std::move(command), waits);
   }
   // Splits a region. The new region must be in kSplits.
   absl::Status Split(RegionId region = 1, RegionId added = 2) {

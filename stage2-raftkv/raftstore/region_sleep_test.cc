@@ -61,6 +61,17 @@ TEST_F(SleepTest, AnIdleRegionIsQuietUntilItIsUsed) {
   WaitForSleep();
 }
 
+// A follower falls asleep between two ticks. The observer must still see its last state.
+TEST_F(SleepTest, APeerIsObservedOnceAfterItHasFallenAsleep) {
+  WaitForSleep();
+  for (auto& [id, node] : nodes_) node->observed_asleep = 0;
+  ASSERT_TRUE(Put(1, "a").ok());
+  WaitForSleep();
+  for (StoreId id = 1; id <= kMembers; ++id) {
+    EXPECT_EQ(nodes_[id]->observed_asleep, 1) << "store " << id;
+  }
+}
+
 TEST_F(SleepTest, ARegionGetsANewLeaderIfTheOldStoreStops) {
   WaitForSleep();
   const StoreId stopped = LeaderOf(1);
