@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/storage/timestamp.h"
 
 namespace tinykv::scheduler {
 namespace {
@@ -68,6 +69,13 @@ Answer<schedulerpb::GetGCSafePointResponse> GetGCSafePoint(
 
 Answer<schedulerpb::UpdateGCSafePointResponse> UpdateGCSafePoint(
     Leadership& leadership, const schedulerpb::UpdateGCSafePointRequest& request) {
+  const uint64_t now_ms = leadership.timestamps().NowMillis();
+  if (MillisecondsOf(request.safe_point()) > now_ms) {
+    co_return InvalidArgument("safe point ", request.safe_point(),
+                              " is in the future, so no transaction could run; the current "
+                              "timestamp is about ",
+                              now_ms << kLogicalBits);
+  }
   Records& records = leadership.records();
   Holds& holds = records.holds;
   const schedulerpb::SafePointHold& hold = request.hold();

@@ -4,7 +4,9 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/log.h"
 #include "common/base/status.h"
+#include "common/storage/timestamp.h"
 
 namespace tinykv::scheduler {
 namespace {
@@ -38,6 +40,7 @@ asio::awaitable<absl::StatusOr<std::shared_ptr<Leadership>>> Leadership::Begin(
   std::shared_ptr<Leadership> leadership(
       new Leadership(environment, options, term, std::move(records)));
   TKV_CO_RETURN_IF_ERROR(co_await leadership->Renew());
+  TKV_CO_RETURN_IF_ERROR(co_await leadership->RepairSafePoint());
   co_return leadership;
 }
 
@@ -86,6 +89,18 @@ asio::awaitable<absl::Status> Leadership::ReserveTimestamps() {
   absl::Status status = co_await Save(std::move(writes));
   if (status.ok() && !is_over_) environment_.timestamps.Extend(*bound);
   co_return status;
+}
+
+asio::awaitable<absl::Status> Leadership::RepairSafePoint() {
+  const uint64_t now_ms = timestamps().NowMillis();
+  if (MillisecondsOf(records_.safe_point) <= now_ms) co_return absl::OkStatus();
+  log::Warning("the safe point was in the future, and is now the present; restart all stores",
+               {{"safe_point", records_.safe_point}});
+  // The newest versions are never deleted, so readers from now on miss nothing.
+  records_.safe_point = (now_ms << kLogicalBits) - 1;
+  WriteSet writes;
+  SaveNumber(kSafePointKey, records_.safe_point, writes);
+  co_return co_await Save(std::move(writes));
 }
 
 asio::awaitable<absl::Status> Leadership::ReserveIds() {

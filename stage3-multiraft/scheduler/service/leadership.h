@@ -68,6 +68,7 @@ class Leadership {
   Records& records() { return records_; }
   SchedulerCore& core() { return core_; }
   Storage& storage() { return environment_.storage; }
+  TimestampOracle& timestamps() { return environment_.timestamps; }
   Duration now() const { return environment_.clock.Now(); }
 
  private:
@@ -76,6 +77,8 @@ class Leadership {
 
   asio::awaitable<absl::Status> ReserveIds();
   asio::awaitable<absl::Status> ReserveTimestamps();
+  // Lowers a safe point that is in the future. Old releases have accepted one.
+  asio::awaitable<absl::Status> RepairSafePoint();
 
   const Environment environment_;
   const raft::Term term_;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/storage/timestamp.h"
 #include "graders/sim/sim_clock.h"
 #include "stage1-standalone/storage_test_util.h"
 #include "stage3-multiraft/scheduler/service/cluster_calls.h"
@@ -87,6 +88,35 @@ TEST_F(LeadershipTest, LoadsWhatTheLastLeaderWasStillWriting) {
   const auto leadership = next.get();
   ASSERT_TRUE(leadership.ok()) << leadership.status();
   EXPECT_EQ((*leadership)->records().safe_point, 70u);
+}
+
+TEST_F(LeadershipTest, AcceptsASafePointUpToTheLastTimestamp) {
+  const auto update = [this](uint64_t safe_point) {
+    schedulerpb::UpdateGCSafePointRequest request;
+    request.set_safe_point(safe_point);
+    return Start(UpdateGCSafePoint(*leadership_, request)).get().status();
+  };
+  // After a change of the leader, timestamps are ahead of the clock.
+  leadership_->End();
+  leadership_ = Begin().get().value();
+  const uint64_t now = ToNumber(Start(timestamps_.Take(1)).get().value());
+  EXPECT_TRUE(absl::IsInvalidArgument(update(now + (1 << kLogicalBits))));
+  EXPECT_TRUE(absl::IsInvalidArgument(update(~uint64_t{0})));
+  EXPECT_EQ(leadership_->records().safe_point, 0u);
+  EXPECT_TRUE(update(now).ok());
+}
+
+TEST_F(LeadershipTest, LowersASavedSafePointThatIsInTheFuture) {
+  const uint64_t before = ToNumber(Start(timestamps_.Take(1)).get().value());
+  WriteSet writes;
+  SaveNumber(kSafePointKey, ~uint64_t{0}, writes);
+  ASSERT_TRUE(Start(leadership_->Save(std::move(writes))).get().ok());
+  leadership_->End();
+  leadership_ = Begin().get().value();
+  const schedulerpb::GetGCSafePointRequest question;
+  const uint64_t safe_point = Start(GetGCSafePoint(*leadership_, question)).get()->safe_point();
+  EXPECT_GT(safe_point, before);
+  EXPECT_LT(safe_point, ToNumber(Start(timestamps_.Take(1)).get().value()));
 }
 
 TEST_F(LeadershipTest, KeepsTheHoldsOfTheLastLeaderUntilTheyEnd) {

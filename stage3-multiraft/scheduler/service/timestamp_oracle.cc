@@ -1,5 +1,7 @@
 #include "stage3-multiraft/scheduler/service/timestamp_oracle.h"
 
+#include <algorithm>
+
 #include "common/base/check.h"
 #include "common/base/status.h"
 
@@ -9,6 +11,7 @@ void TimestampOracle::Begin(raft::Term term, int64_t saved_ms) {
   MutexLock lock(mutex_);
   term_ = term;
   window_.emplace(saved_ms);
+  reached_ms_ = saved_ms;
 }
 
 void TimestampOracle::End() {
@@ -34,6 +37,12 @@ void TimestampOracle::Extend(int64_t saved_ms) {
   window_->Extend(saved_ms);
 }
 
+uint64_t TimestampOracle::NowMillis() {
+  const int64_t now_ms = date_.NowMillis();
+  MutexLock lock(mutex_);
+  return static_cast<uint64_t>(std::max(now_ms, reached_ms_));
+}
+
 uint64_t TimestampOracle::taken() {
   MutexLock lock(mutex_);
   return taken_;
@@ -57,6 +66,7 @@ absl::StatusOr<TimestampOracle::Taken> TimestampOracle::TakeFromWindow(uint32_t 
   if (!window_) return Unavailable("this scheduler is not the leader");
   TKV_ASSIGN_OR_RETURN(const schedulerpb::Timestamp timestamp, window_->Take(count, now_ms));
   taken_ += count;
+  reached_ms_ = timestamp.physical();
   return Taken{.timestamp = timestamp, .term = term_};
 }
 

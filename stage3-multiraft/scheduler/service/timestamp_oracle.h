@@ -44,6 +44,10 @@ class TimestampOracle {
   // may try again.
   asio::awaitable<absl::StatusOr<schedulerpb::Timestamp>> Take(uint32_t count);
 
+  // Returns the time that timestamps have reached, in milliseconds since 1970. No timestamp that
+  // any leader has given out has a later one. REQUIRES: a term has begun.
+  uint64_t NowMillis();
+
   // Returns how many timestamps Take() has taken in all terms.
   uint64_t taken();
 
@@ -58,6 +62,7 @@ class TimestampOracle {
   const Date date_;
   Mutex mutex_;
   uint64_t taken_ ABSL_GUARDED_BY(mutex_) = 0;
+  int64_t reached_ms_ ABSL_GUARDED_BY(mutex_) = 0;
   raft::Term term_ ABSL_GUARDED_BY(mutex_) = 0;
   std::optional<TimestampWindow> window_ ABSL_GUARDED_BY(mutex_);  // empty between two terms
 };
