@@ -30,6 +30,7 @@ tinykv_library(stage4_txn
     txn/resolve_lock.cc
     txn/roll_back.cc
     txn/scan.cc
+    txn/timestamp_limit.cc
     txn/txn_handlers.cc
     txn/txn_server.cc
   DEPENDS stage4_mvcc common_server)
@@ -41,6 +42,7 @@ tinykv_test(stage4_txn_test
     txn/latches_test.cc
     txn/pending_commits_test.cc
     txn/read_size_test.cc
+    txn/timestamp_limit_test.cc
   DEPENDS stage4_txn model_storage sim sim_store
   LABELS stage4)
 
@@ -69,13 +71,13 @@ tinykv_test(stage4_tikv_test
   DEPENDS stage4_tikv model_storage sim
   LABELS stage4)
 
+# stage4_verified handles the requests for which a store must ask other regions.
+tinykv_library(stage4_verified SOURCES server/verified_calls.cc DEPENDS common_txn stage4_txn)
+
 # stage4-server is the server program.
 tinykv_library(stage4_program
-  SOURCES
-    server/garbage_collector.cc
-    server/resolve_for_reader.cc
-    server/stage4_program.cc
-  DEPENDS common_txn stage4_coprocessor stage4_tikv stage3_scheduler_program)
+  SOURCES server/garbage_collector.cc server/stage4_program.cc
+  DEPENDS stage4_verified stage4_coprocessor stage4_tikv stage3_scheduler_program)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test

@@ -72,6 +72,9 @@ struct TinyKvHandlers {
   Handler<kvrpcpb::BackupRequest, kvrpcpb::BackupResponse> backup;
   Handler<kvrpcpb::CheckRequest, kvrpcpb::CheckResponse> check;
   Handler<kvrpcpb::ChangeRegionRequest, kvrpcpb::ChangeRegionResponse> change_region;
+  // Takes the place of kv_check_txn_status in the same way as kv_resolve_lock_for_reader.
+  Handler<kvrpcpb::CheckTxnStatusRequest, kvrpcpb::CheckTxnStatusResponse>
+      kv_check_txn_status_for_reader;
 };
 
 struct ServerOptions {

@@ -51,11 +51,14 @@ std::vector<Rpc> TinyKvRpcs(const TinyKvHandlers& handlers, HandlerRunner& runne
   add("KvScanLock", kRead, kTransactions, handlers.kv_scan_lock);
   add("Coprocessor", kRead, kCoprocessor, handlers.coprocessor);
   // A reader needs the next two calls to get past the locks of clients that have died.
-  add("KvCheckTxnStatus", kRead, kTransactions, handlers.kv_check_txn_status);
-  rpcs.push_back(
-      {Concat(kPathPrefix, "KvResolveLock"), kRead,
-       ByRole(kWrite, serve("KvResolveLock", kTransactions, handlers.kv_resolve_lock),
-              serve("KvResolveLock", kTransactions, handlers.kv_resolve_lock_for_reader))});
+  const auto by_role = [&](const char* name, const auto& trusted, const auto& for_reader) {
+    rpcs.push_back({Concat(kPathPrefix, name), kRead,
+                    ByRole(kWrite, serve(name, kTransactions, trusted),
+                           serve(name, kTransactions, for_reader))});
+  };
+  by_role("KvCheckTxnStatus", handlers.kv_check_txn_status,
+          handlers.kv_check_txn_status_for_reader);
+  by_role("KvResolveLock", handlers.kv_resolve_lock, handlers.kv_resolve_lock_for_reader);
   add("KvPrewrite", kWrite, kTransactions, handlers.kv_prewrite);
   add("KvCommit", kWrite, kTransactions, handlers.kv_commit);
   add("KvBatchRollback", kWrite, kTransactions, handlers.kv_batch_rollback);

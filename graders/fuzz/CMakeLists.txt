@@ -16,14 +16,15 @@ tinykv_library(fuzz_batches SOURCES batches_fuzzer.cc DEPENDS fuzz_inputs sim st
 tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_server)
 tinykv_library(fuzz_raft SOURCES raft_fuzzer.cc DEPENDS fuzz_inputs stage2_raft_wire stage3_raft)
 tinykv_library(fuzz_requests
-  SOURCES client_handlers.cc requests_fuzzer.cc
-  DEPENDS fuzz_inputs model_storage stage4_coprocessor stage4_tikv)
+  SOURCES client_handlers.cc requests_fuzzer.cc txn_oracle.cc
+  DEPENDS fuzz_inputs model_storage stage4_coprocessor stage4_tikv stage4_verified)
 tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs model_storage stage3_scheduler_service)
 tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage2_program stage3_region_changes)
 set(libraries fuzz_batches fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_scheduler fuzz_store)
 
 tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS ${libraries} LABELS fuzz)
 target_compile_definitions(fuzz_corpus_test PRIVATE TINYKV_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
+tinykv_test(fuzz_requests_test SOURCES requests_test.cc DEPENDS fuzz_requests LABELS fuzz)
 if(NOT TINYKV_FUZZ)
   # Only the test uses this code then, and it compiles faster without optimization.
   foreach(library fuzz_files fuzz_inputs ${libraries})

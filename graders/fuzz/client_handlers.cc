@@ -1,12 +1,19 @@
 #include "graders/fuzz/client_handlers.h"
 
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <variant>
+
+#include "common/storage/timestamp.h"
+
 namespace tinykv::fuzz {
 namespace {
 
-// The limits are so low that small inputs exceed them.
 constexpr RawLimits kRawLimits = {
-    .key_bytes_max = 64, .value_bytes_max = 300, .scan_bytes_max = 99};
-constexpr txn::TxnLimits kTxnLimits = {.key_bytes_max = 64, .value_bytes_max = 300};
+    .key_bytes_max = ClientHandlers::kKeyBytesMax, .value_bytes_max = 300, .scan_bytes_max = 99};
+constexpr txn::TxnLimits kTxnLimits = {.key_bytes_max = ClientHandlers::kKeyBytesMax,
+                                       .value_bytes_max = 300};
 
 asio::awaitable<absl::StatusOr<uint64_t>> AnswerWith(uint64_t number) { co_return number; }
 
@@ -14,19 +21,61 @@ asio::awaitable<absl::StatusOr<uint64_t>> AnswerWith(uint64_t number) { co_retur
 
 ClientHandlers::ClientHandlers(Storage& storage, const Clock& clock, Executor& executor,
                                uint64_t safe_point)
-    : raw_(storage, kRawLimits),
+    : clock_(clock),
+      safe_point_(safe_point),
+      raw_(storage, kRawLimits),
       expiring_(storage, clock, executor),
       commands_(expiring_, kRawLimits, executor),
       txn_(storage, executor, kTxnLimits,
-           {.new_timestamp = [this] { return AnswerWith(++timestamp_); },
-            .safe_point = [safe_point] { return AnswerWith(safe_point); }}),
-      tikv_(txn_, [this](const auto& request) { return txn_.KvResolveLock(request); }),
+           {.new_timestamp = [this] { return Timestamp(); },
+            .safe_point = [this] { return AnswerWith(safe_point_); },
+            .clock = &clock}),
+      verified_(storage, txn_, *this),
+      tikv_(txn_, std::bind_front(&txn::VerifiedCalls::ResolveForReader, &verified_),
+            std::bind_front(&txn::VerifiedCalls::CheckStatusForReader, &verified_)),
       coprocessor_(txn_, executor) {}
 
 void ClientHandlers::Start(const ClientRequest& request, Calls& calls) {
+  safe_point_ = std::max(safe_point_, request.safe_point());
+  if (request.is_reader()) return StartForReader(request, calls);
   StartRaw(request, calls);
   StartTxn(request, calls);
   StartTikvTxn(request, calls);
+}
+
+uint64_t ClientHandlers::now() const {
+  const auto passed = std::chrono::duration_cast<std::chrono::milliseconds>(clock_.Now() - began_);
+  return std::max(timestamp_, static_cast<uint64_t>(passed.count()) << kLogicalBits);
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> ClientHandlers::Timestamp() {
+  timestamp_ = now() + 1;
+  co_return timestamp_;
+}
+
+asio::awaitable<absl::StatusOr<TxnResponse>> ClientHandlers::Send(KeySpan /*keys*/,
+                                                                  TxnRequest request) {
+  if (const auto* check = std::get_if<kvrpcpb::CheckTxnStatusRequest>(&request)) {
+    co_return co_await txn_.KvCheckTxnStatus(*check);
+  }
+  if (const auto* resolve = std::get_if<kvrpcpb::ResolveLockRequest>(&request)) {
+    co_return co_await txn_.CheckAndResolveLock(*resolve);
+  }
+  co_return co_await txn_.KvScanLock(std::get<kvrpcpb::ScanLockRequest>(request));
+}
+
+void ClientHandlers::StartForReader(const ClientRequest& request, Calls& calls) {
+  if (request.has_check_status()) {
+    calls.Start(verified_.CheckStatusForReader(request.check_status()));
+  }
+  if (request.has_resolve_lock()) calls.Start(verified_.ResolveForReader(request.resolve_lock()));
+  if (request.has_tikv_check_status()) {
+    calls.Start(tikv_.CheckTxnStatusForReader(request.tikv_check_status()));
+  }
+  if (request.has_tikv_cleanup()) calls.Start(tikv_.CleanupForReader(request.tikv_cleanup()));
+  if (request.has_tikv_resolve_lock()) {
+    calls.Start(tikv_.ResolveLockForReader(request.tikv_resolve_lock()));
+  }
 }
 
 void ClientHandlers::StartRaw(const ClientRequest& request, Calls& calls) {
@@ -64,9 +113,9 @@ void ClientHandlers::StartTxn(const ClientRequest& request, Calls& calls) {
   if (request.has_rollback()) calls.Start(txn_.KvBatchRollback(request.rollback()));
   if (request.has_heart_beat()) calls.Start(txn_.KvTxnHeartBeat(request.heart_beat()));
   if (request.has_check_status()) calls.Start(txn_.KvCheckTxnStatus(request.check_status()));
-  if (request.has_resolve_lock()) calls.Start(txn_.KvResolveLock(request.resolve_lock()));
+  if (request.has_resolve_lock()) calls.Start(txn_.CheckAndResolveLock(request.resolve_lock()));
   if (request.has_scan_lock()) calls.Start(txn_.KvScanLock(request.scan_lock()));
-  if (request.has_gc()) calls.Start(txn_.KvGC(request.gc()));
+  if (request.has_gc()) calls.Start(verified_.CollectGarbage(request.gc()));
   if (request.has_changes()) calls.Start(txn_.KvChanges(request.changes()));
   if (request.has_query()) calls.Start(coprocessor_.Handle(RequestOf(request.query())));
 }

@@ -3,29 +3,47 @@
 // Thread-safety: none.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <utility>
+#include <vector>
 
+#include "common/client/txn/cluster.h"
 #include "graders/fuzz/calls.h"
 #include "proto/fuzz_inputs.pb.h"
 #include "stage1-standalone/raw_handlers.h"
 #include "stage3-multiraft/raw/raw_commands.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
+#include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/tikv/tikv_txn_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 namespace tinykv::fuzz {
 
-class ClientHandlers {
+// The handlers are also the whole cluster, for the requests that a store sends to other regions.
+class ClientHandlers final : private Cluster {
  public:
+  // The limits are so low that small inputs exceed them.
+  static constexpr size_t kKeyBytesMax = 64;
+
   // `storage`, `clock` and `executor` must outlive this object.
   ClientHandlers(Storage& storage, const Clock& clock, Executor& executor, uint64_t safe_point);
 
   // Starts the handler of `request`. The request and this object must outlive the call.
   void Start(const ClientRequest& request, Calls& calls);
 
+  // These functions return what the scheduler knows.
+  uint64_t now() const;
+  uint64_t safe_point() const { return safe_point_; }
+
  private:
+  asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() override;
+  std::vector<Keys> GroupByRegion(Keys keys) override { return {std::move(keys)}; }
+  asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override;
+
   // These functions start the handler if `request` is one of theirs.
+  void StartForReader(const ClientRequest& request, Calls& calls);
   void StartRaw(const ClientRequest& request, Calls& calls);
   void StartTxn(const ClientRequest& request, Calls& calls);
   void StartTikvTxn(const ClientRequest& request, Calls& calls);
@@ -35,11 +53,15 @@ class ClientHandlers {
   // Returns the request with its additions. It lives as long as this object.
   const kvrpcpb::GetRequest& RequestOf(const TikvGet& get);
 
+  const Clock& clock_;
+  const Duration began_ = clock_.Now();
   uint64_t timestamp_ = 10;  // the last one that the scheduler has given out
+  uint64_t safe_point_;
   RawHandlers raw_;
   RawStorage expiring_;
   RawCommands commands_;
   txn::TxnHandlers txn_;
+  txn::VerifiedCalls verified_;
   txn::TikvTxnCalls tikv_;
   sql::Coprocessor coprocessor_;
   std::deque<coprocessor::Request> queries_;

@@ -1,12 +1,21 @@
 // This fuzzer sends raw requests, requests of transactions and queries to a storage in memory. Raw
-// requests can write any bytes, so the other handlers also meet damaged records.
+// requests can write any bytes, so the other handlers also meet damaged records. Until the first
+// raw request, TxnOracle checks each write.
+#include <iostream>
+
 #include "common/storage/txn_records.h"
 #include "graders/fuzz/client_handlers.h"
 #include "graders/fuzz/fuzzer.h"
+#include "graders/fuzz/txn_oracle.h"
 #include "graders/stage1/model_storage.h"
 
 namespace tinykv::fuzz {
 namespace {
+
+bool IsRaw(const ClientRequest& request) {
+  const auto* kind = ClientRequest::descriptor()->FindFieldByNumber(request.kind_case());
+  return kind != nullptr && kind->name().starts_with("raw_");
+}
 
 absl::Status RunRequests(const RequestsInput& input) {
   sim::SimClock clock;
@@ -19,10 +28,26 @@ absl::Status RunRequests(const RequestsInput& input) {
     storage.content()[{ColumnFamily::kWrite, Encode(version)}] = Encode(record);
   }
   ClientHandlers handlers(storage, clock, executor, input.safe_point());
+  TxnOracle oracle(storage.content(), ClientHandlers::kKeyBytesMax);
+  bool has_raw = false;
+  bool has_only_readers = true;
+  storage.SetPause([&](grading::ModelStorage::Moment moment, const kvrpcpb::Context&) {
+    if (moment == grading::ModelStorage::Moment::kAfterWrite && !has_raw) {
+      const absl::Status verdict =
+          oracle.Check(storage.content(), {.now = handlers.now(),
+                                           .safe_point = handlers.safe_point(),
+                                           .has_only_readers = has_only_readers});
+      if (!verdict.ok()) std::cerr << MessageOf(verdict) << '\n';
+      TKV_CHECK(verdict.ok() && "no request breaks the rules of TxnOracle");
+    }
+    return SwitchTo(executor);
+  });
   Calls calls(executor);
   for (const ClientRequest& request : input.requests()) {
+    has_raw |= IsRaw(request);
+    has_only_readers = request.is_reader() && (has_only_readers || calls.is_idle());
     handlers.Start(request, calls);
-    // Each request takes a second, so that raw keys can expire.
+    // Each request takes a second, so that raw keys and locks can expire.
     if (!request.overlaps_next()) executor.RunFor(std::chrono::seconds(1));
   }
   executor.RunFor(std::chrono::minutes(1));

@@ -7,6 +7,7 @@
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
+#include "stage4-txn/mvcc/version_cursor.h"
 
 namespace tinykv::txn {
 namespace {
@@ -31,6 +32,26 @@ absl::StatusOr<std::optional<LockRecord>> MvccReader::GetLock(const std::string&
   auto lock = DecodeLock(*bytes);
   if (!lock.ok()) return Annotate(lock.status(), Concat("key ", Quote(key)));
   return *std::move(lock);
+}
+
+absl::StatusOr<std::optional<WriteRecord>> MvccReader::GetRecord(const VersionKey& version) const {
+  TKV_ASSIGN_OR_RETURN(const auto bytes, reader_.Get(ColumnFamily::kWrite, Encode(version)));
+  if (!bytes) return std::nullopt;
+  auto record = DecodeWrite(*bytes);
+  if (!record.ok()) return Annotate(record.status(), Concat("key ", Quote(version.key)));
+  return *std::move(record);
+}
+
+absl::StatusOr<std::optional<MvccReader::Version>> MvccReader::GetVersion(
+    const std::string& key, uint64_t timestamp) const {
+  VersionCursor at(reader_, key, timestamp);
+  const auto is_data = [&at] {
+    return at.record().kind == RecordKind::kPut || at.record().kind == RecordKind::kDelete;
+  };
+  while (at.Valid() && !is_data()) at.Next();
+  TKV_RETURN_IF_ERROR(at.status());
+  if (!at.Valid()) return std::nullopt;
+  return Version{.timestamp = at.timestamp(), .record = at.record()};
 }
 
 absl::StatusOr<std::vector<LockedKey>> MvccReader::GetLocks(

@@ -1,5 +1,6 @@
 #include "stage4-txn/server/garbage_collector.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include "common/base/log.h"
@@ -10,8 +11,10 @@
 
 namespace tinykv {
 
-GarbageCollector::GarbageCollector(Database& database, Duration keep, uint64_t seed)
+GarbageCollector::GarbageCollector(Database& database, const txn::VerifiedCalls& calls,
+                                   Duration keep, uint64_t seed)
     : database_(database),
+      calls_(calls),
       keep_(keep),
       random_(seed),
       thread_(MakeThreadExecutor({.threads = 1, .name = "garbage"})) {
@@ -35,18 +38,28 @@ void GarbageCollector::Work(Executor& thread) {
 
 asio::awaitable<absl::Status> GarbageCollector::CollectIfNecessary() {
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t oldest, co_await database_.OldestTimestamp());
+  if (!collected_) collected_ = oldest;
+  if (is_unfinished_ || oldest > std::max(*collected_, calls_.collected())) {
+    TKV_CO_RETURN_IF_ERROR(co_await Collect(oldest));
+  }
   TKV_CO_ASSIGN_OR_RETURN(const Snapshot now, co_await database_.Read());
   const auto keep =
       static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(keep_).count());
-  if (!is_unfinished_ && MillisecondsOf(now.timestamp()) < MillisecondsOf(oldest) + 2 * keep) {
+  if (MillisecondsOf(now.timestamp()) < MillisecondsOf(oldest) + 2 * keep) {
     co_return absl::OkStatus();
   }
-  const uint64_t safe_point = now.timestamp() - (keep << kLogicalBits);
+  co_return co_await Collect(now.timestamp() - (keep << kLogicalBits));
+}
+
+asio::awaitable<absl::Status> GarbageCollector::Collect(uint64_t wanted) {
   is_unfinished_ = true;
-  TKV_CO_RETURN_IF_ERROR(co_await database_.CollectGarbage(safe_point, stop_.get_token()));
+  TKV_CO_RETURN_IF_ERROR(co_await database_.CollectGarbage(wanted, stop_.get_token()));
   is_unfinished_ = false;
-  TKV_CO_ASSIGN_OR_RETURN(const uint64_t reached, co_await database_.OldestTimestamp());
-  if (reached > oldest) log::Info("deleted old versions", {{"safe_point", reached}});
+  // A hold may have kept the safe point lower, and a client may have raised it since.
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t oldest, co_await database_.OldestTimestamp());
+  const uint64_t reached = std::min(wanted, oldest);
+  if (reached > collected_) log::Info("deleted old versions", {{"safe_point", reached}});
+  collected_ = reached;
   co_return absl::OkStatus();
 }
 

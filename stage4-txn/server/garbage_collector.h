@@ -4,11 +4,15 @@
 // work. The others see the new safe point, and wait. If two stores begin at the same time, or one
 // stops before the end, nothing bad happens: some work is done twice, or by the next store.
 //
+// TiKV's clients only raise the safe point, and leave the work to the stores. So a store also
+// begins if the safe point has risen, and no request to delete versions has followed.
+//
 // Thread-safety: none.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <stop_token>
 
 #include "absl/status/status.h"
@@ -16,14 +20,16 @@
 #include "common/client/txn/database.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
+#include "stage4-txn/server/verified_calls.h"
 
 namespace tinykv {
 
 class GarbageCollector {
  public:
-  // Every version can be read for at least the time `keep`. `database` must outlive this object.
-  // Each store should have another `seed`.
-  GarbageCollector(Database& database, Duration keep, uint64_t seed);
+  // Every version can be read for at least the time `keep`. `database` and `calls` must outlive
+  // this object. Each store should have another `seed`.
+  GarbageCollector(Database& database, const txn::VerifiedCalls& calls, Duration keep,
+                   uint64_t seed);
   // Waits until the current request has ended.
   ~GarbageCollector();
 
@@ -34,11 +40,15 @@ class GarbageCollector {
   // Runs on `thread`, again and again.
   void Work(Executor& thread);
   asio::awaitable<absl::Status> CollectIfNecessary();
+  asio::awaitable<absl::Status> Collect(uint64_t wanted);
 
   Database& database_;
+  const txn::VerifiedCalls& calls_;
   const Duration keep_;
   Random random_;
   bool is_unfinished_ = false;  // The last round has failed, so the next one does not wait.
+  // The safe point of the last round of this store, or the one that it found at its start.
+  std::optional<uint64_t> collected_;
   std::stop_source stop_;
   std::unique_ptr<Executor> thread_;
 };

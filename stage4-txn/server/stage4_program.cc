@@ -9,14 +9,15 @@
 
 #include "common/base/status.h"
 #include "common/client/txn/database.h"
+#include "common/client/txn/grpc_cluster.h"
 #include "common/client/txn/timestamp_client.h"
 #include "stage3-multiraft/server/region_server.h"
 #include "stage3-multiraft/server/scheduler_server.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
 #include "stage4-txn/server/garbage_collector.h"
 #include "stage4-txn/server/raw_access.h"
-#include "stage4-txn/server/resolve_for_reader.h"
 #include "stage4-txn/server/split_key.h"
+#include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/tikv/tikv_txn_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
@@ -35,36 +36,43 @@ class TxnParts {
                                                         Storage& storage, Server& server,
                                                         txn::TimestampSource new_timestamp) {
     // The store is a client of its own cluster. It needs this to delete old versions.
-    TKV_ASSIGN_OR_RETURN(auto database, Database::Open({.address = AddressOf(config),
-                                                        .credentials = server.credentials(),
-                                                        .deadline = kDeadline}));
-    return std::make_unique<TxnParts>(config, storage, server, std::move(database),
-                                      std::move(new_timestamp));
+    auto timers = MakeThreadExecutor({.threads = 1, .name = "client-timers"});
+    TKV_ASSIGN_OR_RETURN(auto cluster, GrpcCluster::Open({.address = AddressOf(config),
+                                                          .credentials = server.credentials(),
+                                                          .deadline = kDeadline,
+                                                          .clock = &SystemClock(),
+                                                          .executor = timers.get()}));
+    return std::make_unique<TxnParts>(config, storage, server, std::move(timers),
+                                      std::move(cluster), std::move(new_timestamp));
   }
 
   TxnParts(const ServerConfig& config, Storage& storage, Server& server,
-           std::unique_ptr<Database> database, txn::TimestampSource new_timestamp)
-      : database_(std::move(database)),
+           std::unique_ptr<Executor> timers, std::unique_ptr<Cluster> cluster,
+           txn::TimestampSource new_timestamp)
+      : timers_(std::move(timers)),
+        cluster_(std::move(cluster)),
+        database_(*cluster_, SystemClock(), *timers_, {}),
         commands_(MakeThreadExecutor({.threads = 1, .name = "commands"})),
         handlers_(storage, *commands_,
                   {.key_bytes_max = config.limits.key_bytes,
                    .value_bytes_max = config.limits.value_bytes},
                   {.new_timestamp = std::move(new_timestamp),
-                   .safe_point = [this] { return database_->OldestTimestamp(); }}),
+                   .safe_point = [this] { return database_.OldestTimestamp(); },
+                   .clock = &SystemClock()}),
+        verified_(storage, handlers_, *cluster_),
         queries_(MakeThreadExecutor({.threads = kQueryThreads, .name = "coprocessor"})),
         coprocessor_(handlers_, *queries_),
-        garbage_(std::make_unique<GarbageCollector>(*database_, config.txn.keep_versions,
+        garbage_(std::make_unique<GarbageCollector>(database_, verified_, config.txn.keep_versions,
                                                     std::hash<std::string>()(AddressOf(config)))) {
     txn::InstallTxn(server, handlers_);
     server.handlers().coprocessor = [this](const coprocessor::Request& request) {
       return coprocessor_.Handle(request);
     };
-    server.handlers().kv_resolve_lock_for_reader = [this, &storage](const auto& request) {
-      return ResolveForReader(storage, *database_, request);
-    };
+    txn::InstallVerified(server, verified_);
     RefuseRawWrites(server);
     if (config.tikv_protocol && !config.cluster.scheduler.empty()) {
-      tikv_.emplace(handlers_, server.handlers().kv_resolve_lock_for_reader);
+      tikv_.emplace(handlers_, server.handlers().kv_resolve_lock_for_reader,
+                    server.handlers().kv_check_txn_status_for_reader);
       txn::InstallTikvTxn(server, *tikv_);
     }
   }
@@ -76,9 +84,12 @@ class TxnParts {
   static constexpr Duration kDeadline = std::chrono::seconds(5);
   static constexpr int kQueryThreads = 2;
 
-  const std::unique_ptr<Database> database_;
+  const std::unique_ptr<Executor> timers_;
+  const std::unique_ptr<Cluster> cluster_;
+  Database database_;
   const std::unique_ptr<Executor> commands_;
   txn::TxnHandlers handlers_;
+  txn::VerifiedCalls verified_;
   const std::unique_ptr<Executor> queries_;
   sql::Coprocessor coprocessor_;
   std::optional<txn::TikvTxnCalls> tikv_;

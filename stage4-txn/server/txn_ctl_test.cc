@@ -13,6 +13,9 @@
 #include "common/base/text_test_util.h"
 #include "common/client/connection.h"
 #include "common/client/ctl/tinykv_ctl_test_util.h"
+#include "common/client/scheduler_connection.h"
+#include "common/env/coroutine.h"
+#include "common/env/wait_for.h"
 #include "common/security/access_policy.h"
 #include "common/storage/timestamp.h"
 #include "common/transport/wire_bytes.h"
@@ -143,12 +146,14 @@ class LockingClient {
                                        .deadline = std::chrono::minutes(1)})) {}
 
   // Locks some keys. The first one is the primary key.
-  void Lock(uint64_t start, uint64_t ttl_ms, const std::vector<std::string>& keys) {
+  void Lock(uint64_t start, uint64_t ttl_ms, const std::vector<std::string>& keys,
+            bool skips_primary = false) {
     kvrpcpb::PrewriteRequest request;
     request.set_start_version(start);
     request.set_lock_ttl(ttl_ms);
     request.set_primary_lock(keys.front());
     for (const std::string& key : keys) request.add_mutations()->set_key(key);
+    if (skips_primary) request.mutable_mutations()->DeleteSubrange(0, 1);
     EXPECT_TRUE(connection_->Call(&Connection::Rpcs::KvPrewrite, request)->errors().empty());
   }
   void Commit(uint64_t start, uint64_t commit, const std::string& key) {
@@ -169,6 +174,22 @@ class LockingClient {
     claim.set_start_version(start);
     claim.set_commit_version(commit);
     EXPECT_TRUE(connection_->Call(&Connection::Rpcs::KvResolveLock, claim).ok());
+  }
+  // Claims that all locks have expired.
+  kvrpcpb::CheckTxnStatusResponse CheckStatus(uint64_t start, const std::string& key) {
+    kvrpcpb::CheckTxnStatusRequest claim;
+    claim.set_lock_ts(start);
+    claim.set_primary_key(key);
+    claim.set_current_ts(~uint64_t{0});
+    return connection_->Call(&Connection::Rpcs::KvCheckTxnStatus, claim).value();
+  }
+  // Returns the error of a prewrite.
+  std::string Refusal(uint64_t start, const std::string& key) {
+    kvrpcpb::PrewriteRequest request;
+    request.set_start_version(start);
+    request.set_primary_lock(key);
+    request.add_mutations()->set_key(key);
+    return connection_->Call(&Connection::Rpcs::KvPrewrite, request).value().ShortDebugString();
   }
 
  private:
@@ -213,6 +234,43 @@ TEST_F(TxnCtl, CannotWriteRawKeys) {
   EXPECT_TRUE(Contains(put.err, "this cluster stores transactions")) << put.err;
   EXPECT_EQ(Command({"raw", "delete", "k"}).exit, 2);
   EXPECT_EQ(Command({"put", "k", "1", "--cf", "write"}).exit, 2);
+}
+
+// TiKV's clients raise the safe point, and expect the stores to do the rest.
+TEST_F(TinyKvCtl, StoreDeletesVersionsWhileAClientKeepsRaisingTheSafePoint) {
+  const std::string address = Local(FreePort());
+  const StoreProcess server({"--data", Path("data"), "--listen", address, "--status-listen",
+                             Local(FreePort()), "--cluster.store-id", "1", "--cluster.stores",
+                             "1=" + address, "--cluster.new", "true", "--txn.keep-versions", "10s"},
+                            Path("errors"));
+  const auto ask = [&](std::vector<std::string> words) {
+    words.insert(words.begin(), {"--address", address, "--deadline", "60s", "--json"});
+    return Run(std::move(words)).out;
+  };
+  const auto put = [&]() -> std::string {
+    return ParseJsonLines(ask({"put", "k", "1"})).at(0)["committed"];
+  };
+  const auto timers = MakeThreadExecutor({.threads = 1, .name = "timers"});
+  const auto scheduler = SchedulerConnection::Open(
+      {.address = address, .clock = &SystemClock(), .executor = timers.get()});
+  ASSERT_TRUE(scheduler.ok()) << scheduler.status();
+  const auto raise = [&](uint64_t safe_point) {
+    schedulerpb::UpdateGCSafePointRequest request;
+    request.set_safe_point(safe_point);
+    return WaitFor(InlineExecutor(),
+                   (*scheduler)->Call(&SchedulerConnection::Rpcs::UpdateGCSafePoint, request))
+        .status();
+  };
+
+  const std::string first = put();
+  ASSERT_TRUE(Contains(ask({"mvcc", "k"}), first));
+  const Duration end = SystemClock().Now() + kTimeout;
+  while (Contains(ask({"mvcc", "k"}), first)) {
+    ASSERT_LT(SystemClock().Now(), end) << "the first version was not deleted";
+    ASSERT_TRUE(raise(std::stoull(put())).ok());
+  }
+  EXPECT_TRUE(Contains(MessageOf(raise(~uint64_t{0})), "is in the future"));
+  EXPECT_EQ(ParseJsonLines(ask({"get", "k"})).at(0)["value"], "1");
 }
 
 // Roles runs a server without TLS that has a user for each role. The user has the name of the role.
@@ -319,6 +377,32 @@ TEST_F(Roles, LetAReaderResolveLocksButNotDecideTheirEnd) {
   liar.Resolve(start + 2, start + 3);
   EXPECT_EQ(As("read", {"scan"}).out, "committed\t\nk\t1\nleft\t\nprimary-1\t\nprimary-3\t\n");
   EXPECT_EQ(As("read", {"locks"}).out, "no locks\n");
+}
+
+TEST_F(Roles, LetAReaderEndOnlyTransactionsThatHaveExpired) {
+  constexpr uint64_t kHourMs = 60 * 60 * 1000;
+  const Json put = ParseJsonLines(As("write", {"--json", "put", "k", "1"}).out).at(0);
+  const uint64_t committed = std::stoull(put["committed"].get<std::string>());
+  const uint64_t start = committed - (1000 << kLogicalBits);
+  LockingClient writer(address_, CredentialsOf("write"));
+  writer.Lock(start, 1, {"primary", "secondary"});
+  writer.Commit(start, start + 1, "primary");
+  writer.Lock(start + 2, kHourMs, {"slow"});
+  writer.Lock(start + 4, 1, {"absent", "orphan"}, /*skips_primary=*/true);
+
+  LockingClient liar(address_, CredentialsOf("read"));
+  EXPECT_TRUE(Contains(liar.CheckStatus(start, "secondary").error().abort(), "the primary key"));
+  EXPECT_EQ(liar.CheckStatus(start + 2, "slow").lock_ttl(), kHourMs);
+  EXPECT_EQ(liar.CheckStatus(start + 6, "later").action(), kvrpcpb::NoAction);
+  EXPECT_EQ(liar.CheckStatus(committed, "k").action(), kvrpcpb::NoAction);
+  writer.Commit(start + 2, start + 3, "slow");
+  writer.Lock(start + 6, 1, {"later"});
+  writer.Commit(start + 6, start + 7, "later");
+  EXPECT_EQ(As("read", {"scan"}).out, "k\t1\nlater\t\nprimary\t\nsecondary\t\nslow\t\n");
+  EXPECT_EQ(As("read", {"locks"}).out, "no locks\n");
+
+  EXPECT_TRUE(Contains(writer.Refusal(committed + (kHourMs << kLogicalBits), "k"), "the future"));
+  EXPECT_EQ(As("write", {"put", "k", "2"}).exit, 0);
 }
 
 }  // namespace

@@ -20,6 +20,9 @@ constexpr char kNoPessimistic[] =
     "TinyKV has no pessimistic transactions; begin an optimistic one, and repeat it after a "
     "conflict";
 
+template <typename Request, typename Response>
+using Method = TikvTxnCalls::Answer<Response> (TikvTxnCalls::*)(const Request&);
+
 // Converts a message to another type that has the same field numbers.
 template <typename To>
 To Reparsed(const google::protobuf::Message& message) {
@@ -66,6 +69,49 @@ absl::StatusOr<kvrpcpb::PrewriteRequest> TinyKvPrewriteOf(const tikvpb::Prewrite
   return prewrite;
 }
 
+// Adds the errors that a prewrite would find at the keys of CheckNotExists, which it does not lock.
+absl::Status CheckUnlockedKeys(const MvccReader& reader, const tikvpb::PrewriteRequest& request,
+                               const kvrpcpb::PrewriteRequest& prewrite,
+                               tikvpb::PrewriteResponse& response) {
+  for (const tikvpb::Mutation& mutation : request.mutations()) {
+    if (mutation.op() != tikvpb::CheckNotExists) continue;
+    kvrpcpb::Mutation lock;
+    lock.set_op(kvrpcpb::Lock);
+    lock.set_key(mutation.key());
+    MvccWriter unused;
+    TKV_ASSIGN_OR_RETURN(const auto error, Prewrite(reader, prewrite, lock, unused));
+    if (error) *response.add_errors() = Reparsed<tikvpb::KeyError>(*error);
+  }
+  return absl::OkStatus();
+}
+
+// Adds an error for each key that exists but must not. If there is none, adds the first assertion
+// that fails. REQUIRES: no key has a conflict, so the snapshot of the transaction is current.
+absl::Status CheckExistence(const MvccReader& reader, const tikvpb::PrewriteRequest& request,
+                            tikvpb::PrewriteResponse& response) {
+  tikvpb::KeyError failure;
+  for (const tikvpb::Mutation& mutation : request.mutations()) {
+    const bool is_new = mutation.op() == tikvpb::Insert || mutation.op() == tikvpb::CheckNotExists;
+    const tikvpb::Assertion assertion =
+        request.assertion_level() == tikvpb::Off ? tikvpb::None : mutation.assertion();
+    if (!is_new && assertion == tikvpb::None) continue;
+    TKV_ASSIGN_OR_RETURN(const auto last,
+                         reader.GetVersion(mutation.key(), request.start_version()));
+    const bool exists = last && last->record.kind == RecordKind::kPut;
+    if (is_new && exists) response.add_errors()->mutable_already_exist()->set_key(mutation.key());
+    const bool is_wrong = assertion == (exists ? tikvpb::NotExist : tikvpb::Exist);
+    if (!is_wrong || failure.has_assertion_failed()) continue;
+    tikvpb::AssertionFailed& failed = *failure.mutable_assertion_failed();
+    failed.set_start_ts(request.start_version());
+    failed.set_key(mutation.key());
+    failed.set_assertion(assertion);
+    failed.set_existing_start_ts(last ? last->record.start : 0);
+    failed.set_existing_commit_ts(last ? last->timestamp : 0);
+  }
+  if (response.errors().empty() && failure.has_assertion_failed()) *response.add_errors() = failure;
+  return absl::OkStatus();
+}
+
 // Returns a question about a transaction, one of whose locks the client has met.
 kvrpcpb::CheckTxnStatusRequest StatusQuestion(const kvrpcpb::Context& context,
                                               const std::string& primary, uint64_t start) {
@@ -84,6 +130,41 @@ kvrpcpb::LockInfo PrimaryLockOf(const kvrpcpb::CheckTxnStatusRequest& question, 
   lock.set_lock_version(question.lock_ts());
   lock.set_lock_ttl(ttl_ms);
   return lock;
+}
+
+TikvTxnCalls::Answer<tikvpb::CheckTxnStatusResponse> CheckWith(
+    const tikvpb::CheckTxnStatusRequest& request, TikvTxnCalls::Checker check) {
+  auto question = StatusQuestion(request.context(), request.primary_key(), request.lock_ts());
+  question.set_current_ts(request.current_ts());
+  // With this ttl, a transaction whose primary is not locked yet counts as running.
+  if (!request.rollback_if_not_exist()) question.set_met_lock_ttl(kForever);
+  TKV_CO_ASSIGN_OR_RETURN(const auto status, co_await check(question));
+  tikvpb::CheckTxnStatusResponse response;
+  if (status.lock_ttl() == kForever && !request.rollback_if_not_exist()) {
+    tikvpb::TxnNotFound& missing = *response.mutable_error()->mutable_txn_not_found();
+    missing.set_start_ts(request.lock_ts());
+    missing.set_primary_key(request.primary_key());
+    co_return response;
+  }
+  response.set_lock_ttl(status.lock_ttl());
+  response.set_commit_version(status.commit_version());
+  response.set_action(status.action());
+  if (status.lock_ttl() != 0)
+    *response.mutable_lock_info() = PrimaryLockOf(question, status.lock_ttl());
+  co_return response;
+}
+
+TikvTxnCalls::Answer<tikvpb::CleanupResponse> CleanUpWith(const tikvpb::CleanupRequest& request,
+                                                          TikvTxnCalls::Checker check) {
+  auto question = StatusQuestion(request.context(), request.key(), request.start_version());
+  question.set_current_ts(request.current_ts() == 0 ? kForever : request.current_ts());
+  TKV_CO_ASSIGN_OR_RETURN(const auto status, co_await check(question));
+  tikvpb::CleanupResponse response;
+  response.set_commit_version(status.commit_version());
+  if (status.lock_ttl() != 0) {
+    *response.mutable_error()->mutable_locked() = PrimaryLockOf(question, status.lock_ttl());
+  }
+  co_return response;
 }
 
 // Resolves all locks of each transaction in `request`.
@@ -142,13 +223,17 @@ TikvTxnCalls::Answer<tikvpb::PrewriteResponse> TikvTxnCalls::Prewrite(
     const tikvpb::PrewriteRequest& request) {
   TKV_CO_ASSIGN_OR_RETURN(const kvrpcpb::PrewriteRequest prewrite, TinyKvPrewriteOf(request));
   tikvpb::PrewriteResponse response;
+  PrewriteCondition condition;
   for (const tikvpb::Mutation& mutation : request.mutations()) {
-    if (mutation.op() != tikvpb::Insert && mutation.op() != tikvpb::CheckNotExists) continue;
-    TKV_CO_ASSIGN_OR_RETURN(auto error, co_await CheckMissing(request, mutation.key()));
-    if (error) *response.add_errors() = *std::move(error);
+    if (mutation.op() == tikvpb::CheckNotExists) condition.keys.push_back(mutation.key());
   }
-  if (!response.errors().empty()) co_return response;
-  TKV_CO_ASSIGN_OR_RETURN(const auto result, co_await handlers_.KvPrewrite(prewrite));
+  condition.holds = [&](const MvccReader& reader) -> absl::StatusOr<bool> {
+    TKV_RETURN_IF_ERROR(CheckUnlockedKeys(reader, request, prewrite, response));
+    if (response.errors().empty()) TKV_RETURN_IF_ERROR(CheckExistence(reader, request, response));
+    return response.errors().empty();
+  };
+  TKV_CO_ASSIGN_OR_RETURN(const auto result,
+                          co_await handlers_.PrewriteIf(prewrite, std::move(condition)));
   for (const kvrpcpb::KeyError& error : result.errors()) {
     *response.add_errors() = Reparsed<tikvpb::KeyError>(error);
   }
@@ -158,43 +243,28 @@ TikvTxnCalls::Answer<tikvpb::PrewriteResponse> TikvTxnCalls::Prewrite(
 
 TikvTxnCalls::Answer<tikvpb::CheckTxnStatusResponse> TikvTxnCalls::CheckTxnStatus(
     const tikvpb::CheckTxnStatusRequest& request) {
-  auto question = StatusQuestion(request.context(), request.primary_key(), request.lock_ts());
-  question.set_current_ts(request.current_ts());
-  // With this ttl, a transaction whose primary is not locked yet counts as running.
-  if (!request.rollback_if_not_exist()) question.set_met_lock_ttl(kForever);
-  TKV_CO_ASSIGN_OR_RETURN(const auto status, co_await handlers_.KvCheckTxnStatus(question));
-  tikvpb::CheckTxnStatusResponse response;
-  if (status.lock_ttl() == kForever) {
-    tikvpb::TxnNotFound& missing = *response.mutable_error()->mutable_txn_not_found();
-    missing.set_start_ts(request.lock_ts());
-    missing.set_primary_key(request.primary_key());
-    co_return response;
-  }
-  response.set_lock_ttl(status.lock_ttl());
-  response.set_commit_version(status.commit_version());
-  response.set_action(status.action());
-  if (status.lock_ttl() != 0)
-    *response.mutable_lock_info() = PrimaryLockOf(question, status.lock_ttl());
-  co_return response;
+  return CheckWith(request, std::bind_front(&TxnHandlers::KvCheckTxnStatus, &handlers_));
+}
+
+TikvTxnCalls::Answer<tikvpb::CheckTxnStatusResponse> TikvTxnCalls::CheckTxnStatusForReader(
+    const tikvpb::CheckTxnStatusRequest& request) {
+  return CheckWith(request, check_for_reader_);
 }
 
 TikvTxnCalls::Answer<tikvpb::CleanupResponse> TikvTxnCalls::Cleanup(
     const tikvpb::CleanupRequest& request) {
-  auto question = StatusQuestion(request.context(), request.key(), request.start_version());
-  question.set_current_ts(request.current_ts() == 0 ? kForever : request.current_ts());
-  TKV_CO_ASSIGN_OR_RETURN(const auto status, co_await handlers_.KvCheckTxnStatus(question));
-  tikvpb::CleanupResponse response;
-  response.set_commit_version(status.commit_version());
-  if (status.lock_ttl() != 0) {
-    *response.mutable_error()->mutable_locked() = PrimaryLockOf(question, status.lock_ttl());
-  }
-  co_return response;
+  return CleanUpWith(request, std::bind_front(&TxnHandlers::KvCheckTxnStatus, &handlers_));
+}
+
+TikvTxnCalls::Answer<tikvpb::CleanupResponse> TikvTxnCalls::CleanupForReader(
+    const tikvpb::CleanupRequest& request) {
+  return CleanUpWith(request, check_for_reader_);
 }
 
 TikvTxnCalls::Answer<kvrpcpb::ResolveLockResponse> TikvTxnCalls::ResolveLock(
     const tikvpb::ResolveLockRequest& request) {
   if (request.keys().empty()) {
-    Resolver resolve = std::bind_front(&TxnHandlers::KvResolveLock, &handlers_);
+    Resolver resolve = std::bind_front(&TxnHandlers::CheckAndResolveLock, &handlers_);
     co_return co_await ResolveEach(request, std::move(resolve));
   }
   // The three responses have the same fields.
@@ -244,24 +314,6 @@ TikvTxnCalls::Answer<kvrpcpb::ScanLockResponse> TikvTxnCalls::ScanLock(
   co_return response;
 }
 
-// The snapshot of the transaction is enough for an Insert: if another transaction has written the
-// key since, the prewrite finds a conflict.
-TikvTxnCalls::Answer<std::optional<tikvpb::KeyError>> TikvTxnCalls::CheckMissing(
-    const tikvpb::PrewriteRequest& request, const std::string& key) {
-  kvrpcpb::GetRequest get;
-  *get.mutable_context() = request.context();
-  get.set_key(key);
-  get.set_version(request.start_version());
-  TKV_CO_ASSIGN_OR_RETURN(const auto found, co_await handlers_.KvGet(get));
-  // An earlier copy of this request has locked the key, so it has passed the check.
-  const bool is_repeated =
-      found.has_error() && found.error().locked().lock_version() == request.start_version();
-  if (found.not_found() || is_repeated) co_return std::nullopt;
-  auto error = Reparsed<tikvpb::KeyError>(found.error());
-  if (!found.has_error()) error.mutable_already_exist()->set_key(key);
-  co_return error;
-}
-
 void InstallTikvTxn(Server& server, TikvTxnCalls& calls) {
   const TinyKvHandlers& same = server.handlers();
   TikvService service(server);
@@ -270,15 +322,18 @@ void InstallTikvTxn(Server& server, TikvTxnCalls& calls) {
   service.Add("KvBatchGet", kRead, same.kv_batch_get);
   service.Add("KvScan", kRead, calls, &TikvTxnCalls::Scan);
   service.Add("KvScanLock", kRead, calls, &TikvTxnCalls::ScanLock);
-  service.Add("KvCheckTxnStatus", kRead, calls, &TikvTxnCalls::CheckTxnStatus);
-  service.Add("KvCleanup", kRead, calls, &TikvTxnCalls::Cleanup);
-  const auto resolving = [&](auto method) {
-    return server.runner().Serve<tikvpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse>(
-        "KvResolveLock", std::bind_front(method, &calls));
+  const auto by_role = [&]<typename Request, typename Response>(const char* name,
+                                                                Method<Request, Response> trusted,
+                                                                Method<Request, Response> other) {
+    const auto serve = [&](Method<Request, Response> method) {
+      return server.runner().Serve<Request, Response>(name, std::bind_front(method, &calls));
+    };
+    service.Add(name, kRead, ByRole(kWrite, serve(trusted), serve(other)));
   };
-  service.Add("KvResolveLock", kRead,
-              ByRole(kWrite, resolving(&TikvTxnCalls::ResolveLock),
-                     resolving(&TikvTxnCalls::ResolveLockForReader)));
+  by_role("KvCheckTxnStatus", &TikvTxnCalls::CheckTxnStatus,
+          &TikvTxnCalls::CheckTxnStatusForReader);
+  by_role("KvCleanup", &TikvTxnCalls::Cleanup, &TikvTxnCalls::CleanupForReader);
+  by_role("KvResolveLock", &TikvTxnCalls::ResolveLock, &TikvTxnCalls::ResolveLockForReader);
   service.Add("KvPrewrite", kWrite, calls, &TikvTxnCalls::Prewrite);
   service.Add("KvCommit", kWrite, same.kv_commit);
   service.Add("KvBatchRollback", kWrite, same.kv_batch_rollback);

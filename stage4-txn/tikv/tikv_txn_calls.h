@@ -5,8 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <utility>
 
 #include <asio/awaitable.hpp>
@@ -23,30 +21,33 @@ class TikvTxnCalls {
   template <typename Response>
   using Answer = asio::awaitable<absl::StatusOr<Response>>;
   using Resolver = Handler<kvrpcpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse>;
+  using Checker = Handler<kvrpcpb::CheckTxnStatusRequest, kvrpcpb::CheckTxnStatusResponse>;
 
-  // `handlers` must outlive this object. `for_reader` resolves locks for callers that may only
-  // read.
-  TikvTxnCalls(TxnHandlers& handlers, Resolver for_reader)
-      : handlers_(handlers), for_reader_(std::move(for_reader)) {}
+  // `handlers` must outlive this object. For callers that may only read, `for_reader` resolves
+  // locks, and `check_for_reader` checks the status of transactions.
+  TikvTxnCalls(TxnHandlers& handlers, Resolver for_reader, Checker check_for_reader = nullptr)
+      : handlers_(handlers),
+        for_reader_(std::move(for_reader)),
+        check_for_reader_(std::move(check_for_reader)) {}
 
   Answer<kvrpcpb::GetResponse> Get(const kvrpcpb::GetRequest& request);
   Answer<kvrpcpb::ScanResponse> Scan(const tikvpb::ScanRequest& request);
   Answer<tikvpb::PrewriteResponse> Prewrite(const tikvpb::PrewriteRequest& request);
   Answer<tikvpb::CheckTxnStatusResponse> CheckTxnStatus(
       const tikvpb::CheckTxnStatusRequest& request);
+  Answer<tikvpb::CheckTxnStatusResponse> CheckTxnStatusForReader(
+      const tikvpb::CheckTxnStatusRequest& request);
   Answer<tikvpb::CleanupResponse> Cleanup(const tikvpb::CleanupRequest& request);
+  Answer<tikvpb::CleanupResponse> CleanupForReader(const tikvpb::CleanupRequest& request);
   Answer<kvrpcpb::ResolveLockResponse> ResolveLock(const tikvpb::ResolveLockRequest& request);
   Answer<kvrpcpb::ResolveLockResponse> ResolveLockForReader(
       const tikvpb::ResolveLockRequest& request);
   Answer<kvrpcpb::ScanLockResponse> ScanLock(const tikvpb::ScanLockRequest& request);
 
  private:
-  // Returns the error of an Insert or a CheckNotExists, if it has one.
-  Answer<std::optional<tikvpb::KeyError>> CheckMissing(const tikvpb::PrewriteRequest& request,
-                                                       const std::string& key);
-
   TxnHandlers& handlers_;
   const Resolver for_reader_;
+  const Checker check_for_reader_;
 };
 
 // Makes `server` handle the transactions of TiKV's clients with `calls`, which must outlive the

@@ -90,6 +90,67 @@ TEST_F(TikvTxn, InsertsOnlyMissingKeys) {
   EXPECT_EQ(Get("a"), "value: \"v10\"");
 }
 
+TEST_F(TikvTxn, ReportsAConflictIfTheExistenceOfAKeyHasChanged) {
+  ASSERT_EQ(Prewrite("Put", "new", 10, "try_one_pc: true"), "one_pc_commit_ts: 101");
+  const std::string other = "mutations { key: 'other' }";
+  EXPECT_TRUE(Contains(Prewrite("CheckNotExists", "new", 20, other), "conflict_ts: 101"));
+  EXPECT_EQ(Get("other"), "not_found: true");
+
+  // The key exists in the snapshot of the insert.
+  ASSERT_EQ(Prewrite("Del", "new", 102), "");
+  ASSERT_EQ(Resolve("start_version: 102 commit_version: 120"), "");
+  EXPECT_TRUE(Contains(Prewrite("Insert", "new", 110), "conflict_ts: 120"));
+  EXPECT_EQ(Prewrite("Insert", "new", 130), "");
+}
+
+TEST_F(TikvTxn, DoesNotCheckAgainIfARepeatedPrewriteIsCommitted) {
+  const std::string more = "mutations { op: CheckNotExists key: 'b' } try_one_pc: true";
+  ASSERT_EQ(Prewrite("Insert", "a", 10, more), "one_pc_commit_ts: 101");
+  ASSERT_EQ(Prewrite("Put", "b", 20, "try_one_pc: true"), "one_pc_commit_ts: 102");
+  EXPECT_EQ(Prewrite("Insert", "a", 10, more), "one_pc_commit_ts: 101");
+}
+
+TEST_F(TikvTxn, ChecksAssertionsIfTheClientAsks) {
+  const auto put = [&](const std::string& key, const std::string& assertion, uint64_t start,
+                       const std::string& level) {
+    return Prewrite("Put", Concat("p", start), start,
+                    Concat("mutations { key: '", key, "' assertion: ", assertion,
+                           " } try_one_pc: true assertion_level: ", level));
+  };
+  ASSERT_EQ(Prewrite("Put", "a", 10, "try_one_pc: true"), "one_pc_commit_ts: 101");
+  EXPECT_TRUE(Contains(put("a", "NotExist", 20, "Strict"), "conflict"));
+  EXPECT_EQ(put("a", "NotExist", 102, "Strict"),
+            "errors { assertion_failed { start_ts: 102 key: \"a\" assertion: NotExist "
+            "existing_start_ts: 10 existing_commit_ts: 101 } }");
+  EXPECT_EQ(put("b", "Exist", 103, "Fast"),
+            "errors { assertion_failed { start_ts: 103 key: \"b\" assertion: Exist } }");
+  EXPECT_EQ(Get("a"), "value: \"v10\"");
+  EXPECT_EQ(Get("p102"), "not_found: true");
+  EXPECT_EQ(put("a", "Exist", 104, "Strict"), "");
+  EXPECT_EQ(put("b", "NotExist", 105, "Strict"), "");
+  EXPECT_EQ(put("c", "Exist", 106, "Off"), "");
+}
+
+TEST_F(TikvTxn, KeepsAVersionThatWasCommittedAtTheStartOfARollback) {
+  ASSERT_EQ(Prewrite("Put", "a", 5), "");
+  ASSERT_EQ(Resolve("start_version: 5 commit_version: 10"), "");
+  EXPECT_EQ(Status(Concat("rollback_if_not_exist: true current_ts: ", kAfterTheTtl)),
+            "action: LockNotExistRollback");
+  EXPECT_EQ(Resolve("start_version: 10 keys: 'a' keys: 'b'"), "");
+  EXPECT_EQ(Get("a"), "value: \"v5\"");
+  for (const char* key : {"a", "b"}) EXPECT_TRUE(Contains(Prewrite("Put", key, 10), "conflict"));
+}
+
+TEST_F(TikvTxn, DecidesATransactionOnlyAtItsPrimaryKey) {
+  ASSERT_EQ(Prewrite("Put", "p", 10, "mutations { key: 'a' value: 'second' }"), "");
+  ASSERT_EQ(Resolve("start_version: 10 commit_version: 15 keys: 'p'"), "");
+  const std::string refusal = R"(the primary key of transaction 10 is "p", not "a")";
+  EXPECT_EQ(Status(Concat("current_ts: ", kAfterTheTtl)), refusal);
+  EXPECT_EQ(Call(calls_, &TikvTxnCalls::Cleanup, "key: 'a' start_version: 10"), refusal);
+  ASSERT_EQ(Resolve("start_version: 10 commit_version: 15"), "");
+  EXPECT_EQ(Get("a"), "value: \"second\"");
+}
+
 TEST_F(TikvTxn, RollsBackAMissingPrimaryOnlyIfTheClientAsks) {
   EXPECT_EQ(Status(Concat("current_ts: ", kAfterTheTtl)),
             "error { txn_not_found { start_ts: 10 primary_key: \"a\" } }");

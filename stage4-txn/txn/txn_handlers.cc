@@ -28,6 +28,17 @@ absl::StatusOr<Response> ResponseOf(KeyResult result) {
   return response;
 }
 
+// Refuses a status check at another key than the primary. The lock there may have expired although
+// its transaction is committed.
+absl::Status CheckIsPrimary(const MvccReader& reader,
+                            const kvrpcpb::CheckTxnStatusRequest& request) {
+  const std::string& key = request.primary_key();
+  TKV_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(key));
+  if (!lock || lock->start != request.lock_ts() || lock->primary == key) return absl::OkStatus();
+  return InvalidArgument("the primary key of transaction ", lock->start, " is ",
+                         Quote(lock->primary), ", not ", Quote(key));
+}
+
 }  // namespace
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderAt(
@@ -84,16 +95,22 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> TxnHandlers::KvScan(
   co_return Scan(*reader, request);
 }
 
-asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewrite(
-    const kvrpcpb::PrewriteRequest& request) {
+asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::PrewriteIf(
+    const kvrpcpb::PrewriteRequest& request, PrewriteCondition condition) {
   // If a key appears repeatedly, its last mutation counts.
   std::map<std::string_view, const kvrpcpb::Mutation*> mutations;
-  std::vector<std::string> to_lock;
+  std::vector<std::string> to_lock = std::move(condition.keys);
+  for (const std::string& key : to_lock) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
   for (const kvrpcpb::Mutation& mutation : request.mutations()) {
     TKV_CO_RETURN_IF_ERROR(CheckMutation(mutation));
     mutations[mutation.key()] = &mutation;
     to_lock.push_back(mutation.key());
   }
+  if (!mutations.empty()) {
+    // No status check would accept an invalid primary key, so the locks would stay forever.
+    TKV_CO_RETURN_IF_ERROR(Annotate(CheckKey(request.primary_lock()), "the primary"));
+  }
+  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
   kvrpcpb::PrewriteResponse response;
   OnePhaseStorage storage(storage_, commits_, new_timestamp_, request);
   const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
@@ -106,7 +123,10 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewri
     if (!response.errors().empty()) return WriteSet();
     WriteSet locks = std::move(writer).Take();
     TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, locks));
-    return locks;
+    const bool is_repeated = locks.empty() && !mutations.empty();
+    if (condition.holds == nullptr || is_repeated) return locks;
+    TKV_ASSIGN_OR_RETURN(const bool holds, condition.holds(reader));
+    return holds ? std::move(locks) : WriteSet();
   };
   CommandRunner runner(storage, latches_);
   TKV_CO_RETURN_IF_ERROR(co_await runner.Run(request.context(), std::move(to_lock), decide));
@@ -117,6 +137,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewri
 asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommit(
     const kvrpcpb::CommitRequest& request) {
   TKV_CO_RETURN_IF_ERROR(CheckCommit(request.start_version(), request.commit_version()));
+  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
   const auto commit = [&](const MvccReader& reader, const std::string& key, MvccWriter& writer) {
     return Commit(reader, key, request.start_version(), request.commit_version(), writer);
   };
@@ -130,6 +151,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommit(
 
 asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvBatchRollback(
     const kvrpcpb::BatchRollbackRequest& request) {
+  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
   const auto roll_back = [&](const MvccReader& reader, const std::string& key, MvccWriter& writer) {
     return RollBack(reader, key, request.start_version(), writer);
   };
@@ -153,8 +175,10 @@ asio::awaitable<absl::StatusOr<kvrpcpb::TxnHeartBeatResponse>> TxnHandlers::KvTx
 asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> TxnHandlers::KvCheckTxnStatus(
     const kvrpcpb::CheckTxnStatusRequest& request) {
   TKV_CO_RETURN_IF_ERROR(CheckKey(request.primary_key()));
+  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.lock_ts()));
   kvrpcpb::CheckTxnStatusResponse response;
   const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
+    TKV_RETURN_IF_ERROR(CheckIsPrimary(reader, request));
     MvccWriter writer;
     TKV_ASSIGN_OR_RETURN(response, CheckStatus(reader, request, writer));
     // Without a record, an old transaction may have been committed. But if it has left a lock, all
@@ -162,7 +186,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> TxnHandlers::Kv
     if (response.action() == kvrpcpb::LockNotExistRollback && request.met_lock_ttl() == 0) {
       TKV_RETURN_IF_ERROR(CheckLockAt(request.lock_ts()));
     }
-    return std::move(writer).Take();
+    return KeepVersions(reader, std::move(writer));
   };
   std::vector<std::string> keys(1, request.primary_key());
   TKV_CO_RETURN_IF_ERROR(co_await runner_.Run(request.context(), std::move(keys), decide));

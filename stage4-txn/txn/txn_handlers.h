@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +15,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "common/server/server.h"
 #include "common/storage/storage.h"
@@ -25,6 +27,7 @@
 #include "stage4-txn/txn/one_phase.h"
 #include "stage4-txn/txn/pending_commits.h"
 #include "stage4-txn/txn/recent_commits.h"
+#include "stage4-txn/txn/timestamp_limit.h"
 
 namespace tinykv::txn {
 
@@ -37,6 +40,16 @@ struct TxnLimits {
 struct SchedulerAnswers {
   TimestampSource new_timestamp = nullptr;  // If it is null, no transaction commits in one phase.
   CollectedStorage::AskSafePoint safe_point = nullptr;
+  // Measures the time between the answers. If it is null, timestamps may be in the future.
+  const Clock* clock = nullptr;
+};
+
+// PrewriteCondition is what a prewrite demands of the data, in addition to the usual rules.
+struct PrewriteCondition {
+  std::vector<std::string> keys = {};  // those that `holds` reads and the prewrite does not lock
+  // Runs under the latches, once all keys can be locked. If it returns false, nothing is written.
+  // It does not run if an earlier copy of the request has locked the keys. It may be null.
+  std::function<absl::StatusOr<bool>(const MvccReader& reader)> holds = nullptr;
 };
 
 class TxnHandlers {
@@ -49,7 +62,8 @@ class TxnHandlers {
         storage_(recent_, std::move(scheduler.safe_point)),
         executor_(executor),
         limits_(limits),
-        new_timestamp_(std::move(scheduler.new_timestamp)) {}
+        new_timestamp_(std::move(scheduler.new_timestamp)),
+        future_(new_timestamp_, scheduler.clock) {}
 
   // Returns a reader that sees everything in `keys` that was committed up to `timestamp`.
   // `context` must be valid until the coroutine ends. Errors: those of the storage; the data of
@@ -63,7 +77,11 @@ class TxnHandlers {
   asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> KvScan(
       const kvrpcpb::ScanRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> KvPrewrite(
-      const kvrpcpb::PrewriteRequest& request);
+      const kvrpcpb::PrewriteRequest& request) {
+    return PrewriteIf(request, {});
+  }
+  asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> PrewriteIf(
+      const kvrpcpb::PrewriteRequest& request, PrewriteCondition condition);
   asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> KvCommit(
       const kvrpcpb::CommitRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> KvBatchRollback(
@@ -77,11 +95,17 @@ class TxnHandlers {
   // CheckCommit(), unless the request rolls the locks back; those of the storage.
   asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
+  // Servers call this instead of KvResolveLock(). It refuses a commit timestamp in the future.
+  asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> CheckAndResolveLock(
+      const kvrpcpb::ResolveLockRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> KvScanLock(
       const kvrpcpb::ScanLockRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> KvGC(const kvrpcpb::GCRequest& request);
   asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> KvChanges(
       const kvextpb::ChangesRequest& request);
+
+  // Errors: kInvalidArgument if `safe_point` is above that of the cluster.
+  asio::awaitable<absl::Status> CheckSafePoint(uint64_t safe_point);
 
  private:
   using KeyCommand = absl::FunctionRef<KeyResult(const MvccReader& reader, const std::string& key,
@@ -94,6 +118,9 @@ class TxnHandlers {
 
   // Refuses to lock keys for a transaction whose records may be gone. REQUIRES: the reader is open.
   absl::Status CheckLockAt(uint64_t start) const;
+  // Returns the writes of `writer`, without the rollback records that would replace a version.
+  // Such a version was committed at the start timestamp, so it also makes a late prewrite fail.
+  static absl::StatusOr<WriteSet> KeepVersions(const MvccReader& reader, MvccWriter writer);
   // Returns OK if a transaction that began at `start` can commit at `commit`. Errors:
   // kInvalidArgument if `commit` is not after `start`.
   static absl::Status CheckCommit(uint64_t start, uint64_t commit);
@@ -105,6 +132,7 @@ class TxnHandlers {
   Executor& executor_;
   const TxnLimits limits_;
   const TimestampSource new_timestamp_;
+  TimestampLimit future_;
   PendingCommits commits_{executor_};
   Latches latches_{executor_};
   CommandRunner runner_{storage_, latches_};

@@ -20,10 +20,39 @@ asio::awaitable<KeyResult> TxnHandlers::RunForKeys(const kvrpcpb::Context& conte
       TKV_ASSIGN_OR_RETURN(error, command(reader, key, writer));
       if (error) return WriteSet();
     }
-    return std::move(writer).Take();
+    return KeepVersions(reader, std::move(writer));
   };
   TKV_CO_RETURN_IF_ERROR(co_await runner_.Run(context, std::move(keys), decide));
   co_return error;
+}
+
+absl::StatusOr<WriteSet> TxnHandlers::KeepVersions(const MvccReader& reader, MvccWriter writer) {
+  WriteSet writes = std::move(writer).Take();
+  std::set<const Modify*> dropped;
+  for (const Modify& modify : writes.modifies()) {
+    if (modify.column_family != ColumnFamily::kWrite) continue;
+    const absl::StatusOr<WriteRecord> record = DecodeWrite(modify.value);
+    if (!record.ok() || record->kind != RecordKind::kRollback) continue;
+    TKV_ASSIGN_OR_RETURN(const VersionKey version, DecodeVersionKey(modify.key));
+    TKV_ASSIGN_OR_RETURN(const auto old, reader.GetRecord(version));
+    if (old && old->kind != RecordKind::kRollback) dropped.insert(&modify);
+  }
+  if (dropped.empty()) return writes;
+  WriteSet kept;
+  for (const Modify& modify : writes.modifies()) {
+    if (modify.type == Modify::Type::kDelete) {
+      kept.Delete(modify.column_family, modify.key);
+    } else if (!dropped.contains(&modify)) {
+      kept.Put(modify.column_family, modify.key, modify.value);
+    }
+  }
+  return kept;
+}
+
+asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> TxnHandlers::CheckAndResolveLock(
+    const kvrpcpb::ResolveLockRequest& request) {
+  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
+  co_return co_await KvResolveLock(request);
 }
 
 absl::Status TxnHandlers::CheckCommit(uint64_t start, uint64_t commit) {
@@ -69,7 +98,9 @@ void InstallTxn(Server& server, TxnHandlers& handlers) {
   installed.kv_scan_lock = [&](const auto& request) { return handlers.KvScanLock(request); };
   installed.kv_gc = [&](const auto& request) { return handlers.KvGC(request); };
   installed.kv_changes = [&](const auto& request) { return handlers.KvChanges(request); };
-  installed.kv_resolve_lock = [&](const auto& request) { return handlers.KvResolveLock(request); };
+  installed.kv_resolve_lock = [&](const auto& request) {
+    return handlers.CheckAndResolveLock(request);
+  };
 }
 
 }  // namespace tinykv::txn

@@ -1,0 +1,70 @@
+// VerifiedCalls handles the requests whose claims a store cannot check within one region. It asks
+// the cluster first.
+//
+// A reader must be able to remove the locks of a client that has died. But the normal handlers
+// believe what their caller says about the time, a primary key, or the end of a transaction. So a
+// user with the role read could make them roll back one half of a transaction.
+//
+// Thread-safety: safe.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <optional>
+
+#include <asio/awaitable.hpp>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "common/client/txn/cluster.h"
+#include "common/client/txn/lock_resolver.h"
+#include "common/storage/storage.h"
+#include "proto/kvrpcpb.pb.h"
+#include "stage4-txn/txn/txn_handlers.h"
+
+namespace tinykv::txn {
+
+class VerifiedCalls {
+ public:
+  // All arguments must outlive this object. `storage` is that of `handlers`.
+  VerifiedCalls(Storage& storage, TxnHandlers& handlers, Cluster& cluster)
+      : storage_(storage), handlers_(handlers), cluster_(cluster), resolver_(cluster) {}
+
+  // Handles KvCheckTxnStatus, but does not believe that a lock exists or has expired. If no lock in
+  // the cluster names the primary key, the transaction counts as running.
+  asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> CheckStatusForReader(
+      const kvrpcpb::CheckTxnStatusRequest& request);
+
+  // Handles KvResolveLock, but ignores the commit timestamp in the request, and asks at the primary
+  // key instead. Errors: "server is busy" if the transaction is still running.
+  asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> ResolveForReader(
+      const kvrpcpb::ResolveLockRequest& request);
+
+  // Handles KvGC. Errors: kFailedPrecondition if some region has a lock from the safe point or
+  // before, because the request could delete the record that says how its transaction has ended.
+  asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> CollectGarbage(
+      const kvrpcpb::GCRequest& request);
+
+  // Returns the highest safe point up to which some caller has begun to delete versions here.
+  uint64_t collected() const { return collected_; }
+
+ private:
+  using IsWanted = absl::FunctionRef<bool(const kvrpcpb::LockInfo& lock)>;
+
+  // Searches all regions for a lock whose start timestamp is at most `start_max`.
+  asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::LockInfo>>> FindLock(uint64_t start_max,
+                                                                             IsWanted is_wanted);
+  // Returns whether the key of `request` has a lock or a record of its transaction.
+  asio::awaitable<absl::StatusOr<bool>> IsKnown(const kvrpcpb::CheckTxnStatusRequest& request);
+
+  Storage& storage_;
+  TxnHandlers& handlers_;
+  Cluster& cluster_;
+  LockResolver resolver_;
+  std::atomic<uint64_t> collected_ = 0;  // The cluster has no locks up to this start timestamp.
+};
+
+// Makes `server` use `calls`, which must outlive it. REQUIRES: InstallTxn() was called.
+void InstallVerified(Server& server, VerifiedCalls& calls);
+
+}  // namespace tinykv::txn
