@@ -58,9 +58,13 @@ if(TINYKV_WITH_GRPC)
     "$<${no_archives}:grpc++_reflection;grpc++;grpc;gpr;protobuf;absl::synchronization>" "$<${archives}:${theirs};${others}>")
 endif()
 
+# Compilers have false warnings, so warnings are errors only in CI. It sets the environment variable.
+option(TINYKV_WERROR "treat warnings as errors" $ENV{TINYKV_WERROR})
+
 add_library(tinykv_flags INTERFACE)
 target_include_directories(tinykv_flags INTERFACE ${PROJECT_SOURCE_DIR})
-target_compile_options(tinykv_flags INTERFACE -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Werror)
+target_compile_options(tinykv_flags INTERFACE -Wall -Wextra -Wshadow -Wnon-virtual-dtor
+  $<$<BOOL:${TINYKV_WERROR}>:-Werror>)
 # A unity build includes the .cc files. g++ then warns about types that use their unnamed
 # namespaces, as it does for headers.
 target_compile_options(tinykv_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
