@@ -75,6 +75,12 @@ class BuildTest(ScratchTest):
         broken.unlink()
         self.assertEqual(len(self.build()[1]), 2)
 
+    def test_a_log_shows_the_progress_of_a_long_build(self) -> None:
+        with mock.patch("tinykv.console.Step.LOG_INTERVAL_SECONDS", 0):
+            self.assertIn("building release … 1/1 after", self.build()[0])
+        (self.root / "built").unlink()
+        self.assertNotIn("1/1", self.build()[0])
+
     def test_only_the_targets_wanted_are_built(self) -> None:
         self.assertRegex(self.build("a", "b")[1][-1], "--target a b$")
 

@@ -105,10 +105,11 @@ class SetupTest(ScratchTest):
         with self.assertRaisesRegex(Failure, "install these packages by hand: new"):
             self.ensure("here", "new")
 
-    def test_without_dpkg_all_packages_are_listed(self) -> None:
+    def test_without_dpkg_a_build_goes_on_and_setup_lists_all_packages(self) -> None:
         (self.root / "bin" / "dpkg-query").unlink()
+        self.assertEqual(self.ensure("here", "new"), "")
         with self.assertRaisesRegex(Failure, "dpkg-query is missing.* here new"):
-            self.ensure("here", "new")
+            setup.missing(["here", "new"])
 
     def test_a_failed_installation_shows_the_output_of_apt(self) -> None:
         self.program("apt-get", APT_GET)

@@ -85,7 +85,8 @@ def configure(workspace: Workspace, preset: str) -> None:
     with Step(f"configuring {preset}"):
         status, output = capture(command, cwd=workspace.root)
         if status != 0:
-            raise Failure(f"cmake could not configure the preset {preset}; see above", output)
+            remedy = "see above. If a library is missing, run ./tinykv setup"
+            raise Failure(f"cmake could not configure the preset {preset}; {remedy}", output)
     stamp(workspace, preset).touch()
 
 

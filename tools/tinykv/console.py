@@ -1,4 +1,4 @@
-"""Prints results to stdout, problems to stderr, and progress only to a terminal."""
+"""Prints results to stdout, problems to stderr, and the progress of long work."""
 
 from __future__ import annotations
 
@@ -78,16 +78,19 @@ def duration(seconds: float) -> str:
 class Step:
     """Prints the beginning and the end of a long piece of work.
 
-    On a terminal, a single line shows the progress and is replaced by the result.
+    On a terminal, a single line shows the progress and is replaced by the result. A log gets a line
+    with the progress from time to time.
 
         with Step("building release") as step:
             step.progress("12/80")
     """
 
+    LOG_INTERVAL_SECONDS = 60
+
     def __init__(self, title: str) -> None:
         self._title = title
         self._live = sys.stdout.isatty()
-        self._begin = time.monotonic()
+        self._begin = self._logged = time.monotonic()
         self._result = "done"
 
     def __enter__(self) -> "Step":
@@ -98,11 +101,14 @@ class Step:
         return self
 
     def progress(self, text: str) -> None:
-        """Shows the progress on a terminal. Elsewhere it prints nothing."""
+        """Shows the progress."""
         if self._live:
             width = shutil.get_terminal_size().columns - 1
             line = f"{self._title} … {text}"[:width]
             print(f"\r\033[K{line}", end="", flush=True)
+        elif (now := time.monotonic()) >= self._logged + self.LOG_INTERVAL_SECONDS:
+            self._logged = now
+            say(f"{self._title} … {text} after {duration(now - self._begin)}")
 
     def result(self, text: str) -> None:
         """Sets the text of the closing line, which is "done" by default."""

@@ -29,7 +29,12 @@ def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
 
 
 def ensure(wanted: dict[str, str]) -> None:
-    """Installs those packages of `wanted` that are missing. Prints nothing if all are present."""
+    """Installs those packages of `wanted` that are missing. Prints nothing if all are present.
+
+    Without dpkg, the user provides the programs and libraries, and CMake reports what is missing.
+    """
+    if shutil.which("dpkg-query") is None:
+        return
     absent = missing(wanted)
     if not absent:
         return
@@ -44,8 +49,8 @@ def missing(wanted: Iterable[str]) -> list[str]:
     if shutil.which("dpkg-query") is None:
         names = " ".join(wanted)
         raise Failure(
-            "dpkg-query is missing: this command needs Debian 12 or Ubuntu 24.04. On other systems, "
-            f"install the equivalents of these packages and run cmake --preset release: {names}"
+            "dpkg-query is missing: packages can be installed only on Debian and Ubuntu. On other "
+            f"systems, install the equivalents of these packages yourself: {names}"
         )
     # For an unknown package, dpkg-query exits with 1 but still lists the others.
     query = ["dpkg-query", "--show", "--showformat", "${Package} ${db:Status-Status}\n", *wanted]
