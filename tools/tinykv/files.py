@@ -26,6 +26,11 @@ def listed(workspace: Workspace, suffixes: Sequence[str] = ()) -> list[str]:
     return [name for name in sorted(names) if name.endswith(tuple(suffixes) or "")]
 
 
+def cache_folder() -> Path:
+    """Returns the folder for results that all checkouts of this user share."""
+    return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "tinykv"
+
+
 def write_atomically(path: Path, text: str) -> None:
     """Replaces a file. If the program is killed, either the old or the new text remains."""
     if path.is_symlink() or (path.exists() and not path.is_file()):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path, PurePosixPath
+from pathlib import PurePosixPath
 
 from ..console import GREEN, RED, Step, colour, say
 from ..files import listed
@@ -89,10 +89,10 @@ def clang_format(workspace: Workspace, files: list[str]) -> list[str]:
     return list(first.values()) or [output]
 
 
-def analyse(workspace: Workspace, files: list[str]) -> list[str]:
-    """Runs clang-tidy on every .cc file, and thereby on the headers."""
-    wanted = [workspace.root / file for file in files if Path(file).suffix == ".cc"]
+def analyse(workspace: Workspace, files: list[str], only_these: bool = False) -> list[str]:
+    """Runs clang-tidy on the files. With `only_these`, ignores findings in all other files."""
+    wanted = [workspace.root / file for file in files]
     with Step("clang-tidy") as step:
-        outcome = clang_tidy.analyse(workspace, wanted, step.progress)
+        outcome = clang_tidy.analyse(workspace, wanted, step.progress, only_these)
         step.result(f"{outcome.analysed} files read, {outcome.unchanged} unchanged")
     return outcome.findings

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from .. import cpp_text, packages
 from ..console import Failure
-from ..files import write_atomically
+from ..files import cache_folder, write_atomically
 from ..process import capture, cores
 from ..workspace import Workspace
 
@@ -50,18 +50,31 @@ class Outcome:
 
 
 def analyse(
-    workspace: Workspace, sources: Iterable[Path], progress: Callable[[str], None]
+    workspace: Workspace,
+    sources: Iterable[Path],
+    progress: Callable[[str], None],
+    only_these: bool = False,
 ) -> Outcome:
-    """Analyses those of `sources` that the preset `lint` has commands for."""
+    """Analyses those of `sources` that the preset `lint` compiles.
+
+    With `only_these`, ignores findings in all other files.
+    """
     commands = compile_commands(workspace.build("lint"))
+    files = list(sources)
     # The rule "every .cc is built" reports the other files.
-    built = {source: commands[source] for source in sources if source in commands}
-    clean = CleanFiles(workspace.state / "clang-tidy-clean.json")
+    built = {source: commands[source] for source in sources_for(files, commands)}
+    clean = CleanFiles(cache_folder() / f"clang-tidy-{'new' if only_these else 'all'}.json")
     digests = digests_of(workspace, built)
+    names = {str(file.relative_to(workspace.root)) for file in files}
+
+    def counts(finding: str) -> bool:
+        is_failure = "[clang-diagnostic-error]" in finding or f"{CLANG_TIDY} failed" in finding
+        return not only_these or is_failure or finding.partition(":")[0] in names
+
     outcome = Outcome()
     todo = []
     for source in built:
-        if clean.holds(source, digests[source]):
+        if clean.holds(source.relative_to(workspace.root), digests[source]):
             outcome.unchanged += 1
         else:
             todo.append(source)
@@ -70,17 +83,35 @@ def analyse(
         running = {pool.submit(analyse_one, workspace, source): source for source in todo}
         try:
             for future in as_completed(running):
-                findings = future.result()
+                findings = list(filter(counts, future.result()))
                 found.update(findings)
                 outcome.analysed += 1
                 progress(f"{outcome.analysed}/{len(todo)}")
                 if not findings:
-                    clean.add(running[future], digests[running[future]])
+                    source = running[future]
+                    clean.add(source.relative_to(workspace.root), digests[source])
         finally:
             pool.shutdown(cancel_futures=True)
             clean.save()
     outcome.findings = sorted(found)
     return outcome
+
+
+def sources_for(files: list[Path], commands: dict[Path, str]) -> list[Path]:
+    """Returns the compiled ones of `files`, and a source for each header that these lack."""
+    includes = Includes()
+
+    def closure(source: Path) -> set[Path]:
+        folders = INCLUDE_FOLDER.findall(commands[source])
+        return includes.closure(source, [Path(folder) for folder in folders])
+
+    chosen = [file for file in files if file in commands]
+    headers = {file for file in files if file.suffix == ".h"}.difference(*map(closure, chosen))
+    for source in sorted(commands):
+        if headers and source.exists() and headers & closure(source):
+            headers -= closure(source)
+            chosen.append(source)
+    return chosen
 
 
 def analyse_one(workspace: Workspace, source: Path) -> list[str]:
@@ -155,20 +186,22 @@ def digests_of(workspace: Workspace, commands: dict[Path, str]) -> dict[Path, st
     """Returns a digest for each source.
 
     It covers the source, the headers of the project that it includes, the compile command, the
-    configuration, and the versions of clang-tidy and the libraries.
+    configuration, and the versions of clang-tidy and the libraries. It does not depend on the place
+    of the checkout.
     """
     common = hashlib.sha256()
     common.update(capture(["dpkg-query", "--show", *packages.BUILD, *packages.LINT])[1].encode())
     common.update((workspace.root / ".clang-tidy").read_bytes())
     common.update(" ".join(EXTRA_ARGUMENTS + [FOLDERS]).encode())
     includes = Includes()
+    root = str(workspace.root)
     result = {}
     for source, command in commands.items():
         whole = common.copy()
-        whole.update(command.encode())
+        whole.update(command.replace(root, "").encode())
         folders = [Path(folder) for folder in INCLUDE_FOLDER.findall(command)]
         for file in sorted(includes.closure(source, folders)):
-            whole.update(str(file).encode() + b"\0" + includes.digest(file))
+            whole.update(str(file).replace(root, "").encode() + b"\0" + includes.digest(file))
         result[source] = whole.hexdigest()
     return result
 

@@ -8,18 +8,31 @@ from .. import build, packages, setup
 from ..console import say
 from ..flags import Parser
 from ..workspace import Workspace
+from . import new_files
 from .checks import fix_format, quick_checks, run_checks, slow_checks
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv lint with the flags in `words`."""
     parser.add_argument("--fix", action="store_true", help="run clang-format on all files first")
-    fix = parser.parse(words).fix
+    parser.add_argument(
+        "--new",
+        action="store_true",
+        help=f"run only clang-tidy, ruff and mypy, on the files added after {new_files.RELEASE}",
+    )
+    options = parser.parse(words)
     setup.ensure({**packages.BUILD, **packages.LINT})
-    if fix:
+    if options.fix:
         fix_format(workspace)
+    if not options.new:
+        checks = [*quick_checks(workspace), *slow_checks(workspace)]
+    elif (added := new_files.added_since(workspace, new_files.RELEASE)) is not None:
+        checks = new_files.checks_of(workspace, added)
+    else:
+        say(f"skipped: the history of this checkout lacks commit {new_files.RELEASE}")
+        return 0
     build.prepare_editor(workspace)  # clang-tidy needs the same files as an editor.
-    total = run_checks([*quick_checks(workspace), *slow_checks(workspace)])
+    total = run_checks(checks)
     for case in total.failed:
         say(case.message)
     say(f"{total}")

@@ -1,0 +1,56 @@
+"""Tests which files ./tinykv lint --new checks."""
+
+from __future__ import annotations
+
+from tinykv.lint import clang_tidy, new_files
+
+from ..helpers import ScratchTest, git
+
+
+class AddedTest(ScratchTest):
+    def setUp(self) -> None:
+        super().setUp()
+        git(self.root, "init")
+        self.file("old.cc", "int old;\n" * 20)
+        self.file("kept.py", "kept = 1\n" * 20)
+        self.release = self.commit()
+
+    def commit(self) -> str:
+        git(self.root, "add", "--all")
+        git(self.root, "commit", "--message", "a step")
+        return git(self.root, "rev-parse", "HEAD").strip()
+
+    def added(self) -> list[str] | None:
+        return new_files.added_since(self.workspace, self.release)
+
+    def test_new_files_count_with_and_without_a_commit(self) -> None:
+        self.file("new.cc", "int a;\n")
+        self.file("old.cc", "int changed;\n")
+        self.commit()
+        self.file("with space.py", "b = 1\n")
+        self.assertEqual(self.added(), ["new.cc", "with space.py"])
+
+    def test_an_old_file_stays_exempt_after_moves_and_changes(self) -> None:
+        self.file("new.cc", "int a;\n")
+        self.commit()
+        git(self.root, "mv", "old.cc", "moved.cc")
+        git(self.root, "mv", "new.cc", "newer.cc")
+        self.commit()
+        self.file("moved.cc", "int nothing_is_left;\n")
+        self.file("old.cc", "int another_file;\n")
+        self.commit()
+        git(self.root, "mv", "kept.py", "staged.py")
+        self.assertEqual(self.added(), ["newer.cc", "old.cc"])
+
+    def test_without_the_release_nothing_is_known(self) -> None:
+        self.assertIsNone(new_files.added_since(self.workspace, "0123abc"))
+
+
+class HeaderTest(ScratchTest):
+    def test_a_header_is_read_through_one_source_that_includes_it(self) -> None:
+        header, covered = self.file("a.h"), self.file("b.h")
+        new = self.file("new.cc", '#include "b.h"\n')
+        users = [self.file(f"user{n}.cc", '#include "a.h"\n#include "b.h"\n') for n in (1, 2)]
+        commands = {source: f"g++ -I{self.root}" for source in (self.file("c.cc"), *users, new)}
+        self.assertEqual(clang_tidy.sources_for([new, covered], commands), [new])
+        self.assertEqual(clang_tidy.sources_for([header, new], commands), [new, users[0]])
