@@ -44,14 +44,14 @@ absl::StatusOr<std::optional<WriteRecord>> MvccReader::GetRecord(const VersionKe
 
 absl::StatusOr<std::optional<MvccReader::Version>> MvccReader::GetVersion(
     const std::string& key, uint64_t timestamp) const {
-  VersionCursor at(reader_, key, timestamp);
-  const auto is_data = [&at] {
-    return at.record().kind == RecordKind::kPut || at.record().kind == RecordKind::kDelete;
+  VersionCursor cursor(reader_, key, timestamp);
+  const auto is_data = [&cursor] {
+    return cursor.record().kind == RecordKind::kPut || cursor.record().kind == RecordKind::kDelete;
   };
-  while (at.Valid() && !is_data()) at.Next();
-  TKV_RETURN_IF_ERROR(at.status());
-  if (!at.Valid()) return std::nullopt;
-  return Version{.timestamp = at.timestamp(), .record = at.record()};
+  while (cursor.Valid() && !is_data()) cursor.Next();
+  TKV_RETURN_IF_ERROR(cursor.status());
+  if (!cursor.Valid()) return std::nullopt;
+  return Version{.timestamp = cursor.timestamp(), .record = cursor.record()};
 }
 
 absl::StatusOr<std::vector<LockedKey>> MvccReader::GetLocks(

@@ -32,11 +32,11 @@ absl::StatusOr<Response> ResponseOf(KeyResult result) {
 // its transaction is committed.
 absl::Status CheckIsPrimary(const MvccReader& reader,
                             const kvrpcpb::CheckTxnStatusRequest& request) {
-  const std::string& key = request.primary_key();
-  TKV_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(key));
-  if (!lock || lock->start != request.lock_ts() || lock->primary == key) return absl::OkStatus();
+  const std::string& named = request.primary_key();
+  TKV_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(named));
+  if (!lock || lock->start != request.lock_ts() || lock->primary == named) return absl::OkStatus();
   return InvalidArgument("the primary key of transaction ", lock->start, " is ",
-                         Quote(lock->primary), ", not ", Quote(key));
+                         Quote(lock->primary), ", not ", Quote(named));
 }
 
 }  // namespace
