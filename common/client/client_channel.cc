@@ -20,8 +20,6 @@ std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address,
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, ToGrpcMillis(options.backoff_max));
   // Use a separate TCP connection for each client. By default, gRPC shares one within the process.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // Ignore $http_proxy, because stores are never behind that proxy.
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   return Credentials::MakeChannel(options.credentials.get(), address, arguments);
 }
 

@@ -1,11 +1,18 @@
 #include "common/env/clock.h"
 
+#include <ctime>
+
 namespace tinykv {
 namespace {
 
 class RealClock final : public Clock {
  public:
-  Duration Now() const override { return std::chrono::steady_clock::now().time_since_epoch(); }
+  // Unlike steady_clock, this clock counts a suspend. A lease must expire while a machine sleeps.
+  Duration Now() const override {
+    timespec now = {};
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec);
+  }
 
   int64_t UnixMillis() const override {
     const auto date = std::chrono::system_clock::now().time_since_epoch();

@@ -83,8 +83,11 @@ std::shared_ptr<grpc::Channel> Credentials::MakeChannel(const Credentials* crede
   if (credentials != nullptr && !credentials->token_.empty()) {
     interceptors.push_back(std::make_unique<AddTokens>(credentials->token_));
   }
+  // Ignore $http_proxy, because the servers of a cluster are never behind that proxy.
+  grpc::ChannelArguments direct = arguments;
+  direct.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   return grpc::experimental::CreateCustomChannelWithInterceptors(
-      address, has_tls ? credentials->transport_ : grpc::InsecureChannelCredentials(), arguments,
+      address, has_tls ? credentials->transport_ : grpc::InsecureChannelCredentials(), direct,
       std::move(interceptors));
 }
 
