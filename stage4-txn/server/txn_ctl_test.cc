@@ -126,7 +126,7 @@ TEST_F(TxnCtl, ShowsTheRecordsOfAKey) {
 TEST_F(TxnCtl, RunsASession) {
   const Result session = Command({"txn"},
                                  "get a\nbegin\nput a 1\nget a\ncommit\nbegin\nput b 2\nrollback\n"
-                                 "begin\nscan\nput a\nlock a\ncommit\nnonsense\nquit\n");
+                                 "begin\nscan\nlock a\ncommit\nput a\nnonsense\nquit\n");
   EXPECT_EQ(session.exit, 2);
   EXPECT_TRUE(Contains(session.out, "\n1\ncommitted at ")) << session.out;
   EXPECT_TRUE(Contains(session.out, "rolled back\n")) << session.out;
@@ -134,6 +134,23 @@ TEST_F(TxnCtl, RunsASession) {
   EXPECT_TRUE(Contains(session.err, "there is no transaction; write begin")) << session.err;
   EXPECT_TRUE(Contains(session.err, "write: put KEY VALUE")) << session.err;
   EXPECT_TRUE(Contains(session.err, "there is no command \"nonsense\"")) << session.err;
+}
+
+TEST_F(TxnCtl, CommitsNoHalfOfAScript) {
+  for (const char* script :
+       {"begin\nput ann 90\nput bob 110 coins\ncommit\n",
+        "begin\nput bob \"110\nput ann 90\ncommit\n",
+        "begin\nput bob 110\nbegin\nput ann 90\ncommit\n", "begin\nput ann 90\n"}) {
+    EXPECT_EQ(Command({"txn"}, script).exit, 2) << script;
+    EXPECT_EQ(Command({}, script).exit, 2) << script;
+    EXPECT_EQ(Command({"scan"}).out, "") << script;
+  }
+  EXPECT_EQ(Command({"txn"},
+                    "\xef\xbb\xbf"
+                    "begin\r\n\r\nput ann 90\r\ncommit\r\nquit\r\n")
+                .exit,
+            0);
+  EXPECT_EQ(Command({"scan"}).out, "ann\t90\n");
 }
 
 // LockingClient sends the requests of transactions one by one, and never ends them by itself.

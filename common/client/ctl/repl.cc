@@ -83,6 +83,13 @@ ExitCode RunRepl(Session& session, const LineSource& next_line) {
     if (words->empty()) continue;
     const std::string& command = words->front();
     if (command == "quit" || command == "exit") break;
+    if (command == "begin" || command ==
+                                  "\xef\xbb\xbf"
+                                  "begin") {
+      // The next lines would be written one by one.
+      return session.Fail(
+          FailedPrecondition("this session has no transactions; run tinykv-ctl txn"));
+    }
     if (command == "help" && words->size() == 1) {
       PrintHelp(session);
       continue;

@@ -21,6 +21,7 @@ namespace tinykv::ctl {
 namespace {
 
 constexpr size_t kScanLimit = 100;
+constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 absl::StatusOr<std::string> Bytes(const std::string& text) {
   return BytesOfText(text, TextForm::kEscaped);
@@ -73,16 +74,23 @@ std::vector<std::string> TxnSession::Words() {
 
 ExitCode TxnSession::Run(const LineSource& next_line) {
   ExitCode result = ExitCode::kOk;
-  while (const auto line = next_line()) {
-    if (*line == "quit" || *line == "exit") break;
-    const absl::Status status = RunLine(*line);
+  for (uint64_t number = 1; auto line = next_line(); ++number) {
+    if (number == 1 && line->starts_with(kByteOrderMark)) line->erase(0, kByteOrderMark.size());
+    const auto words = SplitLine(*line);
+    if (words.ok() && (*words == Args{"quit"} || *words == Args{"exit"})) break;
+    absl::Status status = RunLine(*line);
+    if (!status.ok() && is_script_ && txn_ != nullptr) {
+      txn_.reset();
+      is_failed_ = true;
+      status = WithMessage(status, Concat(MessageOf(status), " (line ", number,
+                                          "); the transaction is rolled back"));
+    }
     if (!status.ok()) result = session_.Fail(status);
     session_.out.flush();
   }
-  if (txn_ != nullptr && !txn_->writes()->empty()) {
-    session_.err << "the transaction was not committed\n";
-  }
-  return result;
+  if (txn_ == nullptr || txn_->writes()->empty()) return result;
+  session_.err << "the transaction was not committed\n";
+  return ExitCode::kError;
 }
 
 ExitCode RunTxnSession(Session& session, const Arguments& /*arguments*/) {
@@ -92,8 +100,9 @@ ExitCode RunTxnSession(Session& session, const Arguments& /*arguments*/) {
   }
   const auto database = Database::Open(session.options);
   if (!database.ok()) return session.Fail(database.status());
-  TxnSession txn(session, **database);
-  if (session.in != &std::cin || isatty(STDIN_FILENO) == 0) {
+  const bool is_script = session.in != &std::cin || isatty(STDIN_FILENO) == 0;
+  TxnSession txn(session, **database, is_script);
+  if (is_script) {
     return txn.Run([&]() -> std::optional<std::string> {
       std::string line;
       if (!std::getline(*session.in, line)) return std::nullopt;
@@ -110,6 +119,12 @@ ExitCode RunTxnSession(Session& session, const Arguments& /*arguments*/) {
 absl::Status TxnSession::RunLine(const std::string& line) {
   TKV_ASSIGN_OR_RETURN(std::vector<std::string> words, SplitLine(line));
   if (words.empty()) return absl::OkStatus();
+  if (is_failed_) {
+    // Skip the rest of the transaction.
+    const std::string& word = words.front();
+    is_failed_ = word != "begin" && word != "commit" && word != "rollback";
+    if (word != "begin") return absl::OkStatus();
+  }
   for (const Command& command : Commands()) {
     if (command.name != words.front()) continue;
     words.erase(words.begin());

@@ -15,8 +15,10 @@ namespace tinykv::ctl {
 // Thread-safety: none.
 class TxnSession {
  public:
-  // `database` must outlive the session.
-  TxnSession(Session& session, Database& database) : session_(session), database_(database) {}
+  // `database` must outlive the session. A script cannot react to an error. So there, a failed line
+  // rolls its transaction back, and writes without a commit are an error.
+  TxnSession(Session& session, Database& database, bool is_script)
+      : session_(session), database_(database), is_script_(is_script) {}
 
   // Runs all lines until the input ends or a line says quit. Returns kError if a line failed.
   ExitCode Run(const LineSource& next_line);
@@ -47,6 +49,8 @@ class TxnSession {
 
   Session& session_;
   Database& database_;
+  const bool is_script_;
+  bool is_failed_ = false;  // The script is in a transaction that was rolled back after an error.
   std::unique_ptr<Transaction> txn_;  // null before begin and after the end of the transaction
 };
 
