@@ -30,6 +30,9 @@ struct RawLimits {
   // pair. Each pair counts as its key, its value and 32 bytes for the encoding. This limit must be
   // less than the clients' limit for messages.
   uint64_t scan_bytes_max = 15 << 20;
+  // This is the limit for TiKV's clients, from stage 3 on. They cannot get a scan in parts, and the
+  // Java client asks for 10,240 pairs even if it needs one.
+  uint64_t tikv_pairs_bytes_max = 256 << 20;
 };
 
 RawLimits RawLimitsOf(const ServerConfig::Limits& limits);

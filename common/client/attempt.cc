@@ -6,6 +6,7 @@
 #include "common/client/failed_attempts.h"
 #include "common/client/store_routes.h"
 #include "common/storage/region_error.h"
+#include "common/storage/unknown_result.h"
 
 namespace tinykv {
 namespace {
@@ -44,6 +45,16 @@ absl::Status StatusOfAttempt(const Attempt& attempt, const grpc::Status& status,
   // The status codes of gRPC and Abseil have the same numbers.
   return MakeStatus(static_cast<absl::StatusCode>(status.error_code()),
                     Concat(attempt.address, ": ", status.error_message()));
+}
+
+bool MayHaveArrived(const absl::Status& error) {
+  if (absl::IsPermissionDenied(error) || absl::IsUnauthenticated(error)) return false;
+  // Only the text tells that gRPC has not sent a request, or has not passed it to the handler.
+  for (const char* text : {": failed to connect to all addresses", ": DNS resolution failed",
+                           " message larger than max ("}) {
+    if (MessageOf(error).find(text) != std::string_view::npos) return false;
+  }
+  return MayTakeEffect(error);
 }
 
 }  // namespace tinykv

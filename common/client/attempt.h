@@ -25,4 +25,7 @@ void SetDeadline(grpc::ClientContext& context, Duration timeout);
 absl::Status StatusOfAttempt(const Attempt& attempt, const grpc::Status& status,
                              const errorpb::Error* region_error);
 
+// Returns whether a store may apply a write whose attempt has ended with `error`.
+bool MayHaveArrived(const absl::Status& error);
+
 }  // namespace tinykv

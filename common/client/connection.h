@@ -38,6 +38,7 @@
 #include "common/client/client_options.h"
 #include "common/client/cluster_routes.h"
 #include "common/client/failed_attempts.h"
+#include "common/client/raw_status.h"
 #include "common/client/region_reader.h"
 #include "common/client/retry_schedule.h"
 #include "common/client/scan_regions.h"
@@ -161,6 +162,7 @@ class Connection::Operation {
         {.address = asked.address, .timeout = timeout_, .is_last = is_last_}, grpc_status,
         response_.has_region_error() ? &response_.region_error() : nullptr);
     if (!error.ok()) {
+      has_open_attempt_ = has_open_attempt_ || MayHaveArrived(error);
       return OnError(asked, error,
                      connection_.routes_->After(AimOf(request_, keys_), *place_, error));
     }
@@ -203,6 +205,7 @@ class Connection::Operation {
   void GiveUp() { Finish(failed_.Summary(connection_.Now() - begin_)); }
 
   void Finish(absl::StatusOr<Response> result) {
+    if (has_open_attempt_) result = AfterOpenAttempt(std::move(result));
     Done<Response> done = std::move(done_);
     // Destroy the operation first, because `done` may allow the owner to destroy the connection.
     std::unique_ptr<Operation>(this).reset();
@@ -216,9 +219,10 @@ class Connection::Operation {
   Done<Response> done_;
   const Duration begin_;
   RetrySchedule schedule_;
-  std::optional<Place> place_;  // where this attempt goes; empty if this is unknown
-  Duration timeout_ = {};       // the timeout of this attempt
-  bool is_last_ = false;        // whether this attempt may use all remaining time
+  std::optional<Place> place_;     // where this attempt goes; empty if this is unknown
+  Duration timeout_ = {};          // the timeout of this attempt
+  bool is_last_ = false;           // whether this attempt may use all remaining time
+  bool has_open_attempt_ = false;  // whether a failed attempt may have been applied
   std::optional<grpc::ClientContext> context_;
   Response response_;
   FailedAttempts failed_;

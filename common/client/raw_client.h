@@ -23,8 +23,8 @@
 //   kResourceExhausted   the request or the response exceeds message_bytes_max
 //   kUnimplemented       the stage of this store does not support the call
 //   kUnknown             the store rejected the request; the message says why
-// After kUnavailable or kDeadlineExceeded, a write may have been applied, or may still be applied
-// later.
+// A write that has failed may have been applied, or may still be applied later. This is so if
+// MayHaveBeenWritten() in raw_status.h returns true, and the message then says it.
 //
 // See raw_scanner.h for ranges of any length, and raw_loader.h for many writes.
 //
@@ -105,9 +105,9 @@ class RawClient {
   absl::StatusOr<std::optional<std::chrono::seconds>> GetTtl(
       std::string_view key, ColumnFamily column_family = ColumnFamily::kDefault);
 
-  // Writes the key only if it has the expected value, atomically. If an answer is lost, the retry
-  // may find the value of the first attempt, and report that it has not swapped. To recognize this,
-  // write values that no other client writes.
+  // Writes the key only if it has the expected value, atomically. If an answer is lost, and the
+  // retry finds another value, the first attempt may have written it. The call then fails with an
+  // unknown result.
   absl::StatusOr<SwapResult> CompareAndSwap(std::string_view key, const Swap& swap,
                                             ColumnFamily column_family = ColumnFamily::kDefault);
 

@@ -5,6 +5,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/base/status.h"
+#include "common/storage/unknown_result.h"
 
 namespace tinykv {
 
@@ -18,13 +19,38 @@ absl::Status RawStatusOf(const absl::StatusOr<Response>& response) {
   return MakeStatus(absl::StatusCode::kUnknown, response->error());
 }
 
-// Does the same as RawStatusOf(), but for a write. After a timeout, the message adds that the write
-// may have been applied or may still be applied.
+// Returns whether a raw write that has failed with `status` may have been applied, or may still be.
+inline bool MayHaveBeenWritten(const absl::Status& status) {
+  return MessageOf(status).ends_with(kUnknownWriteText);
+}
+
+// Returns `error` with the remark that the result of the write is unknown.
+inline absl::Status WriteUnknown(const absl::Status& error) {
+  if (MayHaveBeenWritten(error)) return error;
+  return WithMessage(error, Concat(MessageOf(error), kUnknownWriteText));
+}
+
+// Does the same as RawStatusOf(), but for a write. After a timeout, the result is unknown.
 template <typename Response>
 absl::Status RawWriteStatusOf(const absl::StatusOr<Response>& response) {
   absl::Status status = RawStatusOf(response);
-  if (!absl::IsDeadlineExceeded(status)) return status;
-  return DeadlineExceeded(MessageOf(status), "; it is unknown whether the write was done");
+  return absl::IsDeadlineExceeded(status) ? WriteUnknown(status) : status;
+}
+
+// Returns the result of a call, one of whose earlier attempts may have been applied. If the call is
+// a raw write, and the last attempt has not written, the result is unknown.
+template <typename Response>
+absl::StatusOr<Response> AfterOpenAttempt(absl::StatusOr<Response> last) {
+  if constexpr (kAnswersRawWrite<Response>) {
+    if (const absl::Status status = RawStatusOf(last); !status.ok()) return WriteUnknown(status);
+  }
+  if constexpr (requires { last->succeed(); }) {
+    if (!last->succeed()) {
+      return WriteUnknown(
+          Unavailable("an answer was lost, and the key no longer has the expected value"));
+    }
+  }
+  return last;
 }
 
 }  // namespace tinykv

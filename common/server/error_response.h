@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
+#include "common/storage/unknown_result.h"
 #include "proto/kvrpcpb.pb.h"
 
 namespace tinykv {
@@ -62,14 +63,27 @@ void SetError(Response& response, const absl::Status& error) {
     *response.mutable_region_error() = *std::move(region_error);
   } else {
     // The text must not be empty, because clients would take that for success.
-    const std::string_view message = MessageOf(error);
-    internal::SetErrorText(
-        response, message.empty() ? absl::StatusCodeToString(error.code()) : std::string(message));
+    std::string text(MessageOf(error));
+    if (text.empty()) text = absl::StatusCodeToString(error.code());
+    if (kAnswersRawWrite<Response> && MayTakeEffect(error)) text += kUnknownWriteText;
+    internal::SetErrorText(response, text);
     // Other clients do not know our field for this error. Without a ttl, they would take the
     // transaction for rolled back, and remove its locks even if it is committed.
     if constexpr (std::is_same_v<Response, kvrpcpb::CheckTxnStatusResponse>) {
       response.set_lock_ttl(std::numeric_limits<uint32_t>::max());
     }
+  }
+}
+
+// Returns whether `request` may commit its transaction although it has ended with `status`. It must
+// then get no response. TinySQL and TiKV's clients take every error in a response for "not
+// committed", and only a failed call for an unknown result.
+template <typename Request>
+bool LeavesCommitOpen(const Request& request, const absl::Status& status) {
+  if constexpr (requires { request.try_one_pc(); }) {
+    return request.try_one_pc() && !status.ok() && MayTakeEffect(status);
+  } else {
+    return std::is_same_v<Request, kvrpcpb::CommitRequest> && !status.ok() && MayTakeEffect(status);
   }
 }
 

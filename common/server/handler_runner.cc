@@ -55,6 +55,11 @@ void HandlerRunner::Running::Fail() {
   status = Internal(method.name, " failed: ", text);
 }
 
+void HandlerRunner::Running::LeaveOpen(const absl::Status& error) {
+  outcome = RegionErrorOf(error) ? Outcome::kRegionError : Outcome::kError;
+  status = Unavailable("the result is unknown: ", MessageOf(error));
+}
+
 HandlerRunner::Method& HandlerRunner::MethodOf(const std::string& name) {
   return methods_.try_emplace(name, name, metrics_).first->second;
 }

@@ -69,6 +69,8 @@ class HandlerRunner {
     ~Running();
     // Ends the request with the current exception. REQUIRES: the caller is inside a catch clause.
     void Fail();
+    // Ends the request without a response, because its result is unknown after `error`.
+    void LeaveOpen(const absl::Status& error);
 
     HandlerRunner& runner;
     Method& method;
@@ -106,7 +108,12 @@ class HandlerRunner {
       Request request;
       const absl::Status parsed = call.Parse(request);
       if (parsed.ok()) {
-        running.outcome = Respond(call, co_await handler(request));
+        absl::StatusOr<Response> result = co_await handler(request);
+        if (LeavesCommitOpen(request, result.status())) {
+          running.LeaveOpen(result.status());
+          co_return;
+        }
+        running.outcome = Respond(call, std::move(result));
       } else if (absl::IsUnavailable(parsed)) {
         Respond<Response>(call, parsed);
         running.outcome = Outcome::kBusy;

@@ -74,7 +74,7 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
         [&](CallContext* context, const Bytes*, Bytes*) {
           auto& call = *static_cast<GrpcCall*>(context->GetRpcAllocatorState());
           grpc::ServerUnaryReactor* const reactor = call.Begin(*context);
-          if (const absl::Status admitted = call.CheckRole(rpc.role); admitted.ok()) {
+          if (const absl::Status admitted = call.Admit(rpc.role); admitted.ok()) {
             serve(call);
           } else {
             call.Finish(admitted);
@@ -122,6 +122,14 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
 }  // namespace
 
 absl::Status UnaryCall::CheckRole(Role role) const { return rules_.guard.Check(*context_, role); }
+
+absl::Status UnaryCall::Admit(Role role) const {
+  TKV_RETURN_IF_ERROR(CheckRole(role));
+  if (request_bytes_.Length() <= rules_.request_bytes_max) return absl::OkStatus();
+  // gRPC has the same text on a port without batches.
+  return ResourceExhausted("Received message larger than max (", request_bytes_.Length(), " vs. ",
+                           rules_.request_bytes_max, ")");
+}
 
 absl::Status UnaryCall::Parse(google::protobuf::Message& request) {
   const bool is_small = request_bytes_.Length() <= MemoryBudget::kSmallBytes;

@@ -35,6 +35,7 @@ struct CallRules {
   MemoryBudget requests;       // of the handlers that are running
   MemoryBudget responses;      // that are being sent
   std::string data_directory;  // Clients do not see this path in errors. It may be empty.
+  uint64_t request_bytes_max = ~uint64_t{0};
 };
 
 // UnaryCall is a call with one request and one response. It is a call of gRPC, or one of many in a
@@ -48,6 +49,10 @@ class UnaryCall {
 
   // Returns OK if the caller has `role`. Errors: those of Guard::Check().
   absl::Status CheckRole(Role role) const;
+
+  // Returns OK if the caller has `role`, and the request is not too large. Errors: those of
+  // CheckRole(); kResourceExhausted.
+  absl::Status Admit(Role role) const;
 
   // Parses the request. Errors: kInvalidArgument if it is malformed; "server is busy" if the
   // running requests use up the memory.
@@ -90,6 +95,8 @@ struct Rpc {
   std::string path;  // for example "/tinykvpb.TinyKv/RawGet"
   Role role;
   std::variant<Unary, Upload, Stream> serve;
+  // A message of this stream has many requests, so it may exceed the limit for one request.
+  bool carries_batches = false;
 };
 
 // Returns an rpc that runs `trusted` for callers that have `role`, and `other` for all others.

@@ -77,8 +77,12 @@ int AsGrpcLimit(uint64_t bytes) {
   return static_cast<int>(std::min<uint64_t>(bytes, std::numeric_limits<int>::max()));
 }
 
-void Configure(const ServerOptions& options, grpc::ServerBuilder& builder) {
-  builder.SetMaxReceiveMessageSize(AsGrpcLimit(options.message_bytes_max));
+void Configure(const ServerOptions& options, bool has_batches, grpc::ServerBuilder& builder) {
+  const uint64_t arriving_bytes_max =
+      std::max(options.buffer_bytes_max, 2 * options.message_bytes_max);
+  // gRPC has one limit for all rpcs. UnaryCall::Admit() applies the limit for one request.
+  builder.SetMaxReceiveMessageSize(
+      AsGrpcLimit(has_batches ? arriving_bytes_max : options.message_bytes_max));
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS,
                              kPingIntervalMillisMin);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
@@ -89,8 +93,7 @@ void Configure(const ServerOptions& options, grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
                              ToGrpcMillis(options.handshake_timeout));
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsPerConnectionMax);
-  builder.SetResourceQuota(grpc::ResourceQuota().Resize(
-      std::max(options.buffer_bytes_max, 2 * options.message_bytes_max)));
+  builder.SetResourceQuota(grpc::ResourceQuota().Resize(arriving_bytes_max));
   // Do not compress responses, because processor time usually limits the throughput.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_COMPRESSION, 0);
   // Refuse compressed requests, because gRPC would check their size only after it has expanded
@@ -116,7 +119,7 @@ class Port {
   void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules,
              ConnectionWatch& watch) {
     grpc::ServerBuilder builder;
-    Configure(options, builder);
+    Configure(options, std::ranges::any_of(rpcs, &Rpc::carries_batches), builder);
     using ConnectionType = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
     auto connections = builder.experimental().AddExternalConnectionAcceptor(
         ConnectionType::FROM_FD, rules.guard.MakeServerCredentials());
@@ -168,7 +171,8 @@ struct Server::State {
         rules{.guard = *guard,
               .requests = {options.buffer_bytes_max, options.response_timeout, clock},
               .responses = {options.buffer_bytes_max, options.response_timeout, clock},
-              .data_directory = options.data_directory},
+              .data_directory = options.data_directory,
+              .request_bytes_max = options.message_bytes_max},
         gate(options.requests_in_flight_max),
         collector(metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {}
 

@@ -16,6 +16,7 @@
 #include "common/base/log.h"
 #include "common/base/strings.h"
 #include "common/env/coroutine.h"
+#include "common/server/error_response.h"
 #include "common/storage/region_error.h"
 #include "graders/cluster/store_process.h"
 #include "graders/cluster/test_seeds.h"
@@ -215,6 +216,43 @@ TEST_P(LostUpdateTest, NoIncrementIsLostWhileTheLeaderChanges) {
       EXPECT_EQ(values.size(), distinct.size()) << "seed " << seed << ": lost an update of " << key;
     }
   }
+}
+
+// Clients take every error in the response to a commit for "not done".
+TEST_P(LostUpdateTest, NoCommitIsStoredWhoseResponseHasAnError) {
+  size_t stored_after_failure = 0;
+  for (uint64_t seed = 1; seed <= TestSeeds(5); ++seed) {
+    bool is_over = false;
+    std::map<std::string, absl::Status> failures;
+    const auto write = [&](StoreProcess& store, uint64_t writer) -> asio::awaitable<void> {
+      for (int i = 0; !is_over; ++i) {
+        const std::string key = Concat(store.id(), "-", writer, "-", i);
+        const absl::Status status = co_await store.storage().Write({}, Put(key, "v"));
+        if (status.ok()) continue;
+        failures[key] = status;
+        co_await SleepFor(store.requests(), milliseconds(500));
+      }
+    };
+    ThreeStores cluster(seed, GetParam());
+    for (uint64_t writer = 0; writer < 12; ++writer) {
+      StoreProcess& store = cluster.store(writer % 3 + 1);
+      asio::co_spawn(AsioExecutor(store.requests()), write(store, writer), asio::detached);
+    }
+    cluster.world().RunFor(milliseconds(cluster.world().random().Between(100, 300)));
+    cluster.world().network().Isolate(cluster.Leader());
+    is_over = true;
+    cluster.world().RunFor(seconds(30));
+    cluster.world().network().RepairAll();
+    cluster.world().RunFor(seconds(5));
+    const auto reader = cluster.Reader(cluster.Leader());
+    for (const auto& [key, status] : failures) {
+      if (!reader->Get(ColumnFamily::kDefault, key)->has_value()) continue;
+      ++stored_after_failure;
+      EXPECT_TRUE(LeavesCommitOpen(kvrpcpb::CommitRequest(), status))
+          << "seed " << seed << ": " << key << " is stored after " << status;
+    }
+  }
+  EXPECT_GT(stored_after_failure, 0u);
 }
 
 }  // namespace

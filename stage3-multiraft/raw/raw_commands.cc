@@ -134,7 +134,7 @@ RawCommands::Answer<kvextpb::RawCASResponse> RawCommands::CompareAndSwap(
 RawCommands::Answer<tikvpb::RawPairsResponse> RawCommands::BatchGet(
     const tikvpb::RawKeysRequest& request) {
   TKV_CO_ASSIGN_OR_RETURN(const auto live, co_await storage_.Reader(request.context()));
-  PairList pairs(limits_.scan_bytes_max);
+  PairList pairs(limits_.tikv_pairs_bytes_max);
   for (const std::string& key : request.keys()) {
     TKV_CO_ASSIGN_OR_RETURN(const auto family, handlers_.CheckKey(key, request.cf()));
     TKV_CO_ASSIGN_OR_RETURN(const auto value, live->Get(family, key));
@@ -178,7 +178,7 @@ RawCommands::Answer<kvrpcpb::RawDeleteResponse> RawCommands::BatchDelete(
 RawCommands::Answer<tikvpb::RawPairsResponse> RawCommands::Scan(
     const tikvpb::RawScanRequest& request) {
   TKV_CO_ASSIGN_OR_RETURN(const auto live, co_await storage_.Reader(request.context()));
-  PairList pairs(limits_.scan_bytes_max);
+  PairList pairs(limits_.tikv_pairs_bytes_max);
   TKV_CO_RETURN_IF_ERROR(ScanInto(pairs, *live, request));
   co_return std::move(pairs).Take();
 }
@@ -192,7 +192,7 @@ RawCommands::Answer<tikvpb::RawPairsResponse> RawCommands::BatchScan(
   scan.set_key_only(request.key_only());
   scan.set_cf(request.cf());
   scan.set_reverse(request.reverse());
-  PairList pairs(limits_.scan_bytes_max);
+  PairList pairs(limits_.tikv_pairs_bytes_max);
   for (int i = 0; i < request.ranges_size(); ++i) {
     const tikvpb::KeyRange& range = request.ranges(i);
     const bool ends_at_next = range.end_key().empty() && i + 1 < request.ranges_size();

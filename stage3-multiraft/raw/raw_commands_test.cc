@@ -86,7 +86,7 @@ class RawScene {
   sim::SimExecutor executor;
   ModelStorage stored{executor};
   RawStorage raw{stored, clock, executor};
-  RawCommands commands{raw, {.value_bytes_max = 1000, .scan_bytes_max = 2000}, executor};
+  RawCommands commands{raw, {.value_bytes_max = 1000, .tikv_pairs_bytes_max = 2000}, executor};
 };
 
 TEST(RawCommands, HideAValueAsSoonAsItExpires) {
@@ -234,6 +234,23 @@ TEST(RawCommands, ScanAndDeleteWithinTheirBounds) {
   range.set_end_key("d");
   ASSERT_TRUE(scene.Run(scene.commands.DeleteRange(range)).ok());
   EXPECT_EQ(scene.Scan("", ""), "a=1 d=1 ");
+}
+
+TEST(RawCommands, ReturnMoreThanOneMessageOfTinyKvHolds) {
+  RawScene scene;
+  RawCommands commands(scene.raw, {}, scene.executor);
+  tikvpb::RawKeysRequest keys;
+  kvextpb::RawPutWithTTLRequest put;
+  put.set_value(std::string(1 << 20, 'v'));
+  for (int i = 0; i < 20; ++i) {
+    put.set_key(Concat('k', i));
+    keys.add_keys(put.key());
+    ASSERT_TRUE(scene.Run(commands.Put(put)).ok());
+  }
+  tikvpb::RawScanRequest scan;
+  scan.set_limit(10'240);
+  EXPECT_EQ(scene.Run(commands.Scan(scan)).value().pairs_size(), 20);
+  EXPECT_EQ(scene.Run(commands.BatchGet(keys)).value().pairs_size(), 20);
 }
 
 TEST(RawCommands, ComputeTheChecksumThatTikvDefines) {

@@ -173,11 +173,12 @@ absl::Status BatchStream::StartCalls() {
 }
 
 void BatchStream::OnCallDone(std::unique_ptr<Call> call, const grpc::Status& status) {
-  if (!status.ok()) call.reset();
+  const bool is_answered = status.ok() || status.error_code() == grpc::StatusCode::UNAVAILABLE;
+  if (!is_answered) call.reset();
   Steps steps;
   {
     MutexLock lock(mutex_);
-    if (status.ok()) {
+    if (is_answered) {
       ready_.push_back(std::move(call));
     } else {
       --calls_;

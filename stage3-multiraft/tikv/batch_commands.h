@@ -11,8 +11,9 @@ namespace tinykv {
 // BatchedRpcs has the rpcs for the fields of tikvpb.Command, by field number.
 using BatchedRpcs = std::map<int, Rpc::Unary>;
 
-// Returns the rpc BatchCommands. If one of `rpcs` ends with an error of gRPC, the stream ends with
-// this error.
+// Returns the rpc BatchCommands. If one of `rpcs` ends with UNAVAILABLE, its response is empty,
+// which clients take for a failed call. After any other error of gRPC, the stream ends with this
+// error.
 Rpc::Stream ServeBatches(BatchedRpcs rpcs);
 
 }  // namespace tinykv

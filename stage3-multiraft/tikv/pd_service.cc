@@ -1,6 +1,8 @@
 #include "stage3-multiraft/tikv/pd_service.h"
 
 #include <chrono>
+#include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -8,6 +10,7 @@
 #include "stage3-multiraft/scheduler/service/pd_calls.h"
 #include "stage3-multiraft/scheduler/service/region_calls.h"
 #include "stage3-multiraft/scheduler/service/store_calls.h"
+#include "stage3-multiraft/server/bidi_stream.h"
 #include "stage3-multiraft/server/scheduler_service.h"
 
 namespace tinykv {
@@ -34,6 +37,12 @@ Answer<GetRegionResponse> WaitForRegion(scheduler::Scheduler& scheduler, Executo
   }
 }
 
+// client-go repeats a lookup that finds nothing, so this need not wait.
+Answer<std::optional<pdpb::QueryRegionResponse>> QueryRegions(
+    scheduler::Scheduler& scheduler, const pdpb::QueryRegionRequest& request) {
+  co_return co_await scheduler.Serve(scheduler::QueryPdRegions, request);
+}
+
 }  // namespace
 
 void InstallPd(Server& server, scheduler::Scheduler& scheduler, CallRunner& runner,
@@ -55,6 +64,10 @@ void InstallPd(Server& server, scheduler::Scheduler& scheduler, CallRunner& runn
   add("GetPrevRegion", kRead, waiting(scheduler::GetPrevRegion));
   add("GetRegionByID", kRead, runner.AtLeader(scheduler, scheduler::GetRegionByID));
   add("ScanRegions", kRead, runner.AtLeader(scheduler, scheduler::ScanPdRegions));
+  add("QueryRegion", kRead, Rpc::Stream([&](auto&, auto&) {
+        return new BidiStream<pdpb::QueryRegionRequest, pdpb::QueryRegionResponse>(
+            runner, runner.actor(), std::bind_front(QueryRegions, std::ref(scheduler)));
+      }));
   add("GetGCSafePoint", kRead, runner.AtLeader(scheduler, scheduler::GetGCSafePoint));
   add("UpdateGCSafePoint", kAdmin, runner.AtLeader(scheduler, scheduler::UpdateGCSafePoint));
 }

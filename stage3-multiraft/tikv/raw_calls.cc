@@ -1,10 +1,12 @@
 #include "stage3-multiraft/tikv/raw_calls.h"
 
+#include <functional>
 #include <string>
 #include <utility>
 
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
+#include "common/storage/unknown_result.h"
 #include "stage3-multiraft/tikv/tikv_service.h"
 
 namespace tinykv {
@@ -27,6 +29,15 @@ Handler<Request, tikvpb::RawPairsResponse> PairsHandler(
   };
 }
 
+// After a region error, clients would repeat a swap that may be done, find its value, and report
+// that they have not swapped.
+RawCommands::Answer<kvextpb::RawCASResponse> SwapOnce(RawCommands& commands,
+                                                      const kvextpb::RawCASRequest& request) {
+  absl::StatusOr<kvextpb::RawCASResponse> result = co_await commands.CompareAndSwap(request);
+  if (result.ok() || !MayTakeEffect(result.status())) co_return result;
+  co_return Internal(MessageOf(result.status()));
+}
+
 }  // namespace
 
 void InstallTikvRaw(Server& server, RawCommands& commands) {
@@ -41,7 +52,9 @@ void InstallTikvRaw(Server& server, RawCommands& commands) {
   service.Add("RawChecksum", kRead, commands, &RawCommands::Checksum);
   service.Add("RawPut", kWrite, same.raw_put_with_ttl);
   service.Add("RawDelete", kWrite, same.raw_delete);
-  service.Add("RawCompareAndSwap", kWrite, same.raw_compare_and_swap);
+  service.Add("RawCompareAndSwap", kWrite,
+              Handler<kvextpb::RawCASRequest, kvextpb::RawCASResponse>(
+                  std::bind_front(SwapOnce, std::ref(commands))));
   service.Add("RawBatchPut", kWrite, commands, &RawCommands::BatchPut);
   service.Add("RawBatchDelete", kWrite, commands, &RawCommands::BatchDelete);
   service.Add("RawDeleteRange", kWrite, commands, &RawCommands::DeleteRange);

@@ -19,6 +19,9 @@ namespace protobuf = google::protobuf;
 // This is raft_entry_too_large in TiKV's errorpb.Error. No retry can help after it.
 constexpr int kFinalErrorField = 9;
 
+// Later versions of the API put a keyspace before each key, and encode the bounds of regions.
+constexpr uint64_t kApiV1WithTtl = 1;
+
 const protobuf::ServiceDescriptor& TikvDescriptor() {
   return *tikvpb::Command::descriptor()->file()->service(0);
 }
@@ -78,12 +81,27 @@ void TikvService::Install(const std::string& reason) && {
     if (field == nullptr) continue;
     // A gRPC error would end the stream, and with it the calls that the client may make.
     batched[field->number()] = [name = name, added = added](UnaryCall& call) {
-      const absl::Status admitted = call.CheckRole(added.role);
+      const absl::Status admitted = call.Admit(added.role);
       admitted.ok() ? added.serve(call)
                     : AnswerRefusal(name, std::string(MessageOf(admitted)), call);
     };
   }
-  server_.AddRpc({TikvPathOf("BatchCommands"), Role::kRead, ServeBatches(std::move(batched))});
+  server_.AddRpc({.path = TikvPathOf("BatchCommands"),
+                  .role = Role::kRead,
+                  .serve = ServeBatches(std::move(batched)),
+                  .carries_batches = true});
+}
+
+absl::Status TikvService::CheckApiVersion(const kvrpcpb::Context& context) {
+  const protobuf::UnknownFieldSet& fields = context.GetReflection()->GetUnknownFields(context);
+  for (int i = 0; i < fields.field_count(); ++i) {
+    const protobuf::UnknownField& field = fields.field(i);
+    if (field.number() == tikvpb::ContextAdditions::kApiVersionFieldNumber &&
+        field.type() == protobuf::UnknownField::TYPE_VARINT && field.varint() > kApiV1WithTtl) {
+      return InvalidArgument("TinyKV has no keyspaces; set the client to API version 1");
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status FinalRegionError(const std::string& text) {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include <asio/awaitable.hpp>
@@ -16,8 +17,13 @@
 #include "common/server/handler_runner.h"
 #include "common/server/rpc.h"
 #include "common/server/server.h"
+#include "proto/tikvpb.pb.h"
 
 namespace tinykv {
+
+// Returns a region error after which TiKV's clients give up at once, and report `text`. Use it for
+// responses that have no other field for errors.
+absl::Status FinalRegionError(const std::string& text);
 
 class TikvService {
  public:
@@ -29,7 +35,7 @@ class TikvService {
 
   template <typename Request, typename Response>
   void Add(const std::string& name, Role role, Handler<Request, Response> handler) {
-    Add(name, role, server_.runner().Serve(name, std::move(handler)));
+    Add(name, role, Serve(name, std::move(handler)));
   }
 
   // `object` must outlive the server.
@@ -37,6 +43,16 @@ class TikvService {
   void Add(const std::string& name, Role role, Object& object,
            asio::awaitable<absl::StatusOr<Response>> (Object::*method)(const Request&)) {
     Add(name, role, Handler<Request, Response>(std::bind_front(method, &object)));
+  }
+
+  // Returns an rpc that runs `handler`, unless the client uses a layout of keys that TinyKV lacks.
+  template <typename Request, typename Response>
+  Rpc::Unary Serve(const std::string& name, Handler<Request, Response> handler) {
+    return server_.runner().Serve<Request, Response>(
+        name, [handler = std::move(handler)](const Request& request) {
+          absl::Status checked = CheckApiVersion(request.context());
+          return checked.ok() ? handler(request) : Fail<Response>(std::move(checked));
+        });
   }
 
   // Adds a call whose response always has the error `reason`.
@@ -51,12 +67,16 @@ class TikvService {
     Rpc::Unary serve;
   };
 
+  static absl::Status CheckApiVersion(const kvrpcpb::Context& context);
+
+  template <typename Response>
+  static asio::awaitable<absl::StatusOr<Response>> Fail(absl::Status error) {
+    const bool has_error_field = !std::is_same_v<Response, tikvpb::RawPairsResponse>;
+    co_return has_error_field ? error : FinalRegionError(std::string(MessageOf(error)));
+  }
+
   Server& server_;
   std::map<std::string, Call> calls_;
 };
-
-// Returns a region error after which TiKV's clients give up at once, and report `text`. Use it for
-// responses that have no other field for errors.
-absl::Status FinalRegionError(const std::string& text);
 
 }  // namespace tinykv

@@ -89,6 +89,7 @@ class BatchCommands : public testing::Test {
     TikvService service(server_);
     service.Add("RawGet", Role::kRead, *this, &BatchCommands::Get);
     service.Add("RawDelete", Role::kWrite, [](UnaryCall&) { TKV_CHECK(false); });
+    service.Add("KvCommit", Role::kRead, *this, &BatchCommands::Commit);
     std::move(service).Install("not here");
     TKV_CHECK(server_.Start().ok());
     channel_ = grpc::CreateChannel(server_.address(), grpc::InsecureChannelCredentials());
@@ -103,6 +104,16 @@ class BatchCommands : public testing::Test {
     kvrpcpb::RawGetResponse response;
     response.set_value(request.key() == "large" ? std::string(1 << 20, 'v') : request.key());
     co_return response;
+  }
+
+  // Fails in the way that the first key names.
+  asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> Commit(
+      const kvrpcpb::CommitRequest& request) {
+    if (request.keys(0) == "busy") co_return ServerIsBusy("full");
+    if (request.keys(0) == "disk") co_return ErrnoStatus("sync", "log", EIO);
+    errorpb::Error error;
+    error.mutable_stale_command();
+    co_return RegionErrorStatus(error);
   }
 
   ServerOptions Options() const {
@@ -160,6 +171,44 @@ TEST_F(BatchCommands, RefuseSingleRequestsAndGoOn) {
             R"(region_error { message: "not here" 9: "" })");
   EXPECT_EQ(all[5].call_case(), tikvpb::Command::CALL_NOT_SET);
   EXPECT_TRUE(all[6].has_rawget());
+}
+
+TEST_F(BatchCommands, GiveNoResponseToACommitWhoseResultIsUnknown) {
+  BatchClient client(channel_);
+  uint64_t id = 0;
+  for (const char* failure : {"stale", "disk", "busy"}) {
+    kvrpcpb::CommitRequest commit;
+    commit.add_keys(failure);
+    client.Add(++id).set_kvcommit(commit.SerializeAsString());
+  }
+  ASSERT_TRUE(client.Send());
+  auto all = client.Receive(3);
+  ASSERT_EQ(all.size(), 3u);
+  EXPECT_EQ(all[1].call_case(), tikvpb::Command::CALL_NOT_SET);
+  EXPECT_EQ(all[2].call_case(), tikvpb::Command::CALL_NOT_SET);
+  EXPECT_TRUE(Parsed<kvrpcpb::CommitResponse>(all[3].kvcommit()).has_region_error());
+}
+
+TEST_F(BatchCommands, LimitEachRequestAndNotTheBatch) {
+  BatchClient client(channel_);
+  client.AddGet(0, std::string(17 << 20, 'k'));
+  client.AddGet(1, "a");
+  ASSERT_TRUE(client.Send());
+  auto all = client.Receive(2);
+  EXPECT_TRUE(Contains(Parsed<kvrpcpb::RawGetResponse>(all[0].rawget()).error(), "larger than"));
+  EXPECT_EQ(Parsed<kvrpcpb::RawGetResponse>(all[1].rawget()).value(), "a");
+}
+
+TEST_F(BatchCommands, RefuseClientsWithKeyspaces) {
+  tikvpb::ContextAdditions additions;
+  additions.set_api_version(2);
+  kvrpcpb::RawGetRequest get;
+  *get.mutable_context() = Parsed<kvrpcpb::Context>(additions.SerializeAsString());
+  BatchClient client(channel_);
+  client.Add(1).set_rawget(get.SerializeAsString());
+  ASSERT_TRUE(client.Send());
+  EXPECT_TRUE(Contains(Parsed<kvrpcpb::RawGetResponse>(client.Receive(1)[1].rawget()).error(),
+                       "API version 1"));
 }
 
 TEST_F(BatchCommands, EndTheStreamAfterMalformedInput) {

@@ -326,7 +326,7 @@ void InstallTikvTxn(Server& server, TikvTxnCalls& calls) {
                                                                 Method<Request, Response> trusted,
                                                                 Method<Request, Response> other) {
     const auto serve = [&](Method<Request, Response> method) {
-      return server.runner().Serve<Request, Response>(name, std::bind_front(method, &calls));
+      return service.Serve<Request, Response>(name, std::bind_front(method, &calls));
     };
     service.Add(name, kRead, ByRole(kWrite, serve(trusted), serve(other)));
   };

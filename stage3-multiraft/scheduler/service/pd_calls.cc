@@ -10,6 +10,18 @@ namespace {
 // The Java client resolves locks with KvCheckTxnStatus only if a store has at least version 4.
 constexpr char kTikvVersion[] = "6.5.0";
 
+// client-go puts at most this many lookups into one request.
+constexpr int kLookupsMax = 10'000;
+
+// Adds `found` to the response, and returns its id. Returns 0 if `found` is null.
+uint64_t AddFound(const RegionReport* found, pdpb::QueryRegionResponse& response) {
+  if (found == nullptr) return 0;
+  pdpb::Region& added = (*response.mutable_regions_by_id())[found->region().id()];
+  *added.mutable_region() = found->region();
+  *added.mutable_leader() = found->leader();
+  return found->region().id();
+}
+
 pdpb::Store PdStoreOf(const metapb::Store& record) {
   pdpb::Store store;
   store.set_id(record.id());
@@ -50,6 +62,24 @@ Answer<pdpb::ScanRegionsResponse> ScanPdRegions(Leadership& leadership,
     *region.mutable_region() = scan.regions(i);
     *region.mutable_leader() = scan.leaders(i);
   }
+  co_return response;
+}
+
+Answer<pdpb::QueryRegionResponse> QueryPdRegions(Leadership& leadership,
+                                                 const pdpb::QueryRegionRequest& request) {
+  const int lookups = request.keys_size() + request.prev_keys_size() + request.ids_size();
+  if (lookups > kLookupsMax) {
+    co_return InvalidArgument("the request has ", lookups, " lookups; the limit is ", kLookupsMax);
+  }
+  const auto& regions = leadership.core().regions();
+  pdpb::QueryRegionResponse response;
+  for (const std::string& key : request.keys()) {
+    response.add_key_id_map(AddFound(regions.FindKey(key), response));
+  }
+  for (const std::string& key : request.prev_keys()) {
+    response.add_prev_key_id_map(AddFound(regions.FindBefore(key), response));
+  }
+  for (const uint64_t id : request.ids()) AddFound(regions.Find(id), response);
   co_return response;
 }
 

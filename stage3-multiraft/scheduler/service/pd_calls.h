@@ -13,5 +13,7 @@ Answer<pdpb::GetAllStoresResponse> GetAllPdStores(Leadership& leadership,
                                                   const schedulerpb::GetAllStoresRequest& request);
 Answer<pdpb::ScanRegionsResponse> ScanPdRegions(Leadership& leadership,
                                                 const schedulerpb::ScanRegionsRequest& request);
+Answer<pdpb::QueryRegionResponse> QueryPdRegions(Leadership& leadership,
+                                                 const pdpb::QueryRegionRequest& request);
 
 }  // namespace tinykv::scheduler
