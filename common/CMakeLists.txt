@@ -90,6 +90,7 @@ if(TINYKV_WITH_GRPC)
       server/open_connections.cc
       server/rpc.cc
       server/channelz.cc
+      config/original_flags.cc
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
 

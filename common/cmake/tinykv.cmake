@@ -192,11 +192,35 @@ function(tinykv_sync_points name)
   target_link_libraries(${name} PUBLIC ${ARG_DEPENDS} tinykv_flags)
 endfunction()
 
+# tinykv_commit has the commit for --version. A hand-out names the commit that it was made from, so a student's own
+# commits cause no new links.
+set(commit "")
+if(EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
+  file(READ ${PROJECT_SOURCE_DIR}/HANDOUT origin)
+  if(origin MATCHES "made from ([0-9a-f][0-9a-f]+)")
+    set(commit ${CMAKE_MATCH_1})
+  endif()
+elseif(EXISTS ${PROJECT_SOURCE_DIR}/.git)
+  set(in_git WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+  execute_process(COMMAND git rev-parse --verify HEAD OUTPUT_VARIABLE commit ${in_git})
+  execute_process(COMMAND git rev-parse --absolute-git-dir OUTPUT_VARIABLE git_folder ${in_git})
+  if(commit AND EXISTS ${git_folder}/logs/HEAD)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${git_folder}/logs/HEAD)
+  endif()
+endif()
+string(SUBSTRING "${commit}" 0 7 commit)
+file(GENERATE OUTPUT ${CMAKE_BINARY_DIR}/commit.cc
+     CONTENT "extern \"C\" const char* TinyKvCommit() { return \"${commit}\"; }\n")
+add_library(tinykv_commit OBJECT ${CMAKE_BINARY_DIR}/commit.cc)
+
 # tinykv_program(NAME SOURCES main.cc DEPENDS …) creates an executable in <build>/bin.
 function(tinykv_program name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPENDS" ${ARGN})
   tinykv_batches(${name} "${ARG_SOURCES}" sources)
   add_executable(${name} ${sources})
+  if(NOT name MATCHES "_test$")
+    target_link_libraries(${name} PRIVATE tinykv_commit)
+  endif()
   target_link_libraries(${name} PRIVATE ${ARG_DEPENDS} tinykv_flags)
 endfunction()
 

@@ -14,8 +14,10 @@
 
 #include "common/base/log.h"
 #include "common/base/status.h"
+#include "common/base/version.h"
 #include "common/config/config.h"
 #include "common/config/config_flags.h"
+#include "common/config/original_flags.h"
 #include "common/env/clock.h"
 #include "common/env/file_system.h"
 #include "common/env/prepare_threads.h"
@@ -25,9 +27,6 @@
 
 namespace tinykv {
 namespace {
-
-// --version and /status show this version of the project.
-constexpr char kVersion[] = "0.1.0";
 
 sigset_t StopSignals() {
   sigset_t signals;
@@ -199,9 +198,15 @@ absl::StatusOr<ProgramAction> ReadConfig(const ServerProgram& program, int argc,
   if (const char* level = std::getenv("LOG_LEVEL")) server->log_level = level;
   Config config;
   AddServerKeys(config, server);
-  TKV_ASSIGN_OR_RETURN(const ProgramAction action,
-                       ReadCommandLine(description, argc, argv, config));
+  std::vector<std::string> words =
+      TranslateOriginalFlags({argv, argv + argc}, program.is_scheduler);
+  std::vector<char*> ours;
+  for (std::string& word : words) ours.push_back(word.data());
+  TKV_ASSIGN_OR_RETURN(
+      const ProgramAction action,
+      ReadCommandLine(description, static_cast<int>(ours.size()), ours.data(), config));
   if (action == ProgramAction::kHelp || action == ProgramAction::kPrintVersion) return action;
+  AddDefaultCluster(words, program.stage, program.is_scheduler, *server);
   TKV_RETURN_IF_ERROR(CheckServerConfig(*server));
   TKV_RETURN_IF_ERROR(CheckStageConfig(*server, program.stage));
   TKV_RETURN_IF_ERROR(log::SetLevel(server->log_level));
@@ -260,7 +265,7 @@ int RunServer(const ServerProgram& program, int argc, char** argv) {
   bool is_announced = false;
   while (true) {
     const End end = RunOnce(program, config, *guard, is_announced);
-    if (end.status.ok()) break;
+    if (end.status.ok() || absl::IsCancelled(end.status)) break;
     if (end.was_told || !Reopens(program, config) || !absl::IsResourceExhausted(end.status)) {
       return Fail(program, end.status, 1);
     }
@@ -285,7 +290,7 @@ absl::StatusOr<ProgramAction> ReadCommandLine(const ProgramDescription& program,
                        LoadConfig(PosixFileSystem(), program, argc, argv, config));
   if (action == ProgramAction::kHelp) std::printf("%s", HelpText(program, config).c_str());
   if (action == ProgramAction::kPrintVersion) {
-    std::printf("%s %s\n", program.name.c_str(), kVersion);
+    std::printf("%s\n", VersionLine(program.name).c_str());
   }
   return action;
 }

@@ -50,7 +50,8 @@ struct ServerProgram {
   std::string purpose;
 
   // Opens the parts in config.data, and installs their handlers in `server`, which is not started
-  // yet. `config` and `metrics` outlive the parts, and the parts outlive `server`.
+  // yet. `config` and `metrics` outlive the parts, and the parts outlive `server`. Returns
+  // kCancelled if a stop signal has ended its wait for another server.
   std::function<absl::StatusOr<std::unique_ptr<StageParts>>(const ServerConfig& config,
                                                             Server& server, Metrics& metrics)>
       open;
@@ -63,6 +64,8 @@ struct ServerProgram {
 
   // The settings if neither the configuration file nor a flag changes them.
   ServerConfig defaults = {};
+
+  bool is_scheduler = false;  // selects the flags of common/config/original_flags.h
 };
 
 // Reads the flags and the configuration, locks the data directory, opens the parts, and serves

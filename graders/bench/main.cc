@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "common/base/version.h"
 #include "common/env/prepare_threads.h"
 #include "graders/bench/cluster_bench.h"
 #include "graders/bench/raft_bench.h"
@@ -205,6 +206,7 @@ int main(int argc, char** argv) {
   // Keep the load generator from preempting the servers, so that it handles many answers in a row.
   tinykv::PrepareThreads();
   CLI::App app("Measures TinyKV and other systems in one run.", "tinykv-bench");
+  app.set_version_flag("--version", tinykv::VersionLine(app.get_name()));
   app.require_subcommand(1);
   tinykv::bench::ServerBenchOptions server_options;
   AddServer(app, server_options);

@@ -19,6 +19,7 @@
 
 #include "common/base/mutex.h"
 #include "common/base/status.h"
+#include "common/base/version.h"
 #include "graders/soak/bank_load.h"
 #include "graders/soak/soak_load.h"
 
@@ -102,6 +103,7 @@ int RunWithHistory(SoakLoadOptions options, bool has_transactions, const std::st
 int Main(int argc, char** argv) {
   CLI::App app("Loads a cluster and checks every answer. ./tinykv soak starts it.",
                "tinykv-soak-load");
+  app.set_version_flag("--version", VersionLine(app.get_name()));
   SoakLoadOptions options;
   bool has_transactions = false;
   double deadline_seconds = 10;

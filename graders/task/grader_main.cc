@@ -7,6 +7,7 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "common/base/version.h"
 #include "graders/task/crash_stack.h"
 #include "graders/task/history_request.h"
 #include "graders/task/task.h"
@@ -109,6 +110,8 @@ int GraderMain(const std::vector<Task>& tasks, int argc, char** argv) {
   InstallCrashStack();
   Flags flags;
   CLI::App app("Runs one task of the course. ./tinykv grade is the way to call it.");
+  const std::string path = argv[0];
+  app.set_version_flag("--version", VersionLine(path.substr(path.rfind('/') + 1)));
   app.add_flag("--list", flags.list, "print the names of all tasks");
   app.add_option("--task", flags.task, "the task to run");
   app.add_option("--seed-base", flags.seed_base, "the first seed")->capture_default_str();

@@ -227,10 +227,15 @@ TEST_F(SecureStores, ChooseARandomClusterIdAndKeepIt) {
   const uint64_t first = id_after_start(1);
   EXPECT_NE(id_after_start(2), first);
   EXPECT_EQ(id_after_start(1), first);
-  EXPECT_TRUE(Contains(Refusal(3, {{"--cluster.id", "0"}, {"--cluster.new", "true"}}),
-                       "the same random one, such as --cluster.id "));
-  EXPECT_TRUE(Contains(Refusal(3, {{"--cluster.id", "0"}, {"--cluster.rejoin", "true"}}),
-                       "set cluster.id"));
+}
+
+TEST_F(SecureStores, BeginTogetherWithoutAClusterIdAndWarn) {
+  for (int store = 1; store <= 3; ++store) {
+    Start(store, {{"--cluster.id", "0"}, {"--cluster.new", "true"}});
+  }
+  const int leader = WaitForLeader();
+  EXPECT_EQ(StatusOf(leader)["store"]["cluster_id"], 1);
+  EXPECT_TRUE(Contains(running_.at(leader)->Errors(), "such as --cluster.id "));
 }
 
 }  // namespace

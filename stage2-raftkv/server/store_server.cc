@@ -46,6 +46,9 @@ constexpr size_t kReplicas = 3;
 // /status and /metrics wait at most this long for the store's actor, which may wait for its disk.
 constexpr Duration kReportTimeout = std::chrono::seconds(1);
 
+// Several stores cannot agree on a random number for their cluster, so they use this one.
+constexpr uint64_t kSharedClusterId = 1;
+
 using Stores = std::map<StoreId, std::string>;
 
 std::string NamesOf(const std::vector<StoreId>& stores) {
@@ -249,8 +252,11 @@ absl::Status StoreServer::MaybeRestore() const {
       disk.Exists(JoinPath(config_.data, "raft"))) {
     return absl::OkStatus();
   }
+  TKV_ASSIGN_OR_RETURN(const Stores stores, ParseStores(config_.cluster.stores));
+  uint64_t id = config_.cluster.id;
+  if ((id & kClusterNumberBits) == 0 && stores.size() > 1) id |= kSharedClusterId;
   const absl::Status status =
-      raftstore::RestoreBackup(KvOptions(), config_.cluster.restore, kv, config_.cluster.id);
+      raftstore::RestoreBackup(KvOptions(), config_.cluster.restore, kv, id);
   if (absl::IsDataLoss(status)) {
     return DataLoss(MessageOf(status), ". Copy the backup again, or use another one");
   }
@@ -279,16 +285,21 @@ absl::Status StoreServer::CompleteClusterId(const Stores& stores) {
   ServerConfig::Cluster& cluster = config_.cluster;
   if ((cluster.id & kClusterNumberBits) != 0) return absl::OkStatus();
   TKV_ASSIGN_OR_RETURN(const auto stored, raftstore::ReadStoreIdent(engines()));
-  if (!stored && (cluster.join || cluster.rejoin)) {
+  if (!stored && cluster.join) {
     return FailedPrecondition(
         "the store has no data, so it needs the number of its cluster; set cluster.id to "
         "cluster_id in the /status of another store");
   }
-  if (!stored && cluster.is_new && stores.size() > 1) {
-    return FailedPrecondition(
-        "the stores of a new cluster need a number that no other cluster has; start all of them "
-        "with the same random one, such as --cluster.id ",
-        RandomClusterId());
+  if (!stored && (cluster.rejoin || (cluster.is_new && stores.size() > 1))) {
+    log::Warning(
+        "cluster.id is not set, so this store belongs to cluster 1, and cannot tell it from "
+        "another cluster with this number",
+        {{"remedy", cluster.rejoin ? "set it to cluster_id in the /status of another store"
+                                   : Concat("start all stores of a new cluster with the same "
+                                            "random one, such as --cluster.id ",
+                                            RandomClusterId())}});
+    cluster.id |= kSharedClusterId;
+    return absl::OkStatus();
   }
   cluster.id |= stored ? stored->cluster_id() & kClusterNumberBits : RandomClusterId();
   return absl::OkStatus();

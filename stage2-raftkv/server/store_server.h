@@ -85,7 +85,7 @@ class StoreServer : public StageParts {
   // including its own.
   absl::StatusOr<Stores> Begin();
   // If the configuration has no cluster.id, takes it from the data, or chooses a random one for a
-  // new cluster. Several stores cannot agree on a random one, so their operator must choose it.
+  // new cluster. Several stores cannot agree on a random one, so they use 1, with a warning.
   absl::Status CompleteClusterId(const Stores& stores);
   // Checks that the engines belong to this store. If no store has started with them yet,
   // initializes them for a new, joining or rejoining store, if the configuration allows this.

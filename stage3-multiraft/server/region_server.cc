@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/env/memory_file_system.h"
@@ -66,6 +67,21 @@ metapb::Store RecordOf(const ServerConfig& config) {
   store.set_address(AddressOf(config));
   store.set_location(config.cluster.location);
   return store;
+}
+
+// Begins the store. A new store waits for the scheduler, because servers may start in any order.
+absl::StatusOr<raft_serverpb::StoreIdent> BeginWithScheduler(raftstore::Engines engines,
+                                                             SchedulerClient& scheduler,
+                                                             const metapb::Store& record) {
+  while (true) {
+    auto ident = WaitFor(InlineExecutor(), raftstore::BeginStore(engines, scheduler, record));
+    const absl::Status& status = ident.status();
+    if (!absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status)) return ident;
+    log::Warning("a new store waits for the scheduler", {{"error", status}});
+    if (WaitForStopSignal(std::chrono::milliseconds(200))) {
+      return absl::CancelledError("the store was stopped while it waited for the scheduler");
+    }
+  }
 }
 
 // Returns the only call of the scheduler that a store serves. With it, clients find the scheduler
@@ -129,7 +145,7 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
   };
   if (scheduler == nullptr) return result;
   result.begin = [scheduler, record = RecordOf(config)](raftstore::Engines engines) {
-    return WaitFor(InlineExecutor(), raftstore::BeginStore(engines, *scheduler, record));
+    return BeginWithScheduler(engines, *scheduler, record);
   };
   return result;
 }

@@ -43,7 +43,8 @@ ServerProgram SchedulerProgram() {
           "regions of a cluster are.",
       .open = OpenScheduler,
       .has_disk_space = HasDiskReserve,
-      .defaults = SchedulerDefaults()};
+      .defaults = SchedulerDefaults(),
+      .is_scheduler = true};
 }
 
 }  // namespace tinykv

@@ -19,6 +19,13 @@ PRESETS = {
     "tsan": "ThreadSanitizer, without the parts that need gRPC",
 }
 
+# Maps the name of each program in bin/ to its target.
+BIN = {
+    "tinykv-server": "stage4-server",
+    "tinyscheduler-server": "tinyscheduler-server",
+    "tinykv-ctl": "tinykv-ctl",
+}
+
 # Ninja prints "[12/80] Building …" before each step. All other lines are compiler output.
 PROGRESS = re.compile(r"^\[(\d+)/(\d+)\] ")
 
@@ -43,9 +50,14 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         metavar="NAME",
         help="compile only this target; may be repeated",
     )
+    parser.add_argument(
+        "--bin", action="store_true", help="put the servers into bin/, with the original TinyKV's names"
+    )
     options = parser.parse(words)
     if options.editor:
         prepare_editor(workspace)
+    elif options.bin:
+        fill_bin(workspace, options.preset)
     else:
         build(workspace, options.preset, options.target)
     return 0
@@ -64,6 +76,16 @@ def build(workspace: Workspace, preset: str, targets: Sequence[str] = ()) -> Non
     setup.ensure(packages.BUILD)
     configure(workspace, preset)
     compile_targets(workspace, preset, targets)
+
+
+def fill_bin(workspace: Workspace, preset: str) -> None:
+    """Builds the programs of BIN, and links to them in bin/."""
+    build(workspace, preset, list(BIN.values()))
+    (workspace.root / "bin").mkdir(exist_ok=True)
+    for name, target in BIN.items():
+        link = workspace.root / "bin" / name
+        link.unlink(missing_ok=True)
+        link.symlink_to(Path("..") / workspace.program(preset, target).relative_to(workspace.root))
 
 
 def prepare_editor(workspace: Workspace) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import importlib
 import os
+import re
 import signal
 import sys
 from collections.abc import Sequence
@@ -15,7 +16,8 @@ from typing import NoReturn
 
 from .console import BOLD, Failure, UsageError, colour, did_you_mean, report, say, warn
 from .flags import Parser
-from .workspace import Workspace, here
+from .git import git
+from .workspace import HANDOUT, Workspace, here
 
 INTERRUPTED = 130  # Shells report this status for a program that Ctrl-C has ended.
 
@@ -103,6 +105,9 @@ def dispatch(workspace: Workspace, words: list[str]) -> int:
     if not words or words[0] in ("-h", "--help", "help"):
         say(help_text(workspace))
         return 0
+    if words[0] == "--version":
+        say(f"tinykv {version(workspace)}")
+        return 0
     name, rest = words[0], words[1:]
     known = {name: found for group in commands(workspace).values() for name, found in group.items()}
     if name not in known:
@@ -112,6 +117,19 @@ def dispatch(workspace: Workspace, words: list[str]) -> int:
     parser = Parser(prog=f"./tinykv {name}", description=f"{summary[0].upper()}{summary[1:]}.")
     module = importlib.import_module(f".{known[name].module}", __package__)
     return module.command(workspace, parser, rest)
+
+
+def version(workspace: Workspace) -> str:
+    """Returns the version and the commit, as the programs print them."""
+    header = (workspace.root / "common/base/version.h").read_text(encoding="utf-8")
+    number = re.findall(r'kVersion\[\] = "(.+)"', header)[0]
+    origin = ""
+    if workspace.is_handout:
+        origin = (workspace.root / HANDOUT).read_text(encoding="utf-8")
+    elif (workspace.root / ".git").exists():
+        origin = git(workspace.root, "rev-parse", "--verify", "HEAD").stdout
+    commit = re.search("[0-9a-f]{40}", origin)
+    return f"{number}+{commit[0][:7]}" if commit else number
 
 
 def commands(workspace: Workspace) -> dict[str, dict[str, Command]]:

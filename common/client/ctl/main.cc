@@ -15,6 +15,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/status.h"
+#include "common/base/version.h"
 #include "common/client/ctl/arguments.h"
 #include "common/client/ctl/line_editor.h"
 #include "common/client/ctl/repl.h"
@@ -230,6 +231,7 @@ int Main(int argc, char** argv) {
   // Allow --json after the command, too.
   app.fallthrough();
   app.require_subcommand(0, 1);  // A key or a value may be equal to the name of a command.
+  app.set_version_flag("--version", VersionLine("tinykv-ctl"), "Print the version and exit");
   GlobalOptions options;
   AddGlobalOptions(app, options);
   Arguments arguments;
@@ -248,6 +250,9 @@ int Main(int argc, char** argv) {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
     std::cout << app.help();
+    return Exit(ExitCode::kOk);
+  } catch (const CLI::CallForVersion& version) {
+    std::cout << version.what() << '\n';
     return Exit(ExitCode::kOk);
   } catch (const CLI::ParseError& error) {
     std::cerr << "tinykv-ctl: " << error.what() << "; see tinykv-ctl --help\n";

@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "common/base/version.h"
 #include "common/env/file_system.h"
 #include "graders/bench/lsm/comparison.h"
 #include "graders/bench/lsm/run.h"
@@ -178,6 +179,7 @@ absl::Status Main(const std::vector<std::string>& command, const Options& option
 
 int main(int argc, char** argv) {
   CLI::App app("Measures storage engines in one run.", "lsm-bench");
+  app.set_version_flag("--version", tinykv::VersionLine(app.get_name()));
   tinykv::bench::Options options;
   tinykv::bench::AddFlags(app, options);
   CLI11_PARSE(app, argc, argv);
