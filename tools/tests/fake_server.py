@@ -93,9 +93,11 @@ def regions(settings, mood):
     leads = 0 if mood == "leaderless" else 1
     role = "leader" if number == str(leads) else "follower"
     first_id = 1000 if "--cluster.scheduler" in settings else 0
+    copy = {"applied": 5, "peers": [{}, {}, {}]} if first_id else {}
     return {
+        "cluster": {"replicas": 3},
         "store": {"id": first_id + int(number), "removed": mood == "removed"},
-        "regions": [{"id": 1, "role": role, "term": 6, "leader_store": leads and first_id + leads}],
+        "regions": [{"id": 1, "role": role, "term": 6, "leader_store": leads and first_id + leads} | copy],
     }
 
 

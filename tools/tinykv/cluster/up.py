@@ -11,7 +11,7 @@ from .. import build
 from ..console import Failure, UsageError, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import address as addresses, plans, scheduled, security, sql, state
+from . import address as addresses, copies, plans, scheduled, security, sql, state
 from .address import Address
 from .group import STORES_DEFAULT, remember_cluster_id
 from .plans import Options
@@ -174,6 +174,8 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
             wanted = plans.all_plans(workspace, program, options)
             cluster = start(workspace, Cluster(options.stage, []), wanted)
             remember_cluster_id(wanted[0])
+    if cluster.schedulers:
+        copies.wait_for(cluster)
     say(f"stage {options.stage} is up")
     describe_all(cluster)
     suggest(workspace, cluster)
