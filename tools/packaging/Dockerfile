@@ -12,7 +12,7 @@ FROM debian:12
 RUN --mount=from=build,source=/source/build/packages,target=/packages \
     groupadd --gid 10001 tinykv \
     && useradd --uid 10001 --gid 10001 --home-dir /var/lib/tinykv --shell /usr/sbin/nologin tinykv \
-    && install -d -o tinykv -g tinykv -m 700 /var/lib/tinykv \
+    && install -d -o tinykv -g tinykv -m 700 /var/lib/tinykv /var/lib/tinykv-cluster \
     && apt-get update \
     && apt-get install -y --no-install-recommends systemd-standalone-sysusers /packages/*.deb \
     && rm -rf /var/lib/apt/lists/*

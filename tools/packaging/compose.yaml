@@ -36,16 +36,24 @@ services:
       - 127.0.0.1:20182:20182
       - 127.0.0.1:20183:20183
     healthcheck:
-      test: [CMD, tinykv-ctl, --address, "127.0.0.1:20161,127.0.0.1:20162,127.0.0.1:20163", cluster]
+      test:
+        - CMD-SHELL
+        - tinykv-ctl --address 127.0.0.1:20161,127.0.0.1:20162,127.0.0.1:20163 cluster && touch /var/lib/tinykv/begun
       interval: 5s
       start_period: 60s
+    volumes: ["cluster:/var/lib/tinykv"]
 
   scheduler:
     <<: *server
+    # After the cluster has been healthy once, a scheduler that has lost its volume must not begin a new one.
+    entrypoint:
+      - sh
+      - -c
+      - new=true; test -e /var/lib/tinykv-cluster/begun && new=false; exec "$$0" "$$@" --cluster.new $$new
     command: >
       tinykv-scheduler --insecure --listen 0.0.0.0:2379 --status-listen 0.0.0.0:2381
-      --cluster.stores 1=127.0.0.1:2379 --cluster.new true
-    volumes: ["scheduler:/var/lib/tinykv"]
+      --cluster.stores 1=127.0.0.1:2379
+    volumes: ["scheduler:/var/lib/tinykv", "cluster:/var/lib/tinykv-cluster"]
 
   store-1:
     <<: *server
@@ -69,6 +77,7 @@ services:
     volumes: ["store-3:/var/lib/tinykv"]
 
 volumes:
+  cluster:
   scheduler:
   store-1:
   store-2:

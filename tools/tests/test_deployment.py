@@ -168,7 +168,7 @@ class ComposeTest(ServersTest):
     def test_prometheus_has_data_for_each_panel_and_alert(self) -> None:
         program = prometheus.program("prometheus")
         for name, *words in compose_commands():
-            self.start(PROGRAMS[name], words)
+            self.start_service(name, words)
         shutil.copy(ALERTS, self.root)
         settings = self.moved((DOCS / "prometheus.yml").read_text()).replace("15s", "1s")
         config = self.file("prometheus.yml", settings)
@@ -187,8 +187,23 @@ class ComposeTest(ServersTest):
         alert = 'ALERTS{alertname="TinyKVServerDown"}'
         self.wait_until_none(lambda: self.problems_of_queries({alert}))
 
+    def test_a_scheduler_without_data_begins_no_second_cluster(self) -> None:
+        self.file("cluster/begun")
+        name, *words = compose_commands()[0]
+        self.start_service(name, words)
+        self.assertEqual(self.servers[0].wait(TIMEOUT_SECONDS), 1)
+        self.assertIn("there is no store in it", (self.root / "0/log").read_text())
+
+    def start_service(self, name: str, words: Sequence[str]) -> None:
+        if name != "tinykv-scheduler":
+            self.start(PROGRAMS[name], words)
+            return
+        script = re.findall(r"- -c\n +- (.*)", COMPOSE)[0].replace("$$", "$")
+        script = script.replace("/var/lib/tinykv-cluster", "/var/lib/tinykv/cluster")
+        self.start(Path("/bin/sh"), ["-c", script, str(PROGRAMS[name]), *words])
+
     def problems_of_health_check(self) -> list[str]:
-        address, *words = re.findall(r'CMD, tinykv-ctl, --address, "(.*)", (\w+)\]', COMPOSE)[0]
+        address, *words = re.findall(r"- tinykv-ctl --address (\S+) (\w+) &&", COMPOSE)[0]
         status, output = self.ctl(address, *words)
         return [output] if status != 0 else []
 
