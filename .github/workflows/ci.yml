@@ -29,24 +29,27 @@ jobs:
           - {name: clients, command: clients}
           - {name: hand-out, command: handout --check}
           - {name: mutants, command: mutants --jobs 2}
-          - {name: lint, command: lint}
+          - {name: lint, command: lint --new}
     env:
       CCACHE_DIR: /tmp/ccache
       CCACHE_MAXSIZE: 1G
+      TINYKV_WERROR: 1
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0  # lint --new compares with the last release.
       - if: matrix.name == 'clients'
-        uses: actions/setup-python@v5
+        uses: actions/setup-python@v6
         with:
           python-version: "3.11"  # PyPI's tikv-client has no wheel for later versions.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: /tmp/ccache
           key: ccache-${{ matrix.name }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.name }}-
       - run: ./tinykv ${{ matrix.command }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: logs-${{ matrix.name }}
           path: |

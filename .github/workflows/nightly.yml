@@ -33,12 +33,12 @@ jobs:
       CCACHE_DIR: /tmp/ccache
       CCACHE_MAXSIZE: 1G
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - if: matrix.name == 'clients'
-        uses: actions/setup-python@v5
+        uses: actions/setup-python@v6
         with:
           python-version: "3.11"  # PyPI's tikv-client has no wheel for later versions.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: /tmp/ccache
           key: ccache-nightly-${{ matrix.name }}-${{ github.sha }}
@@ -49,7 +49,7 @@ jobs:
           echo "seed: $SEED"
           ./tinykv ${{ matrix.command }}
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: report-${{ matrix.name }}
           path: |

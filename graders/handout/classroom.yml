@@ -50,12 +50,12 @@ jobs:
             exit 1
           fi
       - name: What the student wrote
-        uses: actions/checkout@v4
+        uses: actions/checkout@v5
         with:
           path: student
           persist-credentials: false
       - name: What grades it
-        uses: actions/checkout@v4
+        uses: actions/checkout@v5
         with:
           repository: ${{ env.RELEASE_REPOSITORY }}
           ref: ${{ env.RELEASE_COMMIT }}
@@ -79,7 +79,7 @@ jobs:
         run: python3 -I release/graders/classroom/report.py "$RUNNER_TEMP/points.json" $PARTS
       - name: Keep the report
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: points
           path: ${{ runner.temp }}/points.json
