@@ -28,6 +28,11 @@ endfunction()
 
 extract(cpp ${folder}/program/main.cc)
 extract(cmake ${folder}/program/CMakeLists.txt)
+set(released ${SOURCE}/tools/tests/released/program.cpp)
+if(EXISTS ${released})  # A hand-out lacks it.
+  file(APPEND ${folder}/program/CMakeLists.txt
+       "add_executable(released \"${released}\")\ntarget_link_libraries(released TinyKV::tinykv)\n")
+endif()
 run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${folder}/installed)
 run(${CMAKE_COMMAND} -S ${folder}/program -B ${folder}/build -DCMAKE_PREFIX_PATH=${folder}/installed)
 run(${CMAKE_COMMAND} --build ${folder}/build)

@@ -40,6 +40,7 @@ REFERENCE_ONLY = (
     "tools/tests/mutants/",
     "tools/tests/prometheus-alerts-test.yml",
     "tools/tests/prometheus.py",
+    "tools/tests/released/",
     "tools/tests/test_copies.py",
     "tools/tests/test_deployment.py",
     "tools/tests/test_fuzz.py",

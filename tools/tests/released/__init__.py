@@ -1,0 +1,1 @@
+"""Tests that hold the programs to the data and the commands of earlier releases."""
