@@ -125,7 +125,6 @@ class Connection::Operation {
  private:
   using Step = ClusterRoutes::Step;
 
-  // Begins an attempt.
   void Begin(Duration now) {
     const Duration remaining = schedule_.Remaining(now);
     // If the pause took too long, no time is left. Report the errors of the previous attempts.

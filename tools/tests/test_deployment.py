@@ -162,7 +162,7 @@ class ComposeTest(ServersTest):
         for name, *words in commands:
             self.assertEqual(capture([PROGRAMS[name], "--check-config", *words]), (0, ""))
         used = set(ADDRESS.findall(str(commands)))
-        published = set(re.findall(r"(?m)^ +- (\S+)$", COMPOSE))
+        published = set(re.findall(r'(?m)^ +- "?(\S*\d)"?$', COMPOSE))
         self.assertEqual(published, {f"127.0.0.1:{port}:{port}" for port in used})
 
     def test_prometheus_has_data_for_each_panel_and_alert(self) -> None:
