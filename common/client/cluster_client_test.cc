@@ -14,6 +14,7 @@
 #include "common/client/raw_client.h"
 #include "common/client/raw_loader.h"
 #include "common/client/raw_scanner.h"
+#include "common/client/raw_status.h"
 #include "common/client/store_routes.h"
 #include "common/client/toy_store.h"
 #include "common/storage/region_error.h"
@@ -131,6 +132,22 @@ TEST_F(ClusterClient, AsksTheSameStoreAgainAfterAStaleCommand) {
   EXPECT_TRUE(client->Put("k", "v").ok());
   EXPECT_EQ(Requests(), (std::vector<uint64_t>{3, 0, 0}));
   EXPECT_EQ(time_.Now(), Duration::zero());
+}
+
+TEST_F(ClusterClient, SaysWhetherAFailedWriteMayBeDone) {
+  const auto may_be_done = [&](ToyStore::Failure failure) {
+    stores_[0]->Follow({.failing = kAlways, .failure = failure});
+    return MayHaveBeenWritten(Open(stores_[0]->address())->Put("k", "v"));
+  };
+  EXPECT_TRUE(may_be_done(ToyStore::Failure::kStale));
+  EXPECT_TRUE(may_be_done(ToyStore::Failure::kUnavailable));
+  EXPECT_FALSE(may_be_done(ToyStore::Failure::kBusy));
+  const std::string dead = stores_[1]->address();
+  stores_[1].reset();
+  EXPECT_FALSE(MayHaveBeenWritten(Open(dead)->Put("k", "v")));
+  // The retry of a swap may find the value of the first attempt.
+  const absl::StatusOr<kvextpb::RawCASResponse> not_swapped = kvextpb::RawCASResponse();
+  EXPECT_TRUE(MayHaveBeenWritten(AfterOpenAttempt(not_swapped).status()));
 }
 
 TEST_F(ClusterClient, DoesWithoutAStoreThatIsDead) {

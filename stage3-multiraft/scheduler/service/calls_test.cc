@@ -11,6 +11,7 @@
 #include "stage1-standalone/storage_test_util.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
 #include "stage3-multiraft/scheduler/service/cluster_calls.h"
+#include "stage3-multiraft/scheduler/service/pd_calls.h"
 #include "stage3-multiraft/scheduler/service/region_calls.h"
 #include "stage3-multiraft/scheduler/service/store_calls.h"
 
@@ -101,6 +102,24 @@ TEST_F(CallsTest, IdsAreNeverGivenTwice) {
   }
   EXPECT_EQ(ids.size(), 2500u);
   EXPECT_EQ(*ids.begin(), IdRange::kFirst);
+}
+
+TEST_F(CallsTest, AQueryHasOneAnswerForEachKey) {
+  AddStores(3);
+  Report({.stores = {1, 2, 3}});
+  const metapb::Region region = ReportOf({.stores = {1, 2, 3}}).region();
+  pdpb::QueryRegionRequest query;
+  query.add_keys(region.start_key());
+  query.add_keys(region.start_key());
+  query.add_prev_keys(region.start_key());
+  query.add_ids(region.id() + 1);
+  const pdpb::QueryRegionResponse answer = Call(QueryPdRegions, query);
+  ASSERT_EQ(answer.key_id_map_size(), 2);
+  EXPECT_EQ(answer.key_id_map(1), region.id());
+  ASSERT_EQ(answer.prev_key_id_map_size(), 1);
+  EXPECT_EQ(answer.prev_key_id_map(0), 0u);
+  ASSERT_EQ(answer.regions_by_id_size(), 1);
+  EXPECT_TRUE(answer.regions_by_id().at(region.id()).has_leader());
 }
 
 TEST_F(CallsTest, ADrainedStoreIsRemovedOnceItIsEmpty) {
