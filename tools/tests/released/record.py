@@ -1,6 +1,7 @@
 """Records the data and the output of a release, for test_released.py. It needs curl.
 
-In the folder tools: python3 -m tests.released.record FOLDER_OF_PROGRAMS tests/released/COMMIT.tar.xz
+Run it in the folder tools:
+    python3 -m tests.released.record FOLDER_OF_PROGRAMS tests/released/COMMIT.tar.xz
 """
 
 from __future__ import annotations
@@ -63,7 +64,8 @@ def write(servers: Servers, stage: int) -> None:
     rows = "".join(f"key/{i:03}\tvalue \\x00\\xff {i}\n" for i in range(200))
     (servers.folder / "rows").write_text(rows)
     steps = [["load", "rows"], ["delete", "key/008"], ["put", "key/009", "new"]]
-    steps += {2: [["backup", "old"]], 3: [["put", "lease", "ann", "--ttl", "3000d"]]}.get(stage, [])
+    more = {2: [["backup", "old"]], 3: [["put", "lease", "ann", "--ttl", "30000d"]]}
+    steps += more.get(stage, [])
     for words in steps:
         assert servers.ctl(*words)[0] == 0, words
     if stage == 4:

@@ -31,11 +31,13 @@ class Servers:
 
     def start(self, program: str, *words: str) -> None:
         """Starts a program, with a proxy in its environment at which nothing listens."""
-        environment = {name: value for name, value in os.environ.items() if name.lower() != "no_proxy"}
+        environment = {name: os.environ[name] for name in os.environ if name.lower() != "no_proxy"}
         environment["http_proxy"] = f"http://127.0.0.1:{free_ports(1)}"
         with (self.folder / "log").open("a") as log:
             command = [self.programs / program, *words]
-            child = subprocess.Popen(command, cwd=self.folder, env=environment, stdout=log, stderr=log)
+            child = subprocess.Popen(
+                command, cwd=self.folder, env=environment, stdout=log, stderr=log
+            )
         self.children.append(child)
 
     def start_stage(self, stage: int, *first_start: str) -> None:
@@ -45,7 +47,8 @@ class Servers:
         if stage == 2:
             words += [*alone, f"1={self.store}"]
         if stage >= 3:
-            places = ["--data", "scheduler", "--listen", self.scheduler, "--status-listen", self.status[1]]
+            places = ["--data", "scheduler", "--listen", self.scheduler]
+            places += ["--status-listen", self.status[1]]
             self.start("tinyscheduler-server", *places, *alone, f"1={self.scheduler}")
             self.wait_until("--address", self.scheduler, "tso")
             words += ["--cluster.scheduler", self.scheduler]
@@ -57,12 +60,13 @@ class Servers:
         deadline = time.monotonic() + SECONDS_MAX
         command = [self.programs / "tinykv-ctl", *words]
         while subprocess.run(command, capture_output=True, check=False).returncode != 0:
-            is_over = time.monotonic() > deadline or any(c.poll() is not None for c in self.children)
+            has_ended = any(child.poll() is not None for child in self.children)
+            is_over = has_ended or time.monotonic() > deadline
             assert not is_over, (self.folder / "log").read_text()
             time.sleep(0.1)
 
     def ctl(self, *words: str) -> tuple[int, str]:
         """Returns the exit status and the output of tinykv-ctl."""
-        command = [self.programs / "tinykv-ctl", "--address", self.store, "--deadline", "1m", *words]
+        command = [self.programs / "tinykv-ctl", "--address", self.store, "--deadline=1m", *words]
         done = subprocess.run(command, cwd=self.folder, capture_output=True, text=True, check=False)
         return done.returncode, done.stdout
