@@ -26,7 +26,7 @@ absl::StatusOr<Garbage> FindGarbage(StorageReader& reader, const VersionKey& sta
   WriteSet& deletions = garbage.deletions;
   std::string key = start.key;
   // A reader at the safe point sees the first version that is not newer. All others are garbage.
-  bool has_visible = start.timestamp != 0;
+  bool has_visible = false;
   // If the visible version is a deletion, it is needed only as long as it hides older versions.
   std::optional<std::string> deletion;
   const auto end_key = [&] {
@@ -34,7 +34,7 @@ absl::StatusOr<Garbage> FindGarbage(StorageReader& reader, const VersionKey& sta
     has_visible = false;
   };
   const auto at = reader.NewIterator(ColumnFamily::kWrite, {.lower_bound = EncodeBytes(key)});
-  has_visible ? at->Seek(Encode(start)) : at->SeekToFirst();
+  at->SeekToFirst();
   for (int records = 0; at->Valid(); ++records) {
     TKV_ASSIGN_OR_RETURN(VersionKey version, DecodeVersionKey(at->key()));
     if (version.key != key) {
@@ -52,6 +52,10 @@ absl::StatusOr<Garbage> FindGarbage(StorageReader& reader, const VersionKey& sta
     }
     TKV_ASSIGN_OR_RETURN(const WriteRecord write, DecodeWrite(at->value()));
     if (IsData(write) && !std::exchange(has_visible, true)) {
+      if (key == start.key && start.timestamp != 0 && start.timestamp < version.timestamp) {
+        SkipTo(*at, start);
+        continue;
+      }
       if (write.kind == RecordKind::kDelete) deletion = std::string(at->key());
     } else {
       deletions.Delete(ColumnFamily::kWrite, std::string(at->key()));

@@ -19,7 +19,8 @@ struct Garbage {
 
 // Returns what only readers before `safe_point` could need. Searches from `start` on, for a limited
 // time, so there may be more. If the timestamp of `start` is 0, begins with the newest version of
-// the key. REQUIRES: no lock of a transaction that has begun at the safe point or before is left.
+// the key. Whatever `start` is, the version that is visible at the safe point stays visible.
+// REQUIRES: no lock of a transaction that has begun at the safe point or before is left.
 // Errors: those of the reader; kDataLoss if a record is damaged.
 absl::StatusOr<Garbage> FindGarbage(StorageReader& reader, const VersionKey& start,
                                     uint64_t safe_point);

@@ -60,14 +60,6 @@ class MvccReader {
   // Returns the write record that has exactly this timestamp, if there is one.
   absl::StatusOr<std::optional<WriteRecord>> GetRecord(const VersionKey& version) const;
 
-  struct Version {
-    uint64_t timestamp = 0;
-    WriteRecord record = {};
-  };
-  // Returns the last put or deletion of the key that was committed at `timestamp` or earlier.
-  absl::StatusOr<std::optional<Version>> GetVersion(const std::string& key,
-                                                    uint64_t timestamp) const;
-
   struct LockOptions {
     size_t limit = 0;         // the largest number of locks to return
     bool is_reverse = false;  // whether to return the last locks of the range, in descending order

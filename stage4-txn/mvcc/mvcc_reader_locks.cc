@@ -7,7 +7,6 @@
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
-#include "stage4-txn/mvcc/version_cursor.h"
 
 namespace tinykv::txn {
 namespace {
@@ -40,18 +39,6 @@ absl::StatusOr<std::optional<WriteRecord>> MvccReader::GetRecord(const VersionKe
   auto record = DecodeWrite(*bytes);
   if (!record.ok()) return Annotate(record.status(), Concat("key ", Quote(version.key)));
   return *std::move(record);
-}
-
-absl::StatusOr<std::optional<MvccReader::Version>> MvccReader::GetVersion(
-    const std::string& key, uint64_t timestamp) const {
-  VersionCursor cursor(reader_, key, timestamp);
-  const auto is_data = [&cursor] {
-    return cursor.record().kind == RecordKind::kPut || cursor.record().kind == RecordKind::kDelete;
-  };
-  while (cursor.Valid() && !is_data()) cursor.Next();
-  TKV_RETURN_IF_ERROR(cursor.status());
-  if (!cursor.Valid()) return std::nullopt;
-  return Version{.timestamp = cursor.timestamp(), .record = cursor.record()};
 }
 
 absl::StatusOr<std::vector<LockedKey>> MvccReader::GetLocks(

@@ -95,9 +95,8 @@ absl::Status CheckExistence(const MvccReader& reader, const tikvpb::PrewriteRequ
     const tikvpb::Assertion assertion =
         request.assertion_level() == tikvpb::Off ? tikvpb::None : mutation.assertion();
     if (!is_new && assertion == tikvpb::None) continue;
-    TKV_ASSIGN_OR_RETURN(const auto last,
-                         reader.GetVersion(mutation.key(), request.start_version()));
-    const bool exists = last && last->record.kind == RecordKind::kPut;
+    TKV_ASSIGN_OR_RETURN(const auto seen, reader.GetValue(mutation.key(), request.start_version()));
+    const bool exists = seen.has_value();
     if (is_new && exists) response.add_errors()->mutable_already_exist()->set_key(mutation.key());
     const bool is_wrong = assertion == (exists ? tikvpb::NotExist : tikvpb::Exist);
     if (!is_wrong || failure.has_assertion_failed()) continue;
@@ -105,8 +104,11 @@ absl::Status CheckExistence(const MvccReader& reader, const tikvpb::PrewriteRequ
     failed.set_start_ts(request.start_version());
     failed.set_key(mutation.key());
     failed.set_assertion(assertion);
-    failed.set_existing_start_ts(last ? last->record.start : 0);
-    failed.set_existing_commit_ts(last ? last->timestamp : 0);
+    // Name the last transaction that has committed the key.
+    TKV_ASSIGN_OR_RETURN(const History all, reader.GetHistory(mutation.key(), 0));
+    TKV_ASSIGN_OR_RETURN(const auto last, reader.GetRecord({mutation.key(), all.conflict}));
+    failed.set_existing_start_ts(last ? last->start : 0);
+    failed.set_existing_commit_ts(all.conflict);
   }
   if (response.errors().empty() && failure.has_assertion_failed()) *response.add_errors() = failure;
   return absl::OkStatus();

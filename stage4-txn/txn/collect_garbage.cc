@@ -39,16 +39,12 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> TxnHandlers::KvScanLo
 asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> TxnHandlers::KvGC(
     const kvrpcpb::GCRequest& request) {
   TKV_CO_RETURN_IF_ERROR(co_await CheckSafePoint(request.safe_point()));
-  VersionKey start = {.key = request.start_key(), .timestamp = request.start_version()};
+  const VersionKey start = {.key = request.start_key(), .timestamp = request.start_version()};
   kvrpcpb::Context leader;
   Garbage garbage;
   {
     TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
     TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(start.key)));
-    // The search deletes all versions from `start` on. So it must start below the visible one.
-    TKV_CO_ASSIGN_OR_RETURN(const auto visible,
-                            MvccReader(*reader).GetVersion(start.key, request.safe_point()));
-    if (!visible || visible->timestamp <= start.timestamp) start.timestamp = 0;
     TKV_CO_ASSIGN_OR_RETURN(garbage, FindGarbage(*reader, start, request.safe_point()));
     leader = reader->context();
   }
