@@ -264,6 +264,14 @@ TEST(GrpcTransport, RefusesAStreamOfAnotherClusterOrForAnotherStore) {
   EXPECT_EQ(b.message_count(), 0u);
 }
 
+TEST(GrpcTransport, RefusesAMessageAboveItsOwnLimit) {
+  TestStore store(2, {.message_bytes_max = 1});
+  store.Receive();
+  store.StartServer();
+  EXPECT_EQ(OpenRaft(store.address(), kIdentity).error_code(), grpc::RESOURCE_EXHAUSTED);
+  EXPECT_EQ(store.message_count(), 0u);
+}
+
 TEST(GrpcTransport, RefusesAStreamWithoutAWholeIdentity) {
   TestStore b(2);
   b.Receive();

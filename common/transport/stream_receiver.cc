@@ -20,6 +20,15 @@ namespace {
 
 using Batches = grpc::SerializationTraits<raft_serverpb::RaftBatch>;
 
+// On a port that also serves batches of requests, gRPC accepts larger messages than stores may
+// send.
+absl::Status CheckMessageSize(const grpc::ByteBuffer& message,
+                              const GrpcTransportOptions& options) {
+  if (message.Length() <= options.message_bytes_max) return absl::OkStatus();
+  return ResourceExhausted("a message has ", message.Length(), " bytes; at most ",
+                           options.message_bytes_max);
+}
+
 }  // namespace
 
 // Presence is a member of every stream, so that StreamReceiver::streams_ counts the open streams.
@@ -56,6 +65,10 @@ class StreamReceiver::RaftStream final : public grpc::ServerReadReactor<grpc::By
   void OnReadDone(bool ok) override {
     if (!ok) {
       Finish(grpc::Status::OK);
+      return;
+    }
+    if (const auto fits = CheckMessageSize(buffer_, receiver_.parts_.options); !fits.ok()) {
+      Finish(ToGrpc(fits));
       return;
     }
     std::vector<std::string> messages;
@@ -148,6 +161,10 @@ class StreamReceiver::SnapshotStream final
     ReadNext();
   }
   void Take() {
+    if (const auto fits = CheckMessageSize(chunk_, parts_.options); !fits.ok()) {
+      EndAs(TransportCounters::kFailed, fits);
+      return;
+    }
     std::string chunk = ToString(chunk_);
     chunk_.Clear();
     parts_.counters.transfer_bytes[TransportCounters::kIn]->Add(chunk.size());
