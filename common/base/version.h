@@ -12,11 +12,11 @@ namespace tinykv {
 
 inline constexpr char kVersion[] = "0.1.0";
 
-// Returns the output of --version, such as "tinykv-ctl 0.1.0+30b629e". The commit is missing if the
-// program was not built in a git checkout.
+// Returns the output of --version. Its first line, such as "tinykv-ctl 0.1.0", is for scripts. A
+// second line names the commit if the program was built in a git checkout.
 inline std::string VersionLine(std::string_view program) {
   const std::string commit = TinyKvCommit == nullptr ? "" : TinyKvCommit();
-  return std::string(program) + " " + kVersion + (commit.empty() ? "" : "+" + commit);
+  return std::string(program) + " " + kVersion + (commit.empty() ? "" : "\ncommit " + commit);
 }
 
 }  // namespace tinykv

@@ -129,7 +129,7 @@ def version(workspace: Workspace) -> str:
     elif (workspace.root / ".git").exists():
         origin = git(workspace.root, "rev-parse", "--verify", "HEAD").stdout
     commit = re.search("[0-9a-f]{40}", origin)
-    return f"{number}+{commit[0][:7]}" if commit else number
+    return f"{number}\ncommit {commit[0][:7]}" if commit else number
 
 
 def commands(workspace: Workspace) -> dict[str, dict[str, Command]]:

@@ -59,7 +59,7 @@ def make(workspace: Workspace) -> list[Path]:
 
 def check_version(source: Path) -> None:
     """Raises a Failure unless the packages would have the version of the programs."""
-    actual = run([source / "bin" / "tinykv-server", "--version"]).split()[-1].partition("+")[0]
+    actual = run([source / "bin" / "tinykv-server", "--version"]).split()[1]
     listed = run(["dpkg-parsechangelog", "--show-field", "Version"], source).split()[-1]
     if listed.partition("+")[0] != actual:
         raise Failure(

@@ -90,7 +90,7 @@ class CommandLinesTest(ScratchTest):
             servers.wait_until("--address", places[2], "get", "a")
 
     def test_all_programs_print_the_version(self):
-        number = cli.version(here()).partition("+")[0]
+        number = cli.version(here()).split()[0]
         for name in NAMES:
             done = subprocess.run([PROGRAMS / name, "--version"], capture_output=True, check=True)
-            self.assertRegex(done.stdout.decode(), rf"^{name} {number}(\+[0-9a-f]{{7}})?\n$")
+            self.assertRegex(done.stdout.decode(), rf"^{name} {number}\n(commit \w{{7}}\n)?$")
