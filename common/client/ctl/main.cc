@@ -182,11 +182,7 @@ absl::StatusOr<ClientOptions> ClientOptionsOf(GlobalOptions options) {
 ExitCode RunSession(Session& session) {
   if (!isatty(STDIN_FILENO)) {
     session.in = nullptr;
-    return RunRepl(session, []() -> std::optional<std::string> {
-      std::string line;
-      if (!std::getline(std::cin, line)) return std::nullopt;
-      return line;
-    });
+    return RunRepl(session, LinesOf(std::cin));
   }
   const std::string& address = session.options.address;
   const bool is_cluster = address.find(',') != std::string::npos;

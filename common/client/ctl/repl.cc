@@ -1,6 +1,7 @@
 #include "common/client/ctl/repl.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <CLI/CLI.hpp>
 
@@ -72,6 +73,16 @@ ExitCode RunWords(Session& session, std::vector<std::string> words) {
 
 }  // namespace
 
+LineSource LinesOf(std::istream& script) {
+  return [&script, is_first = true]() mutable -> std::optional<std::string> {
+    constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+    std::string line;
+    if (!std::getline(script, line)) return std::nullopt;
+    const bool has_mark = std::exchange(is_first, false) && line.starts_with(kByteOrderMark);
+    return has_mark ? line.substr(kByteOrderMark.size()) : line;
+  };
+}
+
 ExitCode RunRepl(Session& session, const LineSource& next_line) {
   ExitCode result = ExitCode::kOk;
   while (const auto line = next_line()) {
@@ -83,9 +94,7 @@ ExitCode RunRepl(Session& session, const LineSource& next_line) {
     if (words->empty()) continue;
     const std::string& command = words->front();
     if (command == "quit" || command == "exit") break;
-    if (command == "begin" || command ==
-                                  "\xef\xbb\xbf"
-                                  "begin") {
+    if (command == "begin") {
       // The next lines would be written one by one.
       return session.Fail(
           FailedPrecondition("this session has no transactions; run tinykv-ctl txn"));

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <functional>
+#include <istream>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +20,9 @@ namespace tinykv::ctl {
 
 // A LineSource returns the next line without its newline, or nullopt at the end of the input.
 using LineSource = std::function<std::optional<std::string>()>;
+
+// Returns the lines of `script`, without a byte order mark. `script` must outlive the result.
+LineSource LinesOf(std::istream& script);
 
 // Runs all lines until the input ends or a line says quit. An error does not end the session.
 // Returns kError if a line failed, and kOk otherwise. A missing key is not a failure.

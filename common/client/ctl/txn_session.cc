@@ -21,7 +21,6 @@ namespace tinykv::ctl {
 namespace {
 
 constexpr size_t kScanLimit = 100;
-constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 
 absl::StatusOr<std::string> Bytes(const std::string& text) {
   return BytesOfText(text, TextForm::kEscaped);
@@ -74,11 +73,10 @@ std::vector<std::string> TxnSession::Words() {
 
 ExitCode TxnSession::Run(const LineSource& next_line) {
   ExitCode result = ExitCode::kOk;
-  for (uint64_t number = 1; auto line = next_line(); ++number) {
-    if (number == 1 && line->starts_with(kByteOrderMark)) line->erase(0, kByteOrderMark.size());
+  for (uint64_t number = 1; const auto line = next_line(); ++number) {
     const auto words = SplitLine(*line);
     if (words.ok() && (*words == Args{"quit"} || *words == Args{"exit"})) break;
-    absl::Status status = RunLine(*line);
+    absl::Status status = words.ok() ? RunLine(*words) : words.status();
     if (!status.ok() && is_script_ && txn_ != nullptr) {
       txn_.reset();
       is_failed_ = true;
@@ -102,13 +100,7 @@ ExitCode RunTxnSession(Session& session, const Arguments& /*arguments*/) {
   if (!database.ok()) return session.Fail(database.status());
   const bool is_script = session.in != &std::cin || isatty(STDIN_FILENO) == 0;
   TxnSession txn(session, **database, is_script);
-  if (is_script) {
-    return txn.Run([&]() -> std::optional<std::string> {
-      std::string line;
-      if (!std::getline(*session.in, line)) return std::nullopt;
-      return line;
-    });
-  }
+  if (is_script) return txn.Run(LinesOf(*session.in));
   session.out << "Write begin to begin a transaction, help for the commands, Ctrl-D to end.\n";
   LineEditor editor(
       {.prompt = "txn> ", .words = TxnSession::Words(), .history_path = DefaultHistoryPath()});
@@ -116,8 +108,7 @@ ExitCode RunTxnSession(Session& session, const Arguments& /*arguments*/) {
   return ExitCode::kOk;  // The user has already seen the errors.
 }
 
-absl::Status TxnSession::RunLine(const std::string& line) {
-  TKV_ASSIGN_OR_RETURN(std::vector<std::string> words, SplitLine(line));
+absl::Status TxnSession::RunLine(Args words) {
   if (words.empty()) return absl::OkStatus();
   if (is_failed_) {
     // Skip the rest of the transaction.

@@ -32,7 +32,7 @@ class TxnSession {
   struct Command;
   static const std::vector<Command>& Commands();
 
-  absl::Status RunLine(const std::string& line);
+  absl::Status RunLine(Args words);
 
   absl::Status Begin(const Args& args);
   absl::Status Get(const Args& args);
