@@ -32,9 +32,9 @@ class TidyTest(ScratchTest):
         (finding,) = self.findings(rules.short_functions, lsm__a_cc="\n" + bad)
         self.assertEqual(finding, "lsm/a.cc:2: F has 71 lines; at most 70")
 
-    def test_a_header_of_251_lines_is_too_long(self) -> None:
-        self.assertEqual(self.findings(rules.short_files, lsm__a_h="\n" * 250), [])
-        self.assertEqual(len(self.findings(rules.short_files, lsm__a_h="\n" * 251)), 1)
+    def test_a_file_of_601_lines_is_too_long(self) -> None:
+        self.assertEqual(self.findings(rules.short_files, lsm__a_h="\n" * 600), [])
+        self.assertEqual(len(self.findings(rules.short_files, lsm__a_h="\n" * 601)), 1)
         self.assertEqual(self.findings(rules.short_files, lsm__a_cc="\n" * 600), [])
         self.assertEqual(len(self.findings(rules.short_files, lsm__a_cc="\n" * 601)), 1)
 

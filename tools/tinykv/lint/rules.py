@@ -16,7 +16,7 @@ from .comments import plain_comments
 from .names import separate_names
 
 FUNCTION_LINES_MAX = 70
-FILE_LINES_MAX = {".cc": 600, ".h": 250}
+FILE_LINES_MAX = 600
 COLUMNS_MAX = 100
 
 # The layers from the lowest to the highest. A folder may include only itself and those before it.
@@ -114,9 +114,8 @@ def short_functions(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
 def short_files(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
     """Reports files that are too long."""
     for source in sources:
-        bound = FILE_LINES_MAX[source.path.suffix]
-        if len(source.lines) > bound:
-            yield f"{source.path}:{bound + 1}: {len(source.lines)} lines; at most {bound}"
+        if (count := len(source.lines)) > FILE_LINES_MAX:
+            yield f"{source.path}:{FILE_LINES_MAX + 1}: {count} lines; at most {FILE_LINES_MAX}"
 
 
 def short_lines(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
