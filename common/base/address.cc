@@ -46,4 +46,9 @@ absl::StatusOr<Address> ParseAddress(std::string_view text) {
   return address;
 }
 
+std::string AddressInUrl(const std::string& url) {
+  const size_t scheme = url.find("://");
+  return scheme == std::string::npos ? url : url.substr(scheme + 3);
+}
+
 }  // namespace tinykv

@@ -26,4 +26,7 @@ struct Address {
 // Errors: kInvalidArgument. The message says what is wrong with `text` and what would be right.
 absl::StatusOr<Address> ParseAddress(std::string_view text);
 
+// Returns the address in a URL such as "http://host:port". An address stays as it is.
+std::string AddressInUrl(const std::string& url);
+
 }  // namespace tinykv

@@ -21,11 +21,6 @@ bool IsListed(const schedulerpb::GetMembersResponse& answer, const std::string& 
 
 }  // namespace
 
-std::string AddressInUrl(const std::string& url) {
-  const size_t scheme = url.find("://");
-  return scheme == std::string::npos ? url : url.substr(scheme + 3);
-}
-
 absl::Status StatusOfHeader(const schedulerpb::ResponseHeader& header) {
   if (header.error().type() == schedulerpb::OK) return absl::OkStatus();
   return FailedPrecondition("the scheduler refuses the request: ", header.error().message());

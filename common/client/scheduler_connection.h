@@ -22,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/base/address.h"
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/client/attempt.h"
@@ -104,9 +105,6 @@ class SchedulerConnection {
   uint64_t cluster_id_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t calls_ ABSL_GUARDED_BY(mutex_) = 0;
 };
-
-// Returns the address in the URL of a member, such as "http://host:port".
-std::string AddressInUrl(const std::string& url);
 
 // Returns the error in the header of a response. Its code is kFailedPrecondition.
 absl::Status StatusOfHeader(const schedulerpb::ResponseHeader& header);

@@ -5,7 +5,8 @@
 #include <string_view>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_replace.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "common/base/address.h"
 #include "common/base/status.h"
 
@@ -44,7 +45,11 @@ const OriginalFlag* FindOriginalFlag(std::string_view word, bool is_scheduler) {
 
 std::string OurValue(const OriginalFlag& flag, const std::string& value) {
   if (flag.ours == "--data") return value;
-  if (flag.ours != "--log-level") return absl::StrReplaceAll(value, {{"http://", ""}});
+  if (flag.ours != "--log-level") {
+    std::vector<std::string> addresses = absl::StrSplit(value, ',');
+    for (std::string& address : addresses) address = AddressInUrl(address);
+    return absl::StrJoin(addresses, ",");
+  }
   std::string level = absl::AsciiStrToLower(value);
   if (level == "warn") return "warning";
   if (level == "fatal") return "error";
@@ -81,6 +86,15 @@ std::vector<std::string> TranslateOriginalFlags(const std::vector<std::string>& 
         Concat("--status-listen=127.0.0.1:", address->port == 0 ? 0 : address->port + offset));
   }
   return ours;
+}
+
+std::string HelpOnOriginalFlags(bool is_scheduler) {
+  std::string text = "\nFlags of the original TinyKV:\n";
+  for (const OriginalFlag& flag : kOriginalFlags) {
+    if (flag.is_for_scheduler == is_scheduler)
+      text += Concat("  -", flag.name, " is ", flag.ours, "\n");
+  }
+  return text + "  -V is --version\n";
 }
 
 void AddDefaultCluster(const std::vector<std::string>& words, int stage, bool is_scheduler,

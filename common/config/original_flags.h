@@ -18,6 +18,9 @@ namespace tinykv {
 std::vector<std::string> TranslateOriginalFlags(const std::vector<std::string>& words,
                                                 bool is_scheduler);
 
+// Returns the lines of --help that list these flags.
+std::string HelpOnOriginalFlags(bool is_scheduler);
+
 // If `words` have neither a flag for the cluster nor a configuration file, lets the server begin as
 // the original's would. A store of `stage` 3 or later then uses the scheduler on this machine. A
 // scheduler is the only one, and begins a new cluster if it has no data.

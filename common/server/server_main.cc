@@ -205,6 +205,9 @@ absl::StatusOr<ProgramAction> ReadConfig(const ServerProgram& program, int argc,
   TKV_ASSIGN_OR_RETURN(
       const ProgramAction action,
       ReadCommandLine(description, static_cast<int>(ours.size()), ours.data(), config));
+  if (action == ProgramAction::kHelp) {
+    std::printf("%s", HelpOnOriginalFlags(program.is_scheduler).c_str());
+  }
   if (action == ProgramAction::kHelp || action == ProgramAction::kPrintVersion) return action;
   AddDefaultCluster(words, program.stage, program.is_scheduler, *server);
   TKV_RETURN_IF_ERROR(CheckServerConfig(*server));

@@ -2,6 +2,7 @@
 #include <grpcpp/generic/generic_stub.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <string>
 
 #include "common/base/text_test_util.h"
@@ -236,6 +237,15 @@ TEST_F(SecureStores, BeginTogetherWithoutAClusterIdAndWarn) {
   const int leader = WaitForLeader();
   EXPECT_EQ(StatusOf(leader)["store"]["cluster_id"], 1);
   EXPECT_TRUE(Contains(running_.at(leader)->Errors(), "such as --cluster.id "));
+
+  const int lost = leader % 3 + 1;
+  End(lost, SIGKILL);
+  std::filesystem::remove_all(DataOf(lost));
+  Start(lost, {{"--cluster.id", "0"}, {"--cluster.rejoin", "true"}});
+  EXPECT_TRUE(
+      Eventually([&] { return ClientOf(lost, std::chrono::seconds(1))->Put("k", "v").ok(); }));
+  EXPECT_EQ(StatusOf(lost)["store"]["cluster_id"], 1);
+  EXPECT_TRUE(Contains(running_.at(lost)->Errors(), "in the /status of another store"));
 }
 
 }  // namespace

@@ -51,6 +51,12 @@ constexpr uint64_t kSharedClusterId = 1;
 
 using Stores = std::map<StoreId, std::string>;
 
+// Returns whether a store without data takes kSharedClusterId.
+bool TakesSharedClusterId(const ServerConfig::Cluster& cluster, const Stores& stores) {
+  if ((cluster.id & kClusterNumberBits) != 0) return false;
+  return cluster.rejoin || (cluster.is_new && stores.size() > 1);
+}
+
 std::string NamesOf(const std::vector<StoreId>& stores) {
   std::string names;
   for (const StoreId store : stores) names += Concat(names.empty() ? "" : ", ", store);
@@ -253,8 +259,8 @@ absl::Status StoreServer::MaybeRestore() const {
     return absl::OkStatus();
   }
   TKV_ASSIGN_OR_RETURN(const Stores stores, ParseStores(config_.cluster.stores));
-  uint64_t id = config_.cluster.id;
-  if ((id & kClusterNumberBits) == 0 && stores.size() > 1) id |= kSharedClusterId;
+  const uint64_t id =
+      config_.cluster.id | (TakesSharedClusterId(config_.cluster, stores) ? kSharedClusterId : 0);
   const absl::Status status =
       raftstore::RestoreBackup(KvOptions(), config_.cluster.restore, kv, id);
   if (absl::IsDataLoss(status)) {
@@ -290,7 +296,7 @@ absl::Status StoreServer::CompleteClusterId(const Stores& stores) {
         "the store has no data, so it needs the number of its cluster; set cluster.id to "
         "cluster_id in the /status of another store");
   }
-  if (!stored && (cluster.rejoin || (cluster.is_new && stores.size() > 1))) {
+  if (!stored && TakesSharedClusterId(cluster, stores)) {
     log::Warning(
         "cluster.id is not set, so this store belongs to cluster 1, and cannot tell it from "
         "another cluster with this number",

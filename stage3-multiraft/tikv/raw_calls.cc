@@ -14,11 +14,10 @@ namespace {
 
 using Pairs = RawCommands::Answer<tikvpb::RawPairsResponse>;
 
-// Clients would take a response with any other error for an empty result.
 Pairs WithOnlyRegionErrors(Pairs answer) {
   absl::StatusOr<tikvpb::RawPairsResponse> result = co_await std::move(answer);
-  if (result.ok() || RegionErrorOf(result.status())) co_return result;
-  co_return FinalRegionError(std::string(MessageOf(result.status())));
+  if (result.ok()) co_return result;
+  co_return NoticedError<tikvpb::RawPairsResponse>(result.status());
 }
 
 template <typename Request>

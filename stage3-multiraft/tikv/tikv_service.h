@@ -25,6 +25,15 @@ namespace tinykv {
 // responses that have no other field for errors.
 absl::Status FinalRegionError(const std::string& text);
 
+// Returns `error` in a form that clients notice in a `Response`. They would take a response with
+// pairs and any other error than a region error for an empty result.
+template <typename Response>
+absl::Status NoticedError(const absl::Status& error) {
+  const bool is_noticed =
+      !std::is_same_v<Response, tikvpb::RawPairsResponse> || RegionErrorOf(error);
+  return is_noticed ? error : FinalRegionError(std::string(MessageOf(error)));
+}
+
 class TikvService {
  public:
   // `server` must not be started yet.
@@ -71,8 +80,7 @@ class TikvService {
 
   template <typename Response>
   static asio::awaitable<absl::StatusOr<Response>> Fail(absl::Status error) {
-    const bool has_error_field = !std::is_same_v<Response, tikvpb::RawPairsResponse>;
-    co_return has_error_field ? error : FinalRegionError(std::string(MessageOf(error)));
+    co_return NoticedError<Response>(error);
   }
 
   Server& server_;
