@@ -20,6 +20,7 @@ add_subdirectory(process)   # child processes
 add_subdirectory(task)      # tasks: verdicts, properties, the main() of a part
 add_subdirectory(lsm)       # property and fault tests of the engine
 if(TINYKV_WITH_GRPC)
+  add_subdirectory(fakes)   # stand-ins for stores, schedulers and clusters
   add_subdirectory(stage1)  # the tasks of part 1
   add_subdirectory(raft)    # a simulated Raft group
   add_subdirectory(cluster) # a simulated cluster of stores

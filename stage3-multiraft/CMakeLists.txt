@@ -19,7 +19,7 @@ tinykv_library(stage3_raftstore
     raftstore/transfer_leader.cc
   DEPENDS stage3_raft stage2_raftstore)
 
-# stage3_scheduler decides where regions and leaders should be. FakeCluster is a model to test it with.
+# stage3_scheduler decides where regions and leaders should be.
 tinykv_library(stage3_scheduler
   SOURCES
     scheduler/balance_leader.cc
@@ -41,12 +41,10 @@ tinykv_library(stage3_scheduler
     scheduler/targets.cc
     scheduler/timestamp_window.cc
   DEPENDS common_base tinykv_proto)
-tinykv_library(stage3_fake_cluster SOURCES scheduler/fake_cluster.cc scheduler/fake_cluster_regions.cc DEPENDS stage3_scheduler)
 tinykv_test(stage3_scheduler_test
   SOURCES
     scheduler/balance_test.cc
     scheduler/cluster_summary_test.cc
-    scheduler/fake_cluster_test.cc
     scheduler/next_step_test.cc
     scheduler/region_tree_test.cc
     scheduler/repair_region_test.cc

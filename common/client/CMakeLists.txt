@@ -59,10 +59,6 @@ tinykv_library(common_ctl
 
 tinykv_program(tinykv-ctl SOURCES ctl/main.cc DEPENDS common_ctl)
 
-tinykv_library(common_toy_store
-  SOURCES toy_regions.cc toy_scheduler.cc toy_store.cc
-  DEPENDS common_storage common_region_routes tinykv_proto)
-
 tinykv_test(common_client_test
   SOURCES
     cluster_client_test.cc

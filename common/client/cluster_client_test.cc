@@ -16,8 +16,8 @@
 #include "common/client/raw_scanner.h"
 #include "common/client/raw_status.h"
 #include "common/client/store_routes.h"
-#include "common/client/toy_store.h"
 #include "common/storage/region_error.h"
+#include "graders/fakes/toy_store.h"
 
 namespace tinykv {
 namespace {

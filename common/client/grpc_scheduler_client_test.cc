@@ -9,9 +9,9 @@
 
 #include "common/base/status.h"
 #include "common/client/hurried_time_test_util.h"
-#include "common/client/toy_scheduler.h"
 #include "common/env/coroutine.h"
 #include "common/env/wait_for.h"
+#include "graders/fakes/toy_scheduler.h"
 
 namespace tinykv {
 namespace {

@@ -10,8 +10,8 @@
 #include "common/client/hurried_time_test_util.h"
 #include "common/client/raw_loader.h"
 #include "common/client/raw_scanner.h"
-#include "common/client/toy_store.h"
 #include "common/storage/region_error.h"
+#include "graders/fakes/toy_store.h"
 
 namespace tinykv {
 namespace {

@@ -18,8 +18,8 @@
 #include "common/client/raw_loader.h"
 #include "common/client/raw_scanner.h"
 #include "common/client/region_change.h"
-#include "common/client/toy_store.h"
 #include "common/storage/region_error.h"
+#include "graders/fakes/toy_store.h"
 
 namespace tinykv {
 namespace {

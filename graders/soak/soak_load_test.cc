@@ -10,7 +10,7 @@
 
 #include "common/base/mutex.h"
 #include "common/base/status.h"
-#include "common/client/toy_store.h"
+#include "graders/fakes/toy_store.h"
 #include "graders/soak/soak_values.h"
 
 namespace tinykv::soak {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "common/client/raw_client.h"
-#include "common/client/toy_regions.h"
-#include "common/client/toy_store.h"
+#include "graders/fakes/toy_regions.h"
+#include "graders/fakes/toy_store.h"
 #include "graders/soak/soak_values.h"
 
 namespace tinykv::soak {

@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
+#include "graders/fakes/fake_cluster.h"
 #include "graders/task/finding.h"
-#include "stage3-multiraft/scheduler/fake_cluster.h"
 
 namespace tinykv::grading {
 

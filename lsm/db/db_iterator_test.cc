@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "lsm/iterator_model.h"
+#include "graders/fakes/iterator_model.h"
 #include "lsm/memtable/memtable.h"
 #include "lsm/table/merging_iterator.h"
 

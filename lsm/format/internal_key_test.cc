@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "lsm/iterator_model.h"
+#include "graders/fakes/iterator_model.h"
 
 namespace tinykv::lsm {
 namespace {

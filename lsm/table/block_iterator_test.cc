@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/base/coding.h"
-#include "lsm/iterator_model.h"
+#include "graders/fakes/iterator_model.h"
 #include "lsm/table/block_builder.h"
 
 namespace tinykv::lsm {

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "common/base/status.h"
-#include "lsm/iterator_model.h"
+#include "graders/fakes/iterator_model.h"
 
 namespace tinykv::lsm {
 namespace {

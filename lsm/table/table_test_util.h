@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "lsm/iterator_model.h"
+#include "graders/fakes/iterator_model.h"
 #include "lsm/string_file.h"
 #include "lsm/table/table.h"
 #include "lsm/table/table_builder.h"

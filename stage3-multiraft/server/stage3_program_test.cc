@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "common/client/scheduler_connection.h"
-#include "common/client/toy_scheduler.h"
 #include "common/env/wait_for.h"
+#include "graders/fakes/toy_scheduler.h"
 #include "graders/process/child_process.h"
 #include "proto/tinykvpb.grpc.pb.h"
 #include "stage2-raftkv/server/damaged_data_test_util.h"

@@ -10,7 +10,7 @@
 #include "common/base/strings.h"
 #include "common/base/text_test_util.h"
 #include "common/client/ctl/tinykv_ctl_test_util.h"
-#include "common/client/toy_store.h"
+#include "graders/fakes/toy_store.h"
 
 namespace tinykv::ctl {
 namespace {

@@ -17,8 +17,8 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/strings.h"
-#include "common/client/toy_store.h"
 #include "common/env/temporary_directory.h"
+#include "graders/fakes/toy_store.h"
 
 namespace tinykv::ctl {
 

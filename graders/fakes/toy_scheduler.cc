@@ -1,4 +1,4 @@
-#include "common/client/toy_scheduler.h"
+#include "graders/fakes/toy_scheduler.h"
 
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>

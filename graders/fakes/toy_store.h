@@ -16,8 +16,8 @@
 
 #include "common/base/mutex.h"
 #include "common/client/raw_client.h"
-#include "common/client/toy_regions.h"
 #include "common/storage/column_family.h"
+#include "graders/fakes/toy_regions.h"
 #include "proto/tinykvpb.grpc.pb.h"
 
 namespace tinykv {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "stage3-multiraft/scheduler/fake_cluster.h"
+#include "graders/fakes/fake_cluster.h"
 
 namespace tinykv::scheduler {
 namespace {

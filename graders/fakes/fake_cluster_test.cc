@@ -1,6 +1,6 @@
 // The tasks 3c-moves and 3c-recovery run the scheduler in random clusters. This test has a cluster
 // that they do not create.
-#include "stage3-multiraft/scheduler/fake_cluster.h"
+#include "graders/fakes/fake_cluster.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "common/client/toy_regions.h"
+#include "graders/fakes/toy_regions.h"
 
 #include <algorithm>
 #include <iterator>

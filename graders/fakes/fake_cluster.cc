@@ -1,4 +1,4 @@
-#include "stage3-multiraft/scheduler/fake_cluster.h"
+#include "graders/fakes/fake_cluster.h"
 
 #include <algorithm>
 #include <iterator>

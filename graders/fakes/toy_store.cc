@@ -1,4 +1,4 @@
-#include "common/client/toy_store.h"
+#include "graders/fakes/toy_store.h"
 
 #include <algorithm>
 
