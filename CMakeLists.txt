@@ -16,6 +16,7 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(stage2-raftkv)     # a replicated store: Raft core, raftstore, server
   add_subdirectory(stage3-multiraft)  # many regions: splits, membership changes, leader transfers
   add_subdirectory(stage4-txn)        # transactions
+  add_subdirectory(tools/ctl)         # the program tinykv-ctl
 endif()
 add_subdirectory(graders)             # simulation, checkers, tasks, benchmarks
 

@@ -119,7 +119,7 @@ if(TINYKV_WITH_GRPC)
     DEPENDS common_server PkgConfig::HTTPLIB LABELS common)
 endif()
 
-# ---- client: the C++ client library and tinykv-ctl ------------------------------------------------
+# ---- client: the C++ client library ---------------------------------------------------------------
 
 if(TINYKV_WITH_GRPC)
   add_subdirectory(client)

@@ -14,7 +14,7 @@ install(FILES common/client/tinykv.h DESTINATION include/tinykv)
 install(FILES common/security/credentials.h common/security/key_files.h DESTINATION include/tinykv/common/security)
 install(DIRECTORY common/base common/client common/env common/storage DESTINATION include/tinykv/common
   FILES_MATCHING PATTERN "*.h"
-  PATTERN "*_test_util.h" EXCLUDE PATTERN "ctl" EXCLUDE)
+  PATTERN "*_test_util.h" EXCLUDE)
 install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/gen/proto DESTINATION include/tinykv FILES_MATCHING PATTERN "*.h")
 install(FILES common/cmake/TinyKVConfig.cmake DESTINATION lib/cmake/TinyKV)
 

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "common/base/text_test_util.h"
-#include "common/client/ctl/tinykv_ctl_test_util.h"
 #include "common/client/grpc_scheduler_client.h"
 #include "common/env/wait_for.h"
+#include "graders/process/tinykv_ctl_test_util.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
 
 namespace tinykv::ctl {

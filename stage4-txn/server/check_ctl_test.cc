@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "common/base/text_test_util.h"
-#include "common/client/ctl/tinykv_ctl_test_util.h"
+#include "graders/process/tinykv_ctl_test_util.h"
 #include "stage2-raftkv/server/damaged_data_test_util.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
 

@@ -12,13 +12,13 @@
 
 #include "common/base/text_test_util.h"
 #include "common/client/connection.h"
-#include "common/client/ctl/tinykv_ctl_test_util.h"
 #include "common/client/scheduler_connection.h"
 #include "common/env/coroutine.h"
 #include "common/env/wait_for.h"
 #include "common/security/access_policy.h"
 #include "common/storage/timestamp.h"
 #include "common/transport/wire_bytes.h"
+#include "graders/process/tinykv_ctl_test_util.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
 
 namespace tinykv::ctl {

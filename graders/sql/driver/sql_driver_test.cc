@@ -8,8 +8,8 @@
 
 #include "common/base/text_test_util.h"
 #include "common/client/cluster_status.h"
-#include "common/client/ctl/tinykv_ctl_test_util.h"
 #include "graders/process/child_process.h"
+#include "graders/process/tinykv_ctl_test_util.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
 
 namespace tinykv::grading {

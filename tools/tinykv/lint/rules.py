@@ -28,6 +28,7 @@ LAYERS = [
     "stage2-raftkv",
     "stage3-multiraft",
     "stage4-txn",
+    "tools",
     "graders",
 ]
 

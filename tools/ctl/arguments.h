@@ -1,0 +1,97 @@
+// Arguments is the parsed form of a command, which comes from the command line of tinykv-ctl or
+// from a line of an interactive session.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "common/storage/column_family.h"
+#include "tools/ctl/session.h"
+#include "tools/ctl/text_format.h"
+
+namespace CLI {  // NOLINT(readability-identifier-naming): it is CLI11's
+class App;
+}
+
+namespace tinykv::ctl {
+
+struct Arguments {
+  // Access says how the commands for keys reach them.
+  enum class Access {
+    kAny,           // in transactions if the cluster stores them, and otherwise with raw requests
+    kRaw,           // with raw requests
+    kTransactions,  // in transactions
+  };
+
+  // This function runs the command. It is null if there was no command.
+  ExitCode (*run)(Session& session, const Arguments& arguments) = nullptr;
+
+  // These texts are as the user typed them. If form() is kEscaped, `key`, `value`, `start`,
+  // `end` and `region_key` may contain escapes. Each command uses some of the texts.
+  std::string key;
+  std::optional<std::string> value;
+  std::string value_file;
+  std::string start;
+  std::string end;
+  std::string file = "-";
+  std::string backup_name;
+  std::string table;
+  std::string index;
+  std::optional<std::string> column_family_name;  // only for raw keys
+  uint64_t limit = 100;
+  uint64_t region_id = 0;
+  std::optional<std::string> region_key;
+  uint64_t store_id = 0;
+  uint64_t from_store_id = 0;  // of a move
+  std::string setting;         // of the cluster; empty or "replicas"
+  std::optional<uint32_t> replicas;
+  std::optional<uint64_t> timestamp;
+  std::string moment;                         // for ParseMoment(); empty means now
+  std::optional<std::string> expected_value;  // a text like `value`
+  bool expects_missing = false;
+  int64_t ttl_seconds = 0;
+  bool follows = true;  // whether watch waits for further changes
+  bool literal = false;
+  Access access = Access::kAny;
+
+  TextForm form() const { return literal ? TextForm::kLiteral : TextForm::kEscaped; }
+  // Returns the column family that the user has named, or the default one. Errors:
+  // kInvalidArgument.
+  absl::StatusOr<ColumnFamily> column_family() const;
+};
+
+// Adds get, put, delete and scan to `app`, and the groups raw and txn with the same commands.
+// Parsing then fills `arguments`, which must outlive `app`. A CLI::App keeps its results, so create
+// a new one and new Arguments for each line.
+void AddKeyCommands(CLI::App& app, Arguments& arguments);
+
+// Adds load and dump in the same way.
+void AddTransferCommands(CLI::App& app, Arguments& arguments);
+
+// Adds cluster, check and backup in the same way.
+void AddClusterCommands(CLI::App& app, Arguments& arguments);
+
+// Adds list, show, split, transfer, move, add-peer and remove-peer in the same way.
+void AddRegionCommands(CLI::App& app, Arguments& arguments);
+
+// Adds store, operator, scheduler and tso in the same way.
+void AddSchedulerCommands(CLI::App& app, Arguments& arguments);
+
+// Adds mvcc, locks and table in the same way.
+void AddRecordCommands(CLI::App& app, Arguments& arguments);
+
+// Adds a command. Parsing it sets `arguments.run` to `run`.
+CLI::App* AddCommand(CLI::App& app, const std::string& name, const std::string& description,
+                     Arguments& arguments, decltype(Arguments::run) run);
+
+// Adds an option that is a moment in the past.
+void AddMoment(CLI::App& command, const std::string& option, const std::string& description,
+               Arguments& arguments);
+
+// Returns the error message for a command that consists only of its first word, such as "raw" or
+// "region". `app` has parsed it.
+std::string MissingCommandText(const CLI::App& app);
+
+}  // namespace tinykv::ctl

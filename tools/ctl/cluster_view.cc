@@ -1,0 +1,68 @@
+#include "tools/ctl/cluster_view.h"
+
+#include <algorithm>
+
+#include "common/base/status.h"
+#include "tools/ctl/text_format.h"
+
+namespace tinykv::ctl {
+
+absl::StatusOr<ClusterStatus> ReadRegions(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(ClusterStatus cluster, ReadClusterStatus(session.options));
+  if (!cluster.regions.empty()) return cluster;
+  for (const StoreCondition& store : cluster.stores) {
+    if (absl::IsUnimplemented(store.error)) {
+      return FailedPrecondition("a store without replication has no regions: ",
+                                MessageOf(store.error));
+    }
+    if (!store.error.ok()) return store.error;
+    if (!store.status.stopped().empty()) return Unavailable(store.address, " ", TroubleOf(store));
+  }
+  return FailedPrecondition("no store has a region");
+}
+
+absl::StatusOr<const RegionLeader*> FindRegion(const ClusterStatus& cluster, uint64_t id) {
+  const RegionLeader* found = cluster.LeaderOf(id);
+  if (found != nullptr) return found;
+  return NotFound("there is no region ", id, "; the command region list shows all");
+}
+
+std::string TroubleOf(const StoreCondition& store) {
+  if (store.error.ok()) {
+    return store.status.stopped().empty() ? "" : Concat("has stopped: ", store.status.stopped());
+  }
+  std::string_view why = MessageOf(store.error);
+  const std::string prefix = store.address + ": ";
+  if (why.starts_with(prefix)) why.remove_prefix(prefix.size());
+  return Concat(
+      absl::IsUnimplemented(store.error) ? "does not report its state: " : "does not answer: ",
+      why);
+}
+
+std::string StateText(const metapb::Store& store, const schedulerpb::StoreStatus& status) {
+  if (store.state() == metapb::Tombstone) return "removed";
+  const bool is_offline = store.state() == metapb::Offline;
+  if (status.is_dead()) return is_offline ? "offline, dead" : "dead";
+  return Concat(is_offline ? "offline" : "up", status.stats().is_busy() ? ", busy" : "");
+}
+
+const kvrpcpb::PeerStatus* FindWorkingPeer(const StoreCondition& store, uint64_t region_id) {
+  if (!TroubleOf(store).empty()) return nullptr;
+  const auto& peers = store.status.peers();
+  // A peer without members has not received the data yet.
+  const auto found = std::find_if(peers.begin(), peers.end(), [&](const auto& peer) {
+    return peer.region().id() == region_id && !peer.region().peers().empty();
+  });
+  return found == peers.end() ? nullptr : &*found;
+}
+
+uint64_t LagOf(const RegionLeader& region, const kvrpcpb::PeerStatus& peer) {
+  return region.committed - std::min(region.committed, peer.applied());
+}
+
+std::string RangeText(std::string_view start, std::string_view end, size_t columns_max) {
+  return Concat(start.empty() ? "start" : ShortText(start, columns_max), " .. ",
+                end.empty() ? "end" : ShortText(end, columns_max));
+}
+
+}  // namespace tinykv::ctl

@@ -1,0 +1,276 @@
+// This is tinykv-ctl, the command-line client.
+#include <grpc/grpc.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <filesystem>
+#include <iostream>
+#include <map>
+#include <optional>
+#include <random>
+#include <string>
+
+#include <CLI/CLI.hpp>
+#include <nlohmann/json.hpp>
+
+#include "common/base/status.h"
+#include "common/base/version.h"
+#include "common/client/raw_client.h"
+#include "common/env/clock.h"
+#include "common/env/file_system.h"
+#include "common/env/prepare_threads.h"
+#include "tools/ctl/arguments.h"
+#include "tools/ctl/line_editor.h"
+#include "tools/ctl/repl.h"
+#include "tools/ctl/session.h"
+
+namespace tinykv::ctl {
+namespace {
+
+constexpr char kDescription[] =
+    "tinykv-ctl: read and write the keys of a TinyKV store or cluster.\n"
+    "Without a command it starts a session that reads commands, with a history.\n";
+
+constexpr char kFooter[] =
+    "Examples:\n"
+    "  tinykv-ctl put hello world\n"
+    "  tinykv-ctl get hello\n"
+    "  tinykv-ctl --json scan a --end b --limit 10\n"
+    "  tinykv-ctl put photo --value-file photo.jpg\n"
+    "  tinykv-ctl dump all.tsv && tinykv-ctl --address 10.0.0.7:20160 load all.tsv\n"
+    "  tinykv-ctl cluster\n"
+    "  tinykv-ctl backup monday\n"
+    "  tinykv-ctl region list\n"
+    "  tinykv-ctl region show --key hello\n"
+    "  tinykv-ctl region split 1 m\n"
+    "  tinykv-ctl store list\n"
+    "  tinykv-ctl get hello --at 5m\n"
+    "  tinykv-ctl put lock me --if-missing\n"
+    "  tinykv-ctl watch order/ --end order0\n"
+    "  tinykv-ctl locks --older 3s\n"
+    "  tinykv-ctl table shop.orders --limit 5\n"
+    "\n"
+    "Without --address it uses the cluster that ./tinykv up has started in this folder or a\n"
+    "parent, or else 127.0.0.1:20160. For a cluster, the address of one running store is enough,\n"
+    "because that names the others. If a store does not answer, the next address is tried.\n"
+    "The commands store, operator, scheduler and tso ask the scheduler. Stores know where it is,\n"
+    "but its own address works, too. In a cluster of ./tinykv up --tls, the user is admin unless\n"
+    "you name other files.\n"
+    "\n"
+    "The commands get, put, delete, scan, load and dump use transactions if the cluster stores\n"
+    "them, and raw requests otherwise.\n"
+    "\n"
+    "With --json each result is one object per line, in which keys and values are\n"
+    "escaped as on the command line (\\xNN for the byte NN), before JSON's own escapes:\n"
+    "  get          {\"key\":\"a\",\"found\":true,\"value\":\"1\"}\n"
+    "  put, delete  {\"key\":\"a\",\"committed\":\"466857811845120001\"}\n"
+    "  the same with raw keys  {\"key\":\"a\",\"cf\":\"default\",\"ok\":true}\n"
+    "  scan         {\"key\":\"a\",\"value\":\"1\"}\n"
+    "  load, dump   {\"records\":3,\"bytes\":30,\"seconds\":0.1}\n"
+    "  cluster      {\"store\":1,\"address\":\"…\",\"answers\":true,…}, "
+    "{\"region\":1,\"leader\":2,…}\n"
+    "  check        {\"store\":1,…,\"checked\":true,\"bytes\":30,\"damaged\":[…]}\n"
+    "  backup       {\"store\":1,\"directory\":\"…\",\"applied\":9,\"bytes\":30}\n"
+    "  region list  {\"region\":1,\"start\":\"\",\"end\":\"m\",\"leader\":2,…}\n"
+    "  region show  {\"region\":1,…,\"peers\":[{\"store\":2,\"role\":\"leader\",…},…]}\n"
+    "  region …     {\"region\":1,\"ok\":true}\n"
+    "  store list   {\"store\":1000,\"address\":\"…\",\"state\":\"up\",\"regions\":3,…}\n"
+    "  errors       {\"error\":\"what happened\",\"code\":\"UNAVAILABLE\"}\n"
+    "\n"
+    "Exit status: 0 success, 1 the key does not exist or the cluster has a problem, 2 an error.\n"
+    "A session that reads its commands from a file or pipe ends with 2 if one has failed.\n"
+    "\"tinykv-ctl get --help\" says more about a command.";
+
+struct GlobalOptions {
+  std::optional<std::string> address;
+  double deadline_seconds = 5;
+  bool json = false;
+  TlsFiles tls;
+  std::string token_file;
+};
+
+void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
+  app.add_option("--address", options.address,
+                 "Address of a store, or of several stores in a cluster; default: $TINYKV_ADDRESS")
+      ->type_name("HOST:PORT,…")
+      ->envname("TINYKV_ADDRESS");
+  const std::map<std::string, double> units = {{"ms", 0.001}, {"s", 1}, {"m", 60}};
+  CLI::AsNumberWithUnit with_unit(
+      units, CLI::AsNumberWithUnit::Options(CLI::AsNumberWithUnit::UNIT_REQUIRED));
+  with_unit.description("");  // The help text below explains the units.
+  app.add_option("--deadline", options.deadline_seconds,
+                 "Time limit for a call with its retries, such as 500ms, 5s or 1m [5s]")
+      ->transform(with_unit)
+      ->type_name("TIME");
+  const auto add_file = [&](const char* flag, const char* variable, std::string& path,
+                            const char* help) {
+    app.add_option(flag, path, help)->type_name("FILE")->envname(variable);
+  };
+  add_file("--tls-ca", "TINYKV_TLS_CA", options.tls.ca, "Use TLS, and trust this authority");
+  add_file("--tls-certificate", "TINYKV_TLS_CERTIFICATE", options.tls.certificate,
+           "Show this certificate to the servers");
+  add_file("--tls-key", "TINYKV_TLS_KEY", options.tls.key, "The private key of the certificate");
+  add_file("--token-file", "TINYKV_TOKEN_FILE", options.token_file, "Send the token in this file");
+  app.add_flag("--json", options.json, "Print one JSON object per line, also for errors");
+}
+
+int Exit(ExitCode code) { return static_cast<int>(code); }
+
+// Returns the addresses of the stores, separated by commas, or nullopt if no store has an address
+// yet. `text` is the content of the cluster.json at `path`.
+absl::StatusOr<std::optional<std::string>> AddressesIn(const std::string& path,
+                                                       const std::string& text) {
+  const nlohmann::json cluster = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  if (!cluster.is_object() || !cluster.contains("members") || !cluster["members"].is_array()) {
+    return DataLoss(path, " is not what ./tinykv up writes; name the store with --address");
+  }
+  std::string addresses;
+  for (const nlohmann::json& member : cluster["members"]) {
+    const auto text_of = [&](const char* key) {
+      return member.is_object() && member.contains(key) && member[key].is_string()
+                 ? member[key].get<std::string>()
+                 : "";
+    };
+    const std::string address = text_of("address");
+    if (address.empty()) continue;  // The store is still starting.
+    if (text_of("name").starts_with("scheduler-")) continue;
+    addresses += Concat(addresses.empty() ? "" : ",", address);
+  }
+  if (addresses.empty()) return std::nullopt;
+  return addresses;
+}
+
+// Returns the folder .tinykv in which ./tinykv up has written cluster.json. Looks for it in the
+// current folder and its parents.
+std::optional<std::filesystem::path> FolderOfRunningCluster() {
+  std::error_code error;  // The current folder may have been deleted.
+  for (std::filesystem::path place = std::filesystem::current_path(error); !error;
+       place = place.parent_path()) {
+    if (PosixFileSystem().Exists(place / ".tinykv" / "cluster.json")) return place / ".tinykv";
+    if (!place.has_relative_path()) break;
+  }
+  return std::nullopt;
+}
+
+// Fills in the address and the files for TLS of the cluster that ./tinykv up has started, if any.
+// Errors: kDataLoss if cluster.json does not have the format of ./tinykv up; those of ReadFile().
+absl::Status UseRunningCluster(GlobalOptions& options) {
+  const auto folder = FolderOfRunningCluster();
+  if (!folder) return absl::OkStatus();
+  const std::string path = *folder / "cluster.json";
+  TKV_ASSIGN_OR_RETURN(const std::string text, ReadFile(PosixFileSystem(), path));
+  TKV_ASSIGN_OR_RETURN(options.address, AddressesIn(path, text));
+  const std::filesystem::path tls = *folder / "tls";
+  if (!options.tls.ca.empty() || !PosixFileSystem().Exists(tls)) return absl::OkStatus();
+  options.tls.ca = tls / "ca.crt";
+  if (options.tls.certificate.empty()) options.tls.certificate = tls / "admin.crt";
+  if (options.tls.key.empty()) options.tls.key = tls / "admin.key";
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ClientOptions> ClientOptionsOf(GlobalOptions options) {
+  if (!options.address) TKV_RETURN_IF_ERROR(UseRunningCluster(options));
+  TKV_ASSIGN_OR_RETURN(auto credentials, Credentials::Load(options.tls, options.token_file));
+  const std::chrono::duration<double> deadline(options.deadline_seconds);
+  return ClientOptions{.address = options.address.value_or(ClientOptions().address),
+                       .credentials = std::move(credentials),
+                       .deadline = std::chrono::duration_cast<Duration>(deadline),
+                       .seed = std::random_device()()};
+}
+
+ExitCode RunSession(Session& session) {
+  if (!isatty(STDIN_FILENO)) {
+    session.in = nullptr;
+    return RunRepl(session, LinesOf(std::cin));
+  }
+  const std::string& address = session.options.address;
+  const bool is_cluster = address.find(',') != std::string::npos;
+  std::cout << (is_cluster ? "Stores " : "Store ") << address
+            << ". Type help for the commands, Ctrl-D to end.\n";
+  session.in = nullptr;
+  LineEditor editor({.prompt = is_cluster ? "tinykv> " : Concat(address, "> "),
+                     .words = ReplWords(),
+                     .history_path = DefaultHistoryPath()});
+  RunRepl(session, [&] { return editor.Next(); });
+  return ExitCode::kOk;  // The user has already seen the errors.
+}
+
+ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
+  const auto client_options = ClientOptionsOf(options);
+  const auto client =
+      client_options.ok() ? RawClient::Open(*client_options) : client_options.status();
+  if (!client.ok()) {
+    std::cerr << "tinykv-ctl: " << MessageOf(client.status()) << '\n';
+    return ExitCode::kError;
+  }
+  Session session{.client = **client,
+                  .options = *client_options,
+                  .clock = SystemClock(),
+                  .out = std::cout,
+                  .err = std::cerr,
+                  .json = options.json,
+                  .in = &std::cin,
+                  .show_progress = isatty(STDERR_FILENO) == 1};
+  const ExitCode code =
+      arguments.run != nullptr ? arguments.run(session, arguments) : RunSession(session);
+  if (!std::cout.flush()) {
+    std::cerr << "tinykv-ctl: " << MessageOf(ErrnoStatus("write", "standard output", errno))
+              << '\n';
+    return ExitCode::kError;
+  }
+  return code;
+}
+
+int Main(int argc, char** argv) {
+  CLI::App app(kDescription);
+  // Allow --json after the command, too.
+  app.fallthrough();
+  app.require_subcommand(0, 1);  // A key or a value may be equal to the name of a command.
+  app.set_version_flag("--version", VersionLine("tinykv-ctl"), "Print the version and exit");
+  GlobalOptions options;
+  AddGlobalOptions(app, options);
+  Arguments arguments;
+  AddKeyCommands(app, arguments);
+  AddTransferCommands(app, arguments);
+  AddClusterCommands(app, arguments);
+  AddRegionCommands(
+      *app.add_subcommand("region", "list, show, split, transfer, move, add-peer, remove-peer"),
+      arguments);
+  AddSchedulerCommands(app, arguments);
+  AddRecordCommands(app, arguments);
+  const CLI::App* const help = app.add_subcommand("help", "the same as --help");
+  app.footer(kFooter);                        // Set this last, because later commands inherit it.
+  const std::string whole_help = app.help();  // app.parse() changes the result of help().
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::CallForHelp&) {
+    std::cout << app.help();
+    return Exit(ExitCode::kOk);
+  } catch (const CLI::CallForVersion& version) {
+    std::cout << version.what() << '\n';
+    return Exit(ExitCode::kOk);
+  } catch (const CLI::ParseError& error) {
+    std::cerr << "tinykv-ctl: " << error.what() << "; see tinykv-ctl --help\n";
+    return Exit(ExitCode::kError);
+  }
+  if (help->parsed()) {
+    std::cout << whole_help;
+    return Exit(ExitCode::kOk);
+  }
+  if (!app.get_subcommands().empty() && arguments.run == nullptr) {
+    std::cerr << "tinykv-ctl: " << MissingCommandText(app) << "; see tinykv-ctl --help\n";
+    return Exit(ExitCode::kError);
+  }
+  return Exit(Run(options, arguments));
+}
+
+}  // namespace
+}  // namespace tinykv::ctl
+
+int main(int argc, char** argv) {
+  tinykv::PrepareThreads();
+  // Keep gRPC running until the process ends. After a large request, its shutdown can take 10 s.
+  grpc_init();
+  return tinykv::ctl::Main(argc, argv);
+}

@@ -1,0 +1,204 @@
+// The commands in this file show the records of transactions. They read them with raw requests, so
+// they change nothing, and also work if the code of transactions has a bug.
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/key_codec.h"
+#include "common/base/status.h"
+#include "common/client/raw_scanner.h"
+#include "common/client/txn/blocking.h"
+#include "common/client/txn/database.h"
+#include "common/storage/timestamp.h"
+#include "common/storage/txn_records.h"
+#include "tools/ctl/commands.h"
+#include "tools/ctl/table.h"
+#include "tools/ctl/time_text.h"
+
+namespace tinykv::ctl {
+namespace {
+
+using Json = nlohmann::ordered_json;
+using txn::LockRecord;
+using txn::RecordKind;
+using txn::VersionKey;
+using txn::WriteRecord;
+
+constexpr size_t kValueColumnsMax = 40;
+
+const char* NameOf(RecordKind kind) {
+  switch (kind) {
+    case RecordKind::kPut:
+      return "put";
+    case RecordKind::kDelete:
+      return "delete";
+    case RecordKind::kRollback:
+      return "rollback";
+    case RecordKind::kLock:
+      return "lock";
+  }
+  return "?";
+}
+
+// Write is a write record with its timestamp.
+struct Write {
+  uint64_t timestamp = 0;
+  WriteRecord record = {};
+};
+
+absl::StatusOr<std::optional<LockRecord>> ReadLock(RawClient& client, const std::string& key) {
+  TKV_ASSIGN_OR_RETURN(const auto bytes, client.Get(EncodeBytes(key), ColumnFamily::kLock));
+  if (!bytes) return std::nullopt;
+  return txn::DecodeLock(*bytes);
+}
+
+// Returns the write records of a key, the newest ones first.
+absl::StatusOr<std::vector<Write>> ReadWrites(RawClient& client, const std::string& key,
+                                              uint64_t limit) {
+  RawScanner scanner(client, {.start = EncodeBytes(key),
+                              .end = Encode(VersionKey{.key = key, .timestamp = 0}),
+                              .column_family = ColumnFamily::kWrite});
+  std::vector<Write> writes;
+  while (true) {
+    TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
+    for (const KeyValue& pair : page) {
+      if (writes.size() == limit) return writes;
+      TKV_ASSIGN_OR_RETURN(const VersionKey version, txn::DecodeVersionKey(pair.key));
+      TKV_ASSIGN_OR_RETURN(WriteRecord record, txn::DecodeWrite(pair.value));
+      writes.push_back({.timestamp = version.timestamp, .record = std::move(record)});
+    }
+    if (page.empty()) return writes;
+  }
+}
+
+// Returns the value that a record of `key` has put, or nullopt if it has put none.
+template <typename Record>
+absl::StatusOr<std::optional<std::string>> ValueOf(RawClient& client, const std::string& key,
+                                                   const Record& record) {
+  if (record.kind != RecordKind::kPut) return std::nullopt;
+  if (record.short_value) return record.short_value;
+  return client.Get(Encode(VersionKey{.key = key, .timestamp = record.start}));
+}
+
+// Returns whether a lock is so old that others may roll back its transaction.
+bool IsExpired(const LockRecord& lock, uint64_t now) {
+  const uint64_t start_ms = MillisecondsOf(lock.start);
+  return MillisecondsOf(now) >= start_ms && MillisecondsOf(now) - start_ms >= lock.ttl_ms;
+}
+
+// Returns the state of a lock's transaction, according to the records of its primary key.
+absl::StatusOr<std::string> StateOf(RawClient& client, const LockRecord& lock, uint64_t now) {
+  TKV_ASSIGN_OR_RETURN(const auto primary, ReadLock(client, lock.primary));
+  if (primary && primary->start == lock.start) {
+    return IsExpired(*primary, now) ? "expired" : "running";
+  }
+  TKV_ASSIGN_OR_RETURN(const std::vector<Write> writes,
+                       ReadWrites(client, lock.primary, std::numeric_limits<uint64_t>::max()));
+  const auto own = std::find_if(writes.begin(), writes.end(), [&](const Write& write) {
+    return write.record.start == lock.start;
+  });
+  // The client may lock the primary key last. Until then, this lock says how long it may take.
+  if (own == writes.end()) return IsExpired(lock, now) ? "expired" : "running";
+  if (own->record.kind == RecordKind::kRollback) return "rolled back";
+  return Concat("committed at ", TimeOfDay(own->timestamp));
+}
+
+absl::StatusOr<uint64_t> NewTimestamp(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(const auto database, Database::Open(session.options));
+  TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, blocking::Read(*database));
+  return snapshot.timestamp();
+}
+
+template <typename Record>
+Json ObjectOf(const Record& record, const std::optional<std::string>& value) {
+  Json object = {{"kind", NameOf(record.kind)}, {"start", Concat(record.start)}};
+  if (value) object["value"] = Escape(*value);
+  return object;
+}
+
+std::string ValueText(const std::optional<std::string>& value) {
+  return value ? ShortText(*value, kValueColumnsMax) : "";
+}
+
+absl::Status PrintRecords(Session& session, const std::string& key, uint64_t limit) {
+  std::vector<TableRow> rows = {{"record", "time", "kind", "value", "transaction"}};
+  TKV_ASSIGN_OR_RETURN(const auto lock, ReadLock(session.client, key));
+  if (lock) {
+    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client, key, *lock));
+    rows.push_back({"lock", "", NameOf(lock->kind), ValueText(value),
+                    Concat("began at ", TimeOfDay(lock->start), ", primary key ",
+                           ShortText(lock->primary, kValueColumnsMax))});
+    Json object = {
+        {"record", "lock"}, {"primary", Escape(lock->primary)}, {"ttl_ms", lock->ttl_ms}};
+    object.update(ObjectOf(*lock, value));
+    if (session.json) session.PrintJson(object);
+  }
+  TKV_ASSIGN_OR_RETURN(const std::vector<Write> writes, ReadWrites(session.client, key, limit));
+  for (const Write& write : writes) {
+    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client, key, write.record));
+    rows.push_back({"write", TimeOfDay(write.timestamp), NameOf(write.record.kind),
+                    ValueText(value), Concat("began at ", TimeOfDay(write.record.start))});
+    Json object = {{"record", "write"}, {"timestamp", Concat(write.timestamp)}};
+    object.update(ObjectOf(write.record, value));
+    if (session.json) session.PrintJson(object);
+  }
+  if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no records\n");
+  return absl::OkStatus();
+}
+
+absl::Status PrintLocks(Session& session, const Arguments& arguments) {
+  std::vector<TableRow> rows = {{"key", "kind", "began", "ttl", "transaction"}};
+  TKV_ASSIGN_OR_RETURN(const uint64_t now, NewTimestamp(session));
+  uint64_t newest = std::numeric_limits<uint64_t>::max();
+  if (!arguments.moment.empty()) {
+    TKV_ASSIGN_OR_RETURN(newest, ParseMoment(arguments.moment, now));
+  }
+  RawScanner scanner(session.client, {.column_family = ColumnFamily::kLock});
+  while (rows.size() <= arguments.limit || arguments.limit == 0) {
+    TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
+    if (page.empty()) break;
+    for (const KeyValue& pair : page) {
+      if (arguments.limit != 0 && rows.size() > arguments.limit) break;
+      std::string_view encoded = pair.key;
+      std::string key;
+      if (!GetEncodedBytes(&encoded, &key)) return DataLoss("a lock has no encoded key");
+      TKV_ASSIGN_OR_RETURN(const LockRecord lock, txn::DecodeLock(pair.value));
+      if (lock.start > newest) continue;
+      TKV_ASSIGN_OR_RETURN(const std::string state, StateOf(session.client, lock, now));
+      rows.push_back({ShortText(key, kValueColumnsMax), NameOf(lock.kind), TimeOfDay(lock.start),
+                      Concat(lock.ttl_ms, " ms"), state});
+      if (!session.json) continue;
+      session.PrintJson({{"key", Escape(key)},
+                         {"kind", NameOf(lock.kind)},
+                         {"start", Concat(lock.start)},
+                         {"ttl_ms", lock.ttl_ms},
+                         {"primary", Escape(lock.primary)},
+                         {"transaction", state}});
+    }
+  }
+  if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no locks\n");
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+ExitCode RunMvcc(Session& session, const Arguments& arguments) {
+  const auto key = BytesOfText(arguments.key, arguments.form());
+  if (!key.ok()) return session.Fail(key.status());
+  const uint64_t limit =
+      arguments.limit == 0 ? std::numeric_limits<uint64_t>::max() : arguments.limit;
+  const absl::Status status = PrintRecords(session, *key, limit);
+  return status.ok() ? ExitCode::kOk : session.Fail(status);
+}
+
+ExitCode RunLocks(Session& session, const Arguments& arguments) {
+  const absl::Status status = PrintLocks(session, arguments);
+  return status.ok() ? ExitCode::kOk : session.Fail(status);
+}
+
+}  // namespace tinykv::ctl

@@ -1,0 +1,55 @@
+#include "tools/ctl/session.h"
+
+#include <string>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/status.h"
+#include "common/client/connection.h"
+#include "common/client/raw_status.h"
+
+namespace tinykv::ctl {
+
+using Json = nlohmann::ordered_json;
+
+absl::StatusOr<bool> Session::HasTransactions() {
+  if (has_transactions) return *has_transactions;
+  TKV_ASSIGN_OR_RETURN(const auto connection, Connection::Open(options));
+  const auto answer =
+      connection->Call(&Connection::Rpcs::StoreStatus, kvrpcpb::StoreStatusRequest());
+  // The server of stage 1 has no status, and no transactions.
+  if (!absl::IsUnimplemented(answer.status())) TKV_RETURN_IF_ERROR(RawStatusOf(answer));
+  has_transactions = answer.ok() && answer->has_transactions();
+  return *has_transactions;
+}
+
+void Session::PrintJson(const Json& object) {
+  out << object.dump(-1, ' ', false, Json::error_handler_t::replace) << '\n';
+}
+
+ExitCode Session::Report(const absl::Status& status, const char* kind, uint64_t id,
+                         std::string_view text) {
+  if (!status.ok()) return Fail(status);
+  if (json) {
+    PrintJson({{kind, id}, {"ok", true}});
+  } else {
+    out << text << '\n';
+  }
+  return ExitCode::kOk;
+}
+
+ExitCode Session::Fail(const absl::Status& status) { return Fail(status, Json::object()); }
+
+ExitCode Session::Fail(const absl::Status& status, Json details) {
+  if (json) {
+    details["error"] = std::string(MessageOf(status));
+    details["code"] = absl::StatusCodeToString(status.code());
+    PrintJson(details);
+  } else {
+    err << "tinykv-ctl: " << MessageOf(status) << '\n';
+  }
+  return ExitCode::kError;
+}
+
+}  // namespace tinykv::ctl

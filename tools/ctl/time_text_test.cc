@@ -1,0 +1,35 @@
+#include "tools/ctl/time_text.h"
+
+#include <gtest/gtest.h>
+
+#include "common/storage/timestamp.h"
+
+namespace tinykv::ctl {
+namespace {
+
+constexpr uint64_t kNowMs = 1'798'049'000'123;  // 2026-12-23 18:03:20.123 UTC
+constexpr uint64_t kNow = kNowMs << kLogicalBits;
+
+TEST(TimeText, ShowsTimestamps) {
+  EXPECT_EQ(DateText(kNow), "2026-12-23 18:03:20.123 UTC");
+  EXPECT_EQ(TimeOfDay(kNow), "18:03:20.123");
+}
+
+TEST(TimeText, UnderstandsMoments) {
+  const auto text_of = [](const char* moment) { return DateText(*ParseMoment(moment, kNow)); };
+  EXPECT_EQ(text_of("18:03:15"), "2026-12-23 18:03:15.999 UTC");
+  EXPECT_EQ(text_of("00:00:00"), "2026-12-23 00:00:00.999 UTC");
+  EXPECT_EQ(text_of("18:03:21"), "2026-12-22 18:03:21.999 UTC");
+  EXPECT_EQ(text_of("20s"), "2026-12-23 18:03:00.123 UTC");
+  EXPECT_EQ(text_of("5m"), "2026-12-23 17:58:20.123 UTC");
+  EXPECT_EQ(text_of("2h"), "2026-12-23 16:03:20.123 UTC");
+  EXPECT_EQ(*ParseMoment("471339179278532608", kNow), 471339179278532608u);
+  for (const char* const wrong : {"", "x", "5", "5d", "24:00:00", "1:60:00", "1:2", "1:2:3:4",
+                                  "-5m", "99999999999999999999", "999999999h"}) {
+    const auto moment = ParseMoment(wrong, kNow);
+    EXPECT_EQ(moment.ok(), std::string(wrong) == "5") << wrong;  // a very early timestamp
+  }
+}
+
+}  // namespace
+}  // namespace tinykv::ctl

@@ -1,0 +1,212 @@
+#include "tools/ctl/txn_session.h"
+
+#include <unistd.h>
+
+#include <chrono>
+#include <iomanip>
+#include <iostream>
+#include <optional>
+#include <sstream>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/env/coroutine.h"
+#include "common/env/wait_for.h"
+#include "tools/ctl/commands.h"
+#include "tools/ctl/line_editor.h"
+#include "tools/ctl/text_format.h"
+#include "tools/ctl/time_text.h"
+
+namespace tinykv::ctl {
+namespace {
+
+constexpr size_t kScanLimit = 100;
+
+absl::StatusOr<std::string> Bytes(const std::string& text) {
+  return BytesOfText(text, TextForm::kEscaped);
+}
+
+absl::StatusOr<std::string> KeyToWrite(const std::string& text) {
+  TKV_ASSIGN_OR_RETURN(std::string key, Bytes(text));
+  if (key.empty()) return InvalidArgument("the key is empty");
+  return key;
+}
+
+std::string MillisecondsText(Duration time) {
+  std::ostringstream text;
+  text << std::fixed << std::setprecision(1)
+       << std::chrono::duration<double, std::milli>(time).count() << " ms";
+  return text.str();
+}
+
+}  // namespace
+
+struct TxnSession::Command {
+  std::string name;
+  std::string usage;
+  std::string description;
+  size_t args_min;
+  size_t args_max;
+  absl::Status (TxnSession::*run)(const Args& args);
+};
+
+const std::vector<TxnSession::Command>& TxnSession::Commands() {
+  static const std::vector<Command> kCommands = {
+      {"begin", "begin", "Begin a transaction", 0, 0, &TxnSession::Begin},
+      {"get", "get KEY", "Print the value of a key", 1, 1, &TxnSession::Get},
+      {"scan", "scan [START [END]]", "List keys and values", 0, 2, &TxnSession::Scan},
+      {"put", "put KEY VALUE", "Set the value of a key", 2, 2, &TxnSession::Put},
+      {"delete", "delete KEY", "Remove a key", 1, 1, &TxnSession::Delete},
+      {"lock", "lock KEY", "Fail if another transaction writes the key", 1, 1, &TxnSession::Lock},
+      {"commit", "commit", "Make the writes visible to all", 0, 0, &TxnSession::Commit},
+      {"rollback", "rollback", "Forget the writes", 0, 0, &TxnSession::RollBack},
+      {"help", "help", "Show this list", 0, 0, &TxnSession::Help},
+  };
+  return kCommands;
+}
+
+std::vector<std::string> TxnSession::Words() {
+  std::vector<std::string> words = {"quit"};
+  for (const Command& command : Commands()) words.push_back(command.name);
+  return words;
+}
+
+ExitCode TxnSession::Run(const LineSource& next_line) {
+  ExitCode result = ExitCode::kOk;
+  for (uint64_t number = 1; const auto line = next_line(); ++number) {
+    const auto words = SplitLine(*line);
+    if (words.ok() && (*words == Args{"quit"} || *words == Args{"exit"})) break;
+    absl::Status status = words.ok() ? RunLine(*words) : words.status();
+    if (!status.ok() && is_script_ && txn_ != nullptr) {
+      txn_.reset();
+      is_failed_ = true;
+      status = WithMessage(status, Concat(MessageOf(status), " (line ", number,
+                                          "); the transaction is rolled back"));
+    }
+    if (!status.ok()) result = session_.Fail(status);
+    session_.out.flush();
+  }
+  if (txn_ == nullptr || txn_->writes()->empty()) return result;
+  session_.err << "the transaction was not committed\n";
+  return ExitCode::kError;
+}
+
+ExitCode RunTxnSession(Session& session, const Arguments& /*arguments*/) {
+  if (session.in == nullptr) {
+    return session.Fail(FailedPrecondition(
+        "this session has no transactions; run tinykv-ctl txn, or use txn get, put, delete, scan"));
+  }
+  const auto database = Database::Open(session.options);
+  if (!database.ok()) return session.Fail(database.status());
+  const bool is_script = session.in != &std::cin || isatty(STDIN_FILENO) == 0;
+  TxnSession txn(session, **database, is_script);
+  if (is_script) return txn.Run(LinesOf(*session.in));
+  session.out << "Write begin to begin a transaction, help for the commands, Ctrl-D to end.\n";
+  LineEditor editor(
+      {.prompt = "txn> ", .words = TxnSession::Words(), .history_path = DefaultHistoryPath()});
+  txn.Run([&] { return editor.Next(); });
+  return ExitCode::kOk;  // The user has already seen the errors.
+}
+
+absl::Status TxnSession::RunLine(Args words) {
+  if (words.empty()) return absl::OkStatus();
+  if (is_failed_) {
+    // Skip the rest of the transaction.
+    const std::string& word = words.front();
+    is_failed_ = word != "begin" && word != "commit" && word != "rollback";
+    if (word != "begin") return absl::OkStatus();
+  }
+  for (const Command& command : Commands()) {
+    if (command.name != words.front()) continue;
+    words.erase(words.begin());
+    if (words.size() < command.args_min || words.size() > command.args_max) {
+      return InvalidArgument("write: ", command.usage);
+    }
+    return (this->*command.run)(words);
+  }
+  return InvalidArgument("there is no command ", Quote(words.front()), "; try help");
+}
+
+absl::Status TxnSession::CheckBegun() const {
+  if (txn_ != nullptr) return absl::OkStatus();
+  return FailedPrecondition("there is no transaction; write begin");
+}
+
+absl::Status TxnSession::Begin(const Args& /*args*/) {
+  if (txn_ != nullptr) return FailedPrecondition("first write commit or rollback");
+  TKV_ASSIGN_OR_RETURN(txn_, WaitFor(InlineExecutor(), database_.Begin()));
+  session_.out << "began at " << TimeOfDay(txn_->timestamp()) << " (" << txn_->timestamp() << ")\n";
+  return absl::OkStatus();
+}
+
+absl::Status TxnSession::Get(const Args& args) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  TKV_ASSIGN_OR_RETURN(std::string key, Bytes(args[0]));
+  TKV_ASSIGN_OR_RETURN(const auto value, WaitFor(InlineExecutor(), txn_->Get(std::move(key))));
+  session_.out << (value ? TextOfBytes(*value, TextForm::kEscaped) : "(none)") << '\n';
+  return absl::OkStatus();
+}
+
+absl::Status TxnSession::Scan(const Args& args) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  TKV_ASSIGN_OR_RETURN(std::string start, Bytes(args.empty() ? "" : args[0]));
+  TKV_ASSIGN_OR_RETURN(std::string end, Bytes(args.size() < 2 ? "" : args[1]));
+  TKV_ASSIGN_OR_RETURN(
+      const auto pairs,
+      WaitFor(InlineExecutor(), txn_->Scan(std::move(start), std::move(end), kScanLimit)));
+  for (const KeyValue& pair : pairs) session_.out << TsvLine(pair);
+  if (pairs.size() == kScanLimit) session_.out << "(the first " << kScanLimit << " pairs)\n";
+  return absl::OkStatus();
+}
+
+absl::Status TxnSession::Put(const Args& args) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  TKV_ASSIGN_OR_RETURN(std::string key, KeyToWrite(args[0]));
+  TKV_ASSIGN_OR_RETURN(std::string value, Bytes(args[1]));
+  txn_->Put(std::move(key), std::move(value));
+  return absl::OkStatus();
+}
+
+absl::Status TxnSession::Delete(const Args& args) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  TKV_ASSIGN_OR_RETURN(std::string key, KeyToWrite(args[0]));
+  txn_->Delete(std::move(key));
+  return absl::OkStatus();
+}
+
+absl::Status TxnSession::Lock(const Args& args) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  TKV_ASSIGN_OR_RETURN(std::string key, KeyToWrite(args[0]));
+  txn_->Lock(std::move(key));
+  return absl::OkStatus();
+}
+
+absl::Status TxnSession::Commit(const Args& /*args*/) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  const std::unique_ptr<Transaction> txn = std::move(txn_);
+  const Duration began = session_.clock.Now();
+  TKV_ASSIGN_OR_RETURN(const uint64_t committed, WaitFor(InlineExecutor(), database_.Commit(*txn)));
+  session_.out << "committed at " << TimeOfDay(committed) << ", "
+               << Counted(txn->writes()->size(), "key") << ", "
+               << MillisecondsText(session_.clock.Now() - began) << '\n';
+  return absl::OkStatus();
+}
+
+absl::Status TxnSession::RollBack(const Args& /*args*/) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  txn_.reset();
+  session_.out << "rolled back\n";
+  return absl::OkStatus();
+}
+
+absl::Status TxnSession::Help(const Args& /*args*/) {
+  for (const Command& command : Commands()) {
+    session_.out << "  " << std::left << std::setw(20) << command.usage << command.description
+                 << '\n';
+  }
+  session_.out << "  " << std::left << std::setw(20) << "quit"
+               << "End the session; so does Ctrl-D\n";
+  return absl::OkStatus();
+}
+
+}  // namespace tinykv::ctl
