@@ -57,9 +57,6 @@ if(TINYKV_WITH_GRPC)
   tinykv_library(common_storage
     SOURCES storage/column_family.cc storage/region_error.cc storage/txn_records.cc
     DEPENDS common_base tinykv_proto)
-  tinykv_library(common_sql
-    SOURCES sql/column.cc sql/datum.cc sql/row_format.cc
-    DEPENDS common_base tinykv_proto)
   tinykv_library(common_credentials
     SOURCES security/credentials.cc security/key_files.cc
     DEPENDS common_base tinykv_grpc PkgConfig::CRYPTO)

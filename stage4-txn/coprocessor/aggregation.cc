@@ -4,7 +4,7 @@
 
 #include "common/base/status.h"
 #include "common/base/your_code_here.h"
-#include "common/sql/datum.h"
+#include "stage4-txn/coprocessor/rows/datum.h"
 
 namespace tinykv::sql {
 

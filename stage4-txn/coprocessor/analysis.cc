@@ -4,11 +4,11 @@
 
 #include "common/base/random.h"
 #include "common/base/status.h"
-#include "common/sql/datum.h"
 #include "proto/tipb.pb.h"
 #include "stage4-txn/coprocessor/histogram.h"
 #include "stage4-txn/coprocessor/job.h"
 #include "stage4-txn/coprocessor/row_source.h"
+#include "stage4-txn/coprocessor/rows/datum.h"
 
 namespace tinykv::sql {
 namespace {

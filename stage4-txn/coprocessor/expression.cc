@@ -10,9 +10,9 @@
 #include "absl/strings/cord.h"
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
-#include "common/sql/datum.h"
-#include "common/sql/row_format.h"
 #include "stage4-txn/coprocessor/functions.h"
+#include "stage4-txn/coprocessor/rows/datum.h"
+#include "stage4-txn/coprocessor/rows/row_format.h"
 
 namespace tinykv::sql {
 namespace {

@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "common/sql/column.h"
 #include "proto/tipb.pb.h"
+#include "stage4-txn/coprocessor/rows/column.h"
 
 namespace tinykv::sql {
 

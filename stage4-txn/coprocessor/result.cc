@@ -1,7 +1,7 @@
 #include "stage4-txn/coprocessor/result.h"
 
 #include "common/base/status.h"
-#include "common/sql/datum.h"
+#include "stage4-txn/coprocessor/rows/datum.h"
 
 namespace tinykv::sql {
 namespace {

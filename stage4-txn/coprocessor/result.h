@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/sql/column.h"
 #include "proto/tipb.pb.h"
+#include "stage4-txn/coprocessor/rows/column.h"
 
 namespace tinykv::sql {
 

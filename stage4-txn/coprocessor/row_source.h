@@ -12,9 +12,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "common/sql/row_format.h"
 #include "common/storage/storage.h"
 #include "proto/coprocessor.pb.h"
+#include "stage4-txn/coprocessor/rows/row_format.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 
 namespace tinykv::sql {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "common/sql/row_format.h"
+#include "stage4-txn/coprocessor/rows/row_format.h"
 #include "tools/ctl/key_access.h"
 
 namespace tinykv::ctl {

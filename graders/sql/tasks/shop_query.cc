@@ -7,10 +7,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
-#include "common/sql/row_format.h"
 #include "graders/sql/random_expression.h"
 #include "graders/sql/simple_query.h"
 #include "stage4-txn/coprocessor/pipeline.h"
+#include "stage4-txn/coprocessor/rows/row_format.h"
 
 namespace tinykv::grading {
 namespace {

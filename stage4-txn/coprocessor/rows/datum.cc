@@ -1,4 +1,4 @@
-#include "common/sql/datum.h"
+#include "stage4-txn/coprocessor/rows/datum.h"
 
 #include <bit>
 #include <cmath>

@@ -1,4 +1,4 @@
-#include "common/sql/row_format.h"
+#include "stage4-txn/coprocessor/rows/row_format.h"
 
 #include <algorithm>
 #include <cmath>
@@ -8,7 +8,7 @@
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
-#include "common/sql/datum.h"
+#include "stage4-txn/coprocessor/rows/datum.h"
 
 namespace tinykv::sql {
 namespace {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "common/sql/column.h"
+#include "stage4-txn/coprocessor/rows/column.h"
 
 namespace tinykv::sql {
 

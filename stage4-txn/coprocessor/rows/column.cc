@@ -1,4 +1,4 @@
-#include "common/sql/column.h"
+#include "stage4-txn/coprocessor/rows/column.h"
 
 namespace tinykv::sql {
 
