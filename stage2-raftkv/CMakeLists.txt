@@ -61,35 +61,35 @@ tinykv_library(stage2_raftstore
     raftstore/answers.cc
     raftstore/applier_commands.cc
     raftstore/applier_durability.cc
-    raftstore/applier_repair.cc
-    raftstore/operations/backup.cc
-    raftstore/operations/bootstrap.cc
-    raftstore/operations/copier.cc
-    raftstore/command_batcher.cc
+    raftstore/extras/applier_repair.cc
+    raftstore/extras/backup.cc
+    raftstore/bootstrap.cc
+    raftstore/extras/copier.cc
+    raftstore/extras/command_batcher.cc
     raftstore/compact_log.cc
     raftstore/compact_log_command.cc
-    raftstore/operations/disk_space.cc
+    raftstore/extras/disk_space.cc
     raftstore/engines.cc
     raftstore/new_peers.cc
     raftstore/peer.cc
     raftstore/peer_proposals.cc
     raftstore/peer_removal.cc
-    raftstore/peer_repair.cc
-    raftstore/peer_sleep.cc
+    raftstore/extras/peer_repair.cc
+    raftstore/extras/peer_sleep.cc
     raftstore/peer_storage.cc
     raftstore/peer_storage_load.cc
     raftstore/proposals.cc
     raftstore/region.cc
     raftstore/region_map.cc
-    raftstore/operations/rejoin.cc
-    raftstore/operations/repairs.cc
+    raftstore/extras/rejoin.cc
+    raftstore/extras/repairs.cc
     raftstore/snapshots/snapshots.cc
     raftstore/snapshots/snapshot_sender.cc
     raftstore/snapshots/snapshot_table.cc
     raftstore/store.cc
     raftstore/store_peers.cc
-    raftstore/store_sleep.cc
-    raftstore/store_watch.cc
+    raftstore/extras/store_sleep.cc
+    raftstore/extras/store_watch.cc
     raftstore/waiting_reads.cc
     raftstore/write_command.cc
   DEPENDS stage2_raft_wire common_storage lsm PkgConfig::ZLIB)
@@ -98,24 +98,24 @@ tinykv_test(raftstore_test
   SOURCES
     raftstore/raft_storage_test.cc
     raftstore/applier_test.cc
-    raftstore/operations/backup_test.cc
-    raftstore/operations/bootstrap_test.cc
-    raftstore/command_batcher_test.cc
+    raftstore/extras/backup_test.cc
+    raftstore/bootstrap_test.cc
+    raftstore/extras/command_batcher_test.cc
     raftstore/compact_log_test.cc
-    raftstore/operations/disk_space_test.cc
+    raftstore/extras/disk_space_test.cc
     raftstore/engines_test.cc
     raftstore/peer_storage_test.cc
     raftstore/proposals_test.cc
     raftstore/snapshots/rate_limit_test.cc
     raftstore/region_life_test.cc
     raftstore/region_map_test.cc
-    raftstore/region_sleep_test.cc
+    raftstore/extras/region_sleep_test.cc
     raftstore/region_test.cc
-    raftstore/operations/rejoin_test.cc
-    raftstore/operations/repairs_test.cc
+    raftstore/extras/rejoin_test.cc
+    raftstore/extras/repairs_test.cc
     raftstore/snapshots/snapshots_test.cc
     raftstore/snapshots/store_snapshot_test.cc
-    raftstore/store_watch_test.cc
+    raftstore/extras/store_watch_test.cc
     raftstore/store_wrong_message_test.cc
     raftstore/waiting_reads_test.cc
     raftstore/write_command_test.cc

@@ -1,5 +1,5 @@
 // This test runs random histories of a group in which peer 1 loses its disk, often several times
-// (raftstore/operations/rejoin.h). Everything that was committed must stay committed.
+// (raftstore/extras/rejoin.h). Everything that was committed must stay committed.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -14,7 +14,7 @@
 #include "graders/raft/raft_member.h"
 #include "graders/task/finding.h"
 #include "graders/task/property.h"
-#include "stage2-raftkv/raftstore/operations/rejoin.h"
+#include "stage2-raftkv/raftstore/extras/rejoin.h"
 
 namespace tinykv::grading {
 namespace {

@@ -8,7 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "common/env/coroutine.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage3-multiraft/raftstore/begin_store.h"
 
 namespace tinykv::grading {

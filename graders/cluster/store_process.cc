@@ -5,7 +5,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "common/base/your_code_here.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv::grading {

@@ -17,7 +17,7 @@
 #include "graders/fuzz/fuzzer.h"
 #include "graders/fuzz/memory_files.h"
 #include "graders/sim/sim_executor.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/server/backup_handler.h"
 #include "stage2-raftkv/server/check_handler.h"

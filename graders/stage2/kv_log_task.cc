@@ -8,8 +8,8 @@
 #include "graders/cluster/applier_bench.h"
 #include "graders/stage2/kv_tasks.h"
 #include "graders/task/property.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
 
 namespace tinykv::grading {
 namespace kv_log {

@@ -9,7 +9,7 @@
 #include "graders/sim/sim_file_system.h"
 #include "graders/stage2/kv_tasks.h"
 #include "graders/task/property.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/peer_storage.h"
 
 namespace tinykv::grading {

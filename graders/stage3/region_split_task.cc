@@ -11,7 +11,7 @@
 #include "graders/stage3/region_tasks.h"
 #include "graders/task/described_program.h"
 #include "graders/task/property.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/raftstore/split.h"
 

@@ -104,7 +104,7 @@ struct TimeoutNow {
   bool operator==(const TimeoutNow&) const = default;
 };
 
-// Asks for the receiver's term (raftstore/operations/rejoin.h).
+// Asks for the receiver's term (raftstore/extras/rejoin.h).
 struct AskTerm {
   uint64_t number = 0;  // the answer repeats it
 

@@ -84,7 +84,7 @@ class RaftCore {
   void BroadcastHeartbeat();
 
   // Enters `term`, which must be newer, as a follower that has voted for itself. A member needs
-  // this if it has forgotten its votes (operations/rejoin.h) or is far behind (RaftNode::Check()).
+  // this if it has forgotten its votes (extras/rejoin.h) or is far behind (RaftNode::Check()).
   void EnterTerm(Term term);
 
   // Replaces the membership after a snapshot was restored or a membership change was committed.

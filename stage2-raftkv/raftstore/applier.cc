@@ -7,7 +7,7 @@
 #include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/base/status.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/stored_message.h"
 #include "stage2-raftkv/raftstore/write_command.h"

@@ -59,7 +59,7 @@ struct EndRegion {
   bool has_data = true;      // false if the peer was still waiting for its data
 };
 
-// RestoreKeys replaces some keys of a region with the copy of another peer (operations/repairs.h).
+// RestoreKeys replaces some keys of a region with the copy of another peer (extras/repairs.h).
 // The applier ignores it if the region has changed since the copy was made.
 struct RestoreKeys {
   metapb::Region part = {};  // the region at `copied`, with the bounds of the copy

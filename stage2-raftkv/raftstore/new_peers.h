@@ -1,5 +1,5 @@
 // These functions load the peers of a store when it starts, and new peers while it is running. The
-// first peers of a new cluster are created in operations/bootstrap.h.
+// first peers of a new cluster are created in bootstrap.h.
 //
 // A new peer begins in one of two ways. If a split created its region, it has data, but no log yet.
 // If a message created it, it has no data, and waits for a snapshot.

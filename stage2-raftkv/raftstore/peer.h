@@ -20,7 +20,7 @@
 #include "absl/container/btree_map.h"
 #include "stage2-raftkv/raft/raft_node.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
-#include "stage2-raftkv/raftstore/operations/rejoin.h"
+#include "stage2-raftkv/raftstore/extras/rejoin.h"
 #include "stage2-raftkv/raftstore/peer_services.h"
 #include "stage2-raftkv/raftstore/peer_storage.h"
 #include "stage2-raftkv/raftstore/proposals.h"

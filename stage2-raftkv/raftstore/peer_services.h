@@ -15,12 +15,12 @@
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raft/message.h"
 #include "stage2-raftkv/raftstore/applier.h"
-#include "stage2-raftkv/raftstore/operations/disk_space.h"
+#include "stage2-raftkv/raftstore/extras/disk_space.h"
+#include "stage2-raftkv/raftstore/extras/store_watch.h"
 #include "stage2-raftkv/raftstore/region_map.h"
 #include "stage2-raftkv/raftstore/region_view.h"
 #include "stage2-raftkv/raftstore/snapshots/snapshots.h"
 #include "stage2-raftkv/raftstore/store_options.h"
-#include "stage2-raftkv/raftstore/store_watch.h"
 #include "stage2-raftkv/raftstore/waiting_reads.h"
 
 namespace tinykv::raftstore {
@@ -52,7 +52,7 @@ struct Incoming {
   std::optional<metapb::Peer> asking = {};  // the peer that asks whether it was removed
   // Set in a heartbeat between stores (store_watch.h), which has no `message` either.
   uint64_t running_since = 0;
-  // Set in the messages that restore damaged data (operations/repairs.h). They are not for Raft.
+  // Set in the messages that restore damaged data (extras/repairs.h). They are not for Raft.
   std::shared_ptr<const raft_serverpb::Repair> repair = {};
 };
 

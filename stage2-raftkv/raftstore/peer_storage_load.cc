@@ -6,7 +6,7 @@
 
 #include "common/base/status.h"
 #include "stage2-raftkv/raft/wire.h"
-#include "stage2-raftkv/raftstore/operations/rejoin.h"
+#include "stage2-raftkv/raftstore/extras/rejoin.h"
 #include "stage2-raftkv/raftstore/peer_storage.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/stored_message.h"

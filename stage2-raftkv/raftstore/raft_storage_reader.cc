@@ -13,7 +13,7 @@ namespace tinykv {
 namespace {
 
 // Turns damage into an error after which clients try again, if other stores have the data. By then,
-// another store leads the region, or the block is repaired (operations/repairs.h).
+// another store leads the region, or the block is repaired (extras/repairs.h).
 absl::Status RetryAfterDamage(absl::Status status, const metapb::Region& region) {
   if (!absl::IsDataLoss(status) || region.peers_size() < 2) return status;
   return ServerIsBusy("a block is damaged, and the store tries to restore it from other stores");

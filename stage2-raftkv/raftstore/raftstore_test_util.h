@@ -20,8 +20,8 @@
 #include "graders/sim/sim_file_system.h"
 #include "lsm/db.h"
 #include "proto/raft_serverpb.pb.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/engines.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
 
 namespace tinykv::raftstore {
 

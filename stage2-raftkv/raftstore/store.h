@@ -42,10 +42,10 @@
 #include "common/env/inbox.h"
 #include "common/env/transport.h"
 #include "stage2-raftkv/raftstore/applier.h"
-#include "stage2-raftkv/raftstore/command_batcher.h"
-#include "stage2-raftkv/raftstore/operations/copier.h"
-#include "stage2-raftkv/raftstore/operations/disk_space.h"
-#include "stage2-raftkv/raftstore/operations/repairs.h"
+#include "stage2-raftkv/raftstore/extras/command_batcher.h"
+#include "stage2-raftkv/raftstore/extras/copier.h"
+#include "stage2-raftkv/raftstore/extras/disk_space.h"
+#include "stage2-raftkv/raftstore/extras/repairs.h"
 #include "stage2-raftkv/raftstore/peer.h"
 #include "stage2-raftkv/raftstore/peer_policy.h"
 #include "stage2-raftkv/raftstore/region_view.h"
@@ -82,7 +82,7 @@ struct Extensions {
 class Store {
  public:
   // Loads all peers and starts the store. REQUIRES: the engines belong to this store
-  // (CheckStoreIdent() in operations/bootstrap.h), and the transport has neither receiver nor
+  // (CheckStoreIdent() in bootstrap.h), and the transport has neither receiver nor
   // acceptor. Errors: those of PeerStorage::Load().
   static absl::StatusOr<std::unique_ptr<Store>> Open(const StoreOptions& options,
                                                      const StoreEnvironment& environment,

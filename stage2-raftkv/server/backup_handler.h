@@ -9,7 +9,7 @@
 #include "common/env/executor.h"
 #include "common/server/server.h"
 #include "common/storage/storage.h"
-#include "stage2-raftkv/raftstore/operations/backup.h"
+#include "stage2-raftkv/raftstore/extras/backup.h"
 #include "stage2-raftkv/raftstore/store.h"
 
 namespace tinykv {

@@ -1,5 +1,5 @@
 // TableCheckHandler verifies the tables of a store in the background, and answers the rpc Check,
-// with which tinykv-ctl asks for this. The store itself repairs the damage (operations/repairs.h).
+// with which tinykv-ctl asks for this. The store itself repairs the damage (extras/repairs.h).
 //
 // Thread-safety: safe.
 #pragma once

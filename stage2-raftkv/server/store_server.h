@@ -21,7 +21,7 @@
 #include "lsm/db.h"
 #include "stage1-standalone/raw_handlers.h"
 #include "stage1-standalone/server_engine.h"
-#include "stage2-raftkv/raftstore/operations/backup.h"
+#include "stage2-raftkv/raftstore/extras/backup.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/raftstore/store.h"
 #include "stage2-raftkv/server/backup_handler.h"

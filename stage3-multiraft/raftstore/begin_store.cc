@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "common/base/status.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 
 namespace tinykv::raftstore {
 namespace {

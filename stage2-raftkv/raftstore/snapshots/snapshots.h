@@ -23,7 +23,7 @@
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raftstore/admin_handlers.h"
 #include "stage2-raftkv/raftstore/engines.h"
-#include "stage2-raftkv/raftstore/operations/disk_space.h"
+#include "stage2-raftkv/raftstore/extras/disk_space.h"
 #include "stage2-raftkv/raftstore/snapshots/rate_limit.h"
 
 namespace tinykv::raftstore {

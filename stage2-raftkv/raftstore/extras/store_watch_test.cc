@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/store_watch.h"
+#include "stage2-raftkv/raftstore/extras/store_watch.h"
 
 #include <gtest/gtest.h>
 

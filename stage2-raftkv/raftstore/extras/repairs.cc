@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/operations/repairs.h"
+#include "stage2-raftkv/raftstore/extras/repairs.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/operations/backup.h"
+#include "stage2-raftkv/raftstore/extras/backup.h"
 
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/message_differencer.h>
@@ -10,8 +10,8 @@
 
 #include "common/base/status.h"
 #include "stage2-raftkv/raft/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/engines.h"
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/stored_message.h"
 

@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/operations/disk_space.h"
+#include "stage2-raftkv/raftstore/extras/disk_space.h"
 
 #include <gtest/gtest.h>
 

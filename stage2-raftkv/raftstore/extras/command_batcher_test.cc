@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/command_batcher.h"
+#include "stage2-raftkv/raftstore/extras/command_batcher.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/operations/backup.h"
+#include "stage2-raftkv/raftstore/extras/backup.h"
 
 #include <gtest/gtest.h>
 

@@ -17,7 +17,7 @@ class SleepTest : public RegionLifeTest {
     for (StoreId id = 1; id <= kMembers; ++id) ASSERT_TRUE(PeerOf(id, 1)->IsAsleep()) << id;
   }
 
-  // Restarts a store without its disk. Its peer must rejoin the region (operations/rejoin.h).
+  // Restarts a store without its disk. Its peer must rejoin the region (extras/rejoin.h).
   void LoseDisk(StoreId id) {
     Node& node = *nodes_[id];
     node.Close();

@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/operations/rejoin.h"
+#include "stage2-raftkv/raftstore/extras/rejoin.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,10 +1,10 @@
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 
 #include <optional>
 
 #include "common/base/status.h"
 #include "stage2-raftkv/raft/bootstrap.h"
-#include "stage2-raftkv/raftstore/operations/rejoin.h"
+#include "stage2-raftkv/raftstore/extras/rejoin.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/stored_message.h"
 

@@ -1,4 +1,4 @@
-// This file contains what a peer does while its store repairs damaged data (operations/repairs.h).
+// This file contains what a peer does while its store repairs damaged data (extras/repairs.h).
 #include "common/base/log.h"
 #include "stage2-raftkv/raftstore/peer.h"
 #include "stage2-raftkv/raftstore/region.h"

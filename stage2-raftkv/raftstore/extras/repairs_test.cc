@@ -1,5 +1,5 @@
 // These tests damage tables in a simulated cluster, and check that the stores repair them.
-#include "stage2-raftkv/raftstore/operations/repairs.h"
+#include "stage2-raftkv/raftstore/extras/repairs.h"
 
 #include <gtest/gtest.h>
 

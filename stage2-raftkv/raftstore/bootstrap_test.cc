@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/operations/bootstrap.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "stage2-raftkv/raftstore/operations/copier.h"
+#include "stage2-raftkv/raftstore/extras/copier.h"
 
 #include <vector>
 

@@ -1,4 +1,4 @@
-// This file overwrites the keys of damaged blocks (operations/repairs.h). Neither function changes
+// This file overwrites the keys of damaged blocks (extras/repairs.h). Neither function changes
 // the content of a region. So a crash before, during or after them needs no recovery.
 #include <algorithm>
 #include <utility>
