@@ -89,19 +89,19 @@ tinykv_library(stage3_region_changes
 # stage3_raw adds expiry, compare-and-swap and batches to the raw requests of stage 1.
 tinykv_library(stage3_raw
   SOURCES
-    raw/expiry_sweeper.cc
-    raw/raw_commands.cc
-    raw/raw_storage.cc
-    raw/stored_value.cc
-    raw/write_gate.cc
+    extras/raw/expiry_sweeper.cc
+    extras/raw/raw_commands.cc
+    extras/raw/raw_storage.cc
+    extras/raw/stored_value.cc
+    extras/raw/write_gate.cc
   DEPENDS stage1_raw stage2_raftstore)
 
 # stage3_tikv lets a store speak TiKV's protocol.
 tinykv_library(stage3_tikv
-  SOURCES tikv/batch_commands.cc tikv/raw_calls.cc tikv/tikv_service.cc
+  SOURCES extras/tikv/batch_commands.cc extras/tikv/raw_calls.cc extras/tikv/tikv_service.cc
   DEPENDS stage3_raw)
 tinykv_test(stage3_raw_test
-  SOURCES raw/raw_commands_test.cc tikv/tikv_service_test.cc
+  SOURCES extras/raw/raw_commands_test.cc extras/tikv/tikv_service_test.cc
   DEPENDS stage3_tikv model_storage sim
   LABELS stage3)
 
@@ -120,35 +120,35 @@ tinykv_server(stage3-server SOURCES server/main.cc DEPENDS stage3_program)
 
 # stage3_cluster_json describes a cluster for the dashboard.
 tinykv_library(stage3_cluster_json
-  SOURCES server/dashboard/cluster_json.cc server/dashboard/history.cc
+  SOURCES extras/dashboard/cluster_json.cc extras/dashboard/history.cc
   DEPENDS stage3_scheduler common_metrics)
 tinykv_test(cluster_json_test
-  SOURCES server/dashboard/cluster_json_test.cc server/dashboard/history_test.cc
+  SOURCES extras/dashboard/cluster_json_test.cc extras/dashboard/history_test.cc
   DEPENDS stage3_cluster_json
   LABELS stage3)
 
 # tinyscheduler-server is the program of the scheduler.
 tinykv_library(stage3_scheduler_program
   SOURCES
-    server/dashboard/dashboard.cc
+    extras/dashboard/dashboard.cc
     server/scheduler_program.cc
     server/scheduler_server.cc
     server/scheduler_service.cc
-    tikv/pd_service.cc
+    server/pd_service.cc
   DEPENDS stage3_cluster_json stage3_scheduler_service stage3_program)
 tinykv_embed(stage3_scheduler_program
   FUNCTION DashboardFiles
   FILES
-    server/dashboard/charts.js
-    server/dashboard/dashboard.css
-    server/dashboard/dashboard.js
-    server/dashboard/findings.js
-    server/dashboard/icon.svg
-    server/dashboard/index.html
-    server/dashboard/key_map.js
-    server/dashboard/stores.js
-    server/dashboard/text.js
-    server/dashboard/tip.js)
+    extras/dashboard/charts.js
+    extras/dashboard/dashboard.css
+    extras/dashboard/dashboard.js
+    extras/dashboard/findings.js
+    extras/dashboard/icon.svg
+    extras/dashboard/index.html
+    extras/dashboard/key_map.js
+    extras/dashboard/stores.js
+    extras/dashboard/text.js
+    extras/dashboard/tip.js)
 tinykv_server(tinyscheduler-server SOURCES server/scheduler_main.cc DEPENDS stage3_scheduler_program)
 
 tinykv_test(stage3_program_test

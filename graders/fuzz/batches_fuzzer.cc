@@ -16,7 +16,7 @@
 #include "graders/fuzz/fuzzer.h"
 #include "graders/sim/sim_clock.h"
 #include "proto/fuzz_inputs.pb.h"
-#include "stage3-multiraft/tikv/batch_commands.h"
+#include "stage3-multiraft/extras/tikv/batch_commands.h"
 
 namespace tinykv::fuzz {
 namespace {

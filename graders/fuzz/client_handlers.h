@@ -13,7 +13,7 @@
 #include "graders/fuzz/calls.h"
 #include "proto/fuzz_inputs.pb.h"
 #include "stage1-standalone/raw_handlers.h"
-#include "stage3-multiraft/raw/raw_commands.h"
+#include "stage3-multiraft/extras/raw/raw_commands.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
 #include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/tikv/tikv_txn_calls.h"

@@ -6,8 +6,8 @@
 #include "common/base/status.h"
 #include "common/storage/timestamp.h"
 #include "stage3-multiraft/raftstore/region_extensions.h"
+#include "stage3-multiraft/server/pd_service.h"
 #include "stage3-multiraft/server/scheduler_service.h"
-#include "stage3-multiraft/tikv/pd_service.h"
 
 namespace tinykv {
 namespace {

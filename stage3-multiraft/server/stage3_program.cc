@@ -7,10 +7,10 @@
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/env/wait_for.h"
-#include "stage3-multiraft/raw/expiry_sweeper.h"
-#include "stage3-multiraft/raw/raw_commands.h"
+#include "stage3-multiraft/extras/raw/expiry_sweeper.h"
+#include "stage3-multiraft/extras/raw/raw_commands.h"
+#include "stage3-multiraft/extras/tikv/raw_calls.h"
 #include "stage3-multiraft/server/region_server.h"
-#include "stage3-multiraft/tikv/raw_calls.h"
 
 namespace tinykv {
 namespace {

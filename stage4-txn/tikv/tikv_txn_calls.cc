@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "common/base/status.h"
-#include "stage3-multiraft/tikv/tikv_service.h"
+#include "stage3-multiraft/extras/tikv/tikv_service.h"
 
 namespace tinykv::txn {
 namespace {

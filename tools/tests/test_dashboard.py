@@ -1,4 +1,4 @@
-"""Tests the scheduler's dashboard (stage3-multiraft/server/dashboard) in a real browser.
+"""Tests the scheduler's dashboard (stage3-multiraft/extras/dashboard) in a real browser.
 
 A small web server takes the place of the scheduler. Each test chooses its answers, and adds a script
 that reads the page.
@@ -17,7 +17,7 @@ from .browser import needs_browser, visit
 from .helpers import ScratchTest
 
 ROOT = Path(__file__).resolve().parents[2]
-FOLDER = ROOT / "stage3-multiraft/server/dashboard"
+FOLDER = ROOT / "stage3-multiraft/extras/dashboard"
 PAGE_FILES = [path for path in FOLDER.iterdir() if path.suffix not in (".cc", ".h")]
 TYPES = {".html": "text/html", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 
@@ -107,7 +107,7 @@ class DashboardFilesTest(unittest.TestCase):
     def test_the_server_contains_all_of_them(self) -> None:
         build = (ROOT / "stage3-multiraft/CMakeLists.txt").read_text(encoding="utf-8")
         for path in PAGE_FILES:
-            self.assertIn(f"server/dashboard/{path.name}", build)
+            self.assertIn(f"extras/dashboard/{path.name}", build)
 
 
 @needs_browser

@@ -19,7 +19,7 @@
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "common/storage/storage.h"
-#include "stage3-multiraft/raw/write_gate.h"
+#include "stage3-multiraft/extras/raw/write_gate.h"
 
 namespace tinykv {
 

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/tikv/raw_calls.h"
+#include "stage3-multiraft/extras/tikv/raw_calls.h"
 
 #include <functional>
 #include <string>
@@ -7,7 +7,7 @@
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "common/storage/unknown_result.h"
-#include "stage3-multiraft/tikv/tikv_service.h"
+#include "stage3-multiraft/extras/tikv/tikv_service.h"
 
 namespace tinykv {
 namespace {

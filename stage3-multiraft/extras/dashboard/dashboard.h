@@ -26,8 +26,8 @@
 #include "common/base/metrics.h"
 #include "common/base/mutex.h"
 #include "common/server/status_server.h"
+#include "stage3-multiraft/extras/dashboard/history.h"
 #include "stage3-multiraft/scheduler/service/scheduler.h"
-#include "stage3-multiraft/server/dashboard/history.h"
 
 namespace tinykv {
 

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/raw/stored_value.h"
+#include "stage3-multiraft/extras/raw/stored_value.h"
 
 #include "common/base/coding.h"
 

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/server/dashboard/cluster_json.h"
+#include "stage3-multiraft/extras/dashboard/cluster_json.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "common/server/server.h"
-#include "stage3-multiraft/raw/raw_commands.h"
+#include "stage3-multiraft/extras/raw/raw_commands.h"
 
 namespace tinykv {
 

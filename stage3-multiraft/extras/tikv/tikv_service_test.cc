@@ -1,6 +1,6 @@
 // These tests use a real gRPC server with simple handlers. graders/clients has tests with TiKV's
 // own clients.
-#include "stage3-multiraft/tikv/tikv_service.h"
+#include "stage3-multiraft/extras/tikv/tikv_service.h"
 
 #include <grpcpp/create_channel.h>
 #include <grpcpp/impl/codegen/proto_utils.h>

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/raw/write_gate.h"
+#include "stage3-multiraft/extras/raw/write_gate.h"
 
 #include <algorithm>
 #include <bitset>

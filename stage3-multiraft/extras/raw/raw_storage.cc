@@ -1,11 +1,11 @@
-#include "stage3-multiraft/raw/raw_storage.h"
+#include "stage3-multiraft/extras/raw/raw_storage.h"
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "common/base/status.h"
-#include "stage3-multiraft/raw/stored_value.h"
+#include "stage3-multiraft/extras/raw/stored_value.h"
 
 namespace tinykv {
 namespace {

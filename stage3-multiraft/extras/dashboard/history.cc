@@ -1,9 +1,9 @@
-#include "stage3-multiraft/server/dashboard/history.h"
+#include "stage3-multiraft/extras/dashboard/history.h"
 
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "stage3-multiraft/server/dashboard/cluster_json.h"
+#include "stage3-multiraft/extras/dashboard/cluster_json.h"
 
 namespace tinykv {
 namespace {

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/tikv/batch_commands.h"
+#include "stage3-multiraft/extras/tikv/batch_commands.h"
 
 #include <deque>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/tikv/tikv_service.h"
+#include "stage3-multiraft/extras/tikv/tikv_service.h"
 
 #include <memory>
 
@@ -9,7 +9,7 @@
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "proto/tikvpb.pb.h"
-#include "stage3-multiraft/tikv/batch_commands.h"
+#include "stage3-multiraft/extras/tikv/batch_commands.h"
 
 namespace tinykv {
 namespace {

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/raw/expiry_sweeper.h"
+#include "stage3-multiraft/extras/raw/expiry_sweeper.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,7 +7,7 @@
 #include "common/base/status.h"
 #include "stage1-standalone/engine_access.h"
 #include "stage2-raftkv/raftstore/region.h"
-#include "stage3-multiraft/raw/stored_value.h"
+#include "stage3-multiraft/extras/raw/stored_value.h"
 
 namespace tinykv {
 namespace {

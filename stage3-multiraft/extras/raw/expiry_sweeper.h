@@ -19,7 +19,7 @@
 #include "common/env/clock.h"
 #include "lsm/db.h"
 #include "proto/metapb.pb.h"
-#include "stage3-multiraft/raw/raw_storage.h"
+#include "stage3-multiraft/extras/raw/raw_storage.h"
 
 namespace tinykv {
 

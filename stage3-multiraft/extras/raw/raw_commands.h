@@ -16,7 +16,7 @@
 #include "proto/kvextpb.pb.h"
 #include "proto/tikvpb.pb.h"
 #include "stage1-standalone/raw_handlers.h"
-#include "stage3-multiraft/raw/raw_storage.h"
+#include "stage3-multiraft/extras/raw/raw_storage.h"
 
 namespace tinykv {
 

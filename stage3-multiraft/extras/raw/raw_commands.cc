@@ -1,4 +1,4 @@
-#include "stage3-multiraft/raw/raw_commands.h"
+#include "stage3-multiraft/extras/raw/raw_commands.h"
 
 #include <algorithm>
 #include <array>
@@ -9,7 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
-#include "stage3-multiraft/raw/stored_value.h"
+#include "stage3-multiraft/extras/raw/stored_value.h"
 
 namespace tinykv {
 namespace {

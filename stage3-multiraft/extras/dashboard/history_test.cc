@@ -1,4 +1,4 @@
-#include "stage3-multiraft/server/dashboard/history.h"
+#include "stage3-multiraft/extras/dashboard/history.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/tikv/pd_service.h"
+#include "stage3-multiraft/server/pd_service.h"
 
 #include <chrono>
 #include <functional>

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/server/dashboard/dashboard.h"
+#include "stage3-multiraft/extras/dashboard/dashboard.h"
 
 #include <exception>
 #include <map>
@@ -14,7 +14,7 @@
 #include "common/base/embedded_file.h"
 #include "common/env/coroutine.h"
 #include "common/server/status_page.h"
-#include "stage3-multiraft/server/dashboard/cluster_json.h"
+#include "stage3-multiraft/extras/dashboard/cluster_json.h"
 
 namespace tinykv {
 

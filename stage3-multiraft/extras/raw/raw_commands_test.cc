@@ -1,4 +1,4 @@
-#include "stage3-multiraft/raw/raw_commands.h"
+#include "stage3-multiraft/extras/raw/raw_commands.h"
 
 #include <gtest/gtest.h>
 
@@ -14,8 +14,8 @@
 #include "graders/sim/coroutines.h"
 #include "graders/sim/sim_file_system.h"
 #include "graders/stage1/model_storage.h"
-#include "stage3-multiraft/raw/expiry_sweeper.h"
-#include "stage3-multiraft/raw/stored_value.h"
+#include "stage3-multiraft/extras/raw/expiry_sweeper.h"
+#include "stage3-multiraft/extras/raw/stored_value.h"
 
 namespace tinykv {
 namespace {
