@@ -1,7 +1,7 @@
 # Stage 4 adds transactions. stage4_mvcc keeps several versions of each key.
 tinykv_library(stage4_mvcc
   SOURCES
-    mvcc/garbage.cc
+    txn/extras/garbage.cc
     mvcc/mvcc_reader.cc
     mvcc/mvcc_reader_locks.cc
     mvcc/mvcc_scanner.cc
@@ -13,36 +13,36 @@ tinykv_library(stage4_mvcc
 # stage4_txn handles the requests of transactions on any Storage.
 tinykv_library(stage4_txn
   SOURCES
-    txn/changes.cc
+    txn/extras/changes.cc
     txn/check_status.cc
-    txn/collect_garbage.cc
-    txn/collected_storage.cc
+    txn/extras/collect_garbage.cc
+    txn/extras/collected_storage.cc
     txn/command_runner.cc
     txn/commit.cc
     txn/get.cc
-    txn/heart_beat.cc
+    txn/extras/heart_beat.cc
     txn/key_errors.cc
     txn/latches.cc
-    txn/one_phase.cc
-    txn/pending_commits.cc
+    txn/extras/one_phase.cc
+    txn/extras/pending_commits.cc
     txn/prewrite.cc
-    txn/recent_commits.cc
+    txn/extras/recent_commits.cc
     txn/resolve_lock.cc
     txn/roll_back.cc
     txn/scan.cc
-    txn/timestamp_limit.cc
+    txn/extras/timestamp_limit.cc
     txn/txn_handlers.cc
     txn/txn_server.cc
   DEPENDS stage4_mvcc common_server)
 
 tinykv_test(stage4_txn_test
   SOURCES
-    mvcc/garbage_test.cc
-    txn/collect_garbage_test.cc
+    txn/extras/garbage_test.cc
+    txn/extras/collect_garbage_test.cc
     txn/latches_test.cc
-    txn/pending_commits_test.cc
+    txn/extras/pending_commits_test.cc
     txn/read_size_test.cc
-    txn/timestamp_limit_test.cc
+    txn/extras/timestamp_limit_test.cc
   DEPENDS stage4_txn model_storage sim sim_store
   LABELS stage4)
 
@@ -70,9 +70,9 @@ tinykv_library(stage4_coprocessor
   DEPENDS common_sql stage4_txn)
 
 # stage4_tikv translates the transactional requests of TiKV's clients.
-tinykv_library(stage4_tikv SOURCES tikv/tikv_txn_calls.cc DEPENDS stage3_tikv stage4_txn)
+tinykv_library(stage4_tikv SOURCES extras/tikv/tikv_txn_calls.cc DEPENDS stage3_tikv stage4_txn)
 tinykv_test(stage4_tikv_test
-  SOURCES tikv/tikv_txn_calls_test.cc
+  SOURCES extras/tikv/tikv_txn_calls_test.cc
   DEPENDS stage4_tikv model_storage sim
   LABELS stage4)
 
@@ -96,10 +96,10 @@ target_compile_definitions(txn_ctl_test
 add_dependencies(txn_ctl_test tinykv-ctl stage4-server)
 
 # tinykv-dev is a whole cluster in one process and in memory, for the tests of applications.
-tinykv_server(tinykv-dev SOURCES server/dev_cluster.cc server/dev_main.cc DEPENDS stage4_program)
+tinykv_server(tinykv-dev SOURCES extras/dev/dev_cluster.cc extras/dev/dev_main.cc DEPENDS stage4_program)
 
 tinykv_test(tinykv_dev_test
-  SOURCES server/dev_test.cc
+  SOURCES extras/dev/dev_test.cc
   DEPENDS child_process common_txn PkgConfig::HTTPLIB
   LABELS server)
 add_dependencies(tinykv_dev_test tinykv-ctl tinykv-dev)

@@ -14,11 +14,11 @@
 #include "stage3-multiraft/server/region_server.h"
 #include "stage3-multiraft/server/scheduler_server.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
+#include "stage4-txn/extras/tikv/tikv_txn_calls.h"
 #include "stage4-txn/server/garbage_collector.h"
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/split_key.h"
 #include "stage4-txn/server/verified_calls.h"
-#include "stage4-txn/tikv/tikv_txn_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 namespace tinykv {

@@ -7,8 +7,8 @@
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
+#include "stage4-txn/txn/extras/heart_beat.h"
 #include "stage4-txn/txn/get.h"
-#include "stage4-txn/txn/heart_beat.h"
 #include "stage4-txn/txn/scan.h"
 
 namespace tinykv::txn {

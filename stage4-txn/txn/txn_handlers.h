@@ -20,14 +20,14 @@
 #include "common/server/server.h"
 #include "common/storage/storage.h"
 #include "proto/kvrpcpb.pb.h"
-#include "stage4-txn/txn/collected_storage.h"
 #include "stage4-txn/txn/command_runner.h"
+#include "stage4-txn/txn/extras/collected_storage.h"
+#include "stage4-txn/txn/extras/one_phase.h"
+#include "stage4-txn/txn/extras/pending_commits.h"
+#include "stage4-txn/txn/extras/recent_commits.h"
+#include "stage4-txn/txn/extras/timestamp_limit.h"
 #include "stage4-txn/txn/key_commands.h"
 #include "stage4-txn/txn/latches.h"
-#include "stage4-txn/txn/one_phase.h"
-#include "stage4-txn/txn/pending_commits.h"
-#include "stage4-txn/txn/recent_commits.h"
-#include "stage4-txn/txn/timestamp_limit.h"
 
 namespace tinykv::txn {
 

@@ -20,7 +20,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "common/base/mutex.h"
 #include "common/storage/storage.h"
-#include "stage4-txn/txn/one_phase.h"
+#include "stage4-txn/txn/extras/one_phase.h"
 
 namespace tinykv::txn {
 

@@ -1,4 +1,4 @@
-#include "stage4-txn/txn/recent_commits.h"
+#include "stage4-txn/txn/extras/recent_commits.h"
 
 #include <algorithm>
 

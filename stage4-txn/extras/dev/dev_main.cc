@@ -8,7 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/config/config.h"
-#include "stage4-txn/server/dev_cluster.h"
+#include "stage4-txn/extras/dev/dev_cluster.h"
 
 namespace tinykv {
 namespace {

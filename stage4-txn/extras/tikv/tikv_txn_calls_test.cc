@@ -1,4 +1,4 @@
-#include "stage4-txn/tikv/tikv_txn_calls.h"
+#include "stage4-txn/extras/tikv/tikv_txn_calls.h"
 
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>

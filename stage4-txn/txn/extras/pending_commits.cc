@@ -1,4 +1,4 @@
-#include "stage4-txn/txn/pending_commits.h"
+#include "stage4-txn/txn/extras/pending_commits.h"
 
 #include <variant>
 

@@ -1,4 +1,4 @@
-#include "stage4-txn/txn/heart_beat.h"
+#include "stage4-txn/txn/extras/heart_beat.h"
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"

@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "common/base/mutex.h"
 #include "common/env/clock.h"
-#include "stage4-txn/txn/one_phase.h"
+#include "stage4-txn/txn/extras/one_phase.h"
 
 namespace tinykv::txn {
 

@@ -1,4 +1,4 @@
-#include "stage4-txn/txn/collected_storage.h"
+#include "stage4-txn/txn/extras/collected_storage.h"
 
 #include "common/base/status.h"
 #include "common/storage/region_error.h"

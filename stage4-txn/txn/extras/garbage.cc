@@ -1,4 +1,4 @@
-#include "stage4-txn/mvcc/garbage.h"
+#include "stage4-txn/txn/extras/garbage.h"
 
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "stage4-txn/txn/timestamp_limit.h"
+#include "stage4-txn/txn/extras/timestamp_limit.h"
 
 #include <chrono>
 

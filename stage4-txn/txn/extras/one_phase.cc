@@ -1,4 +1,4 @@
-#include "stage4-txn/txn/one_phase.h"
+#include "stage4-txn/txn/extras/one_phase.h"
 
 #include <string>
 #include <string_view>

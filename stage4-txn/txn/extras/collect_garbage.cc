@@ -6,7 +6,7 @@
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
-#include "stage4-txn/mvcc/garbage.h"
+#include "stage4-txn/txn/extras/garbage.h"
 #include "stage4-txn/txn/key_errors.h"
 #include "stage4-txn/txn/txn_handlers.h"
 

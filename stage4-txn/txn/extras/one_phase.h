@@ -17,7 +17,7 @@
 #include "common/storage/storage.h"
 #include "proto/kvrpcpb.pb.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
-#include "stage4-txn/txn/pending_commits.h"
+#include "stage4-txn/txn/extras/pending_commits.h"
 
 namespace tinykv::txn {
 

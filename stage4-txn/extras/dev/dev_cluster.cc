@@ -1,4 +1,4 @@
-#include "stage4-txn/server/dev_cluster.h"
+#include "stage4-txn/extras/dev/dev_cluster.h"
 
 #include <algorithm>
 #include <chrono>
