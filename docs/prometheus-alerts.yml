@@ -90,7 +90,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has not repaired {{ $value }} damaged tables."
-          description: Run `tinykv-ctl check`, and read "Damaged data" in operating.md.
+          description: Run `tinykv-ctl check`, and read "Damaged data" in recovery.md.
 
       - alert: TinyKVRepeatedRepairs
         expr: increase(tinykv_store_repaired_tables_total[1d]) > 2.5
