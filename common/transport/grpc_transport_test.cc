@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/transport/grpc_transport_test_util.h"
 #include "common/transport/store_identity.h"
+#include "graders/sim/sim_clock.h"
 #include "proto/tinykvpb.grpc.pb.h"
 
 namespace tinykv {
@@ -177,7 +178,7 @@ TEST(GrpcTransport, DropsWhatDoesNotFitIntoTheQueue) {
 
 TEST(GrpcTransport, DropsWhatHasWaitedTooLong) {
   const DeadPort dead(/*listens=*/false);
-  ManualClock clock;
+  sim::SimClock clock;
   TestStore a(1,
               {.addresses = {{2, dead.address()}},
                .queue_messages_max = 2,

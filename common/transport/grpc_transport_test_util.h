@@ -51,17 +51,6 @@ class Watched {
   T value_ ABSL_GUARDED_BY(mutex_) = {};
 };
 
-// ManualClock advances only when the test says so.
-class ManualClock final : public Clock {
- public:
-  Duration Now() const override { return Duration(now_.load()); }
-  int64_t UnixMillis() const override { return SystemClock().UnixMillis(); }
-  void Advance(Duration time) { now_ += time.count(); }
-
- private:
-  std::atomic<int64_t> now_ = 1;
-};
-
 // DeadPort reserves a port that no server uses. Connections to it are refused. If `listens` is
 // true, they are accepted instead, but never answered.
 class DeadPort {

@@ -1,4 +1,5 @@
 #include "graders/bench/load.h"
+#include "graders/sim/sim_clock.h"
 
 #include <gtest/gtest.h>
 
@@ -7,24 +8,13 @@
 namespace tinykv::bench {
 namespace {
 
-// SteppingClock advances only in Step(), by one millisecond.
-class SteppingClock : public Clock {
- public:
-  Duration Now() const override { return now_; }
-  int64_t UnixMillis() const override { return 0; }
-  void Step() { now_ += std::chrono::milliseconds(1); }
-
- private:
-  Duration now_{};
-};
-
 TEST(Load, MakesTheRequestedNumberOfCalls) {
-  SteppingClock clock;
+  sim::SimClock clock;
   std::vector<Done> waiting;
   uint64_t started = 0;
   // The fourth call ends the three waiting ones and itself. From then on, each call ends at once.
   const LoadResult result = RunLoad({.in_flight = 4, .calls = 10}, clock, [&](uint32_t, Done done) {
-    clock.Step();
+    clock.Advance(std::chrono::milliseconds(1));
     waiting.push_back(std::move(done));
     if (++started < 4) return;
     for (Done& one : std::exchange(waiting, {})) one(started == 7 ? "seven" : "");
@@ -37,7 +27,7 @@ TEST(Load, MakesTheRequestedNumberOfCalls) {
 }
 
 TEST(Load, StartsNoMoreThanTheRequestedCalls) {
-  SteppingClock clock;
+  sim::SimClock clock;
   uint64_t started = 0;
   RunLoad({.in_flight = 64, .calls = 3}, clock, [&](uint32_t slot, Done done) {
     EXPECT_LT(slot, 3u);
@@ -48,10 +38,10 @@ TEST(Load, StartsNoMoreThanTheRequestedCalls) {
 }
 
 TEST(Load, EndsWhenTheTimeIsOver) {
-  SteppingClock clock;
+  sim::SimClock clock;
   const LoadResult result = RunLoad({.in_flight = 1, .duration = std::chrono::milliseconds(20)},
                                     clock, [&](uint32_t, Done done) {
-                                      clock.Step();
+                                      clock.Advance(std::chrono::milliseconds(1));
                                       done("");
                                     });
   EXPECT_EQ(result.operations, 20u);
@@ -60,13 +50,13 @@ TEST(Load, EndsWhenTheTimeIsOver) {
 }
 
 TEST(Load, GoesOnForAsLongAsNecessary) {
-  SteppingClock clock;
+  sim::SimClock clock;
   int started = 0;
   const LoadResult result = RunLoad({.in_flight = 1,
                                      .duration = std::chrono::milliseconds(5),
                                      .goes_on = [&started] { return started < 30; }},
                                     clock, [&](uint32_t, Done done) {
-                                      clock.Step();
+                                      clock.Advance(std::chrono::milliseconds(1));
                                       ++started;
                                       done("");
                                     });

@@ -1,7 +1,9 @@
 // SimClock shows virtual time, which passes only when Advance() is called.
 //
-// Thread-safety: none. A simulation runs on one real thread.
+// Thread-safety: one thread may call Advance() while others read the time.
 #pragma once
+
+#include <atomic>
 
 #include "common/base/check.h"
 #include "common/env/clock.h"
@@ -10,21 +12,22 @@ namespace tinykv::sim {
 
 class SimClock final : public Clock {
  public:
-  Duration Now() const override { return now_; }
+  Duration Now() const override { return now_.load(std::memory_order_relaxed); }
 
   // Returns a date in 2026, so that timestamps look realistic.
   int64_t UnixMillis() const override {
-    return 1'767'225'600'000 + std::chrono::duration_cast<std::chrono::milliseconds>(now_).count();
+    return 1'767'225'600'000 + std::chrono::duration_cast<std::chrono::milliseconds>(Now()).count();
   }
 
   // REQUIRES: delay >= 0.
   void Advance(Duration delay) {
     TKV_CHECK(delay >= Duration::zero());
-    now_ += delay;
+    now_.store(Now() + delay, std::memory_order_relaxed);
   }
 
  private:
-  Duration now_ = std::chrono::seconds(1);  // not 0, so that tests notice times that were never set
+  // This is not 0, so that tests notice times that were never set.
+  std::atomic<Duration> now_ = Duration(std::chrono::seconds(1));
 };
 
 }  // namespace tinykv::sim

@@ -4,21 +4,15 @@
 
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
+#include "graders/sim/sim_clock.h"
 
 namespace tinykv::soak {
 namespace {
 
 using nlohmann::json;
 
-class SetClock final : public Clock {
- public:
-  Duration Now() const override { return now; }
-  int64_t UnixMillis() const override { return 0; }
-  Duration now = std::chrono::seconds(100);
-};
-
 TEST(Counters, CountCallsByKindAndOutcome) {
-  SetClock clock;
+  sim::SimClock clock;
   Counters counters(clock);
   counters.Call("put", true, absl::OkStatus());
   counters.Call("get", false, absl::OkStatus());
@@ -32,7 +26,7 @@ TEST(Counters, CountCallsByKindAndOutcome) {
 }
 
 TEST(Counters, CountAttemptsByReason) {
-  SetClock clock;
+  sim::SimClock clock;
   Counters counters(clock);
   errorpb::Error not_leader;
   not_leader.mutable_not_leader();
@@ -45,28 +39,28 @@ TEST(Counters, CountAttemptsByReason) {
 }
 
 TEST(Counters, MeasureTheLongestTimeWithoutAWriteAcrossPhases) {
-  SetClock clock;
+  sim::SimClock clock;
   Counters counters(clock);
   counters.Call("put", true, absl::OkStatus());
-  clock.now += std::chrono::seconds(3);
+  clock.Advance(std::chrono::seconds(3));
   counters.StartPhase();
-  clock.now += std::chrono::seconds(2);
+  clock.Advance(std::chrono::seconds(2));
   EXPECT_EQ(counters.ToJson()["longest_gap_seconds"], 5.0);
   EXPECT_EQ(counters.ToJson()["seconds"], 2.0);
   counters.Call("delete", true, absl::OkStatus());
-  clock.now += std::chrono::seconds(1);
+  clock.Advance(std::chrono::seconds(1));
   EXPECT_EQ(counters.ToJson()["longest_gap_seconds"], 5.0);
   counters.StartPhase();
   EXPECT_EQ(counters.ToJson()["longest_gap_seconds"], 1.0);
 }
 
 TEST(Counters, CountTimestampsLikeWrites) {
-  SetClock clock;
+  sim::SimClock clock;
   Counters counters(clock);
-  clock.now += std::chrono::seconds(3);
+  clock.Advance(std::chrono::seconds(3));
   counters.Timestamps();
   counters.StartPhase();
-  clock.now += std::chrono::seconds(1);
+  clock.Advance(std::chrono::seconds(1));
   counters.Timestamps();
   EXPECT_EQ(counters.timestamps(), 2u);
   EXPECT_EQ(counters.ToJson()["longest_timestamp_gap_seconds"], 1.0);

@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "graders/sim/sim_clock.h"
 #include "stage2-raftkv/raft/check_message.h"
 #include "stage2-raftkv/raft/raft_test_util.h"
 
@@ -14,14 +15,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-class HandClock final : public Clock {
- public:
-  Duration Now() const override { return now; }
-  int64_t UnixMillis() const override { return 0; }
-
-  Duration now = seconds(100);
-};
 
 // Records all calls of its hooks.
 class Witness final : public Feature {
@@ -91,7 +84,7 @@ class RaftNodeTest : public testing::Test {
     TakeNotes();
   }
 
-  HandClock clock_;
+  sim::SimClock clock_;
   std::vector<std::string> notes_;
   RaftNode node_{{.id = 1}, {.hard_state = {.term = 3}, .members = {1, 2, 3}}, clock_};
 };
@@ -211,7 +204,7 @@ TEST_F(RaftNodeTest, ALeaderThatMayBeCutOffReachesNewerTerms) {
 // The first entry is committed when peer 4 leaves the group, because peers 1 and 2 have stored it.
 // By then, the lease has ended, so the waiting read still needs a new round of heartbeats.
 TEST(RaftNode, KnowsTheTimeWhenMembersChange) {
-  HandClock clock;
+  sim::SimClock clock;
   const RaftOptions options{
       .id = 1, .check_quorum = true, .lease = LeaseOptions{.tick_interval = milliseconds(100)}};
   RaftNode node(options, {.members = {1, 2, 3, 4}}, clock);
@@ -233,7 +226,7 @@ TEST(RaftNode, KnowsTheTimeWhenMembersChange) {
   flush();
   ASSERT_TRUE(node.ReadIndex(7).ok());
   ASSERT_FALSE(node.core().has_committed_in_term());
-  clock.now += seconds(10);  // By now, the leader lease has ended.
+  clock.Advance(seconds(10));  // By now, the leader lease has ended.
   node.SwitchMembership({1, 2, 3});
   ASSERT_TRUE(node.core().has_committed_in_term());
   EXPECT_TRUE(node.TakeReady().reads.empty());

@@ -5,18 +5,13 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "graders/sim/sim_clock.h"
 #include "stage2-raftkv/raft/raft_test_util.h"
 #include "stage3-multiraft/raft/leader_transfer.h"
 #include "stage3-multiraft/raft/membership_change.h"
 
 namespace tinykv::raft {
 namespace {
-
-class StoppedClock final : public Clock {
- public:
-  Duration Now() const override { return std::chrono::seconds(100); }
-  int64_t UnixMillis() const override { return 0; }
-};
 
 class FeaturesTest : public testing::Test {
  protected:
@@ -42,7 +37,7 @@ class FeaturesTest : public testing::Test {
   }
   Role RoleOf(PeerId member) { return group_[member].core().role(); }
 
-  StoppedClock clock_;
+  sim::SimClock clock_;
   TestNetwork<RaftNode> group_;
 };
 

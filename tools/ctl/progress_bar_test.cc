@@ -1,4 +1,5 @@
 #include "tools/ctl/progress_bar.h"
+#include "graders/sim/sim_clock.h"
 
 #include <gtest/gtest.h>
 
@@ -54,22 +55,14 @@ TEST(BytesText, PicksTheUnit) {
   EXPECT_EQ(BytesText(5e18), "5000000 TB");
 }
 
-class HandClock final : public Clock {
- public:
-  Duration Now() const override { return now; }
-  int64_t UnixMillis() const override { return 0; }
-
-  Duration now = seconds(100);
-};
-
 TEST(ProgressBar, DrawsNowAndThenAndErasesItself) {
-  HandClock clock;
+  sim::SimClock clock;
   std::ostringstream terminal;
   {
     ProgressBar bar("dump", terminal, clock, true);
     bar.Update(1, 10);
     bar.Update(2, 20);
-    clock.now += milliseconds(100);
+    clock.Advance(milliseconds(100));
     bar.Update(3, 30);
   }
   EXPECT_EQ(terminal.str(),
@@ -79,7 +72,7 @@ TEST(ProgressBar, DrawsNowAndThenAndErasesItself) {
 }
 
 TEST(ProgressBar, IsSilentWithoutATerminal) {
-  HandClock clock;
+  sim::SimClock clock;
   std::ostringstream terminal;
   { ProgressBar("dump", terminal, clock, false).Update(1, 10); }
   EXPECT_EQ(terminal.str(), "");
