@@ -139,7 +139,7 @@ tinykv_test(stage2_program_test
     server/security_test.cc
     server/stage2_program_test.cc
     server/wrong_input_test.cc
-  DEPENDS stage2_program common_client PkgConfig::HTTPLIB
+  DEPENDS child_process stage2_program common_client PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(stage2_program_test
   PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:stage2-server>")

@@ -161,7 +161,7 @@ add_dependencies(stage3_program_test stage3-server tinyscheduler-server)
 
 tinykv_test(scheduler_program_test
   SOURCES server/scheduler_program_test.cc
-  DEPENDS stage3_scheduler_program common_client PkgConfig::HTTPLIB
+  DEPENDS child_process stage3_scheduler_program common_client PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(scheduler_program_test
   PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:tinyscheduler-server>")
@@ -169,7 +169,7 @@ add_dependencies(scheduler_program_test tinyscheduler-server)
 
 tinykv_test(scheduler_ctl_test
   SOURCES server/scheduler_ctl_test.cc
-  DEPENDS common_client common_toy_store PkgConfig::HTTPLIB
+  DEPENDS child_process common_client common_toy_store PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(scheduler_ctl_test
   PRIVATE

@@ -87,7 +87,7 @@ tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test
   SOURCES server/check_ctl_test.cc server/txn_ctl_test.cc
-  DEPENDS common_client common_server common_toy_store PkgConfig::HTTPLIB
+  DEPENDS child_process common_client common_server common_toy_store PkgConfig::HTTPLIB
   LABELS server)
 target_compile_definitions(txn_ctl_test
   PRIVATE

@@ -29,29 +29,48 @@ void UseDefaultSignals(posix_spawnattr_t* attributes) {
   posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
 }
 
+// Returns the array for execve(). `words` must outlive it.
+std::vector<char*> PointersTo(const std::vector<std::string>& words) {
+  std::vector<char*> pointers;
+  for (const std::string& word : words) pointers.push_back(const_cast<char*>(word.c_str()));
+  pointers.push_back(nullptr);
+  return pointers;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::Start(
     const std::vector<std::string>& arguments, const std::string& error_file) {
+  return StartWith({.error_file = error_file}, arguments);
+}
+
+absl::StatusOr<std::unique_ptr<ChildProcess>> ChildProcess::StartWith(
+    const Options& options, const std::vector<std::string>& arguments) {
   int pipe_ends[2];
   if (pipe2(pipe_ends, O_CLOEXEC) != 0) return ErrnoStatus("pipe", arguments[0], errno);
 
   posix_spawn_file_actions_t actions;
   posix_spawn_file_actions_init(&actions);
   posix_spawn_file_actions_adddup2(&actions, pipe_ends[1], STDOUT_FILENO);
-  if (!error_file.empty()) {
-    posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, error_file.c_str(),
-                                     O_WRONLY | O_CREAT | O_APPEND, 0644);
-  }
+  const auto redirect = [&actions](int stream, const std::string& file, int flags) {
+    if (!file.empty())
+      posix_spawn_file_actions_addopen(&actions, stream, file.c_str(), flags, 0644);
+  };
+  redirect(STDIN_FILENO, options.input_file, O_RDONLY);
+  redirect(STDOUT_FILENO, options.output_file, O_WRONLY | O_CREAT | O_TRUNC);
+  redirect(STDERR_FILENO, options.error_file, O_WRONLY | O_CREAT | O_APPEND);
+  if (!options.folder.empty())
+    posix_spawn_file_actions_addchdir_np(&actions, options.folder.c_str());
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
   UseDefaultSignals(&attributes);
 
-  std::vector<char*> argv;
-  for (const std::string& argument : arguments) argv.push_back(const_cast<char*>(argument.c_str()));
-  argv.push_back(nullptr);
+  std::vector<char*> argv = PointersTo(arguments);
+  std::vector<char*> variables;
+  if (options.environment) variables = PointersTo(*options.environment);
   pid_t pid = 0;
-  const int error = posix_spawn(&pid, argv[0], &actions, &attributes, argv.data(), environ);
+  const int error = posix_spawn(&pid, argv[0], &actions, &attributes, argv.data(),
+                                variables.empty() ? environ : variables.data());
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&actions);
   close(pipe_ends[1]);

@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,16 @@ class ChildProcess {
   // `error_file`, or inherited if `error_file` is empty. Errors: those of the system calls.
   static absl::StatusOr<std::unique_ptr<ChildProcess>> Start(
       const std::vector<std::string>& arguments, const std::string& error_file = "");
+
+  struct Options {
+    std::string input_file = {};   // inherited if empty
+    std::string output_file = {};  // is replaced; ReadLine() reads the output if this is empty
+    std::string error_file = {};   // is appended to; inherited if empty
+    std::string folder = {};       // the working directory; inherited if empty
+    std::optional<std::vector<std::string>> environment = {};  // NAME=VALUE; inherited if not set
+  };
+  static absl::StatusOr<std::unique_ptr<ChildProcess>> StartWith(
+      const Options& options, const std::vector<std::string>& arguments);
 
   ~ChildProcess();
 

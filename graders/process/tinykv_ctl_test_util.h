@@ -2,10 +2,7 @@
 // would.
 #pragma once
 
-#include <fcntl.h>
 #include <gtest/gtest.h>
-#include <spawn.h>
-#include <sys/wait.h>
 
 #include <fstream>
 #include <iterator>
@@ -19,6 +16,7 @@
 #include "common/base/strings.h"
 #include "common/env/temporary_directory.h"
 #include "graders/fakes/toy_store.h"
+#include "graders/process/child_process.h"
 
 namespace tinykv::ctl {
 
@@ -44,28 +42,19 @@ class TinyKvCtl : public testing::Test {
   // Runs the program until it ends. Its streams are files, so it sees no terminal.
   Result Run(std::vector<std::string> arguments, std::string_view in = "") {
     WriteFile(Path("in"), in);
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addopen(&actions, 0, Path("in").c_str(), O_RDONLY, 0);
-    const int create = O_WRONLY | O_CREAT | O_TRUNC;
-    posix_spawn_file_actions_addopen(&actions, 1, Path("out").c_str(), create, 0600);
-    posix_spawn_file_actions_addopen(&actions, 2, Path("err").c_str(), create, 0600);
-    if (!folder_.empty()) posix_spawn_file_actions_addchdir_np(&actions, folder_.c_str());
-
+    WriteFile(Path("err"), "");
     arguments.insert(arguments.begin(), TINYKV_CTL);
-    std::vector<char*> argv;
-    argv.reserve(arguments.size() + 1);
-    for (std::string& argument : arguments) argv.push_back(argument.data());
-    argv.push_back(nullptr);
-    std::string address = Concat("TINYKV_ADDRESS=", store_.address());
-    char* environment[] = {folder_.empty() ? address.data() : nullptr, nullptr};
-    pid_t child = 0;
-    EXPECT_EQ(posix_spawn(&child, TINYKV_CTL, &actions, nullptr, argv.data(), environment), 0);
-    posix_spawn_file_actions_destroy(&actions);
-    int status = 0;
-    EXPECT_EQ(waitpid(child, &status, 0), child);
-    EXPECT_TRUE(WIFEXITED(status));
-    return {WEXITSTATUS(status), ReadFile(Path("out")), ReadFile(Path("err"))};
+    std::vector<std::string> environment;
+    if (folder_.empty()) environment.push_back(Concat("TINYKV_ADDRESS=", store_.address()));
+    const auto child = ChildProcess::StartWith({.input_file = Path("in"),
+                                                .output_file = Path("out"),
+                                                .error_file = Path("err"),
+                                                .folder = folder_,
+                                                .environment = environment},
+                                               arguments);
+    const int status = child.value()->Wait();
+    EXPECT_GE(status, 0);
+    return {status, ReadFile(Path("out")), ReadFile(Path("err"))};
   }
 
   std::string Path(const std::string& name) const { return Concat(directory_.path(), "/", name); }

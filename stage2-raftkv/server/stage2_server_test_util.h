@@ -4,12 +4,11 @@
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <httplib.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -27,6 +26,7 @@
 #include "common/env/file_system.h"
 #include "common/env/temporary_directory.h"
 #include "common/storage/region_error.h"
+#include "graders/process/child_process.h"
 #include "stage2-raftkv/server/ports_test_util.h"
 
 namespace tinykv {
@@ -39,22 +39,14 @@ class StoreProcess {
  public:
   StoreProcess(const std::vector<std::string>& flags, std::string errors)
       : errors_(std::move(errors)) {
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addopen(&actions, 1, "/dev/null", O_WRONLY, 0);
-    posix_spawn_file_actions_addopen(&actions, 2, errors_.c_str(), O_WRONLY | O_CREAT | O_TRUNC,
-                                     0600);
+    std::filesystem::remove(errors_);
     std::vector<std::string> words = {TINYKV_STORE_SERVER};
     words.insert(words.end(), flags.begin(), flags.end());
-    std::vector<char*> argv;
-    for (std::string& word : words) argv.push_back(word.data());
-    argv.push_back(nullptr);
-    TKV_CHECK(posix_spawn(&pid_, TINYKV_STORE_SERVER, &actions, nullptr, argv.data(), environ) ==
-              0);
-    posix_spawn_file_actions_destroy(&actions);
+    process_ =
+        ChildProcess::StartWith({.output_file = "/dev/null", .error_file = errors_}, words).value();
   }
   ~StoreProcess() {
-    if (pid_ == 0) return;
+    if (process_ == nullptr) return;
     const int status = End(SIGKILL);
     if (status == -SIGKILL || !testing::Test::HasFailure()) return;
     ADD_FAILURE() << "a server has ended by itself, with status " << status << ":\n"
@@ -66,20 +58,17 @@ class StoreProcess {
   // Sends `signal` (0: none) and waits until the process ends. Returns its exit status, or minus
   // the signal that ended it.
   int End(int signal) {
-    if (signal != 0) kill(pid_, signal);
-    int status = 0;
-    TKV_CHECK(waitpid(pid_, &status, 0) == pid_);
-    pid_ = 0;
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
+    if (signal != 0) process_->Signal(signal);
+    return std::exchange(process_, nullptr)->Wait();
   }
 
   // Sends a signal that does not end the process, such as SIGSTOP.
-  void Send(int signal) const { kill(pid_, signal); }
+  void Send(int signal) const { process_->Signal(signal); }
   std::string Errors() const { return *ReadFile(PosixFileSystem(), errors_); }
 
  private:
   const std::string errors_;
-  pid_t pid_ = 0;
+  std::unique_ptr<ChildProcess> process_;
 };
 
 class Stage2Server : public testing::Test {

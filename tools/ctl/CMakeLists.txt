@@ -42,7 +42,7 @@ tinykv_test(tinykv_ctl_test
     text_format_test.cc
     time_text_test.cc
     tinykv_ctl_test.cc
-  DEPENDS common_ctl common_toy_store
+  DEPENDS child_process common_ctl common_toy_store
   LABELS common)
 target_compile_definitions(tinykv_ctl_test PRIVATE TINYKV_CTL="$<TARGET_FILE:tinykv-ctl>")
 add_dependencies(tinykv_ctl_test tinykv-ctl)
