@@ -10,7 +10,7 @@ target_include_directories(fuzz_inputs SYSTEM PUBLIC ${gen})
 target_link_libraries(fuzz_inputs PUBLIC tinykv_proto)
 
 # Each fuzzer links only the code that it tests, because libFuzzer reads all coverage counters after each input.
-tinykv_library(fuzz_files SOURCES engine_files.cc memory_files.cc DEPENDS fuzz_inputs lsm_format)
+tinykv_library(fuzz_files SOURCES engine_files.cc DEPENDS fuzz_inputs lsm_format)
 tinykv_library(fuzz_engine SOURCES log_fuzzer.cc manifest_fuzzer.cc table_fuzzer.cc DEPENDS fuzz_files lsm sim)
 tinykv_library(fuzz_batches SOURCES batches_fuzzer.cc DEPENDS fuzz_inputs sim stage3_tikv)
 tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_server)

@@ -7,8 +7,9 @@
 #include "common/config/config_file.h"
 #include "common/config/config_flags.h"
 #include "common/config/server_config.h"
+#include "common/env/memory_file_system.h"
+#include "graders/fuzz/engine_files.h"
 #include "graders/fuzz/fuzzer.h"
-#include "graders/fuzz/memory_files.h"
 #include "proto/fuzz_inputs.pb.h"
 
 namespace tinykv::fuzz {
@@ -47,8 +48,8 @@ Config MentionedKeys(const ConfigInput& input, const Settings& settings) {
 }
 
 absl::Status LoadSettings(const ConfigInput& input, const Settings& settings) {
-  MemoryFiles files;
-  files.Put("server.toml", input.file());
+  MemoryFileSystem files(kDiskBytes);
+  PutFile(files, "server.toml", input.file());
   if (input.flags().empty()) return LoadConfigFile(files, "server.toml", settings.keys);
   std::vector<const char*> words = {"server"};
   for (const std::string& flag : input.flags()) words.push_back(flag.c_str());

@@ -68,4 +68,11 @@ std::string WithValidChecksums(std::string table) {
   return table;
 }
 
+void PutFile(FileSystem& files, const std::string& path, std::string_view content) {
+  const size_t slash = path.rfind('/');
+  if (slash != std::string::npos) files.CreateDirectories(path.substr(0, slash)).IgnoreError();
+  const auto file = files.Create(path);
+  TKV_CHECK(file.ok() && (*file)->Append(content).ok() && (*file)->Close().ok());
+}
+
 }  // namespace tinykv::fuzz

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "common/env/file_system.h"
 #include "proto/fuzz_inputs.pb.h"
 
 namespace tinykv::fuzz {
@@ -15,5 +16,11 @@ std::string ContentOf(const LogFile& log, uint64_t number);
 // Repairs the checksums of a table's footer, and of all blocks that the footer and an uncompressed
 // index refer to.
 std::string WithValidChecksums(std::string table);
+
+// The capacity of a fuzzer's MemoryFileSystem. No input fills it.
+inline constexpr uint64_t kDiskBytes = uint64_t{1} << 40;
+
+// Creates or replaces a file, and creates its folder.
+void PutFile(FileSystem& files, const std::string& path, std::string_view content);
 
 }  // namespace tinykv::fuzz

@@ -2,9 +2,9 @@
 #include <string>
 
 #include "common/base/check.h"
+#include "common/env/memory_file_system.h"
 #include "graders/fuzz/engine_files.h"
 #include "graders/fuzz/fuzzer.h"
-#include "graders/fuzz/memory_files.h"
 #include "lsm/db/log_replay.h"
 #include "lsm/log/log_reader.h"
 #include "lsm/version/file_names.h"
@@ -28,14 +28,14 @@ void CheckRecords(FileSystem& files, const std::string& path, uint64_t number, c
 }
 
 absl::Status RunLog(const LogInput& input) {
-  MemoryFiles files;
+  MemoryFileSystem files(kDiskBytes);
   lsm::LogReplayRequest request{
       .file_system = files, .directory = "db", .column_families = {1, 0}, .column_families_now = 2};
   for (const LogFile& log : input.logs()) {
     if (request.logs.size() == kLogsMax) break;
     const uint64_t number = request.logs.emplace_back(request.logs.size() + 1);
     const std::string path = lsm::LogPath("db", number);
-    files.Put(path, ContentOf(log, number));
+    PutFile(files, path, ContentOf(log, number));
     CheckRecords(files, path, number, log);
   }
   if (input.was_closed()) request.closed_log = request.logs.size();

@@ -1,8 +1,8 @@
 // This fuzzer reads a manifest. If it lists no tables, the fuzzer also opens the database.
 #include "common/base/check.h"
+#include "common/env/memory_file_system.h"
 #include "graders/fuzz/engine_files.h"
 #include "graders/fuzz/fuzzer.h"
-#include "graders/fuzz/memory_files.h"
 #include "graders/sim/sim_executor.h"
 #include "lsm/db.h"
 #include "lsm/version/file_names.h"
@@ -12,8 +12,9 @@ namespace tinykv::fuzz {
 namespace {
 
 // Opens the database twice, and checks that a write survives.
-absl::Status OpenAndWrite(MemoryFiles& files, const lsm::ManifestState& state) {
-  files.Put(lsm::LogPath("db", state.oldest_log_number), ContentOf({}, state.oldest_log_number));
+absl::Status OpenAndWrite(FileSystem& files, const lsm::ManifestState& state) {
+  PutFile(files, lsm::LogPath("db", state.oldest_log_number),
+          ContentOf({}, state.oldest_log_number));
   sim::SimClock clock;
   sim::SimExecutor background(clock);
   const lsm::Options options = {.file_system = &files,
@@ -33,10 +34,10 @@ absl::Status OpenAndWrite(MemoryFiles& files, const lsm::ManifestState& state) {
 }
 
 absl::Status RunManifest(const ManifestInput& input) {
-  MemoryFiles files;
-  files.Put(lsm::CurrentPath("db"),
-            input.has_current() ? input.current() : lsm::ManifestName(1) + '\n');
-  files.Put(lsm::ManifestPath("db", 1), ContentOf(input.manifest(), 1));
+  MemoryFileSystem files(kDiskBytes);
+  PutFile(files, lsm::CurrentPath("db"),
+          input.has_current() ? input.current() : lsm::ManifestName(1) + '\n');
+  PutFile(files, lsm::ManifestPath("db", 1), ContentOf(input.manifest(), 1));
   TKV_ASSIGN_OR_RETURN(const auto state, lsm::ReadManifest(files, "db"));
   const lsm::VersionEdit snapshot = state.value().Snapshot();
   const auto decoded = lsm::VersionEdit::Decode(snapshot.Encode());

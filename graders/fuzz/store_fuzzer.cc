@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "common/base/log.h"
+#include "common/env/memory_file_system.h"
 #include "graders/fuzz/client_handlers.h"
 #include "graders/fuzz/engine_files.h"
 #include "graders/fuzz/fuzzer.h"
-#include "graders/fuzz/memory_files.h"
 #include "graders/sim/sim_executor.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
@@ -102,7 +102,7 @@ raftstore::StoreOptions ShortTimeouts() {
 // RunningStore is store 1, from one start to the next stop.
 class RunningStore {
  public:
-  explicit RunningStore(MemoryFiles& files)
+  explicit RunningStore(FileSystem& files)
       : files_(files),
         raft_(lsm::DB::Open(EngineOptions(raftstore::RaftColumnFamilies()), "raft").value()),
         kv_(lsm::DB::Open(EngineOptions(raftstore::KvColumnFamilies()), "kv").value()),
@@ -174,7 +174,7 @@ class RunningStore {
     return sink->Finish();
   }
 
-  MemoryFiles& files_;
+  FileSystem& files_;
   sim::SimClock clock_;
   sim::SimExecutor background_{clock_};
   sim::SimExecutor actor_{clock_};
@@ -193,7 +193,7 @@ absl::Status RunStore(const StoreInput& input) {
     runs.back().push_back(&step);
     has_entries = has_entries || !step.message().message().message().entries().empty();
   }
-  MemoryFiles files;
+  MemoryFileSystem files(kDiskBytes);
   absl::Status refusal;
   for (const auto& steps : runs) {
     RunningStore store(files);
