@@ -61,7 +61,6 @@ tinykv_library(stage2_raftstore
     raftstore/answers.cc
     raftstore/applier_commands.cc
     raftstore/applier_durability.cc
-    raftstore/extras/applier_repair.cc
     raftstore/extras/backup.cc
     raftstore/bootstrap.cc
     raftstore/extras/copier.cc
@@ -74,7 +73,6 @@ tinykv_library(stage2_raftstore
     raftstore/peer.cc
     raftstore/peer_proposals.cc
     raftstore/peer_removal.cc
-    raftstore/extras/peer_repair.cc
     raftstore/extras/peer_sleep.cc
     raftstore/peer_storage.cc
     raftstore/peer_storage_load.cc
@@ -88,7 +86,6 @@ tinykv_library(stage2_raftstore
     raftstore/snapshots/snapshot_table.cc
     raftstore/store.cc
     raftstore/store_peers.cc
-    raftstore/extras/store_sleep.cc
     raftstore/extras/store_watch.cc
     raftstore/waiting_reads.cc
     raftstore/write_command.cc

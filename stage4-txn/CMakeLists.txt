@@ -32,7 +32,6 @@ tinykv_library(stage4_txn
     txn/scan.cc
     txn/extras/timestamp_limit.cc
     txn/txn_handlers.cc
-    txn/txn_server.cc
   DEPENDS stage4_mvcc common_server)
 
 tinykv_test(stage4_txn_test

@@ -3,5 +3,5 @@ tinykv_library(common_toy_store
   SOURCES toy_regions.cc toy_scheduler.cc toy_store.cc
   DEPENDS common_storage common_region_routes tinykv_proto)
 
-tinykv_library(stage3_fake_cluster SOURCES fake_cluster.cc fake_cluster_regions.cc DEPENDS stage3_scheduler)
+tinykv_library(stage3_fake_cluster SOURCES fake_cluster.cc DEPENDS stage3_scheduler)
 tinykv_test(fake_cluster_test SOURCES fake_cluster_test.cc DEPENDS stage3_fake_cluster LABELS stage3)

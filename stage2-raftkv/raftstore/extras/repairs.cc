@@ -4,7 +4,10 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "stage2-raftkv/raftstore/applier.h"
+#include "stage2-raftkv/raftstore/peer.h"
 #include "stage2-raftkv/raftstore/region.h"
+#include "stage2-raftkv/raftstore/write_command.h"
 
 namespace tinykv::raftstore {
 namespace {
@@ -148,6 +151,124 @@ void Repairs::MaybeRestore(const Peer& peer, RegionRepair& repair) {
     copy.entries.push_back(log.At(index));
   }
   services_.applier.Apply(std::move(copy));
+}
+
+bool Peer::Resign() {
+  const metapb::Peer* successor = nullptr;
+  raft::Index longest = core().log().committed();
+  for (const auto& [id, progress] : core().progress()) {
+    if (id == self_.id() || progress.match() < longest || !core().HearsFrom(id)) continue;
+    successor = FindPeer(region_, id);
+    longest = progress.match();
+  }
+  if (successor == nullptr) return false;
+  log::Warning("gives up the leadership because of damaged data",
+               {{"region", region_.id()}, {"to_store", successor->store_id()}});
+  raft_serverpb::RaftMessage out = EnvelopeTo(*successor);
+  out.mutable_repair()->set_resigned_term(core().term());
+  Wake();
+  node_.EnterTerm(core().term() + 1);
+  PublishView();  // The lease must end before the successor can be elected.
+  // If this message is lost, the members elect a leader after their election timeout.
+  services_.transport.Send(successor->store_id(), out.SerializeAsString()).IgnoreError();
+  return true;
+}
+
+// The other members vote in this election although they have just heard from a leader. A late
+// message cannot break the lease of a later leader: a majority has an entry of its term, and this
+// peer has none.
+void Peer::OnResignation(raft::PeerId leader, raft::Term term) {
+  if (rejoin_ || core().term() != term || core().leader() != leader) return;
+  Wake();
+  node_.EnterTerm(term + 1);  // The former leader has used its vote in this term.
+  node_.StartElection(/*by_leader=*/true);
+}
+
+void Peer::KeepLog(bool keeps_log) {
+  keeps_log_ = keeps_log;
+  if (!KeepsLog() && truncated_ > core().log().last_included().index) node_.CompactTo(truncated_);
+}
+
+bool Peer::KeepsLog() {
+  // A leader would propose compactions until its log in memory is short.
+  if (!keeps_log_ || IsLeader()) return false;
+  return log_bytes_.Count(core().log(), applied_.index) < services_.options.log.bytes_max;
+}
+
+namespace {
+
+// Returns OK if the copy and the entries together have the current content of keys of `region`.
+absl::Status CheckRestore(const RestoreKeys& restore, const AppliedRegion& region) {
+  const std::string name = NameOf(region.region.id());
+  const metapb::RegionEpoch& epoch = region.region.region_epoch();
+  if (restore.part.region_epoch().version() != epoch.version() ||
+      restore.copied.index + restore.entries.size() != region.state.applied_index()) {
+    return FailedPrecondition(name, " has changed since the copy was made");
+  }
+  const auto& files = restore.files->files();
+  const bool has_other_family = std::any_of(files.begin(), files.end(), [&](const auto& file) {
+    return file.column_family != restore.family;
+  });
+  if (has_other_family || !HasKeysOf(region.region, restore.part)) {
+    return InvalidArgument("a copy for ", name, " has other keys than it should");
+  }
+  return absl::OkStatus();
+}
+
+// Adds the writes of `batch` that concern the restored keys to `restored`.
+void AddRestoredWrites(const RestoreKeys& restore, const lsm::WriteBatch& batch,
+                       lsm::WriteBatch& restored) {
+  batch.ForEach([&](const lsm::WriteBatch::Record& record) {
+    if (record.column_family != restore.family || !Contains(restore.part, record.key)) return;
+    if (record.type == lsm::ValueType::kPut) {
+      restored.Put(record.column_family, record.key, record.value);
+    } else {
+      restored.Delete(record.column_family, record.key);
+    }
+  });
+}
+
+}  // namespace
+
+absl::Status Applier::Restore(const RestoreKeys& restore) {
+  const auto found = regions_.find(restore.part.id());
+  if (found == regions_.end()) return absl::OkStatus();
+  AppliedRegion region = found->second;
+  TKV_RETURN_IF_ERROR(CheckRestore(restore, region));
+  lsm::Ingestion ingestion{.cleared = {{.column_family = restore.family,
+                                        .begin = restore.part.start_key(),
+                                        .end = EndOf(restore.part)}},
+                           .files = restore.files->files()};
+  // The copy is older than the data that it replaces, so repeat the writes since then. The bounds
+  // of the region are the same, so each write succeeds or fails as it did the first time.
+  for (const raft::Entry& entry : restore.entries) {
+    TKV_ASSIGN_OR_RETURN(const auto command, ParseCommand(entry.data.view(), entry.type));
+    if (command.has_admin_request()) continue;
+    Effect effect;
+    if (ApplyCommand({.index = entry.index, .term = entry.term}, command, region, effect).ok()) {
+      AddRestoredWrites(restore, effect.batch, ingestion.batch);
+    }
+  }
+  TKV_RETURN_IF_ERROR(kv_.Ingest(std::move(ingestion)));
+  log::Info("restored keys from another store",
+            {{"region", restore.part.id()}, {"column_family", kColumnFamilyNames[restore.family]}});
+  return absl::OkStatus();
+}
+
+absl::Status Applier::Clear(const ClearKeys& clear) {
+  // Ask the engine, because regions_ lacks a region that a split has just created.
+  TKV_ASSIGN_OR_RETURN(const auto states, ReadRegionStates(kv_));
+  lsm::Ingestion ingestion;
+  for (const lsm::Ingestion::Range& range : clear.ranges) {
+    metapb::Region keys;
+    keys.set_start_key(range.begin);
+    keys.set_end_key(range.end.value_or(""));
+    const bool is_used = std::any_of(states.begin(), states.end(), [&keys](const auto& state) {
+      return state.state() != raft_serverpb::Tombstone && SharesKeys(state.region(), keys);
+    });
+    if (!is_used) ingestion.cleared.push_back(range);
+  }
+  return ingestion.cleared.empty() ? absl::OkStatus() : kv_.Ingest(std::move(ingestion));
 }
 
 }  // namespace tinykv::raftstore
