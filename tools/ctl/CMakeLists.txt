@@ -31,7 +31,7 @@ tinykv_library(common_ctl
     watch_command.cc
   DEPENDS common_client common_sql common_txn nlohmann_json::nlohmann_json PkgConfig::LIBEDIT)
 
-tinykv_program(tinykv-ctl SOURCES main.cc DEPENDS common_ctl)
+tinykv_program(tinykv-ctl SOURCES program.cc DEPENDS common_ctl)
 
 tinykv_test(tinykv_ctl_test
   SOURCES
