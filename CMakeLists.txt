@@ -4,7 +4,20 @@ cmake_minimum_required(VERSION 3.22)
 project(tinykv LANGUAGES CXX)
 
 include(common/cmake/tinykv.cmake)
+
+# As a part of another project (FetchContent), this one has only the client library.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(proto)
+  add_subdirectory(common)
+  include(common/cmake/install.cmake)
+  return()
+endif()
+
 enable_testing()
+find_package(GTest REQUIRED)
+find_package(rapidcheck REQUIRED)
+add_library(tinykv_testing INTERFACE)
+target_link_libraries(tinykv_testing INTERFACE rapidcheck rapidcheck_gtest GTest::gtest_main)
 
 if(TINYKV_WITH_GRPC)
   add_subdirectory(proto)             # messages and services of the protocol
@@ -23,3 +36,4 @@ add_subdirectory(graders)             # simulation, checkers, tasks, benchmarks
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
   include(common/cmake/install.cmake)
 endif()
+tinykv_finish_targets()

@@ -1,5 +1,5 @@
 # common_base is available to all code. It uses neither protobuf nor gRPC.
-pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
+pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET GLOBAL spdlog)
 
 tinykv_library(common_base
   SOURCES
@@ -19,7 +19,8 @@ tinykv_library(common_base
     base/strings.cc
     base/your_code_here.cc
     env/memory_file_system.cc
-  DEPENDS tinykv_absl PkgConfig::SPDLOG)
+  DEPENDS tinykv_absl PkgConfig::SPDLOG
+  SPEED hot)
 
 tinykv_test(common_base_test
   SOURCES
@@ -32,6 +33,7 @@ tinykv_test(common_base_test
     base/status_test.cc
     base/strings_test.cc
     base/your_code_here_test.cc
+    env/clock_test.cc
     env/coroutine_test.cc
     env/inbox_test.cc
     env/memory_file_system_test.cc
@@ -40,26 +42,34 @@ tinykv_test(common_base_test
     env/thread_executor_test.cc
   DEPENDS common_base sim LABELS common threads)
 
-# ---- server: configuration, metrics, and the gRPC server of all stages --------------------------------
+# ---- client: the C++ client library, and what it shares with servers -----------------------------------
 
 if(TINYKV_WITH_GRPC)
-  pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
-  pkg_check_modules(TOMLPLUSPLUS REQUIRED IMPORTED_TARGET tomlplusplus)
-  pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
-  pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls)  # libmicrohttpd uses it for TLS
   pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET GLOBAL libcrypto)
-  pkg_check_modules(HTTPLIB REQUIRED IMPORTED_TARGET GLOBAL cpp-httplib)  # the HTTP client of all tests
-
-  tinykv_library(common_metrics SOURCES base/metrics.cc DEPENDS common_base PkgConfig::PROMETHEUS)
-  tinykv_library(common_config
-    SOURCES config/config.cc config/config_file.cc config/config_flags.cc
-    DEPENDS common_base PkgConfig::TOMLPLUSPLUS)
   tinykv_library(common_storage
     SOURCES storage/column_family.cc storage/region_error.cc storage/txn_records.cc
     DEPENDS common_base tinykv_proto)
   tinykv_library(common_credentials
     SOURCES security/credentials.cc security/key_files.cc
     DEPENDS common_base tinykv_grpc PkgConfig::CRYPTO)
+  add_subdirectory(client)
+endif()
+
+# ---- server: configuration, metrics, and the gRPC server of all stages --------------------------------
+
+if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
+  pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
+  tinykv_find(TOMLPLUSPLUS tomlplusplus tomlplusplus)
+  pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET GLOBAL libmicrohttpd)
+  pkg_check_modules(GNUTLS REQUIRED IMPORTED_TARGET GLOBAL gnutls)  # libmicrohttpd uses it for TLS
+  tinykv_find(HTTPLIB cpp-httplib httplib)  # the HTTP client of all tests
+
+  tinykv_library(common_metrics SOURCES base/metrics.cc DEPENDS common_base PkgConfig::PROMETHEUS)
+  tinykv_library(common_config
+    SOURCES config/check_config.cc config/config.cc config/config_file.cc config/config_flags.cc
+            config/original_flags.cc config/server_config.cc
+    DEPENDS common_base PkgConfig::TOMLPLUSPLUS
+    SPEED cold)
   tinykv_library(common_server
     SOURCES
       server/connection_acceptor.cc
@@ -69,8 +79,6 @@ if(TINYKV_WITH_GRPC)
       transport/grpc_transport.cc
       transport/raft_sender.cc
       server/server.cc
-      config/check_config.cc
-      config/server_config.cc
       server/server_main.cc
       server/status_page.cc
       server/status_server.cc
@@ -83,11 +91,11 @@ if(TINYKV_WITH_GRPC)
       security/access_policy.cc
       security/guard.cc
       server/handler_runner.cc
+      server/library_logs.cc
       server/memory_budget.cc
       server/open_connections.cc
       server/rpc.cc
       server/channelz.cc
-      config/original_flags.cc
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
 
@@ -108,16 +116,10 @@ if(TINYKV_WITH_GRPC)
       transport/grpc_transport_transfer_test.cc
       security/access_policy_test.cc
       security/key_files_test.cc
-    DEPENDS common_server PkgConfig::HTTPLIB LABELS common)
+    DEPENDS common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)
   target_compile_definitions(common_server_test
     PRIVATE TINYKV_EXAMPLE_CONFIG="${PROJECT_SOURCE_DIR}/docs/example-config.toml")
   # This test needs its own program, because fork() is safe only in a program without threads.
   tinykv_test(server_main_test SOURCES server/server_main_test.cc
-    DEPENDS common_server PkgConfig::HTTPLIB LABELS common)
-endif()
-
-# ---- client: the C++ client library ---------------------------------------------------------------
-
-if(TINYKV_WITH_GRPC)
-  add_subdirectory(client)
+    DEPENDS common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)
 endif()

@@ -20,7 +20,8 @@ tinykv_library(lsm_format
     table/table_builder.cc
     table/table_format.cc
     table/table_iterator.cc
-  DEPENDS common_base PkgConfig::ZSTD PkgConfig::XXHASH)
+  DEPENDS common_base PkgConfig::ZSTD PkgConfig::XXHASH
+  SPEED hot)
 
 tinykv_test(lsm_format_test
   SOURCES
@@ -48,7 +49,8 @@ tinykv_library(lsm_memtable
     memtable/skip_list.cc
     memtable/tombstone_list.cc
     write_batch.cc
-  DEPENDS lsm_format)
+  DEPENDS lsm_format
+  SPEED hot)
 
 tinykv_test(lsm_memtable_test
   SOURCES
@@ -68,7 +70,8 @@ tinykv_library(lsm_version
     version/table_file.cc
     version/version.cc
     version/version_edit.cc
-  DEPENDS lsm_memtable)
+  DEPENDS lsm_memtable
+  SPEED hot)
 
 tinykv_test(lsm_version_test
   SOURCES
@@ -104,7 +107,8 @@ tinykv_library(lsm
     db/write_queue.cc
     table_checker.cc
     table_writer.cc
-  DEPENDS lsm_version)
+  DEPENDS lsm_version
+  SPEED hot)
 
 tinykv_test(lsm_db_test
   SOURCES

@@ -1,8 +1,8 @@
-# tinykv_proto contains the messages and services that are generated from the .proto files.
+# The libraries of this folder contain the messages and services that are generated from the .proto files.
 #
 # Sources include "proto/kvrpcpb.pb.h" and "proto/tinykvpb.grpc.pb.h". The .proto files import one
 # another without a folder, so both gen and gen/proto are on the include path. They are system
-# folders, and the library lacks our warning flags, because we cannot fix code that protoc writes.
+# folders, and the libraries lack our warning flags, because we cannot fix code that protoc writes.
 
 find_program(PROTOC_PROGRAM protoc REQUIRED)
 find_program(GRPC_CPP_PLUGIN_PROGRAM grpc_cpp_plugin REQUIRED)
@@ -38,15 +38,34 @@ endforeach()
 add_custom_target(proto_headers DEPENDS ${generated})
 add_dependencies(generated_headers proto_headers)
 
-add_library(tinykv_proto STATIC ${generated})
-target_include_directories(tinykv_proto SYSTEM PUBLIC ${gen} ${gen}/proto)
-target_link_libraries(tinykv_proto PUBLIC tinykv_grpc Threads::Threads)
+# Creates a library from generated files, which it compiles at once. All of them use the same two static names.
+function(tinykv_messages name speed)
+  cmake_parse_arguments(ARG "" "" "FILES;DEPENDS" ${ARGN})
+  set(text "")
+  foreach(file ${ARG_FILES})
+    string(MAKE_C_IDENTIFIER ${file} id)
+    string(APPEND text "#define schemas schemas_${id}\n#define file_default_instances instances_${id}\n"
+           "#include \"proto/${file}.pb.cc\"\n#undef schemas\n#undef file_default_instances\n")
+  endforeach()
+  file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc CONTENT "${text}")
+  add_library(${name} STATIC ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  tinykv_speed(${name} ${speed})
+  add_dependencies(${name} proto_headers)
+  target_include_directories(${name} SYSTEM PUBLIC ${gen} ${gen}/proto)
+  target_link_libraries(${name} PUBLIC ${ARG_DEPENDS} tinykv_grpc Threads::Threads)
+endfunction()
+
+tinykv_messages(raft_proto hot FILES metapb errorpb eraftpb raft_cmdpb raft_serverpb)
+tinykv_messages(tinykv_proto warm FILES kvrpcpb kvextpb coprocessor tinykvpb DEPENDS raft_proto)
+tinykv_messages(cluster_proto warm FILES schedulerpb pdpb etcdserverpb tikvpb tipb DEPENDS tinykv_proto)
+# Only clients and fakes need gRPC's stubs.
+tinykv_messages(store_stub_proto warm FILES tinykvpb.grpc DEPENDS tinykv_proto)
+tinykv_messages(cluster_stub_proto cold FILES schedulerpb.grpc etcdserverpb.grpc DEPENDS cluster_proto store_stub_proto)
 # tinykvpb has a service but no messages, so no code refers to its descriptor. Without this option,
 # the linker would omit it, and server reflection would not know the service.
 target_link_options(tinykv_proto INTERFACE -Wl,--undefined=descriptor_table_tinykvpb_2eproto)
 
-tinykv_test(wire_test SOURCES wire_test.cc DEPENDS tinykv_proto LABELS common)
-target_compile_definitions(wire_test PRIVATE
-  TINYKV_WIRE_TABLE="${CMAKE_CURRENT_SOURCE_DIR}/wire.tsv")
-# The test needs all packages, but the linker would omit those that the test does not refer to.
-target_sources(wire_test PRIVATE $<TARGET_OBJECTS:tinykv_proto>)
+if(PROJECT_IS_TOP_LEVEL)
+  tinykv_test(wire_test SOURCES wire_test.cc DEPENDS cluster_proto LABELS common)
+  target_compile_definitions(wire_test PRIVATE TINYKV_WIRE_TABLE="${CMAKE_CURRENT_SOURCE_DIR}/wire.tsv")
+endif()

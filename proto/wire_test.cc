@@ -51,9 +51,9 @@ std::vector<Row> ReadTable() {
 const DescriptorPool& Pool() { return *DescriptorPool::generated_pool(); }
 
 std::string TypeOf(const FieldDescriptor& field) {
-  if (field.message_type() != nullptr) return field.message_type()->full_name();
-  if (field.enum_type() != nullptr) return field.enum_type()->full_name();
-  return field.type_name();
+  if (field.message_type() != nullptr) return std::string(field.message_type()->full_name());
+  if (field.enum_type() != nullptr) return std::string(field.enum_type()->full_name());
+  return std::string(field.type_name());
 }
 
 std::string StreamingOf(const MethodDescriptor& method) {
@@ -71,7 +71,7 @@ std::vector<Row> FindField(const Row& wanted) {
     const std::string number = absl::StrCat(field.number());
     if (number != wanted[2] && field.name() != wanted[3]) continue;
     const std::string label = field.is_repeated() ? "repeated" : "-";
-    found.push_back({"field", wanted[1], number, field.name(), label, TypeOf(field)});
+    found.push_back({"field", wanted[1], number, std::string(field.name()), label, TypeOf(field)});
   }
   return found;
 }
@@ -83,7 +83,7 @@ std::vector<Row> FindValue(const Row& wanted) {
     const EnumValueDescriptor& value = *type->value(i);
     const std::string number = absl::StrCat(value.number());
     if (value.name() != wanted[2] && number != wanted[3]) continue;
-    found.push_back({"value", wanted[1], value.name(), number});
+    found.push_back({"value", wanted[1], std::string(value.name()), number});
   }
   return found;
 }
@@ -93,8 +93,9 @@ std::vector<Row> FindRpc(const Row& wanted) {
   if (service == nullptr) return {};
   const MethodDescriptor* method = service->FindMethodByName(wanted[2]);
   if (method == nullptr) return {};
-  return {{"rpc", wanted[1], method->name(), method->input_type()->full_name(),
-           method->output_type()->full_name(), StreamingOf(*method)}};
+  return {{"rpc", wanted[1], std::string(method->name()),
+           std::string(method->input_type()->full_name()),
+           std::string(method->output_type()->full_name()), StreamingOf(*method)}};
 }
 
 std::vector<Row> Find(const Row& wanted) {
@@ -169,13 +170,15 @@ TEST(Wire, NumbersAdditionsFromAHundredOn) {
     for (int i = 0; i < file->message_type_count(); ++i) {
       const Descriptor& message = *file->message_type(i);
       for (int j = 0; j < message.field_count(); ++j) {
-        check(message.full_name(), message.field(j)->name(), message.field(j)->number());
+        check(std::string(message.full_name()), std::string(message.field(j)->name()),
+              message.field(j)->number());
       }
     }
     for (int i = 0; i < file->enum_type_count(); ++i) {
       const EnumDescriptor& type = *file->enum_type(i);
       for (int j = 0; j < type.value_count(); ++j) {
-        check(type.full_name(), type.value(j)->name(), type.value(j)->number());
+        check(std::string(type.full_name()), std::string(type.value(j)->name()),
+              type.value(j)->number());
       }
     }
   }

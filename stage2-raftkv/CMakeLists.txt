@@ -21,11 +21,13 @@ tinykv_library(stage2_raft
     raft/extras/read_index.cc
     raft/extras/removed_member.cc
     raft/types.cc
-  DEPENDS common_base)
+  DEPENDS common_base
+  SPEED hot)
 
 tinykv_library(stage2_raft_wire
   SOURCES raft/wire.cc
-  DEPENDS stage2_raft tinykv_proto)
+  DEPENDS stage2_raft raft_proto
+  SPEED hot)
 
 tinykv_test(raft_parts_test
   SOURCES
@@ -89,7 +91,8 @@ tinykv_library(stage2_raftstore
     raftstore/extras/store_watch.cc
     raftstore/waiting_reads.cc
     raftstore/write_command.cc
-  DEPENDS stage2_raft_wire common_storage lsm PkgConfig::ZLIB)
+  DEPENDS stage2_raft_wire common_storage lsm PkgConfig::ZLIB
+  SPEED hot)
 
 tinykv_test(raftstore_test
   SOURCES

@@ -17,7 +17,7 @@ tinykv_library(stage3_raftstore
     raftstore/split.cc
     raftstore/stranger_policy.cc
     raftstore/transfer_leader.cc
-  DEPENDS stage3_raft stage2_raftstore)
+  DEPENDS cluster_proto stage3_raft stage2_raftstore)
 
 # stage3_scheduler decides where regions and leaders should be.
 tinykv_library(stage3_scheduler
@@ -40,7 +40,7 @@ tinykv_library(stage3_scheduler
     scheduler/store_table.cc
     scheduler/targets.cc
     scheduler/timestamp_window.cc
-  DEPENDS common_base tinykv_proto)
+  DEPENDS common_base cluster_proto)
 tinykv_test(stage3_scheduler_test
   SOURCES
     scheduler/balance_test.cc
@@ -94,7 +94,7 @@ tinykv_library(stage3_raw
     extras/raw/raw_storage.cc
     extras/raw/stored_value.cc
     extras/raw/write_gate.cc
-  DEPENDS stage1_raw stage2_raftstore)
+  DEPENDS cluster_proto stage1_raw stage2_raftstore)
 
 # stage3_tikv lets a store speak TiKV's protocol.
 tinykv_library(stage3_tikv
@@ -121,7 +121,8 @@ tinykv_server(stage3-server SOURCES server/main.cc DEPENDS stage3_program)
 # stage3_cluster_json describes a cluster for the dashboard.
 tinykv_library(stage3_cluster_json
   SOURCES extras/dashboard/cluster_json.cc extras/dashboard/history.cc
-  DEPENDS stage3_scheduler common_metrics)
+  DEPENDS stage3_scheduler common_metrics
+  SPEED cold)
 tinykv_test(cluster_json_test
   SOURCES extras/dashboard/cluster_json_test.cc extras/dashboard/history_test.cc
   DEPENDS stage3_cluster_json

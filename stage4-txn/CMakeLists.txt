@@ -48,7 +48,7 @@ tinykv_test(stage4_txn_test
 # common_sql reads and writes the rows of a SQL layer.
 tinykv_library(common_sql
   SOURCES coprocessor/rows/column.cc coprocessor/rows/datum.cc coprocessor/rows/row_format.cc
-  DEPENDS common_base tinykv_proto)
+  DEPENDS common_base cluster_proto)
 
 # stage4_coprocessor processes rows for a SQL layer.
 tinykv_library(stage4_coprocessor

@@ -1,7 +1,7 @@
 # This folder has the C++ client library.
 
 # common_region_routes is apart from common_client, because the simulations use it without gRPC.
-tinykv_library(common_region_routes SOURCES region_routes.cc DEPENDS common_base tinykv_proto)
+tinykv_library(common_region_routes SOURCES region_routes.cc DEPENDS common_base cluster_proto)
 
 tinykv_library(common_client
   SOURCES
@@ -22,7 +22,7 @@ tinykv_library(common_client
     retry_schedule.cc
     scheduler_connection.cc
     store_routes.cc
-  DEPENDS common_credentials common_storage common_region_routes tinykv_proto)
+  DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto)
 
 add_subdirectory(txn)  # transactions
 

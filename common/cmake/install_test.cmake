@@ -1,4 +1,4 @@
-# This script installs the client library, and builds the program in README.md with it.
+# This script installs the client library, and builds the program in README.md with it. It also checks FetchContent.
 # Usage: cmake -DSOURCE=… -DBUILD=… -P install_test.cmake
 set(folder ${BUILD}/install-test)
 file(REMOVE_RECURSE ${folder})
@@ -36,3 +36,15 @@ endif()
 run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${folder}/installed)
 run(${CMAKE_COMMAND} -S ${folder}/program -B ${folder}/build -DCMAKE_PREFIX_PATH=${folder}/installed)
 run(${CMAKE_COMMAND} --build ${folder}/build)
+
+# With FetchContent, the same program needs neither servers nor tests. Only plan its build, which takes minutes.
+file(READ ${folder}/program/CMakeLists.txt text)
+string(REGEX REPLACE "find_package\\(TinyKV[^)]*\\)"
+       "include(FetchContent)\nFetchContent_Declare(TinyKV SOURCE_DIR \"${SOURCE}\")\nFetchContent_MakeAvailable(TinyKV)"
+       text "${text}")
+file(WRITE ${folder}/program/CMakeLists.txt "${text}")
+run(${CMAKE_COMMAND} -S ${folder}/program -B ${folder}/fetched -G Ninja)
+file(READ ${folder}/fetched/build.ninja plan)
+if(NOT plan MATCHES "libtinykv\\.a" OR plan MATCHES "common_server|_test_all")
+  message(FATAL_ERROR "FetchContent must build the client library, and nothing else")
+endif()

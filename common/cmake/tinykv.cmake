@@ -5,7 +5,7 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # The presets set TINYKV_SANITIZE to "", "address" (which includes undefined behaviour) or "thread".
 set(TINYKV_SANITIZE "" CACHE STRING "sanitizer to build with: empty, address or thread")
@@ -15,48 +15,7 @@ set(TINYKV_SANITIZE "" CACHE STRING "sanitizer to build with: empty, address or 
 # gRPC, so ThreadSanitizer still checks them.
 option(TINYKV_WITH_GRPC "build what needs gRPC: server, client, stages" ON)
 
-find_program(CCACHE_PROGRAM ccache)
-if(CCACHE_PROGRAM)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE_PROGRAM})
-endif()
-
-find_package(Threads REQUIRED)
-find_package(PkgConfig REQUIRED)
-find_package(absl REQUIRED)
-find_package(GTest REQUIRED)
-find_package(rapidcheck REQUIRED)
-
-# tinykv_absl is Abseil, and tinykv_grpc is gRPC with protobuf and reflection. Tests use the shared libraries,
-# which link fast. A target with the property TINYKV_ARCHIVES uses the static libraries. Calls between them need no
-# jump table, so a server handles 6 to 8 % more puts. A program must not use both kinds.
-add_library(tinykv_absl INTERFACE)
-add_library(tinykv_grpc INTERFACE)
-set(archives $<BOOL:$<TARGET_PROPERTY:TINYKV_ARCHIVES>>)
-set(no_archives $<NOT:${archives}>)
-set(absl_libraries absl::status absl::statusor absl::strings absl::any_invocable absl::function_ref
-    absl::flat_hash_map absl::btree)
-target_link_libraries(tinykv_absl INTERFACE "$<${no_archives}:${absl_libraries}>")
-if(TINYKV_WITH_GRPC)
-  # pkg-config needs seconds to list gRPC's libraries, and pkg_check_modules() would call it more than ten times.
-  if(NOT DEFINED TINYKV_GRPC_LIBRARIES)
-    execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --static --libs-only-l grpc++ protobuf
-                    OUTPUT_VARIABLE names OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-    string(REGEX REPLACE " *-l" ";" names "${names}")
-    set(TINYKV_GRPC_LIBRARIES ${names} CACHE INTERNAL "libraries that a static gRPC needs")
-  endif()
-  # Link these libraries statically. Their dependencies (OpenSSL, zlib, …) stay shared.
-  set(theirs ${TINYKV_GRPC_LIBRARIES})
-  list(FILTER theirs INCLUDE REGEX "absl|grpc|gpr|upb|address_sorting|protobuf")
-  set(others ${TINYKV_GRPC_LIBRARIES})
-  list(REMOVE_ITEM others ${theirs} "")
-  list(REMOVE_DUPLICATES theirs)
-  list(REMOVE_DUPLICATES others)
-  list(JOIN theirs ",-l" theirs)
-  # Write this as one word, because CMake removes repeated words.
-  set(theirs -Wl,--start-group,-Bstatic,-lgrpc++_reflection,-l${theirs},-Bdynamic,--end-group)
-  target_link_libraries(tinykv_grpc INTERFACE
-    "$<${no_archives}:grpc++_reflection;grpc++;grpc;gpr;protobuf;absl::synchronization>" "$<${archives}:${theirs};${others}>")
-endif()
+include(${CMAKE_CURRENT_LIST_DIR}/dependencies.cmake)
 
 # Compilers have false warnings, so warnings are errors only in CI. It sets the environment variable.
 option(TINYKV_WERROR "treat warnings as errors" $ENV{TINYKV_WERROR})
@@ -102,53 +61,18 @@ if(TINYKV_FUZZ)
     $<$<BOOL:${TINYKV_SANITIZE}>:-fsanitize-address-use-after-return=never>)
 endif()
 
-# TINYKV_UNITY compiles up to eight source files of a target at once ("unity build"). This takes less than half of the
-# time, because the files share most headers and templates. Files of one target then also share their unnamed
-# namespaces, so the names in them must differ.
-option(TINYKV_UNITY "compile several source files at once" ON)
+include(${CMAKE_CURRENT_LIST_DIR}/build_time.cmake)
+
+# Solutions of students may include headers that have moved. So each old path gets a file that includes the new one.
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/moved_headers.txt moves)
+foreach(move ${moves})
+  string(REGEX MATCH "(.+) (.+)" move "${move}")
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/moved/${CMAKE_MATCH_1} CONTENT "#include \"${CMAKE_MATCH_2}\"\n")
+endforeach()
+target_include_directories(tinykv_flags INTERFACE ${PROJECT_BINARY_DIR}/moved)
 
 # This target generates all headers and compiles nothing. clang-tidy and clangd need the headers.
 add_custom_target(generated_headers)
-
-# A hand-out lists the files that students edit.
-set(TINYKV_STUDENT_FILES "")
-if(EXISTS ${PROJECT_SOURCE_DIR}/graders/handout-files.txt)
-  file(STRINGS ${PROJECT_SOURCE_DIR}/graders/handout-files.txt TINYKV_STUDENT_FILES)
-  set_property(DIRECTORY ${PROJECT_SOURCE_DIR} APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
-               ${PROJECT_SOURCE_DIR}/graders/handout-files.txt)
-endif()
-
-# Sets `result` to the files to compile for `sources`. Most of them include several sources. Files that students edit are
-# compiled alone, so that a change recompiles only one file. (CMake's own UNITY_BUILD writes absolute paths, so checkouts
-# could not share a compiler cache.)
-function(tinykv_batches name sources result)
-  set(alone "")
-  if(NOT TINYKV_UNITY)
-    set(alone ${sources})
-  endif()
-  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  foreach(source ${sources})
-    if("${folder}/${source}" IN_LIST TINYKV_STUDENT_FILES)
-      list(APPEND alone ${source})
-    endif()
-  endforeach()
-  list(REMOVE_DUPLICATES alone)
-  set(together ${sources})
-  list(REMOVE_ITEM together ${alone})
-  set(files ${alone})
-  list(LENGTH together count)
-  set(start 0)
-  while(start LESS count)
-    list(SUBLIST together ${start} 8 batch)
-    math(EXPR start "${start} + 8")
-    list(TRANSFORM batch REPLACE "(.+)" "#include \"${folder}/\\1\"\n")
-    list(JOIN batch "" text)
-    set(file ${CMAKE_CURRENT_BINARY_DIR}/${name}_${start}.cc)
-    file(GENERATE OUTPUT ${file} CONTENT "${text}")
-    list(APPEND files ${file})
-  endwhile()
-  set(${result} ${files} PARENT_SCOPE)
-endfunction()
 
 # In a hand-out, holes leave some variables and functions unused. Allow this in the folders that have
 # the holes. Other files keep the solution's flags, so a compiler cache has their results.
@@ -160,11 +84,13 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
   endif()
 endif()
 
-# tinykv_library(NAME SOURCES a.cc b.cc DEPENDS other_targets) creates a static library.
+# tinykv_library(NAME SOURCES a.cc b.cc DEPENDS other_targets [SPEED hot]) creates a static library. It is warm by
+# default; see tinykv_speed().
 function(tinykv_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPENDS" ${ARGN})
+  cmake_parse_arguments(ARG "" "SPEED" "SOURCES;DEPENDS" SPEED warm ${ARGN})
   tinykv_batches(${name} "${ARG_SOURCES}" sources)
   add_library(${name} STATIC ${sources})
+  tinykv_speed(${name} ${ARG_SPEED})
   if(TINYKV_HOLE_FLAGS AND CMAKE_CURRENT_SOURCE_DIR MATCHES "/stage[0-9]-|/common/client/txn$")
     # Set these flags for the files, so that they come after the warnings of tinykv_flags.
     set_source_files_properties(${ARG_SOURCES} PROPERTIES COMPILE_OPTIONS "${TINYKV_HOLE_FLAGS}")
@@ -188,6 +114,7 @@ function(tinykv_sync_points name)
   list(JOIN ARG_SOURCES "" text)
   file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc CONTENT "${text}")
   add_library(${name} STATIC ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  tinykv_speed(${name} warm)
   target_compile_definitions(${name} PUBLIC TINYKV_SYNC_POINTS)
   target_link_libraries(${name} PUBLIC ${ARG_DEPENDS} tinykv_flags)
 endfunction()
@@ -209,15 +136,16 @@ elseif(EXISTS ${PROJECT_SOURCE_DIR}/.git)
   endif()
 endif()
 string(SUBSTRING "${commit}" 0 7 commit)
-file(GENERATE OUTPUT ${CMAKE_BINARY_DIR}/commit.cc
+file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/commit.cc
      CONTENT "extern \"C\" const char* TinyKvCommit() { return \"${commit}\"; }\n")
-add_library(tinykv_commit OBJECT ${CMAKE_BINARY_DIR}/commit.cc)
+add_library(tinykv_commit OBJECT ${PROJECT_BINARY_DIR}/commit.cc)
 
 # tinykv_program(NAME SOURCES main.cc DEPENDS …) creates an executable in <build>/bin.
 function(tinykv_program name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPENDS" ${ARGN})
+  cmake_parse_arguments(ARG "" "SPEED" "SOURCES;DEPENDS" SPEED warm ${ARGN})
   tinykv_batches(${name} "${ARG_SOURCES}" sources)
   add_executable(${name} ${sources})
+  tinykv_speed(${name} ${ARG_SPEED})
   if(NOT name MATCHES "_test$")
     target_link_libraries(${name} PRIVATE tinykv_commit)
   endif()
@@ -231,18 +159,17 @@ function(tinykv_server name)
   if(TINYKV_SANITIZE STREQUAL "")
     pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
     target_link_libraries(${name} PRIVATE PkgConfig::JEMALLOC)
-    set_target_properties(${name} PROPERTIES TINYKV_ARCHIVES ON)
+    set_target_properties(${name} PROPERTIES TINYKV_ARCHIVES "${TINYKV_GRPC_ARCHIVE}")
   endif()
 endfunction()
 
 # tinykv_test(NAME SOURCES foo_test.cc DEPENDS … LABELS stage1) creates a GoogleTest program, which is one ctest case.
 function(tinykv_test name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;DEPENDS;LABELS" ${ARGN})
-  tinykv_program(${name} SOURCES ${ARG_SOURCES} DEPENDS ${ARG_DEPENDS} rapidcheck rapidcheck_gtest GTest::gtest_main)
-  # Optimizing the macros of GoogleTest would take most of the compile time of a test.
-  if(TINYKV_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
-    target_compile_options(${name} PRIVATE -Og)
+  if(NOT PROJECT_IS_TOP_LEVEL)
+    return()
   endif()
+  cmake_parse_arguments(ARG "" "SPEED" "SOURCES;DEPENDS;LABELS" SPEED cold ${ARGN})
+  tinykv_program(${name} SOURCES ${ARG_SOURCES} SPEED ${ARG_SPEED} DEPENDS ${ARG_DEPENDS} tinykv_testing)
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 1200 LABELS "${ARG_LABELS}")
 endfunction()
@@ -261,4 +188,5 @@ function(tinykv_embed target)
     DEPENDS ${inputs} ${script}
     VERBATIM)
   target_sources(${target} PRIVATE ${output})
+  set_source_files_properties(${output} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 endfunction()

@@ -7,8 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include <google/protobuf/stubs/logging.h>
-#include <grpc/support/log.h>
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/health_check_service_interface.h>
 #include <grpcpp/impl/service_type.h>
@@ -18,13 +16,13 @@
 
 #include "common/base/check.h"
 #include "common/base/log.h"
-#include "common/base/log_limit.h"
 #include "common/base/status.h"
 #include "common/security/guard.h"
 #include "common/server/connection_acceptor.h"
 #include "common/server/connection_watch.h"
 #include "common/server/descriptor_limit.h"
 #include "common/server/handler_runner.h"
+#include "common/server/library_logs.h"
 #include "common/server/request_gate.h"
 #include "common/server/rpc.h"
 #include "common/server/tinykv_service.h"
@@ -54,23 +52,6 @@ constexpr int kCallsPerConnectionMax = 1024;
 int64_t OpenCallsMax(const ServerOptions& options) {
   return static_cast<int64_t>(options.connections_max + options.requests_in_flight_max) +
          int64_t{2} * kCallsPerConnectionMax;
-}
-
-void ForwardGrpcLog(gpr_log_func_args* args) {
-  if (args->severity != GPR_LOG_SEVERITY_ERROR) {
-    return log::Debug("grpc", {{"message", args->message}});
-  }
-  // Clients can cause errors as often as they like, for example with a wrong certificate.
-  static log::LogLimit limit;
-  limit.Warning(SystemClock().Now(), "grpc", {{"message", args->message}});
-}
-
-// Protobuf reports each malformed request as an error, so a client could fill the log.
-void ForwardProtobufLog(google::protobuf::LogLevel level, const char*, int,
-                        const std::string& message) {
-  const bool is_fatal = level == google::protobuf::LOGLEVEL_FATAL;
-  log::Write(is_fatal ? log::Level::kError : log::Level::kDebug, "protobuf",
-             {{"message", message}});
 }
 
 int AsGrpcLimit(uint64_t bytes) {
@@ -228,8 +209,7 @@ absl::Status Server::Start() {
   TKV_CHECK(state.address.empty() && "a server is started once");
   grpc::EnableDefaultHealthCheckService(true);
   grpc::reflection::InitProtoReflectionServerBuilderPlugin();
-  gpr_set_log_function(ForwardGrpcLog);
-  google::protobuf::SetLogHandler(ForwardProtobufLog);
+  ForwardLibraryLogs();
   state.watch = std::make_unique<ConnectionWatch>(ConnectionWatch::Limits{
       .open_calls_max = OpenCallsMax(state.options), .idle_timeout = state.options.idle_timeout});
 

@@ -11,6 +11,7 @@ add_custom_command(
 add_custom_target(bench_headers DEPENDS ${generated})
 add_dependencies(generated_headers bench_headers)
 add_library(bench_proto STATIC ${generated})
+tinykv_speed(bench_proto warm)
 target_include_directories(bench_proto SYSTEM PUBLIC ${gen})
 target_link_libraries(bench_proto PUBLIC tinykv_grpc)
 

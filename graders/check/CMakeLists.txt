@@ -13,5 +13,6 @@ tinykv_test(snapshot_isolation_test
 find_package(nlohmann_json REQUIRED)
 tinykv_library(jepsen_writer
   SOURCES jepsen_writer.cc to_jepsen.cc
-  DEPENDS common_base nlohmann_json::nlohmann_json)
+  DEPENDS common_base nlohmann_json::nlohmann_json
+  SPEED cold)
 tinykv_test(to_jepsen_test SOURCES to_jepsen_test.cc DEPENDS jepsen_writer LABELS check)

@@ -5,32 +5,28 @@ tinykv_generate(fuzz_inputs pb -I ${PROJECT_SOURCE_DIR}/proto --cpp_out=${gen}/p
 add_custom_target(fuzz_headers DEPENDS ${generated})
 add_dependencies(generated_headers fuzz_headers)
 add_library(fuzz_inputs STATIC ${generated})
+tinykv_speed(fuzz_inputs cold)
 add_dependencies(fuzz_inputs fuzz_headers)
 target_include_directories(fuzz_inputs SYSTEM PUBLIC ${gen})
-target_link_libraries(fuzz_inputs PUBLIC tinykv_proto)
+target_link_libraries(fuzz_inputs PUBLIC cluster_proto)
 
 # Each fuzzer links only the code that it tests, because libFuzzer reads all coverage counters after each input.
-tinykv_library(fuzz_files SOURCES engine_files.cc DEPENDS fuzz_inputs lsm_format)
-tinykv_library(fuzz_engine SOURCES log_fuzzer.cc manifest_fuzzer.cc table_fuzzer.cc DEPENDS fuzz_files lsm sim)
-tinykv_library(fuzz_batches SOURCES batches_fuzzer.cc DEPENDS fuzz_inputs sim stage3_tikv)
-tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_server)
-tinykv_library(fuzz_raft SOURCES raft_fuzzer.cc DEPENDS fuzz_inputs stage2_raft_wire stage3_raft)
+tinykv_library(fuzz_files SOURCES engine_files.cc DEPENDS fuzz_inputs lsm_format SPEED cold)
+tinykv_library(fuzz_engine SOURCES log_fuzzer.cc manifest_fuzzer.cc table_fuzzer.cc DEPENDS fuzz_files lsm sim SPEED cold)
+tinykv_library(fuzz_batches SOURCES batches_fuzzer.cc DEPENDS fuzz_inputs sim stage3_tikv SPEED cold)
+tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_server SPEED cold)
+tinykv_library(fuzz_raft SOURCES raft_fuzzer.cc DEPENDS fuzz_inputs stage2_raft_wire stage3_raft SPEED cold)
 tinykv_library(fuzz_requests
   SOURCES client_handlers.cc requests_fuzzer.cc txn_oracle.cc
-  DEPENDS fuzz_inputs model_storage stage4_coprocessor stage4_tikv stage4_verified)
-tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs model_storage stage3_scheduler_service)
-tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage2_program stage3_region_changes)
+  DEPENDS fuzz_inputs model_storage stage4_coprocessor stage4_tikv stage4_verified
+  SPEED cold)
+tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs model_storage stage3_scheduler_service SPEED cold)
+tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage2_program stage3_region_changes SPEED cold)
 set(libraries fuzz_batches fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_scheduler fuzz_store)
 
 tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS ${libraries} LABELS fuzz)
 target_compile_definitions(fuzz_corpus_test PRIVATE TINYKV_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 tinykv_test(fuzz_requests_test SOURCES requests_test.cc DEPENDS fuzz_requests LABELS fuzz)
-if(NOT TINYKV_FUZZ)
-  # Only the test uses this code then, and it compiles faster without optimization.
-  foreach(library fuzz_files fuzz_inputs ${libraries})
-    target_compile_options(${library} PRIVATE -O0)
-  endforeach()
-endif()
 
 tinykv_library(fuzz_mutator SOURCES mutator.cc DEPENDS common_base tinykv_proto)
 set_target_properties(fuzz_mutator PROPERTIES EXCLUDE_FROM_ALL ON)

@@ -27,7 +27,7 @@ const RaftMemberView& Find(const RaftGroupView& group, PeerId id) {
   return *found;
 }
 
-std::string Describe(const raft::Entry& entry) {
+std::string DescribeEntry(const raft::Entry& entry) {
   return Concat(Quote(entry.data.view(), 16), " of term ", entry.term);
 }
 
@@ -132,8 +132,8 @@ RaftInvariants::Result RaftInvariants::CheckLeader(const RaftMemberView& view, c
     if (index <= core.log().last_included().index) break;
     if (core.log().TermAt(index) == what.entry.term) break;
     return Broken("LeaderCompleteness", "peer ", view.id, " becomes leader of term ", core.term(),
-                  " without entry ", index, ", ", Describe(what.entry), ", which peer ", what.by,
-                  " committed in term ", what.in_term);
+                  " without entry ", index, ", ", DescribeEntry(what.entry), ", which peer ",
+                  what.by, " committed in term ", what.in_term);
   }
   return std::nullopt;
 }
@@ -175,8 +175,8 @@ RaftInvariants::Result RaftInvariants::CheckEntry(const RaftMemberView& view, In
       known_.try_emplace({index, entry.term}, Known{entry.data, previous, view.id});
   const Known& known = at->second;
   if (!(known.data == entry.data)) {
-    return Broken("LogMatching", "peer ", view.id, " has ", Describe(entry), " at index ", index,
-                  ", but peer ", known.at, " had ", Quote(known.data.view(), 16),
+    return Broken("LogMatching", "peer ", view.id, " has ", DescribeEntry(entry), " at index ",
+                  index, ", but peer ", known.at, " had ", Quote(known.data.view(), 16),
                   " there in the same term");
   }
   if (known.previous_term && previous && *known.previous_term != *previous) {
@@ -187,9 +187,9 @@ RaftInvariants::Result RaftInvariants::CheckEntry(const RaftMemberView& view, In
   const auto chosen = chosen_.find(index);
   if (index <= view.member->core().log().committed() && chosen != chosen_.end() &&
       chosen->second.entry.term != entry.term) {
-    return Broken("StateMachineSafety", "peer ", view.id, " has ", Describe(entry),
+    return Broken("StateMachineSafety", "peer ", view.id, " has ", DescribeEntry(entry),
                   " committed at index ", index, ", where peer ", chosen->second.by,
-                  " has committed ", Describe(chosen->second.entry));
+                  " has committed ", DescribeEntry(chosen->second.entry));
   }
   return std::nullopt;
 }
@@ -203,9 +203,9 @@ RaftInvariants::Result RaftInvariants::CheckCommit(const RaftGroupView& group,
     const auto [at, is_new] = chosen_.try_emplace(index, Chosen{entry, core.term(), view.id});
     const Chosen& chosen = at->second;
     if (chosen.entry.term != entry.term || !(chosen.entry.data == entry.data)) {
-      return Broken("StateMachineSafety", "peer ", view.id, " commits ", Describe(entry),
+      return Broken("StateMachineSafety", "peer ", view.id, " commits ", DescribeEntry(entry),
                     " at index ", index, ", where peer ", chosen.by, " has committed ",
-                    Describe(chosen.entry));
+                    DescribeEntry(chosen.entry));
     }
   }
   return CheckStored(group, view);
@@ -226,7 +226,7 @@ RaftInvariants::Result RaftInvariants::CheckStored(const RaftGroupView& group,
   }
   if (count < raft::MajorityOf(core.members())) {
     return Broken("CommittedIsStored", "peer ", view.id, ", the leader of term ", core.term(),
-                  ", commits entry ", last.index, ", ", Describe(last), ", which is on ",
+                  ", commits entry ", last.index, ", ", DescribeEntry(last), ", which is on ",
                   Counted(count, "disk"), " of ", core.members().size());
   }
   for (const RaftMemberView& other : group) {
@@ -236,7 +236,7 @@ RaftInvariants::Result RaftInvariants::CheckStored(const RaftGroupView& group,
       continue;
     if (log.TermAt(last.index) == last.term) continue;
     return Broken("LeaderCompleteness", "peer ", view.id, " commits entry ", last.index, ", ",
-                  Describe(last), ", in term ", core.term(), ", but peer ", other.id,
+                  DescribeEntry(last), ", in term ", core.term(), ", but peer ", other.id,
                   ", which leads term ", other.member->core().term(), ", does not have it");
   }
   return std::nullopt;

@@ -23,7 +23,7 @@ if(TINYKV_SANITIZE STREQUAL "thread")
 endif()
 
 # trace_page turns a trace into an HTML page.
-tinykv_library(trace_page SOURCES trace_page.cc DEPENDS sim nlohmann_json::nlohmann_json)
+tinykv_library(trace_page SOURCES trace_page.cc DEPENDS sim nlohmann_json::nlohmann_json SPEED cold)
 tinykv_embed(trace_page FUNCTION TracePageFiles FILES trace_page.html)
 
 tinykv_test(sim_test

@@ -8,7 +8,7 @@ tinykv_library(sql_model
     simple_query.cc
     sql_format.cc
     sql_table.cc
-  DEPENDS common_base tinykv_proto)
+  DEPENDS common_base cluster_proto)
 
 # These tests compare the coprocessor with the model.
 tinykv_test(sql_test

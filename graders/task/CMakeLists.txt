@@ -16,7 +16,7 @@ tinykv_library(grader_task
     nlohmann_json::nlohmann_json)
 
 # grader_task_test runs grade-self, a grader whose tasks fail in every possible way.
-tinykv_program(grade-self SOURCES self_main.cc DEPENDS grader_task)
+tinykv_program(grade-self SOURCES self_main.cc DEPENDS grader_task SPEED cold)
 tinykv_test(grader_task_test
   SOURCES grader_main_test.cc property_test.cc DEPENDS grader_task child_process LABELS task)
 add_dependencies(grader_task_test grade-self)

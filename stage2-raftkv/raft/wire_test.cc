@@ -112,7 +112,7 @@ TEST(Wire, MessageTypesHaveTheNamesOfTheProtocol) {
   for (int i = 0; i < numbers->value_count(); ++i) {
     eraftpb::Message message;
     message.set_msg_type(static_cast<eraftpb::MessageType>(numbers->value(i)->number()));
-    std::string name = numbers->value(i)->name();  // such as MsgRequestPreVote
+    std::string name(numbers->value(i)->name());  // such as MsgRequestPreVote
     name.erase(0, 3);
     if (name.starts_with("RequestPreVote")) name.erase(0, 7);
     if (Is<UnknownMessage>(FromWire(message))) continue;

@@ -144,7 +144,7 @@ class Applier {
   // log begins after the snapshot. The change is atomic, and durable when this returns OK.
   absl::Status Replace(const ApplySnapshot& snapshot, AppliedRegion& region);
   absl::Status Remove(const EndRegion& end);
-  // These are in applier_repair.cc. After an error, the data is unchanged.
+  // These are in extras/repairs.cc. After an error, the data is unchanged.
   absl::Status Restore(const RestoreKeys& restore);
   absl::Status Clear(const ClearKeys& clear);
   void Fail(absl::Status status);

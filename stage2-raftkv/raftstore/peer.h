@@ -93,7 +93,7 @@ class Peer {
   // passes the question on to the leader.
   void OnRemovalQuestion(const metapb::Peer& asking);
 
-  // ---- peer_repair.cc ----
+  // ---- extras/repairs.cc ----
 
   // Gives up the leadership, and tells a follower to take over. Returns false and does nothing if
   // this peer does not lead, or if no follower is healthy and caught up.

@@ -361,7 +361,7 @@ TEST_F(Roles, AreNeededForEveryMethod) {
     const auto* service =
         google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
     for (int i = 0; i < service->method_count(); ++i) {
-      const std::string& method = service->method(i)->name();
+      const std::string method(service->method(i)->name());
       methods[LowestUserFor(Concat("/", name, "/", method))].insert(method);
     }
   }

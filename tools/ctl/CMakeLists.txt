@@ -2,16 +2,20 @@
 pkg_check_modules(LIBEDIT REQUIRED IMPORTED_TARGET libedit)
 find_package(nlohmann_json REQUIRED)
 
+# ctl_records has the code that runs for each record of a dump or a load. Only this code needs to be fast.
+tinykv_library(ctl_records
+  SOURCES key_access.cc progress_bar.cc text_format.cc transfer_commands.cc
+  DEPENDS common_ctl)
+
 tinykv_library(common_ctl
   SOURCES
     arguments.cc
     check_command.cc
     cluster_commands.cc
     cluster_view.cc
-    key_access.cc
     key_commands.cc
     line_editor.cc
-    progress_bar.cc
+    program.cc
     record_arguments.cc
     record_commands.cc
     region_commands.cc
@@ -24,14 +28,13 @@ tinykv_library(common_ctl
     sql_schema.cc
     store_commands.cc
     table.cc
-    text_format.cc
     time_text.cc
-    transfer_commands.cc
     txn_session.cc
     watch_command.cc
-  DEPENDS common_client common_sql common_txn nlohmann_json::nlohmann_json PkgConfig::LIBEDIT)
+  DEPENDS ctl_records common_client common_sql common_txn nlohmann_json::nlohmann_json PkgConfig::LIBEDIT
+  SPEED cold)
 
-tinykv_program(tinykv-ctl SOURCES program.cc DEPENDS common_ctl)
+tinykv_program(tinykv-ctl SOURCES main.cc DEPENDS common_ctl SPEED cold)
 
 tinykv_test(tinykv_ctl_test
   SOURCES

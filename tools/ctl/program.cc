@@ -1,4 +1,5 @@
-// This is tinykv-ctl, the command-line client.
+#include "tools/ctl/program.h"
+
 #include <grpc/grpc.h>
 #include <unistd.h>
 
@@ -266,11 +267,12 @@ int Main(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace tinykv::ctl
 
-int main(int argc, char** argv) {
-  tinykv::PrepareThreads();
+int RunProgram(int argc, char** argv) {
+  PrepareThreads();
   // Keep gRPC running until the process ends. After a large request, its shutdown can take 10 s.
   grpc_init();
-  return tinykv::ctl::Main(argc, argv);
+  return Main(argc, argv);
 }
+
+}  // namespace tinykv::ctl

@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kCompleteInterval = std::chrono::seconds(1);
 
-void PrintChange(Session& session, const Arguments& arguments, const Change& change) {
+void PrintChange(Session& session, const Arguments& arguments, const tinykv::Change& change) {
   if (session.json) {
     nlohmann::ordered_json object = {{"timestamp", Concat(change.timestamp)},
                                      {"key", Escape(change.key)}};
@@ -33,7 +33,7 @@ absl::Status PrintChanges(Session& session, const Arguments& arguments, ChangeSt
                           uint64_t now) {
   Duration next_mark = session.clock.Now();
   while (session.out && (arguments.follows || stream.timestamp() < now)) {
-    const absl::StatusOr<std::vector<Change>> changes = blocking::Next(stream);
+    const absl::StatusOr<std::vector<tinykv::Change>> changes = blocking::Next(stream);
     if (!changes.ok()) {
       const absl::Status& error = changes.status();
       const bool may_pass = absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error);
@@ -41,7 +41,7 @@ absl::Status PrintChanges(Session& session, const Arguments& arguments, ChangeSt
       session.err << "trying again: " << MessageOf(error) << '\n';
       continue;
     }
-    for (const Change& change : *changes) PrintChange(session, arguments, change);
+    for (const tinykv::Change& change : *changes) PrintChange(session, arguments, change);
     if (session.json && (!changes->empty() || session.clock.Now() >= next_mark)) {
       session.PrintJson({{"complete", Concat(stream.timestamp())}});
       next_mark = session.clock.Now() + kCompleteInterval;

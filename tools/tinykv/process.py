@@ -13,12 +13,14 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
 
+from .console import Failure
+
 
 def cores() -> int:
-    """Returns how many programs to run at a time: one per core, at most one per GiB of memory."""
+    """Returns how many programs to run at a time: one per core, at most one per 2 GiB."""
     usable = len(os.sched_getaffinity(0))
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    return max(1, min(usable, memory >> 30))
+    return max(1, min(usable, round(memory / (2 << 30))))
 
 
 @contextlib.contextmanager
@@ -106,3 +108,11 @@ def can_mount() -> bool:
     """Returns whether this process may create mount namespaces, by trying it."""
     trial = ["unshare", "--mount", "mount", "--bind", "/tmp", "/tmp"]
     return subprocess.run(trial, capture_output=True, check=False).returncode == 0
+
+
+def output_of(words: Sequence[str | Path], folder: Path | None = None) -> str:
+    """Runs a program and returns its output. Errors: Failure with the output."""
+    status, output = capture(words, cwd=folder)
+    if status != 0:
+        raise Failure(f"{words[0]} ended with status {status}; see above", output)
+    return output

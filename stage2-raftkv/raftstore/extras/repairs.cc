@@ -230,6 +230,9 @@ void AddRestoredWrites(const RestoreKeys& restore, const lsm::WriteBatch& batch,
 
 }  // namespace
 
+// The next two functions overwrite the keys of damaged blocks. Neither changes the content of a
+// region. So a crash before, during or after them needs no recovery.
+
 absl::Status Applier::Restore(const RestoreKeys& restore) {
   const auto found = regions_.find(restore.part.id());
   if (found == regions_.end()) return absl::OkStatus();

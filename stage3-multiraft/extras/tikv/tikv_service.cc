@@ -70,9 +70,8 @@ void TikvService::Refuse(const std::string& name, const std::string& reason) {
 void TikvService::Install(const std::string& reason) && {
   for (int i = 0; i < TikvDescriptor().method_count(); ++i) {
     const protobuf::MethodDescriptor& method = *TikvDescriptor().method(i);
-    if (!method.client_streaming() && !calls_.contains(method.name())) {
-      Refuse(method.name(), reason);
-    }
+    const std::string name(method.name());
+    if (!method.client_streaming() && !calls_.contains(name)) Refuse(name, reason);
   }
   BatchedRpcs batched;
   for (const auto& [name, added] : calls_) {

@@ -2,7 +2,7 @@
 // the scheduler's own storage, and the next leader loads all records. The scheduler learns
 // everything else, such as the regions, from reports.
 //
-// docs/formats/scheduler.md describes the keys and values.
+// docs/formats/store.md describes the keys and values.
 #pragma once
 
 #include <cstdint>

@@ -1,0 +1,157 @@
+# This file keeps the build short. Most of its time goes into the templates of other projects. So they are read once
+# (precompiled headers), instantiated once for each target (batches), and optimized only where that pays (speeds).
+
+# TINYKV_UNITY compiles the source files of a target at once ("unity build"). They then also share their unnamed
+# namespaces, so the names in them must differ.
+option(TINYKV_UNITY "compile several source files at once" ON)
+
+# A hand-out lists the files that students edit.
+set(TINYKV_STUDENT_FILES "")
+if(EXISTS ${PROJECT_SOURCE_DIR}/graders/handout-files.txt)
+  file(STRINGS ${PROJECT_SOURCE_DIR}/graders/handout-files.txt TINYKV_STUDENT_FILES)
+  set_property(DIRECTORY ${PROJECT_SOURCE_DIR} APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
+               ${PROJECT_SOURCE_DIR}/graders/handout-files.txt)
+endif()
+
+find_program(CCACHE_PROGRAM ccache)
+if(CCACHE_PROGRAM AND PROJECT_IS_TOP_LEVEL)
+  # ccache needs these settings for precompiled headers.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
+      ${CCACHE_PROGRAM})
+endif()
+
+if(PROJECT_IS_TOP_LEVEL)
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=mold TINYKV_HAS_MOLD)
+  if(TINYKV_HAS_MOLD)
+    add_link_options(-fuse-ld=mold)
+  endif()
+endif()
+
+# Sets `result` to the files to compile for `sources`: one that includes them. Files that students edit are compiled
+# alone, so that a change recompiles only one file. (CMake's own UNITY_BUILD writes absolute paths, so checkouts could
+# not share a compiler cache.)
+function(tinykv_batches name sources result)
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  set(files "")
+  set(text "")
+  foreach(source ${sources})
+    if(NOT TINYKV_UNITY OR "${folder}/${source}" IN_LIST TINYKV_STUDENT_FILES)
+      list(APPEND files ${source})
+    else()
+      string(APPEND text "#include \"${folder}/${source}\"\n")
+    endif()
+  endforeach()
+  if(text)
+    file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}_all.cc CONTENT "${text}")
+    list(APPEND files ${CMAKE_CURRENT_BINARY_DIR}/${name}_all.cc)
+  endif()
+  set(${result} ${files} PARENT_SCOPE)
+endfunction()
+
+# Sets how much the compiler optimizes a target:
+#   hot   as the preset says; for the engine, Raft, and what else decides the speed of a server
+#   warm  -O1, which takes half the time of -O2
+#   cold  -O0; for code that runs once or waits for people, and for tests
+# A build for a debugger, a fuzzer or another project keeps its flags.
+function(tinykv_speed target speed)
+  if(NOT speed MATCHES "^(hot|warm|cold)$")
+    message(FATAL_ERROR "${target} has the speed '${speed}'; it must be hot, warm or cold")
+  endif()
+  set_target_properties(${target} PROPERTIES TINYKV_SPEED ${speed})
+  set_property(GLOBAL APPEND PROPERTY TINYKV_TARGETS ${target})
+  if(PROJECT_IS_TOP_LEVEL AND NOT TINYKV_FUZZ AND (TINYKV_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo"))
+    if(speed STREQUAL "warm")
+      # At this level, g++ sees too little to tell whether these warnings are true.
+      set(false_warnings -Wno-array-bounds -Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-stringop-overread)
+      target_compile_options(${target} PRIVATE -O1 "$<$<CXX_COMPILER_ID:GNU>:${false_warnings}>")
+    elseif(speed STREQUAL "cold")
+      target_compile_options(${target} PRIVATE -O0 $<$<NOT:$<BOOL:${TINYKV_SANITIZE}>>:-g0>)
+    endif()
+  endif()
+endfunction()
+
+# Sets `result` to our libraries that `target` needs, directly or not.
+function(tinykv_needed_by target result)
+  set(found "")
+  set(waiting ${target})
+  while(waiting)
+    list(POP_FRONT waiting next)
+    get_target_property(libraries ${next} LINK_LIBRARIES)
+    foreach(library ${libraries})
+      if(library IN_LIST all_targets AND NOT library IN_LIST found)
+        list(APPEND found ${library})
+        list(APPEND waiting ${library})
+      endif()
+    endforeach()
+  endwhile()
+  set(${result} ${found} PARENT_SCOPE)
+endfunction()
+
+# Many objects have a copy of the same template, and the linker keeps the first. So it must get optimized objects first.
+function(tinykv_link_fast_code_first program libraries)
+  foreach(wanted hot warm)
+    foreach(library ${libraries})
+      get_target_property(speed ${library} TINYKV_SPEED)
+      if(speed STREQUAL wanted)
+        target_sources(${program} PRIVATE $<TARGET_OBJECTS:${library}>)
+      endif()
+    endforeach()
+  endforeach()
+endfunction()
+
+# Creates a target that only precompiles `headers`. Its users must have the same speed.
+function(tinykv_precompile name speed)
+  cmake_parse_arguments(ARG "" "" "HEADERS;DEPENDS" ${ARGN})
+  file(GENERATE OUTPUT ${PROJECT_BINARY_DIR}/${name}.cc CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/${name}.cc)
+  target_link_libraries(${name} PRIVATE ${ARG_DEPENDS} tinykv_absl tinykv_flags)
+  tinykv_speed(${name} ${speed})
+  list(TRANSFORM ARG_HEADERS REPLACE "(.+)" "<\\1>")
+  target_precompile_headers(${name} PRIVATE ${ARG_HEADERS})
+  set_target_properties(${name} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
+endfunction()
+
+# Creates the precompiled headers. They have only files of other projects, so they rarely change.
+function(tinykv_precompile_all)
+  set(basic algorithm atomic chrono deque filesystem functional future map memory optional set sstream string
+      unordered_map variant vector absl/container/btree_map.h absl/container/flat_hash_map.h
+      absl/functional/any_invocable.h absl/status/statusor.h)
+  set(tests gtest/gtest.h rapidcheck.h rapidcheck/gtest.h)
+  set(service asio/co_spawn.hpp asio/detached.hpp asio/use_awaitable.hpp nlohmann/json.hpp grpcpp/grpcpp.h
+      google/protobuf/message.h google/protobuf/generated_message_reflection.h google/protobuf/map_field_inl.h)
+  tinykv_precompile(headers_of_tests cold HEADERS ${basic} ${tests} DEPENDS tinykv_testing)
+  if(TINYKV_WITH_GRPC)
+    tinykv_precompile(headers_of_services warm HEADERS ${basic} ${service} DEPENDS tinykv_grpc)
+    tinykv_precompile(headers_of_service_tests cold HEADERS ${basic} ${service} ${tests}
+      DEPENDS tinykv_grpc tinykv_testing)
+  endif()
+endfunction()
+
+# Applies the rules that depend on what a target needs. Call it when all targets exist.
+function(tinykv_finish_targets)
+  get_property(all_targets GLOBAL PROPERTY TINYKV_TARGETS)
+  set(precompiles OFF)
+  if(TINYKV_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    set(precompiles ON)
+    tinykv_precompile_all()
+  endif()
+  foreach(target ${all_targets})
+    tinykv_needed_by(${target} needed)
+    get_target_property(type ${target} TYPE)
+    get_target_property(speed ${target} TINYKV_SPEED)
+    if(type STREQUAL "EXECUTABLE")
+      tinykv_link_fast_code_first(${target} "${needed}")
+    endif()
+    if(NOT precompiles OR target MATCHES "_proto$|_inputs$")
+      continue()
+    elseif(speed STREQUAL "warm" AND "tinykv_proto" IN_LIST needed)
+      target_precompile_headers(${target} REUSE_FROM headers_of_services)
+    elseif(speed STREQUAL "cold" AND target MATCHES "_test$|^fuzz_" AND "raft_proto" IN_LIST needed)
+      target_precompile_headers(${target} REUSE_FROM headers_of_service_tests)
+      target_link_libraries(${target} PRIVATE tinykv_testing)  # The headers were compiled with its macros.
+    elseif(speed STREQUAL "cold" AND target MATCHES "_test$")
+      target_precompile_headers(${target} REUSE_FROM headers_of_tests)
+    endif()
+  endforeach()
+endfunction()

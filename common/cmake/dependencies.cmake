@@ -1,0 +1,63 @@
+# This file finds Abseil and gRPC, which most targets need. Other libraries are found where they are used.
+find_package(Threads REQUIRED)
+find_package(PkgConfig REQUIRED)
+find_package(absl REQUIRED)
+
+# Creates the target PkgConfig::NAME for a library that some distributions describe only for CMake.
+function(tinykv_find name module package)
+  pkg_check_modules(${name} QUIET IMPORTED_TARGET GLOBAL ${module})
+  if(NOT ${name}_FOUND)
+    find_package(${package} REQUIRED)
+    add_library(PkgConfig::${name} INTERFACE IMPORTED GLOBAL)
+    target_link_libraries(PkgConfig::${name} INTERFACE ${package}::${package})
+  endif()
+endfunction()
+
+# tinykv_absl is Abseil, and tinykv_grpc is gRPC with protobuf and reflection. Tests use the shared libraries,
+# which link fast. A target with the property TINYKV_ARCHIVES uses the static libraries. Calls between them need no
+# jump table, so a server handles 6 to 8 % more puts. A program must not use both kinds.
+add_library(tinykv_absl INTERFACE)
+add_library(tinykv_grpc INTERFACE)
+set(archives $<BOOL:$<TARGET_PROPERTY:TINYKV_ARCHIVES>>)
+set(no_archives $<NOT:${archives}>)
+set(absl_libraries absl::status absl::statusor absl::strings absl::any_invocable absl::function_ref
+    absl::flat_hash_map absl::btree)
+target_link_libraries(tinykv_absl INTERFACE "$<${no_archives}:${absl_libraries}>")
+if(NOT TINYKV_WITH_GRPC)
+  return()
+endif()
+
+# pkg-config needs seconds to list gRPC's libraries, and pkg_check_modules() would call it more than ten times.
+if(NOT DEFINED TINYKV_GRPC_LIBRARIES)
+  execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --variable=libdir grpc++
+                  OUTPUT_VARIABLE folder OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  find_file(TINYKV_GRPC_ARCHIVE libgrpc++.a PATHS ${folder} ${folder}/${CMAKE_LIBRARY_ARCHITECTURE} NO_DEFAULT_PATH)
+  if(TINYKV_GRPC_ARCHIVE)
+    execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --static --libs-only-l grpc++ protobuf
+                    OUTPUT_VARIABLE names OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+    string(REGEX REPLACE " *-l" ";" names "${names}")
+  endif()
+  set(TINYKV_GRPC_LIBRARIES "${names}" CACHE INTERNAL "libraries that a static gRPC needs")
+endif()
+
+# Some distributions, such as conda-forge, have only shared libraries.
+if(NOT TINYKV_GRPC_ARCHIVE)
+  find_package(Protobuf CONFIG QUIET)
+  find_package(gRPC CONFIG REQUIRED)
+  target_link_libraries(tinykv_grpc INTERFACE gRPC::grpc++_reflection gRPC::grpc++
+    "$<TARGET_NAME_IF_EXISTS:absl::log_initialize>")
+  return()
+endif()
+
+# Link these libraries statically. Their dependencies (OpenSSL, zlib, …) stay shared.
+set(theirs ${TINYKV_GRPC_LIBRARIES})
+list(FILTER theirs INCLUDE REGEX "absl|grpc|gpr|upb|address_sorting|protobuf")
+set(others ${TINYKV_GRPC_LIBRARIES})
+list(REMOVE_ITEM others ${theirs} "")
+list(REMOVE_DUPLICATES theirs)
+list(REMOVE_DUPLICATES others)
+list(JOIN theirs ",-l" theirs)
+# Write this as one word, because CMake removes repeated words.
+set(theirs -Wl,--start-group,-Bstatic,-lgrpc++_reflection,-l${theirs},-Bdynamic,--end-group)
+target_link_libraries(tinykv_grpc INTERFACE
+  "$<${no_archives}:grpc++_reflection;grpc++;grpc;gpr;protobuf;absl::synchronization>" "$<${archives}:${theirs};${others}>")
