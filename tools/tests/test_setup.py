@@ -101,6 +101,16 @@ class SetupTest(ScratchTest):
                 self.ensure("new")
         self.assertEqual(self.log.read_text(), "")
 
+    def test_a_user_without_sudo_needs_no_optional_package(self) -> None:
+        self.become(user=1000)
+        self.assertEqual(self.ensure("here", "mold", "ccache"), "")
+
+    def test_libraries_from_another_place_are_not_installed_again(self) -> None:
+        self.program("apt-get", APT_GET)
+        self.program("grpc_cpp_plugin", "#!/bin/sh\n")
+        self.ensure("libgrpc-dev", "new")
+        self.assertEqual(self.installed.read_text().split(), ["here", "new"])
+
     def test_without_apt_the_missing_packages_are_listed(self) -> None:
         with self.assertRaisesRegex(Failure, "install these packages by hand: new"):
             self.ensure("here", "new")

@@ -1,4 +1,4 @@
-"""Lists the Debian packages that the project needs, for Debian 12 and Ubuntu 24.04."""
+"""Lists the Debian packages that the project needs, for Debian 12 and 13 and Ubuntu 24.04."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ BUILD = {
     "ninja-build": "runs the build",
     "pkg-config": "finds libraries without CMake files",
     "ccache": "caches compiled files",
+    "mold": "links fast",
     # The wire protocol.
     "libgrpc++-dev": "the server, the client and their services",
     "libgrpc-dev": "the core of gRPC",
@@ -39,11 +40,13 @@ BUILD = {
     # Tests and benchmarks.
     "libgtest-dev": "unit tests",
     "librapidcheck-dev": "property tests",
-    "libbenchmark-dev": "micro-benchmarks",
     "libnghttp2-dev": "the load generator's connections",
 }
 
-# Lint and test need these too.
+# These only save time. A user who cannot install them builds without them.
+OPTIONAL = {"ccache", "mold"}
+
+# Lint needs these too.
 LINT = {
     "clang-16": "headers for clang-tidy",
     "clang-tidy-16": "static analysis",
@@ -59,6 +62,7 @@ FUZZ = {
 
 # Only `./tinykv package` needs these.
 DEB = {
+    "patchelf": "lets the programs of the archive find their libraries",
     "debhelper": "makes Debian packages",
     "build-essential": "dpkg-buildpackage requires it",
 }

@@ -20,23 +20,38 @@ APT = ["apt-get", "-q", "-o", "DPkg::Lock::Timeout=300"]
 def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv setup: installs the packages of all commands."""
     parser.parse(words)
+    if has_own_libraries():
+        say("gRPC is not from the system's packages, so you provide all libraries; nothing to do")
+        return 0
     wanted = {**packages.BUILD, **packages.LINT}
     if not missing(wanted):
         say(f"all {len(wanted)} packages are installed; nothing to do")
         return 0
-    ensure(wanted)
+    ensure(packages.BUILD)
+    if all(capture(["apt-cache", "show", name])[0] == 0 for name in packages.LINT):
+        ensure(packages.LINT)
+    else:
+        say("this system has no clang 16; only ./tinykv lint and handout --check need it")
     return 0
+
+
+def has_own_libraries() -> bool:
+    """Returns whether the libraries come from conda-forge or another place than the system."""
+    plugin = shutil.which("grpc_cpp_plugin")
+    return plugin is not None and os.path.dirname(plugin) not in ("/usr/bin", "/bin")
 
 
 def ensure(wanted: dict[str, str]) -> None:
     """Installs those packages of `wanted` that are missing. Prints nothing if all are present.
 
-    Without dpkg, the user provides the programs and libraries, and CMake reports what is missing.
+    Without dpkg, or with libraries from another place, the user provides them, and CMake reports
+    what is missing.
     """
     if shutil.which("dpkg-query") is None:
         return
-    absent = missing(wanted)
-    if not absent:
+    provided = packages.BUILD if has_own_libraries() else {}
+    absent = [name for name in missing(wanted) if name not in provided]
+    if not absent or (set(absent) <= packages.OPTIONAL and root_prefix() is None):
         return
     say(f"missing packages ({len(absent)}):")
     for name in absent:

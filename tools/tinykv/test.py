@@ -63,7 +63,7 @@ def run(workspace: Workspace, preset: str, labels: Sequence[str] = ()) -> int:
     """
     total = Tally()
     try:
-        setup.ensure({**packages.BUILD, **packages.LINT} if preset == "release" else packages.BUILD)
+        setup.ensure(packages.BUILD)
         build.build(workspace, preset, programs_with(workspace, preset, labels) if labels else ())
         total.add(run_ctest(workspace, preset, labels))
         if preset == "release" and not labels:

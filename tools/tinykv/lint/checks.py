@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import PurePosixPath
@@ -22,12 +23,16 @@ class Check:
 
     name: str
     findings: Callable[[], list[str]]
+    program: str = ""  # The check is skipped if this is not installed.
 
 
 def run_checks(checks: list[Check]) -> Tally:
     """Runs the checks. Each counts as a test case."""
     total = Tally()
     for check in checks:
+        if check.program and shutil.which(check.program) is None:
+            total.skipped.append(f"lint: {check.name}: {check.program} is not installed")
+            continue
         findings = check.findings()
         verdict = colour("ok", GREEN) if not findings else colour(f"{len(findings)} found", RED)
         say(f"lint: {check.name}: {verdict}")
@@ -52,7 +57,7 @@ def quick_checks(workspace: Workspace) -> list[Check]:
     house = [Check(rule.name, findings_of(rule)) for rule in rules.RULES]
     return [
         *house,
-        Check("formatting", lambda: clang_format(workspace, files)),
+        Check("formatting", lambda: clang_format(workspace, files), CLANG_FORMAT),
     ]
 
 

@@ -1,0 +1,32 @@
+# Compilers and libraries from conda-forge, for any Linux and without root. See docs/book/setup.md.
+name: tinykv
+channels: [conda-forge]
+dependencies:
+  - python>=3.11
+  - git
+  - gxx=15
+  - cmake
+  - ninja
+  - pkg-config
+  - ccache
+  - libgrpc
+  - libprotobuf
+  - libabseil
+  - openssl
+  - zlib
+  - asio
+  - zstd
+  - xxhash
+  - spdlog
+  - cli11
+  - tomlplusplus
+  - nlohmann_json
+  - libmicrohttpd
+  - gnutls
+  - cpp-httplib
+  - prometheus-cpp
+  - jemalloc
+  - libedit
+  - gtest
+  - rapidcheck
+  - libnghttp2
