@@ -32,7 +32,7 @@ jobs:
           - {name: lint, command: lint --new}
     env:
       CCACHE_DIR: /tmp/ccache
-      CCACHE_MAXSIZE: 1G
+      CCACHE_MAXSIZE: 2G
       TINYKV_WERROR: 1
     steps:
       - uses: actions/checkout@v5
@@ -47,6 +47,7 @@ jobs:
           path: /tmp/ccache
           key: ccache-${{ matrix.name }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.name }}-
+      - run: ./tinykv setup
       - run: ./tinykv ${{ matrix.command }}
       - if: failure()
         uses: actions/upload-artifact@v6

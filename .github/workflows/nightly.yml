@@ -31,7 +31,8 @@ jobs:
           - {name: soak with raw keys, command: soak --stage 3 --minutes 60 --seed "$SEED" --json report.json}
     env:
       CCACHE_DIR: /tmp/ccache
-      CCACHE_MAXSIZE: 1G
+      CCACHE_MAXSIZE: 2G
+      TINYKV_WERROR: 1
     steps:
       - uses: actions/checkout@v5
       - if: matrix.name == 'clients'

@@ -40,7 +40,7 @@ COMMANDS = {
         "up": Command("cluster.up", "build and start a server or a cluster; print its addresses"),
         "status": Command("cluster.status", "show which servers run and whether they are healthy"),
         "down": Command("cluster.down", "stop the servers; their data is kept"),
-        "package": Command("debs", "make Debian packages of the servers and the client"),
+        "package": Command("debs", "make Debian packages and an archive of the programs"),
         "dev": Command("cluster.dev", "run a whole cluster in one process and in memory, for tests"),
     },
     "Work on the project": {

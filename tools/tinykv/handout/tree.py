@@ -24,6 +24,7 @@ REFERENCE_ONLY = (
     ".github/pull_request_template.md",
     ".github/workflows/ci.yml",
     ".github/workflows/nightly.yml",
+    ".github/workflows/release.yml",
     "CONTRIBUTING.md",
     "README.md",  # Students get graders/handout/README.md instead.
     "docs/development.md",
@@ -44,6 +45,7 @@ REFERENCE_ONLY = (
     "tools/tests/test_copies.py",
     "tools/tests/test_deployment.py",
     "tools/tests/test_fuzz.py",
+    "tools/tests/test_workflows.py",
 )
 
 # In a hand-out, the files of this folder are in the root, or at a place in PLACES.

@@ -1,0 +1,37 @@
+# Attaches the archive of programs and the Debian packages to a tag. They are made on the oldest
+# supported Debian, and the archive is tried on both versions first.
+name: release
+
+on:
+  push:
+    tags: ["v*"]
+
+permissions:
+  contents: write
+
+jobs:
+  package:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - name: Make the packages
+        run: |
+          docker run --rm -v "$PWD:/src" -w /src debian:12 sh -ec '
+            apt-get update
+            apt-get install -y --no-install-recommends git python3
+            git config --global safe.directory /src
+            ./tinykv package --check'
+      - name: Try the archive
+        run: |
+          for image in debian:12 debian:13; do
+            docker run --rm -v "$PWD/build/packages:/packages:ro" "$image" sh -ec '
+              tar -xf /packages/*.tar.gz -C /opt --strip-components 1
+              for program in /opt/bin/*; do "$program" --version; done'
+          done
+      - name: Attach them
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --verify-tag --notes ""
+          gh release upload "$GITHUB_REF_NAME" --clobber build/packages/*.tar.gz build/packages/*.deb

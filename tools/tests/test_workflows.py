@@ -1,0 +1,20 @@
+"""Tests the workflows for GitHub."""
+
+import re
+import unittest
+
+from tinykv.workspace import here
+
+# The first version of each action that runs on Node 24, according to its action.yml.
+FIRST_ON_NODE_24 = {"cache": 5, "checkout": 5, "setup-python": 6, "upload-artifact": 6}
+
+
+class WorkflowsTest(unittest.TestCase):
+    def test_no_action_needs_node_20(self):
+        root = here().root
+        files = [*root.glob(".github/workflows/*.yml"), *root.glob("graders/handout/*.yml")]
+        text = "".join(file.read_text(encoding="utf-8") for file in files)
+        uses = re.findall(r"uses: actions/([\w-]+)@v(\d+)", text)
+        self.assertTrue(uses)
+        old = [(name, major) for name, major in uses if int(major) < FIRST_ON_NODE_24[name]]
+        self.assertEqual(old, [])
