@@ -4,9 +4,6 @@
 # another without a folder, so both gen and gen/proto are on the include path. They are system
 # folders, and the libraries lack our warning flags, because we cannot fix code that protoc writes.
 
-find_program(PROTOC_PROGRAM protoc REQUIRED)
-find_program(GRPC_CPP_PLUGIN_PROGRAM grpc_cpp_plugin REQUIRED)
-
 set(gen ${CMAKE_CURRENT_BINARY_DIR}/gen)
 file(MAKE_DIRECTORY ${gen}/proto)
 set(generated)
@@ -38,7 +35,7 @@ endforeach()
 add_custom_target(proto_headers DEPENDS ${generated})
 add_dependencies(generated_headers proto_headers)
 
-# Creates a library from generated files, which it compiles at once. All of them use the same two static names.
+# Creates a library from generated files. Those of protobuf 3 share only two static names, so they are compiled at once.
 function(tinykv_messages name speed)
   cmake_parse_arguments(ARG "" "" "FILES;DEPENDS" ${ARGN})
   set(text "")
@@ -47,8 +44,13 @@ function(tinykv_messages name speed)
     string(APPEND text "#define schemas schemas_${id}\n#define file_default_instances instances_${id}\n"
            "#include \"proto/${file}.pb.cc\"\n#undef schemas\n#undef file_default_instances\n")
   endforeach()
-  file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc CONTENT "${text}")
-  add_library(${name} STATIC ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+  if(TINYKV_PROTOC_VERSION MATCHES "^libprotoc 3\\.")
+    set(sources ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
+    file(GENERATE OUTPUT ${sources} CONTENT "${text}")
+  else()
+    list(TRANSFORM ARG_FILES REPLACE "(.+)" "${gen}/proto/\\1.pb.cc" OUTPUT_VARIABLE sources)
+  endif()
+  add_library(${name} STATIC ${sources})
   tinykv_speed(${name} ${speed})
   add_dependencies(${name} proto_headers)
   target_include_directories(${name} SYSTEM PUBLIC ${gen} ${gen}/proto)

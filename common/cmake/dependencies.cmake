@@ -27,6 +27,10 @@ if(NOT TINYKV_WITH_GRPC)
   return()
 endif()
 
+find_program(PROTOC_PROGRAM protoc REQUIRED)
+find_program(GRPC_CPP_PLUGIN_PROGRAM grpc_cpp_plugin REQUIRED)
+execute_process(COMMAND ${PROTOC_PROGRAM} --version OUTPUT_VARIABLE TINYKV_PROTOC_VERSION)
+
 # pkg-config needs seconds to list gRPC's libraries, and pkg_check_modules() would call it more than ten times.
 if(NOT DEFINED TINYKV_GRPC_LIBRARIES)
   execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --variable=libdir grpc++
@@ -42,6 +46,9 @@ endif()
 
 # Some distributions, such as conda-forge, have only shared libraries.
 if(NOT TINYKV_GRPC_ARCHIVE)
+  # gRPC does not look for these if pkg_check_modules() has cached variables with the same names.
+  find_package(OpenSSL REQUIRED)
+  find_package(ZLIB REQUIRED)
   find_package(Protobuf CONFIG QUIET)
   find_package(gRPC CONFIG REQUIRED)
   target_link_libraries(tinykv_grpc INTERFACE gRPC::grpc++_reflection gRPC::grpc++

@@ -26,7 +26,7 @@ template <typename Input>
 Fuzzer MakeFuzzer(absl::Status (*run)(const Input&)) {
   return {Input::default_instance(), [run](std::string_view encoded) {
             google::protobuf::Arena arena;
-            Input& input = *google::protobuf::Arena::CreateMessage<Input>(&arena);
+            Input& input = *Input::default_instance().New(&arena);
             if (input.ParseFromArray(encoded.data(), static_cast<int>(encoded.size()))) {
               return run(input);
             }

@@ -106,7 +106,9 @@ class RunningStore {
       : files_(files),
         raft_(lsm::DB::Open(EngineOptions(raftstore::RaftColumnFamilies()), "raft").value()),
         kv_(lsm::DB::Open(EngineOptions(raftstore::KvColumnFamilies()), "kv").value()),
-        snapshots_(*kv_, EngineOptions(raftstore::KvColumnFamilies()), "snapshots", rate_) {}
+        snapshots_(*kv_, EngineOptions(raftstore::KvColumnFamilies()), "snapshots", rate_) {
+    TKV_CHECK(snapshots_.Open().ok());
+  }
 
   // Creates the first region, with peers on the stores `members`.
   void Initialize(const Stores& members) {

@@ -74,7 +74,7 @@ absl::StatusOr<std::unique_ptr<Incoming>> Parse(const std::string& bytes, StoreI
                                                 StoreId store) {
   // An arena saves the allocation of each part of the message.
   google::protobuf::Arena arena;
-  auto& message = *google::protobuf::Arena::CreateMessage<raft_serverpb::RaftMessage>(&arena);
+  auto& message = *raft_serverpb::RaftMessage::default_instance().New(&arena);
   if (!message.ParseFromString(bytes)) return InvalidArgument("it is not a RaftMessage");
   return Decode(message, sender, store);
 }
