@@ -53,6 +53,19 @@ if(NOT TINYKV_GRPC_ARCHIVE)
   find_package(gRPC CONFIG REQUIRED)
   target_link_libraries(tinykv_grpc INTERFACE gRPC::grpc++_reflection gRPC::grpc++
     "$<TARGET_NAME_IF_EXISTS:absl::log_initialize>")
+  # An Abseil that was built with NDEBUG lacks an empty function that its header calls without NDEBUG. We keep
+  # assertions on, so we add the function.
+  include(CheckCXXSourceCompiles)
+  set(CMAKE_REQUIRED_LIBRARIES absl::synchronization)
+  set(mutex "#include <absl/synchronization/mutex.h>\n")
+  check_cxx_source_compiles("${mutex}int main() { absl::Mutex mutex; }" TINYKV_MUTEX_LINKS)
+  unset(CMAKE_REQUIRED_LIBRARIES)
+  if(NOT TINYKV_MUTEX_LINKS)
+    file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/absl_mutex.cc CONTENT "${mutex}[[gnu::weak]] void absl::Mutex::Dtor() {}\n")
+    add_library(tinykv_absl_mutex STATIC ${PROJECT_BINARY_DIR}/absl_mutex.cc)
+    target_link_libraries(tinykv_absl_mutex PRIVATE absl::synchronization)
+    target_link_libraries(tinykv_grpc INTERFACE tinykv_absl_mutex)
+  endif()
   return()
 endif()
 

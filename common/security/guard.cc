@@ -6,6 +6,7 @@
 
 #include <grpc/grpc.h>
 #include <grpc/grpc_security.h>
+#include <grpcpp/grpcpp.h>
 #include <grpcpp/security/auth_context.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/server_context.h>
@@ -25,19 +26,28 @@ constexpr std::chrono::minutes kExpiryCheckInterval{1};
 // the files itself, but would then refuse connections while the key and the certificate differ.
 class RenewedCredentials final : public grpc::ServerCredentials {
  public:
+#if GRPC_CPP_VERSION_MINOR >= 64
+  explicit RenewedCredentials(const Guard& guard)
+      : ServerCredentials(MakeCore(guard, this)), guard_(guard) {}
+#else
   explicit RenewedCredentials(const Guard& guard) : guard_(guard) {}
+#endif
 
   void SetAuthMetadataProcessor(const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {
     TKV_CHECK(false && "the guard checks the callers");
   }
 
  private:
-  int AddPortToServer(const std::string& address, grpc_server* server) override {
-    const auto request = guard_.requires_certificates()
+  static grpc_server_credentials* MakeCore(const Guard& guard, RenewedCredentials* self) {
+    const auto request = guard.requires_certificates()
                              ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
                              : GRPC_SSL_REQUEST_CLIENT_CERTIFICATE_AND_VERIFY;
-    grpc_server_credentials* credentials = grpc_ssl_server_credentials_create_with_options(
-        grpc_ssl_server_credentials_create_options_using_config_fetcher(request, Fetch, this));
+    return grpc_ssl_server_credentials_create_with_options(
+        grpc_ssl_server_credentials_create_options_using_config_fetcher(request, Fetch, self));
+  }
+
+  int AddPortToServer(const std::string& address, grpc_server* server) override {
+    grpc_server_credentials* credentials = MakeCore(guard_, this);
     const int port = grpc_server_add_http2_port(server, address.c_str(), credentials);
     grpc_server_credentials_release(credentials);
     return port;

@@ -107,7 +107,7 @@ absl::Status FinalRegionError(const std::string& text) {
   errorpb::Error error;
   error.set_message(text);
   errorpb::Error::GetReflection()->MutableUnknownFields(&error)->AddLengthDelimited(
-      kFinalErrorField);
+      kFinalErrorField, "");
   return RegionErrorStatus(error);
 }
 
