@@ -25,7 +25,6 @@ dependencies:
   - gnutls
   - cpp-httplib
   - prometheus-cpp
-  - jemalloc
   - libedit
   - gtest
   - rapidcheck

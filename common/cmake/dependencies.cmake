@@ -27,6 +27,19 @@ if(NOT TINYKV_WITH_GRPC)
   return()
 endif()
 
+# tinykv_allocator is jemalloc, if that replaces all of the C library's allocator. conda-forge's lacks aligned_alloc(),
+# so its free() would crash on Asio's memory.
+add_library(tinykv_allocator INTERFACE)
+pkg_check_modules(JEMALLOC QUIET IMPORTED_TARGET jemalloc)
+if(JEMALLOC_FOUND)
+  execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${pkgcfg_lib_JEMALLOC_jemalloc} OUTPUT_VARIABLE symbols)
+endif()
+if(JEMALLOC_FOUND AND symbols MATCHES " aligned_alloc\n")
+  target_link_libraries(tinykv_allocator INTERFACE PkgConfig::JEMALLOC)
+else()
+  message(STATUS "No usable jemalloc; servers use the allocator of the C library")
+endif()
+
 find_program(PROTOC_PROGRAM protoc REQUIRED)
 find_program(GRPC_CPP_PLUGIN_PROGRAM grpc_cpp_plugin REQUIRED)
 execute_process(COMMAND ${PROTOC_PROGRAM} --version OUTPUT_VARIABLE TINYKV_PROTOC_VERSION)
