@@ -115,6 +115,7 @@ class Port {
       if (!watch.Admits(socket)) return static_cast<void>(close(socket));
       grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
       connection.fd = socket;
+      connection.listener_fd = socket;  // Newer versions of gRPC refuse a connection without one.
       connections->HandleNewConnection(&connection);
     });
   }
