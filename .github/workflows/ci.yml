@@ -1,5 +1,5 @@
-# Runs the checks of .ci/run in parallel jobs. In addition, runs clang-tidy, all planted bugs, and
-# all tests with AddressSanitizer and with ThreadSanitizer.
+# Runs the checks of .ci/run in parallel jobs. In addition, runs TiKV's clients, all planted bugs,
+# and all tests with AddressSanitizer.
 name: ci
 
 on:
