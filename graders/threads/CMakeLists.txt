@@ -1,5 +1,4 @@
 # engine_with_sync_points is the engine, built so that a test can hold its threads at sync points.
-pkg_check_modules(SPDLOG REQUIRED IMPORTED_TARGET spdlog)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 tinykv_sync_points(engine_with_sync_points
