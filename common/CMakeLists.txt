@@ -48,7 +48,8 @@ if(TINYKV_WITH_GRPC)
   pkg_check_modules(CRYPTO REQUIRED IMPORTED_TARGET GLOBAL libcrypto)
   tinykv_library(common_storage
     SOURCES storage/column_family.cc storage/region_error.cc storage/txn_records.cc
-    DEPENDS common_base tinykv_proto)
+    DEPENDS common_base tinykv_proto
+    SPEED hot)
   tinykv_library(common_credentials
     SOURCES security/credentials.cc security/key_files.cc
     DEPENDS common_base tinykv_grpc PkgConfig::CRYPTO)
@@ -96,7 +97,8 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/open_connections.cc
       server/rpc.cc
       server/channelz.cc
-    DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto)
+    DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto
+    SPEED hot)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
 
   tinykv_test(common_server_test

@@ -58,7 +58,7 @@ function(tinykv_messages name speed)
 endfunction()
 
 tinykv_messages(raft_proto hot FILES metapb errorpb eraftpb raft_cmdpb raft_serverpb)
-tinykv_messages(tinykv_proto warm FILES kvrpcpb kvextpb coprocessor tinykvpb DEPENDS raft_proto)
+tinykv_messages(tinykv_proto hot FILES kvrpcpb kvextpb coprocessor tinykvpb DEPENDS raft_proto)
 tinykv_messages(cluster_proto warm FILES schedulerpb pdpb etcdserverpb tikvpb tipb DEPENDS tinykv_proto)
 # Only clients and fakes need gRPC's stubs.
 tinykv_messages(store_stub_proto warm FILES tinykvpb.grpc DEPENDS tinykv_proto)

@@ -8,7 +8,8 @@ tinykv_library(stage4_mvcc
     mvcc/mvcc_writer.cc
     mvcc/scan_range.cc
     mvcc/version_cursor.cc
-  DEPENDS common_storage)
+  DEPENDS common_storage
+  SPEED hot)
 
 # stage4_txn handles the requests of transactions on any Storage.
 tinykv_library(stage4_txn
@@ -32,7 +33,8 @@ tinykv_library(stage4_txn
     txn/scan.cc
     txn/extras/timestamp_limit.cc
     txn/txn_handlers.cc
-  DEPENDS stage4_mvcc common_server)
+  DEPENDS stage4_mvcc common_server
+  SPEED hot)
 
 tinykv_test(stage4_txn_test
   SOURCES
