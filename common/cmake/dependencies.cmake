@@ -45,7 +45,7 @@ find_program(GRPC_CPP_PLUGIN_PROGRAM grpc_cpp_plugin REQUIRED)
 execute_process(COMMAND ${PROTOC_PROGRAM} --version OUTPUT_VARIABLE TINYKV_PROTOC_VERSION)
 
 # pkg-config needs seconds to list gRPC's libraries, and pkg_check_modules() would call it more than ten times.
-if(NOT DEFINED TINYKV_GRPC_LIBRARIES)
+if(NOT DEFINED TINYKV_GRPC_ARCHIVE)
   execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --variable=libdir grpc++
                   OUTPUT_VARIABLE folder OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
   find_file(TINYKV_GRPC_ARCHIVE libgrpc++.a PATHS ${folder} ${folder}/${CMAKE_LIBRARY_ARCHITECTURE} NO_DEFAULT_PATH)
