@@ -26,6 +26,9 @@ if(PROJECT_IS_TOP_LEVEL)
   if(TINYKV_HAS_MOLD)
     add_link_options(-fuse-ld=mold)
   endif()
+  add_compile_options(-pipe)
+  include(CheckCXXCompilerFlag)
+  check_cxx_compiler_flag(-ffold-simple-inlines TINYKV_CAN_FOLD_INLINES)
 endif()
 
 # Sets `result` to the files to compile for `sources`: one that includes them. Files that students edit are compiled
@@ -49,6 +52,12 @@ function(tinykv_batches name sources result)
   set(${result} ${files} PARENT_SCOPE)
 endfunction()
 
+# At -O1, g++ sees too little to tell whether these warnings are true. Only students' files get them there.
+set(TINYKV_DOUBTFUL_WARNINGS "")
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  set(TINYKV_DOUBTFUL_WARNINGS array-bounds maybe-uninitialized stringop-overflow stringop-overread)
+endif()
+
 # Sets how much the compiler optimizes a target:
 #   hot   as the preset says; for the engine, Raft, and what else decides the speed of a server
 #   warm  -O1, which takes half the time of -O2
@@ -62,24 +71,24 @@ function(tinykv_speed target speed)
   set_property(GLOBAL APPEND PROPERTY TINYKV_TARGETS ${target})
   if(PROJECT_IS_TOP_LEVEL AND NOT TINYKV_FUZZ AND (TINYKV_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo"))
     if(speed STREQUAL "warm")
-      # At this level, g++ sees too little to tell whether these warnings are true.
-      set(false_warnings -Wno-array-bounds -Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-stringop-overread)
-      target_compile_options(${target} PRIVATE -O1 "$<$<CXX_COMPILER_ID:GNU>:${false_warnings}>")
+      list(TRANSFORM TINYKV_DOUBTFUL_WARNINGS PREPEND -Wno- OUTPUT_VARIABLE quiet)
+      target_compile_options(${target} PRIVATE -O1 ${quiet})
     elseif(speed STREQUAL "cold")
-      target_compile_options(${target} PRIVATE -O0 $<$<NOT:$<BOOL:${TINYKV_SANITIZE}>>:-g0>)
+      target_compile_options(${target} PRIVATE -O0 $<$<NOT:$<BOOL:${TINYKV_SANITIZE}>>:-g0>
+        $<$<BOOL:${TINYKV_CAN_FOLD_INLINES}>:-ffold-simple-inlines>)
     endif()
   endif()
 endfunction()
 
-# Sets `result` to our libraries that `target` needs, directly or not.
-function(tinykv_needed_by target result)
+# Sets `result` to those of `candidates` that `target` needs, directly or not.
+function(tinykv_needed_by target candidates result)
   set(found "")
   set(waiting ${target})
   while(waiting)
     list(POP_FRONT waiting next)
     get_target_property(libraries ${next} LINK_LIBRARIES)
     foreach(library ${libraries})
-      if(library IN_LIST all_targets AND NOT library IN_LIST found)
+      if(library IN_LIST candidates AND NOT library IN_LIST found)
         list(APPEND found ${library})
         list(APPEND waiting ${library})
       endif()
@@ -112,22 +121,19 @@ function(tinykv_precompile name speed)
   set_target_properties(${name} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
 endfunction()
 
-# Creates the precompiled headers. They have only files of other projects, so they rarely change.
+# Creates the precompiled headers. They have only generated files and those of other projects, so they rarely change.
 function(tinykv_precompile_all)
   set(basic algorithm atomic chrono deque filesystem functional future map memory optional set sstream string
       unordered_map variant vector absl/container/btree_map.h absl/container/flat_hash_map.h
       absl/functional/any_invocable.h absl/status/statusor.h)
   set(tests gtest/gtest.h rapidcheck.h rapidcheck/gtest.h)
   set(service asio/co_spawn.hpp asio/detached.hpp asio/use_awaitable.hpp nlohmann/json.hpp grpcpp/grpcpp.h
-      google/protobuf/message.h google/protobuf/generated_message_reflection.h)
-  if(TINYKV_PROTOC_VERSION MATCHES "^libprotoc 3\\.")
-    list(APPEND service google/protobuf/map_field_inl.h)
-  endif()
+      proto/kvextpb.pb.h proto/kvrpcpb.pb.h proto/raft_cmdpb.pb.h proto/raft_serverpb.pb.h)
   tinykv_precompile(headers_of_tests cold HEADERS ${basic} ${tests} DEPENDS tinykv_testing)
   if(TINYKV_WITH_GRPC)
-    tinykv_precompile(headers_of_services warm HEADERS ${basic} ${service} DEPENDS tinykv_grpc)
+    tinykv_precompile(headers_of_services warm HEADERS ${basic} ${service} DEPENDS proto_includes)
     tinykv_precompile(headers_of_service_tests cold HEADERS ${basic} ${service} ${tests}
-      DEPENDS tinykv_grpc tinykv_testing)
+      DEPENDS proto_includes tinykv_testing)
   endif()
 endfunction()
 
@@ -140,7 +146,7 @@ function(tinykv_finish_targets)
     tinykv_precompile_all()
   endif()
   foreach(target ${all_targets})
-    tinykv_needed_by(${target} needed)
+    tinykv_needed_by(${target} "${all_targets}" needed)
     get_target_property(type ${target} TYPE)
     get_target_property(speed ${target} TINYKV_SPEED)
     if(type STREQUAL "EXECUTABLE")

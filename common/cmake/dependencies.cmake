@@ -42,7 +42,8 @@ endif()
 
 find_program(PROTOC_PROGRAM protoc REQUIRED)
 find_program(GRPC_CPP_PLUGIN_PROGRAM grpc_cpp_plugin REQUIRED)
-execute_process(COMMAND ${PROTOC_PROGRAM} --version OUTPUT_VARIABLE TINYKV_PROTOC_VERSION)
+execute_process(COMMAND ${PROTOC_PROGRAM} --version OUTPUT_VARIABLE protoc_version)
+string(REGEX MATCH "^libprotoc 3\\." TINYKV_HAS_PROTOBUF_3 "${protoc_version}")
 
 # pkg-config needs seconds to list gRPC's libraries, and pkg_check_modules() would call it more than ten times.
 if(NOT DEFINED TINYKV_GRPC_ARCHIVE)

@@ -82,6 +82,9 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     list(APPEND TINYKV_HOLE_FLAGS -Wno-unused-private-field)
   endif()
+  foreach(warning ${TINYKV_DOUBTFUL_WARNINGS})
+    list(APPEND TINYKV_HOLE_FLAGS -W${warning} -Wno-error=${warning})
+  endforeach()
 endif()
 
 # tinykv_library(NAME SOURCES a.cc b.cc DEPENDS other_targets [SPEED hot]) creates a static library. It is warm by

@@ -53,7 +53,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     std::cerr << Decoded(data, size, arena).DebugString();
   } else {
     log::SetLevel(log::Level::kOff);
+#if GOOGLE_PROTOBUF_VERSION < 4000000  // Later versions log through Abseil.
     google::protobuf::SetLogHandler(nullptr);
+#endif
   }
   const absl::Status status = TheFuzzer().run({reinterpret_cast<const char*>(data), size});
   if (is_verbose) std::cerr << status << '\n';
