@@ -1,5 +1,5 @@
-# Runs the checks of .ci/run in parallel jobs. In addition, runs TiKV's clients, all planted bugs,
-# and all tests with AddressSanitizer.
+# Runs the checks of .ci/run in parallel jobs. In addition, runs TiKV's clients, the proofs of the hand-out,
+# all planted bugs, and all tests with AddressSanitizer.
 name: ci
 
 on:
