@@ -34,7 +34,7 @@ if(EXISTS ${released})  # A hand-out lacks it.
        "add_executable(released \"${released}\")\ntarget_link_libraries(released TinyKV::tinykv)\n")
 endif()
 run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${folder}/installed)
-run(${CMAKE_COMMAND} -S ${folder}/program -B ${folder}/build -DCMAKE_PREFIX_PATH=${folder}/installed)
+run(${CMAKE_COMMAND} -G Ninja -S ${folder}/program -B ${folder}/build -DCMAKE_PREFIX_PATH=${folder}/installed)
 run(${CMAKE_COMMAND} --build ${folder}/build)
 
 # With FetchContent, the same program needs neither servers nor tests. Only plan its build, which takes minutes.

@@ -145,6 +145,7 @@ class UnitsTest(ServersTest):
         self.start_units("tinykv-raw-server")
         self.wait_until_none(lambda: self.problems_of_put("127.0.0.1:20160"))
 
+    @unittest.skipUnless(shutil.which("dpkg-parsechangelog"), "dpkg-dev is not installed")
     def test_the_changelog_must_have_the_version_of_the_programs(self) -> None:
         shutil.copytree(PACKAGING / "debian", self.root / "debian")
         program = self.program("tinykv-server", f'#!/bin/sh\n"{PROGRAMS["tinykv-server"]}" "$@"')

@@ -38,7 +38,8 @@ def create(folder: Path, stage: int, hosts: Iterable[str] = ()) -> dict[str, str
     The certificate of the servers is valid for this machine's loopback addresses, and for `hosts`.
     """
     folder.mkdir(mode=0o700, parents=True)
-    make_certificate(folder, "ca", ["-addext", "basicConstraints=critical,CA:TRUE"])
+    usage = ["-addext", "keyUsage=critical,keyCertSign"]  # Python 3.13 refuses a CA without it.
+    make_certificate(folder, "ca", ["-addext", "basicConstraints=critical,CA:TRUE", *usage])
     signed = ["-CA", "ca.crt", "-CAkey", "ca.key"]
     names = ",".join(map(alternative_name, sorted({"localhost", "127.0.0.1", "[::1]", *hosts})))
     make_certificate(folder, STORE, [*signed, "-addext", f"subjectAltName={names}"])
