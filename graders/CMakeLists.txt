@@ -19,6 +19,9 @@ add_subdirectory(check)     # checks of recorded requests
 add_subdirectory(process)   # child processes
 add_subdirectory(task)      # tasks: verdicts, properties, the main() of a part
 add_subdirectory(lsm)       # property and fault tests of the engine
+if(NOT TINYKV_SANITIZE AND NOT EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
+  add_subdirectory(track-engine) # tasks for each part of the engine
+endif()
 if(TINYKV_WITH_GRPC)
   add_subdirectory(fakes)   # stand-ins for stores, schedulers and clusters
   add_subdirectory(stage1)  # the tasks of part 1

@@ -10,10 +10,10 @@ tinykv_library(lsm_grading
     session_ingest.cc
     session_read.cc
   DEPENDS lsm sim)
+tinykv_library(lsm_programs SOURCES program_generator.cc DEPENDS lsm_grading grader_task SPEED cold)
 
 tinykv_test(lsm_crash_test SOURCES crash_test.cc DEPENDS lsm_grading LABELS lsm)
 tinykv_test(lsm_damage_test SOURCES damage_test.cc DEPENDS lsm_grading LABELS lsm)
 tinykv_test(lsm_fault_test SOURCES fault_test.cc DEPENDS lsm_grading LABELS lsm)
 tinykv_test(lsm_model_test SOURCES model_test.cc DEPENDS lsm_grading LABELS lsm)
-tinykv_test(lsm_property_test
-  SOURCES property_test.cc program_generator.cc DEPENDS lsm_grading grader_task LABELS lsm)
+tinykv_test(lsm_property_test SOURCES property_test.cc DEPENDS lsm_programs LABELS lsm)

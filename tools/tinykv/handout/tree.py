@@ -33,6 +33,7 @@ REFERENCE_ONLY = (
     "graders/handout/",
     "graders/mutants/",
     "graders/self/",
+    "graders/track-engine/",
     "tools/tinykv/copies.py",
     "tools/tinykv/fuzz.py",
     "tools/tinykv/handout/",
