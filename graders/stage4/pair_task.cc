@@ -105,7 +105,8 @@ Result CheckOnTwoStores(const PairOutcome& outcome, const std::array<Serial, 2>&
   return Wrong(
       Concat("between two steps of the first request, another store has led the region and "
              "has executed the second one; the first one was answered with: ",
-             AnswerText(answer), difference ? Concat("; but ", *difference) : ""));
+             AnswerText(answer), difference ? Concat("; but ", *difference) : "",
+             ". A storage refuses an outdated write only if it has reader->context()"));
 }
 
 class Search {

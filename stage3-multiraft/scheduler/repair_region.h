@@ -11,7 +11,8 @@ namespace tinykv::scheduler {
 // Returns a plan that improves the peers of a region, or nothing if there is nothing to improve or
 // no store can take a peer. The first rule that applies decides:
 //   1. If the leader's store is busy, for example because its disk is full, another store takes
-//      over the leadership. A busy store refuses writes, and sends no data to new peers.
+//      over the leadership. A busy store refuses writes, and sends no data to new peers. This rule
+//      does not apply if there is no best follower, or if its store is busy too.
 //   2. If there are more than `replicas` peers, remove the worst one.
 //   3. If the worst peer is useless and another store can replace it, remove it. It is useless if
 //      its store is dead, or if it has no data and its store is too busy to accept any. The next

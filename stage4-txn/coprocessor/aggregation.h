@@ -5,11 +5,11 @@
 // rows form one group, and without rows there is none. The result has one row for each group, in
 // any order. This row has the values of all functions, followed by the values of the keys:
 //
-//   tipb::Count           the number of arguments that are not NULL, as an int64_t
-//   tipb::Sum             their sum (AddToSum(), in the order of the rows), or NULL if there is
-//   none tipb::Avg             two values: that of Count, then that of Sum tipb::Min, tipb::Max the
-//   smallest or largest of them, or NULL if there is none tipb::First           the argument in the
-//   first row of the group, even if it is NULL
+//   - tipb::Count: the number of arguments that are not NULL, as an int64_t
+//   - tipb::Sum: their sum (AddToSum(), in the order of the rows), or NULL if there is none
+//   - tipb::Avg: two values: that of Count, then that of Sum
+//   - tipb::Min, tipb::Max: the smallest or largest of them, or NULL if there is none
+//   - tipb::First: the argument in the first row of the group, even if it is NULL
 //
 // Thread-safety: none.
 #pragma once

@@ -28,7 +28,8 @@ class CommandRunner {
 
   // Runs `decide` and applies its writes, as if no other command for `keys` ran at the same time.
   // This holds even if another store becomes the leader between the read and the write. `decide`
-  // may read and write only `keys`.
+  // may read and write only `keys`. These are user keys, but a region contains their encodings
+  // (EncodeBytes()).
   // Errors: "key not in region" if the region lacks one of `keys`; those of `decide`, the storage
   // and the latches. Nothing is written then, except after errors for which Storage::Write() says
   // otherwise.

@@ -47,7 +47,8 @@ KeyResult RollBack(const MvccReader& reader, const std::string& key, uint64_t st
                    MvccWriter& writer);
 
 // Returns how a transaction has ended, according to its primary key, or how long its lock lives. If
-// the lock has expired or the key was never locked, rolls the transaction back first.
+// the lock has expired or the key was never locked, rolls the transaction back first. A lock has
+// expired as soon as its age in whole milliseconds (MillisecondsOf()) equals its ttl.
 //
 // Prewrites may arrive in any order. So a client may meet a lock while the prewrite of the primary
 // is still on its way. If the client tells the ttl of that lock, and it has not expired, the
