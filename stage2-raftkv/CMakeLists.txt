@@ -9,6 +9,7 @@ tinykv_library(stage2_raft
     raft/progress.cc
     raft/raft_core.cc
     raft/raft_core_election.cc
+    raft/raft_core_members.cc
     raft/raft_core_messages.cc
     raft/extras/raft_core_extras.cc
     raft/extras/raft_core_snapshot.cc
@@ -63,6 +64,7 @@ tinykv_library(stage2_raftstore
     raftstore/answers.cc
     raftstore/applier_commands.cc
     raftstore/applier_durability.cc
+    raftstore/applier_regions.cc
     raftstore/extras/backup.cc
     raftstore/bootstrap.cc
     raftstore/extras/copier.cc
@@ -80,6 +82,7 @@ tinykv_library(stage2_raftstore
     raftstore/peer_storage_load.cc
     raftstore/proposals.cc
     raftstore/region.cc
+    raftstore/region_life.cc
     raftstore/region_map.cc
     raftstore/extras/rejoin.cc
     raftstore/extras/repairs.cc

@@ -5,6 +5,7 @@
 //   raft_core_election.cc     terms, votes and timeouts (Raft paper 5.1, 5.2, 5.4.1)
 //   raft_core_replication.cc  appends, heartbeats and the commit index (5.3, 5.4.2)
 //   raft_core_messages.cc     which function handles a message, and messages to all members
+//   raft_core_members.cc      changes of the membership (thesis 4)
 //   raft_core_ready.cc        the results for the owner
 //   raft_core.cc              the public functions, and helpers for the files above
 //   extras/                   what goes beyond Figure 2 of the paper: snapshots, pre-vote, reads
@@ -87,9 +88,9 @@ class RaftCore {
   // this if it has forgotten its votes (extras/rejoin.h) or is far behind (RaftNode::Check()).
   void EnterTerm(Term term);
 
-  // Replaces the membership after a snapshot was restored or a membership change was committed.
-  // Commits the entries that a majority of the new members has. A leader that is no longer a member
-  // becomes a follower.
+  // Replaces the membership after a membership change was committed. From now on, only the new
+  // members count: for votes, entries, reads and the lease, also with the answers that they have
+  // already given. A leader or a candidate that is no longer a member becomes a follower.
   void SwitchMembership(Membership next);
 
   // Sends `snapshot` to the members that need one. The owner calls this after
@@ -142,7 +143,8 @@ class RaftCore {
   const std::map<PeerId, Progress>& progress() const;
   // Returns whether this leader has committed an entry of its own term.
   bool has_committed_in_term() const { return log_.TermAt(log_.committed()) == term_; }
-  // Returns whether the log has a change of membership that this member has not applied yet.
+  // Returns whether the log has a change of membership that this member has not applied yet. While
+  // elections are held, the owner has got such a change, and has not applied it either.
   bool HasChangeInProgress() const;
   // Returns whether `member` has answered this leader recently. REQUIRES: options.check_quorum.
   bool HearsFrom(PeerId member) const;

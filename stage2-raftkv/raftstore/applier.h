@@ -129,8 +129,9 @@ class Applier {
   absl::Status ApplyEntry(const raft::Entry& entry, AppliedRegion& region, Round& round);
   absl::Status ApplyCommand(const raft::EntryId& id, const raft_cmdpb::RaftCmdRequest& command,
                             AppliedRegion& region, Effect& effect);
-  // Starts a region that a command has created: adds its states to `batch`, and the region to
-  // `applied`. If its peer on this store was already removed, deletes the region's data instead.
+  // Starts a region that a command has created: adds its RegionLocalState and its apply state to
+  // `batch`, and the region to `applied.begun`. Its log begins after raft::kBootstrapEntry. If its
+  // peer on this store was already removed, the region stays away, and none of its data remains.
   absl::Status Begin(const metapb::Region& region, Applied& applied, lsm::WriteBatch& batch);
   // Writes the batch of the round and answers the clients. Afterwards, the round is empty.
   void Finish(Round& round);
@@ -143,6 +144,8 @@ class Applier {
   // the clients' column families, the region's state, and its apply state, which then says that the
   // log begins after the snapshot. The change is atomic, and durable when this returns OK.
   absl::Status Replace(const ApplySnapshot& snapshot, AppliedRegion& region);
+  // Replaces the states of a region by a tombstone, and deletes its data if it has any. The change
+  // is atomic, and durable when this returns OK. Afterwards, regions_ lacks the region.
   absl::Status Remove(const EndRegion& end);
   // These are in extras/repairs.cc. After an error, the data is unchanged.
   absl::Status Restore(const RestoreKeys& restore);

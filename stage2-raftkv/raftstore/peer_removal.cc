@@ -1,4 +1,4 @@
-// This file lets a removed peer find out that it was removed. store_peers.cc explains the steps.
+// This file lets a removed peer find out that it was removed. region_life.h explains the steps.
 #include <vector>
 
 #include "stage2-raftkv/raftstore/peer.h"

@@ -16,9 +16,6 @@
 namespace tinykv::raftstore {
 namespace {
 
-// All kept messages are dropped after this many ticks. Their senders repeat them.
-constexpr uint64_t kKeptMessageTicks = 100;
-
 // Checks that the message is from a peer on the store `sender`. If `sender` is 0, the sender is
 // anonymous, and any store is accepted.
 absl::Status CheckSender(const raft_serverpb::RaftMessage& message, StoreId sender) {
@@ -221,7 +218,9 @@ void Store::Handle(std::vector<Message> messages) {
   // The order must be the same in each run of a simulation.
   std::ranges::sort(writing, {}, &Peer::region_id);
   while (!writing.empty() && status().ok()) writing = WriteReadies(writing);
-  if (status().ok()) ChangePeers();
+  if (life_ != nullptr && status().ok()) {
+    if (absl::Status ended = life_->EndTurn(); !ended.ok()) Fail(std::move(ended));
+  }
   environment_.transport.Flush();
 }
 
@@ -264,7 +263,7 @@ void Store::OnCommand(Command& command, Touched& touched) {
 void Store::TickAll(Touched& touched) {
   disk_space_->Check(environment_.clock.Now());
   batcher_.Tick();
-  if (++ticks_ % kKeptMessageTicks == 0) kept_.clear();
+  if (life_ != nullptr) life_->Tick();
   if (extensions_.observe) {  // This includes peers that have fallen asleep since the last tick.
     for (const auto& [region, peer] : awake_) extensions_.observe(*peer);
   }

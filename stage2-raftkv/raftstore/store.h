@@ -25,9 +25,7 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -48,6 +46,7 @@
 #include "stage2-raftkv/raftstore/extras/repairs.h"
 #include "stage2-raftkv/raftstore/peer.h"
 #include "stage2-raftkv/raftstore/peer_policy.h"
+#include "stage2-raftkv/raftstore/region_life.h"
 #include "stage2-raftkv/raftstore/region_view.h"
 #include "stage2-raftkv/raftstore/snapshots/snapshots.h"
 #include "stage2-raftkv/raftstore/store_options.h"
@@ -159,17 +158,9 @@ class Store {
   // Touched contains the peers that received a message in the current turn. Their order is random.
   using Touched = absl::flat_hash_map<RegionId, Peer*>;
 
-  // Birth describes a peer that is created at the end of the turn.
-  struct Birth {
-    metapb::Region region = {};  // without peers if the peer must wait for a snapshot
-    metapb::Peer self = {};      // set if `region` has no peers
-    bool campaigns = false;
-  };
-
   Store(const StoreOptions& options, const StoreEnvironment& environment, Extensions extensions);
 
   absl::Status LoadPeers();
-  absl::Status LoadTombstone(const metapb::Region& region);
   void Start();
   void Post(Message message) { inbox_->Post(std::move(message)); }
   void BuildSnapshot(RegionId region, raft::PeerId peer);
@@ -194,15 +185,12 @@ class Store {
   void WakeIf(absl::FunctionRef<bool(const Peer&)> matches, Touched& touched);
   void OnApplied(const Applied& applied, Touched& touched);
   void OnRepair(Peer& peer, Incoming incoming);
-  // Handles a message for a peer that this store does not have.
-  void OnStranger(Incoming incoming);
-  // Peers are created and removed only at the end of a turn, because `touched` refers to them.
-  void ChangePeers();
-  absl::Status Begin(Birth birth);
-  // Removes the peer. `tombstone` is the message that says that it is no longer a member.
-  void End(const Incoming& tombstone);
-  // Deletes the data of a region without a peer here, and leaves a tombstone.
-  void LeaveTombstone(EndRegion end);
+  RegionLife& Life();
+  // LifeServices explains the next three methods.
+  absl::StatusOr<bool> StartPeer(const metapb::Region& region, bool campaigns);
+  absl::Status StartEmptyPeer(const metapb::Region& known, const metapb::Peer& self);
+  void StopPeer(RegionId region);
+  absl::Status AddPeer(const metapb::Peer& self, LoadedPeer loaded);
   // Returns the peer that this store has of `region`. Its id is 0 if there is none.
   absl::StatusOr<metapb::Peer> SelfIn(const metapb::Region& region) const;
   void Fail(absl::Status status);
@@ -227,16 +215,7 @@ class Store {
   RegionId checked_last_ = 0;  // the region that CheckSleeper() has checked last
   const uint64_t started_at_;  // in milliseconds since 1970
 
-  std::map<RegionId, Birth> births_;   // peers to create at the end of this turn
-  std::map<RegionId, Incoming> ends_;  // peers to remove at the end of this turn
-  std::set<RegionId> ending_;          // regions whose data the applier is deleting
-  // Regions that have removed this store's peer, or that a split has created without one. Questions
-  // about the removal are passed on to their first peer.
-  std::map<RegionId, metapb::Region> tombstones_;
-  // The last message for each peer that does not exist yet. Some of these peers are never created,
-  // so all messages are dropped from time to time.
-  std::map<RegionId, Incoming> kept_;
-  uint64_t ticks_ = 0;
+  std::unique_ptr<RegionLife> life_;  // null until Life() needs it, which it never does in stage 2
 
   mutable Mutex mutex_;
   absl::Status status_ ABSL_GUARDED_BY(mutex_);

@@ -167,10 +167,6 @@ void RaftCore::ServeReads() {
 
 // ---- Changes of the membership (thesis 4) ----
 
-bool RaftCore::HasChangeInProgress() const {
-  return elections_are_held_ || HasChange(log_, log_.last_index());
-}
-
 bool RaftCore::HearsFrom(PeerId member) const {
   const Leader* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr) return false;

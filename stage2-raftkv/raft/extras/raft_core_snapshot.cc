@@ -39,7 +39,7 @@ void RaftCore::OnSnapshot(PeerId leader, const Snapshot& snapshot) {
   } else if (snapshot.last.index > log_.committed() && snapshot.members.contains(id())) {
     log_.Restore(snapshot.last);
     pending_snapshot_ = snapshot;
-    SwitchMembership(snapshot.members);
+    members_ = snapshot.members;
   }
   Send(leader, AppendAck{.match = log_.committed()});
 }
