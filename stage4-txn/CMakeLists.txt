@@ -7,6 +7,7 @@ tinykv_library(stage4_mvcc
     mvcc/mvcc_scanner.cc
     mvcc/mvcc_writer.cc
     mvcc/scan_range.cc
+    mvcc/scanners.cc
     mvcc/version_cursor.cc
   DEPENDS common_storage
   SPEED hot)
@@ -19,6 +20,7 @@ tinykv_library(stage4_txn
     txn/extras/collect_garbage.cc
     txn/extras/collected_storage.cc
     txn/command_runner.cc
+    txn/commands.cc
     txn/commit.cc
     txn/get.cc
     txn/extras/heart_beat.cc

@@ -22,7 +22,7 @@ absl::StatusOr<std::optional<std::string>> MvccReader::GetValue(const std::strin
 }
 
 absl::StatusOr<History> MvccReader::GetHistory(const std::string& key, uint64_t start) const {
-  // >>> SOLUTION 4A-history: walk from the newest record back to the start of the transaction
+  // >>> SOLUTION 4A-history: what has happened since the start of the transaction
   History history;
   VersionCursor at(reader_, key, std::numeric_limits<uint64_t>::max());
   for (; at.Valid() && at.timestamp() >= start; at.Next()) {

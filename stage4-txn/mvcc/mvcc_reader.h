@@ -1,5 +1,6 @@
 // MvccReader reads the versions and locks of single keys. All its answers are about the same
-// moment, because they come from one StorageReader.
+// moment, because they come from one StorageReader. All methods return the errors of this reader
+// unchanged, and kDataLoss for a damaged record.
 //
 // Thread-safety: same as the StorageReader.
 #pragma once
@@ -64,7 +65,8 @@ class MvccReader {
     size_t limit = 0;         // the largest number of locks to return
     bool is_reverse = false;  // whether to return the last locks of the range, in descending order
   };
-  // Returns the first locks in `range` for which `is_wanted` returns true.
+  // Returns the first locks in `range` for which `is_wanted` returns true. The time does not depend
+  // on the number of locks after them.
   absl::StatusOr<std::vector<LockedKey>> GetLocks(
       const KeyRange& range, const LockOptions& options,
       absl::FunctionRef<bool(const LockedKey&)> is_wanted) const;

@@ -1,4 +1,4 @@
-// This file has the parts of MvccReader that are not part of the exercise.
+// This file reads locks, single write records, and their values.
 #include <limits>
 #include <memory>
 #include <string_view>
@@ -60,12 +60,6 @@ bool BlocksRead(const LockedKey& locked, uint64_t timestamp) {
   const auto& [key, lock] = locked;
   if (lock.kind == RecordKind::kLock || lock.start > timestamp) return false;
   return timestamp != std::numeric_limits<uint64_t>::max() || lock.primary != key;
-}
-
-IterateOptions BoundsOf(const KeyRange& range) {
-  IterateOptions options{.lower_bound = EncodeBytes(range.start)};
-  if (!range.end.empty()) options.upper_bound = EncodeBytes(range.end);
-  return options;
 }
 
 absl::StatusOr<std::string> ValueOf(StorageReader& reader, const std::string& key,

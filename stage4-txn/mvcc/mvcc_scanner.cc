@@ -6,7 +6,7 @@
 namespace tinykv::txn {
 
 absl::StatusOr<std::optional<Pair>> MvccScanner::Next() {
-  // >>> SOLUTION 4A-scan: find the version that counts, then skip the rest of its key
+  // >>> SOLUTION 4A-scan: one pair for each key, however many versions it has
   while (iterator_->Valid()) {
     TKV_ASSIGN_OR_RETURN(VersionKey at, DecodeVersionKey(iterator_->key()));
     if (at.timestamp > timestamp_) {

@@ -49,7 +49,7 @@ class MvccScanner {
   const uint64_t timestamp_;
 };
 
-// ReverseScanner does the same in descending order. It needs two seeks for each key.
+// ReverseScanner does the same in descending order. It may need a few seeks for each key.
 //
 // Thread-safety: none.
 class ReverseScanner {

@@ -1,4 +1,4 @@
-// This file has the parts of the scanners that are not part of the exercise.
+// This file has the functions around the scanners: bounds, seeks, and the size of a result.
 #include <utility>
 
 #include "common/base/key_codec.h"
@@ -27,11 +27,10 @@ absl::StatusOr<std::vector<Pair>> ReadAll(Scanner scanner, size_t limit) {
 
 }  // namespace
 
-MvccScanner::MvccScanner(StorageReader& reader, const KeyRange& range, uint64_t timestamp)
-    : reader_(reader),
-      iterator_(reader.NewIterator(ColumnFamily::kWrite, BoundsOf(range))),
-      timestamp_(timestamp) {
-  iterator_->SeekToFirst();
+IterateOptions BoundsOf(const KeyRange& range) {
+  IterateOptions options{.lower_bound = EncodeBytes(range.start)};
+  if (!range.end.empty()) options.upper_bound = EncodeBytes(range.end);
+  return options;
 }
 
 void SkipTo(StorageIterator& iterator, const VersionKey& target) {
@@ -41,25 +40,6 @@ void SkipTo(StorageIterator& iterator, const VersionKey& target) {
     iterator.Next();
   }
   iterator.Seek(key);
-}
-
-ReverseScanner::ReverseScanner(StorageReader& reader, const KeyRange& range, uint64_t timestamp)
-    : reader_(reader),
-      iterator_(reader.NewIterator(ColumnFamily::kWrite, BoundsOf(range))),
-      timestamp_(timestamp) {
-  iterator_->SeekToLast();
-}
-
-absl::StatusOr<std::optional<Pair>> ReverseScanner::Next() {
-  while (iterator_->Valid()) {
-    // The iterator is at the oldest record of the next key.
-    TKV_ASSIGN_OR_RETURN(VersionKey oldest, DecodeVersionKey(iterator_->key()));
-    TKV_ASSIGN_OR_RETURN(auto value, MvccReader(reader_).GetValue(oldest.key, timestamp_));
-    iterator_->SeekForPrev(EncodeBytes(oldest.key));
-    if (value) return Pair{.key = std::move(oldest.key), .value = *std::move(value)};
-  }
-  TKV_RETURN_IF_ERROR(iterator_->status());
-  return std::nullopt;
 }
 
 absl::Status CheckReadSize(size_t bytes) {

@@ -10,7 +10,7 @@ namespace tinykv::txn {
 
 asio::awaitable<absl::Status> CommandRunner::Run(const kvrpcpb::Context& context,
                                                  std::vector<std::string> keys, Decide decide) {
-  // >>> SOLUTION 4B-run: latch, read, decide, write
+  // >>> SOLUTION 4B-run: no other command may come between the read and the write
   TKV_CO_ASSIGN_OR_RETURN(const Latches::Held held, co_await latches_.Acquire(keys));
   WriteSet writes;
   kvrpcpb::Context read_context;

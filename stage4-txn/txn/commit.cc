@@ -7,7 +7,7 @@ namespace tinykv::txn {
 
 KeyResult Commit(const MvccReader& reader, const std::string& key, uint64_t start,
                  uint64_t commit_timestamp, MvccWriter& writer) {
-  // >>> SOLUTION 4B-commit: look for the lock first, then at the history
+  // >>> SOLUTION 4B-commit: the request may be a repetition, or too late
   TKV_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(key));
   if (lock && lock->start == start) {
     writer.Commit(key, *lock, commit_timestamp);

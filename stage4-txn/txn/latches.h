@@ -1,8 +1,8 @@
 // Latches let commands that write the same keys run one after the other.
 //
-// A command waits until it holds the latches of all its keys. It joins the queues of all keys in
-// one step. So if a command is ahead of another one at one key, it is ahead at all keys that they
-// share, and they can't wait for each other.
+// A command waits until it holds the latches of all its keys. Commands never wait for each other in
+// a circle. Commands with a common key get their latches in the order in which they have asked, so
+// none starves. A command waits for no other reason.
 //
 // Thread-safety: safe.
 #pragma once
@@ -50,7 +50,8 @@ class Latches {
  private:
   using Resume = absl::AnyInvocable<void()>;
 
-  // Command has its place in the queue of each of its keys.
+  // Command has its place in the queue of each of its keys. It joins all of them in one step. So if
+  // it is ahead of another command at one key, it is ahead at all keys that they share.
   struct Command {
     std::vector<std::string> keys;  // without duplicates
     size_t keys_missing = 0;        // the number of keys at which another command is ahead

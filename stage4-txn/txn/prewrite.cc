@@ -7,7 +7,7 @@ namespace tinykv::txn {
 
 KeyResult Prewrite(const MvccReader& reader, const kvrpcpb::PrewriteRequest& request,
                    const kvrpcpb::Mutation& mutation, MvccWriter& writer) {
-  // >>> SOLUTION 4B-prewrite: the order of the questions matters
+  // >>> SOLUTION 4B-prewrite: several reasons may apply to a key at once
   const std::string& key = mutation.key();
   const uint64_t start = request.start_version();
   TKV_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(key));

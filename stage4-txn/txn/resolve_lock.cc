@@ -15,7 +15,7 @@ constexpr size_t kLocksPerCommand = 256;
 
 asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> TxnHandlers::KvResolveLock(
     const kvrpcpb::ResolveLockRequest& request) {
-  // >>> SOLUTION 4C-resolve: find some locks, run a command for them, and continue after them
+  // >>> SOLUTION 4C-resolve: there may be many locks, and they may change meanwhile
   const uint64_t start = request.start_version();
   const uint64_t commit = request.commit_version();
   if (commit > 0) TKV_CO_RETURN_IF_ERROR(CheckCommit(start, commit));

@@ -7,7 +7,7 @@ namespace tinykv::txn {
 
 KeyResult RollBack(const MvccReader& reader, const std::string& key, uint64_t start,
                    MvccWriter& writer) {
-  // >>> SOLUTION 4C-rollback: look for the lock first, then at the history
+  // >>> SOLUTION 4C-rollback: the request may be too early, or too late
   TKV_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(key));
   if (lock && lock->start == start) {
     writer.RollBack(key, start, lock);

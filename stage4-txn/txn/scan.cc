@@ -12,7 +12,7 @@ namespace tinykv::txn {
 
 absl::StatusOr<kvrpcpb::ScanResponse> Scan(StorageReader& reader,
                                            const kvrpcpb::ScanRequest& request) {
-  // >>> SOLUTION 4C-scan: read the pairs, then the locks among them, and merge both
+  // >>> SOLUTION 4C-scan: a lock may hide a pair, or stand where there is none
   const uint64_t timestamp = request.version();
   const size_t limit = request.limit();
   KeyRange range{.start = request.start_key(), .end = request.end_key()};

@@ -1,8 +1,7 @@
 #include "stage4-txn/txn/txn_handlers.h"
 
-#include <map>
+#include <algorithm>
 #include <set>
-#include <string_view>
 #include <utility>
 
 #include "common/base/key_codec.h"
@@ -15,18 +14,8 @@
 namespace tinykv::txn {
 namespace {
 
-template <typename Request>
-std::vector<std::string> KeysOf(const Request& request) {
-  return {request.keys().begin(), request.keys().end()};
-}
-
-// Returns the response to a command that has ended like this.
-template <typename Response>
-absl::StatusOr<Response> ResponseOf(KeyResult result) {
-  TKV_RETURN_IF_ERROR(result.status());
-  Response response;
-  if (*result) *response.mutable_error() = **std::move(result);
-  return response;
+bool ChangesLocks(const WriteSet& writes) {
+  return std::ranges::count(writes.modifies(), ColumnFamily::kLock, &Modify::column_family) > 0;
 }
 
 // Refuses a status check at another key than the primary. The lock there may have expired although
@@ -98,40 +87,32 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> TxnHandlers::KvScan(
 
 asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::PrewriteIf(
     const kvrpcpb::PrewriteRequest& request, PrewriteCondition condition) {
-  // If a key appears repeatedly, its last mutation counts.
-  std::map<std::string_view, const kvrpcpb::Mutation*> mutations;
-  std::vector<std::string> to_lock = std::move(condition.keys);
-  for (const std::string& key : to_lock) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
+  for (const std::string& key : condition.keys) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
   for (const kvrpcpb::Mutation& mutation : request.mutations()) {
     TKV_CO_RETURN_IF_ERROR(CheckMutation(mutation));
-    mutations[mutation.key()] = &mutation;
-    to_lock.push_back(mutation.key());
   }
-  if (!mutations.empty()) {
+  if (!request.mutations().empty()) {
     // No status check would accept an invalid primary key, so the locks would stay forever.
     TKV_CO_RETURN_IF_ERROR(Annotate(CheckKey(request.primary_lock()), "the primary"));
   }
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
-  kvrpcpb::PrewriteResponse response;
   OnePhaseStorage storage(storage_, commits_, new_timestamp_, request);
-  const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
+  const auto around = [&](const MvccReader& reader,
+                          CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
-    MvccWriter writer;
-    for (const auto& [key, mutation] : mutations) {
-      TKV_ASSIGN_OR_RETURN(auto error, Prewrite(reader, request, *mutation, writer));
-      if (error) *response.add_errors() = *std::move(error);
-    }
-    if (!response.errors().empty()) return WriteSet();
-    WriteSet locks = std::move(writer).Take();
+    TKV_ASSIGN_OR_RETURN(WriteSet locks, decide(reader));
     TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, locks));
-    const bool is_repeated = locks.empty() && !mutations.empty();
-    if (condition.holds == nullptr || is_repeated) return locks;
+    const bool is_refused_or_repeated = locks.empty() && !request.mutations().empty();
+    if (condition.holds == nullptr || is_refused_or_repeated) return locks;
     TKV_ASSIGN_OR_RETURN(const bool holds, condition.holds(reader));
     return holds ? std::move(locks) : WriteSet();
   };
   CommandRunner runner(storage, latches_);
-  TKV_CO_RETURN_IF_ERROR(co_await runner.Run(request.context(), std::move(to_lock), decide));
-  response.set_commit_version(storage.commit_timestamp());
+  const Command command(runner, request.context(), around, std::move(condition.keys));
+  auto response = co_await HandlePrewrite(request, command);
+  if (response.ok() && response->errors().empty()) {
+    response->set_commit_version(storage.commit_timestamp());
+  }
   co_return response;
 }
 
@@ -139,25 +120,22 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommit(
     const kvrpcpb::CommitRequest& request) {
   TKV_CO_RETURN_IF_ERROR(CheckCommit(request.start_version(), request.commit_version()));
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
-  const auto commit = [&](const MvccReader& reader, const std::string& key, MvccWriter& writer) {
-    return Commit(reader, key, request.start_version(), request.commit_version(), writer);
-  };
-  KeyResult result = co_await RunForKeys(request.context(), KeysOf(request), commit);
-  if (result.ok() && *result) {
+  for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
+  const Command command = CommandFor(request.context());
+  auto response = co_await HandleCommit(request, command);
+  if (response.ok() && response->has_error()) {
     // The transaction may have been committed, but the record is gone.
     TKV_CO_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
   }
-  co_return ResponseOf<kvrpcpb::CommitResponse>(std::move(result));
+  co_return response;
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvBatchRollback(
     const kvrpcpb::BatchRollbackRequest& request) {
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
-  const auto roll_back = [&](const MvccReader& reader, const std::string& key, MvccWriter& writer) {
-    return RollBack(reader, key, request.start_version(), writer);
-  };
-  co_return ResponseOf<kvrpcpb::BatchRollbackResponse>(
-      co_await RunForKeys(request.context(), KeysOf(request), roll_back));
+  for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
+  const Command command = CommandFor(request.context());
+  co_return co_await HandleRollback(request, command);
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::TxnHeartBeatResponse>> TxnHandlers::KvTxnHeartBeat(
@@ -177,43 +155,38 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> TxnHandlers::Kv
     const kvrpcpb::CheckTxnStatusRequest& request) {
   TKV_CO_RETURN_IF_ERROR(CheckKey(request.primary_key()));
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.lock_ts()));
-  kvrpcpb::CheckTxnStatusResponse response;
-  const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
+  const auto around = [&](const MvccReader& reader,
+                          CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(CheckIsPrimary(reader, request));
-    MvccWriter writer;
-    TKV_ASSIGN_OR_RETURN(response, CheckStatus(reader, request, writer));
+    TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
     // Without a record, an old transaction may have been committed. But if it has left a lock, all
     // its records are still there.
-    if (response.action() == kvrpcpb::LockNotExistRollback && request.met_lock_ttl() == 0) {
+    if (!writes.empty() && !ChangesLocks(writes) && request.met_lock_ttl() == 0) {
       TKV_RETURN_IF_ERROR(CheckLockAt(request.lock_ts()));
     }
-    return KeepVersions(reader, std::move(writer));
+    return KeepVersions(reader, std::move(writes));
   };
-  std::vector<std::string> keys(1, request.primary_key());
-  TKV_CO_RETURN_IF_ERROR(co_await runner_.Run(request.context(), std::move(keys), decide));
-  co_return response;
+  const Command command(runner_, request.context(), around);
+  co_return co_await HandleCheckStatus(request, command);
+}
+
+Command TxnHandlers::CommandFor(const kvrpcpb::Context& context) {
+  static constexpr auto kAround = [](const MvccReader& reader,
+                                     CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
+    TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
+    return KeepVersions(reader, std::move(writes));
+  };
+  return {runner_, context, kAround};
 }
 
 asio::awaitable<KeyResult> TxnHandlers::RunForKeys(const kvrpcpb::Context& context,
                                                    std::vector<std::string> keys,
-                                                   KeyCommand command) {
-  for (const std::string& key : keys) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
-  const std::set<std::string> unique(keys.begin(), keys.end());
-  std::optional<kvrpcpb::KeyError> error;
-  const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
-    MvccWriter writer;
-    for (const std::string& key : unique) {
-      TKV_ASSIGN_OR_RETURN(error, command(reader, key, writer));
-      if (error) return WriteSet();
-    }
-    return KeepVersions(reader, std::move(writer));
-  };
-  TKV_CO_RETURN_IF_ERROR(co_await runner_.Run(context, std::move(keys), decide));
-  co_return error;
+                                                   KeyCommand change) {
+  const Command command = CommandFor(context);
+  co_return co_await ChangeKeys(command, std::move(keys), change);
 }
 
-absl::StatusOr<WriteSet> TxnHandlers::KeepVersions(const MvccReader& reader, MvccWriter writer) {
-  WriteSet writes = std::move(writer).Take();
+absl::StatusOr<WriteSet> TxnHandlers::KeepVersions(const MvccReader& reader, WriteSet writes) {
   std::set<const Modify*> dropped;
   for (const Modify& modify : writes.modifies()) {
     if (modify.column_family != ColumnFamily::kWrite) continue;

@@ -13,7 +13,6 @@
 
 #include <asio/awaitable.hpp>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
@@ -21,6 +20,7 @@
 #include "common/storage/storage.h"
 #include "proto/kvrpcpb.pb.h"
 #include "stage4-txn/txn/command_runner.h"
+#include "stage4-txn/txn/commands.h"
 #include "stage4-txn/txn/extras/collected_storage.h"
 #include "stage4-txn/txn/extras/one_phase.h"
 #include "stage4-txn/txn/extras/pending_commits.h"
@@ -90,8 +90,9 @@ class TxnHandlers {
       const kvrpcpb::TxnHeartBeatRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> KvCheckTxnStatus(
       const kvrpcpb::CheckTxnStatusRequest& request);
-  // A region may have very many locks of one transaction. So this runs one command after the other,
-  // each for a limited number of locks, and lets other tasks run in between. Errors: those of
+  // Commits or rolls back all locks of the transaction in the region, with the promises of
+  // commands.h. A region may have very many of them. So one write changes a limited number of keys,
+  // at most 4,096, and other tasks of the executor can run between two writes. Errors: those of
   // CheckCommit(), unless the request rolls the locks back; those of the storage.
   asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
@@ -108,19 +109,17 @@ class TxnHandlers {
   asio::awaitable<absl::Status> CheckSafePoint(uint64_t safe_point);
 
  private:
-  using KeyCommand = absl::FunctionRef<KeyResult(const MvccReader& reader, const std::string& key,
-                                                 MvccWriter& writer)>;
-
-  // Runs `command` for each key, as one atomic command. Returns the first error of a key. Nothing
-  // is written then.
+  // Returns the Command for a commit or a rollback. `context` must outlive it.
+  Command CommandFor(const kvrpcpb::Context& context);
+  // Calls ChangeKeys() with such a Command.
   asio::awaitable<KeyResult> RunForKeys(const kvrpcpb::Context& context,
-                                        std::vector<std::string> keys, KeyCommand command);
+                                        std::vector<std::string> keys, KeyCommand change);
 
   // Refuses to lock keys for a transaction whose records may be gone. REQUIRES: the reader is open.
   absl::Status CheckLockAt(uint64_t start) const;
-  // Returns the writes of `writer`, without the rollback records that would replace a version.
+  // Returns `writes` without the rollback records that would replace a version.
   // Such a version was committed at the start timestamp, so it also makes a late prewrite fail.
-  static absl::StatusOr<WriteSet> KeepVersions(const MvccReader& reader, MvccWriter writer);
+  static absl::StatusOr<WriteSet> KeepVersions(const MvccReader& reader, WriteSet writes);
   // Returns OK if a transaction that began at `start` can commit at `commit`. Errors:
   // kInvalidArgument if `commit` is not after `start`.
   static absl::Status CheckCommit(uint64_t start, uint64_t commit);

@@ -6,7 +6,7 @@
 namespace tinykv {
 
 asio::awaitable<absl::StatusOr<uint64_t>> Committer::Commit() {
-  // >>> SOLUTION 4D-commit: prewrite, take the commit timestamp, commit the primary, then the rest
+  // >>> SOLUTION 4D-commit: the result must never be a lie
   if (absl::Status status = co_await Prewrite(); !status.ok()) {
     StartRollback();
     co_return status;

@@ -2,7 +2,17 @@
 //
 // Phase 1 locks all keys, and stores the values next to the locks. Phase 2 replaces the locks by
 // committed versions. One of the keys is the primary. As soon as it is committed, the transaction
-// is committed, whatever happens to the client.
+// is committed, whatever happens to the client. These promises hold:
+//   1. A request has the keys of one region, and at most 1 MiB of them and their values, unless it
+//      has only one key. Requests to different regions do not wait for each other's answers, except
+//      for the commit of the primary.
+//   2. A request is repeated while its region is unavailable or splits, until options.deadline.
+//   3. The lock of another transaction is removed if that transaction has ended or expired. For a
+//      running one, the client waits at most options.lock_wait_max, and then has a conflict.
+//   4. A lock lives for options.lock_ttl from the time of its request. However long the commit
+//      takes, the primary's lock does not expire while the client and that region work.
+//   5. Once the end of the transaction is certain, the client commits or removes all its locks. The
+//      caller does not wait for this.
 //
 // Thread-safety: none. A Committer commits only once.
 #pragma once
@@ -35,14 +45,16 @@ class Committer : public std::enable_shared_from_this<Committer> {
   // REQUIRES: `txn` has writes, and gets no others.
   Committer(Services& services, const Transaction& txn);
 
-  // Commits the transaction, and returns its commit timestamp.
+  // Commits the transaction, and returns its commit timestamp. A reader with this timestamp or a
+  // later one finds the lock or the new version of each key.
   // Errors: kAborted if the transaction may succeed with a new start timestamp; OutcomeUnknown() if
   // it may have been committed; others if the cluster is not available. Except after
   // OutcomeUnknown(), nothing was committed, and never will be.
   asio::awaitable<absl::StatusOr<uint64_t>> Commit();
 
   // Does the same with a single request, if all keys are in one region and the store can commit
-  // them at once (one-phase commit). Otherwise, continues with Commit(). Errors: those of Commit().
+  // them at once (one-phase commit). Otherwise, continues with Commit(). A request that was not
+  // answered may still commit the transaction later. Errors: those of Commit().
   asio::awaitable<absl::StatusOr<uint64_t>> CommitAtOnce();
 
  private:

@@ -6,7 +6,7 @@
 namespace tinykv {
 
 asio::awaitable<absl::Status> LockResolver::Resolve(kvrpcpb::LockInfo lock) {
-  // >>> SOLUTION 4D-locks: ask at the primary key, and use the answer at the locked key
+  // >>> SOLUTION 4D-locks: only the primary key knows how a transaction ends
   const uint64_t start = lock.lock_version();
   std::optional<uint64_t> commit = Recall(start);
   if (!commit) {

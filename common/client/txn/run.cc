@@ -6,7 +6,7 @@
 namespace tinykv {
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Run(Body body) {
-  // >>> SOLUTION 4D-run: after a conflict, call the body again with a new transaction
+  // >>> SOLUTION 4D-run: only some errors allow another attempt
   Retries retries(services_);
   while (true) {
     TKV_CO_ASSIGN_OR_RETURN(const auto txn, co_await Begin());

@@ -39,7 +39,7 @@ class OnePhaseStorage final : public Storage {
       : storage_(storage), commits_(commits), new_timestamp_(new_timestamp), request_(request) {}
 
   // Finds out whether an earlier copy of the request has committed the keys. `locks` is what this
-  // request wants to write. REQUIRES: the prewrite has succeeded at all its keys.
+  // request wants to write. The result counts only if the prewrite has succeeded at all its keys.
   absl::Status CheckEarlier(const MvccReader& reader, const WriteSet& locks);
 
   // Returns the commit timestamp of the transaction, or 0 if the keys are locked.
