@@ -47,6 +47,16 @@ rc::Gen<RegionsPlan> AnyRegionsPlan(const RegionsPlanKind& kind) {
       gen::set(&RegionsPlan::faults, AnyWorldFaults(kind.faults, kChangesMsMax)));
 }
 
+RegionsPlan ScriptedPlan(uint64_t seed, uint64_t cut_store, uint64_t cut_write) {
+  return {.seed = seed,
+          .clients = 1,
+          .pause_ms = 600,
+          .is_scripted = true,
+          .cut_store = cut_store,
+          .cut_write = cut_write,
+          .faulty_ms = 12'000};
+}
+
 rc::Gen<RegionsPlan> AnyScheduledPlan() {
   constexpr uint64_t kNodesMax = 8;
   const WorldFaultKind faults{.crashes = true, .kills = true, .partitions = true, .leaders = true};
@@ -88,8 +98,16 @@ std::ostream& operator<<(std::ostream& out, const RegionsPlan& plan) {
   if (plan.log_entries_max > 0) {
     out << "logs are compacted at " << plan.log_entries_max << " entries\n";
   }
-  out << "every " << plan.change_ms << " ms, a region splits"
-      << (plan.schedulers == 0 ? ", moves" : "") << " or changes its leader\n";
+  if (plan.is_scripted) {
+    out << "region 1 splits, gets a peer on store 4, loses one, gets it back, and splits again\n";
+  } else {
+    out << "every " << plan.change_ms << " ms, a region splits"
+        << (plan.schedulers == 0 ? ", moves" : "") << " or changes its leader\n";
+  }
+  if (plan.cut_store != 0) {
+    out << "the power of store " << plan.cut_store << " fails at change " << plan.cut_write
+        << " of its disk\n";
+  }
   if (plan.hold_ms > 0) {
     out << "after half of the splits, the store of the leader applies nothing for " << plan.hold_ms
         << " ms\n";

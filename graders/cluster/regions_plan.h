@@ -43,6 +43,12 @@ struct RegionsPlan {
   // the faults are repaired.
   uint32_t hold_ms = 0;
 
+  // If this is set, regions change as ScriptedPlan() says, and not at random.
+  bool is_scripted = false;
+  // The power of this store fails at this change of its disk, counted from 1. 0: of no store.
+  uint64_t cut_store = 0;
+  uint64_t cut_write = 0;
+
   // A region sleeps after this many ticks without reads and writes (store_watch.h). A tick takes
   // 100 ms.
   uint32_t idle_ticks = 100;
@@ -63,6 +69,11 @@ struct RegionsPlanKind {
   bool compaction = false;  // Logs are short, so that a lagging store needs a snapshot.
 };
 rc::Gen<RegionsPlan> AnyRegionsPlan(const RegionsPlanKind& kind);
+
+// Returns a plan with few requests, in which a region splits, gets a peer on store 4, loses one,
+// gets it back, and splits again. Each store changes its disk at most kScriptedWritesMax times.
+RegionsPlan ScriptedPlan(uint64_t seed, uint64_t cut_store, uint64_t cut_write);
+inline constexpr uint64_t kScriptedWritesMax = 250;
 
 // Returns plans with a scheduler.
 rc::Gen<RegionsPlan> AnyScheduledPlan();

@@ -17,6 +17,7 @@
 #include "graders/task/history_request.h"
 #include "graders/task/trace_request.h"
 #include "stage2-raftkv/raft/wire.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/raftstore/region_extensions.h"
 
@@ -223,6 +224,12 @@ void RegionsWorld::ScheduleSupervisor() {
   world_.After(milliseconds(500), [this] {
     for (const auto& [store, process] : processes_) {
       if (!world_.IsUp(store) || world_.IsPaused(store) || faults_.DiskIsBad(store)) continue;
+      if (sim::SimFileSystem& disk = world_.machine(store).disk();
+          store == plan_.cut_store && disk.halted()) {
+        world_.Crash(store, sim::CrashKind::kPower);
+        disk.SetFaults(GoodDiskOf(plan_));
+        world_.Start(store);
+      }
       if (process == nullptr || process->error().ok()) continue;
       if (world_.machine(store).disk().halted()) continue;
       world_.Crash(store, sim::CrashKind::kProcess);
@@ -265,11 +272,34 @@ void RegionsWorld::ScheduleChanges() {
   });
 }
 
+void RegionsWorld::ScheduleScript() {
+  enum class Step { kSplit, kAdd, kRemove, kAddAgain, kSplitAgain };
+  // A removed peer needs some seconds to find that out.
+  for (const auto& [at_ms, step] : {std::pair{3000, Step::kSplit},
+                                    {4000, Step::kAdd},
+                                    {5000, Step::kRemove},
+                                    {10'000, Step::kAddAgain},
+                                    {11'000, Step::kSplitAgain}}) {
+    world_.After(milliseconds(at_ms), [this, step = step] {
+      const Led led = Leaders()[raftstore::kFirstRegion];
+      if (led.peer == nullptr) return;
+      const metapb::Region& region = led.peer->region();
+      if (step == Step::kSplit || step == Step::kSplitAgain) {
+        return Ask(led, SplitOf(region, RegionKey(step == Step::kSplit ? 5 : 2)));
+      }
+      if (step == Step::kRemove || moved_store_ == 0) {
+        moved_store_ = 1 + led.store->id() % kFirstMembers;
+      }
+      Ask(led, MoveOf(region, led.peer->self().id(), step == Step::kAdd ? 4 : moved_store_));
+    });
+  }
+}
+
 void RegionsWorld::Change(const Led& led) {
   const metapb::Region region = led.peer->region();
   const uint64_t drawn = random_.Uniform(10);
   if (drawn < 2) {
-    Ask(led, SplitOf(region));
+    Ask(led, SplitOf(region, clients_->AnyBound(random_)));
     if (plan_.hold_ms > 0 && random_.OneIn(2)) {
       const Duration now = world_.clock().Now();
       const Duration repaired = milliseconds(plan_.faulty_ms);
@@ -284,7 +314,7 @@ void RegionsWorld::Change(const Led& led) {
   } else if (schedulers_) {
     schedulers_->Scatter(region.id());
   } else {
-    Ask(led, MoveOf(region, led.peer->self().id()));
+    Ask(led, MoveOf(region, led.peer->self().id(), random_.Between(1, plan_.stores)));
   }
 }
 
@@ -313,22 +343,23 @@ raft_cmdpb::AdminRequest RegionsWorld::TransferOf(const metapb::Region& region) 
   return admin;
 }
 
-raft_cmdpb::AdminRequest RegionsWorld::SplitOf(const metapb::Region& region) {
+raft_cmdpb::AdminRequest RegionsWorld::SplitOf(const metapb::Region& region,
+                                               const std::string& key) {
   raft_cmdpb::AdminRequest admin;
   admin.set_cmd_type(raft_cmdpb::Split);
   raft_cmdpb::SplitRequest& split = *admin.mutable_split();
-  split.set_split_key(clients_->AnyBound(random_));
+  split.set_split_key(key);
   split.set_new_region_id(++next_id_);
   for (int i = 0; i < region.peers_size(); ++i) split.add_new_peer_ids(++next_id_);
   return admin;
 }
 
-// Removes the peer on a random store, or adds one there. The leader stays.
-raft_cmdpb::AdminRequest RegionsWorld::MoveOf(const metapb::Region& region, uint64_t leader) {
+// Removes the peer on a store, or adds one there. The leader stays.
+raft_cmdpb::AdminRequest RegionsWorld::MoveOf(const metapb::Region& region, uint64_t leader,
+                                              uint64_t store) {
   raft_cmdpb::AdminRequest admin;
   admin.set_cmd_type(raft_cmdpb::ChangePeer);
   raft_cmdpb::ChangePeerRequest& change = *admin.mutable_change_peer();
-  const uint64_t store = random_.Between(1, plan_.stores);
   const metapb::Peer* there = raftstore::FindPeerOnStore(region, store);
   if (there != nullptr && there->id() != leader && region.peers_size() > 1) {
     change.set_change_type(eraftpb::RemoveNode);
@@ -363,10 +394,16 @@ Result RegionsWorld::RunFaultyTime() {
   if (schedulers_) schedulers_->Start();
   if (plan_.death_ms > 0) ScheduleDeath();
   faults_.Schedule(plan_.faults, plan_.faulty_ms);
+  if (plan_.cut_store != 0) {
+    sim::FaultPlan cut = GoodDiskOf(plan_);
+    cut.halt_at_change = plan_.cut_write;
+    world_.machine(plan_.cut_store).disk().SetFaults(cut);
+  }
   clients_->Start();
-  ScheduleChanges();
+  plan_.is_scripted ? ScheduleScript() : ScheduleChanges();
   ScheduleSupervisor();
   world_.RunUntil([this] { return IsOver(); }, milliseconds(plan_.faulty_ms));
+  if (plan_.cut_store != 0) disk_changes_ = world_.machine(plan_.cut_store).disk().changes();
   return Found();
 }
 

@@ -48,6 +48,8 @@ class RegionsWorld {
   void MarkInTrace(const Finding& finding);
   // Returns how many changes of regions were applied.
   uint64_t changes() const { return changes_; }
+  // Returns how often the store plan.cut_store has changed its disk before the repair of faults.
+  uint64_t disk_changes() const { return disk_changes_; }
 
  private:
   // Led is the latest leader of a region, and the store on which this leader runs.
@@ -72,13 +74,15 @@ class RegionsWorld {
   // Returns whether each region keeps its data if any one store is destroyed.
   bool MayLoseAStore();
   void ScheduleChanges();
+  // Makes the changes of a scripted plan.
+  void ScheduleScript();
   // Changes one region at random.
   void Change(const Led& led);
   void Ask(const Led& led, const raft_cmdpb::AdminRequest& admin);
-  // Return random requests for a region.
-  raft_cmdpb::AdminRequest SplitOf(const metapb::Region& region);
+  // Return requests for a region.
+  raft_cmdpb::AdminRequest SplitOf(const metapb::Region& region, const std::string& key);
   raft_cmdpb::AdminRequest TransferOf(const metapb::Region& region);
-  raft_cmdpb::AdminRequest MoveOf(const metapb::Region& region, uint64_t leader);
+  raft_cmdpb::AdminRequest MoveOf(const metapb::Region& region, uint64_t leader, uint64_t store);
 
   // Notes a finding if two stores have a lease for the same key.
   void CheckLeases();
@@ -114,6 +118,8 @@ class RegionsWorld {
   std::map<uint64_t, uint64_t> complete_;  // regions that had three members, with their conf_ver
   uint64_t next_id_ = 100;                 // The ids of a scheduler begin at 1000.
   uint64_t changes_ = 0;
+  uint64_t disk_changes_ = 0;
+  uint64_t moved_store_ = 0;  // A scripted plan removes its peer, and adds another one.
   uint64_t events_ = 0;
   bool is_repaired_ = false;
 };

@@ -9,7 +9,6 @@
 #include "common/base/log.h"
 #include "common/base/strings.h"
 #include "graders/cluster/test_seeds.h"
-#include "graders/task/property.h"
 
 namespace tinykv::grading {
 namespace {
@@ -59,13 +58,14 @@ TEST_F(RegionsWorldTest, ASchedulerReplacesADestroyedStore) {
   }
 }
 
-TEST_F(RegionsWorldTest, ASchedulerPlacesRegionsWhileFaultsOccur) {
-  for (uint64_t seed = 1; seed <= TestSeeds(20); ++seed) {
-    const Result result = CheckProgram<RegionsPlan>(
-        seed, AnyScheduledPlan(),
-        [](const RegionsPlan& plan) { return RunRegionsPlan(plan, /*run_twice=*/false); });
-    ASSERT_FALSE(result.has_value())
-        << "seed " << seed << ": " << Describe(result) << result->program;
+// Task 3d-power relies on this.
+TEST_F(RegionsWorldTest, AScriptedPlanMakesAllChangesWithFewWrites) {
+  for (uint64_t store = 1; store <= 4; ++store) {
+    RegionsWorld world(ScriptedPlan(0, store, 1'000'000), false);
+    EXPECT_FALSE(world.Run().has_value());
+    EXPECT_EQ(world.changes(), 5u);
+    EXPECT_GT(world.disk_changes(), kScriptedWritesMax / 4) << "store " << store;
+    EXPECT_LE(world.disk_changes(), kScriptedWritesMax) << "store " << store;
   }
 }
 

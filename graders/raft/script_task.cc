@@ -30,15 +30,22 @@ std::vector<RaftScript> ScriptsOf(std::string_view folder) {
   return scripts;
 }
 
+// At the open level, students write RaftCore::SwitchMembership() in part 3a. Until then, the tasks
+// of part 2a leave out the scripts that call it.
+bool NeedsLaterPart(const Finding& finding, std::string_view task) {
+  return finding.verdict == Verdict::kNotStarted && task.starts_with("2a") &&
+         finding.sentence.find(" 3A-") != std::string::npos;
+}
+
 }  // namespace
 
 Task ScriptTask(std::string id, std::string_view folder, FeatureFactory features) {
-  return {.id = std::move(id), .run = [folder, features = std::move(features)](uint64_t) -> Result {
+  return {.id = id, .run = [task = id, folder, features = std::move(features)](uint64_t) -> Result {
             for (const RaftScript& script : ScriptsOf(folder)) {
               const auto trace = std::make_shared<sim::Trace>(true);
               OfferTraceOf(trace);
               Result finding = Guarded([&] { return RunScript(script, *trace, features); });
-              if (!finding) continue;
+              if (!finding || NeedsLaterPart(*finding, task)) continue;
               // A finding from an exception does not have the script yet.
               if (finding->program.empty()) {
                 finding->program = script.text;

@@ -26,4 +26,7 @@ tinykv_library(stage2bc_tasks
 tinykv_program(grade-2b SOURCES main_2b.cc DEPENDS stage2bc_tasks)
 tinykv_program(grade-2c SOURCES main_2c.cc DEPENDS stage2bc_tasks)
 
-tinykv_only_on_request(grade-2a grade-2b grade-2c stage2a_tasks stage2bc_tasks)
+tinykv_program(grade-2d SOURCES main_2d.cc DEPENDS real_cluster)
+add_dependencies(grade-2d stage2-server)
+
+tinykv_only_on_request(grade-2a grade-2b grade-2c grade-2d real_cluster stage2a_tasks stage2bc_tasks)

@@ -25,5 +25,8 @@ tinykv_library(stage3c_tasks
   DEPENDS grader_task scheduler_world stage3_fake_cluster)
 tinykv_program(grade-3c SOURCES main_3c.cc DEPENDS stage3c_tasks)
 
+tinykv_program(grade-3d SOURCES main_3d.cc DEPENDS cluster_world real_cluster)
+add_dependencies(grade-3d stage3-server tinyscheduler-server)
+
 tinykv_only_on_request(
-  grade-3a grade-3b grade-3c stage3a_tasks stage3b_tasks stage3c_tasks)
+  grade-3a grade-3b grade-3c grade-3d stage3a_tasks stage3b_tasks stage3c_tasks)

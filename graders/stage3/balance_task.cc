@@ -1,8 +1,7 @@
-// Task 3c-balance compares the plans of BalanceRegion() with all possible moves, and those of
-// BalanceLeader() with the load of the leaders on each store.
+// Task 3c-balance judges the plans of BalanceRegion() and BalanceLeader() by the cluster that they
+// leave. If there is no plan, it tries each change by itself.
 #include <cmath>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "common/base/strings.h"
@@ -18,102 +17,72 @@ namespace balance {
 // Results that differ by less than this may be due to rounding.
 constexpr double kRounding = 1e-9;
 
-// Move is a possible move of a peer, and how full both stores are afterwards.
-struct Move {
-  StoreId from = 0;
-  StoreId to = 0;
-  double from_fill = 0;
-  double to_fill = 0;
-
-  double difference() const { return from_fill - to_fill; }
-  // Returns by how much the difference exceeds the smallest one that is worth a move.
-  double gain() const { return difference() - from_fill * 0.05; }
+// Worth says what a change does to the balance.
+struct Worth {
+  std::string harm = {};    // why it must not be made
+  bool is_needed = false;   // It is too good to be left out.
+  std::string result = {};  // the state of both stores afterwards
 };
 
-Move MoveBetween(const PlacementScene& scene, StoreId from, StoreId to) {
-  return {.from = from,
-          .to = to,
-          .from_fill = scene.FillOf(from, /*with_peer=*/false),
-          .to_fill = scene.FillOf(to, /*with_peer=*/true)};
+std::string Percent(double fill) {
+  const int64_t tenths = std::lround(fill * 1000);
+  return Concat(tenths / 10, '.', tenths % 10, " %");
 }
 
-std::string DescribeMove(const Move& move) {
-  const auto percent = [](double fill) {
-    const int64_t tenths = std::lround(fill * 1000);
-    return Concat(tenths / 10, '.', tenths % 10);
-  };
-  return Concat("the move from store ", move.from, " to store ", move.to, ", after which they are ",
-                percent(move.from_fill), " % and ", percent(move.to_fill), " % full");
+Worth WorthOfMove(const PlacementScene& scene, const PlannedChange& move) {
+  if (!scene.peers.contains(move.remove) || !scene.Targets().contains(move.add)) {
+    return {"it must move a peer to a store that can take one"};
+  }
+  if (move.leader != (move.remove == scene.leader ? move.add : 0)) {
+    return {"the leadership moves if and only if the peer leads"};
+  }
+  if (scene.Closeness(move.add, move.remove) > scene.Closeness(move.remove, move.remove)) {
+    return {"the peer would be closer to the other ones"};
+  }
+  const double left = scene.FillOf(move.remove, /*with_peer=*/false);
+  const double entered = scene.FillOf(move.add, /*with_peer=*/true);
+  return {entered > left + kRounding ? "the peer could soon move back" : "",
+          entered < left * 0.95 - kRounding,
+          Concat("; the stores would be ", Percent(left), " and ", Percent(entered), " full")};
 }
 
-// Returns the move with the largest difference that is worth its cost.
-std::optional<Move> BestMove(const PlacementScene& scene) {
-  std::optional<Move> best;
-  for (StoreId from = 1; from <= scene.peers; ++from) {
-    for (const StoreId to : scene.Targets()) {
-      if (scene.Closeness(to, from) > scene.Closeness(from, from)) continue;
-      const Move move = MoveBetween(scene, from, to);
-      if (move.gain() <= 0 || (best && move.difference() <= best->difference())) continue;
-      best = move;
-    }
+Worth WorthOfTransfer(const PlacementScene& scene, const PlannedChange& transfer) {
+  if (transfer.add != 0 || transfer.remove != 0 || !scene.CanLead(transfer.leader)) {
+    return {"it must only hand the leadership to a follower"};
   }
-  return best;
+  if (scene.At(transfer.leader).is_busy) return {"that store is busy"};
+  PlacementScene after = scene;
+  after.Execute(transfer);
+  const uint64_t now = scene.LeaderLoadOf(scene.leader);
+  const uint64_t then = after.LeaderLoadOf(after.leader);
+  return {then >= now ? "the leadership could soon move back" : "",
+          then * 10 < now * 9 && scene.At(after.leader).state == metapb::Up,
+          Concat("; the load of the leader's store is ", now, " now, and would be ", then)};
 }
 
-Result CheckPeers(const PlacementScene& scene) {
-  const PlannedChange plan = ChangeOf(BalanceRegion(ReportOf(scene), TableOf(scene)));
-  const std::optional<Move> best = BestMove(scene);
-  if (plan == PlannedChange{}) {
-    if (!best || best->gain() < kRounding) return std::nullopt;
-    return Wrong(Concat("BalanceRegion() does nothing, but should plan ", DescribeMove(*best)));
+// `worth` judges the plan of `function`. If there is no plan, it judges each possible change.
+Result Judge(const std::string& function, const PlannedChange& plan, const PlacementScene& scene,
+             Worth (*worth)(const PlacementScene&, const PlannedChange&)) {
+  if (plan != PlannedChange{}) {
+    const Worth made = worth(scene, plan);
+    if (made.harm.empty()) return std::nullopt;
+    return Wrong(Concat(function, " plans to ", Describe(plan), ", but ", made.harm, made.result));
   }
-  const std::string planned = Concat("BalanceRegion() plans to ", Describe(plan));
-  const bool is_peer = plan.remove >= 1 && plan.remove <= scene.peers;
-  if (!is_peer || !scene.Targets().contains(plan.add)) {
-    return Wrong(Concat(planned, ", but must move a peer to a store that can take one"));
+  const StoreId ids = scene.stores.size() + 1;
+  for (StoreId code = 1; code < ids * ids * ids; ++code) {
+    const PlannedChange change = {code % ids, code / ids % ids, code / ids / ids};
+    const Worth missed = worth(scene, change);
+    if (!missed.is_needed) continue;
+    return Stuck(Concat(function, " does nothing, but it could ", Describe(change), missed.result));
   }
-  if (plan.leader != (plan.remove == 1 ? plan.add : 0)) {
-    return Wrong(Concat(planned, "; the leadership moves if and only if the peer leads"));
-  }
-  const Move move = MoveBetween(scene, plan.remove, plan.add);
-  if (scene.Closeness(plan.add, plan.remove) > scene.Closeness(plan.remove, plan.remove)) {
-    return Wrong(Concat(planned, ", but then it would be closer to the other peers"));
-  }
-  if (move.gain() < -kRounding) {
-    return Wrong(Concat("BalanceRegion() plans ", DescribeMove(move),
-                        "; this is not worth it, because the peer could soon move back"));
-  }
-  if (!best || move.difference() >= best->difference() - kRounding) return std::nullopt;
-  return Wrong(
-      Concat("BalanceRegion() plans ", DescribeMove(move), "; better is ", DescribeMove(*best)));
-}
-
-Result CheckLeaders(const PlacementScene& scene) {
-  const PlannedChange plan = ChangeOf(BalanceLeader(ReportOf(scene), TableOf(scene)));
-  const std::set<StoreId> best = scene.BestFollowers();
-  const StoreId to = best.empty() ? 0 : *best.begin();
-  const uint64_t load = scene.LeaderLoadOf(1);
-  const uint64_t next_load = to == 0 ? 0 : scene.LeaderLoadOf(to) + scene.LeaderLoad();
-  const bool is_possible = to != 0 && !scene.At(to).is_busy;
-  const bool may_transfer = is_possible && next_load * 10 <= load * 9;
-  // Exactly 10 % may seem to be less because of rounding.
-  const bool may_wait = !is_possible || next_load * 10 >= load * 9;
-  const bool transfers = plan == PlannedChange{.leader = plan.leader} && best.contains(plan.leader);
-  if (may_transfer && transfers) return std::nullopt;
-  if (may_wait && plan == PlannedChange{}) return std::nullopt;
-  const PlannedChange expected{.leader = may_transfer ? to : 0};
-  std::string loads = Concat("as a leader, store 1 has a load of ", load);
-  if (to != 0) {
-    loads += Concat(", and the best follower, on store ", to, ", would have ", next_load,
-                    scene.At(to).is_busy ? " and is busy" : "");
-  }
-  return Wrong(Concat("the plan of BalanceLeader() is to ", Describe(plan), ", but should be to ",
-                      Describe(expected), ": ", loads));
+  return std::nullopt;
 }
 
 Result Check(const PlacementScene& scene) {
-  if (Result found = CheckPeers(scene)) return found;
-  return CheckLeaders(scene);
+  const PlannedChange move = ChangeOf(BalanceRegion(ReportOf(scene), TableOf(scene)));
+  if (Result found = Judge("BalanceRegion()", move, scene, WorthOfMove)) return found;
+  const PlannedChange transfer = ChangeOf(BalanceLeader(ReportOf(scene), TableOf(scene)));
+  return Judge("BalanceLeader()", transfer, scene, WorthOfTransfer);
 }
 
 Result RunSeed(uint64_t seed) {

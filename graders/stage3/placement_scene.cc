@@ -17,18 +17,6 @@ using std::chrono::seconds;
 
 constexpr size_t kStoresMax = 7;
 
-// Returns the stores with the lowest rank.
-template <typename Rank>
-std::set<StoreId> Lowest(const std::set<StoreId>& stores, const Rank& rank) {
-  std::set<StoreId> lowest;
-  for (const StoreId id : stores) {
-    if (!lowest.empty() && rank(id) > rank(*lowest.begin())) continue;
-    if (!lowest.empty() && rank(id) < rank(*lowest.begin())) lowest.clear();
-    lowest.insert(id);
-  }
-  return lowest;
-}
-
 rc::Gen<PlacedStore> AnyStore() {
   namespace gen = rc::gen;
   return gen::build<PlacedStore>(
@@ -52,15 +40,17 @@ rc::Gen<PlacedStore> AnyStore() {
 // Changes what cannot occur together.
 PlacementScene Adjusted(PlacementScene scene, int peers_difference, bool has_places,
                         bool is_healthy) {
-  const int peers = static_cast<int>(scene.replicas) + peers_difference;
-  scene.peers = std::clamp<size_t>(static_cast<size_t>(std::max(peers, 1)), 1, scene.stores.size());
+  const int peers = std::max(static_cast<int>(scene.replicas) + peers_difference, 1);
+  // The peers are on neighbouring stores, from any one on.
+  for (int i = 0; i < peers; ++i) scene.peers.insert(1 + (scene.leader + i) % scene.stores.size());
+  scene.leader = *std::next(scene.peers.begin(), scene.leader / kStoresMax % scene.peers.size());
   scene.lacks_data.resize(scene.stores.size());
-  scene.lacks_data[0] = false;
-  scene.stores[0].silence = seconds(0);  // The leader has just reported.
+  scene.lacks_data[scene.leader - 1] = false;
+  scene.stores[scene.leader - 1].silence = seconds(0);  // It has just reported.
   for (StoreId id = 1; id <= scene.stores.size(); ++id) {
     PlacedStore& store = scene.stores[id - 1];
     if (!has_places) store.zone = 0;
-    if (!is_healthy || id > scene.peers) continue;
+    if (!is_healthy || !scene.peers.contains(id)) continue;
     store.silence = std::min<Duration>(store.silence, seconds(30));
     scene.lacks_data[id - 1] = false;
   }
@@ -78,16 +68,17 @@ rc::Gen<PlacementScene> AnyPlacementScene(bool is_healthy) {
                              return gen::container<std::vector<PlacedStore>>(count, AnyStore());
                            })),
       gen::set(&PlacementScene::replicas, gen::element<size_t>(3, 3, 3, 1, 5)),
+      gen::set(&PlacementScene::leader, InRange<StoreId>(0, 5 * kStoresMax)),
       gen::set(&PlacementScene::lacks_data,
                gen::container<std::vector<bool>>(
                    kStoresMax, gen::weightedElement<bool>({{6, false}, {1, true}}))),
       gen::set(&PlacementScene::size_mib, InRange<uint64_t>(0, 97)),
       gen::set(&PlacementScene::requests, gen::element<uint64_t>(0, 0, 50, 300, 1000)));
-  return gen::map(gen::tuple(scene, gen::element(0, 0, 0, -1, 1), gen::element(false, true)),
-                  [is_healthy](const std::tuple<PlacementScene, int, bool>& parts) {
-                    return Adjusted(std::get<0>(parts), std::get<1>(parts), std::get<2>(parts),
-                                    is_healthy);
-                  });
+  return gen::map(
+      gen::tuple(scene, gen::element(0, 0, 0, 0, -1, -1, -2, 1, 1, 2), gen::element(false, true)),
+      [is_healthy](const std::tuple<PlacementScene, int, bool>& parts) {
+        return Adjusted(std::get<0>(parts), std::get<1>(parts), std::get<2>(parts), is_healthy);
+      });
 }
 
 bool PlacementScene::IsConnected(StoreId id) const { return At(id).silence <= seconds(30); }
@@ -95,14 +86,11 @@ bool PlacementScene::IsConnected(StoreId id) const { return At(id).silence <= se
 bool PlacementScene::IsDead(StoreId id) const { return At(id).silence > minutes(30); }
 
 bool PlacementScene::IsHealthy() const {
-  for (StoreId id = 1; id <= peers; ++id) {
-    if (LacksData(id) || !IsConnected(id)) return false;
-  }
-  return true;
+  return std::ranges::all_of(peers, [this](StoreId id) { return Works(id); });
 }
 
 uint64_t PlacementScene::LeaderLoadOf(StoreId id) const {
-  return 100 * At(id).others_leaders + At(id).hot_requests + (id == 1 ? LeaderLoad() : 0);
+  return 100 * At(id).others_leaders + At(id).hot_requests + (id == leader ? LeaderLoad() : 0);
 }
 
 double PlacementScene::FillOf(StoreId id, bool with_peer) const {
@@ -112,7 +100,7 @@ double PlacementScene::FillOf(StoreId id, bool with_peer) const {
 
 std::pair<int, int> PlacementScene::Closeness(StoreId id, StoreId except) const {
   std::pair<int, int> close;
-  for (StoreId other = 1; other <= peers; ++other) {
+  for (const StoreId other : peers) {
     const bool counts = other != id && other != except && At(id).zone != 0;
     if (!counts || At(other).zone != At(id).zone) continue;
     ++close.first;
@@ -123,37 +111,21 @@ std::pair<int, int> PlacementScene::Closeness(StoreId id, StoreId except) const 
 
 std::set<StoreId> PlacementScene::Targets() const {
   std::set<StoreId> targets;
-  for (StoreId id = peers + 1; id <= stores.size(); ++id) {
+  for (StoreId id = 1; id <= stores.size(); ++id) {
+    if (peers.contains(id)) continue;
     const bool is_in_service = At(id).state == metapb::Up && IsConnected(id) && !At(id).is_busy;
     if (is_in_service && FillOf(id, /*with_peer=*/true) <= 0.9) targets.insert(id);
   }
   return targets;
 }
 
-std::set<StoreId> PlacementScene::BestTargets(StoreId except) const {
-  return Lowest(Targets(), [&](StoreId id) {
-    return std::pair(Closeness(id, except), FillOf(id, /*with_peer=*/false));
-  });
-}
-
-std::set<StoreId> PlacementScene::BestFollowers() const {
-  std::set<StoreId> followers;
-  for (StoreId id = 2; id <= peers; ++id) {
-    if (!LacksData(id) && IsConnected(id)) followers.insert(id);
+void PlacementScene::Execute(const PlannedChange& change) {
+  if (change.add != 0) {
+    peers.insert(change.add);
+    lacks_data.at(change.add - 1) = false;
   }
-  return Lowest(followers, [&](StoreId id) {
-    return std::tuple(At(id).is_busy, At(id).state != metapb::Up, LeaderLoadOf(id));
-  });
-}
-
-std::set<StoreId> PlacementScene::WorstPeers() const {
-  std::set<StoreId> all;
-  for (StoreId id = 1; id <= peers; ++id) all.insert(id);
-  return Lowest(all, [&](StoreId id) {
-    const std::pair<int, int> close = Closeness(id, id);
-    return std::tuple(!IsDead(id), IsConnected(id), !LacksData(id), At(id).state == metapb::Up,
-                      -close.first, -close.second, -FillOf(id, /*with_peer=*/true));
-  });
+  if (change.leader != 0) leader = change.leader;
+  peers.erase(change.remove);
 }
 
 std::ostream& operator<<(std::ostream& out, const PlacementScene& scene) {
@@ -162,7 +134,8 @@ std::ostream& operator<<(std::ostream& out, const PlacementScene& scene) {
   for (StoreId id = 1; id <= scene.stores.size(); ++id) {
     const PlacedStore& store = scene.At(id);
     out << "store " << id;
-    if (id <= scene.peers) out << (id == 1 ? ", with the leader" : ", with a peer");
+    if (scene.peers.contains(id))
+      out << (id == scene.leader ? ", with the leader" : ", with a peer");
     if (scene.LacksData(id)) out << " that has no data yet";
     if (store.zone != 0) out << ", in zone " << store.zone << " on rack " << store.rack;
     out << ": other regions use " << store.others_mib << " of " << store.disk_mib << " MiB";
@@ -182,9 +155,11 @@ std::ostream& operator<<(std::ostream& out, const PlacementScene& scene) {
 }
 
 scheduler::RegionReport ReportOf(const PlacementScene& scene) {
-  scheduler::ReportOptions options{
-      .stores = {}, .bytes = scene.size_mib * scheduler::kMiB, .requests = scene.requests};
-  for (StoreId id = 1; id <= scene.peers; ++id) {
+  scheduler::ReportOptions options{.stores = {},
+                                   .leader = scene.leader,
+                                   .bytes = scene.size_mib * scheduler::kMiB,
+                                   .requests = scene.requests};
+  for (const StoreId id : scene.peers) {
     options.stores.push_back(id);
     if (scene.LacksData(id)) options.pending.push_back(id);
   }

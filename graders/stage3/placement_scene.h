@@ -1,7 +1,7 @@
 // PlacementScene is a region in a random cluster, for tasks about the places of its peers.
 //
-// The scene also ranks stores and peers. For this, it uses only its own numbers, and not the code
-// of the scheduler.
+// The scene also measures stores and peers. For this, it uses only its own numbers, and not the
+// code of the scheduler.
 #pragma once
 
 #include <rapidcheck.h>
@@ -32,20 +32,32 @@ struct PlacedStore {
   uint64_t rack = 0;
 };
 
+// PlannedChange is an operator without its details. All members are stores, or 0.
+struct PlannedChange {
+  StoreId add = 0;
+  StoreId leader = 0;
+  StoreId remove = 0;
+
+  auto operator<=>(const PlannedChange&) const = default;
+};
+
 struct PlacementScene {
   std::vector<PlacedStore> stores = {};  // with the ids 1, 2, …
   size_t replicas = 3;
-  // The region has peers on the first stores, and store 1 leads it.
-  size_t peers = 3;
+  std::set<StoreId> peers = {};  // the stores that have one
+  StoreId leader = 1;
   std::vector<bool> lacks_data = {};  // for each store, whether its peer still waits for data
   uint64_t size_mib = 10;
   uint64_t requests = 0;  // per second
 
   const PlacedStore& At(StoreId id) const { return stores.at(id - 1); }
-  bool LacksData(StoreId id) const { return id <= peers && lacks_data.at(id - 1); }
+  bool LacksData(StoreId id) const { return peers.contains(id) && lacks_data.at(id - 1); }
   bool IsConnected(StoreId id) const;
   bool IsDead(StoreId id) const;
-  // Returns whether all peers have data and are on connected stores.
+  bool Works(StoreId id) const { return peers.contains(id) && !LacksData(id) && IsConnected(id); }
+  // Returns whether the store has a follower that works.
+  bool CanLead(StoreId id) const { return id != leader && Works(id); }
+  // Returns whether all peers work.
   bool IsHealthy() const;
   // Returns the load of leading this region, and that of a store with all regions that it leads.
   uint64_t LeaderLoad() const { return std::max<uint64_t>(requests, 100); }
@@ -58,11 +70,9 @@ struct PlacementScene {
 
   // Returns the stores that may get a new peer.
   std::set<StoreId> Targets() const;
-  // These functions return the first stores of the rankings in targets.h. If several stores are
-  // equal, they return all of them.
-  std::set<StoreId> BestTargets(StoreId except) const;
-  std::set<StoreId> BestFollowers() const;
-  std::set<StoreId> WorstPeers() const;
+
+  // Makes a change. A new peer gets its data at once.
+  void Execute(const PlannedChange& change);
 };
 
 std::ostream& operator<<(std::ostream& out, const PlacementScene& scene);
@@ -72,15 +82,6 @@ rc::Gen<PlacementScene> AnyPlacementScene(bool is_healthy);
 // These functions return what the scheduler knows about a scene.
 scheduler::RegionReport ReportOf(const PlacementScene& scene);
 scheduler::StoreTable TableOf(const PlacementScene& scene);
-
-// PlannedChange is an operator without its details. All members are stores, or 0.
-struct PlannedChange {
-  StoreId add = 0;
-  StoreId leader = 0;
-  StoreId remove = 0;
-
-  auto operator<=>(const PlannedChange&) const = default;
-};
 
 PlannedChange ChangeOf(const std::optional<scheduler::Operator>& plan);
 // Returns a text such as "add a peer on store 4 and remove the one on store 1".

@@ -1,6 +1,10 @@
-// Task 3c-repair compares the plans of RepairRegion() with its rules, in random clusters.
+// Task 3c-repair executes the plans of RepairRegion() in random clusters, until there are no more.
+// It checks that each plan is safe, and that the result is good. repair_region.h has these
+// promises.
+#include <algorithm>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "common/base/strings.h"
 #include "graders/stage3/placement_scene.h"
@@ -11,79 +15,135 @@
 namespace tinykv::grading {
 namespace repair {
 
-// Decision has the rule that decides, and the plans that follow it. There is more than one plan if
-// several peers or stores are equally suitable.
-struct Decision {
-  std::string rule = {};
-  std::set<PlannedChange> plans = {};
-};
+constexpr size_t kPlansMax = 20;
 
-// Returns the plans to remove the peer on a store.
-std::set<PlannedChange> Removals(const PlacementScene& scene, StoreId from) {
-  std::set<PlannedChange> plans;
-  if (from != 1) {
-    plans.insert({.remove = from});
-    return plans;
-  }
-  for (const StoreId next : scene.BestFollowers()) plans.insert({.leader = next, .remove = from});
-  if (plans.empty()) plans.insert({.remove = from});
-  return plans;
+template <typename Predicate>
+bool Any(const std::set<StoreId>& stores, Predicate holds) {
+  return std::ranges::any_of(stores, holds);
 }
 
-// Returns the plans to move the peer on a store.
-std::set<PlannedChange> Moves(const PlacementScene& scene, StoreId from) {
-  const bool leaves = scene.At(from).state == metapb::Offline;
-  std::set<PlannedChange> plans;
-  for (const StoreId to : scene.BestTargets(from)) {
-    if (!leaves && scene.Closeness(to, from) >= scene.Closeness(from, from)) continue;
-    plans.insert({.add = to, .leader = from == 1 ? to : 0, .remove = from});
-  }
-  return plans;
+bool IsUseless(const PlacementScene& scene, StoreId id) {
+  return scene.IsDead(id) || (scene.LacksData(id) && scene.At(id).is_busy);
 }
 
-// Decides for one of the worst peers, if rule 1 does not apply.
-Decision DecideFor(const PlacementScene& scene, StoreId worst) {
-  if (scene.peers > scene.replicas) return {"there are too many peers", Removals(scene, worst)};
-  const bool is_stuck = scene.LacksData(worst) && scene.At(worst).is_busy;
-  if ((scene.IsDead(worst) || is_stuck) && !scene.Targets().empty()) {
-    return {"the worst peer is useless, and can be replaced", Removals(scene, worst)};
+// The next functions return why a plan is not safe, or "".
+
+std::string_view DangerOfAddition(const PlacementScene& scene, const PlannedChange& plan) {
+  if (!scene.Targets().contains(plan.add)) return "that store cannot take a peer";
+  if (Any(scene.peers, [&](StoreId id) { return scene.IsDead(id); })) {
+    return "with a dead peer and an empty one, the region could not commit anything";
   }
-  if (scene.peers < scene.replicas) {
-    Decision decision{"there are too few peers"};
-    for (const StoreId to : scene.BestTargets(0)) decision.plans.insert({.add = to});
-    return decision;
-  }
-  if (!scene.IsHealthy()) return {"a peer has no data or does not answer, so none may be moved"};
-  Decision decision{"a healthy region may get better places", Moves(scene, worst)};
-  if (decision.plans.empty()) decision.rule = "there is no better place for any peer";
-  return decision;
+  if (plan.remove == 0) return scene.peers.size() < scene.replicas ? "" : "there are enough peers";
+  return scene.IsHealthy() ? "" : "a peer has no data or does not answer, so none may be moved";
 }
 
-Decision Decide(const PlacementScene& scene) {
-  if (scene.At(1).is_busy) {
-    Decision decision{"the leader's store is busy"};
-    for (const StoreId next : scene.BestFollowers()) {
-      if (!scene.At(next).is_busy) decision.plans.insert({.leader = next});
+std::string_view DangerOfRemoval(const PlacementScene& scene, const PlannedChange& plan) {
+  if (!scene.peers.contains(plan.remove) || plan.leader == plan.remove) {
+    return "there is no such peer, or it would lead";
+  }
+  const bool has_successor =
+      plan.add != 0 || Any(scene.peers, [&](StoreId id) { return scene.CanLead(id); });
+  if (plan.remove == scene.leader && plan.leader == 0 && has_successor) {
+    return "a leader cannot be removed before another peer leads";
+  }
+  if (scene.Works(plan.remove) && !scene.IsHealthy())
+    return "this peer works, and another does not";
+  if (plan.add != 0 || scene.peers.size() > scene.replicas) return "";
+  if (!IsUseless(scene, plan.remove)) return "the region needs this peer, or may get it back";
+  return scene.Targets().empty() ? "no other store can take its place" : "";
+}
+
+std::string_view DangerOf(const PlacementScene& scene, const PlannedChange& plan) {
+  if (plan.leader != 0 && plan.leader != plan.add && plan.leader != scene.leader &&
+      !scene.CanLead(plan.leader)) {
+    return "the next leader must have its data, and answer";
+  }
+  const std::string_view danger = plan.add != 0 ? DangerOfAddition(scene, plan) : "";
+  return danger.empty() && plan.remove != 0 ? DangerOfRemoval(scene, plan) : danger;
+}
+
+// Returns whether a target would take a peer out of a shared zone, or off a shared rack.
+bool IsCrowded(const PlacementScene& scene) {
+  const auto sharing = std::ranges::count_if(
+      scene.peers, [&](StoreId id) { return scene.Closeness(id, id).first > 0; });
+  return Any(scene.peers, [&](StoreId peer) {
+    const auto [in_zone, on_rack] = scene.Closeness(peer, peer);
+    return Any(scene.Targets(), [&, zone = in_zone, rack = on_rack](StoreId target) {
+      const std::pair<int, int> there = scene.Closeness(target, /*except=*/0);
+      const bool is_same_zone = scene.At(target).zone == scene.At(peer).zone;
+      return (zone > 0 && there.first == 0) ||
+             (rack > 0 && sharing == zone + 1 && is_same_zone && there.second == 0);
+    });
+  });
+}
+
+// Returns what the region still lacks, or "".
+std::string_view NeedOf(const PlacementScene& scene) {
+  const auto is_idle = [&](StoreId id) { return scene.CanLead(id) && !scene.At(id).is_busy; };
+  if (scene.At(scene.leader).is_busy && Any(scene.peers, is_idle)) {
+    return "the leader's store is busy, and a follower could take over";
+  }
+  if (scene.peers.size() > scene.replicas) return "there are too many peers";
+  if (scene.Targets().empty()) return "";
+  if (scene.peers.size() < scene.replicas) return "there are too few peers";
+  const auto failing =
+      std::ranges::count_if(scene.peers, [&](StoreId id) { return !scene.Works(id); });
+  if (Any(scene.peers,
+          [&](StoreId id) { return failing == 1 ? IsUseless(scene, id) : scene.IsDead(id); })) {
+    return "a peer is useless, and can be replaced";
+  }
+  if (failing > 0) return "";
+  if (Any(scene.peers, [&](StoreId id) { return scene.At(id).state != metapb::Up; })) {
+    return "a peer is on a store that leaves the cluster";
+  }
+  return IsCrowded(scene) ? "two peers are close to each other, and one could move away" : "";
+}
+
+bool AllStay(const PlacementScene& scene) {
+  return !Any(scene.peers, [&](StoreId id) { return scene.At(id).state != metapb::Up; });
+}
+
+// Returns whether no plan can be worth its cost.
+bool IsPerfect(const PlacementScene& scene) {
+  const auto could_be_farther = [&](StoreId peer) {
+    return Any(scene.Targets(), [&](StoreId target) {
+      return scene.Closeness(target, peer) < scene.Closeness(peer, peer);
+    });
+  };
+  return scene.IsHealthy() && AllStay(scene) && scene.peers.size() == scene.replicas &&
+         NeedOf(scene).empty() && !Any(scene.peers, could_be_farther);
+}
+
+Result Check(const PlacementScene& begin) {
+  PlacementScene scene = begin;
+  std::vector<std::string> executed;
+  std::set<StoreId> copied;
+  const auto found = [&](Finding finding) {
+    finding.events = executed;
+    return finding;
+  };
+  while (executed.size() < kPlansMax) {
+    const PlannedChange plan =
+        ChangeOf(RepairRegion(ReportOf(scene), scene.replicas, TableOf(scene)));
+    // A leader that cannot hand over stays, and so does everything else.
+    const bool is_void = plan.remove == scene.leader && plan.leader == 0;
+    std::string_view danger = plan == PlannedChange{} ? "" : DangerOf(scene, plan);
+    if (plan != PlannedChange{} && IsPerfect(scene)) danger = "there is nothing to improve";
+    if (copied.contains(plan.remove) && begin.IsHealthy() && AllStay(begin)) {
+      danger = "an earlier plan has copied the region there";
     }
-    if (!decision.plans.empty()) return decision;
+    if (!danger.empty()) {
+      return found(Wrong(Concat("RepairRegion() plans to ", Describe(plan), ", but ", danger)));
+    }
+    if (plan == PlannedChange{} || is_void) {
+      if (is_void || NeedOf(scene).empty()) return std::nullopt;
+      return found(Stuck(Concat("RepairRegion() does nothing, but ", NeedOf(scene))));
+    }
+    executed.push_back(Describe(plan));
+    if (plan.add != 0) copied.insert(plan.add);
+    scene.Execute(plan);
   }
-  Decision all;
-  for (const StoreId worst : scene.WorstPeers()) {
-    const Decision decision = DecideFor(scene, worst);
-    all.rule = decision.rule;
-    all.plans.insert(decision.plans.begin(), decision.plans.end());
-    if (decision.plans.empty()) all.plans.insert(PlannedChange{});
-  }
-  return all;
-}
-
-Result Check(const PlacementScene& scene) {
-  const PlannedChange plan =
-      ChangeOf(RepairRegion(ReportOf(scene), scene.replicas, TableOf(scene)));
-  const Decision decision = Decide(scene);
-  if (decision.plans.contains(plan)) return std::nullopt;
-  return Wrong(Concat("the plan of RepairRegion() is to ", Describe(plan), ", but should be to ",
-                      Describe(*decision.plans.begin()), ": ", decision.rule));
+  return found(Stuck("the plans of RepairRegion() do not end"));
 }
 
 Result RunSeed(uint64_t seed) {

@@ -12,13 +12,15 @@ tinykv_library(stage4bc_tasks
     read_tasks.cc
     request_task.cc
     sequence_task.cc
+    txn_promises.cc
     txn_request.cc
     txn_scene.cc
     txn_session.cc
+    waiting_checks.cc
   DEPENDS stage4a_tasks stage4_txn)
 tinykv_program(grade-4b SOURCES main_4b.cc DEPENDS stage4bc_tasks)
 tinykv_program(grade-4c SOURCES main_4c.cc DEPENDS stage4bc_tasks)
 
 tinykv_only_on_request(grade-4a grade-4b grade-4c stage4a_tasks stage4bc_tasks)
 
-add_subdirectory(clients)  # part 4d, and random transactions of simulated clients
+add_subdirectory(clients)  # parts 4d and 4f, and random transactions of simulated clients

@@ -33,9 +33,9 @@ std::string_view NameOfMoment(Moment moment) {
 // PairStage has the storage, the handlers and the two requests.
 class PairStage {
  public:
-  PairStage(const TxnModel& model, const std::array<TxnRequest, 2>& requests)
+  PairStage(const Content& content, const std::array<TxnRequest, 2>& requests)
       : requests_(requests) {
-    storage_.content() = model.ToContent();
+    storage_.content() = content;
     storage_.SetPause([this](Moment moment, const kvrpcpb::Context& context) {
       return Hold(context.region_id() == 1 ? 0 : 1, moment);
     });
@@ -73,13 +73,10 @@ class PairStage {
   }
 
   // Lets another store lead the region, and execute the second request at once.
-  void ServeElsewhere(const TxnModel& before) {
+  void ServeElsewhere(const Content& before, const Elsewhere& elsewhere) {
     Note(1, "is executed by another leader, and then this store leads again");
     was_first_ = {has_ended(0), !has_begun(0)};
-    TxnModel now = before;
-    if (storage_.content() != before.ToContent()) Serve(now, requests_[0]);
-    Serve(now, requests_[1]);
-    storage_.content() = now.ToContent();
+    storage_.content() = storage_.content() == before ? elsewhere.only_second : elsewhere.both;
     storage_.ChangeLeaderTwice();
   }
 
@@ -135,9 +132,9 @@ bool Choices::Advance() {
   return !taken_.empty();
 }
 
-PairOutcome RunPair(const TxnModel& model, const std::array<TxnRequest, 2>& requests,
+PairOutcome RunPair(const Content& content, const std::array<TxnRequest, 2>& requests,
                     Choices& choices) {
-  auto stage = std::make_unique<PairStage>(model, requests);
+  auto stage = std::make_unique<PairStage>(content, requests);
   while (stage->CanContinue(0) || stage->CanContinue(1)) {
     const bool is_free = stage->CanContinue(0) && stage->CanContinue(1);
     stage->Continue(is_free ? choices.Choose(2) : (stage->CanContinue(0) ? 0 : 1));
@@ -145,15 +142,15 @@ PairOutcome RunPair(const TxnModel& model, const std::array<TxnRequest, 2>& requ
   return ResultOf(std::move(stage));
 }
 
-PairOutcome RunPairOnTwoStores(const TxnModel& model, const std::array<TxnRequest, 2>& requests,
-                               Choices& choices) {
-  auto stage = std::make_unique<PairStage>(model, requests);
+PairOutcome RunPairOnTwoStores(const Content& content, const std::array<TxnRequest, 2>& requests,
+                               const Elsewhere& elsewhere, Choices& choices) {
+  auto stage = std::make_unique<PairStage>(content, requests);
   bool has_moved = false;
   while (stage->CanContinue(0) || !has_moved) {
     if (has_moved || (stage->CanContinue(0) && choices.Choose(2) == 0)) {
       stage->Continue(0);
     } else {
-      stage->ServeElsewhere(model);
+      stage->ServeElsewhere(content, elsewhere);
       has_moved = true;
     }
   }

@@ -14,7 +14,6 @@
 
 #include "absl/status/statusor.h"
 #include "graders/stage1/model_storage.h"
-#include "graders/stage4/txn_model.h"
 #include "graders/stage4/txn_request.h"
 
 namespace tinykv::grading {
@@ -41,13 +40,17 @@ struct PairOutcome {
   std::vector<std::string> events = {};
 };
 
-// Runs both requests on a storage with the data of `model`.
-PairOutcome RunPair(const TxnModel& model, const std::array<TxnRequest, 2>& requests,
+// Runs both requests on a storage with this content.
+PairOutcome RunPair(const Content& content, const std::array<TxnRequest, 2>& requests,
                     Choices& choices);
 
 // The first request goes to this store. At some moment, another store becomes the leader and
 // executes the second request, and then this store leads again.
-PairOutcome RunPairOnTwoStores(const TxnModel& model, const std::array<TxnRequest, 2>& requests,
-                               Choices& choices);
+struct Elsewhere {
+  const Content& only_second;  // the result of the second request alone
+  const Content& both;         // its result after the first one
+};
+PairOutcome RunPairOnTwoStores(const Content& content, const std::array<TxnRequest, 2>& requests,
+                               const Elsewhere& elsewhere, Choices& choices);
 
 }  // namespace tinykv::grading

@@ -1,8 +1,6 @@
 // Tasks 4b-pairs and 4c-pairs run every two requests at the same time, in every order of their
 // steps. The result must be possible if they run one after the other.
-#include <algorithm>
 #include <array>
-#include <memory>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -12,24 +10,29 @@
 #include "graders/stage4/pair_run.h"
 #include "graders/stage4/tasks.h"
 #include "graders/stage4/txn_scene.h"
-#include "graders/stage4/txn_session.h"
+#include "graders/stage4/waiting_checks.h"
 
 namespace tinykv::grading {
 namespace txn_pairs {
 
 using Pair = std::array<TxnRequest, 2>;
 
-// Serial is the result of a pair that runs one after the other. `first` runs first.
+// Serial is the result of two requests that run one after the other. `numbers` are their places
+// among the outcomes of a state, and numbers[first] runs first.
 struct Serial {
-  Serial(const TxnModel& model, const Pair& pair, size_t first) {
-    TxnModel now = model;
-    answers[first] = Serve(now, pair[first]);
-    answers[1 - first] = Serve(now, pair[1 - first]);
-    content = now.ToContent();
+  Serial(const std::vector<ReachedState>& states, const ReachedState& state,
+         std::array<size_t, 2> numbers, size_t first) {
+    const Outcome& earlier = state.outcomes[numbers[first]];
+    const Outcome& later = states[earlier.next].outcomes[numbers[1 - first]];
+    answers[first] = &earlier.answer;
+    answers[1 - first] = &later.answer;
+    between = &states[earlier.next].content;
+    content = &states[later.next].content;
   }
 
-  std::array<Answer, 2> answers;
-  Content content;
+  std::array<const Answer*, 2> answers = {};
+  const Content* between;
+  const Content* content;
 };
 
 // Returns whether a client resolves locks in a way that contradicts the other request. Only a
@@ -68,10 +71,10 @@ std::optional<std::string> Compare(const PairOutcome& outcome,
       continue;  // The other request was answered before this one began.
     const auto fits = [&](size_t request) {
       const auto& answer = outcome.answers[request];
-      return !answer || (answer->ok() && **answer == orders[i].answers[request]);
+      return !answer || (answer->ok() && **answer == *orders[i].answers[request]);
     };
     if (!fits(0) || !fits(1)) continue;
-    difference = RecordDifference(orders[i].content, outcome.content);
+    difference = RecordDifference(*orders[i].content, outcome.content);
     if (difference->empty()) return difference;
   }
   return difference;
@@ -112,18 +115,15 @@ Result CheckOnTwoStores(const PairOutcome& outcome, const std::array<Serial, 2>&
 class Search {
  public:
   // Runs the pair in all orders, from one state.
-  Result Check(const ReachedState& state, const Pair& pair) {
-    const Content before = state.model.ToContent();
-    const std::array<Serial, 2> orders = {Serial(state.model, pair, 0),
-                                          Serial(state.model, pair, 1)};
-    if (orders[0].content == before && orders[1].content == before) return std::nullopt;
+  Result Check(const ReachedState& state, const Pair& pair, const std::array<Serial, 2>& orders) {
+    if (*orders[0].content == state.content && *orders[1].content == state.content) return {};
     const auto run = [&](auto one_run, auto check) -> Result {
       Choices choices;
       do {
         ++runs_;
         std::vector<std::string> events;
         Result finding = Guarded([&] {
-          const PairOutcome outcome = one_run(state.model, pair, choices);
+          const PairOutcome outcome = one_run(choices);
           events = outcome.events;
           return check(outcome);
         });
@@ -131,15 +131,13 @@ class Search {
       } while (choices.Advance());
       return std::nullopt;
     };
-    TxnModel other = state.model;
-    Serve(other, pair[1]);
-    const Content without_first = other.ToContent();
-    Result finding =
-        run(RunPair, [&](const auto& outcome) { return CheckOutcome(outcome, orders); });
+    Result finding = run([&](Choices& choices) { return RunPair(state.content, pair, choices); },
+                         [&](const auto& outcome) { return CheckOutcome(outcome, orders); });
     if (finding) return finding;
-    return run(RunPairOnTwoStores, [&](const auto& outcome) {
-      return CheckOnTwoStores(outcome, orders, without_first);
-    });
+    const Elsewhere other = {.only_second = *orders[1].between, .both = *orders[0].content};
+    return run(
+        [&](Choices& choices) { return RunPairOnTwoStores(state.content, pair, other, choices); },
+        [&](const auto& outcome) { return CheckOnTwoStores(outcome, orders, other.only_second); });
   }
 
   size_t runs() const { return runs_; }
@@ -174,68 +172,22 @@ std::vector<TxnRequest> SomeReads(const TxnScene& scene) {
   return reads;
 }
 
-// While the first request uses "c", the second one waits for it, and the third one waits for the
-// second one. If a request takes its latches one after the other, the last two then block each
-// other.
-Result CheckOrderOfLatches() {
-  const std::vector<std::vector<std::string>> keys = {{"c"}, {"a", "c", "b"}, {"b", "a"}};
-  std::vector<TxnRequest> requests;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    kvrpcpb::CommitRequest request;
-    request.set_start_version(At(10 * i));
-    request.set_commit_version(At(10 * i + 5));
-    request.mutable_keys()->Assign(keys[i].begin(), keys[i].end());
-    requests.emplace_back(std::move(request));
-  }
-  auto parts = std::make_unique<TxnParts>();
-  std::vector<std::shared_ptr<sim::Pending<absl::StatusOr<Answer>>>> all;
-  for (const TxnRequest& request : requests) {
-    all.push_back(sim::Spawn(parts->executor, Serve(parts->handlers, request)));
-  }
-  parts->executor.RunUntilIdle();
-  if (std::all_of(all.begin(), all.end(), [](const auto& one) { return one->done(); })) return {};
-  KeepForever(std::move(parts));
-  Finding finding = Stuck("three requests ran at the same time, and wait for each other forever");
-  for (const TxnRequest& request : requests) finding.program += ToText(request) + '\n';
-  return finding;
-}
-
-// A request resolves a lock that it has just found. Before it can do this, the transaction ends by
-// itself, and another one locks the key.
-Result CheckLateResolve() {
-  const TxnScene scene = AllScenes(true).front();
-  const std::vector<TxnRequest> commands = CommandsOf(scene);
-  const auto next = std::find_if(commands.begin() + 1, commands.end(), [](const auto& command) {
-    return std::holds_alternative<kvrpcpb::PrewriteRequest>(command);
-  });
-  // The first commands are: prewrite, commit, roll back, resolve by a commit, resolve by a
-  // rollback.
-  for (const size_t end : {1, 2}) {
-    TxnModel model = scene.begin;
-    Serve(model, commands[0]);
-    auto parts = std::make_unique<TxnParts>();
-    parts->storage.content() = model.ToContent();
-    bool has_ended = false;
-    parts->storage.SetPause([&](ModelStorage::Moment moment, const kvrpcpb::Context&) {
-      if (moment == ModelStorage::Moment::kAfterReader && !std::exchange(has_ended, true)) {
-        Serve(model, commands[end]);
-        Serve(model, *next);
-        parts->storage.content() = model.ToContent();
+Result CheckScene(const TxnScene& scene, Search& search) {
+  std::vector<TxnRequest> requests = CommandsOf(scene);
+  const size_t commands = requests.size();
+  for (TxnRequest& read : SomeReads(scene)) requests.push_back(std::move(read));
+  const Exploration serial = Explore(scene, requests);
+  if (serial.finding) return serial.finding;
+  for (const ReachedState& state : serial.states) {
+    for (size_t first = 0; first < requests.size(); ++first) {
+      for (size_t second = 0; second < commands; ++second) {
+        const Pair pair = {requests[first], requests[second]};
+        if (Contradict(pair)) continue;
+        const std::array<Serial, 2> orders = {Serial(serial.states, state, {first, second}, 0),
+                                              Serial(serial.states, state, {first, second}, 1)};
+        if (Result finding = search.Check(state, pair, orders)) return finding;
       }
-      return SwitchTo(parts->executor);
-    });
-    const auto pending = sim::Spawn(parts->executor, Serve(parts->handlers, commands[end + 2]));
-    parts->executor.RunUntilIdle();
-    if (pending->done()) pending->Take().IgnoreError();
-    const std::string difference = RecordDifference(model.ToContent(), parts->storage.content());
-    if (difference.empty()) continue;
-    Finding finding =
-        Wrong(Concat("a KvResolveLock has found a lock, but before it could resolve it, "
-                     "the next two requests were executed; now, ",
-                     difference));
-    finding.program =
-        Concat(ToText(commands[end + 2]), '\n', ToText(commands[end]), '\n', ToText(*next), '\n');
-    return finding;
+    }
   }
   return std::nullopt;
 }
@@ -245,22 +197,10 @@ Result CheckAll(bool has_all_requests, const std::vector<size_t>& numbers) {
   Search search;
   const std::vector<TxnScene> scenes = AllScenes(has_all_requests);
   for (const size_t i : numbers) {
-    const std::vector<TxnRequest> commands = CommandsOf(scenes.at(i));
-    std::vector<TxnRequest> requests = SomeReads(scenes.at(i));
-    requests.insert(requests.begin(), commands.begin(), commands.end());
-    for (const ReachedState& state : StatesOf(scenes.at(i), commands)) {
-      for (const TxnRequest& first : requests) {
-        for (const TxnRequest& second : commands) {
-          const Pair pair = {first, second};
-          if (Contradict(pair)) continue;
-          if (Result finding = search.Check(state, pair)) return finding;
-        }
-      }
-    }
+    if (Result finding = CheckScene(scenes.at(i), search)) return finding;
   }
   NoteForReport(Concat(search.runs(), " runs of two requests"));
-  if (Result finding = CheckOrderOfLatches()) return finding;
-  return has_all_requests ? CheckLateResolve() : std::nullopt;
+  return has_all_requests ? CheckResolving() : CheckWaiting();
 }
 
 }  // namespace txn_pairs

@@ -6,51 +6,28 @@
 #include "common/base/strings.h"
 #include "graders/stage4/tasks.h"
 #include "graders/stage4/txn_scene.h"
-#include "graders/stage4/txn_session.h"
 
 namespace tinykv::grading {
 namespace txn_sequence {
 
-struct Search {
+Result CheckAll(bool has_all_requests) {
   size_t states = 0;
-  size_t requests = 0;
-  Result shortest;  // the finding with the shortest sequence
-  size_t length = 0;
-};
-
-// Runs all requests in all states of a scene, until one fails.
-void CheckScene(const TxnScene& scene, Search& search) {
-  const std::vector<TxnRequest> commands = CommandsOf(scene);
-  const std::vector<TxnRequest> reads = ReadsOf(scene);
-  TxnSession session(scene.begin);
-  for (const ReachedState& state : StatesOf(scene, commands)) {
-    if (search.shortest && state.path.size() + 1 >= search.length) return;
-    ++search.states;
-    for (const std::vector<TxnRequest>* requests : {&reads, &commands}) {
-      for (const TxnRequest& request : *requests) {
-        session.Reset(state.model);
-        ++search.requests;
-        Result finding = Guarded([&] { return session.Check(request); });
-        if (!finding) continue;
-        ReachedState end = state;
-        end.path.push_back(&request);
-        finding->program = ToText(end);
-        search.shortest = std::move(finding);
-        search.length = end.path.size();
-        return;
-      }
+  size_t runs = 0;
+  Exploration shortest;
+  for (const TxnScene& scene : AllScenes(has_all_requests)) {
+    std::vector<TxnRequest> requests = ReadsOf(scene);
+    for (TxnRequest& command : CommandsOf(scene)) requests.push_back(std::move(command));
+    Exploration found = Explore(scene, requests);
+    states += found.states.size();
+    runs += found.states.size() * requests.size();
+    if (!found.finding) continue;
+    if (found.finding->verdict == Verdict::kNotStarted) return found.finding;
+    if (!shortest.finding || found.failed_length < shortest.failed_length) {
+      shortest = std::move(found);
     }
   }
-}
-
-Result CheckAll(bool has_all_requests) {
-  Search search;
-  for (const TxnScene& scene : AllScenes(has_all_requests)) {
-    CheckScene(scene, search);
-    if (search.shortest && search.shortest->verdict == Verdict::kNotStarted) break;
-  }
-  NoteForReport(Concat(search.requests, " requests in ", search.states, " states"));
-  return search.shortest;
+  if (!shortest.finding) NoteForReport(Concat(runs, " requests in ", states, " states"));
+  return shortest.finding;
 }
 
 }  // namespace txn_sequence

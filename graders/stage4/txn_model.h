@@ -1,5 +1,5 @@
-// TxnModel knows the life cycle of transactions, and nothing about how a store works. At each key,
-// a transaction first holds a lock, and then it has ended: it was committed or rolled back.
+// TxnModel is what the records of a storage mean. At each key, a transaction first holds a lock,
+// and then it has ended: it was committed or rolled back. txn_promises.h says how this may change.
 //
 // Thread-safety: compatible.
 #pragma once
@@ -8,12 +8,11 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
+#include "absl/status/statusor.h"
 #include "common/storage/timestamp.h"
 #include "common/storage/txn_records.h"
 #include "graders/stage1/planned_write.h"
-#include "proto/kvrpcpb.pb.h"
 
 namespace tinykv::grading {
 
@@ -30,6 +29,8 @@ class TxnModel {
     uint64_t ttl_ms = 0;
     std::string primary = {};
     std::string value = {};
+
+    bool operator==(const Lock&) const = default;
   };
   // End says how a transaction has ended at a key.
   struct End {
@@ -37,6 +38,8 @@ class TxnModel {
     uint64_t start = 0;
     uint64_t timestamp = 0;  // the commit timestamp, or the start timestamp after a rollback
     std::string value = {};
+
+    bool operator==(const End&) const = default;
   };
   struct Key {
     std::optional<Lock> lock = std::nullopt;
@@ -48,22 +51,20 @@ class TxnModel {
     uint64_t ConflictOf(uint64_t start) const;
     bool BlocksReadAt(uint64_t timestamp, const std::string& key) const;
 
+    bool IsLockedBy(uint64_t start) const { return lock && lock->start == start; }
+    // Returns how a transaction has ended here, or null.
+    const End* EndOf(uint64_t start) const;
+
     void Finish(End end) { ends[end.start] = std::move(end); }
+    bool operator==(const Key&) const = default;
   };
   std::map<std::string, Key> keys = {};
 
-  // These functions return the right response, and change the model accordingly. In the text of an
-  // error, they give its reason.
-  kvrpcpb::GetResponse Serve(const kvrpcpb::GetRequest& request) const;
-  kvrpcpb::BatchGetResponse Serve(const kvrpcpb::BatchGetRequest& request) const;
-  kvrpcpb::ScanResponse Serve(const kvrpcpb::ScanRequest& request) const;
-  kvrpcpb::PrewriteResponse Serve(const kvrpcpb::PrewriteRequest& request);
-  kvrpcpb::CommitResponse Serve(const kvrpcpb::CommitRequest& request);
-  kvrpcpb::BatchRollbackResponse Serve(const kvrpcpb::BatchRollbackRequest& request);
-  kvrpcpb::TxnHeartBeatResponse Serve(const kvrpcpb::TxnHeartBeatRequest& request);
-  kvrpcpb::CheckTxnStatusResponse Serve(const kvrpcpb::CheckTxnStatusRequest& request);
-  kvrpcpb::ResolveLockResponse Serve(const kvrpcpb::ResolveLockRequest& request);
+  // Returns an empty Key if there are no records.
+  const Key& Of(const std::string& key) const;
 
+  // Returns the meaning of `content`. Errors: kDataLoss, with a sentence about the wrong record.
+  static absl::StatusOr<TxnModel> From(const Content& content);
   // Returns the records that a storage must contain. docs/formats/mvcc.md describes them.
   Content ToContent() const;
 };

@@ -150,8 +150,10 @@ std::string RequestText(const kvrpcpb::ResolveLockRequest& request) {
 template <typename Response>
 asio::awaitable<absl::StatusOr<Answer>> Answered(
     asio::awaitable<absl::StatusOr<Response>> handler) {
-  TKV_CO_ASSIGN_OR_RETURN(const Response response, co_await std::move(handler));
-  co_return AnswerOf(response);
+  TKV_CO_ASSIGN_OR_RETURN(Response response, co_await std::move(handler));
+  Answer answer = AnswerOf(response);
+  answer.response = std::move(response);
+  co_return answer;
 }
 
 // CallHandler has one function for each type of request.
@@ -194,10 +196,6 @@ kvrpcpb::Context& ContextOf(TxnRequest& request) {
 asio::awaitable<absl::StatusOr<Answer>> Serve(txn::TxnHandlers& handlers,
                                               const TxnRequest& request) {
   return std::visit(CallHandler{handlers}, request);
-}
-
-Answer Serve(TxnModel& model, const TxnRequest& request) {
-  return std::visit([&](const auto& one) { return AnswerOf(model.Serve(one)); }, request);
 }
 
 }  // namespace tinykv::grading

@@ -2,6 +2,7 @@
 // handlers.
 #pragma once
 
+#include <any>
 #include <string>
 #include <variant>
 
@@ -24,6 +25,7 @@ using TxnRequest = std::variant<kvrpcpb::GetRequest, kvrpcpb::BatchGetRequest, k
 struct Answer {
   std::string text = {};
   std::string reason = {};  // the text of an error, which is for people
+  std::any response = {};   // the message itself
 
   bool operator==(const Answer& other) const { return text == other.text; }
 };
@@ -37,7 +39,5 @@ kvrpcpb::Context& ContextOf(TxnRequest& request);
 // Passes the request to its handler. `request` must outlive the coroutine.
 asio::awaitable<absl::StatusOr<Answer>> Serve(txn::TxnHandlers& handlers,
                                               const TxnRequest& request);
-// Returns the right answer, and changes the model accordingly.
-Answer Serve(TxnModel& model, const TxnRequest& request);
 
 }  // namespace tinykv::grading

@@ -1,9 +1,11 @@
 #include "graders/stage4/txn_scene.h"
 
+#include <map>
 #include <set>
 #include <utility>
 
 #include "common/base/strings.h"
+#include "graders/stage4/txn_session.h"
 
 namespace tinykv::grading {
 namespace {
@@ -62,6 +64,7 @@ void AddChecks(const PlannedTxn& txn, std::vector<TxnRequest>& commands) {
   const uint64_t end_ms = MillisecondsOf(txn.start) + kTtlMs;
   commands.push_back(CheckAt(txn, At(end_ms - 1, kLastCounter), 0));
   commands.push_back(CheckAt(txn, At(end_ms), 0));
+  commands.push_back(CheckAt(txn, txn.start - At(2), kTtlMs));  // The clock has gone back.
   commands.push_back(CheckAt(txn, At(end_ms), kTtlMs + 1));
 }
 
@@ -126,19 +129,28 @@ std::vector<TxnRequest> ReadsOf(const TxnScene& scene) {
   return reads;
 }
 
-std::vector<ReachedState> StatesOf(const TxnScene& scene, const std::vector<TxnRequest>& commands) {
-  std::vector<ReachedState> states = {{.scene = &scene, .model = scene.begin}};
-  std::set<Content> known = {scene.begin.ToContent()};
+Exploration Explore(const TxnScene& scene, const std::vector<TxnRequest>& requests) {
+  Exploration found;
+  std::vector<ReachedState>& states = found.states;
+  states.push_back({.scene = &scene, .model = scene.begin, .content = scene.begin.ToContent()});
+  std::map<Content, size_t> numbers = {{states.front().content, 0}};
+  TxnSession session(scene.begin);
   for (size_t i = 0; i < states.size(); ++i) {
-    for (const TxnRequest& command : commands) {
-      ReachedState next = states[i];
-      Serve(next.model, command);
-      if (!known.insert(next.model.ToContent()).second) continue;
-      next.path.push_back(&command);
-      states.push_back(std::move(next));
+    for (const TxnRequest& request : requests) {
+      if (session.content() != states[i].content) session.Reset(states[i].model);
+      found.finding = Guarded([&] { return session.Check(request); });
+      const auto [known, is_new] = numbers.try_emplace(session.content(), states.size());
+      states[i].outcomes.push_back({.answer = session.answer(), .next = known->second});
+      if (!is_new && !found.finding) continue;
+      states.push_back({&scene, session.model(), session.content(), states[i].path});
+      states.back().path.push_back(&request);
+      if (!found.finding) continue;
+      found.finding->program = ToText(states.back());
+      found.failed_length = states.back().path.size();
+      return found;
     }
   }
-  return states;
+  return found;
 }
 
 std::vector<TxnScene> AllScenes(bool has_all_requests) {

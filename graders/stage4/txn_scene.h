@@ -1,4 +1,4 @@
-// A TxnScene describes two transactions that use the same keys. StatesOf() finds everything that
+// A TxnScene describes two transactions that use the same keys. Explore() finds everything that
 // can happen to these keys, whatever the order of the requests.
 #pragma once
 
@@ -8,6 +8,7 @@
 
 #include "graders/stage4/txn_model.h"
 #include "graders/stage4/txn_request.h"
+#include "graders/task/finding.h"
 
 namespace tinykv::grading {
 
@@ -32,15 +33,29 @@ std::vector<TxnRequest> CommandsOf(const TxnScene& scene);
 // Gets, and scans if the scene has all requests, at all timestamps at which the result may differ.
 std::vector<TxnRequest> ReadsOf(const TxnScene& scene);
 
+// Outcome is what a request does in a state. `next` is the number of the following state.
+struct Outcome {
+  Answer answer = {};
+  size_t next = 0;
+};
+
 // ReachedState is a state that some sequence of commands reaches.
 struct ReachedState {
   const TxnScene* scene = nullptr;
   TxnModel model = {};
+  Content content = {};
   std::vector<const TxnRequest*> path = {};  // the shortest such sequence
+  std::vector<Outcome> outcomes = {};        // one for each request
 };
-// Returns all states, those with the shortest sequences first. The arguments must outlive the
-// result.
-std::vector<ReachedState> StatesOf(const TxnScene& scene, const std::vector<TxnRequest>& commands);
+
+struct Exploration {
+  std::vector<ReachedState> states = {};  // those with the shortest sequences first
+  Result finding = {};                    // of the shortest sequence that breaks a promise
+  size_t failed_length = 0;               // the length of this sequence
+};
+// Sends each request to the student's handlers, in each state that they reach. The arguments must
+// outlive the result.
+Exploration Explore(const TxnScene& scene, const std::vector<TxnRequest>& requests);
 
 // Returns the scenes of the tasks. Together, they contain each kind of write, primary and secondary
 // keys, and commits before and after the start of the other transaction.

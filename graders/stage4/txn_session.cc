@@ -6,6 +6,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "common/storage/region_error.h"
+#include "graders/stage4/txn_promises.h"
 
 namespace tinykv::grading {
 namespace {
@@ -108,14 +109,31 @@ Result TxnSession::Check(TxnRequest request, const TxnFault& fault) {
             CheckFailure(what, must_fail ? failure : absl::OkStatus(), answer.status())) {
       return finding;
     }
-  } else if (const Answer right = Serve(model_, request); *answer != right) {
-    return Wrong(Concat(what, " was answered with: ", ToText(*answer),
-                        "; the right answer is: ", ToText(right)));
   } else {
-    content_ = model_.ToContent();
+    answer_ = *answer;
+    return CheckEffect(what, request);
   }
   const std::string difference = RecordDifference(content_, parts_->storage.content());
-  return difference.empty() ? Result() : Wrong(Concat("after ", what, ", ", difference));
+  return difference.empty() ? Result() : Wrong(Concat("after ", what, " has failed, ", difference));
+}
+
+Result TxnSession::CheckEffect(const std::string& what, const TxnRequest& request) {
+  const auto wrong = [&](std::string_view why) {
+    return Wrong(Concat(what, " was answered with: ", ToText(answer_), "; but ", why));
+  };
+  std::optional<TxnModel> changed;
+  if (parts_->storage.content() != content_) {
+    absl::StatusOr<TxnModel> read = TxnModel::From(parts_->storage.content());
+    if (!read.ok()) return wrong(Concat("afterwards, ", MessageOf(read.status())));
+    changed = *std::move(read);
+  }
+  const std::string broken = BrokenPromise(model_, request, answer_, changed ? *changed : model_);
+  if (!broken.empty()) return wrong(broken);
+  if (changed) {
+    model_ = *std::move(changed);
+    content_ = parts_->storage.content();
+  }
+  return std::nullopt;
 }
 
 Result TxnSession::CheckFailure(const std::string& what, const absl::Status& failure,

@@ -1,5 +1,5 @@
-// TxnSession runs one request after the other on a ModelStorage. It compares the answers and the
-// content of the storage with a TxnModel.
+// TxnSession runs one request after the other on a ModelStorage. It checks that the answers and the
+// content of the storage keep the promises of txn_promises.h.
 //
 // Thread-safety: none.
 #pragma once
@@ -49,6 +49,9 @@ class TxnSession {
   explicit TxnSession(TxnModel model) { Reset(std::move(model)); }
 
   const TxnModel& model() const { return model_; }
+  const Content& content() const { return content_; }
+  // Returns the last answer that was not an error of the storage.
+  const Answer& answer() const { return answer_; }
   const ModelStorage::Seen& seen() const { return parts_->storage.seen(); }
 
   // Replaces all data by that of `model`.
@@ -63,10 +66,13 @@ class TxnSession {
   Result CheckFailure(const std::string& what, const absl::Status& failure,
                       const absl::Status& status) const;
   Result CheckReaders(const std::string& what) const;
+  // Checks the answer and the effect of a request, and updates the model.
+  Result CheckEffect(const std::string& what, const TxnRequest& request);
 
   std::unique_ptr<TxnParts> parts_ = std::make_unique<TxnParts>();
   TxnModel model_;
   Content content_;  // the records of model_
+  Answer answer_;
 };
 
 }  // namespace tinykv::grading

@@ -1,4 +1,5 @@
 // Tasks 4a-value, 4a-history and 4a-scan read keys with many versions from a ModelStorage.
+#include <algorithm>
 #include <optional>
 #include <ostream>
 #include <string>
@@ -7,6 +8,7 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "common/base/your_code_here.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
 #include "graders/stage1/model_storage.h"
@@ -112,9 +114,65 @@ Result RunReads(const Program& program, Check check) {
   return std::nullopt;
 }
 
-TxnModel::Key KeyIn(const TxnModel& model, const Read& read) {
-  const auto at = model.keys.find(KeyOf(read.key));
-  return at == model.keys.end() ? TxnModel::Key() : at->second;
+txn::KeyRange RangeOf(const Read& read) {
+  return {.start = KeyOf(read.key), .end = read.end_key ? KeyOf(*read.end_key) : ""};
+}
+
+bool IsInside(const std::string& key, const txn::KeyRange& range) {
+  return key >= range.start && (range.end.empty() || key < range.end);
+}
+
+// Checks GetLock(), BlocksRead() and GetRecord() at the key, and ValueOf() of the record.
+Checked CheckRecords(StorageReader& storage, const TxnModel& model, const Read& read) {
+  const txn::MvccReader reader(storage);
+  const std::string& name = KeyOf(read.key);
+  const TxnModel::Key& key = model.Of(name);
+  const auto wrong = [&](std::string_view function) -> Checked {
+    return {absl::OkStatus(), Wrong(Concat(function, " is wrong about key ", Quote(name), " at ",
+                                           TimeText(read.timestamp)))};
+  };
+  const auto lock = reader.GetLock(name);
+  if (!lock.ok()) return {lock.status(), std::nullopt};
+  const std::optional<txn::LockRecord>& found = *lock;
+  if (found ? !key.IsLockedBy(found->start) : key.lock.has_value()) return wrong("GetLock()");
+  if (found && BlocksRead(txn::LockedKey{name, *found}, read.timestamp) !=
+                   key.BlocksReadAt(read.timestamp, name)) {
+    return wrong("BlocksRead()");
+  }
+  const auto record = reader.GetRecord({name, read.timestamp});
+  if (!record.ok()) return {record.status(), std::nullopt};
+  const auto end = std::ranges::find_if(
+      key.ends, [&](const auto& entry) { return entry.second.timestamp == read.timestamp; });
+  const std::optional<txn::WriteRecord>& write = *record;
+  if ((write ? write->start : 0) != (end == key.ends.end() ? 0 : end->first)) {
+    return wrong("GetRecord()");
+  }
+  if (!write || write->kind != txn::RecordKind::kPut) return {};
+  const auto value = txn::ValueOf(storage, name, *write);
+  return value.ok() && *value == end->second.value ? Checked() : wrong("ValueOf()");
+}
+
+// Asks for the locks of the range that are older than the read.
+Checked CheckLocks(StorageReader& reader, const TxnModel& model, const Read& read) {
+  const txn::MvccReader::LockOptions options = {
+      .limit = static_cast<size_t>(read.key % 4),
+      .is_reverse = MillisecondsOf(read.timestamp) % 2 == 1};
+  const auto locks = txn::MvccReader(reader).GetLocks(
+      RangeOf(read), options, [&](const auto& one) { return one.lock.start < read.timestamp; });
+  if (!locks.ok()) return {locks.status(), std::nullopt};
+  std::vector<std::string> wanted;
+  for (const auto& [name, key] : model.keys) {
+    const bool is_older = key.lock && key.lock->start < read.timestamp;
+    if (is_older && IsInside(name, RangeOf(read))) wanted.push_back(name);
+  }
+  if (options.is_reverse) std::ranges::reverse(wanted);
+  wanted.resize(std::min(wanted.size(), options.limit));
+  if (std::ranges::equal(*locks, wanted, {}, &txn::LockedKey::key)) return {};
+  return {absl::OkStatus(),
+          Wrong(Concat("GetLocks() from ", Quote(KeyOf(read.key)), " with the limit ",
+                       options.limit, options.is_reverse ? ", in reverse," : "", " returns ",
+                       Counted(locks->size(), "lock"), " from before ", TimeText(read.timestamp),
+                       ", but not the right ", wanted.size()))};
 }
 
 std::string ValueText(const std::optional<std::string>& value) {
@@ -124,10 +182,13 @@ std::string ValueText(const std::optional<std::string>& value) {
 Checked CheckValue(StorageReader& reader, const TxnModel& model, const Read& read) {
   const auto value = txn::MvccReader(reader).GetValue(KeyOf(read.key), read.timestamp);
   if (!value.ok()) return {value.status(), std::nullopt};
-  const TxnModel::Key key = KeyIn(model, read);
+  const TxnModel::Key& key = model.Of(KeyOf(read.key));
   const TxnModel::End* visible = key.VisibleAt(read.timestamp);
   const auto right = visible == nullptr ? std::nullopt : std::optional(visible->value);
-  if (*value == right) return {};
+  if (*value == right) {
+    Checked records = CheckRecords(reader, model, read);
+    return records.first.ok() && !records.second ? CheckLocks(reader, model, read) : records;
+  }
   return {absl::OkStatus(), Wrong(Concat("the value of key ", Quote(KeyOf(read.key)), " at ",
                                          TimeText(read.timestamp), " is ", ValueText(right),
                                          ", but GetValue() returned ", ValueText(*value)))};
@@ -145,7 +206,7 @@ std::string HistoryText(const txn::History& history) {
 }
 
 Checked CheckHistory(StorageReader& reader, const TxnModel& model, const Read& read) {
-  const TxnModel::Key key = KeyIn(model, read);
+  const TxnModel::Key& key = model.Of(KeyOf(read.key));
   for (const auto& [start, end] : key.ends) {
     // No transaction begins at the commit timestamp of another one.
     if (start != read.timestamp && end.timestamp == read.timestamp) return {};
@@ -164,16 +225,20 @@ Checked CheckHistory(StorageReader& reader, const TxnModel& model, const Read& r
                        ", but GetHistory() returned ", text))};
 }
 
-Checked CheckScan(StorageReader& reader, const TxnModel& model, const Read& read) {
-  const txn::KeyRange range{.start = KeyOf(read.key),
-                            .end = read.end_key ? KeyOf(*read.end_key) : ""};
-  txn::MvccScanner scanner(reader, range, read.timestamp);
-  const std::string what = Concat("the scan from ", Quote(range.start), " to ", Quote(range.end),
-                                  " at ", TimeText(read.timestamp));
-  for (const auto& [name, key] : model.keys) {
-    const TxnModel::End* visible = key.VisibleAt(read.timestamp);
-    const bool is_inside = name >= range.start && (!read.end_key || name < range.end);
-    if (!is_inside || visible == nullptr) continue;
+template <typename Scanner>
+Checked CheckScanner(StorageReader& reader, const TxnModel& model, const Read& read) {
+  constexpr bool kIsReverse = std::is_same_v<Scanner, txn::ReverseScanner>;
+  const txn::KeyRange range = RangeOf(read);
+  Scanner scanner(reader, range, read.timestamp);
+  const std::string what =
+      Concat(kIsReverse ? "the reverse scan of " : "the scan from ", Quote(range.start), " to ",
+             Quote(range.end), " at ", TimeText(read.timestamp));
+  std::vector<std::string> names;
+  for (const auto& [name, key] : model.keys) names.push_back(name);
+  if (kIsReverse) std::ranges::reverse(names);
+  for (const std::string& name : names) {
+    const TxnModel::End* visible = model.Of(name).VisibleAt(read.timestamp);
+    if (!IsInside(name, range) || visible == nullptr) continue;
     const auto pair = scanner.Next();
     if (!pair.ok()) return {pair.status(), std::nullopt};
     if (*pair == txn::Pair{name, visible->value}) continue;
@@ -187,6 +252,18 @@ Checked CheckScan(StorageReader& reader, const TxnModel& model, const Read& read
   if (!*end) return {};
   return {absl::OkStatus(),
           Wrong(Concat(what, " returned ", Quote((*end)->key), " after the last pair"))};
+}
+
+Checked CheckScan(StorageReader& reader, const TxnModel& model, const Read& read) {
+  Checked forward = CheckScanner<txn::MvccScanner>(reader, model, read);
+  if (!forward.first.ok() || forward.second) return forward;
+  try {
+    return CheckScanner<txn::ReverseScanner>(reader, model, read);
+  } catch (const NotStarted& missing) {
+    // The given ReverseScanner needs this hole, which has its own task.
+    if (missing.hole() != "4A-value") throw;
+    return {};
+  }
 }
 
 // One key has 10,000 old versions, and another one has 10,000 versions that are too new.

@@ -10,6 +10,7 @@
 #include "common/base/version.h"
 #include "graders/task/crash_stack.h"
 #include "graders/task/history_request.h"
+#include "graders/task/property.h"
 #include "graders/task/task.h"
 #include "graders/task/trace_request.h"
 
@@ -118,6 +119,8 @@ int GraderMain(const std::vector<Task>& tasks, int argc, char** argv) {
   app.add_option("--seeds", flags.seeds, "the number of seeds")->capture_default_str();
   app.add_option("--result-fd", flags.result_fd, "the file descriptor for events")
       ->capture_default_str();
+  app.add_flag_callback(
+      "--no-shrink", [] { ShrinkRunsMax() = 0; }, "report the first failing program as it is");
   app.add_option("--trace", flags.trace_file, "write a page that shows the last run to this file");
   app.add_option("--history", flags.history_file, "write the history of the last run to this file");
   try {

@@ -4,6 +4,11 @@
 
 namespace tinykv::grading {
 
+int& ShrinkRunsMax() {
+  static int runs = 500;
+  return runs;
+}
+
 int SizeOf(uint64_t seed) { return static_cast<int>(Random(seed).Uniform(101)); }
 
 }  // namespace tinykv::grading

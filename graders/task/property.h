@@ -17,8 +17,8 @@
 
 namespace tinykv::grading {
 
-// Shrinking stops after this many runs of smaller programs.
-inline constexpr int kShrinkRunsMax = 500;
+// Shrinking stops after this many runs of smaller programs. The flag --no-shrink sets it to 0.
+int& ShrinkRunsMax();
 
 // Returns the size of the program that `seed` draws, on RapidCheck's scale from 0 to 100.
 int SizeOf(uint64_t seed);
@@ -56,7 +56,7 @@ Result CheckProgram(uint64_t seed, const rc::Gen<Program>& programs,
 
   const auto failed_at = finding->failed_at;
   int runs = 0;
-  for (auto smaller = smallest.shrinks(); runs < kShrinkRunsMax; ++runs) {
+  for (auto smaller = smallest.shrinks(); runs < ShrinkRunsMax(); ++runs) {
     const auto candidate = smaller.next();
     if (!candidate) break;
     Result found = attempt(candidate->value());

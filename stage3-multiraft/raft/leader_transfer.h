@@ -1,10 +1,18 @@
 // LeaderTransfer moves the leadership of a group to another member, without waiting for an election
 // timeout (Raft thesis 3.10).
 //
-// A TransferLeader message names the target as its sender. Every member accepts it, and passes it
-// on to the leader. From then on, the leader refuses proposals. When the target has all entries,
-// the leader sends it TimeoutNow, and the target starts an election at once. If the target does not
-// lead after an election timeout, the old leader continues.
+// A TransferLeader message names the target as its sender. These promises hold:
+//   1. Any member may get the request. It reaches the leader if this member knows one. The leader
+//      ignores a target that is not a member.
+//   2. During a transfer, the leader refuses all proposals with kUnavailable.
+//   3. The target gets TimeoutNow once, as soon as it has all entries. It then starts an election
+//      at once, on behalf of the leader.
+//   4. A transfer ends with its term, after options().election_ticks, or at the first tick at which
+//      the target is no longer a member. A repeated request does not extend it. A request for
+//      another member replaces it, and a request for the leader itself cancels it.
+//   5. A TimeoutNow may arrive at any later time, so its sender has no lease for the rest of its
+//      term (RaftCore::LeaseEnd()). If such a transfer ends without a new term, the leader starts
+//      an election of the next term at once, on its own behalf. It begins no other transfer then.
 //
 // Thread-safety: none. It belongs to a RaftNode.
 #pragma once
@@ -24,7 +32,7 @@ class LeaderTransfer final : public Feature {
   // Returns the member that should become the leader, or kNone if no transfer is in progress.
   PeerId target() const { return target_; }
 
-  // The contract of each function is above its definition.
+  // These are the hooks of a Feature (raft_node.h).
   absl::Status BeforePropose(RaftCore& core, EntryType type,
                              const std::vector<Payload>& data) override;
   bool OnUnhandledMessage(RaftCore& core, const Message& message) override;

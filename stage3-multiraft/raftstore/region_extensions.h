@@ -7,6 +7,10 @@
 namespace tinykv::raftstore {
 
 // Returns the admin commands, Raft features and the policy of stage 3, for Store::Open().
+//
+// The store then handles CompactLog, TransferLeader, ChangePeer and Split (admin_handlers.h). A
+// leader proposes no command that the checks of its header refuse. A command that is no longer
+// possible when it is applied fails, and changes nothing.
 Extensions RegionExtensions();
 
 }  // namespace tinykv::raftstore

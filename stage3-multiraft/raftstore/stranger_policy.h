@@ -5,13 +5,12 @@
 
 namespace tinykv::raftstore {
 
-// Returns what to do with a message for a peer that this store does not have:
-//   - Drop late messages, which were sent before this store's peer of the region was removed. The
-//     tombstone then has a higher conf_ver than the message. If both are equal, the message is late
-//     only if it is for the removed peer.
-//   - Only a leader and a candidate know that the peer is a member. Other messages create no peer.
-//   - While another region of the store has some of the keys, the new peer must wait. The store has
-//     probably not applied the split yet that creates this peer.
+// Returns what to do with a message for a peer that this store does not have. These promises hold:
+//   - A removed peer never comes back: a message from before the removal is dropped. A later peer
+//     of the region on this store does begin, even if the tombstone has the epoch of its addition.
+//   - Only a leader and a candidate know that the peer is a member. Other messages are dropped.
+//   - While another region of the store has some of the keys, the new peer waits, and its message
+//     is kept. The store has probably not applied the split yet that creates this peer.
 Reaction JudgeStranger(const Stranger& stranger);
 
 }  // namespace tinykv::raftstore

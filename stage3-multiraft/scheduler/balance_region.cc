@@ -5,7 +5,7 @@
 namespace tinykv::scheduler {
 
 std::optional<Operator> BalanceRegion(const RegionReport& region, const StoreTable& stores) {
-  // >>> SOLUTION 3C-balance-region: try each peer with each target
+  // >>> SOLUTION 3C-balance-region: a move that is worth its cost
   constexpr double kTolerance = 0.05;
   const uint64_t bytes = WeightOf(region);
   const std::vector<const StoreInfo*> candidates = FindTargets(region, stores);

@@ -7,12 +7,16 @@
 
 namespace tinykv::scheduler {
 
-// Returns the move of a peer that balances the disks best, or nothing if no move is worth its cost.
-// FillWith() says how full a store is with and without the peer.
+// Returns the move of a peer that makes the disks more equal, or nothing. FillWith() says how full
+// a store is with and without the peer.
 //
-// After the move, the old store must still be fuller than the new one, by more than 5 % of its own
-// fill. Otherwise the peer would soon move back. The best move is the one with the largest
-// difference. The new store must not be closer to the other peers than the old one (Closeness()).
+// The new store can take the peer, and is not closer to the other peers than the old one
+// (Closeness()). After the move, it is not fuller than the old one. The leadership moves with the
+// leader's peer, and otherwise stays. There must be a plan if after some such move, the old store
+// would still be fuller than the new one by more than 5 % of its own fill.
+//
+// A cluster to which stores are added, or from which one is drained, becomes quiet after it has
+// copied at most 1.5 times the data that is necessary for the result.
 // REQUIRES: the region is healthy, and `stores` counts it.
 std::optional<Operator> BalanceRegion(const RegionReport& region, const StoreTable& stores);
 

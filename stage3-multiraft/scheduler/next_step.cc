@@ -5,7 +5,7 @@
 namespace tinykv::scheduler {
 
 Step NextStep(const Operator& plan, const RegionReport& region) {
-  // >>> SOLUTION 3C-next-step: add, wait, hand over, remove; or the plan no longer fits
+  // >>> SOLUTION 3C-next-step: the report alone says how far the plan is
   using Kind = Step::Kind;
   const bool adds = plan.add.store_id() != 0;
   const bool removes = plan.remove.store_id() != 0;

@@ -6,7 +6,7 @@ namespace tinykv::scheduler {
 
 std::optional<Operator> RepairRegion(const RegionReport& region, size_t replicas,
                                      const StoreTable& stores) {
-  // >>> SOLUTION 3C-repair: the first rule that applies decides
+  // >>> SOLUTION 3C-repair: safe steps that end with the right peers
   if (stores.Get(region.leader().store_id()).stats.is_busy()) {
     const StoreId next_leader = BestFollower(region, stores);
     if (next_leader != 0 && !stores.Get(next_leader).stats.is_busy()) {

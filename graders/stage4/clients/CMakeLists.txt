@@ -25,11 +25,15 @@ tinykv_test(txn_clients_test
 
 # grade-4d runs the tasks of part 4d.
 tinykv_library(stage4d_tasks
-  SOURCES clients_task.cc commit_task.cc locks_task.cc run_task.cc scripted_cluster.cc
+  SOURCES clients_task.cc commit_task.cc committer_checks.cc locks_task.cc run_task.cc scripted_cluster.cc
   DEPENDS txn_clients)
 tinykv_program(grade-4d SOURCES main_4d.cc DEPENDS stage4d_tasks)
 
-tinykv_only_on_request(grade-4d stage4d_tasks)
+# grade-4f runs the finale: transactions on the whole system, simulated and real.
+tinykv_program(grade-4f SOURCES bank_server_task.cc main_4f.cc DEPENDS real_cluster txn_cluster)
+add_dependencies(grade-4f stage4-server tinyscheduler-server)
+
+tinykv_only_on_request(grade-4d grade-4f stage4d_tasks)
 
 # This test uses a real server.
 tinykv_test(database_server_test

@@ -5,6 +5,7 @@
 #include "common/base/status.h"
 #include "common/client/txn/database.h"
 #include "graders/sim/coroutines.h"
+#include "graders/stage4/clients/committer_checks.h"
 #include "graders/stage4/clients/scripted_cluster.h"
 #include "graders/stage4/clients/tasks.h"
 
@@ -64,9 +65,10 @@ class Scene {
     co_return co_await database_.Commit(*txn);
   }
 
-  absl::StatusOr<TxnResponse> AnswerTo(const TxnRequest& request) const {
+  absl::StatusOr<TxnResponse> AnswerTo(const TxnRequest& request) {
     TxnResponse response = Success(request);
     if (const auto* prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request)) {
+      primary_ = prewrite->primary_lock();
       if (failure_ == Failure::kConflict && prewrite->mutations(0).key() == bad_key_) {
         auto& conflict =
             *std::get<kvrpcpb::PrewriteResponse>(response).add_errors()->mutable_conflict();
@@ -76,7 +78,7 @@ class Scene {
       }
     }
     const auto* commit = std::get_if<kvrpcpb::CommitRequest>(&request);
-    if (commit == nullptr || commit->keys(0) != keys_.front()) return response;
+    if (commit == nullptr || commit->keys(0) != primary_) return response;
     kvrpcpb::KeyError error;
     if (failure_ == Failure::kNoAnswer) return DeadlineExceeded("the store does not answer");
     if (failure_ == Failure::kRolledBack) error.set_retryable("the transaction was rolled back");
@@ -120,13 +122,13 @@ class Scene {
       }
     }
     for (const Call* commit : commits) {
-      if (commit->key != keys_.front() && commit->sent < commits.front()->answered) {
-        return Wrong(Concat("too early: ", commit->text, ". The primary ", Quote(keys_.front()),
+      if (commit->key != primary_ && commit->sent < commits.front()->answered) {
+        return Wrong(Concat("too early: ", commit->text, ". The primary ", Quote(primary_),
                             " is not committed yet"));
       }
     }
-    if (commits.front()->key != keys_.front()) {
-      return Wrong(Concat("the first commit must be that of the primary ", Quote(keys_.front())));
+    if (commits.front()->key != primary_) {
+      return Wrong(Concat("the first commit must be that of the primary ", Quote(primary_)));
     }
     return std::nullopt;
   }
@@ -171,6 +173,7 @@ class Scene {
       }
     }
     const auto commits = CallsOf<kvrpcpb::CommitRequest>();
+    const auto prewrites = CallsOf<kvrpcpb::PrewriteRequest>();
     for (const std::string& key : keys_) {
       const auto has_key = [&](const Call* call) { return call->key == key; };
       const bool is_committed = std::any_of(commits.begin(), commits.end(), has_key);
@@ -178,11 +181,15 @@ class Scene {
       if (failure_ == Failure::kNone && !is_committed) {
         return Wrong(Concat("key ", Quote(key), " is never committed"));
       }
-      if (failure_ != Failure::kNone && key != keys_.front() && is_committed) {
+      if (failure_ != Failure::kNone && key != primary_ && is_committed) {
         return Wrong(Concat("key ", Quote(key), " is committed without the primary"));
       }
       // The store has refused to lock `bad_key_`.
-      const bool is_locked = failure_ != Failure::kConflict || key != bad_key_;
+      const bool is_locked = (failure_ != Failure::kConflict || key != bad_key_) &&
+                             std::any_of(prewrites.begin(), prewrites.end(), has_key);
+      if (is_committed && !is_locked) {
+        return Wrong(Concat("key ", Quote(key), " is committed without a lock"));
+      }
       if (failure_ != Failure::kNone && !is_unknown && is_locked && !is_removed) {
         return Wrong(Concat("the transaction has failed, but the lock of key ", Quote(key),
                             " is not removed"));
@@ -207,10 +214,12 @@ class Scene {
   Database database_;
   std::vector<std::string> keys_;  // sorted
   std::string bad_key_;
+  std::string primary_;  // as the prewrites say
 };
 
 Result RunSeed(uint64_t seed) {
-  return Guarded([&] { return Scene(seed).Run(); });
+  Result finding = Guarded([&] { return Scene(seed).Run(); });
+  return finding ? finding : CheckCommitter(seed);
 }
 
 }  // namespace txn_commit

@@ -47,6 +47,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> ScriptedCluster::Timestamp() {
 }
 
 std::vector<Keys> ScriptedCluster::GroupByRegion(Keys keys) {
+  if (is_one_region_) return {std::move(keys)};
   std::vector<Keys> groups;
   for (std::string& key : keys) groups.push_back({std::move(key)});
   return groups;
@@ -57,6 +58,7 @@ asio::awaitable<absl::StatusOr<TxnResponse>> ScriptedCluster::Send(KeySpan keys,
   const size_t call =
       Begin({.text = TextOf(request, keys.first), .key = keys.first, .request = request});
   co_await TakeTime();
+  if (delay_) co_await SleepFor(executor_, delay_(request));
   absl::StatusOr<TxnResponse> answer = answer_ ? answer_(request) : Success(request);
   calls_[call].answered = ++now_;
   co_return answer;

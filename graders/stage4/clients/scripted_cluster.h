@@ -1,5 +1,5 @@
-// ScriptedCluster is a Cluster whose answers a test decides. It records all calls. Each key has a
-// region of its own.
+// ScriptedCluster is a Cluster whose answers a test decides. It records all calls. By default, each
+// key has a region of its own.
 //
 // Thread-safety: none.
 #pragma once
@@ -35,6 +35,10 @@ class ScriptedCluster final : public Cluster {
 
   // By default, all requests succeed.
   void SetAnswer(Answer answer) { answer_ = std::move(answer); }
+  // Makes each request wait for some time before it is answered.
+  void SetDelay(std::function<Duration(const TxnRequest&)> delay) { delay_ = std::move(delay); }
+  // Puts all keys into one region, or each into its own again.
+  void SetOneRegion(bool is_one) { is_one_region_ = is_one; }
   // Makes all requests for timestamps fail, after `count` more have succeeded.
   void FailTimestampsAfter(int count) { timestamps_left_ = count; }
 
@@ -55,6 +59,8 @@ class ScriptedCluster final : public Cluster {
   sim::SimExecutor& executor_;
   Random random_;
   Answer answer_;
+  std::function<Duration(const TxnRequest&)> delay_;
+  bool is_one_region_ = false;
   int timestamps_left_ = -1;  // negative if they never fail
   uint64_t last_timestamp_ = 1'000'000;
   size_t now_ = 0;

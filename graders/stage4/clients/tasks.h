@@ -1,4 +1,4 @@
-// These functions return the tasks of part 4d, in the recommended order.
+// These functions return the tasks of parts 4d and 4f, in the recommended order.
 #pragma once
 
 #include "graders/task/task.h"
@@ -9,5 +9,6 @@ Task TxnCommit();   // commit_task.cc
 Task TxnLocks();    // locks_task.cc
 Task TxnRun();      // run_task.cc
 Task TxnClients();  // clients_task.cc
+Task BankServer();  // bank_server_task.cc
 
 }  // namespace tinykv::grading

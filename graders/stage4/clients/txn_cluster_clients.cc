@@ -41,11 +41,11 @@ TxnClusterClients::Client::Client(std::string client_name, TxnClusterStores& sto
       database(link, clock, executor, {.deadline = kTxnDeadline, .seed = random.Next()}) {}
 
 TxnClusterClients::TxnClusterClients(sim::World& world, const RegionsPlan& plan,
-                                     FindStore find_store)
+                                     FindStore find_store, std::optional<TxnWorkload> workload)
     : world_(world),
       plan_(plan),
       random_(plan.seed ^ 0x66),
-      workload_(static_cast<TxnWorkload>(random_.Uniform(kTxnWorkloads))),
+      workload_(workload.value_or(static_cast<TxnWorkload>(random_.Uniform(kTxnWorkloads)))),
       faults_(FaultsOf(plan, random_)),
       stores_({.stores = plan.stores, .held_percent = faults_.held, .seed = random_.Next()},
               std::move(find_store)) {}

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <exception>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -25,8 +26,9 @@ namespace tinykv::grading {
 
 class TxnClusterClients final : public WorldClients {
  public:
-  // MakeClients explains the arguments.
-  TxnClusterClients(sim::World& world, const RegionsPlan& plan, FindStore find_store);
+  // MakeClients explains the first arguments. By default, the seed of the plan selects a workload.
+  TxnClusterClients(sim::World& world, const RegionsPlan& plan, FindStore find_store,
+                    std::optional<TxnWorkload> workload = std::nullopt);
 
   void Start() override;
   void Stop() override;

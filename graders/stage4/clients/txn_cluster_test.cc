@@ -1,5 +1,4 @@
-// These tests run transactions on simulated clusters of whole stores, whose regions split, move and
-// change their leaders, while stores crash, messages get lost and old versions are deleted.
+// This test checks that the simulations of part 4f do what they are for.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -11,7 +10,6 @@
 #include "graders/cluster/regions_world.h"
 #include "graders/cluster/test_seeds.h"
 #include "graders/stage4/clients/txn_cluster_clients.h"
-#include "graders/task/property.h"
 
 namespace tinykv::grading {
 namespace {
@@ -22,11 +20,6 @@ class TxnClusterTest : public testing::Test {
   ~TxnClusterTest() override { log::SetLevel(log::Level::kInfo); }
 };
 
-std::unique_ptr<WorldClients> MakeTxnClients(sim::World& world, const RegionsPlan& plan,
-                                             WorldClients::FindStore find_store) {
-  return std::make_unique<TxnClusterClients>(world, plan, std::move(find_store));
-}
-
 std::string TextOfResult(const Result& result) {
   if (!result) return "passed";
   std::string text = result->sentence + '\n';
@@ -34,27 +27,7 @@ std::string TextOfResult(const Result& result) {
   return text + result->program;
 }
 
-void CheckRandomPlans(uint64_t seeds, const rc::Gen<RegionsPlan>& plans) {
-  for (uint64_t seed = 1; seed <= seeds; ++seed) {
-    const Result result = CheckProgram<RegionsPlan>(seed, plans, [](const RegionsPlan& plan) {
-      return RunRegionsPlan(plan, /*run_twice=*/false, MakeTxnClients);
-    });
-    ASSERT_FALSE(result.has_value()) << "seed " << seed << ": " << TextOfResult(result);
-  }
-}
-
-TEST_F(TxnClusterTest, KeepsSnapshotIsolationWhileFaultsOccur) {
-  CheckRandomPlans(TestSeeds(20),
-                   AnyRegionsPlan({.faults = {.crashes = true, .kills = true, .partitions = true},
-                                   .bad_links = true,
-                                   .compaction = true}));
-}
-
-TEST_F(TxnClusterTest, KeepsSnapshotIsolationWhileASchedulerMovesRegions) {
-  CheckRandomPlans(TestSeeds(5), AnyScheduledPlan());
-}
-
-// The other tests would also pass if no transaction succeeded.
+// The tasks would also pass if hardly any transaction succeeded.
 TEST_F(TxnClusterTest, ManyTransactionsSucceedWhileRegionsChange) {
   size_t successes = 0;
   uint64_t changes = 0;

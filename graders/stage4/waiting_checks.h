@@ -1,0 +1,14 @@
+// These functions check what two requests cannot show: queues of commands, and long commands.
+#pragma once
+
+#include "graders/task/finding.h"
+
+namespace tinykv::grading {
+
+// Checks that commands wait for each other as latches.h promises.
+Result CheckWaiting();
+
+// Checks KvResolveLock with locks that change meanwhile, and with very many locks.
+Result CheckResolving();
+
+}  // namespace tinykv::grading
