@@ -9,7 +9,7 @@ function(tinykv_only_on_request)
 endfunction()
 
 add_subdirectory(sim)       # simulated disk, clock, executor
-if(NOT TINYKV_SANITIZE)
+if(NOT TINYKV_SANITIZE AND TINYKV_ENGINE STREQUAL "given")
   add_subdirectory(threads) # real threads in an order that a seed determines
 endif()
 if(TINYKV_SANITIZE STREQUAL "thread")
@@ -19,17 +19,17 @@ add_subdirectory(check)     # checks of recorded requests
 add_subdirectory(process)   # child processes
 add_subdirectory(task)      # tasks: verdicts, properties, the main() of a part
 add_subdirectory(lsm)       # property and fault tests of the engine
-if(NOT TINYKV_SANITIZE AND NOT EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
-  add_subdirectory(track-engine) # tasks for each part of the engine
+if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/track-engine/CMakeLists.txt)
+  add_subdirectory(track-engine) # the tasks of parts e1 to e6
 endif()
 if(TINYKV_WITH_GRPC)
   add_subdirectory(fakes)   # stand-ins for stores, schedulers and clusters
   add_subdirectory(stage1)  # the tasks of part 1
   add_subdirectory(raft)    # a simulated Raft group
   add_subdirectory(cluster) # a simulated cluster of stores
-  add_subdirectory(stage2)  # the tasks of parts 2a, 2b and 2c
+  add_subdirectory(stage2)  # the tasks of parts 2a to 2d
   add_subdirectory(stage3)
-  add_subdirectory(stage4)  # the tasks of parts 4a to 4d
+  add_subdirectory(stage4)  # the tasks of parts 4a to 4d, and 4f
   add_subdirectory(sql)     # the tasks of part 4e, and tests of SQL
 endif()
 if(TINYKV_WITH_GRPC)

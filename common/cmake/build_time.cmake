@@ -34,6 +34,19 @@ if(PROJECT_IS_TOP_LEVEL AND TINYKV_UNITY)
   check_cxx_compiler_flag(-ffold-simple-inlines TINYKV_CAN_FOLD_INLINES)
 endif()
 
+# Sets `result` to the sources that a student has added in the folder own/ next to the file `path`. Only the first call
+# for a folder gets them.
+function(tinykv_own_files path result)
+  cmake_path(REPLACE_FILENAME path own OUTPUT_VARIABLE folder)
+  get_property(taken GLOBAL PROPERTY TINYKV_OWN_FOLDERS)
+  set(files "")
+  if(EXISTS ${PROJECT_SOURCE_DIR}/${folder} AND NOT folder IN_LIST taken)
+    set_property(GLOBAL APPEND PROPERTY TINYKV_OWN_FOLDERS ${folder})
+    file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cc ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
+  endif()
+  set(${result} ${files} PARENT_SCOPE)
+endfunction()
+
 # Sets `result` to the files to compile for `sources`: one that includes them. Files that students edit are compiled
 # alone, so that a change recompiles only one file. (CMake's own UNITY_BUILD writes absolute paths, so checkouts could
 # not share a compiler cache.)
@@ -42,7 +55,11 @@ function(tinykv_batches name sources result)
   set(files "")
   set(text "")
   foreach(source ${sources})
-    if(NOT TINYKV_UNITY OR "${folder}/${source}" IN_LIST TINYKV_STUDENT_FILES)
+    cmake_path(SET path NORMALIZE "${folder}/${source}")
+    if(path IN_LIST TINYKV_STUDENT_FILES)
+      tinykv_own_files(${path} own)
+      list(APPEND files ${source} ${own})
+    elseif(NOT TINYKV_UNITY)
       list(APPEND files ${source})
     else()
       string(APPEND text "#include \"${folder}/${source}\"\n")

@@ -4,16 +4,17 @@
     python3 -I RELEASE/graders/classroom/assemble.py STUDENT GRADED
 
 Run it from the release, never from the student's tree. From STUDENT, it copies only the contents
-of the files that RELEASE/graders/handout-files.txt lists. It refuses symbolic links, pipes and
-files that are too large. For these, it keeps the release's own file, whose holes are open. GRADED
-must not exist yet.
+of the files that RELEASE/graders/handout-files.txt lists, and the C++ files in the release's
+folders named own. It refuses symbolic links, pipes and files that are too large. For these, it
+keeps the release's own file, whose holes are open. GRADED must not exist yet.
 
-The program never prints names that a student chose, because a runner may execute lines of its log
-as commands.
+The program prints names that a student chose only if they are plain, because a runner may execute
+lines of its log as commands.
 """
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import stat
 import sys
@@ -21,6 +22,8 @@ from pathlib import Path, PurePosixPath
 
 LIST = "graders/handout-files.txt"
 BYTES_MAX = 1 << 20
+OWN_FILES_MAX = 100
+PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 
 # These folders at the root of a release are not part of it, and are neither copied nor compared.
 IGNORED = {".git", ".tinykv", "build"}
@@ -50,9 +53,43 @@ def main(words: list[str]) -> int:
             print(f"assemble: {name}: the student's")
         except Refused as why:
             print(f"assemble: {name}: the release's, since the student's {why}")
+    copy_added_files(release, student, graded)
     for name in changed_in_vain(release, student, editable):
         print(f"assemble: {name}: the release's; the student's differs and does not count")
     return 0
+
+
+def copy_added_files(release: Path, student: Path, graded: Path) -> None:
+    """Copies the student's own C++ files, and names those that are ignored."""
+    copied = 0
+    for name in added_files(release, student):
+        path = PurePosixPath(name)
+        is_plain = all(PLAIN.fullmatch(part) for part in path.parts)
+        try:
+            if not is_plain:
+                name = re.sub(r"[^\w./-]", "?", name, flags=re.ASCII)
+                raise Refused("has other characters in its name than letters, digits and _.-")
+            if path.parent.name != "own" or not (release / path.parent).is_dir():
+                raise Refused("is not in a folder own/ of the release")
+            if copied == OWN_FILES_MAX:
+                raise Refused(f"comes after {OWN_FILES_MAX} others")
+            (graded / name).write_bytes(read(student, name))
+            copied += 1
+            print(f"assemble: {name}: the student's")
+        except Refused as why:
+            print(f"assemble: {name}: ignored, since this added file {why}")
+
+
+def added_files(release: Path, student: Path) -> list[str]:
+    """Returns the C++ files of the student that the release lacks."""
+    added = []
+    for folder, folders, names in os.walk(student):
+        folders[:] = sorted(set(folders) - IGNORED)
+        for name in sorted(names):
+            path = (Path(folder) / name).relative_to(student)
+            if path.suffix in (".h", ".hpp", ".cc", ".cpp") and not (release / path).exists():
+                added.append(path.as_posix())
+    return added
 
 
 def editable_files(release: Path) -> list[str]:

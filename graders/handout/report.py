@@ -4,7 +4,7 @@
     python3 -I RELEASE/graders/classroom/report.py POINTS.json [PART…]
 
 The program uses only the known verdicts of the report. It reads the points of the tasks from the
-release (graders/stage*/points.toml). It writes
+release (graders/*/points.toml). It writes
 
   - a table to the run's summary;
   - two notices with the points, worded like those of GitHub Classroom's reporter;
@@ -73,7 +73,7 @@ def verdicts_in(report: Path) -> dict[str, str]:
 
 def rows_of(release: Path, verdicts: dict[str, str], parts: list[str]) -> list[Row]:
     """Returns the tasks of `parts` (all if empty), even if the report lacks them."""
-    stages = sorted(release.glob("graders/stage*/points.toml"))
+    stages = sorted(release.glob("graders/*/points.toml"))
     tasks = [task for file in stages for task in tomllib.loads(file.read_text("utf-8"))["task"]]
     rows = []
     for task in tasks:

@@ -9,8 +9,12 @@ tinykv_library(lsm_grading
     session_check.cc
     session_ingest.cc
     session_read.cc
-  DEPENDS lsm sim)
+  DEPENDS ${TINYKV_TRACK}lsm sim)
 tinykv_library(lsm_programs SOURCES program_generator.cc DEPENDS lsm_grading grader_task SPEED cold)
+
+if(EXISTS ${PROJECT_SOURCE_DIR}/engine-track)
+  return()  # The libraries above use the student's engine, which the tasks of the track check.
+endif()
 
 tinykv_test(lsm_crash_test SOURCES crash_test.cc DEPENDS lsm_grading LABELS lsm)
 tinykv_test(lsm_damage_test SOURCES damage_test.cc DEPENDS lsm_grading LABELS lsm)

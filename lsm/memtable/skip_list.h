@@ -41,9 +41,9 @@ class SkipList {
     ParsedInternalKey key;
     std::string_view value;
   };
-  // Inserts copies of the entries, in any order. This is faster than inserting single entries:
-  // several searches wait for memory at the same time, and an entry needs no search if it belongs
-  // directly after the previous one, or continues such a run of an earlier call (see run_ends_).
+  // Inserts copies of the entries, in any order. This can be faster than inserting single entries:
+  // several searches may wait for memory at the same time, and an entry needs no search if it
+  // belongs directly after an earlier one.
   // REQUIRES: the keys are unique and not in the list yet.
   void Insert(std::span<const Entry> entries);
   void Insert(const ParsedInternalKey& key, std::string_view value) {

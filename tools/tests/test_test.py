@@ -187,7 +187,7 @@ class RunTest(ScratchTest):
 
     def test_a_broken_manifest_is_a_failed_case(self) -> None:
         counted = test.run_graders(self.workspace)
-        self.assertEqual(counted.failed[0].name, "grade: graders/stage*/points.toml")
+        self.assertEqual(counted.failed[0].name, "grade: graders/*/points.toml")
 
     def test_the_environments_sanitizer_options_come_last_and_win(self) -> None:
         with mock.patch.dict(os.environ, {"ASAN_OPTIONS": "detect_leaks=0"}):

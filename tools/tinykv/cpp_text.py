@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 
 # Matches comments and literals, which may contain braces and quotes. Numbers come first, because
 # the quotes in 1'000'000 do not begin a literal.
@@ -51,6 +51,7 @@ class Function:
     first_line: int
     last_line: int
     is_local: bool  # Whether it is in an unnamed namespace.
+    body: int = field(default=0, compare=False)  # The position after its opening brace.
 
     @property
     def length(self) -> int:
@@ -64,6 +65,7 @@ class Brace:
 
     kind: str  # "scope" (namespace, class), "function", "part" (of a head) or "other".
     head_begin: int
+    position: int = 0
 
 
 def blank(match: re.Match) -> str:
@@ -128,7 +130,7 @@ def functions(text: str) -> Iterator[Function]:
             kind = "other"
             if in_scope:
                 kind = "part" if parentheses > 0 else kind_of(code[head_begin:at])
-            open_braces.append(Brace(kind, head_begin))
+            open_braces.append(Brace(kind, head_begin, at))
             if kind == "scope":
                 head_begin = at + 1
         elif mark == "}":
@@ -136,7 +138,8 @@ def functions(text: str) -> Iterator[Function]:
             if closed.kind == "function":
                 scope = code[open_braces[-1].head_begin : closed.head_begin] if open_braces else ""
                 is_local = UNNAMED_NAMESPACE.match(scope) is not None
-                yield function_at(code, closed.head_begin, at, is_local)
+                function = function_at(code, closed.head_begin, at, is_local)
+                yield replace(function, body=closed.position + 1)
             if closed.kind != "part":
                 head_begin, parentheses = at + 1, 0
         elif in_scope and mark == ";" and parentheses == 0:

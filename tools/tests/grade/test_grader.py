@@ -242,7 +242,7 @@ class FailsClosedTest(GradeTest):
             report = self.grade()
         self.assertEqual(report.points, 5)
         self.assertEqual(
-            report.errors, ["grade-1 has a task secret, which graders/stage*/points.toml lacks"]
+            report.errors, ["grade-1 has a task secret, which graders/*/points.toml lacks"]
         )
         self.assertFalse(report.passed)
 

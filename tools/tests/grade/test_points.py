@@ -87,7 +87,7 @@ class ManifestTest(ScratchTest):
         self.assertEqual([part.id for part in manifest.parts], ["1", "2", "4"])
         self.assertEqual([task.id for task in manifest.tasks], ["1-get", "2-get", "4-get"])
         self.file("graders/stage3/points.toml", stage(1))
-        with self.assertRaisesRegex(Failure, r"stage\*/points.toml: two parts have the id 1"):
+        with self.assertRaisesRegex(Failure, r"graders/\*/points.toml: two parts have the id 1"):
             points.load(self.workspace)
 
     def test_tasks_are_chosen_by_part_and_name(self) -> None:

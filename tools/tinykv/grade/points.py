@@ -1,11 +1,11 @@
-"""Reads the parts and tasks of the course from graders/stage*/points.toml."""
+"""Reads the parts and tasks of the course from graders/*/points.toml."""
 
 from __future__ import annotations
 
 import re
 import tomllib
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ..console import Failure, UsageError, did_you_mean
@@ -25,7 +25,10 @@ class Part:
 
 @dataclass(frozen=True)
 class Task:
-    """A task of the course. `seeds` is None if the task does not depend on a seed and runs once."""
+    """A task of the course. `seeds` is None if the task does not depend on a seed and runs once.
+
+    A task that runs a whole system names the parts that it needs in `after`. It has all their holes.
+    """
 
     id: str
     part: str
@@ -34,6 +37,7 @@ class Task:
     holes: tuple[str, ...]
     limit_seconds: float
     seeds: int | None = None
+    after: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -65,8 +69,9 @@ class Manifest:
         return [task for task in there if not only or task.id in only]
 
 
-# Each stage has one of these files. Together, they are the manifest.
-MANIFEST = "graders/stage*/points.toml"
+# Each stage and each track has one of these files. Together, they are the manifest.
+MANIFEST = "graders/*/points.toml"
+TRACK_EXERCISES = "graders/handout/engine.toml"
 
 # The keys of each table, with the types that a value may have.
 PART_KEYS = {"id": (str,), "title": (str,), "program": (str,)}
@@ -76,10 +81,11 @@ TASK_KEYS = {
     "title": (str,),
     "points": (int,),
     "holes": (list,),
+    "after": (list,),
     "seeds": (int,),
     "limit_seconds": (int, float),
 }
-OPTIONAL = {"seeds"}
+OPTIONAL = {"seeds", "after"}
 KINDS = {str: "a text", int: "a whole number", float: "a number", list: "a list of texts"}
 
 
@@ -89,15 +95,25 @@ def load(workspace: Workspace) -> Manifest:
     if not files:
         raise Failure(f"{shown(workspace.root / MANIFEST)} is missing; it lists the tasks")
     stages = [load_stage(file) for file in files]
-    manifest = Manifest(
-        tuple(part for stage in stages for part in stage.parts),
-        tuple(task for stage in stages for task in stage.tasks),
-    )
+    tasks = [task for stage in stages for task in stage.tasks]
     try:
+        manifest = Manifest(
+            tuple(part for stage in stages for part in stage.parts),
+            tuple(with_holes_of_parts(task, tasks) for task in tasks),
+        )
         check_unique(manifest)
     except ValueError as error:
         raise Failure(f"{MANIFEST}: {error}") from error
     return manifest
+
+
+def with_holes_of_parts(task: Task, tasks: Sequence[Task]) -> Task:
+    """Returns a task that also names the holes of the parts in `after`. Errors: ValueError."""
+    for part in task.after:
+        if all(other.part != part for other in tasks):
+            raise ValueError(f"task {task.id} comes after the unknown part '{part}'")
+    more = [hole for other in tasks if other.part in task.after for hole in other.holes]
+    return replace(task, holes=tuple(dict.fromkeys([*more, *task.holes])))
 
 
 def load_stage(file: Path) -> Manifest:
@@ -153,7 +169,7 @@ def checked(table: dict, keys: dict[str, tuple[type, ...]], kind: str) -> dict:
 
 def task_of(table: dict) -> Task:
     """Converts a table [[task]]."""
-    checked(table, TASK_KEYS, "task")
+    table = checked({"holes": [], **table} if "after" in table else table, TASK_KEYS, "task")
     name = f"task {table['id']}"
     if not all(isinstance(hole, str) for hole in table["holes"]):
         raise ValueError(f"{name}: 'holes' must be {KINDS[list]}")
@@ -162,7 +178,7 @@ def task_of(table: dict) -> Task:
     for key in ("seeds", "limit_seconds"):
         if table.get(key, 1) <= 0:
             raise ValueError(f"{name}: '{key}' must be positive")
-    return Task(**{**table, "holes": tuple(table["holes"])})
+    return Task(**{**table, "holes": tuple(table["holes"]), "after": tuple(table.get("after", ()))})
 
 
 def check_unique(manifest: Manifest) -> None:
@@ -187,6 +203,8 @@ def check_holes(workspace: Workspace, manifest: Manifest) -> None:
         return
     texts = sources(workspace).values()
     there = {match[1] or match[2] for text in texts for match in MARK.finditer(text)}
+    if (track := workspace.root / TRACK_EXERCISES).exists():
+        there |= {one["id"] for one in tomllib.loads(track.read_text(encoding="utf-8"))["class"]}
     for task in manifest.tasks:
         for hole in task.holes:
             if hole not in there:

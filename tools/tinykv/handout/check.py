@@ -25,9 +25,14 @@ from ..lint.checks import quick_checks, run_checks
 from ..process import follow
 from ..workspace import Workspace, shown
 from .tree import (
+    GIVEN_ENGINE,
     GUIDED,
     OPEN,
+    OWN_ENGINE,
+    TRACK_MANIFEST,
     Tree,
+    Variation,
+    exercises_of,
     holes_of,
     origin,
     plain_tree,
@@ -41,12 +46,15 @@ from .tree import (
 PROOFS = {
     "handout": "with all holes open, it builds without warnings, keeps the house rules and scores 0",
     "open": "the same for --level open, where students write whole classes",
+    "track": "the same for --track engine",
+    "engine": "the same for --track engine --own-engine",
     "ablation": "with one hole open, exactly the tasks that name it are not started",
     "filling": "with one hole filled, exactly the tasks that need no other hole pass",
 }
 
-# The proofs in which all holes are open, with the level of their hand-out.
-LEVELS = {"handout": GUIDED, "open": OPEN}
+# The proofs in which all holes are open, with the level and the variation of their hand-out.
+LEVELS = {"handout": GUIDED, "open": OPEN, "track": GUIDED, "engine": GUIDED}
+TRACKS = {"track": Variation(engine=GIVEN_ENGINE), "engine": Variation(engine=OWN_ENGINE)}
 
 # This environment variable contains the ids of the open holes, separated by commas.
 OPEN_HOLES = "TINYKV_OPEN_HOLES"
@@ -81,12 +89,20 @@ class Variant:
         """Returns the verdict that a task must have."""
         return NOT_STARTED if self.open & set(task.holes) else PASSED
 
+    def has(self, task: Task) -> bool:
+        """Returns whether a task is part of the proof."""
+        if self.proof not in LEVELS:
+            return not task.after  # Which holes a whole system reaches depends on its timing.
+        return task.part.startswith("e") == (self.proof in TRACKS)
+
     @property
     def title(self) -> str:
         """The name of the variant in the output."""
         return {
             "handout": "all holes open",
             "open": "all classes open",
+            "track": "the engine track open",
+            "engine": "the engine track open, without the given engine",
             "ablation": f"only {self.hole} open",
             "filling": f"only {self.hole} filled",
         }[self.proof]
@@ -105,11 +121,14 @@ def run(workspace: Workspace, options: Options) -> int:
     """Runs the proofs and prints the result. Returns the exit status."""
     reference = read_reference(workspace)
     holes = [hole.id for found in holes_of(reference).values() for hole in found]
+    track = [one.id for one in exercises_of(reference, TRACK_MANIFEST)]
+    holes += track
     tasks = points.load(workspace).tasks
     findings = [*manifest_findings(holes, tasks)]
     if findings:
         raise Failure(f"{points.MANIFEST} and the holes disagree; see above", "\n".join(findings))
-    graded = prove(Bench(workspace, reference), variants(holes, options.only), tasks, options.seeds)
+    wanted = [one for one in variants(holes, options.only) if track or one.proof not in TRACKS]
+    graded = prove(Bench(workspace, reference), wanted, tasks, options.seeds)
     findings += [finding for one in graded for finding in one.findings]
     show(holes, tasks, graded, findings)
     if options.json is not None:
@@ -157,7 +176,7 @@ def prove(
 def wrong_verdicts(graded: Graded, tasks: Sequence[Task]) -> list[str]:
     """Reports the tasks whose verdict is not as expected."""
     found = []
-    for task in tasks:
+    for task in filter(graded.variant.has, tasks):
         verdict = graded.verdicts.get(task.id, "not run")
         expected = graded.variant.expected(task)
         if verdict != expected and (verdict, expected) != (NOT_IN_IT, PASSED):
@@ -186,9 +205,10 @@ class Bench:
     def prepare(self, variant: Variant) -> list[str]:
         """Creates the tree for a variant. Returns the problems that it finds."""
         if level := LEVELS.get(variant.proof):
-            self._lay_out(plain_tree(self._reference, self._origin, level), self._handout)
-            lay_out(student_tree(self._reference, self._origin, level), self._released)
-            return self._troubles_of_the_handout(level)
+            choice = level, TRACKS.get(variant.proof, Variation())
+            self._lay_out(plain_tree(self._reference, self._origin, *choice), self._handout)
+            lay_out(student_tree(self._reference, self._origin, *choice), self._released)
+            return self._troubles_of_the_handout(*choice)
         if self._is_switched_ready:
             return []
         self._lay_out(switched_tree(self._reference, self._origin), self._switched)
@@ -210,7 +230,7 @@ class Bench:
             (workspace.root / "CMakeLists.txt").touch()
         lay_out(tree, workspace)
 
-    def _troubles_of_the_handout(self, level: str) -> list[str]:
+    def _troubles_of_the_handout(self, level: str, variation: Variation) -> list[str]:
         """Returns all problems of the hand-out except for its points."""
         setup.ensure({**packages.BUILD, **packages.LINT})
         found = []
@@ -229,7 +249,8 @@ class Bench:
             if self._tinykv(self._handout, "hidden", [name, "-h"]) == 0:
                 found.append(f"the hand-out has the command {name}")
         try:
-            verify(self._reference, student_tree(self._reference, self._origin, level), level)
+            student = student_tree(self._reference, self._origin, level, variation)
+            verify(self._reference, student, level, variation)
         except Failure as failure:
             found.append(failure.details)
         return found
@@ -238,7 +259,9 @@ class Bench:
         """Grades a variant with the ./tinykv of its tree."""
         without = self._parts_without(variant.hole, tasks) if variant.proof == "ablation" else set()
         spared = [
-            task.id for task in tasks if task.part in without and variant.hole not in task.holes
+            task.id
+            for task in tasks
+            if not variant.has(task) or (task.part in without and variant.hole not in task.holes)
         ]
         name = "-".join(filter(None, (variant.proof, variant.hole)))
         tree = self._handout if variant.proof in LEVELS else self._switched
@@ -361,7 +384,7 @@ def table(
         lines += [f"  {number:>2} {run.variant.hole}" for number, run in enumerate(runs, start=1)]
     heads = "".join(f"{number:>3} " for number in range(1, len(runs) + 1))
     lines.append(f"  {'':<{width}}{heads}" if proof not in LEVELS else "")
-    for task in tasks:
+    for task in filter(runs[0].variant.has, tasks):
         cells = "".join(f"  {cell(one, task)}" for one in runs)
         lines.append(f"  {task.id:<{width}}{cells}".rstrip())
     return lines
@@ -390,7 +413,7 @@ def as_json(tasks: Sequence[Task], graded: Sequence[Graded], findings: Sequence[
                         "verdict": one.verdicts.get(task.id, "not run"),
                         "expected": one.variant.expected(task),
                     }
-                    for task in tasks
+                    for task in filter(one.variant.has, tasks)
                 ],
             }
             for one in graded

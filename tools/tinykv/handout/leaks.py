@@ -27,6 +27,7 @@ class Solution:
 
     hole: str
     lines: Sequence[str]
+    lines_min: int = 2  # A C++ file reveals the solution if it has this many of its long lines.
 
     def distinctive(self) -> dict[str, re.Pattern]:
         """Returns the long lines as patterns that also match if the line breaks differ."""
@@ -63,12 +64,14 @@ def solutions(texts: Mapping[str, str], all_solutions: Sequence[Solution]) -> It
     different lines of a hole in one file, or the only line of the hole. Other files quote code on
     purpose. There, one line is enough, unless given code contains it.
     """
+    flat = {name: " ".join(text.split()) for name, text in texts.items()}
     for solution in all_solutions:
         patterns = solution.distinctive()
-        places = {name: occurrences(patterns, text) for name, text in texts.items()}
+        suspects = (name for name in texts if any(line in flat[name] for line in patterns))
+        places = {name: occurrences(patterns, texts[name]) for name in suspects}
         given = {line for name, found in places.items() if is_code(name) for line in found}
         for name, found in places.items():
-            if is_code(name) and len(found) < min(2, len(patterns)):
+            if is_code(name) and len(found) < min(solution.lines_min, len(patterns)):
                 continue
             for line, match in found.items():
                 if is_code(name) or line not in given:

@@ -5,10 +5,11 @@ The tree is first built in memory, as a map from paths to files. If it is correc
 
 from __future__ import annotations
 
+import posixpath
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from .. import holes
 from ..console import Failure, UsageError
@@ -16,6 +17,7 @@ from ..files import listed
 from ..git import git
 from ..workspace import HANDOUT, Workspace
 from . import leaks, open_classes
+from .open_classes import OpenClass
 
 # Files whose path begins like this are not in a hand-out.
 REFERENCE_ONLY = (
@@ -33,7 +35,11 @@ REFERENCE_ONLY = (
     "graders/handout/",
     "graders/mutants/",
     "graders/self/",
-    "graders/track-engine/",
+    # These tests of given code have simple solutions of part 3b.
+    "stage2-raftkv/raftstore/extras/command_batcher_test.cc",
+    "stage2-raftkv/raftstore/extras/region_sleep_test.cc",
+    "stage2-raftkv/raftstore/extras/repairs_test.cc",
+    "stage2-raftkv/raftstore/region_life_test",
     "tools/tinykv/copies.py",
     "tools/tinykv/fuzz.py",
     "tools/tinykv/handout/",
@@ -67,6 +73,21 @@ GUIDED, OPEN = LEVELS = ("guided", "open")
 
 README = "graders/handout/README.md"
 ABOUT_CLASSES = "graders/handout/open.md"  # The end of the README if the level is open.
+
+# The engine track has its exercises, its tasks, and the folder of the student's files. The stages
+# use the given engine, or the student's own. In the second case, the hand-out lacks the given one.
+TRACK_MANIFEST = "graders/handout/engine.toml"
+ABOUT_TRACK = "graders/handout/engine.md"  # The end of the README if there is the track.
+TRACK_TASKS = "graders/track-engine/"
+TRACK = "engine-track/"
+GIVEN_ENGINE, OWN_ENGINE = "given", "own"
+ENGINE_OF_STAGES = f"{TRACK}engine-of-stages.txt"
+
+# Students may add files to this folder, which is next to the files of each exercise.
+OWN_FOLDER = "own/README.md"
+ABOUT_OWN = "graders/handout/own.md"
+
+NOT_COPIED = (SWITCH, ABOUT_CLASSES, ABOUT_TRACK, ABOUT_OWN, TRACK_MANIFEST, open_classes.MANIFEST)
 
 # Lists the files with holes, which students may edit. graders/classroom/assemble.py takes only
 # these files from a student's tree.
@@ -104,6 +125,14 @@ class File:
 Tree = dict[str, File]
 
 
+@dataclass(frozen=True)
+class Variation:
+    """What an instructor chooses in addition to the level."""
+
+    guided: tuple[str, ...] = ()  # These parts or stages keep their holes at the open level.
+    engine: str | None = None  # The engine of the stages, or None if there is no engine track.
+
+
 def read_reference(workspace: Workspace) -> Tree:
     """Reads all files of the reference."""
     tree = {}
@@ -115,9 +144,14 @@ def read_reference(workspace: Workspace) -> Tree:
     return tree
 
 
-def student_tree(reference: Mapping[str, File], origin_line: str, level: str = GUIDED) -> Tree:
+def student_tree(
+    reference: Mapping[str, File],
+    origin_line: str,
+    level: str = GUIDED,
+    variation: Variation = Variation(),
+) -> Tree:
     """Returns the tree that students get."""
-    tree = plain_tree(reference, origin_line, level)
+    tree = plain_tree(reference, origin_line, level, variation)
     parts = parts_of(tree)
     for name, file in tree.items():
         if name.endswith((".h", ".cc")):
@@ -126,26 +160,78 @@ def student_tree(reference: Mapping[str, File], origin_line: str, level: str = G
     return tree
 
 
-def plain_tree(reference: Mapping[str, File], origin_line: str, level: str = GUIDED) -> Tree:
+def plain_tree(
+    reference: Mapping[str, File],
+    origin_line: str,
+    level: str = GUIDED,
+    variation: Variation = Variation(),
+) -> Tree:
     """Returns the student's tree without the lines that name the owners of the files."""
     if level == OPEN:
-        reference = with_open_classes(reference)
+        reference = with_open_classes(reference, variation.guided)
+    if variation.engine is None:
+        reference = without_files(reference, [n for n in reference if n.startswith(TRACK_TASKS)])
+    else:
+        reference = with_track(reference, variation.engine)
     return planned(reference, origin_line, holes.cut)
 
 
-def with_open_classes(reference: Mapping[str, File]) -> Tree:
+def exercises_of(
+    reference: Mapping[str, File], manifest: str, guided: Sequence[str] = ()
+) -> list[OpenClass]:
+    """Returns the exercises of a manifest, except for those of the `guided` parts or stages."""
+    classes = open_classes.load(reference[manifest].content.decode()) if manifest in reference else []
+    return [one for one in classes if not holes.part_of(one.id).startswith(tuple(guided))]
+
+
+def with_open_classes(reference: Mapping[str, File], guided: Sequence[str] = ()) -> Tree:
     """Returns the reference without the classes that students write as a whole."""
-    classes = open_classes.load(reference[open_classes.MANIFEST].content.decode())
+    classes = exercises_of(reference, open_classes.MANIFEST, guided)
     texts = texts_of(reference)
     renamed = open_classes.classes_of_holes(texts, classes)
     changed = open_classes.emptied(texts, classes)
+    changed |= own_folders(texts, [name for one in classes for name in one.sources])
     changed[README] = texts[README] + texts[ABOUT_CLASSES]
     for name in reference:
         if name.endswith("/points.toml"):
-            changed[name] = open_classes.renamed_holes(texts[name], renamed)
-    return dict(reference) | {
-        name: replace(reference[name], content=text.encode()) for name, text in changed.items()
-    }
+            named = open_classes.with_exercises(texts[name], classes)
+            changed[name] = open_classes.renamed_holes(named, renamed)
+    removed = [name for one in classes for name in one.removed]
+    return without_files(with_texts(reference, changed), removed)
+
+
+def with_track(reference: Mapping[str, File], engine: str) -> Tree:
+    """Returns the reference with the files in which students begin their own engine."""
+    classes = exercises_of(reference, TRACK_MANIFEST)
+    texts = texts_of(reference)
+    begun = open_classes.emptied(texts, classes)
+    changed = {TRACK + name: text for name, text in begun.items()}
+    changed |= own_folders(texts, [name for name in changed if name.endswith(".cc")])
+    changed[ENGINE_OF_STAGES] = f"# The engine of stages 1 to 4: given or own.\n{engine}\n"
+    changed[README] = texts[README] + texts[ABOUT_TRACK]
+    tree = with_texts(reference, changed)
+    return {name: file for name, file in tree.items() if engine != OWN_ENGINE or name not in begun}
+
+
+def own_folders(texts: Mapping[str, str], sources: Sequence[str]) -> dict[str, str]:
+    """Returns the files that create a folder for the student's files next to each source."""
+    return {posixpath.join(posixpath.dirname(n), OWN_FOLDER): texts[ABOUT_OWN] for n in sources}
+
+
+def with_texts(tree: Mapping[str, File], texts: Mapping[str, str]) -> Tree:
+    """Returns a tree with new or changed text files."""
+    return {**tree, **{name: File(text.encode(), 0o644) for name, text in texts.items()}}
+
+
+def without_files(tree: Mapping[str, File], names: Collection[str]) -> Tree:
+    """Returns a tree that lacks these files, and whose CMake files do not list them."""
+    left = {name: file for name, file in tree.items() if name not in names}
+    for name in (name for name in names if name.endswith(".cc")):
+        for folder in PurePosixPath(name).parents:
+            if (cmake := f"{folder}/CMakeLists.txt") in left:
+                line = f"    {PurePosixPath(name).relative_to(folder)}\n".encode()
+                left[cmake] = replace(left[cmake], content=left[cmake].content.replace(line, b""))
+    return left
 
 
 def parts_of(tree: Mapping[str, File]) -> dict[str, str]:
@@ -169,7 +255,8 @@ def switched_tree(reference: Mapping[str, File], origin_line: str) -> Tree:
     """Returns a student's tree in which an environment variable opens the holes."""
     tree = planned(reference, origin_line, with_switches)
     tree[SWITCH] = reference[SWITCH]
-    return tree
+    track = open_classes.with_switches(texts_of(reference), exercises_of(reference, TRACK_MANIFEST))
+    return with_texts(tree, {name: f'#include "{SWITCH}"\n{text}' for name, text in track.items()})
 
 
 def with_switches(text: str) -> str:
@@ -180,17 +267,16 @@ def with_switches(text: str) -> str:
 def planned(reference: Mapping[str, File], origin_line: str, edit: Callable[[str], str]) -> Tree:
     """Returns a student's tree in which `edit` has changed the files with holes."""
     found = holes_of(reference)
-    tree = {
-        name: edited(file, edit) if name in found else file
-        for name, file in reference.items()
-        if not name.startswith(REFERENCE_ONLY)
-    }
+    tree = without_files(
+        {name: edited(file, edit) if name in found else file for name, file in reference.items()},
+        {name for name in reference if name.startswith(REFERENCE_ONLY)},
+    )
     for name, file in reference.items():
-        if name.startswith(EXTRAS) and name not in (SWITCH, ABOUT_CLASSES, open_classes.MANIFEST):
+        if name.startswith(EXTRAS) and name not in NOT_COPIED:
             name = name.removeprefix(EXTRAS)
             tree[PLACES.get(name, name)] = file
     tree[HANDOUT] = File(f"{origin_line}\n".encode(), 0o644)
-    editable = sorted({*found, *parts_of(tree)})
+    editable = sorted({*found, *parts_of(tree), *({ENGINE_OF_STAGES} & tree.keys())})
     tree[EDITABLE] = File("".join(f"{name}\n" for name in editable).encode(), 0o644)
     return tree
 
@@ -250,7 +336,10 @@ def pinned(workflow: File, release: str) -> File:
 
 
 def verify(
-    reference: Mapping[str, File], tree: Mapping[str, File], level: str = GUIDED
+    reference: Mapping[str, File],
+    tree: Mapping[str, File],
+    level: str = GUIDED,
+    variation: Variation = Variation(),
 ) -> None:
     """Raises a Failure if a hand-out reveals solutions or links to files that it lacks."""
     solutions = [
@@ -258,12 +347,14 @@ def verify(
         for name, found in holes_of(reference).items()
         for hole in found
     ]
-    if level == OPEN:
-        classes = open_classes.load(reference[open_classes.MANIFEST].content.decode())
-        bodies = open_classes.solutions(texts_of(reference), classes)
-        found = [leaks.Solution(id_, lines) for id_, lines in bodies]
-        # Ignore functions with a single long line, because given code may use the same idiom.
-        solutions += [solution for solution in found if len(solution.distinctive()) > 1]
+    classes = exercises_of(reference, open_classes.MANIFEST, variation.guided) if level == OPEN else []
+    if variation.engine == OWN_ENGINE:
+        classes += exercises_of(reference, TRACK_MANIFEST)
+    bodies = open_classes.solutions(texts_of(reference), classes)
+    for solution in (leaks.Solution(id_, lines) for id_, lines in bodies):
+        # Given code may use the same idioms, so only most of a longer function counts.
+        if (count := len(solution.distinctive())) > 2:
+            solutions.append(replace(solution, lines_min=max(3, count // 2 + 1)))
     texts = texts_of(tree)
     binary = tree.keys() - texts.keys()  # The hand-out has these files, such as pictures.
     findings = [

@@ -14,7 +14,7 @@ from .. import cpp_text
 from ..workspace import Workspace
 
 # A call such as tinykv_test(NAME SOURCES a_test.cc DEPENDS …). The group begins with the sources.
-TARGET = re.compile(r"\btinykv_(?:library|program|server|test)\([^)]*?\bSOURCES\s([^)]*)")
+TARGET = re.compile(r"\b(?:tinykv_(?:library|program|server|test)|lsm_layer)\([^)]*?\bSOURCES\s([^)]*)")
 
 # Each file with this ending has its own named namespace, so its local names cannot clash.
 TASK = "_task.cc"

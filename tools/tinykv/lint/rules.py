@@ -84,8 +84,8 @@ class Source:
 
     @property
     def layer(self) -> str:
-        """The top-level folder."""
-        return self.path.parts[0]
+        """The top-level folder. The student's engine belongs to the layer of the given one."""
+        return "lsm" if self.path.parts[0] == "engine-track" else self.path.parts[0]
 
     @property
     def is_test(self) -> bool:
@@ -170,7 +170,8 @@ def built_files(root: Path, sources: Iterable[Source]) -> Iterator[str]:
     """Reports .cc files that no CMakeLists.txt in their folder or above it names."""
     named: dict[Path, set[str]] = {}
     for source in sources:
-        if source.path.suffix != ".cc":
+        is_found_by_cmake = source.path.parts[0] == "engine-track" or source.path.parent.name == "own"
+        if source.path.suffix != ".cc" or is_found_by_cmake:
             continue
         above = [Path(folder) for folder in source.path.parents]
         for folder in above:
