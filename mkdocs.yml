@@ -21,6 +21,7 @@ nav:
   - Set-up: setup.md
   - Grading: grading.md
   - Coroutines and statuses: coroutines.md
+  - The open level: open.md
   - "Stage 1: standalone":
       - Overview: stage1/index.md
       - The storage: stage1/storage.md
@@ -49,6 +50,15 @@ nav:
       - Locks of others: stage4/locks.md
       - The client: stage4/clients.md
       - SQL next to the data: stage4/sql.md
+      - The finale: stage4/finale.md
+  - "Track: the storage engine":
+      - Overview: engine/index.md
+      - The memtable: engine/memtable.md
+      - The log: engine/log.md
+      - Tables: engine/tables.md
+      - Iterators: engine/iterators.md
+      - Recovery: engine/recovery.md
+      - Compaction: engine/compaction.md
 
 markdown_extensions:
   - fenced_code
