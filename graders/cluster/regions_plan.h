@@ -73,7 +73,7 @@ rc::Gen<RegionsPlan> AnyRegionsPlan(const RegionsPlanKind& kind);
 // Returns a plan with few requests, in which a region splits, gets a peer on store 4, loses one,
 // gets it back, and splits again. Each store changes its disk at most kScriptedWritesMax times.
 RegionsPlan ScriptedPlan(uint64_t seed, uint64_t cut_store, uint64_t cut_write);
-inline constexpr uint64_t kScriptedWritesMax = 250;
+inline constexpr uint64_t kScriptedWritesMax = 300;
 
 // Returns plans with a scheduler.
 rc::Gen<RegionsPlan> AnyScheduledPlan();

@@ -51,7 +51,7 @@ class Judge {
 
   std::string Run(const TxnRequest& request) {
     std::visit([this](const auto& one) { Claims(one); }, request);
-    const std::string of_answer = std::exchange(broken_, "");
+    std::string of_answer = std::exchange(broken_, "");
     if (&before_ == &after_) return of_answer;
     for (const TxnModel* model : {&before_, &after_}) {
       for (const auto& [name, key] : model->keys) Change(name, before_.Of(name), after_.Of(name));

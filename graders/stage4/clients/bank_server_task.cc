@@ -42,7 +42,8 @@ class Bank {
 
   Result Start(uint64_t seed) {
     for (Client& client : clients_) {
-      client.database = Database::Open(cluster_.options(seed), {.seed = ++seed}).value();
+      ++seed;
+      client.database = Database::Open(cluster_.options(seed), {.seed = seed}).value();
     }
     const auto step = [this](size_t client, Random& random, bool& has_succeeded) {
       return random.OneIn(4) ? Audit(client, has_succeeded)

@@ -127,7 +127,7 @@ Tree = dict[str, File]
 
 @dataclass(frozen=True)
 class Variation:
-    """What an instructor chooses in addition to the level."""
+    """The choices of an instructor in addition to the level."""
 
     guided: tuple[str, ...] = ()  # These parts or stages keep their holes at the open level.
     engine: str | None = None  # The engine of the stages, or None if there is no engine track.
