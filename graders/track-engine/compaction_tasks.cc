@@ -220,7 +220,7 @@ Task CostTask(std::string id, Workload workload, Costs limits) {
     });
     TKV_RETURN_IF_FOUND(Measure(workload, seed, measurement.get()));
     const Costs& costs = measurement->costs;
-    tinykv::grading::NoteForReport(costs.Text());
+    tinykv::grading::NoteForReport(Concat(costs.Text(), "; limits: ", limits.Text()));
     if (costs.writes <= limits.writes && costs.space <= limits.space &&
         costs.reads <= limits.reads) {
       return {};

@@ -291,6 +291,7 @@ Result CheckReplay(const Script& script, Lines& done) {
   TKV_RETURN_IF_FOUND(expect_damage(request, "the first batch does not follow the tables"));
   request.last_sequence = in_tables;
   request.logs.erase(request.logs.begin());
+  done.push_back(Concat("the tables end with write ", in_tables, ", and log 1 is removed"));
   return request.logs.empty() ? Result() : expect_damage(request, "the oldest log is missing");
 }
 

@@ -211,8 +211,18 @@ Result CheckExampleFilter() {
   return {};
 }
 
+Result CheckShortKey() {
+  BloomFilterBuilder empty(/*versioned=*/true);
+  BloomFilterBuilder with_short_key(/*versioned=*/true);
+  empty.Add("");
+  with_short_key.Add("abc");
+  if (empty.Finish(10) == with_short_key.Finish(10)) return {};
+  return Wrong("in a versioned filter, a key that is shorter than a version counts as empty");
+}
+
 Result CheckFilter(uint64_t seed) {
   TKV_RETURN_IF_FOUND(CheckExampleFilter());
+  TKV_RETURN_IF_FOUND(CheckShortKey());
   Random random(seed);
   const bool versioned = random.OneIn(2);
   const uint64_t count = random.OneIn(3) ? random.Between(1, 5) : random.Between(1000, 2000);

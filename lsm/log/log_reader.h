@@ -33,8 +33,8 @@ class LogReader {
                                                          const Options& options);
 
   // Returns the next record, or nullopt at the end. The view is valid as long as the reader.
-  // If a frame of up to 4 KiB looks like a torn tail only because of one wrong bit, returns its
-  // correct record.
+  // If a record of up to 4 KiB looks like a torn tail only because of one wrong bit, returns it
+  // corrected.
   // Errors: kDataLoss, with the file and the offset, for an invalid frame that is not a torn tail,
   // for example because a later frame proves that its bytes were synced.
   absl::StatusOr<std::optional<std::string_view>> ReadRecord();

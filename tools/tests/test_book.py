@@ -9,7 +9,7 @@ from tinykv.grade import points
 from tinykv.grade.points import Task
 from tinykv.workspace import here
 
-CODE = re.compile(r"`([^`]+)`")
+CODE = re.compile(r"`([^`\n]+)`")
 TASK_WITH_POINTS = re.compile(r"`([^`]+)` (\d+)")
 
 
@@ -17,7 +17,7 @@ def rows(chapter: Path) -> Iterator[tuple[list[str], dict[str, int]]]:
     """Yields the holes and the tasks with their points of each row of the table."""
     for line in chapter.read_text(encoding="utf-8").splitlines():
         cells = [cell.strip() for cell in line.split("|")[1:-1]]
-        if len(cells) == 4 and CODE.search(cells[2]):
+        if len(cells) == 4 and (CODE.search(cells[2]) or TASK_WITH_POINTS.search(cells[3])):
             tasks = TASK_WITH_POINTS.findall(cells[3])
             yield CODE.findall(cells[2]), {task: int(earned) for task, earned in tasks}
 
@@ -25,12 +25,14 @@ def rows(chapter: Path) -> Iterator[tuple[list[str], dict[str, int]]]:
 def expected(table: Sequence[list[str]], tasks: Sequence[Task]) -> list[dict[str, int]]:
     """Returns the tasks of each row: those that need a hole of this row and none of a later row.
 
-    Holes of earlier stages are not in the table.
+    Holes of earlier stages are not in the table. Tasks for the whole system are in the row without
+    holes.
     """
     row_of = {hole: row for row, holes in enumerate(table) for hole in holes}
     found: list[dict[str, int]] = [{} for _ in table]
     for task in tasks:
-        found[max(row_of[hole] for hole in task.holes if hole in row_of)][task.id] = task.points
+        last = max(row_of[hole] for hole in task.holes if hole in row_of)
+        found[table.index([]) if task.after else last][task.id] = task.points
     return found
 
 
@@ -38,7 +40,7 @@ def expected(table: Sequence[list[str]], tasks: Sequence[Task]) -> list[dict[str
 class BookTest(unittest.TestCase):
     def test_each_task_is_in_the_row_of_its_last_hole(self) -> None:
         tasks = points.load(here()).tasks
-        for stage in sorted({task.part[0] for task in tasks}):
+        for stage in sorted({task.part[0] for task in tasks if task.part[0].isdigit()}):
             with self.subTest(stage=stage):
                 of_stage = [task for task in tasks if task.part[0] == stage]
                 table = list(rows(here().root / f"docs/book/stage{stage}/index.md"))
@@ -47,6 +49,14 @@ class BookTest(unittest.TestCase):
                 self.assertCountEqual(holes, needed)
                 table_holes = [row for row, _ in table]
                 self.assertEqual([found for _, found in table], expected(table_holes, of_stage))
+
+    def test_the_chapters_of_the_track_name_its_tasks_and_exercises(self) -> None:
+        chapters = (here().root / "docs/book/engine").glob("*.md")
+        named = {code for file in chapters for code in CODE.findall(file.read_text("utf-8"))}
+        track = [task for task in points.load(here()).tasks if task.part.startswith("e")]
+        self.assertGreater(len(track), 0)
+        for task in track:
+            self.assertEqual({task.id, *task.holes} - named, set())
 
 
 if __name__ == "__main__":
