@@ -63,6 +63,7 @@ tinykv_embed(raft_world FUNCTION RaftScriptFiles FILES
   scripts/membership/remove-one-after-the-other.txt
   scripts/membership/removed-member-is-quiet.txt
   scripts/membership/removed-member-still-votes.txt
+  scripts/membership/removed-vote-is-void.txt
   scripts/membership/same-change-again.txt
   scripts/replication/acks-in-any-order.txt
   scripts/replication/append-checks-previous.txt
@@ -136,6 +137,7 @@ tinykv_embed(raft_world FUNCTION RaftScriptFiles FILES
   scripts/transfer/target-needs-a-snapshot.txt
   scripts/transfer/to-a-stranger.txt
   scripts/transfer/to-another-and-back.txt
+  scripts/transfer/to-another-twice.txt
   scripts/transfer/to-the-leader-itself.txt
   scripts/transfer/told-but-silent.txt
   scripts/transfer/told-once.txt

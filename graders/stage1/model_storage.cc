@@ -110,7 +110,12 @@ class ModelStorage::ModelReader : public StorageReader {
   }
 
   kvrpcpb::Context context() const override { return context_; }
-  absl::Status Covers(std::string_view) const override { return storage_.Meet(Call::kCovers); }
+  absl::Status Covers(std::string_view key) const override {
+    if (!storage_.end_ || key < *storage_.end_) return storage_.Meet(Call::kCovers);
+    errorpb::Error error;
+    error.mutable_key_not_in_region()->set_key(std::string(key));
+    return RegionErrorStatus(error);
+  }
 
   absl::StatusOr<std::optional<std::string>> Get(ColumnFamily column_family,
                                                  std::string_view key) override {

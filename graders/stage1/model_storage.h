@@ -51,6 +51,9 @@ class ModelStorage : public Storage {
     seen_.met_failure = false;
   }
 
+  // From now on, Covers() refuses the keys from `end` on.
+  void EndRegionAt(std::string end) { end_ = std::move(end); }
+
   // Moment says where a call is suspended.
   enum class Moment { kBeforeReader, kAfterReader, kBeforeWrite, kAfterWrite };
   using Pause =
@@ -82,6 +85,7 @@ class ModelStorage : public Storage {
   std::optional<Call> failing_;
   absl::Status failure_;
   int failing_pairs_ = 0;
+  std::optional<std::string> end_;
   uint64_t term_ = 1;
   Pause pause_ = [this](Moment, const kvrpcpb::Context&) { return SwitchTo(executor_); };
 };

@@ -31,7 +31,7 @@ rc::Gen<RawRequest> AnyRequest() {
   const auto key =
       gen::weightedOneOf<int>({{10, AnyKey()}, {1, gen::element(kEmptyKey, kLongKey)}});
   const auto padding =
-      gen::weightedOneOf<int>({{6, gen::just(0)}, {3, InRange(0, 300)}, {1, gen::just(1000)}});
+      gen::weightedOneOf<int>({{6, gen::just(0)}, {3, InRange(0, 300)}, {1, InRange(996, 1001)}});
   const auto limit = gen::weightedOneOf<uint32_t>(
       {{8, InRange<uint32_t>(0, 8)}, {1, gen::element<uint32_t>(100, 0xffff'ffff)}});
   return gen::build<RawRequest>(

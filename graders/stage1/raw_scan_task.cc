@@ -127,7 +127,18 @@ Result Run(const RawProgram& program) {
   return std::nullopt;
 }
 
+// Returns a scan of two pairs. Consecutive seeds give all sizes up to beyond the limit.
+RawProgram TwoPairs(uint64_t seed) {
+  const int padding = static_cast<int>(seed % kRawLimits.scan_bytes_max);
+  return {.method = "RawScan",
+          .content = {{{.key = 0}, {.key = 1, .padding = padding}}},
+          .requests = {{.limit = 2, .partial_ok = true}}};
+}
+
 Result RunSeed(uint64_t seed) {
+  if (Result finding = CheckProgram<RawProgram>(seed, rc::gen::just(TwoPairs(seed)), Run)) {
+    return finding;
+  }
   return CheckProgram<RawProgram>(seed, AnyRawProgram("RawScan"), Run);
 }
 

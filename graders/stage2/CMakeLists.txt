@@ -5,6 +5,7 @@ tinykv_library(stage2a_tasks
     raft_flow_task.cc
     raft_follower_task.cc
     raft_log_task.cc
+    raft_progress_task.cc
     raft_ready_task.cc
     raft_script_tasks.cc
     raft_search_task.cc
@@ -18,6 +19,7 @@ tinykv_library(stage2bc_tasks
   SOURCES
     kv_answers_task.cc
     kv_apply_task.cc
+    kv_choice_task.cc
     kv_log_task.cc
     kv_save_task.cc
     kv_sim_tasks.cc

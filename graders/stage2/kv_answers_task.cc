@@ -118,6 +118,15 @@ Result RunReigns(const Reigns& program) {
   return found;
 }
 
+// A leader proposes a command. The next leader commits an entry of an older term in its place.
+Result CheckOlderEntryWins() {
+  raftstore::ProposalQueue queue;
+  bool is_refused = false;
+  queue.Add({.index = 5, .term = 7}, 0, [&](absl::Status status) { is_refused = !status.ok(); });
+  if (!queue.Take({.index = 5, .term = 6}) && is_refused) return std::nullopt;
+  return Wrong("entry 5 of term 6 is committed, so the command at 5@7 must get an error at once");
+}
+
 // ReadStep is an event: a read arrives, Raft confirms a read with an index, or entries are applied.
 struct ReadStep {
   enum class Type { kAsk, kConfirm, kApply };
@@ -202,6 +211,7 @@ Result RunReads(const Reads& program) {
 
 Result RunSeed(uint64_t seed) {
   if (Result found = CheckProgram<Reigns>(seed, AnyReigns(), RunReigns)) return found;
+  if (Result found = Guarded(CheckOlderEntryWins)) return found;
   return CheckProgram<Reads>(seed, AnyReads(), RunReads);
 }
 

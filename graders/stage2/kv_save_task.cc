@@ -11,6 +11,7 @@
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/peer_storage.h"
+#include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv::grading {
 namespace kv_save {
@@ -24,7 +25,8 @@ struct Save {
   int entries = 1;
   bool new_term = false;
   uint64_t vote = 0;
-  int commit = 0;  // how much the commit index grows
+  int commit = 0;    // how much the commit index grows
+  int snapshot = 0;  // If this is not 0, a snapshot first commits this many more entries.
 };
 
 struct Program {
@@ -35,6 +37,7 @@ struct Program {
 std::ostream& operator<<(std::ostream& out, const Program& program) {
   for (const Save& save : program.saves) {
     out << "stored: ";
+    if (save.snapshot > 0) out << "a snapshot " << save.snapshot << " after the commit index; ";
     if (save.new_term) out << "a new term, with a vote for " << save.vote << "; ";
     out << Counted(save.entries, "entry") << ", " << save.back
         << " before the end of the log; commit index " << save.commit << " higher\n";
@@ -46,7 +49,8 @@ rc::Gen<Program> AnyProgram() {
   const auto save = gen::build<Save>(
       gen::set(&Save::back, gen::element(0, 0, 1, 2)), gen::set(&Save::entries, InRange(0, 4)),
       gen::set(&Save::new_term, gen::element(false, false, true)),
-      gen::set(&Save::vote, InRange<uint64_t>(0, 4)), gen::set(&Save::commit, InRange(0, 3)));
+      gen::set(&Save::vote, InRange<uint64_t>(0, 4)), gen::set(&Save::commit, InRange(0, 3)),
+      gen::set(&Save::snapshot, gen::weightedOneOf<int>({{7, gen::just(0)}, {1, InRange(1, 5)}})));
   return gen::build<Program>(
       gen::set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
       gen::set(&Program::saves, gen::resize(10, gen::container<std::vector<Save>>(save))));
@@ -60,7 +64,7 @@ class Session {
   Result Run() {
     if (absl::Status status = Prepare(); !status.ok()) return Wrong(status.ToString());
     for (const Save& save : program_.saves) {
-      if (absl::Status status = Store(save); !status.ok()) return Wrong(status.ToString());
+      if (Result finding = Store(save)) return finding;
     }
     disk_.Halt();
     Close();
@@ -80,6 +84,7 @@ class Session {
     TKV_RETURN_IF_ERROR(Open());
     TKV_ASSIGN_OR_RETURN(const auto loaded, raftstore::PeerStorage::Load({*raft_, *kv_}, 1));
     model_ = loaded.raft;
+    stored_ = synced_ = model_.hard_state;
     storage_ = std::make_unique<raftstore::PeerStorage>(1, loaded);
     return absl::OkStatus();
   }
@@ -103,12 +108,20 @@ class Session {
 
   raft::Index Last() const { return model_.last_included.index + model_.entries.size(); }
 
-  absl::Status Store(const Save& save) {
-    raft::Ready ready{.must_sync = true};
+  // Changes the model, and returns the Ready that tells this.
+  raft::Ready Change(const Save& save) {
+    raft::Ready ready{.must_sync = save.new_term || save.entries > 0 || save.snapshot > 0};
     raft::HardState& hard = model_.hard_state;
-    if (save.new_term) {
+    // The log would keep its entries if it had the last one of the snapshot.
+    if (save.new_term || save.snapshot > 0) {
       ++hard.term;
       hard.vote = save.vote;
+    }
+    if (save.snapshot > 0) {
+      hard.commit += static_cast<raft::Index>(save.snapshot);
+      model_.last_included = {.index = hard.commit, .term = hard.term};
+      model_.entries.clear();
+      ready.snapshot = raft::Snapshot{.last = model_.last_included, .members = model_.members};
     }
     if (save.entries > 0) {
       const raft::Index first =
@@ -124,13 +137,57 @@ class Session {
     hard.commit = std::min(Last(), hard.commit + static_cast<raft::Index>(save.commit));
     if (hard != stored_) ready.hard_state = hard;
     stored_ = hard;
+    if (ready.must_sync) synced_ = hard;
+    return ready;
+  }
+
+  Result Store(const Save& save) {
+    const std::vector<raft::Entry> old = model_.entries;
+    const raft::Ready ready = Change(save);
     lsm::WriteBatch batch;
     storage_->SaveReady(ready, batch);
-    return raft_->Write({.sync = true}, batch);
+    if (!ready.must_sync) {
+      if (batch.count() == 0) return std::nullopt;
+      return Wrong("at most the commit index has changed, so SaveReady() must add nothing");
+    }
+    absl::Status status = ready.snapshot ? Install(ready.snapshot->last) : absl::OkStatus();
+    if (status.ok()) status = raft_->Write({.sync = true}, batch);
+    if (!status.ok()) return Wrong(status.ToString());
+    for (const raft::Entry& entry : old) {
+      const bool is_gone = entry.index <= model_.last_included.index || entry.index > Last();
+      if (ready.snapshot && is_gone && Read(raftstore::LogKey(1, entry.index))) {
+        return Wrong(Concat("a snapshot replaces the log, but entry ", entry.index, " remains"));
+      }
+    }
+    return CheckEnd();
+  }
+
+  // Does what the applier does with a snapshot, before the peer saves its Ready.
+  absl::Status Install(const raft::EntryId& last) {
+    lsm::WriteBatch batch;
+    batch.Put(raftstore::kMetaFamily, raftstore::ApplyStateKey(1),
+              raftstore::ApplyStateBehind(last).SerializeAsString());
+    return kv_->Write({.sync = true}, batch);
+  }
+
+  std::optional<std::string> Read(const std::string& key) const {
+    return raft_->Get({}, raftstore::kLogFamily, key).value();
+  }
+
+  Result CheckEnd() const {
+    raft_serverpb::RaftLocalState state;
+    state.ParseFromString(Read(raftstore::RaftStateKey(1)).value_or(""));
+    const raft::EntryId found{.index = state.last_index(), .term = state.last_term()};
+    const raft::EntryId last{
+        .index = Last(),
+        .term = model_.entries.empty() ? model_.last_included.term : model_.entries.back().term};
+    if (found == last) return std::nullopt;
+    return Wrong(Concat("the log ends with ", raft::ToString(last),
+                        ", but the stored RaftLocalState says ", raft::ToString(found)));
   }
 
   Result Compare(const raft::StoredState& found) const {
-    const raft::HardState& wanted = model_.hard_state;
+    const raft::HardState& wanted = synced_;
     if (found.hard_state != wanted) {
       return Wrong(Concat("before the power failure, the peer had term ", wanted.term, ", vote ",
                           wanted.vote, ", commit ", wanted.commit, "; afterwards, it has term ",
@@ -160,7 +217,8 @@ class Session {
   std::unique_ptr<lsm::DB> kv_;
   std::unique_ptr<raftstore::PeerStorage> storage_;
   raft::StoredState model_;
-  raft::HardState stored_ = model_.hard_state;
+  raft::HardState stored_;  // that of the last Ready
+  raft::HardState synced_;  // that of the last Ready with must_sync
 };
 
 Result Run(const Program& program) {

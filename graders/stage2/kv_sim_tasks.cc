@@ -39,8 +39,13 @@ Task KvCrash() {
 }
 Task KvDisk() { return SimTask("2b-disk", {.faults = {.crashes = true, .disks = true}}); }
 Task KvSnapshotNetwork() {
-  return HuntTask("2c-network",
-                  {.faults = {.partitions = true}, .bad_links = true, .compaction = true});
+  Task task = HuntTask("2c-network",
+                       {.faults = {.partitions = true}, .bad_links = true, .compaction = true});
+  task.run = [run = task.run](uint64_t seed) {
+    Result finding = Guarded([seed] { return CheckCompactionChoice(seed); });
+    return finding ? finding : run(seed);
+  };
+  return task;
 }
 Task KvSnapshotCrash() {
   return SimTask("2c-crash", {.faults = {.crashes = true, .kills = true, .partitions = true},

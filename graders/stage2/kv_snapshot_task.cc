@@ -39,6 +39,7 @@ struct Program {
   uint32_t halt_at_change = 0;
   // While the snapshot is built, the disk read with this number fails at the sender. 0: none fails.
   uint32_t failed_read = 0;
+  uint32_t failed_change = 0;  // The same for a change of the disk, in a second attempt.
 };
 
 std::string PlaceOf(const Pair& pair) {
@@ -63,6 +64,9 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
     out << "while the snapshot is built, read " << program.failed_read
         << " of the sender's disk fails, and then the sender builds the snapshot again\n";
   }
+  if (program.failed_change > 0) {
+    out << "the same happens with change " << program.failed_change << " of that disk\n";
+  }
   return out;
 }
 
@@ -75,7 +79,8 @@ rc::Gen<Program> AnyProgram() {
                              gen::set(&Program::sent, pairs), gen::set(&Program::later, pairs),
                              gen::set(&Program::old, pairs),
                              gen::set(&Program::halt_at_change, InRange<uint32_t>(0, 160)),
-                             gen::set(&Program::failed_read, InRange<uint32_t>(0, 20)));
+                             gen::set(&Program::failed_read, InRange<uint32_t>(0, 20)),
+                             gen::set(&Program::failed_change, InRange<uint32_t>(0, 20)));
 }
 
 metapb::Region RegionOfVersion(uint64_t version) {
@@ -107,6 +112,7 @@ class Session {
       if (!is_in_place_)
         return Stuck("the snapshot has arrived, but its installation was not reported");
       if (Result found = Check(true)) return found;
+      if (Result found = CheckAppliedTerm()) return found;
     }
     receiver_.FailPower();
     receiver_.disk().SetFaults({});
@@ -209,9 +215,11 @@ class Session {
     }
     TKV_RETURN_IF_ERROR(sender_.kv().Write({}, batch));
     TKV_RETURN_IF_ERROR(Put(sender_, program_.later, "later"));
-    if (program_.failed_read > 0) {
-      sender_.disk().SetFaults(
-          {.failed_read = sim::FaultPlan::Failure{.at = program_.failed_read}});
+    using Failure = sim::FaultPlan::Failure;
+    for (const sim::FaultPlan& faults :
+         {sim::FaultPlan{.failed_read = Failure{.at = program_.failed_read}},
+          sim::FaultPlan{.failed_change = Failure{.at = program_.failed_change}}}) {
+      sender_.disk().SetFaults(faults);
       auto built = sending.Build(region, *moment);
       sender_.disk().SetFaults({});
       if (built.ok()) return built;
@@ -253,6 +261,16 @@ class Session {
                           raft::ToString(begin)));
     }
     return CheckRegion(is_new ? 3 : 1);
+  }
+
+  // The receiver may have to build a snapshot itself, before it applies another entry.
+  Result CheckAppliedTerm() {
+    raft::Term term = 0;
+    receiver_.applier().Capture(
+        {.region = 1, .take = [&term](const auto& region, auto) { term = region.applied_term; }});
+    receiver_.Work();
+    if (term == kLast.term) return std::nullopt;
+    return Wrong(Concat("after the snapshot, applied_term must be ", kLast.term, ", not ", term));
   }
 
   Result CheckRegion(uint64_t version) {

@@ -22,4 +22,7 @@ Task KvSnapshotInterrupt();
 Task KvSnapshotDisk();
 Task KvRejoin();
 
+// Defined in kv_choice_task.cc, a part of task 2c-network:
+Result CheckCompactionChoice(uint64_t seed);
+
 }  // namespace tinykv::grading

@@ -181,7 +181,8 @@ Result RunFixed() {
 }
 
 Result RunSeed(uint64_t seed) {
-  Result finding = seed % kFixedEvery == 1 ? RunFixed() : std::nullopt;
+  Result finding = CheckProgress(seed);
+  if (!finding && seed % kFixedEvery == 1) finding = RunFixed();
   return finding ? finding : CheckFlow(seed);
 }
 

@@ -54,11 +54,7 @@ class Session {
       case Step::Kind::kVote:
         return Vote(step);
       case Step::Kind::kPropose:
-        if (!is_alone_ || core_->role() != raft::Role::kLeader) return std::nullopt;
-        done_.push_back("Propose");
-        core_->Propose(raft::EntryType::kNormal, {raft::Payload(Concat('p', ++proposals_))})
-            .IgnoreError();
-        return std::nullopt;
+        return Propose(step.a % 4 == 3);
       case Step::Kind::kTake:
         return ready_ ? std::nullopt : Take();
       case Step::Kind::kAdvance:
@@ -82,6 +78,15 @@ class Session {
   }
 
  private:
+  Result Propose(bool is_change) {
+    if (!is_alone_ || core_->role() != raft::Role::kLeader) return std::nullopt;
+    done_.push_back(is_change ? "Propose with the type kConfChange" : "Propose");
+    const auto type = is_change ? raft::EntryType::kConfChange : raft::EntryType::kNormal;
+    if (!core_->Propose(type, {raft::Payload(Concat('p', ++proposals_))}).ok()) return std::nullopt;
+    if (core_->log().At(core_->log().last_index()).type == type) return std::nullopt;
+    return Wrong("the new entry does not have the type of the proposal");
+  }
+
   Result Append(const Step& step) {
     if (is_alone_ || history_.size() == 0) return std::nullopt;
     const raft::Term term = 1 + step.a % history_.size();

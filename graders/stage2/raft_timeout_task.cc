@@ -133,24 +133,28 @@ Result CheckSplit(uint64_t seed) {
                       "must be random"));
 }
 
-// Checks that a leader sends heartbeats in every tick and never starts an election.
-Result CheckLeader() {
-  RaftCore core({.id = 1}, {.members = {1, 2, 3}});
+// Checks that a leader sends heartbeats every `heartbeat_ticks`, and never starts an election.
+Result CheckLeader(uint32_t heartbeat_ticks) {
+  RaftCore core({.id = 1, .heartbeat_ticks = heartbeat_ticks}, {.members = {1, 2, 3}});
   core.StartElection();
   core.Step({.from = 2, .to = 1, .term = core.term(), .body = raft::Vote{.is_granted = true}});
   if (core.role() != Role::kLeader)
     return Wrong("a candidate with two of three votes must become the leader");
   core.Advance(core.TakeReady());
+  uint32_t last = 0;  // the tick of the last heartbeats; the first ones may come early
   for (uint32_t tick = 1; tick <= 5 * kElectionTicks; ++tick) {
     core.Tick();
     const raft::Ready ready = core.TakeReady();
     core.Advance(ready);
     const auto beats = std::count_if(ready.messages.begin(), ready.messages.end(),
                                      [](const auto& m) { return raft::Is<raft::Heartbeat>(m); });
-    if (core.role() != Role::kLeader || beats != 2) {
+    const bool is_due = tick == last + heartbeat_ticks || (last == 0 && beats > 0);
+    if (core.role() != Role::kLeader || beats != (is_due ? 2 : 0)) {
       return Wrong(Concat("in tick ", tick, " of its term a leader of three sends ", beats,
-                          " heartbeats; it must send one to each of the other two"));
+                          " heartbeats; it must send one to each of the other two every ",
+                          Counted(heartbeat_ticks, "tick")));
     }
+    if (is_due) last = tick;
   }
   return std::nullopt;
 }
@@ -161,7 +165,8 @@ Result Run(uint64_t seed) {
   }
   if (Result finding = CheckRefusal(seed)) return finding;
   if (Result finding = CheckSplit(seed)) return finding;
-  return CheckLeader();
+  if (Result finding = CheckLeader(1)) return finding;
+  return CheckLeader(3);
 }
 
 }  // namespace raft_timeout

@@ -19,6 +19,8 @@ Task RaftReady();
 Task RaftBudget();
 // Defined in raft_flow_task.cc, the random part of task 2a-budget:
 Result CheckFlow(uint64_t seed);
+// Defined in raft_progress_task.cc, another part of it:
+Result CheckProgress(uint64_t seed);
 // Defined in raft_script_tasks.cc:
 Task RaftElection();
 Task RaftReplication();

@@ -61,9 +61,11 @@ Worth WorthOfTransfer(const PlacementScene& scene, const PlannedChange& transfer
 }
 
 // `worth` judges the plan of `function`. If there is no plan, it judges each possible change.
-Result Judge(const std::string& function, const PlannedChange& plan, const PlacementScene& scene,
+Result Judge(const std::string& function, const std::optional<scheduler::Operator>& returned,
+             const PlacementScene& scene,
              Worth (*worth)(const PlacementScene&, const PlannedChange&)) {
-  if (plan != PlannedChange{}) {
+  if (returned) {
+    const PlannedChange plan = ChangeOf(returned);
     const Worth made = worth(scene, plan);
     if (made.harm.empty()) return std::nullopt;
     return Wrong(Concat(function, " plans to ", Describe(plan), ", but ", made.harm, made.result));
@@ -79,9 +81,9 @@ Result Judge(const std::string& function, const PlannedChange& plan, const Place
 }
 
 Result Check(const PlacementScene& scene) {
-  const PlannedChange move = ChangeOf(BalanceRegion(ReportOf(scene), TableOf(scene)));
+  const auto move = BalanceRegion(ReportOf(scene), TableOf(scene));
   if (Result found = Judge("BalanceRegion()", move, scene, WorthOfMove)) return found;
-  const PlannedChange transfer = ChangeOf(BalanceLeader(ReportOf(scene), TableOf(scene)));
+  const auto transfer = BalanceLeader(ReportOf(scene), TableOf(scene));
   return Judge("BalanceLeader()", transfer, scene, WorthOfTransfer);
 }
 

@@ -19,6 +19,7 @@ using raft::PeerId;
 using raftstore::Reaction;
 
 constexpr uint64_t kRegion = 7;
+constexpr uint64_t kReporter = 7;  // a value of Program::sender
 constexpr char kAllKeys[] = "abcdefgh";
 
 // Event is one change of the region's members. Each event increases conf_ver by one.
@@ -87,6 +88,12 @@ std::optional<Scene> SceneOf(const Program& program) {
   if (senders.empty()) return std::nullopt;
   if (removed_after > 0) {
     scene.reported_at = 1 + removed_after + program.reported % (end - removed_after + 1);
+  }
+  if (scene.reported_at && program.sender == kReporter) {
+    // The leader that has reported the removal may still have a message for the removed peer.
+    scene.known = *scene.reported_at;
+    scene.receiver = scene.removed;
+    return scene;
   }
   const size_t sender = senders[program.sender % senders.size()];
   scene.known = 1 + sender;

@@ -26,7 +26,8 @@ constexpr uint64_t kStores = 5;
 struct Step {
   bool adds = true;
   uint64_t store = 1;
-  // Names a peer that never existed, or peer 0.
+  // Removes a peer that never existed. Or adds peer 0 on an odd store, or the leader on an even
+  // one.
   bool wrong_peer = false;
   // The stores that answer the leader: one bit for each.
   uint64_t answering = ~uint64_t{0};
@@ -41,7 +42,9 @@ struct Program {
 rc::Gen<Program> AnyProgram() {
   const auto step = gen::build<Step>(
       gen::set(&Step::adds, gen::element(true, false)),
-      gen::set(&Step::store, InRange<uint64_t>(1, kStores + 1)),
+      gen::set(&Step::store,
+               gen::map(InRange<uint64_t>(1, 4 * kStores + 2),
+                        [](uint64_t n) { return n > 4 * kStores ? 0 : 1 + (n - 1) % kStores; })),
       gen::set(&Step::wrong_peer, gen::weightedElement<bool>({{8, false}, {1, true}})),
       gen::set(&Step::answering, gen::weightedOneOf<uint64_t>({{2, gen::just(~uint64_t{0})},
                                                                {1, InRange<uint64_t>(0, 64)}})),
@@ -98,7 +101,7 @@ class Session {
     peer.set_store_id(step.store);
     const auto there = peers_.find(step.store);
     if (step.adds) {
-      peer.set_id(step.wrong_peer ? 0 : ++next_id_);
+      peer.set_id(!step.wrong_peer ? ++next_id_ : step.store % 2 == 0 ? kLeader : 0);
     } else {
       peer.set_id(there == peers_.end() || step.wrong_peer ? ++next_id_ : there->second);
     }
@@ -109,6 +112,8 @@ class Session {
   std::string WhyRefused(const Step& step, PeerId peer) {
     const auto there = peers_.find(step.store);
     if (step.adds && peer == 0) return "the peer has no id";
+    if (step.adds && step.store == 0) return "the peer has no store";
+    if (step.adds && peer == kLeader) return "the peer already is a member";
     if (step.adds && there != peers_.end()) return "the store already has a peer of the region";
     if (!step.adds && (there == peers_.end() || there->second != peer)) {
       return "there is no such peer";

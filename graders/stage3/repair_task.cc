@@ -123,8 +123,11 @@ Result Check(const PlacementScene& begin) {
     return finding;
   };
   while (executed.size() < kPlansMax) {
-    const PlannedChange plan =
-        ChangeOf(RepairRegion(ReportOf(scene), scene.replicas, TableOf(scene)));
+    const auto returned = RepairRegion(ReportOf(scene), scene.replicas, TableOf(scene));
+    const PlannedChange plan = ChangeOf(returned);
+    if (returned && plan == PlannedChange{}) {
+      return found(Wrong("RepairRegion() returns a plan that changes nothing, or names store 0"));
+    }
     // A leader that cannot hand over stays, and so does everything else.
     const bool is_void = plan.remove == scene.leader && plan.leader == 0;
     std::string_view danger = plan == PlannedChange{} ? "" : DangerOf(scene, plan);

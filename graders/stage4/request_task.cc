@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "graders/stage4/record_text.h"
 #include "graders/stage4/tasks.h"
 #include "graders/stage4/txn_session.h"
 #include "graders/task/described_program.h"
@@ -36,6 +37,7 @@ struct Step {
 };
 
 struct Program {
+  bool has_all_requests = false;  // Otherwise, it has only those of part 4b.
   std::vector<Step> steps = {};
 };
 
@@ -147,9 +149,11 @@ TxnRequest RequestOf(const Step& step) {
 
 class Session {
  public:
-  Session(const Program&, std::vector<std::string>& done) : done_(done) {}
+  Session(const Program& program, std::vector<std::string>& done)
+      : has_all_requests_(program.has_all_requests), done_(done) {}
 
   Result Do(const Step& step) {
+    if (!has_all_requests_ && step.kind == Step::Kind::kRollBack) return PlantRollback(step);
     const TxnRequest request = RequestOf(step);
     done_.push_back(Concat(ToText(request), ToText(step.fault)));
     return session_.Check(request, step.fault);
@@ -157,6 +161,22 @@ class Session {
   Result Finish() { return std::nullopt; }
 
  private:
+  // Part 4b has no handler for rollbacks, but its handlers meet their records.
+  Result PlantRollback(const Step& step) {
+    const uint64_t start = StartOf(step.txn);
+    TxnModel model = session_.model();
+    for (const std::string& name : KeysOf(step)) {
+      TxnModel::Key& key = model.keys[name];
+      if (key.EndOf(start) != nullptr) continue;
+      if (key.IsLockedBy(start)) key.lock.reset();
+      key.Finish({.kind = txn::RecordKind::kRollback, .start = start, .timestamp = start});
+      done_.push_back(Concat("transaction ", TimeText(start), " is rolled back at ", Quote(name)));
+    }
+    session_.Reset(std::move(model));
+    return std::nullopt;
+  }
+
+  const bool has_all_requests_;
   std::vector<std::string>& done_;
   TxnSession session_{TxnModel()};
 };
@@ -183,6 +203,8 @@ rc::Gen<Program> AnyProgram(bool has_all_requests) {
   if (has_all_requests) {
     kinds.insert(kinds.end(),
                  {{12, Kind::kRollBack}, {8, Kind::kCheck}, {8, Kind::kResolve}, {5, Kind::kScan}});
+  } else {
+    kinds.emplace_back(5, Kind::kRollBack);
   }
   const auto kind = gen::map(InRange<size_t>(0, 105), [kinds](size_t place) {
     for (const auto& [weight, one] : kinds) {
@@ -198,7 +220,8 @@ rc::Gen<Program> AnyProgram(bool has_all_requests) {
       gen::set(&Step::keys, gen::resize(4, gen::container<std::vector<int>>(key))),
       gen::set(&Step::time_ms, InRange(0, 45)),
       gen::set(&Step::has_met_lock, gen::element(false, true)), gen::set(&Step::fault, AnyFault()));
-  return gen::build<Program>(gen::set(&Program::steps, gen::container<std::vector<Step>>(step)));
+  return gen::build<Program>(gen::set(&Program::has_all_requests, gen::just(has_all_requests)),
+                             gen::set(&Program::steps, gen::container<std::vector<Step>>(step)));
 }
 
 }  // namespace txn_requests

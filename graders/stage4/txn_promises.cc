@@ -119,7 +119,7 @@ class Judge {
     const Key& key = before_.Of(name);
     const bool is_blocked = key.BlocksReadAt(timestamp, name);
     if (pair != nullptr && pair->has_error()) {
-      Require(is_blocked, name, "has no lock that matters for this reader");
+      Require(is_blocked, name, "has no lock that blocks this reader; see BlocksRead()");
       Require(Describes(pair->error().locked(), name, key), name, "has a different lock");
       return Require(pair->value().empty(), name, "is locked, so its value must not be returned");
     }

@@ -137,7 +137,9 @@ Checked CheckRecords(StorageReader& storage, const TxnModel& model, const Read& 
   if (found ? !key.IsLockedBy(found->start) : key.lock.has_value()) return wrong("GetLock()");
   if (found && BlocksRead(txn::LockedKey{name, *found}, read.timestamp) !=
                    key.BlocksReadAt(read.timestamp, name)) {
-    return wrong("BlocksRead()");
+    return wrong(key.BlocksReadAt(read.timestamp, name)
+                     ? "the lock may hide a commit before the read, so BlocksRead()"
+                     : "the lock cannot change what the read returns, so BlocksRead()");
   }
   const auto record = reader.GetRecord({name, read.timestamp});
   if (!record.ok()) return {record.status(), std::nullopt};

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "graders/stage4/txn_scene.h"
@@ -42,6 +43,25 @@ Result CheckOrderOfLatches() {
   Finding finding = Stuck("three requests ran at the same time, and wait for each other forever");
   for (const TxnRequest& request : requests) finding.program += ToText(request) + '\n';
   return finding;
+}
+
+// After a split, a request may have keys on both sides of the region's end.
+Result CheckEndOfRegion() {
+  for (const std::vector<std::string>& keys : {std::vector<std::string>{"a", "z"}, {"z", "a"}}) {
+    kvrpcpb::PrewriteRequest prewrite;
+    prewrite.set_start_version(At(10));
+    prewrite.set_primary_lock("a");
+    for (const std::string& key : keys) prewrite.add_mutations()->set_key(key);
+    const TxnRequest request = prewrite;
+    TxnParts parts;
+    parts.storage.EndRegionAt(EncodeBytes("m"));
+    const auto pending = sim::Spawn(parts.executor, Serve(parts.handlers, request));
+    parts.executor.RunUntilIdle();
+    if (pending->done() && RegionErrorOf(pending->Take().status())) continue;
+    return Wrong(Concat("the region ends before key \"m\", so ", ToText(request),
+                        " must get the error of Covers()"));
+  }
+  return std::nullopt;
 }
 
 // Queue has commands that hold their latches until End() is called.
@@ -217,6 +237,7 @@ Result CheckLongResolve() {
 
 Result CheckWaiting() {
   if (Result finding = waiting_checks::CheckOrderOfLatches()) return finding;
+  if (Result finding = waiting_checks::CheckEndOfRegion()) return finding;
   auto queue = std::make_unique<waiting_checks::Queue>();
   Random random(1);
   Result finding = Guarded([&]() -> Result {

@@ -28,6 +28,7 @@ Result Check() {
   const std::string table = Concat("orders has ", kRows, " rows, each with a different item of ",
                                    kItemBytes >> 10, " KiB. ");
   const ShopQuery small[] = {{.functions = {{tipb::Max, "item"}}},
+                             {.functions = {{tipb::Count, "item"}}, .group_by = {"id"}},
                              {.order_by = {{"id", true}}, .limit = 3},
                              {.order_by = {{"id", false}}, .limit = 3}};
   for (const ShopQuery& query : small) {

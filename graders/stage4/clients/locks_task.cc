@@ -29,6 +29,7 @@ class Scene {
     lock_.set_lock_version(kStart);
     lock_.set_lock_ttl(random_.Between(1, 5000));
     commit_ = state_ == State::kCommitted ? kStart + random_.Between(1, 100) : 0;
+    is_refused_ = random_.OneIn(4);
   }
 
   Result Run() {
@@ -39,6 +40,8 @@ class Scene {
         if (state_ == State::kNotKnown) status->mutable_error()->set_abort("a file is damaged");
         status->set_commit_version(commit_);
       }
+      auto* resolved = std::get_if<kvrpcpb::ResolveLockResponse>(&response);
+      if (resolved != nullptr && is_refused_) resolved->mutable_error()->set_abort("no space");
       return response;
     });
     const auto pending = sim::Spawn(executor_, resolver_.Resolve(lock_));
@@ -107,7 +110,10 @@ class Scene {
       return std::nullopt;
     }
     if (resolve == nullptr) return Wrong("the lock stays, although its transaction has ended");
-    if (!result.ok()) return Wrong("the lock is gone, but the result is " + result.ToString());
+    if (result.ok() == is_refused_) {
+      return Wrong(Concat(is_refused_ ? "the store could not resolve the lock" : "the lock is gone",
+                          ", but the result is ", result.ToString()));
+    }
     if (resolve->start_version() != kStart || resolve->commit_version() != commit_) {
       return Wrong(Concat("the client resolves the locks of transaction ", resolve->start_version(),
                           " with the commit timestamp ", resolve->commit_version(), ", not ",
@@ -132,6 +138,7 @@ class Scene {
   LockResolver resolver_;
   kvrpcpb::LockInfo lock_;
   uint64_t commit_ = 0;
+  bool is_refused_ = false;  // The store answers a KvResolveLock with an error.
 };
 
 Result RunSeed(uint64_t seed) {
