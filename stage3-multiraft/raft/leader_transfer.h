@@ -12,7 +12,7 @@
 //      another member replaces it, and a request for the leader itself cancels it.
 //   5. A TimeoutNow may arrive at any later time, so its sender has no lease for the rest of its
 //      term (RaftCore::LeaseEnd()). If such a transfer ends without a new term, the leader starts
-//      an election of the next term at once, on its own behalf. It begins no other transfer then.
+//      an election of a newer term at once, on its own behalf. It begins no other transfer then.
 //
 // Thread-safety: none. It belongs to a RaftNode.
 #pragma once

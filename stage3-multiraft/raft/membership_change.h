@@ -21,7 +21,7 @@ namespace tinykv::raft {
 class MembershipChange final : public Feature {
  public:
   // Refuses a proposal with a membership change (EntryType::kConfChange) that would be unsafe.
-  // Accepts all others.
+  // Accepts all others. A proposal has at most one change.
   // Errors: kUnavailable, because the change is possible a little later.
   absl::Status BeforePropose(RaftCore& core, EntryType type,
                              const std::vector<Payload>& data) override;

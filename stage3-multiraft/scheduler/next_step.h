@@ -21,7 +21,7 @@ struct Step {
 // First the new peer is added and gets its data. Then the leadership moves. Only then is the old
 // peer removed, and never while it leads. Adding and removing a peer each increase conf_ver by one.
 // Any other conf_ver means that the peers were also changed in another way. A plan is also obsolete
-// if its next leader has no peer, or if the peer to remove leads and the plan names no successor.
+// if the removal is next, but the peer to remove leads and the plan names no successor.
 Step NextStep(const Operator& plan, const RegionReport& region);
 
 }  // namespace tinykv::scheduler

@@ -38,6 +38,7 @@ struct History {
   };
   std::optional<End> own = std::nullopt;
   // The timestamp of the newest commit of another transaction since the transaction began, or 0.
+  // A commit at the start timestamp itself counts.
   uint64_t conflict = 0;
 };
 
@@ -76,7 +77,8 @@ class MvccReader {
 };
 
 // Returns whether a lock prevents a read at `timestamp`. Its transaction may then commit with an
-// earlier timestamp than that of the read, so the reader has to wait.
+// earlier timestamp than that of the read, so the reader has to wait. A lock of the kind kLock
+// changes no value, so it blocks no read.
 // A read at the largest timestamp wants the newest value. If the key is the primary of the lock,
 // the transaction is not committed yet, so this read may ignore it.
 bool BlocksRead(const LockedKey& locked, uint64_t timestamp);
