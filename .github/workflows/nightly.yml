@@ -1,6 +1,6 @@
 # Searches for rare bugs: runs the simulations and property tests with seeds that no run has used
-# before, the fuzzers, all of TiKV's clients, and a long soak test. A failure prints the command
-# that repeats it.
+# before, the fuzzers, the generated mutants, all of TiKV's clients, and a long soak test. A failure
+# prints the command that repeats it.
 name: nightly
 
 on:
@@ -25,6 +25,8 @@ jobs:
           - {name: properties, command: test}
           - {name: engine with asan, command: test --preset asan --label lsm, scale: 2}
           - {name: fuzzers, command: fuzz --seconds 60}
+          - {name: generated mutants, command: mutants --generate --jobs 4 --json report.json}
+          - {name: equivalent mutants, command: mutants --generate --equivalent --own-part --jobs 4}
           - {name: packages, command: package --check}
           - {name: clients, command: clients --all}
           - {name: soak, command: soak --minutes 60 --seed "$SEED" --json report.json}

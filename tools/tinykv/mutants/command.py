@@ -14,7 +14,7 @@ from ..files import write_atomically
 from ..flags import Parser, seed_count, whole_number
 from ..grade import points
 from ..workspace import Workspace, shown
-from . import rebase, report
+from . import rebase, report, score
 from .choice import choose
 from .form import test_programs, unknown_names
 from .patches import Mutant, Patches
@@ -49,7 +49,12 @@ the commit REV, and a sample of about four others. With an unknown REV, only the
   ran       all tasks and test programs that were run
   only_unit_tests  whether the bug is killed, but by no task and no test of the graders
 and "variants": [{"id", "verdict", "task", "sentence", "style", "ran"}] for the correct solutions.
-Their verdict is accepted, refused (by that task) or does_not_apply."""
+Their verdict is accepted, refused (by that task) or does_not_apply.
+
+--generate needs no patches. It mutates every statement and condition in the holes; an ID is then
+a stage, a part or a hole. Exits 0 if the tasks kill 99 % of the mutants that are not listed in
+graders/mutants/equivalent.toml. --json FILE then gets {"generated": [{"file", "line", "hole",
+"name", "number", "equivalent", "reached", "task", "how", "seed"}]}."""
 
 
 @dataclass(frozen=True)
@@ -95,7 +100,26 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     flag("--json", type=Path, metavar="FILE", help="write the results as JSON, see below")
     flag("--list", action="store_true", help="only list the mutants")
     flag("--rebase", metavar="REV", help="renew the patches; REV is a commit to which they apply")
+    flag("--generate", action="store_true", help="generate mutants of the holes, see below")
+    flag("--own-part", action="store_true", help="with --generate: run no tasks of other parts")
+    flag(
+        "--equivalent",
+        action="store_true",
+        help="with --generate: check that no task kills a mutant that is listed as equivalent",
+    )
     read = parser.parse(words)
+    if read.generate:
+        if read.folder or read.changed or read.rebase or read.rotation is not None:
+            parser.error("--generate excludes --from, --changed, --rotation and --rebase")
+        if read.list:
+            return score.print_list(workspace, read.ids)
+        choice = score.Choice(
+            read.ids, read.own_part, read.equivalent, read.jobs, read.seeds, read.json
+        )
+        with locked(workspace) as folder:
+            return score.run(workspace, folder, choice)
+    if read.own_part or read.equivalent:
+        parser.error("--own-part and --equivalent require --generate")
     if read.folder and not read.folder.is_dir():
         parser.error(f"--from {read.folder}: no such folder")
     if read.rotation is not None and read.changed is None:

@@ -1,0 +1,116 @@
+// These functions switch generated mutants on at run time, so that one build contains all of them.
+//
+// `./tinykv mutants --generate` puts their calls into the holes of a copy of the tree. The variable
+// TINYKV_MUTANT has the number of the mutant that is on. If TINYKV_MUTANT_MAP names a file, the
+// program sets byte n of it whenever mutant n would have changed something.
+#pragma once
+#pragma GCC system_header  // The templates compare signed with unsigned literals.
+// These hold for the rest of the file with the holes, where mutants make such mistakes on purpose.
+#pragma GCC diagnostic ignored "-Wimplicit-fallthrough"
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <atomic>
+#include <cstdlib>
+#include <type_traits>
+#include <utility>
+
+namespace tinykv::mutant {
+
+inline int Active() {
+  static const char* const text = std::getenv("TINYKV_MUTANT");
+  static const int number = text == nullptr ? -1 : std::atoi(text);
+  return number;
+}
+
+// The map is shared with the file, so it is complete even if the process is killed.
+inline char* OpenMap() {
+  const char* path = std::getenv("TINYKV_MUTANT_MAP");
+  if (path == nullptr) return nullptr;
+  const int file = open(path, O_RDWR);
+  void* map = mmap(nullptr, lseek(file, 0, SEEK_END), PROT_WRITE, MAP_SHARED, file, 0);
+  if (map == MAP_FAILED) std::abort();
+  close(file);
+  return static_cast<char*>(map);
+}
+
+// Returns whether mutant `n` is on. It changes something only if `matters`.
+inline bool IsOn(int n, bool matters = true) {
+  static char* const map = OpenMap();
+  if (!matters) return false;
+  if (map != nullptr) std::atomic_ref(map[n]).store(1, std::memory_order_relaxed);
+  return Active() == n;
+}
+
+template <typename T>
+bool Force(int n, bool forced, const T& condition) {
+  const bool value = static_cast<bool>(condition);
+  return IsOn(n, value != forced) ? forced : value;
+}
+
+// Mutant n makes a condition true, and mutant n + 1 makes it false.
+template <typename T>
+bool Branch(int n, const T& condition) {
+  const bool value = static_cast<bool>(condition);
+  return IsOn(value ? n + 1 : n) ? !value : value;
+}
+
+// Mutant n skips a loop, and mutant n + 1 ends it after one turn.
+inline bool Stops(int n, long turn) { return turn < 2 && IsOn(n + turn); }
+
+// The mutants of these two change the result for equal values.
+template <typename A, typename B>
+bool Less(int n, bool or_equal, const A& a, const B& b) {
+  return a < b || (!(b < a) && or_equal != IsOn(n));
+}
+
+template <typename A, typename B>
+bool Greater(int n, bool or_equal, const A& a, const B& b) {
+  return Less(n, or_equal, b, a);
+}
+
+// The mutants of these two leave out the right operand.
+template <typename A, typename B>
+auto Plus(int n, const A& a, const B& b) -> decltype(a + b) {
+  return IsOn(n, a + b != a) ? a : a + b;
+}
+
+template <typename A, typename B>
+auto Minus(int n, const A& a, const B& b) -> decltype(a - b) {
+  return IsOn(n, a - b != a) ? a : a - b;
+}
+
+// Mutant n returns the first argument, and mutant n + 1 the second.
+template <typename T>
+T Min(int n, const T& a, const T& b) {
+  return IsOn(n, b < a) ? a : (IsOn(n + 1, a < b) || b < a ? b : a);
+}
+
+template <typename T>
+T Max(int n, const T& a, const T& b) {
+  return IsOn(n, a < b) ? a : (IsOn(n + 1, b < a) || a < b ? b : a);
+}
+
+// The mutants of these two give a field the empty value of its type.
+template <typename T>
+const T& Blank(int n, const T& value) {
+  static const T kEmpty{};
+  if constexpr (std::is_scalar_v<T>) return IsOn(n, value != kEmpty) ? kEmpty : value;
+  return IsOn(n) ? kEmpty : value;
+}
+
+template <typename T>
+  requires std::is_class_v<T> && (!std::is_const_v<T>)
+T Blank(int n, T&& value) {
+  return IsOn(n) ? T{} : std::move(value);
+}
+
+template <typename Status>
+Status Ignore(int n, Status status) {
+  return IsOn(n, !status.ok()) ? Status() : std::move(status);
+}
+
+}  // namespace tinykv::mutant

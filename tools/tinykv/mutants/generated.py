@@ -1,0 +1,162 @@
+"""./tinykv mutants --generate: builds all mutants of the holes at once, and grades each of them."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import as_completed
+from dataclasses import dataclass
+from pathlib import Path
+
+from .. import copies, holes
+from ..console import Failure, Step, UsageError, did_you_mean
+from ..grade import grader, task_process, verdicts
+from ..grade.points import Manifest, Task
+from ..handout.tree import HOLE_INCLUDE, File, Tree, holes_of
+from ..process import thread_pool
+from ..workspace import Workspace, shown
+from .mutations import Mutation, mutate
+from .trial_tree import PRESET, Broken, Found, TrialTree
+
+SWITCH = "graders/mutants/switch.h"
+SWITCH_IN_TREE = "common/base/mutant_switch.h"
+
+# Each file has its own range of numbers, so that a change of one hole recompiles one file.
+MUTANTS_PER_FILE = 512
+
+# A mutant may loop and allocate forever. It is too slow after five times the time of the reference,
+# plus some seconds.
+SLOWNESS_MAX = 5
+EXTRA_SECONDS = 3
+MEMORY_BYTES_MAX = 3 << 30
+
+
+@dataclass(frozen=True)
+class Generated:
+    """A mutant in a file."""
+
+    file: str
+    mutation: Mutation
+
+    @property
+    def part(self) -> str:
+        """The part of its hole."""
+        return holes.part_of(self.mutation.hole)
+
+
+@dataclass(frozen=True)
+class Baseline:
+    """A run of a task without mutants. Byte n of `reached` says whether mutant n would matter."""
+
+    task: Task
+    seconds: float
+    reached: bytes
+
+
+@dataclass(frozen=True)
+class Fate:
+    """The result for one mutant. `kill` is None if it has survived."""
+
+    mutant: Generated
+    is_reached: bool  # Whether it matters in a task of its own part.
+    kill: Found | None = None
+
+
+def generate(reference: Mapping[str, File]) -> tuple[Tree, list[Generated]]:
+    """Returns a tree with all mutants, and the list of them."""
+    tree = {**reference, SWITCH_IN_TREE: reference[SWITCH]}
+    mutants = []
+    for position, name in enumerate(holes_of(reference)):
+        text, mutations = mutate(reference[name].content.decode(), position * MUTANTS_PER_FILE)
+        if len(mutations) > MUTANTS_PER_FILE:
+            raise Failure(f"{name} has more than {MUTANTS_PER_FILE} mutants; divide it")
+        text = text.replace(HOLE_INCLUDE, f'#include "{SWITCH_IN_TREE}"\n{HOLE_INCLUDE}', 1)
+        tree[name] = File(text.encode(), reference[name].mode)
+        mutants += [Generated(name, mutation) for mutation in mutations]
+    return tree, mutants
+
+
+def select(mutants: Sequence[Generated], words: Sequence[str]) -> list[Generated]:
+    """Returns the mutants of these stages, parts or holes, or all. Errors: UsageError."""
+
+    def names(mutant: Generated) -> set[str]:
+        return {mutant.part[0], mutant.part, mutant.mutation.hole.lower()}
+
+    known = {name for mutant in mutants for name in names(mutant)}
+    wanted = {word.lower() for word in words}
+    for word in sorted(wanted - known):
+        raise UsageError(f"'{word}' is no stage, part or hole{did_you_mean(word, known)}")
+    return [mutant for mutant in mutants if not wanted or wanted & names(mutant)]
+
+
+class GeneratedTrials:
+    """Grades mutants in one copy of the tree, below `folder`."""
+
+    def __init__(
+        self, workspace: Workspace, folder: Path, tree: Tree, manifest: Manifest, seeds: int | None
+    ) -> None:
+        self._workspace = workspace
+        self._stop = threading.Event()
+        self._tree = TrialTree(workspace, folder / "generated", tree, folder / "logs", self._stop)
+        self._programs = {part.id: part.program for part in manifest.parts}
+        self._options = grader.Options(seeds=seeds)
+        self._map_size = len(holes_of(tree)) * MUTANTS_PER_FILE
+        self._baselines: list[Baseline] = []
+
+    def prepare(self, tasks: Sequence[Task], jobs: int) -> None:
+        """Builds the tasks, and finds out which mutants matter in each. Errors: Failure."""
+        self._tree.restore()
+        with Step(f"building all mutants in {shown(self._tree.root)}"):
+            try:
+                self._tree.build("generated", sorted({self._programs[t.part] for t in tasks}))
+            except Broken as broken:
+                raise Failure(f"the tree with the mutants does not build: {broken}") from broken
+        with Step(f"running {len(tasks)} tasks without mutants"):
+            with thread_pool(jobs, self._stop) as pool:
+                self._baselines = list(pool.map(self._baseline, tasks))
+
+    def is_reached(self, mutant: Generated) -> bool:
+        """Returns whether a mutant matters in a task of its own part."""
+        return any(one.task.part == mutant.part for one in self._reaching(mutant))
+
+    def run(self, mutants: Sequence[Generated], jobs: int, own_part: bool) -> Iterator[Fate]:
+        """Yields the fate of each mutant as soon as it is known."""
+        with thread_pool(jobs, self._stop) as pool:
+            for future in as_completed([pool.submit(self._try, one, own_part) for one in mutants]):
+                yield future.result()
+
+    def _baseline(self, task: Task) -> Baseline:
+        name = f"build/{task.id}.map"
+        file = self._tree.root / name
+        file.write_bytes(bytes(self._map_size))
+        found = self._run(task, f"TINYKV_MUTANT_MAP={name}", self._options.limit_seconds(task))
+        if found.verdict != verdicts.PASSED:
+            raise Failure(f"{task.id} does not pass without mutants: {found.sentence}")
+        return Baseline(task, found.seconds, file.read_bytes())
+
+    def _reaching(self, mutant: Generated) -> list[Baseline]:
+        return [one for one in self._baselines if one.reached[mutant.mutation.number]]
+
+    def _try(self, mutant: Generated, own_part: bool) -> Fate:
+        """Runs the tasks in which the mutant matters: first those of its part, and quick ones."""
+        tasks = [one for one in self._reaching(mutant) if one.task.part == mutant.part or not own_part]
+        for one in sorted(tasks, key=lambda one: (one.task.part != mutant.part, one.seconds)):
+            limit = one.seconds * SLOWNESS_MAX + EXTRA_SECONDS
+            found = self._run(one.task, f"TINYKV_MUTANT={mutant.mutation.number}", limit)
+            if found.is_kill:
+                return Fate(mutant, self.is_reached(mutant), found)
+        return Fate(mutant, self.is_reached(mutant))
+
+    def _run(self, task: Task, variable: str, limit_seconds: float) -> Found:
+        seeds = self._options.seeds_of(task)
+        words = ["prlimit", f"--data={MEMORY_BYTES_MAX}", "--core=0", "env", variable]
+        words += [f"build/{PRESET}/bin/{self._programs[task.part]}", "--task", task.id]
+        words += ["--seed-base", str(seeds[0]), "--seeds", str(len(seeds)), "--no-shrink"]
+        ended = task_process.run(
+            copies.command(self._workspace, self._tree.root, words),
+            cwd=self._tree.root,
+            limit_seconds=limit_seconds,
+            stop=self._stop,
+        )
+        judged = verdicts.judge(ended, seeds, limit_seconds)
+        return Found(task.id, judged.verdict, judged.sentence, judged.seed, ended.seconds)

@@ -1,0 +1,322 @@
+"""Rewrites the holes of a C++ file so that they contain all their mutants, each behind a switch.
+
+The switches are the functions of graders/mutants/switch.h. Like cpp_text.py, this reads code that
+clang-format has formatted: a binary operator has white space on both sides, and the brackets of a
+template have none.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from .. import cpp_text, holes
+
+CALL = "::tinykv::mutant::"
+NAME_LENGTH_MAX = 72
+
+KEYWORD = re.compile(r"(if|while|for|switch)\s*\(")
+ELSE = re.compile(r"\s*else\b")
+LABEL = re.compile(r"(?:case\b.*?[^:]|default):(?!:)")
+JUMP = re.compile(r"(?:co_return|return|break|continue)\b")
+CHECK = re.compile(r"TKV_(?:CO_)?RETURN_IF_ERROR\(")
+ASSIGN_MACRO = re.compile(r"TKV_(?:CO_)?ASSIGN_OR_RETURN\(\s*")
+CONSTANT = re.compile(r"(?:using|static|constexpr)\b")
+DECLARATION = re.compile(
+    r"(?!co_await\b)(?:const\s+)?[\w:]+(?:<[^=;]*>)?[*&]*\s+(?P<name>\w+|\[.*?\])\s*(?:[=;({,]|$)"
+)
+LAMBDA = re.compile(r"\[[^\[\]]*\]\s*(?:\([^{}]*\))?[^{}()]*\{")
+FIELD = re.compile(r"\.\w+\s=\s+")
+EXTREME = re.compile(r"std::(min|max)\(")
+
+# The operators of expressions, from the lowest precedence to the highest.
+ASSIGNMENT = r"\s[-+]?=\s"
+LOGICAL = ((r"\s\|\|\s", "false"), (r"\s&&\s", "true"))
+EQUALITY = r"\s[=!]=\s"
+ORDER = r"\s([<>])(=?)\s"
+SUM = r"\s([-+])\s"
+
+
+@dataclass(frozen=True)
+class Mutation:
+    """One mutant. Its `name` says what changes, and is unique within its hole."""
+
+    number: int
+    hole: str
+    line: int
+    name: str
+    is_branch: bool  # Whether it matters exactly when the code takes a certain branch.
+
+
+def mutate(text: str, first_number: int) -> tuple[str, list[Mutation]]:
+    """Returns the text with switches in its holes, and their mutants. Lines keep their numbers."""
+    rewriter = Rewriter(text, first_number)
+    starts = [0, *(match.end() for match in re.finditer("\n", text))]
+    for hole in holes.find(text)[0]:
+        rewriter.hole(hole.id, starts[hole.first_line], starts[hole.last_line - 1])
+    return rewriter.result(), rewriter.mutations
+
+
+def masked(match: re.Match[str]) -> str:
+    """Blanks a comment, and replaces a literal by as many of its quotes."""
+    if match[0].startswith("/"):
+        return cpp_text.blank(match)
+    return match[0] if match[0][0].isdigit() else match[0][-1] * len(match[0])
+
+
+class Code:
+    """C++ without comments and the contents of literals. All ranges exclude their ends."""
+
+    def __init__(self, text: str) -> None:
+        self.text = cpp_text.LITERAL.sub(masked, text)
+        self.closing: dict[int, int] = {}
+        opened: list[int] = []
+        for match in re.finditer(r"[][(){}]", self.text):
+            if match[0] in "([{":
+                opened.append(match.start())
+            else:
+                self.closing[opened.pop()] = match.start()
+
+    def trimmed(self, begin: int, end: int) -> tuple[int, int]:
+        """Returns the range without the white space around it."""
+        piece = self.text[begin:end]
+        begin += len(piece) - len(piece.lstrip())
+        return begin, begin + len(piece.strip())
+
+    def outside(self, begin: int, end: int) -> Iterator[int]:
+        """Yields the positions outside of brackets, and those of the opening brackets."""
+        while begin < end:
+            yield begin
+            begin = self.closing.get(begin, begin) + 1
+
+    def find(self, pattern: str, begin: int, end: int) -> list[re.Match[str]]:
+        """Returns the matches that begin outside of brackets."""
+        compiled = re.compile(pattern)
+        found = (compiled.match(self.text, at, end) for at in self.outside(begin, end))
+        return [match for match in found if match]
+
+    def split(self, pattern: str, begin: int, end: int) -> list[tuple[int, int]]:
+        """Returns the ranges between the matches that find() returns."""
+        matches = self.find(pattern, begin, end)
+        begins = [begin, *(match.end() for match in matches)]
+        ends = [*(match.start() for match in matches), end]
+        return [self.trimmed(*piece) for piece in zip(begins, ends, strict=True)]
+
+
+class Rewriter:
+    """Walks through statements and expressions, and collects their mutants and edits."""
+
+    def __init__(self, text: str, first_number: int) -> None:
+        self.mutations: list[Mutation] = []
+        self._original = text
+        self._code = Code(text)
+        self._text = self._code.text
+        self._first_number = first_number
+        # Edits of one position are made in this order: a range is opened before what it contains,
+        # and closed after it.
+        self._edits: list[tuple[int, int, str]] = []
+        self._hole = ""
+        self._names: Counter[str] = Counter()
+
+    def hole(self, id_: str, begin: int, end: int) -> None:
+        """Mutates the body of a function."""
+        self._hole, self._names = id_, Counter()
+        self._block(begin, end, is_last=True)
+
+    def result(self) -> str:
+        """Returns the text with all edits."""
+        pieces, done = [], 0
+        for begin, end, new in sorted(self._edits, key=lambda edit: edit[0]):
+            lines = "\n" * self._original.count("\n", begin, end)
+            pieces += [self._original[done:begin], new, lines]
+            done = max(done, end)
+        return "".join([*pieces, self._original[done:]])
+
+    def _add(self, begin: int, end: int, *changes: str, branches: int = 0) -> int:
+        """Adds a mutant of a range for each change. Returns the number of the first one."""
+        first = self._first_number + len(self.mutations)
+        code = " ".join(re.sub(r"/\*.*?\*/|//.*", "", self._original[begin:end]).split())
+        for offset, change in enumerate(changes):
+            name = f"{change}: {code}"[:NAME_LENGTH_MAX].rstrip()
+            self._names[name] += 1
+            name += f" #{self._names[name]}" if self._names[name] > 1 else ""
+            line = cpp_text.line_of(self._text, begin)
+            self.mutations.append(Mutation(first + offset, self._hole, line, name, offset < branches))
+        return first
+
+    def _insert(self, at: int, text: str) -> None:
+        self._edits.append((at, at, text))
+
+    def _block(self, begin: int, end: int, is_last: bool) -> None:
+        """Mutates statements. `is_last` says that the function ends after them."""
+        begin, end = self._code.trimmed(begin, end)
+        while begin < end:
+            stop = self._end_of(begin)
+            self._statement(begin, stop, is_last and stop == end)
+            begin, end = self._code.trimmed(stop, end)
+
+    def _end_of(self, begin: int) -> int:
+        """Returns the end of the statement or label that begins here, after white space."""
+        begin, end = self._code.trimmed(begin, len(self._text))
+        if self._text[begin] == "{":
+            return self._code.closing[begin] + 1
+        if label := LABEL.match(self._text, begin):
+            return label.end()
+        if keyword := KEYWORD.match(self._text, begin):
+            stop = self._end_of(self._code.closing[keyword.end() - 1] + 1)
+            other = ELSE.match(self._text, stop) if keyword[1] == "if" else None
+            return self._end_of(other.end()) if other else stop
+        return next(at for at in self._code.outside(begin, end) if self._text[at] == ";") + 1
+
+    def _statement(self, begin: int, end: int, is_last: bool, may_drop: bool = True) -> None:
+        begin, end = self._code.trimmed(begin, end)
+        if self._text[begin] == "{":
+            inner = self._code.trimmed(begin + 1, end - 1)
+            if inner[0] < inner[1] and self._end_of(inner[0]) == inner[1]:
+                self._statement(*inner, is_last, may_drop)
+            else:
+                self._block(*inner, is_last)
+        elif keyword := KEYWORD.match(self._text, begin):
+            head = (keyword.end(), self._code.closing[keyword.end() - 1])
+            if keyword[1] == "if":
+                self._if(head, end, is_last)
+            elif keyword[1] == "switch":
+                self._statement(head[1] + 1, end, is_last)
+            else:
+                self._loop(begin, head, end)
+        elif not LABEL.match(self._text, begin) and not CONSTANT.match(self._text, begin):
+            self._simple(begin, end, is_last, may_drop)
+
+    def _simple(self, begin: int, end: int, is_last: bool, may_drop: bool) -> None:
+        """Mutates a statement that contains no other one, except in lambdas."""
+        jump = JUMP.match(self._text, begin)
+        macro = ASSIGN_MACRO.match(self._text, begin)
+        declares = not jump and DECLARATION.match(self._text, macro.end() if macro else begin, end)
+        drops = may_drop and not declares and not (jump and is_last)
+        if drops:
+            self._insert(begin, f"{{ if (!{CALL}IsOn({self._add(begin, end, 'drop')})) {{ ")
+        if check := CHECK.match(self._text, begin):
+            inner = (check.end(), self._code.closing[check.end() - 1])
+            self._insert(inner[0], f"{CALL}Ignore({self._add(*inner, 'ignore error')}, ")
+            self._expression(*inner)
+            self._insert(inner[1], ")")
+        else:
+            self._expression(jump.end() if jump else begin, end - 1)
+        if drops:
+            self._insert(end, " } }")
+
+    def _if(self, head: tuple[int, int], end: int, is_last: bool) -> None:
+        *before, condition = self._code.split(";", *head)
+        for piece in before:
+            self._expression(*piece)
+        declared = DECLARATION.match(self._text, *condition)
+        if declared and not before:
+            number = self._add(*condition, "true", "false", branches=2)
+            self._insert(condition[1], f"; {CALL}Branch({number}, {declared['name']})")
+        else:
+            self._condition(*condition, branches=2)
+        stop = self._end_of(head[1] + 1)
+        other = ELSE.match(self._text, stop, end)
+        # If the whole branch is dropped, the result is that of a false condition.
+        self._statement(head[1] + 1, stop, is_last, may_drop=other is not None)
+        if other:
+            self._statement(other.end(), end, is_last)
+
+    def _loop(self, begin: int, head: tuple[int, int], end: int) -> None:
+        if self._text[head[0] : head[1]] == "true":
+            self._statement(head[1] + 1, end, is_last=False)
+            return
+        number = self._add(begin, head[1] + 1, "no turn", "one turn", branches=1)
+        self._insert(begin, f"{{ long turns_{number} = 0; ")
+        for piece in self._code.split(r";|\s:\s", *head):
+            self._expression(*piece, is_forced=True)
+        self._insert(head[1] + 1, f" {{ if ({CALL}Stops({number}, turns_{number}++)) break;")
+        self._statement(head[1] + 1, end, is_last=False, may_drop=False)
+        self._insert(end, " } }")
+
+    def _condition(self, begin: int, end: int, branches: int = 0) -> None:
+        begin, end = self._code.trimmed(begin, end)
+        number = self._add(begin, end, "true", "false", branches=branches)
+        self._insert(begin, f"{CALL}Branch({number}, ")
+        self._expression(begin, end, is_forced=True)
+        self._insert(end, ")")
+
+    def _expression(self, begin: int, end: int, is_forced: bool = False) -> None:
+        """Mutates an expression. `is_forced` says that its truth value has its mutants already."""
+        begin, end = self._code.trimmed(begin, end)
+        code = self._code
+        if assignments := code.find(ASSIGNMENT, begin, end):
+            self._expression(begin, assignments[0].start())
+            self._expression(assignments[0].end(), end)
+        elif questions := code.find(r"\s\?\s", begin, end):
+            self._condition(begin, questions[0].start(), branches=2)
+            colon = code.find(r"\s:\s", questions[0].end(), end)[0]
+            self._expression(questions[0].end(), colon.start())
+            self._expression(colon.end(), end)
+        elif not is_forced and code.find(rf"\s\|\|\s|\s&&\s|{EQUALITY}|{ORDER}", begin, end):
+            self._condition(begin, end)
+        elif not self._logical(begin, end) and not self._binary(begin, end):
+            self._operand(begin, end, is_forced)
+
+    def _logical(self, begin: int, end: int) -> bool:
+        """Leaves out each operand of || or &&. Returns False if there is no such operator."""
+        for operator, neutral in LOGICAL:
+            operands = self._code.split(operator, begin, end)
+            if len(operands) > 1:
+                for operand in operands:
+                    number = self._add(*operand, neutral)
+                    self._insert(operand[0], f"{CALL}Force({number}, {neutral}, ")
+                    self._expression(*operand, is_forced=True)
+                    self._insert(operand[1], ")")
+                return True
+        return False
+
+    def _binary(self, begin: int, end: int) -> bool:
+        """Mutates a comparison or a sum. Returns False if this is neither."""
+        for pattern in (EQUALITY, ORDER, SUM):
+            for operator in self._code.find(pattern, begin, end)[-1:]:
+                if pattern == ORDER:
+                    function = "Less" if operator[1] == "<" else "Greater"
+                    number = self._add(begin, end, "boundary")
+                    or_equal = "true" if operator[2] else "false"
+                    self._insert(begin, f"{CALL}{function}({number}, {or_equal}, ")
+                elif pattern == SUM:
+                    function = "Plus" if operator[1] == "+" else "Minus"
+                    self._insert(begin, f"{CALL}{function}({self._add(begin, end, 'left only')}, ")
+                self._expression(begin, operator.start())
+                if pattern != EQUALITY:
+                    self._edits.append((operator.start(), operator.end(), ", "))
+                self._expression(operator.end(), end)
+                self._insert(end, "" if pattern == EQUALITY else ")")
+                return True
+        return False
+
+    def _operand(self, begin: int, end: int, is_forced: bool) -> None:
+        """Mutates what is in the brackets of an expression without operators."""
+        if self._text[begin:end] in ("true", "false"):
+            self._insert(begin, f"({CALL}IsOn({self._add(begin, end, 'flip')}) != ")
+            self._insert(end, ")")
+        elif body := LAMBDA.match(self._text, begin, end):
+            self._block(body.end(), self._code.closing[body.end() - 1], is_last=True)
+        elif self._text[begin : begin + 1] == "(" and self._code.closing[begin] == end - 1:
+            self._expression(begin + 1, end - 1, is_forced)
+        else:
+            if extreme := EXTREME.match(self._text, begin, end):
+                number = self._add(begin, end, "first", "second")
+                self._edits.append((begin, extreme.end(), f"{CALL}{extreme[1].title()}({number}, "))
+            for at in self._code.outside(begin, end):
+                if at in self._code.closing:
+                    self._arguments(at + 1, self._code.closing[at])
+
+    def _arguments(self, begin: int, end: int) -> None:
+        if self._code.find('"', begin, end):
+            return  # No contract prescribes the text of a message.
+        for first, last in self._code.split(",", begin, end):
+            field = FIELD.match(self._text, first, last)
+            blanks = field and not re.match(r"\{|true\b|false\b", self._text[field.end() : last])
+            if field and blanks:
+                self._insert(field.end(), f"{CALL}Blank({self._add(first, last, 'blank')}, ")
+            self._expression(field.end() if field else first, last)
+            self._insert(last, ")" if blanks else "")
