@@ -26,7 +26,8 @@ OWN_FILES_MAX = 100
 PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 
 # These folders at the root of a release are not part of it, and are neither copied nor compared.
-IGNORED = {".git", ".tinykv", "build"}
+IGNORED = {".cache", ".git", ".tinykv", "__pycache__", "build"}
+SOURCES = (".h", ".hpp", ".cc", ".cpp")
 
 
 class Refused(Exception):
@@ -69,6 +70,8 @@ def copy_added_files(release: Path, student: Path, graded: Path) -> None:
             if not is_plain:
                 name = re.sub(r"[^\w./-]", "?", name, flags=re.ASCII)
                 raise Refused("has other characters in its name than letters, digits and _.-")
+            if path.suffix not in SOURCES:
+                raise Refused("is no C++ file")
             if path.parent.name != "own" or not (release / path.parent).is_dir():
                 raise Refused("is not in a folder own/ of the release")
             if copied == OWN_FILES_MAX:
@@ -81,13 +84,13 @@ def copy_added_files(release: Path, student: Path, graded: Path) -> None:
 
 
 def added_files(release: Path, student: Path) -> list[str]:
-    """Returns the C++ files of the student that the release lacks."""
+    """Returns the files of the student that the release lacks."""
     added = []
     for folder, folders, names in os.walk(student):
         folders[:] = sorted(set(folders) - IGNORED)
         for name in sorted(names):
             path = (Path(folder) / name).relative_to(student)
-            if path.suffix in (".h", ".hpp", ".cc", ".cpp") and not (release / path).exists():
+            if not os.path.lexists(release / path) and name != ".git":
                 added.append(path.as_posix())
     return added
 
@@ -119,8 +122,7 @@ def changed_in_vain(release: Path, student: Path, editable: list[str]) -> list[s
     """Returns the files that the student has changed although they are not on the list."""
     changed = []
     for folder, folders, names in os.walk(release):
-        if Path(folder) == release:
-            folders[:] = sorted(set(folders) - IGNORED)
+        folders[:] = sorted(set(folders) - IGNORED)
         for name in sorted(names):
             path = (Path(folder) / name).relative_to(release).as_posix()
             if path not in editable and not same(release / path, student, path):
@@ -129,11 +131,18 @@ def changed_in_vain(release: Path, student: Path, editable: list[str]) -> list[s
 
 
 def same(trusted: Path, student: Path, name: str) -> bool:
-    """Returns whether the student's file equals the release's."""
+    """Returns whether the student has left a file as it is, or has not handed it in."""
     try:
-        return read(student, name) == trusted.read_bytes()
+        return read(student, name) == as_saved_on_linux(trusted.read_bytes())
     except Refused:
-        return False
+        return not os.path.lexists(student / name)
+
+
+def as_saved_on_linux(content: bytes) -> bytes:
+    """Returns a text in UTF-8, without a byte order mark and with plain line ends."""
+    if content.startswith((b"\xff\xfe", b"\xfe\xff")):
+        content = content.decode("utf-16", errors="replace").encode()
+    return content.removeprefix(b"\xef\xbb\xbf").replace(b"\r\n", b"\n")
 
 
 def read(root: Path, name: str) -> bytes:
@@ -153,7 +162,7 @@ def read(root: Path, name: str) -> bytes:
         file = step(last, os.O_NOFOLLOW | os.O_NONBLOCK)
         if not stat.S_ISREG(os.fstat(file).st_mode):
             raise Refused("is no plain file")
-        return read_all(file)
+        return as_saved_on_linux(read_all(file))
     except FileNotFoundError:
         raise Refused("is missing") from None
     except OSError:

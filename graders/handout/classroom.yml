@@ -28,11 +28,11 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  # ./tinykv handout DIR --release … sets these. Students can read the repository, but not write to it. The
+  # ./tinykv start --repository … sets these. Students can read the repository, but not write to it. The
   # full commit id always means the same release, while a tag could be moved.
   RELEASE_REPOSITORY: OWNER/REPOSITORY
   RELEASE_COMMIT: "0000000000000000000000000000000000000000"
-  # The parts to grade, for example "1 2a". If empty, all parts are graded.
+  # The parts to grade, for example "1 2a". If empty, all released parts are graded.
   PARTS: ""
 
 jobs:
@@ -46,14 +46,9 @@ jobs:
       - name: A release is named
         run: |
           if [ -z "$(printf %s "$RELEASE_COMMIT" | tr -d 0)" ]; then
-            echo "::error::no trusted release is named here; make the hand-out with --release"
+            echo "::error::no trusted release is named here; make the hand-out with --repository"
             exit 1
           fi
-      - name: What the student wrote
-        uses: actions/checkout@v5
-        with:
-          path: student
-          persist-credentials: false
       - name: What grades it
         uses: actions/checkout@v5
         with:
@@ -61,18 +56,34 @@ jobs:
           ref: ${{ env.RELEASE_COMMIT }}
           path: release
           persist-credentials: false
-      - name: The tree that is graded
-        run: python3 -I release/graders/classroom/assemble.py student graded
-      # Do not cache compiled files, because the student's code could manipulate the cache.
+      # The kit is built and saved before the student's files arrive.
+      - name: The compiled graders
+        id: kit
+        uses: actions/cache/restore@v5
+        with:
+          path: release/build/kit
+          key: kit-${{ env.RELEASE_COMMIT }}-${{ env.PARTS }}
+      - name: Compile what is missing
+        run: release/tinykv kit $PARTS
+      - name: Keep them for the next push
+        if: steps.kit.outputs.cache-hit != 'true'
+        uses: actions/cache/save@v5
+        with:
+          path: release/build/kit
+          key: ${{ steps.kit.outputs.cache-primary-key }}
+      - name: Allow the sandbox
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - name: What the student wrote
+        uses: actions/checkout@v5
+        with:
+          path: student
+          persist-credentials: false
       - name: Grade
-        working-directory: graded
         run: |
-          # The runner must not execute commands that the student's code prints, and this code must not know
-          # the files from which the runner reads outputs.
-          unset GITHUB_ENV GITHUB_OUTPUT GITHUB_PATH GITHUB_STATE GITHUB_STEP_SUMMARY
+          # The runner must not execute commands that the student's code prints.
           token=$(python3 -I -c 'import secrets; print(secrets.token_hex(16))')
           echo "::stop-commands::$token"
-          ./tinykv grade $PARTS --json "$RUNNER_TEMP/points.json" || true
+          release/tinykv autograde student $PARTS --json "$RUNNER_TEMP/points.json" || true
           echo "::$token::"
       - name: Points
         id: points

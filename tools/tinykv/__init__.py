@@ -1,7 +1,9 @@
 """Contains the code of ./tinykv. cli.py finds the module or the package of a command.
 
-build, setup, test                           modules of the same name
+build, setup, test, update                   modules of the same name
 bench, grade, handout, lint, mutants, soak   packages of the same name; command.py has the flags
+grade-class; kit, autograde                  grade_class/; classroom/
+start                                        handout/start.py
 up, status, down                             cluster/up.py, cluster/status.py, cluster/down.py
 
 Several commands share the other modules here: console.py (output), process.py (other programs),

@@ -12,6 +12,7 @@ import signal
 import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import NoReturn
 
 from .console import BOLD, Failure, UsageError, colour, did_you_mean, report, say, warn
@@ -48,6 +49,7 @@ COMMANDS = {
         "grade": Command(
             "grade.command", "grade the tasks of the course, and explain each failure"
         ),
+        "update": Command("update", "merge a newer hand-out into your tree, and keep your work"),
         "test": Command("test", "build, run all tests and checks; ends with 'N passed, N failed'"),
         "lint": Command("lint.command", "check the formatting, the house rules and clang-tidy"),
         "bench": Command("bench.command", "measure TinyKV next to a baseline"),
@@ -61,14 +63,21 @@ COMMANDS = {
     "Prepare the machine": {
         "setup": Command("setup", "install missing packages (the other commands do this too)"),
     },
-    "Teach the course": {
+    "Take or teach the course": {
+        "start": Command("handout.start", "create a folder with the exercises, ready to work in"),
         "handout": Command("handout.command", "generate the tree that students get, or check it"),
+        "grade-class": Command("grade_class.command", "grade all submissions of a class"),
         "mutants": Command("mutants.command", "test the graders with planted bugs"),
+    },
+    "Grade in CI": {
+        "kit": Command("classroom.kit", "compile the given code once, for autograde"),
+        "autograde": Command("classroom.autograde", "grade a student's tree with these graders"),
     },
 }
 
-# These commands are missing in a hand-out.
-REFERENCE_ONLY = {"fuzz", "handout", "mutants"}
+# These commands are missing in a hand-out, and so are those whose module it lacks.
+REFERENCE_ONLY = {"fuzz", "grade-class", "handout", "mutants", "start"}
+HANDOUT_ONLY = {"autograde", "kit", "update"}
 
 
 def main(words: Sequence[str]) -> int:
@@ -134,7 +143,10 @@ def version(workspace: Workspace) -> str:
 
 def commands(workspace: Workspace) -> dict[str, dict[str, Command]]:
     """Returns the commands of a checkout by group. A hand-out has fewer."""
-    hidden = REFERENCE_ONLY if workspace.is_handout else set()
+    hidden = set(REFERENCE_ONLY if workspace.is_handout else HANDOUT_ONLY)
+    for group in COMMANDS.values():
+        files = {name: f"{one.module.replace('.', '/')}.py" for name, one in group.items()}
+        hidden |= {name for name in group if not (Path(__file__).parent / files[name]).exists()}
     shown = {
         title: {name: command for name, command in group.items() if name not in hidden}
         for title, group in COMMANDS.items()
@@ -154,7 +166,7 @@ def help_text(workspace: Workspace) -> str:
         lines += [f"  {name:<13} {command.summary}" for name, command in group.items()]
     lines += [
         "",
-        "To start:              ./tinykv up",
+        f"To start:              ./tinykv {'grade' if workspace.is_handout else 'up'}",
         "Flags of a command:    ./tinykv COMMAND -h",
     ]
     return "\n".join(lines)

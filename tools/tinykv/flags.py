@@ -22,9 +22,13 @@ class Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
         raise UsageError(f"{message} (see {self.prog} -h)")
 
-    def parse(self, words: Sequence[str]) -> argparse.Namespace:
-        """Parses all words. Errors: UsageError for an unknown or invalid word."""
-        arguments, unknown = self.parse_known_args(words)
+    def parse(self, words: Sequence[str], is_mixed: bool = False) -> argparse.Namespace:
+        """Parses all words. Errors: UsageError for an unknown or invalid word.
+
+        If `is_mixed`, flags may stand between the other arguments.
+        """
+        parse = self.parse_known_intermixed_args if is_mixed else self.parse_known_args
+        arguments, unknown = parse(words)
         if unknown:
             flags = [flag for action in self._actions for flag in action.option_strings]
             guess = did_you_mean(unknown[0].split("=")[0], flags)

@@ -161,6 +161,13 @@ def cut(text: str) -> str:
     return "".join(lines)
 
 
+def filled(text: str) -> str:
+    """Returns the text without the marks of its holes. REQUIRES: find() reports no errors."""
+    marks = {line for hole in find(text)[0] for line in (hole.first_line, hole.last_line)}
+    lines = enumerate(text.splitlines(keepends=True), start=1)
+    return "".join(line for number, line in lines if number not in marks)
+
+
 def switched(text: str) -> str:
     """Puts a SwitchedHole() before each solution. REQUIRES: find() reports no errors."""
     lines = text.splitlines(keepends=True)

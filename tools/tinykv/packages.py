@@ -53,6 +53,11 @@ LINT = {
     "clang-format-16": "formatting",
 }
 
+# Only `./tinykv grade-class` and `./tinykv autograde` need these.
+SANDBOX = {
+    "bubblewrap": "isolates the code of a student",
+}
+
 # Only `./tinykv fuzz` needs these.
 FUZZ = {
     "clang-16": "the compiler of the fuzzers",

@@ -26,9 +26,7 @@ from .grade.grader import Options, grade
 from .grade.report import details
 from .grade.verdicts import PASSED
 from .gtest_report import FailedCase, Tally
-from .lint.checks import quick_checks, run_checks
 from .process import cores, follow
-from .soak.command import run_once
 from .workspace import Workspace, shown
 
 # Matches the result lines of ctest: " 3/20 Test  #3: lsm_test ....   Passed    0.12 sec".
@@ -68,10 +66,10 @@ def run(workspace: Workspace, preset: str, labels: Sequence[str] = ()) -> int:
         total.add(run_ctest(workspace, preset, labels))
         if preset == "release" and not labels:
             total.add(run_graders(workspace))
-            total.add(run_own_tests(workspace))
             if not workspace.is_handout:
+                total.add(run_own_tests(workspace))
                 total.add(run_soak(workspace))
-            total.add(run_checks(quick_checks(workspace)))
+            total.add(run_lint(workspace))
     except Failure as failure:
         report(failure)
         total.failed.append(FailedCase(f"./tinykv test --preset {preset}", str(failure)))
@@ -228,8 +226,19 @@ def run_module(name: str) -> Tally:
     return Tally(result.testsRun - len(failed) - len(skipped), failed, skipped)
 
 
+def run_lint(workspace: Workspace) -> Tally:
+    """Runs the quick checks of lint. Hand-outs of early stages lack them."""
+    if not (Path(__file__).parent / "lint").is_dir():
+        return Tally()
+    from .lint.checks import quick_checks, run_checks
+
+    return run_checks(quick_checks(workspace))
+
+
 def run_soak(workspace: Workspace) -> Tally:
     """Injects each fault once into a real cluster. Each counts as a test case."""
+    from .soak.command import run_once  # Hand-outs of early stages lack this module.
+
     say("injecting faults into a cluster under load …")
     outcome = run_once(workspace)
     failed = [

@@ -9,6 +9,9 @@ from pathlib import Path
 # which the hand-out was made.
 HANDOUT = "HANDOUT"
 
+# This file of a hand-out lists the files that students may edit. The grading takes only these.
+EDITABLE = "graders/handout-files.txt"
+
 
 @dataclass(frozen=True)
 class Workspace:

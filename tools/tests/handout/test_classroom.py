@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
+from xml.etree import ElementTree
 
 from tinykv.workspace import here
 
@@ -25,16 +26,28 @@ if grep -q 'return 42' stage1/answer.cc; then verdict=passed; else verdict='not 
 echo "{\\"tasks\\": [{\\"task\\": \\"1-answer\\", \\"verdict\\": \\"$verdict\\"}]}" > "$3"
 """
 POINTS = """
+[[part]]
+id = "1"
+title = "Answers"
+program = "grade-1"
+[[part]]
+id = "2A"
+title = "Votes"
+program = "grade-2a"
 [[task]]
 id = "1-answer"
 part = "1"
 title = "the answer is right"
 points = 5
+holes = []
+limit_seconds = 1
 [[task]]
 id = "2A-vote"
 part = "2A"
 title = "a vote"
 points = 7
+holes = []
+limit_seconds = 1
 """
 RELEASE = {
     "tinykv": GRADER,
@@ -74,6 +87,8 @@ class ClassroomTest(ScratchTest):
         """Runs a script of the release from the folder above the trees, as the workflow does."""
         command = [sys.executable, "-I", f"release/graders/classroom/{name}", *words]
         environment = {**os.environ, **(env or {})}
+        if name == "report.py" and not (self.release / "tools/tinykv").exists():
+            (self.release / "tools/tinykv").symlink_to(here().tools / "tinykv")
         return subprocess.run(
             command, cwd=self.root, env=environment, capture_output=True, text=True, check=False
         )
@@ -145,6 +160,7 @@ class AssembleTest(ClassroomTest):
         said = self.assemble()
         self.assert_graded_is_release_but_for(stage1__answer_cc=SOLVED)
         self.assertNotIn("::", said)
+        self.assertIn("stage1/answer.inc: ignored, since this added file is no C++ file", said)
 
     def test_python_files_of_the_student_are_not_run(self) -> None:
         for folder in ("student", "release/graders/classroom", "."):
@@ -255,6 +271,30 @@ class ReportTest(ClassroomTest):
         code, said, outputs = self.report()
         self.assertEqual((code, outputs["points"], said.count("::notice")), (1, "0", 2))
 
+    def fail_with(self, sentence: str) -> None:
+        failed = {"task": "2A-vote", "verdict": "wrong", "seed": 17, "sentence": sentence}
+        self.file("points.json", json.dumps({"tasks": [{"task": "1-answer", "verdict": "passed"}, failed]}))
+
+    def test_the_summary_has_the_first_failure_as_text(self) -> None:
+        self.fail_with("two\n```\n# votes")
+        self.report()
+        block = "````\n2A-vote: wrong: two ``` # votes\n\n./tinykv grade --only 2A-vote --seed 17\n````"
+        self.assertIn(block, (self.root / "sum").read_text())
+
+    def test_gitlab_and_gradescope_get_the_same_points(self) -> None:
+        self.fail_with("<b>two</b> \x1b votes")
+        self.file("release/course.toml", "[weights]\n1 = 2\n")
+        said = self.script("report.py", "points.json", "--gitlab", "points.xml").stdout
+        self.assertIn("## 10 of 17 points", said)
+        passed, failed = ElementTree.parse(self.root / "points.xml").iter("testcase")
+        self.assertEqual((passed.get("name"), len(passed)), ("1-answer (10/10 points)", 0))
+        self.assertIn("<b>two</b> \\x1b votes\n\n./tinykv grade --only 2A-vote --seed 17", failed[0].text)
+        self.script("report.py", "points.json", "--gradescope", "results.json")
+        results = json.loads((self.root / "results.json").read_text())
+        scores = [(test["score"], test["max_score"], test["status"]) for test in results["tests"]]
+        self.assertEqual((results["score"], scores), (10, [(10, 10, "passed"), (0, 7, "failed")]))
+        self.assertIn("--seed 17", results["output"])
+
     def test_no_report_is_no_points(self) -> None:
         for text in (None, "", "[]", '{"tasks": 3}', '{"tasks": [{}]}'):
             if text is not None:
@@ -290,17 +330,19 @@ class WorkflowTest(ClassroomTest):
         self.file("student/sitecustomize.py", "raise SystemExit(0)\n")
         self.assertIn("Points 0/5", self.points())
 
-    def test_its_steps_are_those_that_are_tested_here(self) -> None:
-        for step in (
-            "python3 -I release/graders/classroom/assemble.py student graded",
-            './tinykv grade $PARTS --json "$RUNNER_TEMP/points.json"',
+    def test_the_kit_is_saved_before_the_student_is_seen(self) -> None:
+        steps = (
+            "release/tinykv kit $PARTS",
+            "actions/cache/save",
+            "path: student",
+            'release/tinykv autograde student $PARTS --json "$RUNNER_TEMP/points.json"',
             'python3 -I release/graders/classroom/report.py "$RUNNER_TEMP/points.json" $PARTS',
-        ):
-            self.assertIn(step, self.text)
+        )
+        self.assertEqual(tuple(sorted(steps, key=self.text.index)), steps)
 
     def test_it_names_the_release_by_literals_and_runs_nothing_of_the_student(self) -> None:
         lines = [line for line in self.text.splitlines() if not line.lstrip().startswith("#")]
-        self.assertEqual(sum("student" in line and "run:" in line for line in lines), 1)
+        self.assertEqual(sum("student " in line and "name:" not in line for line in lines), 1)
         for context in ("github.event", "secrets.", "vars.", "inputs."):
             self.assertNotIn("{{ " + context, "\n".join(lines))
         self.assertNotIn("pull_request", "\n".join(lines))

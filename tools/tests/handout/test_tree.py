@@ -7,7 +7,7 @@ import io
 import subprocess
 from pathlib import Path
 
-from tinykv import cli, holes
+from tinykv import cli, course, holes
 from tinykv.console import Failure, UsageError
 from tinykv.handout import command, tree
 from tinykv.workspace import Workspace, here
@@ -98,7 +98,7 @@ class HandoutTest(ScratchTest):
         self.assertEqual(
             files,
             {
-                *("HANDOUT", "README.md", "tinykv", "docs/book/index.md", "lsm/db.cc"),
+                *("HANDOUT", "README.md", "course.toml", "tinykv", "docs/book/index.md", "lsm/db.cc"),
                 *("graders/stage1/points.toml", "graders/handout-files.txt"),
                 *(".github/workflows/classroom.yml", "stage1-standalone/twice.cc"),
             },
@@ -225,7 +225,7 @@ class CommandTest(ScratchTest):
 
 class ThisCourseTest(ScratchTest):
     def test_its_hand_out_can_be_made(self) -> None:
-        for level in tree.LEVELS:
+        for level in course.LEVELS:
             with self.subTest(level):
                 self.make_and_look(level)
 

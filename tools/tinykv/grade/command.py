@@ -13,6 +13,7 @@ from ..flags import Parser, seed, seed_count
 from ..workspace import Workspace
 from . import export, report
 from .grader import SLOWNESS, Options, grade
+from .watch import watch
 
 HELP = """\
 Exits 0 only if all selected tasks have passed. docs/grading.md documents the files, and the
@@ -35,7 +36,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         "parts",
         nargs="*",
         metavar="PART",
-        help="a part of the course, such as 1 or 2a (default: all)",
+        help="a part or a stage of the course, such as 2a or 3 (default: all)",
     )
     flag(
         "--only",
@@ -67,6 +68,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     )
     flag("--json", type=Path, metavar="FILE", help="write the report as JSON; - is stdout")
     flag("--junit", type=Path, metavar="FILE", help="write the report as JUnit XML, for CI systems")
+    flag("--watch", action="store_true", help="grade again whenever a source file is saved")
     read = parser.parse(words)
     if read.trace and len(read.only) != 1:
         parser.error("--trace draws one run: select one task with --only")
@@ -86,6 +88,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         trace=read.trace,
         history=read.history,
     )
+    if read.watch:
+        watch(workspace, lambda: run(workspace, options, read.json, read.junit))
     return run(workspace, options, read.json, read.junit)
 
 

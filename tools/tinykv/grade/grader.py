@@ -71,6 +71,7 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
         grader.prepare(parts)
         results = grader.run(tasks)
     not_started = [task for task in results if task.verdict == verdicts.NOT_STARTED]
+    hole = points.first_open_hole(workspace, tasks) if not_started else None
     return Report(
         preset=options.preset,
         seed_base=options.seed_base if options.seed is None else options.seed,
@@ -78,8 +79,22 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
         tasks=results,
         errors=grader.errors,
         compiler_output=grader.compiler_output,
-        first_open_hole=points.first_open_hole(workspace, tasks) if not_started else None,
+        first_open_hole=hole,
+        next_task=next_task(workspace, manifest, results) if workspace.is_handout else None,
     )
+
+
+def next_task(workspace: Workspace, manifest: Manifest, results: Sequence[TaskResult]) -> str | None:
+    """Names the first task that fails, or else is not started, or else follows the graded ones."""
+    tasks = {task.id: task for task in manifest.tasks}
+    left = [result for result in results if result.verdict != verdicts.PASSED]
+    left.sort(key=lambda result: result.verdict == verdicts.NOT_STARTED)
+    later = list(tasks)[list(tasks).index(results[-1].task) + 1 :] if results else []
+    for task in (tasks[id_] for id_ in [*(result.task for result in left), *later]):
+        hole = points.first_open_hole(workspace, [task])
+        chapter = points.chapter_of(workspace, task, hole and hole.id)
+        return f"{task.id}, in {chapter}" if chapter else task.id
+    return None
 
 
 class Grader:

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from .. import course
 from ..console import Failure, UsageError, did_you_mean
 from ..cpp_text import line_of
 from ..files import listed
@@ -53,14 +54,17 @@ class Manifest:
         return [task.id for task in self.tasks if task.part in parts]
 
     def chosen(self, parts: Sequence[str], only: Sequence[str]) -> list[Task]:
-        """Returns the tasks in `only` that belong to `parts`, in order. Empty lists mean all."""
+        """Returns the tasks in `only` that belong to `parts`, in order. Empty lists mean all.
+
+        A stage stands for all its parts.
+        """
         for part in parts:
             known = [known.id for known in self.parts]
-            if part not in known:
+            if part not in known and part not in {id_[0] for id_ in known}:
                 is_task = part in [task.id for task in self.tasks]
                 guess = f"; did you mean '--only {part}'?" if is_task else did_you_mean(part, known)
                 raise UsageError(f"no part '{part}'{guess} (parts: {', '.join(known)})")
-        there = [task for task in self.tasks if not parts or task.part in parts]
+        there = [task for task in self.tasks if not parts or {task.part, task.part[0]} & {*parts}]
         for task in only:
             if task not in [known.id for known in there]:
                 guess = did_you_mean(task, [known.id for known in there])
@@ -90,7 +94,7 @@ KINDS = {str: "a text", int: "a whole number", float: "a number", list: "a list 
 
 
 def load(workspace: Workspace) -> Manifest:
-    """Reads the manifest of a checkout. Errors: Failure with one line that names the mistake."""
+    """Reads the parts that count in a checkout. Errors: Failure that names the mistake."""
     files = sorted(workspace.root.glob(MANIFEST))
     if not files:
         raise Failure(f"{shown(workspace.root / MANIFEST)} is missing; it lists the tasks")
@@ -104,7 +108,11 @@ def load(workspace: Workspace) -> Manifest:
         check_unique(manifest)
     except ValueError as error:
         raise Failure(f"{MANIFEST}: {error}") from error
-    return manifest
+    is_graded = course.of(workspace).is_graded
+    return Manifest(
+        tuple(part for part in manifest.parts if is_graded(part.id)),
+        tuple(task for task in manifest.tasks if is_graded(task.part)),
+    )
 
 
 def with_holes_of_parts(task: Task, tasks: Sequence[Task]) -> Task:
@@ -233,6 +241,20 @@ def first_open_hole(workspace: Workspace, tasks: Sequence[Task]) -> OpenHole | N
                 opened.setdefault(match[2], OpenHole(match[2], name, line))
     needed = (hole for task in tasks for hole in task.holes)
     return next((opened[hole] for hole in needed if hole in opened), None)
+
+
+def chapter_of(workspace: Workspace, task: Task, hole: str | None) -> str | None:
+    """Returns the chapter of the book that explains a hole, or else a task."""
+    folder = "engine" if task.part.startswith("e") else f"stage{task.part[0]}"
+    book = workspace.root / "docs/book"
+    # The overview and the page of the open level name everything, so they come last.
+    files = sorted((book / folder).glob("*.md"), key=lambda file: (file.stem == "index", file.stem))
+    texts = {file: file.read_text("utf-8") for file in [*files, *book.glob("open.md")]}
+    for pattern in (f"^#.* {hole}(?![\\w-])", f"`{hole}`", f"`{task.id}`"):
+        for file, text in texts.items():
+            if re.search(pattern, text, re.MULTILINE):
+                return str(file.relative_to(workspace.root))
+    return None
 
 
 def sources(workspace: Workspace) -> dict[str, str]:

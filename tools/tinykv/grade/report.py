@@ -65,6 +65,8 @@ def show(report: Report) -> None:
     hint = where_to_begin(report)
     if hint:
         say(hint)
+    if report.next_task:
+        say(f"Next task: {report.next_task}")
     say(colour(closing_line(report), GREEN if report.passed else RED))
 
 

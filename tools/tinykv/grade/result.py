@@ -48,6 +48,7 @@ class Report:
     # The first compiler errors of each program.
     compiler_output: dict[str, str] = field(default_factory=dict)
     first_open_hole: OpenHole | None = None
+    next_task: str | None = None  # The task to work on, and its chapter. Only hand-outs have one.
 
     @property
     def points(self) -> int:

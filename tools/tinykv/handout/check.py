@@ -17,6 +17,7 @@ from pathlib import Path
 
 from .. import copies, packages, setup
 from ..console import GREEN, RED, Failure, Step, colour, say
+from ..course import OPEN, Course
 from ..files import listed
 from ..grade import points
 from ..grade.points import Task
@@ -25,13 +26,8 @@ from ..lint.checks import quick_checks, run_checks
 from ..process import follow
 from ..workspace import Workspace, shown
 from .tree import (
-    GIVEN_ENGINE,
-    GUIDED,
-    OPEN,
-    OWN_ENGINE,
     TRACK_MANIFEST,
     Tree,
-    Variation,
     exercises_of,
     holes_of,
     origin,
@@ -48,13 +44,19 @@ PROOFS = {
     "open": "the same for --level open, where students write whole classes",
     "track": "the same for --track engine",
     "engine": "the same for --track engine --own-engine",
+    "stages": "the same for --through 1, 2 and 3",
     "ablation": "with one hole open, exactly the tasks that name it are not started",
     "filling": "with one hole filled, exactly the tasks that need no other hole pass",
 }
 
-# The proofs in which all holes are open, with the level and the variation of their hand-out.
-LEVELS = {"handout": GUIDED, "open": OPEN, "track": GUIDED, "engine": GUIDED}
-TRACKS = {"track": Variation(engine=GIVEN_ENGINE), "engine": Variation(engine=OWN_ENGINE)}
+# The proofs in which all holes are open, with their hand-outs. Each recompiles little of the last.
+LEVELS = {
+    "handout": [Course()],
+    "stages": [Course(through=stage) for stage in "321"],
+    "track": [Course(tracks=("engine",))],
+    "open": [Course(OPEN)],
+    "engine": [Course(tracks=("engine",), own_engine=True)],
+}
 
 # This environment variable contains the ids of the open holes, separated by commas.
 OPEN_HOLES = "TINYKV_OPEN_HOLES"
@@ -84,6 +86,7 @@ class Variant:
     proof: str
     hole: str | None
     open: frozenset[str]
+    course: Course = field(default_factory=Course)
 
     def expected(self, task: Task) -> str:
         """Returns the verdict that a task must have."""
@@ -93,7 +96,8 @@ class Variant:
         """Returns whether a task is part of the proof."""
         if self.proof not in LEVELS:
             return not task.after  # Which holes a whole system reaches depends on its timing.
-        return task.part.startswith("e") == (self.proof in TRACKS)
+        is_of_track = task.part.startswith("e")
+        return is_of_track == bool(self.course.tracks) and self.course.is_released(task.part)
 
     @property
     def title(self) -> str:
@@ -103,6 +107,7 @@ class Variant:
             "open": "all classes open",
             "track": "the engine track open",
             "engine": "the engine track open, without the given engine",
+            "stages": f"all holes open, through stage {self.course.through}",
             "ablation": f"only {self.hole} open",
             "filling": f"only {self.hole} filled",
         }[self.proof]
@@ -127,7 +132,8 @@ def run(workspace: Workspace, options: Options) -> int:
     findings = [*manifest_findings(holes, tasks)]
     if findings:
         raise Failure(f"{points.MANIFEST} and the holes disagree; see above", "\n".join(findings))
-    wanted = [one for one in variants(holes, options.only) if track or one.proof not in TRACKS]
+    wanted = [one for one in variants(holes, options.only) if track or not one.course.tracks]
+    wanted = [one for one in wanted if one.course.through < tasks[-1].part[0] or one.proof != "stages"]
     graded = prove(Bench(workspace, reference), wanted, tasks, options.seeds)
     findings += [finding for one in graded for finding in one.findings]
     show(holes, tasks, graded, findings)
@@ -152,7 +158,7 @@ def manifest_findings(holes: Collection[str], tasks: Sequence[Task]) -> Iterator
 def variants(holes: Sequence[str], only: str | None) -> list[Variant]:
     """Returns the hand-outs for all proofs, or for one of them."""
     every = frozenset(holes)
-    wanted = [Variant(proof, None, every) for proof in LEVELS]
+    wanted = [Variant(proof, None, every, one) for proof in LEVELS for one in LEVELS[proof]]
     wanted += [Variant("filling", hole, every - {hole}) for hole in holes]
     wanted += [Variant("ablation", hole, frozenset([hole])) for hole in holes]
     return [variant for variant in wanted if only in (None, variant.proof)]
@@ -204,11 +210,10 @@ class Bench:
 
     def prepare(self, variant: Variant) -> list[str]:
         """Creates the tree for a variant. Returns the problems that it finds."""
-        if level := LEVELS.get(variant.proof):
-            choice = level, TRACKS.get(variant.proof, Variation())
-            self._lay_out(plain_tree(self._reference, self._origin, *choice), self._handout)
-            lay_out(student_tree(self._reference, self._origin, *choice), self._released)
-            return self._troubles_of_the_handout(*choice)
+        if variant.proof in LEVELS:
+            self._lay_out(plain_tree(self._reference, self._origin, variant.course), self._handout)
+            lay_out(student_tree(self._reference, self._origin, variant.course), self._released)
+            return self._troubles_of_the_handout(variant)
         if self._is_switched_ready:
             return []
         self._lay_out(switched_tree(self._reference, self._origin), self._switched)
@@ -230,27 +235,24 @@ class Bench:
             (workspace.root / "CMakeLists.txt").touch()
         lay_out(tree, workspace)
 
-    def _troubles_of_the_handout(self, level: str, variation: Variation) -> list[str]:
+    def _troubles_of_the_handout(self, variant: Variant) -> list[str]:
         """Returns all problems of the hand-out except for its points."""
         setup.ensure({**packages.BUILD, **packages.LINT})
         found = []
-        # Build everything once (no targets). At the other level, leave out what is the same there.
+        # Build everything (no targets) at the guided level. Otherwise, leave out tests of given code.
+        graders = [part.program for part in points.load(self._handout).parts]
         stages = [f"{folder.name}/all" for folder in self._handout.root.glob("stage?-*")]
-        targets = [] if level == GUIDED else [*stages, *self._graders()]
-        with Step(f"building the hand-out, level {level}"):
-            if self._tinykv(self._handout, "build", build_command(targets)) != 0:
-                found.append(f"the hand-out does not build; see {self._log('build')}")
-        if level == GUIDED:  # ./tinykv is the same at both levels.
-            with Step("the script's own tests in the hand-out"):
-                if self._own_tests() != 0:
-                    found.append(f"the script's own tests fail; see {self._log('own-tests')}")
+        targets = {"open": [*stages, *graders], "engine": ["grade-1"]}.get(variant.proof, [])
+        log = f"build-{variant.proof}{variant.course.through}"
+        with Step(f"building the hand-out with {variant.title}"):
+            if self._tinykv(self._handout, log, build_command(targets)) != 0:
+                found.append(f"the hand-out does not build; see {self._log(log)}")
         found += findings_of(run_checks(quick_checks(self._released)))
         for name in ("handout", "mutants"):
             if self._tinykv(self._handout, "hidden", [name, "-h"]) == 0:
                 found.append(f"the hand-out has the command {name}")
         try:
-            student = student_tree(self._reference, self._origin, level, variation)
-            verify(self._reference, student, level, variation)
+            verify(self._reference, variant.course)
         except Failure as failure:
             found.append(failure.details)
         return found
@@ -303,11 +305,6 @@ class Bench:
 
     def _log(self, name: str) -> str:
         return shown(self._folder / f"{name}.log")
-
-    def _own_tests(self) -> int:
-        """Runs the tests of ./tinykv that the hand-out contains. Returns their exit status."""
-        there = (self._handout.tools / "tests").is_dir()
-        return self._logged(self._handout, "own-tests", ["python3", "tools/tests"]) if there else 0
 
     def _tinykv(
         self, tree: Workspace, log: str, words: Sequence[str], env: Mapping[str, str] | None = None
@@ -385,7 +382,7 @@ def table(
     heads = "".join(f"{number:>3} " for number in range(1, len(runs) + 1))
     lines.append(f"  {'':<{width}}{heads}" if proof not in LEVELS else "")
     for task in filter(runs[0].variant.has, tasks):
-        cells = "".join(f"  {cell(one, task)}" for one in runs)
+        cells = "".join(f"  {cell(one, task)}" for one in runs if one.variant.has(task))
         lines.append(f"  {task.id:<{width}}{cells}".rstrip())
     return lines
 

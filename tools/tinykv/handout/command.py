@@ -1,30 +1,46 @@
-"""./tinykv handout: writes the tree that students get, or checks it."""
+"""./tinykv handout: writes the tree that students get, updates it, or checks it."""
 
 from __future__ import annotations
 
+import argparse
+import re
 from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 
+from .. import course as courses
 from ..console import Failure, UsageError, say
+from ..course import Course
 from ..flags import Parser, seed_count
 from ..grade import points
-from ..workspace import Workspace, shown
-from . import check, tree
+from ..workspace import EDITABLE, Workspace, shown
+from . import check, repository, tree
 
 USAGE = """\
-./tinykv handout DIR [--level guided|open] [--guided PARTS] [--track engine [--own-engine]]
-                            [--release OWNER/REPOSITORY@COMMIT]
+./tinykv handout DIR [COURSE FLAGS] [--release OWNER/REPOSITORY@COMMIT]
+       ./tinykv handout --update DIR [COURSE FLAGS]
        ./tinykv handout --check [--only PROOF] [--seeds N] [--json FILE]"""
 
-HELP = """\
-DIR gets the student's tree. It has no solutions and nothing that is only for instructors.
-
+ABOUT_THE_COURSE = """\
+--course FILE    reads all these settings, and the weights of the parts; docs/instructor.md has an
+                 example. The other flags override it. The hand-out keeps them in course.toml
 --level guided   students write functions that have a contract (default)
 --level open     in stages 2 to 4, students write whole classes, and choose their state, private
                  functions and files; graders/handout/open.toml lists the exercises
 --guided PARTS   with --level open: these parts or stages keep their holes, such as 3,4d
 --track engine   adds the parts e1 to e6, in which students write the storage engine
 --own-engine     the stages use the student's engine, and the tree lacks the given one
+--through PART   releases the course up to this part or stage, such as 1 or 2a (default: all)
+--solved PARTS   students get the solutions of these parts or stages, such as 1,2"""
+
+HELP = f"""\
+DIR gets the student's tree. It has no solutions and nothing that is only for instructors.
+
+{ABOUT_THE_COURSE}
+
+--update merges the current version into a hand-out repository, or into your own tree if you learn
+alone. It keeps all changes there, and all settings that no flag changes. If the workflows name a
+release, they get the new one.
 
 --check generates hand-outs in build/handout-check, builds and grades them, and proves
   handout   with all holes open, it builds without warnings, keeps the house rules and
@@ -32,12 +48,13 @@ DIR gets the student's tree. It has no solutions and nothing that is only for in
   open      the same for --level open
   track     the same for --track engine
   engine    the same for --track engine --own-engine
+  stages    the same for --through 1, 2 and 3
   ablation  with only one hole open, exactly the tasks that name it are not started
   filling   with only one hole filled, exactly the tasks that need no other hole pass
 Exits 0 only if all of this holds.
 
---json FILE gets {"holds": …, "findings": […], "runs": [{"proof", "hole", "open",
-"tasks": [{"task", "verdict", "expected"}]}]}."""
+--json FILE gets {{"holds": …, "findings": […], "runs": [{{"proof", "hole", "open",
+"tasks": [{{"task", "verdict", "expected"}}]}}]}}."""
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -45,15 +62,13 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     parser.usage, parser.epilog = USAGE, HELP
     flag = parser.add_argument
     flag("folder", nargs="?", type=Path, metavar="DIR", help="a new or empty folder")
-    flag("--level", choices=tree.LEVELS, default=tree.GUIDED, help="see below")
-    flag("--guided", default="", metavar="PARTS", help="see below")
-    flag("--track", choices=["engine"], help="see below")
-    flag("--own-engine", action="store_true", help="see below")
+    add_course_flags(parser)
     flag(
         "--release",
         metavar="OWNER/REPOSITORY@COMMIT",
         help="the trusted hand-out from which the workflow of this one takes its graders",
     )
+    flag("--update", action="store_true", help="see below")
     flag("--check", action="store_true", help="see below")
     flag("--only", choices=check.PROOFS, help="with --check: run only this proof")
     flag(
@@ -67,46 +82,89 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     read = parser.parse(words)
     if read.check == (read.folder is not None):
         parser.error("either DIR or --check is required")
-    if read.check and read.release:
-        parser.error("--release requires DIR")
-    if read.own_engine and not read.track:
-        parser.error("--own-engine requires --track engine")
-    if read.guided and read.level != tree.OPEN:
-        parser.error("--guided requires --level open")
-    if not read.check:
-        engine = tree.OWN_ENGINE if read.own_engine else tree.GIVEN_ENGINE
-        variation = tree.Variation(parts_in(workspace, read.guided), read.track and engine)
-        return write(workspace, read.folder, read.release, read.level, variation)
-    return check.run(workspace, check.Options(read.only, read.seeds, read.json))
+    if read.check and (read.release or read.update):
+        parser.error(f"{'--release' if read.release else '--update'} requires DIR")
+    if read.update and read.release:
+        parser.error("--update pins the release itself; name its repository with --repository")
+    if read.repository and not read.update:
+        parser.error("--repository requires --update")
+    if read.check:
+        return check.run(workspace, check.Options(read.only, read.seeds, read.json))
+    if not read.update:
+        course = chosen_course(workspace, parser, read, Course())
+        return write(workspace, read.folder, read.release, course)
+    if not Workspace(read.folder).is_handout:
+        raise Failure(f"{shown(read.folder)} is no hand-out; ./tinykv start creates one")
+    course = chosen_course(workspace, parser, read, repository.course_of(read.folder))
+    updated = repository.update(read.folder, tree.released_tree(workspace, course))
+    repository.pin(updated, read.repository)
+    return 0
 
 
-def parts_in(workspace: Workspace, text: str) -> tuple[str, ...]:
-    """Parses a list of parts or stages, such as "3,4d". Errors: UsageError for an unknown one."""
-    words = tuple(text.lower().replace(",", " ").split())
-    known = [part.id for part in points.load(workspace).parts] if words else []
-    for word in words:
-        if not any(part.startswith(word) for part in known):
-            raise UsageError(f"--guided: no part or stage '{word}' (parts: {', '.join(known)})")
-    return words
+def add_course_flags(parser: Parser) -> None:
+    """Adds the flags that describe a course."""
+    flag = parser.add_argument
+    flag("--course", type=Path, metavar="FILE", help="see below")
+    flag("--level", choices=courses.LEVELS, help="see below")
+    flag("--guided", type=parts_in, metavar="PARTS", help="see below")
+    flag("--track", choices=courses.TRACKS, help="see below")
+    flag("--own-engine", action="store_const", const=True, help="see below")
+    flag("--through", type=str.lower, metavar="PART", help="see below")
+    flag("--solved", type=parts_in, metavar="PARTS", help="see below")
+    flag(
+        "--repository",
+        type=repository_name,
+        metavar="OWNER/REPOSITORY",
+        help="where you publish the hand-out; its workflows take their graders from there",
+    )
+
+
+def parts_in(text: str) -> tuple[str, ...]:
+    """Parses a list of parts or stages, such as "3,4d"."""
+    return tuple(text.lower().replace(",", " ").split())
+
+
+def repository_name(text: str) -> str:
+    """Parses the name of a repository. GitLab allows groups within groups."""
+    if not re.fullmatch(r"\w[\w.-]*(?:/[\w.-]+)+", text, re.ASCII):
+        raise UsageError(f"--repository '{text}' is not OWNER/REPOSITORY")
+    return text
+
+
+def chosen_course(
+    workspace: Workspace, parser: Parser, read: argparse.Namespace, default: Course
+) -> Course:
+    """Returns the course of --course, or the default, with the changes of the other flags."""
+    course = courses.read(read.course) if read.course else default
+    flags = {
+        key: getattr(read, key) for key in ("level", "guided", "own_engine", "through", "solved")
+    }
+    flags["tracks"] = read.track and (read.track,)
+    course = replace(course, **{key: value for key, value in flags.items() if value is not None})
+    try:
+        if course != Course():
+            course.check([part.id for part in points.load(workspace).parts])
+    except ValueError as error:
+        parser.error(str(error))
+    return course
 
 
 def write(
     workspace: Workspace,
     target: Path,
     release: str | None,
-    level: str = tree.GUIDED,
-    variation: tree.Variation = tree.Variation(),
+    course: Course | str = courses.GUIDED,
+    is_quiet: bool = False,
 ) -> int:
-    """Writes the student's tree to a new or empty folder."""
+    """Writes the student's tree to a new or empty folder. `course` may be only a level."""
     if target.exists() and (not target.is_dir() or any(target.iterdir())):
         raise Failure(f"{shown(target)} exists; a hand-out needs a new or empty folder")
-    reference = tree.read_reference(workspace)
-    student = tree.student_tree(reference, tree.origin(workspace), level, variation)
-    if release is not None:
-        student[tree.WORKFLOW] = tree.pinned(student[tree.WORKFLOW], release)
-    tree.verify(reference, student, level, variation)
+    student = tree.released_tree(workspace, Course(course) if isinstance(course, str) else course)
+    for name in student.keys() & set(tree.WORKFLOWS) if release is not None else ():
+        student[name] = tree.pinned(student[name], release or "")
     tree.write_tree(student, target)
-    say(f"{shown(target)}: {len(student)} files, of which students edit {len(tree.parts_of(student))}")
-    if release is None:
+    editable = len(student[EDITABLE].content.split())
+    say(f"{shown(target)}: {len(student)} files, of which students edit {editable}")
+    if release is None and not is_quiet:
         say(f"{tree.WORKFLOW} does not name a release yet; see docs/instructor.md")
     return 0

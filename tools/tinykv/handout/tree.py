@@ -7,16 +7,19 @@ from __future__ import annotations
 
 import posixpath
 import re
+import tomllib
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
 from .. import holes
 from ..console import Failure, UsageError
+from ..course import FILE as COURSE
+from ..course import OPEN, Course
 from ..files import listed
 from ..git import git
-from ..workspace import HANDOUT, Workspace
-from . import leaks, open_classes
+from ..workspace import EDITABLE, HANDOUT, Workspace
+from . import leaks, open_classes, trim
 from .open_classes import OpenClass
 
 # Files whose path begins like this are not in a hand-out.
@@ -42,17 +45,10 @@ REFERENCE_ONLY = (
     "stage2-raftkv/raftstore/region_life_test",
     "tools/tinykv/copies.py",
     "tools/tinykv/fuzz.py",
+    "tools/tinykv/grade_class/",
     "tools/tinykv/handout/",
     "tools/tinykv/mutants/",
-    "tools/tests/handout/",
-    "tools/tests/mutants/",
-    "tools/tests/prometheus-alerts-test.yml",
-    "tools/tests/prometheus.py",
-    "tools/tests/released/",
-    "tools/tests/test_copies.py",
-    "tools/tests/test_deployment.py",
-    "tools/tests/test_fuzz.py",
-    "tools/tests/test_workflows.py",
+    "tools/tests/",
 )
 
 # In a hand-out, the files of this folder are in the root, or at a place in PLACES.
@@ -60,6 +56,7 @@ EXTRAS = "graders/handout/"
 PLACES = {
     "assemble.py": "graders/classroom/assemble.py",
     "classroom.yml": ".github/workflows/classroom.yml",
+    "gitlab-ci.yml": ".gitlab-ci.yml",
     "report.py": "graders/classroom/report.py",
 }
 
@@ -67,9 +64,6 @@ PLACES = {
 # these files contain.
 SWITCH = "graders/handout/switched_holes.h"
 HOLE_INCLUDE = '#include "common/base/your_code_here.h"\n'
-
-# The levels of a hand-out. Students write single functions (guided) or whole classes (open).
-GUIDED, OPEN = LEVELS = ("guided", "open")
 
 README = "graders/handout/README.md"
 ABOUT_CLASSES = "graders/handout/open.md"  # The end of the README if the level is open.
@@ -89,10 +83,6 @@ ABOUT_OWN = "graders/handout/own.md"
 
 NOT_COPIED = (SWITCH, ABOUT_CLASSES, ABOUT_TRACK, ABOUT_OWN, TRACK_MANIFEST, open_classes.MANIFEST)
 
-# Lists the files with holes, which students may edit. graders/classroom/assemble.py takes only
-# these files from a student's tree.
-EDITABLE = "graders/handout-files.txt"
-
 # The first line of each source file is one of these. It says whether students may edit the file.
 YOURS = "// YOURS, part {part}\n\n"
 GIVEN = "// GIVEN: restored by the grader\n\n"
@@ -100,8 +90,9 @@ GIVEN = "// GIVEN: restored by the grader\n\n"
 # A file with such a line belongs to the student.
 TASK = re.compile(r'^ *// TASK (?P<task>[^\s:]+): |\bYourCodeHere\("(?P<call>[^"]+)"\);', re.MULTILINE)
 
-# This workflow takes the graders from a trusted copy of the hand-out, which --release sets.
+# These workflows take the graders from a trusted copy of the hand-out, which --release sets.
 WORKFLOW = PLACES["classroom.yml"]
+WORKFLOWS = (WORKFLOW, PLACES["gitlab-ci.yml"])
 NO_RELEASE = "OWNER/REPOSITORY", "0" * 40
 RELEASE = re.compile(r"(?P<repository>[\w.-]+/[\w.-]+)@(?P<commit>[0-9a-f]{40})")
 
@@ -125,14 +116,6 @@ class File:
 Tree = dict[str, File]
 
 
-@dataclass(frozen=True)
-class Variation:
-    """The choices of an instructor in addition to the level."""
-
-    guided: tuple[str, ...] = ()  # These parts or stages keep their holes at the open level.
-    engine: str | None = None  # The engine of the stages, or None if there is no engine track.
-
-
 def read_reference(workspace: Workspace) -> Tree:
     """Reads all files of the reference."""
     tree = {}
@@ -144,14 +127,16 @@ def read_reference(workspace: Workspace) -> Tree:
     return tree
 
 
-def student_tree(
-    reference: Mapping[str, File],
-    origin_line: str,
-    level: str = GUIDED,
-    variation: Variation = Variation(),
-) -> Tree:
+def released_tree(workspace: Workspace, course: Course) -> Tree:
+    """Returns the tree that students get. Errors: those of verify()."""
+    reference = read_reference(workspace)
+    verify(reference, course)
+    return student_tree(reference, origin(workspace), course)
+
+
+def student_tree(reference: Mapping[str, File], origin_line: str, course: Course) -> Tree:
     """Returns the tree that students get."""
-    tree = plain_tree(reference, origin_line, level, variation)
+    tree = plain_tree(reference, origin_line, course)
     parts = parts_of(tree)
     for name, file in tree.items():
         if name.endswith((".h", ".cc")):
@@ -160,20 +145,36 @@ def student_tree(
     return tree
 
 
-def plain_tree(
-    reference: Mapping[str, File],
-    origin_line: str,
-    level: str = GUIDED,
-    variation: Variation = Variation(),
-) -> Tree:
+def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course = Course()) -> Tree:
     """Returns the student's tree without the lines that name the owners of the files."""
-    if level == OPEN:
-        reference = with_open_classes(reference, variation.guided)
-    if variation.engine is None:
-        reference = without_files(reference, [n for n in reference if n.startswith(TRACK_TASKS)])
+    tree = whole_tree(reference, origin_line, course)
+    texts = {name: file.text or "" for name, file in tree.items()}
+    manifests = [tomllib.loads(texts[name]) for name in texts if name.endswith("/points.toml")]
+    parts = [part for manifest in manifests for part in manifest.get("part", [])]
+    programs = [part["program"] for part in parts if course.is_released(part["id"])]
+    left = trim.trimmed(texts, course, programs)
+    changed = {name: text for name, text in left.items() if text != texts[name]}
+    changed[COURSE] = course.text()
+    return with_editable_files(with_texts({name: tree[name] for name in left}, changed))
+
+
+def whole_tree(reference: Mapping[str, File], origin_line: str, course: Course) -> Tree:
+    """Returns the student's tree with all stages and all tools."""
+    reference = with_solutions(reference, course)
+    if course.level == OPEN:
+        reference = with_open_classes(reference, (*course.guided, *course.solved))
+    if "engine" in course.tracks:
+        reference = with_track(reference, course)
     else:
-        reference = with_track(reference, variation.engine)
+        reference = without_files(reference, [n for n in reference if n.startswith(TRACK_TASKS)])
     return planned(reference, origin_line, holes.cut)
+
+
+def with_solutions(reference: Mapping[str, File], course: Course) -> Tree:
+    """Returns a reference in which the solved parts have no holes."""
+    found = holes_of(reference) if course.solved else {}
+    solved = [name for name in found if found[name][0].part.startswith(course.solved)]
+    return {**reference, **{name: edited(reference[name], holes.filled) for name in solved}}
 
 
 def exercises_of(
@@ -200,9 +201,10 @@ def with_open_classes(reference: Mapping[str, File], guided: Sequence[str] = ())
     return without_files(with_texts(reference, changed), removed)
 
 
-def with_track(reference: Mapping[str, File], engine: str) -> Tree:
+def with_track(reference: Mapping[str, File], course: Course) -> Tree:
     """Returns the reference with the files in which students begin their own engine."""
-    classes = exercises_of(reference, TRACK_MANIFEST)
+    engine = OWN_ENGINE if course.own_engine else GIVEN_ENGINE
+    classes = exercises_of(reference, TRACK_MANIFEST, course.solved)
     texts = texts_of(reference)
     begun = open_classes.emptied(texts, classes)
     changed = {TRACK + name: text for name, text in begun.items()}
@@ -276,9 +278,13 @@ def planned(reference: Mapping[str, File], origin_line: str, edit: Callable[[str
             name = name.removeprefix(EXTRAS)
             tree[PLACES.get(name, name)] = file
     tree[HANDOUT] = File(f"{origin_line}\n".encode(), 0o644)
-    editable = sorted({*found, *parts_of(tree), *({ENGINE_OF_STAGES} & tree.keys())})
-    tree[EDITABLE] = File("".join(f"{name}\n" for name in editable).encode(), 0o644)
-    return tree
+    return with_editable_files(tree, found)
+
+
+def with_editable_files(tree: Mapping[str, File], more: Collection[str] = ()) -> Tree:
+    """Returns a tree that lists the files that students edit."""
+    editable = sorted({*more, *parts_of(tree), *({ENGINE_OF_STAGES} & tree.keys())})
+    return with_texts(tree, {EDITABLE: "".join(f"{name}\n" for name in editable)})
 
 
 def holes_of(reference: Mapping[str, File]) -> dict[str, list[holes.Hole]]:
@@ -335,21 +341,19 @@ def pinned(workflow: File, release: str) -> File:
     return replace(workflow, content=text.encode())
 
 
-def verify(
-    reference: Mapping[str, File],
-    tree: Mapping[str, File],
-    level: str = GUIDED,
-    variation: Variation = Variation(),
-) -> None:
-    """Raises a Failure if a hand-out reveals solutions or links to files that it lacks."""
+def verify(reference: Mapping[str, File], course: Course) -> None:
+    """Raises a Failure if a hand-out reveals solutions or links to files for instructors."""
+    tree = whole_tree(reference, "", course)
+    reference = with_solutions(reference, course)
     solutions = [
         leaks.Solution(hole.id, lines_of(reference[name], hole))
         for name, found in holes_of(reference).items()
         for hole in found
     ]
-    classes = exercises_of(reference, open_classes.MANIFEST, variation.guided) if level == OPEN else []
-    if variation.engine == OWN_ENGINE:
-        classes += exercises_of(reference, TRACK_MANIFEST)
+    given = (*course.guided, *course.solved)
+    classes = exercises_of(reference, open_classes.MANIFEST, given) if course.level == OPEN else []
+    if course.own_engine:
+        classes += exercises_of(reference, TRACK_MANIFEST, course.solved)
     bodies = open_classes.solutions(texts_of(reference), classes)
     for solution in (leaks.Solution(id_, lines) for id_, lines in bodies):
         # Given code may use the same idioms, so only most of a longer function counts.

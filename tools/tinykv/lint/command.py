@@ -8,18 +8,18 @@ from .. import build, packages, setup
 from ..console import say
 from ..flags import Parser
 from ..workspace import Workspace
-from . import new_files
 from .checks import fix_format, quick_checks, run_checks, slow_checks
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv lint with the flags in `words`."""
     parser.add_argument("--fix", action="store_true", help="run clang-format on all files first")
-    parser.add_argument(
-        "--new",
-        action="store_true",
-        help=f"run only clang-tidy, ruff and mypy, on the files added after {new_files.RELEASE}",
-    )
+    parser.set_defaults(new=False)
+    if not workspace.is_handout:
+        from . import new_files  # Hand-outs lack this module.
+
+        about = f"run only clang-tidy, ruff and mypy, on the files added after {new_files.RELEASE}"
+        parser.add_argument("--new", action="store_true", help=about)
     options = parser.parse(words)
     setup.ensure({**packages.BUILD, **packages.LINT})
     if options.fix:

@@ -139,7 +139,9 @@ class GeneratedTrials:
 
     def _try(self, mutant: Generated, own_part: bool) -> Fate:
         """Runs the tasks in which the mutant matters: first those of its part, and quick ones."""
-        tasks = [one for one in self._reaching(mutant) if one.task.part == mutant.part or not own_part]
+        tasks = [
+            one for one in self._reaching(mutant) if one.task.part == mutant.part or not own_part
+        ]
         for one in sorted(tasks, key=lambda one: (one.task.part != mutant.part, one.seconds)):
             limit = one.seconds * SLOWNESS_MAX + EXTRA_SECONDS
             found = self._run(one.task, f"TINYKV_MUTANT={mutant.mutation.number}", limit)

@@ -143,7 +143,9 @@ class Rewriter:
             self._names[name] += 1
             name += f" #{self._names[name]}" if self._names[name] > 1 else ""
             line = cpp_text.line_of(self._text, begin)
-            self.mutations.append(Mutation(first + offset, self._hole, line, name, offset < branches))
+            self.mutations.append(
+                Mutation(first + offset, self._hole, line, name, offset < branches)
+            )
         return first
 
     def _insert(self, at: int, text: str) -> None:

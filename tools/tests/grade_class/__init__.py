@@ -1,0 +1,1 @@
+"""Tests ./tinykv grade-class, and the grading in CI."""

@@ -1,0 +1,64 @@
+"""Tests that rosters from any spreadsheet give the same students, or a clear message."""
+
+from __future__ import annotations
+
+import unicodedata
+
+from tinykv.console import Failure
+from tinykv.grade_class import roster
+from tinykv.grade_class.roster import Student
+
+from ..helpers import ScratchTest
+
+CLEAN = 'id,name,url\n007,Zoë Ørn,https://a.test/z.git\n8,"Ngata, Ré",git@a.test:n.git\n9,Li,\n'
+STUDENTS = [
+    Student("007", "Zoë Ørn", "https://a.test/z.git"),
+    Student("8", "Ngata, Ré", "git@a.test:n.git"),
+    Student("9", "Li", ""),
+]
+SEMICOLONS = CLEAN.replace(",", ";").replace('"Ngata; Ré"', "Ngata, Ré")
+
+
+class RosterTest(ScratchTest):
+    def read(self, content):
+        file = self.root / "roster.csv"
+        file.write_bytes(content.encode() if isinstance(content, str) else content)
+        return roster.read(file)
+
+    def test_all_usual_forms_give_the_same_students(self):
+        forms = {
+            "clean": CLEAN,
+            "byte order mark": CLEAN.encode("utf-8-sig"),
+            "Windows": CLEAN.replace("\n", "\r\n").encode("cp1252"),
+            "old Mac": CLEAN.replace("\n", "\r"),
+            "Unicode text": SEMICOLONS.replace(";", "\t").encode("utf-16"),
+            "semicolons": f"sep=;\n{SEMICOLONS}",
+            "title row": f"Git course, spring;;\n;;\n{SEMICOLONS}",
+            "empty rows": CLEAN.replace("\n", "\n,,\n\n"),
+            "separate accents": unicodedata.normalize("NFD", CLEAN),
+            "other titles": CLEAN.replace("id,name,url", "Student ID , Full Name,Repository URL"),
+            "empty columns": CLEAN.replace("\n", ",,\n"),
+            "no last cell": CLEAN.removesuffix(",\n"),
+        }
+        for name, content in forms.items():
+            with self.subTest(name):
+                self.assertEqual(self.read(content), STUDENTS)
+
+    def test_names_may_have_two_columns_and_serve_as_ids(self):
+        text = "GitHub username,Last name,First name,URL\nz1,Ørn,Zoë,u\n"
+        self.assertEqual(self.read(text), [Student("Zoë Ørn", "Zoë Ørn", "u")])
+
+    def test_a_message_names_the_cause(self):
+        for content, message in (
+            ("", "no row has a title"),
+            ("Zoë,https://a.test/z.git\n", "no row has a title"),
+            ("name,url\n", "no student after"),
+            ("name,url\nLi,a\n\nLi,b\n", "the lines 2 and 4 are both for 'Li'"),
+            ("name,url\nNgata, Ré,u\n", "line 2 has more cells"),
+            ('name,url\n"Li,a\nWu,b\n', "line 2: a cell has several lines"),
+            ("name,url\n,u\n", "line 2 has neither"),
+            (b"PK\x03\x04...", "save the roster as CSV"),
+            (bytes(roster.BYTES_MAX + 1), "more than 4 MiB"),
+        ):
+            with self.subTest(message), self.assertRaisesRegex(Failure, f"roster.csv: .*{message}"):
+                self.read(content)

@@ -1,0 +1,71 @@
+"""Tests course.toml, and what its settings do to the hand-out of this course."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+from tinykv import course
+from tinykv.console import Failure
+from tinykv.course import Course
+from tinykv.grade import points
+from tinykv.handout import tree
+from tinykv.workspace import EDITABLE, here
+
+from ..helpers import ScratchTest
+
+PARTS = ["1", "2a", "2b", "3a", "e1"]
+
+
+class SettingsTest(ScratchTest):
+    def test_a_written_file_is_read_back_as_any_editor_saves_it(self):
+        chosen = Course("open", ("3",), ("engine",), True, "2a", ("1",), {"2": 1.5, "2b": 0})
+        file = self.root / "course.toml"
+        for encoding in ("utf-8", "utf-8-sig", "utf-16"):
+            file.write_bytes(chosen.text().replace("\n", "\r\n").encode(encoding))
+            self.assertEqual(course.read(file), chosen)
+        self.assertEqual([part for part in PARTS if chosen.is_graded(part)], ["2a", "e1"])
+        self.assertEqual([chosen.weight(part) for part in PARTS], [1, 1.5, 0, 1, 1])
+
+    def test_a_message_names_the_mistake(self):
+        for text, message in (
+            ('levle = "open"', "unknown key 'levle'.*level"),
+            ('solved = "1"', "solved must be a list"),
+            ("[weights]\n1 = -1", "weights must be"),
+            ("[weights]\n1 = nan", "weights must be"),
+            ("through = 2a", "line 1"),
+        ):
+            with self.subTest(text), self.assertRaisesRegex(Failure, message):
+                course.read(self.file("course.toml", text))
+        for wrong in (Course(through="5"), Course(through="e1"), Course(weights={"2x": 1})):
+            with self.assertRaises(ValueError):
+                wrong.check(PARTS)
+
+
+class ThisCourseTest(ScratchTest):
+    def test_the_first_stage_has_no_later_one_and_its_commands_start(self):
+        made = tree.released_tree(here(), Course(through="1"))
+        tree.write_tree(made, self.root)
+        later = ("stage2", "graders/stage2", "graders/bench", "docs/book/stage2", "tools/tests")
+        self.assertEqual([name for name in made if name.startswith(later)], [])
+        self.assertEqual([part.id for part in points.load(self.workspace).parts], ["1"])
+        self.assert_modules_load(made)
+
+    def test_a_course_may_begin_at_stage_3(self):
+        made = tree.released_tree(here(), Course("open", solved=("1", "2")))
+        tree.write_tree(made, self.root)
+        self.assertEqual(points.load(self.workspace).parts[0].id, "3a")
+        editable = made[EDITABLE].text.split()
+        self.assertIn("stage3-multiraft/raft/leader_transfer.h", editable)
+        self.assertNotIn("stage2-raftkv/raft/raft_log.cc", editable)
+        solved = made["stage2-raftkv/raft/raft_log.cc"].text
+        self.assertTrue(solved.startswith(tree.GIVEN))
+        self.assertNotRegex(solved, r"SOLUTION|YourCodeHere\(")
+        self.assert_modules_load(made)
+
+    def assert_modules_load(self, made):
+        files = [name for name in made if name.startswith("tools/tinykv/") and name.endswith(".py")]
+        modules = [name[len("tools/") : -len(".py")].replace("/", ".") for name in files]
+        code = f"import {', '.join(modules)}"
+        answer = subprocess.run([sys.executable, "-c", code], cwd=self.root / "tools", check=False)
+        self.assertEqual(answer.returncode, 0)

@@ -1,0 +1,147 @@
+"""Tests that updates keep the settings of an instructor and the work of a student."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import shutil
+
+from tinykv import cli
+from tinykv.console import Failure
+from tinykv.handout import tree
+from tinykv.workspace import Workspace, here
+
+from ..helpers import ScratchTest, git
+from .test_tree import REFERENCE, SOLVED
+
+FIRST, SECOND = "stage1-standalone/twice.cc", "stage2-raftkv/twice.cc"
+HOLE = '  // TASK 1-twice: add it to itself\n  YourCodeHere("1-twice");\n'
+PART = '[[part]]\nid = "{0}"\ntitle = "A part"\nprogram = "grade-{0}"\n'
+PART += '[[task]]\nid = "{0}-a"\npart = "{0}"\ntitle = "It works"\npoints = 1\nholes = []\n'
+PART += "limit_seconds = 1\n"
+
+
+class UpdateTest(ScratchTest):
+    def setUp(self):
+        super().setUp()
+        self.reference, self.handout = self.root / "reference", self.root / "handout"
+        files = {
+            **REFERENCE,
+            SECOND: SOLVED.replace("1-t", "2A-t").replace("the_sum", "the_total"),
+            "graders/stage1/points.toml": PART.format("1") + PART.format("2a"),
+            "stage1-standalone/CMakeLists.txt": "tinykv_library(one SOURCES twice.cc)\n",
+            "stage2-raftkv/CMakeLists.txt": "tinykv_library(two SOURCES twice.cc)\n",
+        }
+        for name in (
+            ".gitattributes",
+            "graders/handout/classroom.yml",
+            "graders/handout/gitlab-ci.yml",
+        ):
+            files[name] = (here().root / name).read_text()
+        for name, text in files.items():
+            self.file(f"reference/{name}", text)
+        self.run_in(
+            self.reference, "start", self.handout, "--through=1", "--level=open", "--repository=a/b"
+        )
+
+    def run_in(self, root, *words):
+        with contextlib.redirect_stdout(io.StringIO()) as text:
+            self.assertEqual(cli.dispatch(Workspace(root), list(map(str, words))), 0)
+        return text.getvalue()
+
+    def change(self, file, old, new):
+        text = file.read_text()
+        self.assertIn(old, text)
+        file.write_text(text.replace(old, new))
+
+    def release(self, *flags):
+        """Corrects the end of the student's file, and updates the hand-out."""
+        with (self.reference / FIRST).open("a") as file:
+            file.write("// A correction.\n")
+        return self.run_in(self.reference, "handout", "--update", self.handout, *flags)
+
+    def student(self, how):
+        """Returns a tree in which a hole is solved, and saved with CRLF."""
+        root = self.root / how
+        shutil.copytree(self.handout, root)
+        if how != "clone":
+            shutil.rmtree(root / ".git")
+        self.change(root / FIRST, HOLE, "  return 2 * x;\n")
+        (root / FIRST).write_bytes((root / FIRST).read_bytes().replace(b"\n", b"\r\n"))
+        if how == "init":
+            for words in (["init", "-q"], ["add", "-A"], ["commit", "-qm", "Hand-out"]):
+                git(root, *words)
+        return root
+
+    def test_the_next_stage_keeps_all_settings_and_is_pinned(self):
+        self.change(self.handout / tree.WORKFLOW, 'PARTS: ""', 'PARTS: "1"')
+        self.change(self.handout / "README.md", "For you", "For my class")
+        self.assertFalse((self.handout / SECOND).exists())
+        self.release("--through=2")
+        self.release()
+        self.assertTrue((self.handout / SECOND).exists())
+        self.assertIn('level = "open"', (self.handout / "course.toml").read_text())
+        self.assertIn("For my class", (self.handout / "README.md").read_text())
+        graders = git(self.handout, "rev-parse", "HEAD^").strip()
+        for name in tree.WORKFLOWS:
+            text = (self.handout / name).read_text()
+            self.assertIn(f'RELEASE_REPOSITORY: a/b\n  RELEASE_COMMIT: "{graders}"', text)
+        self.assertIn('PARTS: "1"', (self.handout / tree.WORKFLOW).read_text())
+
+    def test_an_update_without_news_changes_nothing(self):
+        self.run_in(self.reference, "handout", "--update", self.handout)
+        head = git(self.handout, "rev-parse", "HEAD")
+        said = self.run_in(self.reference, "handout", "--update", self.handout)
+        self.assertEqual(
+            (said, git(self.handout, "rev-parse", "HEAD")), ("the tree is up to date\n", head)
+        )
+
+    def test_a_student_keeps_the_work_however_the_tree_began(self):
+        students = [self.student(how) for how in ("clone", "init", "folder")]
+        for number, flags in enumerate((["--through=2"], []), start=1):
+            self.release(*flags)
+            for root in students:
+                with self.subTest(root.name):
+                    said = self.run_in(root, "update", *([self.handout] if flags else []))
+                    text = (root / FIRST).read_text()
+                    self.assertIn("  return 2 * x;\n", text)
+                    self.assertEqual((text.count("A correction"), said.count("\n")), (number, 1))
+                    self.assertTrue((root / SECOND).exists())
+                    self.assertEqual(git(root, "status", "--porcelain"), "")
+
+    def test_in_a_conflict_each_file_follows_its_owner(self):
+        root = self.student("init")
+        self.change(root / "docs/book/index.md", "The book", "My notes")
+        self.change(self.reference / "docs/book/index.md", "The book", "A better book")
+        self.change(self.reference / FIRST, "add it to itself", "double it")
+        self.release()
+        said = self.run_in(root, "update", self.handout)
+        self.assertIn(f"{FIRST}: your lines stay", said)
+        self.assertRegex((root / FIRST).read_text(), r"(?s)\{\n  return 2 \* x;\n\}.*A correction")
+        self.assertIn("A better book", (root / "docs/book/index.md").read_text())
+        shown = said.split("for your version: git ")[1].split()[:2]
+        self.assertEqual(git(root, *shown), "# My notes\n")
+
+    def test_a_solved_part_replaces_the_attempt_which_stays_in_the_history(self):
+        root = self.student("clone")
+        self.release("--solved=1", "--through=2")
+        said = self.run_in(root, "update", self.handout)
+        self.assertEqual((root / FIRST).read_text(), (self.handout / FIRST).read_text())
+        self.assertIn("return 2 * x;", git(root, *said.split("version: git ")[1].split()[:2]))
+
+    def test_a_first_commit_with_work_is_not_taken_for_the_hand_out(self):
+        root = self.root / "alone"
+        self.run_in(self.reference, "handout", root, "--through=1")
+        self.change(root / FIRST, HOLE, "  return 2 * x;\n")
+        self.file("alone/notes.txt", "mine")
+        self.run_in(self.reference, "handout", "--update", root, "--through=2")
+        self.assertIn("return 2 * x;", (root / FIRST).read_text())
+        self.assertEqual((root / "notes.txt").read_text(), "mine")
+        self.assertTrue((root / SECOND).exists())
+
+    def test_another_course_is_refused(self):
+        root = self.student("init")
+        self.run_in(self.reference, "start", self.root / "other")
+        with self.assertRaisesRegex(Failure, "never had the hand-out"):
+            self.run_in(root, "update", self.root / "other")
+        self.assertIn("return 2 * x;", (root / FIRST).read_text())

@@ -1,0 +1,135 @@
+"""Reports marks to GitHub, GitLab or Gradescope. graders/classroom/report.py runs this module."""
+
+from __future__ import annotations
+
+import argparse
+import base64
+import json
+import os
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from xml.etree import ElementTree
+
+from ..console import Failure, report
+from ..grade.verdicts import PASSED
+from ..workspace import Workspace
+from .marks import Mark, entries_of, marks_of, rounded, total
+
+HELP = """\
+Without a flag, the program reports to GitHub. It writes the summary of the run; two notices with
+the points, worded like those of GitHub Classroom's reporter; and the outputs points, max_points and
+result. The result is JSON in base64, which classroom-resources/autograding-grading-reporter reads.
+
+The exit status is 0 only if all tasks have passed."""
+
+
+def main(release: Workspace, words: Sequence[str]) -> int:
+    """Runs the program and returns its exit status."""
+    parser = argparse.ArgumentParser(epilog=HELP, formatter_class=argparse.RawTextHelpFormatter)
+    flag = parser.add_argument
+    flag("report", type=Path, metavar="POINTS.json", help="the JSON of ./tinykv grade")
+    flag("parts", nargs="*", metavar="PART", help="the parts that count (default: all)")
+    flag("--gitlab", type=Path, metavar="FILE", help="print the summary, and write JUnit XML")
+    flag("--gradescope", type=Path, metavar="FILE", help="write Gradescope's results.json")
+    read = parser.parse_intermixed_args(words)
+    content = read.report.read_bytes() if read.report.is_file() else b""
+    try:
+        marks = marks_of(release, read.parts, content)
+    except Failure as failure:
+        report(failure)
+        return 1
+    trouble = "the graders left no report; see their output" if entries_of(content) is None else ""
+    if read.gradescope:
+        read.gradescope.write_text(for_gradescope(marks, trouble), encoding="utf-8")
+    elif read.gitlab:
+        print(summary(marks), trouble)
+        ElementTree.ElementTree(for_gitlab(marks)).write(read.gitlab, encoding="utf-8")
+    else:
+        tell_github(marks, trouble)
+    return 0 if marks and all(mark.verdict == PASSED for mark in marks) else 1
+
+
+def explained(mark: Mark) -> str:
+    """Returns why a task has not passed, and how to repeat it."""
+    return f"{mark.task.id}: {mark.verdict}: {mark.sentence}\n\n{mark.replay}"
+
+
+def summary(marks: Sequence[Mark]) -> str:
+    """Returns the points, the first failure and a table of all tasks, in Markdown."""
+    lines = ["## {} of {} points".format(*total(marks)), ""]
+    if failed := next((mark for mark in marks if mark.has_failed), None):
+        text = explained(failed)
+        fence = "`" * max([3, *(len(ticks) + 1 for ticks in re.findall("`+", text))])
+        lines += ["The first failure, and the command that repeats it:", "", fence, text, fence, ""]
+    lines += ["| task | verdict | points | claim |", "| --- | --- | --- | --- |"]
+    for mark in marks:
+        earned = "{}/{}".format(*total([mark]))
+        lines.append(f"| {mark.task.id} | {mark.verdict} | {earned} | {mark.task.title} |")
+    return "\n".join(lines) + "\n"
+
+
+def tell_github(marks: Sequence[Mark], trouble: str) -> None:
+    """Writes the summary, the outputs and the notices of a step."""
+    earned, possible = total(marks)
+    tests = [
+        {
+            "name": mark.task.id,
+            "status": "pass" if mark.verdict == PASSED else "fail",
+            "score": rounded(mark.points),
+            "message": mark.verdict,
+            "test_code": f"./tinykv grade --only {mark.task.id}",
+            "filename": "",
+            "line_no": 0,
+            "duration": 0,
+        }
+        for mark in marks
+    ]
+    status = "pass" if all(mark.verdict == PASSED for mark in marks) else "fail"
+    result = {"version": 3, "status": status, "max_score": possible, "tests": tests}
+    encoded = base64.b64encode(json.dumps(result).encode()).decode()
+    outputs = f"points={earned}\nmax_points={possible}\nresult={encoded}\n"
+    for variable, text in (("GITHUB_STEP_SUMMARY", summary(marks)), ("GITHUB_OUTPUT", outputs)):
+        if path := os.environ.get(variable):
+            with open(path, "a", encoding="utf-8") as file:
+                file.write(text)
+    if trouble:
+        print(f"::error::{trouble}")
+    totals = json.dumps({"totalPoints": earned, "maxPoints": possible})
+    print(f"::notice title=Autograding complete::Points {earned}/{possible}")
+    print(f"::notice title=Autograding report::{totals}")
+
+
+def for_gitlab(marks: Sequence[Mark]) -> ElementTree.Element:
+    """Returns a JUnit report, which GitLab shows on the page of the pipeline."""
+    suites = ElementTree.Element("testsuites")
+    suite = ElementTree.SubElement(
+        suites, "testsuite", name="{} of {} points".format(*total(marks))
+    )
+    for mark in marks:
+        name = "{} ({}/{} points)".format(mark.task.id, *total([mark]))
+        case = ElementTree.SubElement(
+            suite, "testcase", classname=f"part {mark.task.part}", name=name
+        )
+        if mark.verdict != PASSED:
+            ElementTree.SubElement(case, "failure", message=mark.verdict).text = explained(mark)
+    return suites
+
+
+def for_gradescope(marks: Sequence[Mark], trouble: str) -> str:
+    """Returns the content of results.json. The format "text" keeps markup from being rendered."""
+    failed = next((explained(mark) for mark in marks if mark.has_failed), "")
+    tests = [
+        {
+            "name": f"{mark.task.id}: {mark.task.title}",
+            "score": rounded(mark.points),
+            "max_score": rounded(mark.max_points),
+            "status": "passed" if mark.verdict == PASSED else "failed",
+            "output": "" if mark.verdict == PASSED else explained(mark),
+            "output_format": "text",
+        }
+        for mark in marks
+    ]
+    results = {"score": total(marks)[0], "output": trouble or failed, "output_format": "text"}
+    # The output of autograde has the whole reports, and names the files that were ignored.
+    return json.dumps({**results, "stdout_visibility": "visible", "tests": tests}, indent=1) + "\n"

@@ -1,0 +1,113 @@
+"""Reads and writes course.toml, which says what a hand-out contains and what counts for marks."""
+
+from __future__ import annotations
+
+import json
+import math
+import tomllib
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, fields
+from pathlib import Path
+from typing import Any
+
+from .console import Failure, did_you_mean
+from .workspace import Workspace, shown
+
+FILE = "course.toml"
+
+# Students write single functions (guided) or whole classes (open).
+GUIDED, OPEN = LEVELS = ("guided", "open")
+TRACKS = ("engine",)
+
+
+@dataclass(frozen=True)
+class Course:
+    """The choices of an instructor. Wherever a part is named, a stage means all its parts."""
+
+    level: str = GUIDED
+    guided: tuple[str, ...] = ()  # These parts keep their holes at the open level.
+    tracks: tuple[str, ...] = ()
+    own_engine: bool = False  # The stages use the student's engine, and the given one is missing.
+    through: str = ""  # The last part that is released. If it is empty, all are.
+    solved: tuple[str, ...] = ()  # Students get the solutions of these parts.
+    weights: Mapping[str, float] = field(default_factory=dict)  # Factors for the points of parts.
+
+    def is_released(self, part: str) -> bool:
+        """Returns whether students have got a part. A track is released as a whole."""
+        return not part[0].isdigit() or part[: len(self.through)] <= self.through
+
+    def is_graded(self, part: str) -> bool:
+        """Returns whether students must solve a part."""
+        return self.is_released(part) and not part.startswith(self.solved)
+
+    def weight(self, part: str) -> float:
+        """Returns the factor for the points of a part."""
+        return self.weights.get(part, self.weights.get(part[0], 1))
+
+    def check(self, parts: Sequence[str]) -> None:
+        """Compares the choices with each other and with all parts. Errors: ValueError."""
+        named = {"guided": self.guided, "solved": self.solved, "weights": tuple(self.weights)}
+        for key, words in {**named, "through": (self.through,)}.items():
+            for word in filter(None, words):
+                if not any(word in (part, part[0]) for part in parts):
+                    raise ValueError(
+                        f"{key}: no part or stage '{word}' (parts: {', '.join(parts)})"
+                    )
+        if self.through and not self.through[0].isdigit():
+            raise ValueError("through must name a part of a stage; a track is released as a whole")
+        if self.guided and self.level != OPEN:
+            raise ValueError("guided requires the level open")
+        if self.own_engine and "engine" not in self.tracks:
+            raise ValueError("own_engine requires the track engine")
+
+    def text(self) -> str:
+        """Returns the content of course.toml."""
+        keys = [one.name for one in fields(self) if one.name != "weights"]
+        lines = ["# This hand-out was made with these settings. Only the instructor changes them."]
+        lines += [f"{key} = {json.dumps(getattr(self, key))}" for key in keys]
+        lines += ["", "[weights]", *(f"{part} = {by}" for part, by in self.weights.items())]
+        return "\n".join(lines) + "\n"
+
+
+def of(workspace: Workspace) -> Course:
+    """Returns the course of a hand-out. All other trees have everything. Errors: Failure."""
+    file = workspace.root / FILE
+    return read(file) if workspace.is_handout and file.exists() else Course()
+
+
+def read(file: Path) -> Course:
+    """Reads a file with the keys of Course. Errors: Failure that names the mistake."""
+    try:
+        content = file.read_bytes()
+        is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))
+        table = tomllib.loads(content.decode("utf-16" if is_wide else "utf-8-sig", "replace"))
+        return Course(**{key: value_of(key, value) for key, value in table.items()})
+    except ValueError as error:
+        raise Failure(f"{shown(file)}: {error}") from error
+
+
+def value_of(key: str, value: Any) -> Any:
+    """Returns a value of the file with the type that Course has. Errors: ValueError."""
+    if key == "level" and value in LEVELS or key == "own_engine" and isinstance(value, bool):
+        return value
+    if key == "through" and type(value) in (str, int):
+        return str(value).strip().lower()
+    if key in ("guided", "solved", "tracks") and isinstance(value, list):
+        words = tuple(str(word).strip().lower() for word in value)
+        if all(words) and (key != "tracks" or set(words) <= set(TRACKS)):
+            return words
+    if key == "weights" and isinstance(value, dict):
+        if all(type(by) in (int, float) and 0 <= by < math.inf for by in value.values()):
+            return {part.lower(): by for part, by in value.items()}
+    wanted = {
+        "level": '"guided" or "open"',
+        "own_engine": "true or false",
+        "through": 'a part or a stage, such as "2a"',
+        "guided": 'a list of parts or stages, such as ["3", "4d"]',
+        "solved": 'a list of parts or stages, such as ["1", "2a"]',
+        "tracks": '[] or ["engine"]',
+        "weights": "a table with a number of at least 0 for each part or stage",
+    }
+    if key not in wanted:
+        raise ValueError(f"unknown key '{key}'{did_you_mean(key, wanted)}")
+    raise ValueError(f"{key} must be {wanted[key]}")

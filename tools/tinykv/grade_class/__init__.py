@@ -1,0 +1,1 @@
+"""./tinykv grade-class: grades all submissions of a class, and writes the results."""

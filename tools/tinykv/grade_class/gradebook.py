@@ -1,0 +1,138 @@
+"""Writes the results of a class: a CSV file for a gradebook, and a page that shows all tasks."""
+
+from __future__ import annotations
+
+import csv
+import hashlib
+import io
+import re
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass
+from html import escape
+from urllib.parse import quote
+
+from ..classroom.marks import Mark, total
+from ..grade import verdicts
+from .roster import Student
+
+GRADED, FAILED, MISSING = "graded", "no report", "no submission"
+
+STYLE = """
+:root { color-scheme: light dark; font: 15px system-ui, sans-serif }
+body { margin: 2em }
+table { border-collapse: collapse }
+th, td { padding: .25em .6em; text-align: left; border-bottom: 1px solid #8884 }
+td.number { text-align: right; white-space: nowrap }
+.bar { display: flex; width: 12em; height: 1em }
+.passed { background: #2a9d5c66 } .failed { background: #e0453a99 } .open { background: #8883 }
+th.task { writing-mode: vertical-rl; font-weight: normal; padding: .4em 0 }
+td.cell { padding: 0; min-width: 1.5em; text-align: center; border: 1px solid Canvas }
+"""
+SIGNS = {"passed": "✓", "failed": "✗", "open": "·"}
+
+
+@dataclass(frozen=True)
+class Row:
+    """The result of one student. `notes` may contain text of the student."""
+
+    student: Student
+    status: str
+    marks: Sequence[Mark]
+    notes: Sequence[str] = ()
+    version: str = ""
+    processor_seconds: float = 0
+
+
+def file_name(student: Student) -> str:
+    """Returns a name for the files of a student. Different ids get different names."""
+    plain = re.sub(r"[^\w.-]+", "_", student.id).strip("._-")[:50]
+    digest = hashlib.sha256(student.id.encode()).hexdigest()[:8]
+    return plain if plain == student.id.lower() else f"{plain}-{digest}".lstrip("-")
+
+
+def as_text(cell: str) -> str:
+    """Returns a cell that no spreadsheet takes for a formula, whatever separator it expects."""
+    return re.sub(r"(^|[;\t\r\n])(\s*[=+@-])", r"\1'\2", cell)
+
+
+def as_csv(rows: Sequence[Row]) -> str:
+    """Returns the gradebook. Its byte order mark tells Excel that it is UTF-8."""
+    parts = list(dict.fromkeys(mark.task.part for mark in rows[0].marks))
+    out = io.StringIO()
+    writer = csv.writer(out)
+    titles = ["id", "name", "status", "points", "max_points", *(f"part {part}" for part in parts)]
+    writer.writerow([*titles, "commit", "processor_seconds", "notes"])
+    for row in rows:
+        by_part = [total([one for one in row.marks if one.task.part == part])[0] for part in parts]
+        numbers: list[object] = [*total(row.marks), *by_part]
+        if row.status == MISSING:  # A failed download must not look like a mark of 0.
+            numbers = ["", numbers[1], *("" for _ in parts)]
+        names = [as_text(row.student.id), as_text(row.student.name), row.status]
+        notes = as_text(" | ".join(row.notes)[:1000])
+        writer.writerow([*names, *numbers, row.version, row.processor_seconds, notes])
+    return "\ufeff" + out.getvalue()
+
+
+def kind_of(mark: Mark) -> str:
+    """Returns one of the keys of SIGNS."""
+    return "passed" if mark.verdict == verdicts.PASSED else "failed" if mark.has_failed else "open"
+
+
+def task_rows(rows: Sequence[Row]) -> list[str]:
+    """Returns a row for each task. Those that most students fail come first."""
+    tasks = zip(*(row.marks for row in rows if row.status == GRADED), strict=True)
+    lines = []
+    for marks in sorted(tasks, key=lambda marks: -sum(mark.has_failed for mark in marks)):
+        kinds = Counter(map(kind_of, marks))
+        bar = "".join(f'<span class="{kind}" style="flex:{kinds[kind]}"></span>' for kind in SIGNS)
+        counts = "".join(f'<td class="number">{kinds[kind]}</td>' for kind in SIGNS)
+        how = Counter(mark.verdict for mark in marks if mark.has_failed).most_common()
+        task = marks[0].task
+        lines.append(
+            f'<tr><th>{escape(task.id)}</th><td><div class="bar">{bar}</div></td>{counts}'
+            f"<td>{', '.join(f'{count} {verdict}' for verdict, count in how)}</td>"
+            f"<td>{escape(task.title)}</td></tr>"
+        )
+    return lines
+
+
+def student_row(row: Row) -> str:
+    """Returns the row of a student, with a cell for each task."""
+    link = escape(f"feedback/{quote(file_name(row.student))}.txt")
+    cells = "".join(
+        f'<td class="cell {kind_of(mark)}" '
+        f'title="{escape(f"{mark.task.id}: {mark.verdict}. {mark.sentence}")}">'
+        f"{SIGNS[kind_of(mark)]}</td>"
+        for mark in row.marks
+    )
+    if row.status != GRADED:
+        cells = f'<td colspan="{len(row.marks)}">{row.status}</td>'
+    notes = escape(" | ".join(row.notes)[:200])
+    return (
+        f'<tr><th><a href="{link}">{escape(row.student.name)}</a></th>'
+        f'<td class="number">{total(row.marks)[0]}</td>{cells}<td>{notes}</td></tr>'
+    )
+
+
+def as_page(rows: Sequence[Row]) -> str:
+    """Returns a page that needs no other file and no script."""
+    graded = sum(row.status == GRADED for row in rows)
+    heads = "".join(f'<th class="task">{escape(mark.task.id)}</th>' for mark in rows[0].marks)
+    lines = [
+        '<!doctype html>\n<html lang="en"><meta charset="utf-8">',
+        '<meta name="viewport" content="width=device-width">',
+        f"<title>Results of the class</title><style>{STYLE}</style>",
+        "<h1>Results of the class</h1>",
+        f"<p>{graded} of {len(rows)} submissions were graded. "
+        f"The maximum is {total(rows[0].marks)[1]} points.</p>",
+        '<h2>Tasks, with the most failures first</h2><table id="tasks">',
+        "<thead><tr><th>task<th><th>passed<th>failed<th>not started<th>failures<th>claim</thead>",
+        *task_rows(rows),
+        "</table><h2>Students</h2><p>✓ passed, ✗ failed, · not started. Point at a cell for the "
+        'reason. A name leads to the feedback.</p><table id="students">',
+        f"<thead><tr><th>student<th>points{heads}<th>notes</thead>",
+        *map(student_row, rows),
+        "</table></html>",
+    ]
+    return "\n".join(lines) + "\n"

@@ -1,0 +1,26 @@
+"""./tinykv start: creates a hand-out as a git repository, for a class or to learn alone."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from ..console import say
+from ..course import Course
+from ..flags import Parser
+from ..workspace import Workspace, shown
+from . import repository
+from .command import ABOUT_THE_COURSE, add_course_flags, chosen_course, write
+
+
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv start with the flags in `words`."""
+    parser.epilog = f"{ABOUT_THE_COURSE}\n\n./tinykv handout --update DIR brings later versions."
+    parser.add_argument("folder", type=Path, metavar="DIR", help="a new or empty folder")
+    add_course_flags(parser)
+    read = parser.parse(words)
+    course = chosen_course(workspace, parser, read, Course())
+    write(workspace, read.folder, None, course, is_quiet=True)
+    repository.pin(repository.create(read.folder), read.repository)
+    say(f"to begin: cd {shown(read.folder)} && ./tinykv grade")
+    return 0
