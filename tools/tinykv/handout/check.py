@@ -10,7 +10,9 @@ tree, which is built once. There, a switch before each solution can open the hol
 
 from __future__ import annotations
 
+import contextlib
 import json as json_library
+import os
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -335,6 +337,8 @@ def lay_out(tree: Tree, workspace: Workspace) -> None:
     for name in listed(workspace) if workspace.root.exists() else []:
         if name not in tree:
             (workspace.root / name).unlink()
+            with contextlib.suppress(OSError):  # CMake asks whether some folders exist.
+                os.removedirs((workspace.root / name).parent)
     write_tree(tree, workspace.root)
 
 

@@ -20,6 +20,7 @@ MANIFEST = "graders/handout/open.toml"
 HINT = "choose the state and the private functions"
 
 HOLES = re.compile(r"^holes = \[(?P<ids>[^\]]*)\]", re.MULTILINE)
+PARAMETERS = re.compile(r"(?<=\()[^()]*")
 LINE_MAX = 100
 
 
@@ -101,8 +102,17 @@ def emptied_header(text: str, name: str, one: OpenClass) -> str:
     for function in reversed(list(cpp_text.functions(text))):
         if function.name not in one.kept_inline and any(function.body in at for at in places):
             code = "".join(lines[function.first_line - 1 : function.last_line])
+            # Given code includes the header, and is compiled with all warnings.
+            code = PARAMETERS.sub(maybe_unused, code, count=1)
             lines[function.first_line - 1 : function.last_line] = without_body(function, code, one.id)
     return with_include("".join(lines))
+
+
+def maybe_unused(parameters: re.Match) -> str:
+    """Marks each parameter that has a name."""
+    named = r"[\w:]+[&*]* \w+(?: = .*)?$"
+    pieces = parameters[0].split(", ")
+    return ", ".join(f"[[maybe_unused]] {one}" if re.search(named, one) else one for one in pieces)
 
 
 def class_range(text: str, name: str) -> range | None:
