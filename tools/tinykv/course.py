@@ -60,6 +60,21 @@ class Course:
         if self.own_engine and "engine" not in self.tracks:
             raise ValueError("own_engine requires the track engine")
 
+    def check_update(self, new: Course, graded: Sequence[str]) -> None:
+        """Raises a Failure if `new` would take away the exercises of the `graded` parts."""
+        for word in self.solved:
+            if not word.startswith(new.solved):
+                raise Failure(f"students have the solution of {word}, so it must remain solved")
+        for part in (part for part in graded if not part.startswith(new.solved)):
+            if not new.is_released(part) or (part.startswith("e") and not new.tracks):
+                remedy = f"--through {self.through or 4}" if part[0].isdigit() else "--track engine"
+                raise Failure(f"part {part} is released, and cannot be taken back; add {remedy}")
+            if self._is_open(part) != new._is_open(part):
+                raise Failure(f"students work on part {part}, so its level cannot change")
+
+    def _is_open(self, part: str) -> bool:
+        return self.level == OPEN and part[0] in "234" and not part.startswith(self.guided)
+
     def text(self) -> str:
         """Returns the content of course.toml."""
         keys = [one.name for one in fields(self) if one.name != "weights"]
@@ -77,13 +92,17 @@ def of(workspace: Workspace) -> Course:
 
 def read(file: Path) -> Course:
     """Reads a file with the keys of Course. Errors: Failure that names the mistake."""
+    content = file.read_bytes()
+    is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))
+    return parse(content.decode("utf-16" if is_wide else "utf-8-sig", "replace"), shown(file))
+
+
+def parse(text: str, name: str = FILE) -> Course:
+    """Works like read() for the text of a file."""
     try:
-        content = file.read_bytes()
-        is_wide = content.startswith((b"\xff\xfe", b"\xfe\xff"))
-        table = tomllib.loads(content.decode("utf-16" if is_wide else "utf-8-sig", "replace"))
-        return Course(**{key: value_of(key, value) for key, value in table.items()})
+        return Course(**{key: value_of(key, value) for key, value in tomllib.loads(text).items()})
     except ValueError as error:
-        raise Failure(f"{shown(file)}: {error}") from error
+        raise Failure(f"{name}: {error}") from error
 
 
 def value_of(key: str, value: Any) -> Any:

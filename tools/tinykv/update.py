@@ -14,6 +14,7 @@ from . import course
 from .console import Failure, say
 from .flags import Parser
 from .git import git
+from .grade import points
 from .workspace import EDITABLE, HANDOUT, Workspace, shown
 
 REMOTE = "handout"
@@ -47,6 +48,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     repository.run("fetch", "--quiet", "--no-tags", "--", source or REMOTE, "HEAD")
     new = repository.run("rev-parse", "FETCH_HEAD")
     base = repository.version_in(new)
+    tree = Workspace(root)
+    if (root / course.FILE).exists():
+        graded = [part.id for part in points.load(tree).parts]
+        course.of(tree).check_update(course.parse(repository.text(new, course.FILE)), graded)
     if source:
         repository.run("config", f"remote.{REMOTE}.url", source)
     repository.merge(base, new)
@@ -62,6 +67,11 @@ class Repository:
         self.root = root
         self._settings: list[str] = []
         if not (root / ".git").exists():
+            if self.ask("ls-files", HANDOUT):
+                outer = self.ask("rev-parse", "--show-toplevel")
+                raise Failure(
+                    f"the tree must be the top folder of its repository, which is {outer}"
+                )
             self.run("init", "--quiet", "--initial-branch", "main")
         if not self.ask("config", "user.email"):
             self._settings = ["-c", "user.name=tinykv", "-c", "user.email=tinykv@localhost"]
@@ -83,6 +93,10 @@ class Repository:
         """Commits all changes, with the line ends that .gitattributes prescribes."""
         if self.ask("ls-files", "--unmerged"):
             raise Failure(f"{shown(self.root)} has unresolved conflicts; see git status")
+        for name in (self.root / EDITABLE).read_text(encoding="utf-8").split():
+            file = self.root / name  # Git cannot merge UTF-16, and the compiler cannot read it.
+            if file.is_file() and file.read_bytes().startswith((b"\xff\xfe", b"\xfe\xff")):
+                file.write_text(file.read_text("utf-16", errors="replace"), encoding="utf-8")
         self.run("add", "--all")
         self.run("add", "--renormalize", ".")
         if self.ask("status", "--porcelain"):
@@ -110,7 +124,7 @@ class Repository:
         if self.ask("merge-base", "HEAD", new) != base:
             link = ["--allow-unrelated-histories", "--message", "Connect to the hand-out", base]
             self.run("merge", "--quiet", "--no-verify", "--strategy", "ours", *link)
-        editable, was_editable = (set(self._text(one, EDITABLE).split()) for one in (new, base))
+        editable, was_editable = (set(self.text(one, EDITABLE).split()) for one in (new, base))
         merging = [
             "merge",
             "--quiet",
@@ -126,8 +140,12 @@ class Repository:
         conflicts = set(self.run("diff", "--name-only", "-z", "--diff-filter=U").split("\0")) - {""}
         # A file that is now given solved must not be a mixture of two solutions.
         given = (was_editable - editable) & self.changed(base, before)
-        for name in sorted(conflicts | given):
-            self._resolve(name, name in editable, base, new, before)
+        try:
+            for name in sorted(conflicts | given):
+                self._resolve(name, name in editable, base, new, before)
+        except BaseException:
+            self.ask("reset", "--hard", before)  # All work is in this commit.
+            raise
         self.run("commit", "--quiet", "--no-verify", "--message", "Update of the hand-out")
         say(f"updated {len(self.changed(before, 'HEAD'))} files; before that, it was {before}")
 
@@ -140,16 +158,22 @@ class Repository:
 
     def _resolve(self, name: str, is_editable: bool, base: str, new: str, before: str) -> None:
         """Chooses the content of a file that both sides have changed."""
-        if is_editable and self._text(before, name):
+        if is_editable and self.text(before, name):
             with tempfile.TemporaryDirectory(prefix="tinykv-update-") as folder:
                 sides = [Path(folder, str(number)) for number in range(3)]
                 for side, commit in zip(sides, (before, base, new), strict=True):
-                    side.write_text(self._text(commit, name), "utf-8", "surrogateescape")
+                    side.write_text(self.text(commit, name), "utf-8", "surrogateescape")
                 self.run("merge-file", "--ours", *map(str, sides))
                 (self.root / name).write_bytes(sides[0].read_bytes())
             self.run("add", "--", name)
             seen = f"git diff {base[:10]} {new[:10]} -- {name}"
             say(f"{name}: your lines stay where the update has changed them too; see: {seen}")
+            return
+        # A course may have replaced or removed a workflow, and forbid pushes that change it.
+        is_foreign = "RELEASE_COMMIT" in self.text(base, name) and name.endswith(".yml")
+        if is_foreign and "RELEASE_COMMIT" not in self.text(before, name):
+            self.run("rm", "--quiet", "--force", "--ignore-unmatch", "--", name)
+            self.ask("checkout", before, "--", name)
             return
         had_work = name in self.changed(base, before)
         self.run("rm", "--quiet", "--force", "--ignore-unmatch", "--", name)
@@ -157,9 +181,9 @@ class Repository:
         if had_work:
             say(f"{name}: now as in the hand-out; for your version: git show {before}:{name}")
 
-    def _text(self, commit: str, name: str) -> str:
+    def text(self, commit: str, name: str) -> str:
         """Returns a file of a commit with plain line ends, or the empty text."""
         return git(self.root, "show", f"{commit}:{name}").stdout
 
     def _stamp(self, commit: str) -> list[list[str]]:
-        return [self._text(commit, name).split() for name in (HANDOUT, course.FILE)]
+        return [self.text(commit, name).split() for name in (HANDOUT, course.FILE)]

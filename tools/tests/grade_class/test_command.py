@@ -133,6 +133,10 @@ class ClassTest(ScratchTest):
         self.file("class/empty/notes.txt")
         self.file("class/broken.zip", "no zip")
         self.file("class/essay.pdf")
+        with zipfile.ZipFile(self.root / "class/damaged.zip", "w", zipfile.ZIP_LZMA) as archive:
+            archive.writestr("HANDOUT", str(list(range(1000))))
+        with (self.root / "class/damaged.zip").open("r+b") as file:
+            os.pwrite(file.fileno(), b"\xff" * 10, 60)
         with mock.patch.object(autograde, "limits_for", return_value=sandbox.Limits(seconds=5)):
             rows = self.grade("--jobs", "2")
         self.assertEqual(self.status, 1)
@@ -144,6 +148,7 @@ class ClassTest(ScratchTest):
             ("prints", "no report", "0", "printed more than"),
             ("empty", "no submission", "", "none of the files"),
             ("broken", "no submission", "", "cannot be read"),
+            ("damaged", "no submission", "", ""),
             ("right", "graded", "25", ""),
         ):
             self.assertEqual((rows[name]["status"], rows[name]["points"]), (status, points), name)
@@ -210,11 +215,22 @@ class ClassTest(ScratchTest):
         folder = self.student("ann", "")
         in_time = self.commit(folder, HALF, "2027-03-01T22:59:00+00:00")
         self.commit(folder, RIGHT, "2027-03-01T23:00:01+00:00")
+        nested = self.student("bo/tinykv", "")
+        self.commit(nested, "", "2027-02-01T10:00:00+00:00")
+        git(nested, "checkout", "-qb", "work")
+        self.commit(nested, RIGHT, "2027-02-02T10:00:00+00:00")
+        git(nested, "checkout", "-q", "-")
+        (nested / "stage1/answer.cc").write_text(HALF)
         self.commit(self.student("late", ""), RIGHT, "2027-03-02T10:00:00+00:00")
-        self.file("roster.csv", f"name;url\nAnn;{folder.as_uri()}\nLate;class/late\nGone;nowhere\n")
+        self.file(
+            "roster.csv",
+            f"name;url\nAnn;{folder.as_uri()}\nBo;class/bo\nLate;class/late\nGone;./nowhere\n",
+        )
         rows = self.grade("--deadline", "2027-03-02 00:00+01:00", source="roster.csv")
         self.assertEqual((rows["Ann"]["points"], rows["Ann"]["commit"]), ("10", in_time))
         self.assertIn("after the deadline, which do not count: 1", rows["Ann"]["notes"])
+        self.assertIn("stage1/answer.cc: the folder has another version", rows["Bo"]["notes"])
+        self.assertIn("the branch work is not merged", rows["Bo"]["notes"])
         self.assertIn("no commit before the deadline", rows["Late"]["notes"])
         self.assertIn("git clone has failed", rows["Gone"]["notes"])
 

@@ -33,7 +33,7 @@ class RosterTest(ScratchTest):
             "old Mac": CLEAN.replace("\n", "\r"),
             "Unicode text": SEMICOLONS.replace(";", "\t").encode("utf-16"),
             "semicolons": f"sep=;\n{SEMICOLONS}",
-            "title row": f"Git course, spring;;\n;;\n{SEMICOLONS}",
+            "title row": f"Student;GitHub course 2027;\n;;\n{SEMICOLONS}",
             "empty rows": CLEAN.replace("\n", "\n,,\n\n"),
             "separate accents": unicodedata.normalize("NFD", CLEAN),
             "other titles": CLEAN.replace("id,name,url", "Student ID , Full Name,Repository URL"),
@@ -45,18 +45,23 @@ class RosterTest(ScratchTest):
                 self.assertEqual(self.read(content), STUDENTS)
 
     def test_names_may_have_two_columns_and_serve_as_ids(self):
-        text = "GitHub username,Last name,First name,URL\nz1,Ørn,Zoë,u\n"
-        self.assertEqual(self.read(text), [Student("Zoë Ørn", "Zoë Ørn", "u")])
+        text = (
+            "No.,GitHub username,Last name,First name,Photo URL,Repository\n1,z1,Ørn,Zoë,a/b,./u\n"
+        )
+        self.assertEqual(self.read(text), [Student("Zoë Ørn", "Zoë Ørn", "./u")])
 
     def test_a_message_names_the_cause(self):
         for content, message in (
             ("", "no row has a title"),
             ("Zoë,https://a.test/z.git\n", "no row has a title"),
             ("name,url\n", "no student after"),
-            ("name,url\nLi,a\n\nLi,b\n", "the lines 2 and 4 are both for 'Li'"),
+            ("name,url\nLi,./a\n\nLi,./b\n", "the lines 2 and 4 are both for 'Li'"),
             ("name,url\nNgata, Ré,u\n", "line 2 has more cells"),
-            ('name,url\n"Li,a\nWu,b\n', "line 2: a cell has several lines"),
-            ("name,url\n,u\n", "line 2 has neither"),
+            ('name,url\n"Li,a\nWu,b\n', "line 2: a quote is not closed"),
+            ('name,url,notes\nLi,./a,"5 inch\nWu,./b,x\n', "line 2: a quote is not closed"),
+            ("name,url,group\nNgata, Ré,./a\n", "line 2: 'Ré' is no URL"),
+            ("name,url\nMüller,./a".encode("cp850"), "save the roster as CSV UTF-8"),
+            ("name,url\n,./u\n", "line 2 has neither"),
             (b"PK\x03\x04...", "save the roster as CSV"),
             (bytes(roster.BYTES_MAX + 1), "more than 4 MiB"),
         ):

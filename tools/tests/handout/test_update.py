@@ -30,6 +30,7 @@ class UpdateTest(ScratchTest):
             SECOND: SOLVED.replace("1-t", "2A-t").replace("the_sum", "the_total"),
             "graders/stage1/points.toml": PART.format("1") + PART.format("2a"),
             "stage1-standalone/CMakeLists.txt": "tinykv_library(one SOURCES twice.cc)\n",
+            "graders/stage1/CMakeLists.txt": "tinykv_program(grade-1 DEPENDS one)\n",
             "stage2-raftkv/CMakeLists.txt": "tinykv_library(two SOURCES twice.cc)\n",
         }
         for name in (
@@ -138,6 +139,37 @@ class UpdateTest(ScratchTest):
         self.assertIn("return 2 * x;", (root / FIRST).read_text())
         self.assertEqual((root / "notes.txt").read_text(), "mine")
         self.assertTrue((root / SECOND).exists())
+
+    def test_released_exercises_are_never_taken_back(self):
+        self.release("--through=2", "--solved=1")
+        for flags, message in (
+            (
+                ["--course", self.file("course.toml", 'solved = ["1"]\nthrough = "1"')],
+                "--through 2",
+            ),
+            (["--level=guided"], "its level cannot change"),
+            (["--solved="], "must remain solved"),
+        ):
+            with self.subTest(message), self.assertRaisesRegex(Failure, message):
+                self.release(*flags)
+        self.assertTrue((self.handout / SECOND).exists())
+
+    def test_a_replaced_workflow_and_a_file_in_utf_16_survive(self):
+        root = self.student("clone")
+        (root / tree.WORKFLOW).write_text("on: push\n")
+        (root / FIRST).write_text((root / FIRST).read_text(), encoding="utf-16")
+        self.release()
+        self.run_in(root, "update", self.handout)
+        self.assertEqual((root / tree.WORKFLOW).read_text(), "on: push\n")
+        self.assertRegex((root / FIRST).read_text(), r"(?s)return 2 \* x;.*A correction")
+
+    def test_no_repository_is_created_inside_of_the_students(self):
+        root = self.student("folder")
+        git(self.root, "init", "-q")
+        git(self.root, "add", "folder")
+        with self.assertRaisesRegex(Failure, "must be the top folder"):
+            self.run_in(root, "update", self.handout)
+        self.assertFalse((root / ".git").exists())
 
     def test_another_course_is_refused(self):
         root = self.student("init")

@@ -98,18 +98,17 @@ def root_in(release: Workspace, folder: Path) -> Path:
     Errors: Failure if there is none, or if there are several.
     """
     editable = (release.root / EDITABLE).read_text(encoding="utf-8").split()
-    level = [folder]
-    for _ in range(4):
-        found = [
-            one for one in level if any((one / name).exists() for name in (HANDOUT, *editable))
-        ]
-        if len(found) > 1:
-            raise Failure(f"it has several trees: {', '.join(one.name for one in found[:3])}")
-        if found:
-            return found[0]
-        below = (child for one in level for child in sorted(one.iterdir()))
-        level = [one for one in below if one.is_dir() and not one.is_symlink()]
-        level = [one for one in level if not one.name.startswith((".", "__MACOSX"))]
+    for signs in ([HANDOUT], editable):
+        level = [folder]
+        for _ in range(4):
+            found = [one for one in level if any((one / name).exists() for name in signs)]
+            if len(found) > 1:
+                raise Failure(f"it has several trees: {', '.join(one.name for one in found[:3])}")
+            if found:
+                return found[0]
+            below = (child for one in level for child in sorted(one.iterdir()))
+            level = [one for one in below if one.is_dir() and not one.is_symlink()]
+            level = [one for one in level if not one.name.startswith((".", "__MACOSX", "build"))]
     raise Failure(f"it has none of the files that students edit, such as {editable[-1]}")
 
 

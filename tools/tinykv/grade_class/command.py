@@ -56,7 +56,7 @@ class Round:
             try:
                 fetched = submissions.fetch(student.source, self.deadline, Path(folder))
                 solution = autograde.solution_of(self.kit.release, fetched.folder, Path(folder))
-            except (Failure, OSError) as error:
+            except Exception as error:  # Each library has its own errors for a damaged file.
                 why = printable(str(error))
                 write_atomically(self.out / "feedback" / f"{name}.txt", f"Not graded: {why}\n")
                 return Row(
@@ -85,7 +85,8 @@ class Round:
         graded = autograde.grade(
             self.kit, solution, self.parts, self.seed_base, self.limits, stop=self.stop
         )
-        write_atomically(file, json.dumps({"inputs": inputs, "graded": asdict(graded)}))
+        if not graded.trouble:  # A busy machine may be the cause, so the next run tries again.
+            write_atomically(file, json.dumps({"inputs": inputs, "graded": asdict(graded)}))
         return graded
 
 

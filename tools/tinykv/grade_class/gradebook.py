@@ -48,7 +48,7 @@ def file_name(student: Student) -> str:
     """Returns a name for the files of a student. Different ids get different names."""
     plain = re.sub(r"[^\w.-]+", "_", student.id).strip("._-")[:50]
     digest = hashlib.sha256(student.id.encode()).hexdigest()[:8]
-    return plain if plain == student.id.lower() else f"{plain}-{digest}".lstrip("-")
+    return plain if plain == student.id else f"{plain}-{digest}".lstrip("-")
 
 
 def as_text(cell: str) -> str:
@@ -108,10 +108,11 @@ def student_row(row: Row) -> str:
     )
     if row.status != GRADED:
         cells = f'<td colspan="{len(row.marks)}">{row.status}</td>'
+    points = "" if row.status == MISSING else total(row.marks)[0]
     notes = escape(" | ".join(row.notes)[:200])
     return (
         f'<tr><th><a href="{link}">{escape(row.student.name)}</a></th>'
-        f'<td class="number">{total(row.marks)[0]}</td>{cells}<td>{notes}</td></tr>'
+        f'<td class="number">{points}</td>{cells}<td>{notes}</td></tr>'
     )
 
 

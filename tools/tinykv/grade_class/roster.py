@@ -15,15 +15,23 @@ from ..workspace import shown
 BYTES_MAX = 4 << 20
 SEPARATORS = ",;\t|"
 
-# The titles of the columns, in lower case and without accents or punctuation.
+# The titles of each kind of column, in lower case and without accents or punctuation. If several
+# columns match, the earlier pattern wins.
 TITLES = {
-    "url": r".*\b(url|repo|repository|git|github|gitlab|clone|link)\b.*",
-    "id": r"((student|user|sis|sis user) ?)?(id|number|no|nr)|id number|sid|login"
-    r"|user ?name|matr\w*",
-    "first": r"(first|given) ?name|vorname|prenom",
-    "last": r"(last|family|sur) ?name|nachname",
-    "name": r"((full|student) ?)?name|student|nom|nombre",
-    "email": r"e ?mail( address)?",
+    "url": (
+        r".*\b(repo|repository|git|github|gitlab|clone) (url|link)",
+        r"url|((git|github|gitlab|student) )?(repo|repository)",
+        r"git|github|gitlab|link",
+    ),
+    "id": (
+        r"(student|user|sis|sis user) ?(id|number|no|nr)|id number|sid|matr\w*",
+        r"id",
+        r"login|user ?name",
+    ),
+    "first": (r"(first|given) ?name|vorname|prenom",),
+    "last": (r"(last|family|sur) ?name|nachname",),
+    "name": (r"((full|student) ?)?name|nom|nombre", r"student"),
+    "email": (r"e ?mail( address)?",),
 }
 NO_TITLES = "no row has a title for the repositories (such as url) and one for the students (name)"
 
@@ -60,44 +68,46 @@ def decoded(content: bytes) -> str:
         try:
             text = content.decode("utf-8-sig")
         except UnicodeDecodeError:
-            text = content.decode("cp1252")  # Excel writes this in the West.
+            text = content.decode("cp1252", errors="replace")  # Excel writes this in the West.
+            if "\ufffd" in text:
+                raise ValueError("its encoding is unknown; save the roster as CSV UTF-8") from None
     return unicodedata.normalize("NFC", text)
 
 
 def students_of(text: str) -> list[Student]:
     """Finds the separator and the row with the titles, and reads the rows after it."""
     for separator in SEPARATORS:
-        rows = rows_of(text, separator)
-        for position, (_, cells) in enumerate(rows):
+        for position, (_, cells) in enumerate(rows_of(text, separator, is_strict=False)):
             columns = columns_of(cells)
             if "url" in columns and len(columns) > 1:
+                rows = rows_of(text, separator, is_strict=True)
                 return students_in(rows[position + 1 :], cells, columns)
     raise ValueError(NO_TITLES)
 
 
-def rows_of(text: str, separator: str) -> list[tuple[int, list[str]]]:
+def rows_of(text: str, separator: str, is_strict: bool) -> list[tuple[int, list[str]]]:
     """Returns the rows that are not empty, each with the number of its first line."""
-    reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=True)
+    lines = io.StringIO(text, newline="")
+    reader = csv.reader(lines, delimiter=separator, skipinitialspace=True, strict=is_strict)
     rows, line = [], 1
     try:
         for cells in reader:
             rows.append((line, [cell.strip() for cell in cells]))
             line = reader.line_num + 1
     except csv.Error as error:
-        raise ValueError(f"line {line}: {error}") from error
+        raise ValueError(f"line {line}: a quote is not closed, or text follows it") from error
     return [(line, cells) for line, cells in rows if any(cells)]
 
 
 def columns_of(titles: list[str]) -> dict[str, int]:
     """Returns the position of each kind of column."""
+    plain = [unicodedata.normalize("NFKD", title.lower()) for title in titles]
+    plain = [" ".join(re.findall(r"[a-z0-9@]+", re.sub(r"[^ -~]", "", one))) for one in plain]
     columns: dict[str, int] = {}
-    # "Repository URL" is a better title for the repositories than "GitHub username".
-    for position, title in sorted(enumerate(titles), key=lambda one: "url" not in one[1].lower()):
-        plain = unicodedata.normalize("NFKD", title.lower()).encode("ascii", "ignore").decode()
-        plain = " ".join(re.findall("[a-z]+", plain))
-        kind = next((kind for kind in TITLES if re.fullmatch(TITLES[kind], plain)), None)
-        if kind and not re.search("://|@", title):
-            columns.setdefault(kind, position)
+    for kind, patterns in TITLES.items():
+        for pattern in patterns:
+            for position in (at for at, title in enumerate(plain) if re.fullmatch(pattern, title)):
+                columns.setdefault(kind, position)
     return columns
 
 
@@ -118,6 +128,10 @@ def students_in(
         parts = (value.get("first"), value.get("last") or value.get("name"))
         name = " ".join(" ".join(filter(None, parts)).split())
         id_ = value.get("id") or value.get("email") or name
+        if value["url"] and not re.search(r"[/:.\\]", value["url"]):
+            raise ValueError(
+                f"line {line}: {value['url']!r} is no URL; for a folder, begin with ./"
+            )
         if not id_:
             raise ValueError(f"line {line} has neither a name nor an id")
         if lines.setdefault(id_, line) != line:

@@ -13,7 +13,9 @@ from datetime import datetime
 from pathlib import Path, PurePosixPath
 
 from ..console import Failure
+from ..files import walked
 from ..git import git
+from ..grade.report import printable
 from ..workspace import Workspace, shown
 from . import roster
 from .roster import Student
@@ -68,12 +70,31 @@ def fetch(source: str, deadline: datetime | None, scratch: Path) -> Fetched:
     if not source:
         raise Failure("the roster names no repository")
     path = Path(source)
-    is_checkout = os.path.exists(path / ".git")
     is_bare = os.path.isfile(path / "HEAD") and os.path.isdir(path / "objects")
-    if not os.path.exists(path) or is_bare or (is_checkout and deadline):
+    if not os.path.exists(path) or is_bare:
         return cloned(source, deadline, scratch)
+    checkouts = [one.parent for one in (*path.glob(".git"), *path.glob("*/.git"))]
+    if checkouts and deadline:
+        fetched = cloned(str(checkouts[0]), deadline, scratch)
+        return replace(fetched, notes=(*fetched.notes, *differences(fetched.folder, checkouts[0])))
     notes = ("the deadline was not checked, because this is no repository",) if deadline else ()
     return Fetched(path if path.is_dir() else unpacked(path, scratch / "files"), notes=notes)
+
+
+def differences(committed: Path, checkout: Path) -> list[str]:
+    """Names the sources of a checkout that differ from the commit that counts."""
+
+    def content(file: Path) -> bytes | None:
+        if not file.is_file() or file.is_symlink():
+            return None
+        with file.open("rb") as opened:
+            return opened.read(FILE_BYTES_MAX).replace(b"\r\n", b"\n")
+
+    names = [name for name in sorted(walked(checkout)) if name.endswith((".h", ".cc"))]
+    changed = [name for name in names if content(checkout / name) != content(committed / name)]
+    return [
+        f"{printable(name)}: the folder has another version than the commit" for name in changed
+    ]
 
 
 class Writer:
@@ -143,14 +164,18 @@ def cloned(source: str, deadline: datetime | None, scratch: Path) -> Fetched:
             reader.stdin.flush()
             reader.stdout.readline()
             writer.write(name, reader.stdout.read(int(size) + 1)[:-1])
-    notes = (f"commits after the deadline, which do not count: {late}",) if late else ()
-    return Fetched(scratch / "files", commit, notes)
+    notes = [f"commits after the deadline, which do not count: {late}"] if late else []
+    for branch in git(
+        clone, "branch", "--no-merged=HEAD", "--format=%(refname:short)"
+    ).stdout.split():
+        notes.append(f"the branch {printable(branch)} is not merged, and does not count")
+    return Fetched(scratch / "files", commit, tuple(notes))
 
 
 def download(source: str, clone: Path) -> None:
     """Clones a repository without asking questions. Errors: Failure."""
     words = ["prlimit", f"--fsize={CLONE_BYTES_MAX}", "git", "clone", "--quiet", "--bare"]
-    words += ["--no-local", "--single-branch", "--no-tags", "--", source, str(clone)]
+    words += ["--no-local", "--no-tags", "--", source, str(clone)]
     variables = {"GIT_TERMINAL_PROMPT": "0", "GIT_ALLOW_PROTOCOL": "file:git:http:https:ssh"}
     with subprocess.Popen(
         words,

@@ -95,7 +95,9 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         return write(workspace, read.folder, read.release, course)
     if not Workspace(read.folder).is_handout:
         raise Failure(f"{shown(read.folder)} is no hand-out; ./tinykv start creates one")
-    course = chosen_course(workspace, parser, read, repository.course_of(read.folder))
+    old = repository.course_of(read.folder)
+    course = chosen_course(workspace, parser, read, old)
+    old.check_update(course, [part.id for part in points.load(Workspace(read.folder)).parts])
     updated = repository.update(read.folder, tree.released_tree(workspace, course))
     repository.pin(updated, read.repository)
     return 0

@@ -93,7 +93,7 @@ def last_version(repository: Repository, tree: Mapping[str, File]) -> str:
         repository.run("worktree", "remove", "--force", folder)
     if not is_pinned(repository.root):  # Only an instructor pins a release.
         old |= {name: tree[name] for name in old[EDITABLE].content.decode().split() if name in tree}
-        say("the hand-out was committed by hand, so the files that students edit stay as they are")
+        say(f"the hand-out was committed by hand, so the files in {EDITABLE} stay as they are")
     ours = {
         name: file
         for name, file in old.items()
