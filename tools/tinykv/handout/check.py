@@ -96,9 +96,10 @@ class Variant:
 
     def has(self, task: Task) -> bool:
         """Returns whether a task is part of the proof."""
-        if self.proof not in LEVELS:
-            return not task.after  # Which holes a whole system reaches depends on its timing.
         is_of_track = task.part.startswith("e")
+        if self.hole is not None:
+            # Which holes a whole system reaches depends on its timing.
+            return is_of_track == is_exercise_of_track(self.hole) and not task.after
         return is_of_track == bool(self.course.tracks) and self.course.is_released(task.part)
 
     @property
@@ -157,11 +158,18 @@ def manifest_findings(holes: Collection[str], tasks: Sequence[Task]) -> Iterator
                 yield f"task {task.id} names the unknown hole {hole}"
 
 
+def is_exercise_of_track(hole: str) -> bool:
+    """Returns whether a hole is in the engine. The stages do not need these: they have ours."""
+    return hole.startswith("E")
+
+
 def variants(holes: Sequence[str], only: str | None) -> list[Variant]:
     """Returns the hand-outs for all proofs, or for one of them."""
     every = frozenset(holes)
     wanted = [Variant(proof, None, every, one) for proof in LEVELS for one in LEVELS[proof]]
-    wanted += [Variant("filling", hole, every - {hole}) for hole in holes]
+    for hole in holes:
+        others = {one for one in holes if is_exercise_of_track(one) == is_exercise_of_track(hole)}
+        wanted.append(Variant("filling", hole, frozenset(others - {hole})))
     wanted += [Variant("ablation", hole, frozenset([hole])) for hole in holes]
     return [variant for variant in wanted if only in (None, variant.proof)]
 
@@ -385,8 +393,8 @@ def table(
         lines += [f"  {number:>2} {run.variant.hole}" for number, run in enumerate(runs, start=1)]
     heads = "".join(f"{number:>3} " for number in range(1, len(runs) + 1))
     lines.append(f"  {'':<{width}}{heads}" if proof not in LEVELS else "")
-    for task in filter(runs[0].variant.has, tasks):
-        cells = "".join(f"  {cell(one, task)}" for one in runs if one.variant.has(task))
+    for task in (task for task in tasks if any(one.variant.has(task) for one in runs)):
+        cells = "".join(f"  {cell(one, task)}" for one in runs)
         lines.append(f"  {task.id:<{width}}{cells}".rstrip())
     return lines
 
