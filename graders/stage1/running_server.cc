@@ -48,10 +48,13 @@ std::string RunningServer::log() const {
   return ReadFile(PosixFileSystem(), directory_ + "/log").value_or("");
 }
 
-RawStub::RawStub(const std::string& address, Duration deadline)
-    : deadline_(deadline),
-      stub_(tinykvpb::TinyKv::NewStub(
-          grpc::CreateChannel(address, grpc::InsecureChannelCredentials()))) {}
+RawStub::RawStub(const std::string& address, Duration deadline) : deadline_(deadline) {
+  const auto channel = grpc::CreateChannel(address, grpc::InsecureChannelCredentials());
+  // A first attempt to connect can fail although the server listens. All calls would then fail
+  // until gRPC tries again, and the student would be blamed.
+  channel->WaitForConnected(std::chrono::system_clock::now() + std::chrono::seconds(10));
+  stub_ = tinykvpb::TinyKv::NewStub(channel);
+}
 
 template <typename Method, typename Request, typename Response>
 absl::StatusOr<Response> RawStub::Call(Method method, const Request& request, Response response) {

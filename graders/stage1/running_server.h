@@ -60,7 +60,7 @@ class RawStub {
   absl::StatusOr<Response> Call(Method method, const Request& request, Response response);
 
   const Duration deadline_;
-  const std::unique_ptr<tinykvpb::TinyKv::Stub> stub_;
+  std::unique_ptr<tinykvpb::TinyKv::Stub> stub_;
 };
 
 }  // namespace tinykv::grading

@@ -31,6 +31,7 @@ POLL_SECONDS = 0.2
 
 SYSTEM = (
     *("/usr", "/bin", "/sbin", "/lib", "/lib64", "/var/lib/dpkg"),
+    *("/etc/localtime", "/sys/devices/system/cpu"),
     *("/etc/alternatives", "/etc/ld.so.cache", "/etc/hosts", "/etc/nsswitch.conf"),
 )
 
