@@ -25,6 +25,7 @@ bool Address::IsLoopback() const {
 }
 
 absl::StatusOr<Address> ParseAddress(std::string_view text) {
+  if (text.find("://") != std::string_view::npos) return Malformed(text, "it is a URL");
   const size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return Malformed(text, "it has no port");
   std::string_view host = text.substr(0, colon);

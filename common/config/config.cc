@@ -23,8 +23,8 @@ constexpr std::array<Unit, 1> kNoUnits = {{{"", 1}}};
 constexpr std::array<Unit, 4> kSizeUnits = {
     {{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"", 1}}};
 // These units are in milliseconds, which is precise enough for all settings.
-constexpr std::array<Unit, 4> kTimeUnits = {
-    {{"h", 3'600'000}, {"m", 60'000}, {"s", 1'000}, {"ms", 1}}};
+constexpr std::array<Unit, 5> kTimeUnits = {
+    {{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1'000}, {"ms", 1}}};
 
 // Parses digits, followed by one of the units. Returns false for any other text and for numbers
 // that are too large.
@@ -137,7 +137,7 @@ void Config::AddDuration(std::string name, Duration* field, Range<Duration> rang
                 milliseconds >
                     static_cast<uint64_t>(Duration::max() / std::chrono::milliseconds(1))) {
               return InvalidArgument(
-                  Quote(text), " is not a time; write a number with ms, s, m or h as in \"5s\"");
+                  Quote(text), " is not a time; write a number with ms, s, m, h or d as in \"5s\"");
             }
             const Duration value = std::chrono::milliseconds(milliseconds);
             TKV_RETURN_IF_ERROR(CheckRange(text, value, range, FormatDuration));
@@ -184,7 +184,9 @@ std::string FormatSize(uint64_t bytes) { return FormatWithUnit(bytes, kSizeUnits
 
 std::string FormatDuration(Duration duration) {
   const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(duration);
-  return FormatWithUnit(static_cast<uint64_t>(milliseconds.count()), kTimeUnits);
+  // Older versions cannot read days.
+  return FormatWithUnit(static_cast<uint64_t>(milliseconds.count()),
+                        std::span(kTimeUnits).subspan(1));
 }
 
 }  // namespace tinykv

@@ -7,6 +7,7 @@
 #include <toml++/toml.h>
 
 #include "common/base/status.h"
+#include "common/env/small_file.h"
 
 namespace tinykv {
 namespace {
@@ -107,7 +108,7 @@ absl::Status LoadTable(const toml::table& table, const std::string& prefix, cons
 
 absl::Status LoadConfigFile(FileSystem& file_system, const std::string& path,
                             const Config& config) {
-  TKV_ASSIGN_OR_RETURN(const std::string content, ReadFile(file_system, path));
+  TKV_ASSIGN_OR_RETURN(const std::string content, ReadSmallFile(file_system, path));
   toml::table table;
   try {
     table = toml::parse(content, path);

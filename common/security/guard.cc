@@ -15,6 +15,7 @@
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/env/file_system.h"
+#include "common/env/small_file.h"
 
 namespace tinykv {
 namespace {
@@ -72,7 +73,7 @@ class RenewedCredentials final : public grpc::ServerCredentials {
 
 bool FilesContain(const TlsFiles& paths, const TlsFiles& contents) {
   const auto read = [](const std::string& path) {
-    return ReadFile(PosixFileSystem(), path).value_or("");
+    return ReadSmallFile(PosixFileSystem(), path).value_or("");
   };
   return TlsFiles{read(paths.ca), read(paths.certificate), read(paths.key)} == contents;
 }
@@ -185,7 +186,7 @@ absl::Status Guard::ReadTls() {
 
 absl::Status Guard::ReadUsers() {
   if (settings_.users_file.empty()) return absl::OkStatus();
-  auto text = ReadFile(PosixFileSystem(), settings_.users_file);
+  auto text = ReadSmallFile(PosixFileSystem(), settings_.users_file);
   if (!text.ok()) return Annotate(text.status(), "security.users_file");
   if (*text == users_text_) return absl::OkStatus();
   auto next = std::make_shared<AccessPolicy>(*policy());

@@ -9,6 +9,7 @@
 
 #include "common/base/status.h"
 #include "common/env/file_system.h"
+#include "common/env/small_file.h"
 
 namespace tinykv {
 namespace {
@@ -54,17 +55,17 @@ absl::Status CheckPair(const TlsFiles& paths, const TlsFiles& contents) {
 
 absl::StatusOr<TlsFiles> ReadTlsFiles(const TlsFiles& paths) {
   TlsFiles contents;
-  TKV_ASSIGN_OR_RETURN(contents.ca, ReadFile(PosixFileSystem(), paths.ca));
+  TKV_ASSIGN_OR_RETURN(contents.ca, ReadSmallFile(PosixFileSystem(), paths.ca));
   if (FromPem(contents.ca, PEM_read_bio_X509, X509_free) == nullptr) return NoCertificate(paths.ca);
   if (paths.certificate.empty()) return contents;
-  TKV_ASSIGN_OR_RETURN(contents.certificate, ReadFile(PosixFileSystem(), paths.certificate));
-  TKV_ASSIGN_OR_RETURN(contents.key, ReadFile(PosixFileSystem(), paths.key));
+  TKV_ASSIGN_OR_RETURN(contents.certificate, ReadSmallFile(PosixFileSystem(), paths.certificate));
+  TKV_ASSIGN_OR_RETURN(contents.key, ReadSmallFile(PosixFileSystem(), paths.key));
   TKV_RETURN_IF_ERROR(CheckPair(paths, contents));
   return contents;
 }
 
 absl::StatusOr<std::string> ReadToken(const std::string& path) {
-  TKV_ASSIGN_OR_RETURN(std::string token, ReadFile(PosixFileSystem(), path));
+  TKV_ASSIGN_OR_RETURN(std::string token, ReadSmallFile(PosixFileSystem(), path));
   token.erase(token.find_last_not_of("\r\n") + 1);
   const bool is_printable = std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
   if (is_printable && token.size() >= kTokenBytesMin && token.size() <= kTokenBytesMax)

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/env/small_file.h"
 
 namespace tinykv {
 namespace {
@@ -59,7 +60,7 @@ absl::Status CheckIdentity(std::string_view text, int stage) {
 absl::Status CheckContent(FileSystem& file_system, const std::string& path, int stage) {
   const std::string identity = JoinPath(path, kIdentityName);
   if (file_system.Exists(identity)) {
-    TKV_ASSIGN_OR_RETURN(const std::string text, ReadFile(file_system, identity));
+    TKV_ASSIGN_OR_RETURN(const std::string text, ReadSmallFile(file_system, identity));
     return CheckIdentity(text, stage);
   }
   TKV_ASSIGN_OR_RETURN(const std::vector<std::string> names, file_system.List(path));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/env/small_file.h"
 #include "stage2-raftkv/raft/bootstrap.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/engines.h"
@@ -85,7 +86,7 @@ absl::StatusOr<uint64_t> BytesOf(FileSystem& file_system, const std::string& dir
 
 absl::StatusOr<Manifest> ReadManifest(FileSystem& file_system, const std::string& backup) {
   const std::string path = ManifestPath(backup);
-  const auto text = ReadFile(file_system, path);
+  const auto text = ReadSmallFile(file_system, path);
   if (absl::IsNotFound(text.status())) {
     return NotFound(backup, " is not a complete backup: there is no ", path);
   }
