@@ -25,8 +25,24 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} regions have lost most of their peers."
-          description: Requests for their keys fail. Start the stores that `tinykv-ctl store list` shows as silent or dead.
+          summary: "{{ $value }} regions lack a working leader or majority."
+          description: Requests for their keys fail. `tinykv-ctl doctor` says what to do.
+
+      - alert: TinyKVServerHasProblem
+        expr: tinykv_scheduler_problems > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} servers are silent, cut off or slow, or have a wrong clock."
+          description: Run `tinykv-ctl doctor`.
+
+      - alert: TinyKVDiskFillsUp
+        expr: tinykv_store_free_bytes < 2147483648
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has less than 2 GiB of free disk space."
+          description: Free some space, or add a store, before this one refuses writes.
 
       - alert: TinyKVRegionsWithoutLeader
         expr: tinykv_store_regions_without_leader > 0

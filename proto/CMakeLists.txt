@@ -24,11 +24,15 @@ function(tinykv_generate package suffix)
   set(generated ${generated} ${outputs} PARENT_SCOPE)
 endfunction()
 
+set(care "")
+if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/carepb.proto)  # Hand-outs lack it.
+  set(care carepb)
+endif()
 foreach(package metapb errorpb kvrpcpb coprocessor eraftpb raft_cmdpb raft_serverpb schedulerpb
-                kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb)
+                kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb ${care})
   tinykv_generate(${package} pb --cpp_out=${gen}/proto)
 endforeach()
-foreach(package schedulerpb tinykvpb etcdserverpb)
+foreach(package schedulerpb tinykvpb etcdserverpb ${care})
   tinykv_generate(${package} grpc.pb
     --grpc_out=${gen}/proto --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN_PROGRAM})
 endforeach()
@@ -65,6 +69,9 @@ tinykv_messages(cluster_proto warm FILES schedulerpb pdpb etcdserverpb tikvpb ti
 # Only clients and fakes need gRPC's stubs.
 tinykv_messages(store_stub_proto warm FILES tinykvpb.grpc DEPENDS tinykv_proto)
 tinykv_messages(cluster_stub_proto cold FILES schedulerpb.grpc etcdserverpb.grpc DEPENDS cluster_proto store_stub_proto)
+if(care AND PROJECT_IS_TOP_LEVEL)
+  tinykv_messages(care_proto cold FILES carepb carepb.grpc DEPENDS cluster_proto)
+endif()
 # tinykvpb has a service but no messages, so no code refers to its descriptor. Without this option,
 # the linker would omit it, and server reflection would not know the service.
 target_link_options(tinykv_proto INTERFACE -Wl,--undefined=descriptor_table_tinykvpb_2eproto)

@@ -269,6 +269,10 @@ int RunServer(const ServerProgram& program, int argc, char** argv) {
   while (true) {
     const End end = RunOnce(program, config, *guard, is_announced);
     if (end.status.ok() || absl::IsCancelled(end.status)) break;
+    if (!end.was_told && absl::IsAborted(end.status)) {
+      log::Info("the server opens again", {{"reason", end.status}});
+      continue;
+    }
     if (end.was_told || !Reopens(program, config) || !absl::IsResourceExhausted(end.status)) {
       return Fail(program, end.status, 1);
     }

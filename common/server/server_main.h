@@ -77,7 +77,8 @@ struct ServerProgram {
 // that returns true, it closes everything and opens it again, as a restart of the process would.
 // Until then, the parts answer the requests that they can still serve. A lack of file descriptors
 // is handled in the same way. After kDataLoss or kFailedPrecondition, a restart would not help, so
-// the server stays and reports the error. Any other error of Health() ends it.
+// the server stays and reports the error. After kAborted, it opens again at once. Any other error
+// of Health() ends it.
 //
 // Returns the exit status: 0 for success; 1 if a part has stopped, or failed to start or to close;
 // 2 for an invalid flag or setting. After an error, one line on standard error gives the reason,

@@ -442,6 +442,10 @@ void StoreServer::Collect(MetricSink& sink) {
   sink.Gauge("tinykv_store_waits_for_room",
              "1 if a full disk has stopped the store, which opens again when space is free.",
              WaitsForDiskSpace() ? 1 : 0);
+  if (const auto free = FreeBytesOf(config_); free.ok()) {
+    sink.Gauge("tinykv_store_free_bytes", "Free space on the disk of the data directory.",
+               static_cast<double>(*free));
+  }
   sink.Gauge("tinykv_store_refuses_writes",
              "1 while the disk has less free space than raft.disk_reserve, else 0.",
              store_->disk_space().MayPropose().ok() ? 0 : 1);

@@ -44,6 +44,9 @@ class Reporter {
     // Called from time to time with each other store of the cluster, whose address may be new.
     // Until then, the store cannot send anything there.
     std::function<void(const metapb::Store&)> learn = {};
+    // Returns whether the store should get no peers and no leaders, for another reason than a full
+    // disk. It may be empty. A change is reported at once.
+    std::function<bool()> is_busy = {};
   };
 
   // Starts to report. Orders are executed until the store is closed, or `scheduler` is destroyed.
@@ -75,6 +78,7 @@ class Reporter {
 
   const Parts parts_;
   const std::shared_ptr<KnownStores> known_;
+  bool is_busy_ = false;    // the last result of Parts::is_busy
   bool has_error_ = false;  // whether the last reports have failed
 
   mutable Mutex mutex_;

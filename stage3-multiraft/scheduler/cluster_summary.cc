@@ -9,7 +9,16 @@ namespace tinykv::scheduler {
 namespace {
 
 using Regions = std::span<const RegionReport* const>;
-using ConnectedStores = absl::flat_hash_set<StoreId>;
+
+// A leader reports every 10 s. So a region with an older report has no leader.
+constexpr Duration kReportAgeMax = std::chrono::seconds(25);
+
+// Situation has what decides whether a region is available.
+struct Situation {
+  const SchedulerCore& core;
+  Duration now;
+  absl::flat_hash_set<StoreId> working = {};
+};
 
 StoreSummary::State StateOf(const StoreInfo& store, const StoreTable& stores) {
   if (stores.IsDead(store)) return StoreSummary::State::kDead;
@@ -18,8 +27,7 @@ StoreSummary::State StateOf(const StoreInfo& store, const StoreTable& stores) {
   return is_leaving ? StoreSummary::State::kLeaving : StoreSummary::State::kUp;
 }
 
-void Add(const RegionReport& region, size_t replicas, const ConnectedStores& connected,
-         RangeSummary& range) {
+void Add(const RegionReport& region, const Situation& situation, RangeSummary& range) {
   size_t working = 0;
   for (const metapb::Peer& peer : region.region().peers()) {
     const bool is_lagging = IsPending(region, peer.id());
@@ -27,23 +35,26 @@ void Add(const RegionReport& region, size_t replicas, const ConnectedStores& con
     ++counts.peers;
     if (is_lagging) ++counts.lagging;
     if (peer.id() == region.leader().id()) ++counts.leaders;
-    if (!is_lagging && connected.contains(peer.store_id())) ++working;
+    if (!is_lagging && situation.working.contains(peer.store_id())) ++working;
   }
   ++range.regions;
   range.bytes += region.approximate_size();
   range.requests += region.requests_per_second();
-  if (working * 2 <= static_cast<size_t>(region.region().peers_size())) {
+  const Duration age = situation.now - situation.core.ReportedAt(region.region().id());
+  const bool has_leader =
+      age <= kReportAgeMax && situation.working.contains(region.leader().store_id());
+  if (!has_leader || working * 2 <= static_cast<size_t>(region.region().peers_size())) {
     ++range.unavailable;
-  } else if (working < replicas) {
+  } else if (working < situation.core.replicas()) {
     ++range.too_few_peers;
   }
 }
 
-RangeSummary Summarize(Regions regions, size_t replicas, const ConnectedStores& connected) {
+RangeSummary Summarize(Regions regions, const Situation& situation) {
   RangeSummary range = {.start = regions.front()->region().start_key(),
                         .end = regions.back()->region().end_key(),
                         .first_region = regions.front()->region().id()};
-  for (const RegionReport* region : regions) Add(*region, replicas, connected, range);
+  for (const RegionReport* region : regions) Add(*region, situation, range);
   return range;
 }
 
@@ -60,10 +71,11 @@ void Add(const RangeSummary& part, RangeSummary& all) {
   }
 }
 
-void AddRegions(const SchedulerCore& core, size_t ranges_max, ClusterSummary& summary) {
-  ConnectedStores connected;
+void AddRegions(const SchedulerCore& core, Duration now, size_t ranges_max,
+                ClusterSummary& summary) {
+  Situation situation = {.core = core, .now = now};
   for (const auto& [id, store] : core.stores().stores()) {
-    if (core.stores().IsConnected(store)) connected.insert(id);
+    if (core.stores().IsConnected(store) && !store.health.is_stalled) situation.working.insert(id);
   }
   const std::vector<const RegionReport*> regions =
       core.regions().Scan("", "", core.regions().size());
@@ -71,8 +83,7 @@ void AddRegions(const SchedulerCore& core, size_t ranges_max, ClusterSummary& su
   for (size_t i = 0; i < ranges; ++i) {
     const size_t begin = i * regions.size() / ranges;
     const size_t end = (i + 1) * regions.size() / ranges;
-    summary.ranges.push_back(
-        Summarize(Regions(regions).subspan(begin, end - begin), core.replicas(), connected));
+    summary.ranges.push_back(Summarize(Regions(regions).subspan(begin, end - begin), situation));
     Add(summary.ranges.back(), summary.all);
   }
   summary.is_complete = core.regions().IsComplete();
@@ -99,7 +110,7 @@ ClusterSummary Summarize(const SchedulerCore& core, Duration now, const SummaryL
                             .ended = core.ended_operators(),
                             .replicas = core.replicas(),
                             .replace_after = core.stores().limits().down_time_max};
-  AddRegions(core, limits.ranges, summary);
+  AddRegions(core, now, limits.ranges, summary);
   AddStores(core.stores(), now, limits.stores, summary);
   for (const auto& [region, operation] : core.operators()) {
     if (summary.running.size() == limits.running) break;

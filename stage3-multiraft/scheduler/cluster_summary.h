@@ -24,7 +24,7 @@ struct RangeSummary {
   uint64_t regions = 0;
   uint64_t bytes = 0;          // of one copy
   uint64_t requests = 0;       // per second
-  uint64_t unavailable = 0;    // regions without a quorum of working peers
+  uint64_t unavailable = 0;    // regions without a working leader and quorum
   uint64_t too_few_peers = 0;  // other regions that lack a working peer
   std::map<StoreId, PeerCounts> stores = {};
 };

@@ -56,7 +56,9 @@ absl::StatusOr<std::optional<Order>> SchedulerCore::OnRegionReport(RegionReport 
     scattered_.erase(replaced);
     moves_.erase(replaced);
     stores_.Forget(replaced);
+    reported_at_.erase(replaced);
   }
+  reported_at_[report.region().id()] = now;
   std::optional<Order> order = Continue(report, now);
   const RegionId id = report.region().id();
   stores_.Count(report, FindOperator(id));

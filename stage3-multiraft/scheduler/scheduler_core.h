@@ -49,6 +49,7 @@ class SchedulerCore {
 
   // Adds a store, or replaces its record, which the owner saves.
   void SetStore(const metapb::Store& record, Duration now);
+  void SetHealth(StoreId store, const StoreHealth& health) { stores_.SetHealth(store, health); }
 
   // Handles the heartbeat of a store. Errors: kNotFound if the store is unknown;
   // kFailedPrecondition if it is a tombstone. It must then stop.
@@ -73,6 +74,8 @@ class SchedulerCore {
   };
 
   const RegionTree& regions() const { return regions_; }
+  // Returns the time of a region's last report. REQUIRES: regions() has the region.
+  Duration ReportedAt(RegionId region) const { return reported_at_.at(region); }
   const StoreTable& stores() const { return stores_; }
   const std::map<RegionId, Running>& operators() const { return operators_; }
   // Returns the running operator of a region, or null.
@@ -101,6 +104,7 @@ class SchedulerCore {
   SchedulerOptions options_;
   IdRange& ids_;
   RegionTree regions_;
+  absl::flat_hash_map<RegionId, Duration> reported_at_;
   StoreTable stores_;
   std::map<RegionId, Running> operators_;
   OperatorLog ended_operators_;

@@ -58,12 +58,12 @@ const StoreInfo& StoreTable::Get(StoreId store) const {
 }
 
 bool StoreTable::IsConnected(const StoreInfo& store) const {
-  return store.record.state() != metapb::Tombstone &&
+  return store.record.state() != metapb::Tombstone && !store.health.is_lost &&
          now_ - store.last_report <= limits_.silence_max;
 }
 
 bool StoreTable::IsDead(const StoreInfo& store) const {
-  return store.record.state() == metapb::Tombstone ||
+  return store.record.state() == metapb::Tombstone || store.health.is_lost ||
          now_ - store.last_report > limits_.down_time_max;
 }
 

@@ -28,6 +28,14 @@ struct StoreLimits {
   double fill_max = 0.9;
 };
 
+// StoreHealth is what the owner knows about a store besides its reports. Placement need not read
+// it.
+struct StoreHealth {
+  std::string trouble = {};  // for people; empty if there is none
+  bool is_stalled = false;   // Its peers do not work at the moment.
+  bool is_lost = false;      // It will not come back, so it counts as dead.
+};
+
 struct StoreInfo {
   metapb::Store record = {};               // as it was saved
   std::vector<std::string> location = {};  // the parts of record.location()
@@ -39,6 +47,8 @@ struct StoreInfo {
   uint64_t peers = 0;
   uint64_t leaders = 0;
   uint64_t leader_load = 0;  // the sum of LeaderLoadOf() for the regions that the store leads
+
+  StoreHealth health = {};
 };
 
 class StoreTable {
@@ -53,6 +63,7 @@ class StoreTable {
   // Adds a store, or replaces its record.
   void SetRecord(const metapb::Store& record);
   void SetStats(const schedulerpb::StoreStats& stats);
+  void SetHealth(StoreId store, const StoreHealth& health) { At(store).health = health; }
 
   // Counts the load of a region instead of what was counted for it before. `plan` is its running
   // operator, or null.
@@ -65,9 +76,9 @@ class StoreTable {
   // Returns an empty description if the store is unknown.
   const StoreInfo& Get(StoreId store) const;
 
-  // Returns whether the store has reported recently, and is not a tombstone.
+  // Returns whether the store has reported recently, and is neither a tombstone nor lost.
   bool IsConnected(const StoreInfo& store) const;
-  // Returns whether the store is a tombstone, or has been silent for longer than down_time_max.
+  // Returns whether the store is a tombstone, is lost, or was silent for over down_time_max.
   bool IsDead(const StoreInfo& store) const;
   // Returns whether the store may get a new peer with this weight: it is connected, stays in the
   // cluster, is not busy, and has enough free disk space.

@@ -74,6 +74,12 @@ RegionChanges::Command RegionChanges::SplitAt(std::string key, const metapb::Reg
   raft_cmdpb::SplitRequest& split = *command.mutable_split();
   split.set_split_key(std::move(key));
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t id, co_await NewId());
+  TKV_CO_ASSIGN_OR_RETURN(const auto former,
+                          kv_.Get({}, raftstore::kMetaFamily, raftstore::RegionStateKey(id)));
+  if (former) {
+    co_return FailedPrecondition("the split would overwrite ", raftstore::NameOf(id),
+                                 "; was the scheduler started from an old copy?");
+  }
   split.set_new_region_id(id);
   for (int i = 0; i < region.peers_size(); ++i) {
     TKV_CO_ASSIGN_OR_RETURN(const uint64_t peer, co_await NewId());

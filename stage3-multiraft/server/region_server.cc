@@ -102,6 +102,7 @@ Rpc SchedulerFinder(const SchedulerConnection& scheduler) {
 struct RegionServer::Observations {
   raftstore::LedRegions regions;
   raftstore::RequestSample requests{SystemClock(), std::random_device()()};
+  std::unique_ptr<StoreCare> care = std::make_unique<StoreCare>();
 };
 
 absl::StatusOr<std::unique_ptr<GrpcSchedulerClient>> RegionServer::ConnectScheduler(
@@ -127,6 +128,7 @@ RegionServer::RegionServer(const ServerConfig& config,
     : StoreServer(config, OptionsFor(config, options, scheduler.get(), observed)),
       config_(config),
       split_key_(options.split_key),
+      has_transactions_(options.has_transactions),
       observed_(std::move(observed)),
       scheduler_(std::move(scheduler)) {}
 
@@ -144,14 +146,29 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
     return WithSample(storage, observed->requests);
   };
   if (scheduler == nullptr) return result;
-  result.begin = [scheduler, record = RecordOf(config)](raftstore::Engines engines) {
-    return BeginWithScheduler(engines, *scheduler, record);
+  result.begin = [scheduler, observed, record = RecordOf(config)](
+                     raftstore::Engines engines) -> absl::StatusOr<raft_serverpb::StoreIdent> {
+    TKV_ASSIGN_OR_RETURN(auto ident, BeginWithScheduler(engines, *scheduler, record));
+    if ((ident.cluster_id() & ~kClusterNumberBits) != 0) {
+      return FailedPrecondition(
+          "it belongs to a scheduler or to a standalone server, and not to a store with a "
+          "scheduler; start it with its own flags, or choose another with --data");
+    }
+    TKV_RETURN_IF_ERROR(observed->care->Admit(engines, ident));
+    return ident;
   };
   return result;
 }
 
+// If the start has failed, Close() is not called.
+RegionServer::~RegionServer() { observed_->care->Close(); }
+
 absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
+  if (scheduler_ != nullptr && config_.memory == nullptr) {
+    observed_->care = MakeStoreCare(config_, server, SystemClock(), has_transactions_);
+  }
   TKV_RETURN_IF_ERROR(Open(server, metrics));
+  observed_->care->Start(store(), server, metrics);
   changes_.emplace(
       store(), engines(), [this] { return Addresses(); }, scheduler_.get(), split_key_);
   server.handlers().change_region = [this](const kvrpcpb::ChangeRegionRequest& request) {
@@ -167,7 +184,8 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
 }
 
 absl::Status RegionServer::Health() {
-  absl::Status health = StoreServer::Health();
+  absl::Status health = care().Health();
+  health.Update(StoreServer::Health());
   const bool was_removed = reporter_ != nullptr && reporter_->was_removed();
   if (!health.ok() || !was_removed) return health;
   return FailedPrecondition("the store was removed from the cluster");
@@ -183,10 +201,13 @@ absl::Status RegionServer::Close() {
   upkeep_.reset();
   reporter_.reset();
   scheduler_.reset();  // The store gets no more orders.
+  observed_->care->Close();
   return StoreServer::Close();
 }
 
 const raftstore::LedRegions& RegionServer::led_regions() const { return observed_->regions; }
+
+const StoreCare& RegionServer::care() const { return *observed_->care; }
 
 void RegionServer::StartReporter(const Metrics& metrics) {
   metapb::Store record = RecordOf(config_);
@@ -211,12 +232,14 @@ void RegionServer::StartReporter(const Metrics& metrics) {
       .learn =
           [this](const metapb::Store& other) {
             transport().SetAddress(other.id(), other.address());
-          }});
+          },
+      .is_busy = [this] { return care().IsBusy(); }});
 }
 
 void RegionServer::DoUpkeep(Executor& upkeep) {
   transport().Greet();
-  auto& [regions, requests] = *observed_;
+  const raftstore::LedRegions& regions = observed_->regions;
+  raftstore::RequestSample& requests = observed_->requests;
   const ServerConfig::Cluster& limits = config_.cluster;
   // After an error, the next check tries again.
   WaitFor(InlineExecutor(), changes_->SplitLargeRegions(regions, limits.region_bytes))

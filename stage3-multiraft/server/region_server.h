@@ -16,6 +16,7 @@
 #include "common/server/server.h"
 #include "stage2-raftkv/server/store_server.h"
 #include "stage3-multiraft/raftstore/reporter.h"
+#include "stage3-multiraft/server/care.h"
 #include "stage3-multiraft/server/region_changes.h"
 
 namespace tinykv {
@@ -37,6 +38,7 @@ class RegionServer : public StoreServer {
   // `scheduler` is the result of ConnectScheduler().
   RegionServer(const ServerConfig& config, std::unique_ptr<GrpcSchedulerClient> scheduler,
                const RegionServerOptions& options);
+  ~RegionServer() override;
 
   // Opens the store, installs its handlers in `server`, and begins to look after the regions.
   absl::Status Start(Server& server, Metrics& metrics);
@@ -47,6 +49,7 @@ class RegionServer : public StoreServer {
 
  protected:
   const raftstore::LedRegions& led_regions() const;
+  const StoreCare& care() const;
 
  private:
   struct Observations;
@@ -66,6 +69,7 @@ class RegionServer : public StoreServer {
 
   const ServerConfig& config_;
   const SplitKeyRule split_key_;
+  const bool has_transactions_;
   const std::shared_ptr<Observations> observed_;
   std::unique_ptr<GrpcSchedulerClient> scheduler_;  // null if the cluster has none
   std::optional<RegionChanges> changes_;

@@ -1,6 +1,7 @@
 #include "stage3-multiraft/server/scheduler_server.h"
 
 #include <nlohmann/json.hpp>
+#include <random>
 #include <utility>
 
 #include "common/base/status.h"
@@ -45,7 +46,8 @@ SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServ
                        .has_transactions = options.has_transactions,
                        .extensions = GroupExtensions()}),
       actor_(MakeThreadExecutor({.threads = 1, .name = "scheduler"})),
-      runner_(*actor_, config.limits.requests_in_flight) {}
+      runner_(*actor_, config.limits.requests_in_flight),
+      care_(MakeSchedulerCare(*actor_, SystemClock(), uint64_t{std::random_device()()} << 32)) {}
 
 absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
   TKV_RETURN_IF_ERROR(group_.Open(server, metrics));
@@ -61,13 +63,15 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
           .self = config_.cluster.store_id,
           .addresses = addresses,
           .uses_tls = !config_.security.certificate.empty(),
-          .core = {.stores = {.down_time_max = config_.scheduler.max_store_down_time}}},
+          .core = {.stores = {.down_time_max = config_.scheduler.max_store_down_time}},
+          .check_records = std::bind_front(&SchedulerCare::CheckRecords, care_.get())},
       scheduler::Scheduler::Environment{.storage = group_.storage(),
                                         .views = group_.store().views(),
                                         .clock = SystemClock(),
                                         .actor = *actor_});
   InstallScheduler(server, *scheduler_, group_.storage(), runner_);
   if (serves_pd_) InstallPd(server, *scheduler_, runner_, *actor_);
+  care_->Start(*scheduler_, runner_, server, metrics);
   scheduler_->Start();
   dashboard_.emplace(config_.cluster.store_id, *scheduler_, *actor_, SystemClock());
   dashboard_->Start();

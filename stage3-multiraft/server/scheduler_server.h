@@ -22,6 +22,7 @@
 #include "stage3-multiraft/extras/dashboard/dashboard.h"
 #include "stage3-multiraft/scheduler/service/scheduler.h"
 #include "stage3-multiraft/server/call_runner.h"
+#include "stage3-multiraft/server/care.h"
 #include "stage3-multiraft/server/region_changes.h"
 
 namespace tinykv {
@@ -61,6 +62,7 @@ class SchedulerServer : public StageParts {
   StoreServer group_;
   std::unique_ptr<Executor> actor_;
   CallRunner runner_;
+  const std::unique_ptr<SchedulerCare> care_;
   std::optional<RegionChanges> changes_;
   std::optional<scheduler::Scheduler> scheduler_;
   std::optional<Dashboard> dashboard_;

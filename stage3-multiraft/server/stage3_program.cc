@@ -41,8 +41,9 @@ class RawStore final : public RegionServer {
  private:
   // Does not use sweeping_, because Close() clears it before this has ended.
   void Sweep(Executor& sweeping) {
-    sweeping.PostAfter(WaitFor(InlineExecutor(), sweeper_->Step()),
-                       [this, &sweeping] { Sweep(sweeping); });
+    const Duration pause = care().TrustsClock() ? WaitFor(InlineExecutor(), sweeper_->Step())
+                                                : std::chrono::seconds(1);
+    sweeping.PostAfter(pause, [this, &sweeping] { Sweep(sweeping); });
   }
 
   std::unique_ptr<RawStorage> raw_;

@@ -77,6 +77,14 @@ class TxnParts {
     }
   }
 
+  void AddMetrics(Metrics& metrics) {
+    collector_ = metrics.AddCollector([this](MetricSink& sink) {
+      sink.Counter("tinykv_txn_conflicts_total",
+                   "Prewrites that have met a lock or a later write of another transaction.",
+                   static_cast<double>(handlers_.conflicts()));
+    });
+  }
+
   // Stops the work in the background. The handlers remain.
   void Close() { garbage_.reset(); }
 
@@ -94,6 +102,7 @@ class TxnParts {
   sql::Coprocessor coprocessor_;
   std::optional<txn::TikvTxnCalls> tikv_;
   std::unique_ptr<GarbageCollector> garbage_;
+  std::unique_ptr<Metrics::Registration> collector_;
 };
 
 // A store of a cluster.
@@ -112,6 +121,7 @@ class ClusterStore final : public RegionServer {
                                                              .executor = timers_.get()}));
     TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(config, client_storage(), server,
                                               [this] { return timestamps_->Get(); }));
+    txn_->AddMetrics(metrics);
     return absl::OkStatus();
   }
 
@@ -138,6 +148,7 @@ class Standalone final : public SchedulerServer {
     TKV_RETURN_IF_ERROR(SchedulerServer::Begin(server, metrics));
     TKV_ASSIGN_OR_RETURN(
         txn_, TxnParts::Open(config, client_storage(), server, [this] { return NewTimestamp(); }));
+    txn_->AddMetrics(metrics);
     return absl::OkStatus();
   }
 

@@ -112,6 +112,10 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::Prewrite
   auto response = co_await HandlePrewrite(request, command);
   if (response.ok() && response->errors().empty()) {
     response->set_commit_version(storage.commit_timestamp());
+  } else if (response.ok()) {
+    const kvrpcpb::KeyError& error = response->errors(0);
+    if (error.has_locked() || error.has_conflict())
+      conflicts_.fetch_add(1, std::memory_order_relaxed);
   }
   co_return response;
 }

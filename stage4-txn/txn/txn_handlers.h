@@ -4,6 +4,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -108,6 +109,9 @@ class TxnHandlers {
   // Errors: kInvalidArgument if `safe_point` is above that of the cluster.
   asio::awaitable<absl::Status> CheckSafePoint(uint64_t safe_point);
 
+  // Returns how many prewrites have met a lock or a later write of another transaction.
+  uint64_t conflicts() const { return conflicts_.load(std::memory_order_relaxed); }
+
  private:
   // Returns the Command for a commit or a rollback. `context` must outlive it.
   Command CommandFor(const kvrpcpb::Context& context);
@@ -126,6 +130,7 @@ class TxnHandlers {
   absl::Status CheckKey(const std::string& key) const;
   absl::Status CheckMutation(const kvrpcpb::Mutation& mutation) const;
 
+  std::atomic<uint64_t> conflicts_ = 0;
   RecentCommits recent_;
   CollectedStorage storage_;
   Executor& executor_;

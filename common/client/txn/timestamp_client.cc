@@ -95,6 +95,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count) {
   const auto response = co_await AwaitCallback<absl::StatusOr<schedulerpb::TsoResponse>>(
       [this, &request](auto done) { stream_->Ask(std::move(request), std::move(done)); });
   absl::Status status = response.status();
+  if (!status.ok()) status = Annotate(status, Concat("the scheduler at ", leader_->address));
   if (status.ok()) status = StatusOfHeader(response->header());
   if (status.ok() && response->count() != count) {
     status = Unavailable(leader_->address, ": the scheduler has sent ", response->count(),

@@ -66,6 +66,7 @@ Json ToJson(StoreId id, const StoreSummary& store) {
           {"state", kStateNames.at(static_cast<size_t>(store.state))},
           {"silent_seconds", SecondsOf(store.silence)},
           {"is_busy", stats.is_busy()},
+          {"trouble", store.info.health.trouble},
           {"disk_bytes", stats.capacity()},
           {"free_bytes", stats.available()},
           {"data_bytes", stats.used_size()},
@@ -134,7 +135,7 @@ void CollectClusterMetrics(const ClusterSummary& cluster, MetricSink& sink) {
     sink.Gauge(name, help, static_cast<double>(value));
   };
   gauge("tinykv_scheduler_regions", "Regions that the scheduler knows.", cluster.all.regions);
-  gauge("tinykv_scheduler_regions_unavailable", "Regions without a quorum of working peers.",
+  gauge("tinykv_scheduler_regions_unavailable", "Regions without a working leader and quorum.",
         cluster.all.unavailable);
   gauge("tinykv_scheduler_regions_with_too_few_peers",
         "Other regions that lack at least one working peer.", cluster.all.too_few_peers);

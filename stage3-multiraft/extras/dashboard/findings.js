@@ -21,8 +21,8 @@ function regionFindings(cluster) {
   return [
     unavailable > 0 && {
       level: "bad",
-      text: `${counted(unavailable, "region")} cannot serve requests, because most of the peers ` +
-          "do not answer. Start the silent stores again.",
+      text: `${counted(unavailable, "region")} cannot serve requests, because the leader or most ` +
+          'of the peers do not work. "tinykv-ctl doctor" says what to do.',
     },
     !cluster.is_complete && startFinding(cluster),
     inService < replicas && {
@@ -59,6 +59,7 @@ function storeFinding(store, cluster) {
   const name = `Store ${store.id}`;
   const fill = fillOf(store);
   if (isSilent(store)) return silenceFinding(store, cluster);
+  if (store.trouble) return {level: "warn", text: `${name} ${store.trouble}.`};
   if (store.state === "leaving") {
     const rest = `It still has ${counted(store.peers, "peer")}.`;
     return {level: "note", text: `${name} leaves the cluster. ${rest}`};

@@ -2,9 +2,9 @@
 // ahead.
 //
 // Timestamps never go back. Suppose that the machine's clock is a year ahead for a moment, by
-// mistake. If timestamps followed it, they would stand still for the next year, and locks would
-// never expire. So this date is at most one minute ahead of the time that has really passed. A new
-// process believes its clock, so after a correct jump, restart the scheduler.
+// mistake. If timestamps followed it, all old versions would be deleted, and their dates would be
+// wrong for good. So this date is at most one minute ahead of the time that has really passed. A
+// new process believes its clock, so after a correct jump, restart the scheduler.
 //
 // Thread-safety: safe.
 #pragma once

@@ -74,10 +74,15 @@ asio::awaitable<absl::Status> Leadership::Renew() {
   core_.AdvanceTo(now());
   const kvrpcpb::Context context = ContextOf(term_);
   absl::Status status = (co_await environment_.storage.Reader(context)).status();
+  if (status.ok() && !is_over_ && !CheckRecords().ok()) co_return status;
   if (status.ok()) status = co_await ReserveTimestamps();
   if (status.ok()) status = co_await ReserveIds();
   if (!status.ok()) End();
   co_return status;
+}
+
+absl::Status Leadership::CheckRecords() {
+  return environment_.check_records ? environment_.check_records(*this) : absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> Leadership::ReserveTimestamps() {
@@ -88,6 +93,7 @@ asio::awaitable<absl::Status> Leadership::ReserveTimestamps() {
   SaveNumber(kTimestampBoundKey, static_cast<uint64_t>(*bound), writes);
   absl::Status status = co_await Save(std::move(writes));
   if (status.ok() && !is_over_) environment_.timestamps.Extend(*bound);
+  if (status.ok()) timestamp_bound_ms_ = *bound;
   co_return status;
 }
 
@@ -110,12 +116,14 @@ asio::awaitable<absl::Status> Leadership::ReserveIds() {
   SaveNumber(kIdBoundKey, *bound, writes);
   absl::Status status = co_await Save(std::move(writes));
   if (status.ok()) ids_.Extend(*bound);
+  if (status.ok()) id_bound_ = *bound;
   co_return status;
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> Leadership::NewId() {
   std::optional<uint64_t> id = ids_.Take();
   if (!id) {
+    TKV_CO_RETURN_IF_ERROR(CheckRecords());
     TKV_CO_RETURN_IF_ERROR(co_await ReserveIds());
     id = ids_.Take();
   }

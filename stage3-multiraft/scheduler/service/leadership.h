@@ -15,6 +15,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 #include <asio/awaitable.hpp>
@@ -37,6 +38,9 @@ class Leadership {
     Storage& storage;  // of the scheduler's Raft group
     TimestampOracle& timestamps;
     Clock& clock;
+    // Runs before each reservation of timestamps or ids, unless it is empty. While it returns an
+    // error, nothing is reserved, because the records may be out of date.
+    std::function<absl::Status(Leadership&)> check_records = {};
   };
 
   // Makes this member the active scheduler in `term`. REQUIRES: its last leadership is over.
@@ -63,6 +67,10 @@ class Leadership {
   // Returns an id for a store, a region or a peer.
   asio::awaitable<absl::StatusOr<uint64_t>> NewId();
 
+  // Return the bounds that were saved last. records() has those with which this leadership began.
+  uint64_t id_bound() const { return id_bound_; }
+  int64_t timestamp_bound_ms() const { return timestamp_bound_ms_; }
+
   // A change of a record takes effect here first and is saved afterwards. So later changes include
   // it. If it cannot be saved, the leadership is over, and the next leader loads the records again.
   Records& records() { return records_; }
@@ -75,6 +83,7 @@ class Leadership {
   Leadership(const Environment& environment, const SchedulerOptions& options, raft::Term term,
              Records records);
 
+  absl::Status CheckRecords();
   asio::awaitable<absl::Status> ReserveIds();
   asio::awaitable<absl::Status> ReserveTimestamps();
   // Lowers a safe point that is in the future. Old releases have accepted one.
@@ -85,6 +94,8 @@ class Leadership {
   const Duration began_;
   bool is_over_ = false;
   Records records_;
+  uint64_t id_bound_ = records_.id_bound;
+  int64_t timestamp_bound_ms_ = records_.timestamp_bound_ms;
   IdRange ids_;
   SchedulerCore core_;
 };

@@ -76,6 +76,19 @@ class LeadershipTest : public testing::Test {
   std::shared_ptr<Leadership> leadership_;
 };
 
+// Otherwise locks and old versions would not expire for a day.
+TEST_F(LeadershipTest, TimePassesAfterAClockWasCorrected) {
+  const int64_t ahead_ms = clock_.UnixMillis() + 86'400'000;
+  WriteSet writes;
+  SaveNumber(kTimestampBoundKey, ahead_ms, writes);
+  ASSERT_TRUE(Start(leadership_->Save(std::move(writes))).get().ok());
+  leadership_->End();
+  leadership_ = *Begin().get();
+  clock_.Advance(milliseconds(100'000));
+  ASSERT_TRUE(Start(leadership_->Renew()).get().ok());
+  EXPECT_EQ(Start(timestamps_.Take(1)).get().value().physical(), ahead_ms + 99'000);
+}
+
 TEST_F(LeadershipTest, LoadsWhatTheLastLeaderWasStillWriting) {
   schedulerpb::UpdateGCSafePointRequest update;
   update.set_safe_point(70);

@@ -24,6 +24,7 @@ inline constexpr char kTimestampBoundKey[] = "timestamp_bound_ms";
 inline constexpr char kIdBoundKey[] = "id_bound";
 inline constexpr char kSafePointKey[] = "safe_point";
 inline constexpr char kHoldsKey[] = "safe_point_holds";
+inline constexpr char kRosterKey[] = "roster";
 
 // Holds maps the timestamp of each schedulerpb::SafePointHold to its end.
 using Holds = std::map<uint64_t, uint64_t>;
@@ -37,6 +38,7 @@ struct Records {
   uint64_t id_bound = 0;           // see IdRange
   uint64_t safe_point = 0;         // see UpdateGCSafePoint
   Holds holds = {};
+  std::string roster = {};  // see SchedulerCare
 };
 
 // Errors: kDataLoss if a record is damaged; those of the reader.

@@ -56,8 +56,10 @@ asio::awaitable<void> Scheduler::Work() {
 asio::awaitable<void> Scheduler::TryToLead() {
   const auto view = environment_.views.Find(0);
   if (view == nullptr) co_return;  // This member has no data yet.
-  const Leadership::Environment environment = {
-      .storage = environment_.storage, .timestamps = timestamps_, .clock = environment_.clock};
+  const Leadership::Environment environment = {.storage = environment_.storage,
+                                               .timestamps = timestamps_,
+                                               .clock = environment_.clock,
+                                               .check_records = options_.check_records};
   absl::StatusOr<std::shared_ptr<Leadership>> leadership =
       co_await Leadership::Begin(environment, options_.core, view->term);
   if (leadership.ok()) {

@@ -26,6 +26,7 @@ class Scheduler {
     std::function<std::map<StoreId, std::string>()> addresses = {};
     bool uses_tls = false;  // for the URLs of the members
     SchedulerOptions core = {};
+    std::function<absl::Status(Leadership&)> check_records = {};  // see Leadership::Environment
   };
   // All members must outlive the scheduler.
   struct Environment {
@@ -72,13 +73,15 @@ class Scheduler {
   // Returns timestamps. If this member has just been elected, waits until it is active.
   Answer<std::optional<schedulerpb::TsoResponse>> Tso(const schedulerpb::TsoRequest& request);
 
+  // Errors: kFailedPrecondition if a request is for another cluster.
+  absl::Status CheckCluster(const schedulerpb::RequestHeader& header) const;
+
  private:
   asio::awaitable<void> Work();
   asio::awaitable<void> TryToLead();
   // Returns the member that leads, or 0 if none is known to serve requests.
   asio::awaitable<StoreId> FindLeader();
 
-  absl::Status CheckCluster(const schedulerpb::RequestHeader& header) const;
   template <typename Response>
   void SetCluster(Response& response) const {
     response.mutable_header()->set_cluster_id(options_.cluster_id);

@@ -12,6 +12,8 @@ void TimestampOracle::Begin(raft::Term term, int64_t saved_ms) {
   term_ = term;
   window_.emplace(saved_ms);
   reached_ms_ = saved_ms;
+  latest_ms_ = saved_ms;
+  latest_at_ = clock_.Now();
 }
 
 void TimestampOracle::End() {
@@ -25,10 +27,9 @@ bool TimestampOracle::HasTerm() {
 }
 
 std::optional<int64_t> TimestampOracle::NextBound() {
-  const int64_t now_ms = date_.NowMillis();
   MutexLock lock(mutex_);
   TKV_CHECK(window_.has_value());
-  return window_->NextBound(now_ms);
+  return window_->NextBound(SteadyMillis());
 }
 
 void TimestampOracle::Extend(int64_t saved_ms) {
@@ -38,9 +39,8 @@ void TimestampOracle::Extend(int64_t saved_ms) {
 }
 
 uint64_t TimestampOracle::NowMillis() {
-  const int64_t now_ms = date_.NowMillis();
   MutexLock lock(mutex_);
-  return static_cast<uint64_t>(std::max(now_ms, reached_ms_));
+  return static_cast<uint64_t>(std::max(SteadyMillis(), reached_ms_));
 }
 
 uint64_t TimestampOracle::taken() {
@@ -49,7 +49,7 @@ uint64_t TimestampOracle::taken() {
 }
 
 asio::awaitable<absl::StatusOr<schedulerpb::Timestamp>> TimestampOracle::Take(uint32_t count) {
-  TKV_CO_ASSIGN_OR_RETURN(const Taken taken, TakeFromWindow(count, date_.NowMillis()));
+  TKV_CO_ASSIGN_OR_RETURN(const Taken taken, TakeFromWindow(count));
   // Only the leader of this term gets a reader. Under a lease, this takes about a microsecond. The
   // storage also accepts the next term if this member leads again, which does no harm: no other
   // member can have led in between.
@@ -60,14 +60,29 @@ asio::awaitable<absl::StatusOr<schedulerpb::Timestamp>> TimestampOracle::Take(ui
   co_return taken.timestamp;
 }
 
-absl::StatusOr<TimestampOracle::Taken> TimestampOracle::TakeFromWindow(uint32_t count,
-                                                                       int64_t now_ms) {
+absl::StatusOr<TimestampOracle::Taken> TimestampOracle::TakeFromWindow(uint32_t count) {
   MutexLock lock(mutex_);
   if (!window_) return Unavailable("this scheduler is not the leader");
-  TKV_ASSIGN_OR_RETURN(const schedulerpb::Timestamp timestamp, window_->Take(count, now_ms));
+  TKV_ASSIGN_OR_RETURN(const schedulerpb::Timestamp timestamp,
+                       window_->Take(count, SteadyMillis()));
   taken_ += count;
   reached_ms_ = timestamp.physical();
   return Taken{.timestamp = timestamp, .term = term_};
+}
+
+int64_t TimestampOracle::SteadyMillis() {
+  // Each new leader begins some seconds ahead. It is better to wait for the date then.
+  constexpr int64_t kLeadMaxMs = 10'000;
+  const int64_t date_ms = date_.NowMillis();
+  const Duration now = clock_.Now();
+  const int64_t passed_ms = (now - latest_at_) / std::chrono::milliseconds(1);
+  // Run 1 % slow, so that the date catches up in the end.
+  const int64_t continued_ms = latest_ms_ + passed_ms - passed_ms / 100;
+  if (date_ms > continued_ms) {
+    latest_ms_ = date_ms;
+    latest_at_ = now;
+  }
+  return continued_ms - date_ms > kLeadMaxMs ? continued_ms : date_ms;
 }
 
 }  // namespace tinykv::scheduler

@@ -25,7 +25,8 @@ namespace tinykv::scheduler {
 class TimestampOracle {
  public:
   // Both arguments must outlive this object.
-  TimestampOracle(Storage& storage, const Clock& clock) : storage_(storage), date_(clock) {}
+  TimestampOracle(Storage& storage, const Clock& clock)
+      : storage_(storage), clock_(clock), date_(clock) {}
 
   // Begins a term in which this member leads. `saved_ms` is the last bound that was saved. There
   // are no timestamps until the first call of Extend().
@@ -56,13 +57,20 @@ class TimestampOracle {
     schedulerpb::Timestamp timestamp;
     raft::Term term;
   };
-  absl::StatusOr<Taken> TakeFromWindow(uint32_t count, int64_t now_ms);
+  absl::StatusOr<Taken> TakeFromWindow(uint32_t count);
+  // Returns the date. If timestamps are far ahead of it, because a clock was corrected, returns a
+  // time that continues them. They must not stand still, because locks would not expire.
+  int64_t SteadyMillis() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Storage& storage_;
+  const Clock& clock_;
   const Date date_;
   Mutex mutex_;
   uint64_t taken_ ABSL_GUARDED_BY(mutex_) = 0;
   int64_t reached_ms_ ABSL_GUARDED_BY(mutex_) = 0;
+  // The latest date that was seen, and when that was.
+  int64_t latest_ms_ ABSL_GUARDED_BY(mutex_) = 0;
+  Duration latest_at_ ABSL_GUARDED_BY(mutex_){0};
   raft::Term term_ ABSL_GUARDED_BY(mutex_) = 0;
   std::optional<TimestampWindow> window_ ABSL_GUARDED_BY(mutex_);  // empty between two terms
 };

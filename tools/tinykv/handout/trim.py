@@ -23,6 +23,9 @@ FOR_THE_PRODUCT = (
     "docs/examples/",
     "graders/bench/",
     "graders/clients/",
+    "proto/carepb.proto",
+    "stage3-multiraft/extras/care/",
+    "tools/ctl/extras/",
     "tools/packaging/",
     "tools/tests/",
     "tools/tinykv/archive.py",
@@ -43,6 +46,8 @@ FOR_THE_END = (
     "tools/tinykv/soak/",
 )
 LAST_STAGE = "4"
+# Stage 1 works without these targets, although others name them.
+FOR_CLUSTERS = {"ctl_cluster"}
 
 CMAKE = "CMakeLists.txt"
 COMMAND = re.compile(
@@ -134,7 +139,8 @@ def needed_targets(commands: list[Command], stage: str, programs: Collection[str
         uses.setdefault(one.target or "", set()).update(one.words)
         if one.target and re.match(rf"stage[1-{stage}]-", one.folder) or one.name == "lsm_layer":
             wanted.update(one.words)
-    return closure(wanted, lambda target: uses.get(target, ()))
+    unwanted = FOR_CLUSTERS if stage == "1" else set()
+    return closure(wanted, lambda target: uses.get(target, set()) - unwanted)
 
 
 def needed_code(texts: Mapping[str, str], commands: list[Command]) -> set[str]:

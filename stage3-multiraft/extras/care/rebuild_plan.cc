@@ -1,0 +1,126 @@
+#include <algorithm>
+#include <tuple>
+
+#include "common/base/status.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/extras/care/rebuild.h"
+
+namespace tinykv::care {
+namespace {
+
+struct Copy {
+  StoreId store;
+  const kvrpcpb::PeerStatus* peer;
+
+  const metapb::Region& region() const { return peer->region(); }
+  // A later copy of a key has a higher rank.
+  auto rank() const {
+    const metapb::RegionEpoch& epoch = region().region_epoch();
+    return std::tuple(epoch.version(), epoch.conf_ver(), peer->committed(), peer->last_index());
+  }
+};
+
+// Returns the copies with data, the latest ones first.
+std::vector<Copy> CopiesOf(const Survivors& survivors) {
+  std::vector<Copy> copies;
+  for (const auto& [store, peers] : survivors) {
+    for (const kvrpcpb::PeerStatus& peer : peers) {
+      if (!peer.region().peers().empty()) copies.push_back({store, &peer});
+    }
+  }
+  std::ranges::stable_sort(copies, std::greater<>(), &Copy::rank);
+  return copies;
+}
+
+// Returns the latest descriptions of the regions that still have a majority.
+std::map<raftstore::RegionId, metapb::Region> WorkingRegions(const Survivors& survivors,
+                                                             const std::vector<Copy>& copies) {
+  std::set<std::pair<StoreId, raftstore::RegionId>> present;
+  for (const auto& [store, peers] : survivors) {
+    for (const kvrpcpb::PeerStatus& peer : peers) present.emplace(store, peer.region().id());
+  }
+  std::map<raftstore::RegionId, metapb::Region> regions;
+  std::set<raftstore::RegionId> led;
+  for (const Copy& copy : copies) {
+    regions.try_emplace(copy.region().id(), copy.region());
+    if (copy.peer->role() == "leader") led.insert(copy.region().id());
+  }
+  std::erase_if(regions, [&](const auto& entry) {
+    const metapb::Region& region = entry.second;
+    // A leader creates missing peers. Without one, the copy may be that of a removed peer.
+    const auto left = std::ranges::count_if(region.peers(), [&](const metapb::Peer& peer) {
+      return led.contains(region.id()) ? survivors.contains(peer.store_id())
+                                       : present.contains({peer.store_id(), region.id()});
+    });
+    return 2 * left <= region.peers_size();
+  });
+  return regions;
+}
+
+}  // namespace
+
+std::vector<metapb::Region> Without(const metapb::Region& keys,
+                                    const std::vector<metapb::Region>& taken) {
+  std::multimap<std::string, std::string> cuts;
+  for (const metapb::Region& other : taken) {
+    if (raftstore::SharesKeys(keys, other)) cuts.emplace(other.start_key(), other.end_key());
+  }
+  std::vector<metapb::Region> parts;
+  std::string next = keys.start_key();
+  const auto add = [&](const std::string& end) {
+    parts.emplace_back().set_start_key(next);
+    parts.back().set_end_key(end);
+  };
+  for (const auto& [start, end] : cuts) {
+    if (next < start) add(start);
+    if (end.empty()) return parts;
+    next = std::max(next, end);
+  }
+  if (keys.end_key().empty() || next < keys.end_key()) add(keys.end_key());
+  return parts;
+}
+
+absl::StatusOr<RebuildPlan> PlanRebuild(const Survivors& survivors) {
+  if (survivors.empty()) return FailedPrecondition("no store is left; start an empty one");
+  const std::vector<Copy> copies = CopiesOf(survivors);
+  const auto working = WorkingRegions(survivors, copies);
+  std::vector<metapb::Region> taken;
+  for (const auto& [id, region] : working) taken.push_back(region);
+
+  RebuildPlan plan;
+  const auto claim = [&](const metapb::Region& keys, StoreId store) {
+    for (const metapb::Region& part : Without(keys, taken)) {
+      plan.pieces.push_back({.keys = part, .store = store, .source = keys.id()});
+      taken.push_back(part);
+    }
+  };
+  for (const Copy& copy : copies) {
+    if (working.contains(copy.region().id())) continue;
+    plan.ended[copy.store].insert(copy.region().id());
+    claim(copy.region(), copy.store);
+  }
+  claim(metapb::Region(), survivors.begin()->first);
+
+  for (const Copy& copy : copies) {
+    const auto latest = working.find(copy.region().id());
+    if (latest == working.end()) continue;
+    // A peer that has missed a split would create a broken region again. And a region that has
+    // missed one as a whole does not know which keys it has.
+    const auto is_in_the_way = [&](const Copy& other) {
+      return other.region().id() != copy.region().id() &&
+             other.region().region_epoch().version() > latest->second.region_epoch().version() &&
+             raftstore::SharesKeys(latest->second, other.region());
+    };
+    const auto overlaps = [&](const RebuildPlan::Piece& piece) {
+      return raftstore::SharesKeys(piece.keys, copy.region());
+    };
+    if (std::ranges::any_of(plan.pieces, overlaps) || std::ranges::any_of(copies, is_in_the_way)) {
+      return Unavailable("store ", copy.store, " has not caught up with a split of region ",
+                         copy.region().id(), "; try again in a moment");
+    }
+  }
+  std::ranges::sort(plan.pieces, {}, [](const auto& piece) { return piece.keys.start_key(); });
+  return plan;
+}
+
+}  // namespace tinykv::care

@@ -1,0 +1,103 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "common/base/random.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/extras/care/rebuild.h"
+
+namespace tinykv::care {
+namespace {
+
+// Splits regions on five stores at random. Stores stop following at random times, and some are
+// lost.
+Survivors DrawSurvivors(Random& random) {
+  std::vector<metapb::Region> regions(2);
+  regions[0].set_end_key("m");
+  regions[1].set_start_key("m");
+  uint64_t ids = 0;
+  std::vector<StoreId> stores = {1, 2, 3, 4, 5};
+  for (metapb::Region& region : regions) {
+    region.set_id(++ids);
+    random.Shuffle(stores);
+    for (size_t i = 0; i < 3; ++i) region.add_peers()->set_store_id(stores[i]);
+  }
+  random.Shuffle(stores);
+  stores.resize(random.Between(1, 4));
+  Survivors survivors;
+  for (uint64_t step = 0; step < 6; ++step) {
+    for (const StoreId store : stores) {
+      survivors[store].clear();
+      for (const metapb::Region& region : regions) {
+        if (raftstore::FindPeerOnStore(region, store) != nullptr)
+          *survivors[store].emplace_back().mutable_region() = region;
+      }
+    }
+    std::erase_if(stores, [&](StoreId) { return random.OneIn(6); });
+    const std::string key(1, static_cast<char>('a' + random.Uniform(26)));
+    metapb::Region& left =
+        *std::ranges::find_if(regions, [&](auto& one) { return raftstore::Contains(one, key); });
+    if (left.start_key() == key) continue;
+    left.mutable_region_epoch()->set_version(left.region_epoch().version() + 1);
+    metapb::Region right = left;
+    right.set_id(++ids);
+    right.set_start_key(key);
+    left.set_end_key(key);
+    regions.push_back(right);
+  }
+  return survivors;
+}
+
+// Checks that the key has one region afterwards, which has the latest copy.
+void CheckKey(const std::string& key, const Survivors& survivors, RebuildPlan& plan) {
+  std::set<uint64_t> staying;
+  std::map<StoreId, uint64_t> versions;
+  for (const auto& [store, peers] : survivors) {
+    for (const kvrpcpb::PeerStatus& peer : peers) {
+      if (!raftstore::Contains(peer.region(), key)) continue;
+      versions[store] = peer.region().region_epoch().version();
+      if (!plan.ended[store].contains(peer.region().id())) staying.insert(store);
+    }
+  }
+  size_t pieces = 0;
+  for (const RebuildPlan::Piece& piece : plan.pieces) {
+    if (!raftstore::Contains(piece.keys, key)) continue;
+    ++pieces;
+    EXPECT_EQ(piece.source == 0, versions.empty());
+    for (const auto& [store, version] : versions) EXPECT_GE(versions.at(piece.store), version);
+  }
+  EXPECT_EQ(pieces, versions.size() >= 2 ? 0u : 1u) << key;
+  EXPECT_EQ(staying.size(), pieces == 1 ? 0 : versions.size()) << key;
+}
+
+TEST(PlanRebuild, ReplacesExactlyTheKeysWithoutAMajority) {
+  int planned = 0;
+  for (uint64_t seed = 1; seed <= 1000 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(seed);
+    Random random(seed);
+    const Survivors survivors = DrawSurvivors(random);
+    auto plan = PlanRebuild(survivors);
+    if (absl::IsUnavailable(plan.status())) continue;
+    ++planned;
+    for (char key = 'a' - 1; key <= 'z'; ++key) CheckKey({key}, survivors, plan.value());
+  }
+  EXPECT_GT(planned, 500);
+}
+
+TEST(PlanRebuild, TakesTheLongestLogOfAMinority) {
+  Survivors survivors;
+  for (const StoreId store : {1, 2}) {
+    kvrpcpb::PeerStatus& peer = survivors[store].emplace_back();
+    peer.mutable_region()->set_id(9);
+    for (const StoreId member : {1, 2, 3, 4, 5})
+      peer.mutable_region()->add_peers()->set_store_id(member);
+    peer.set_last_index(10 * store);
+  }
+  const RebuildPlan plan = PlanRebuild(survivors).value();
+  ASSERT_EQ(plan.pieces.size(), 1u);
+  EXPECT_EQ(plan.pieces[0].store, 2u);
+  EXPECT_EQ(plan.ended.size(), 2u);
+}
+
+}  // namespace
+}  // namespace tinykv::care
