@@ -2,43 +2,61 @@
 pkg_check_modules(LIBEDIT REQUIRED IMPORTED_TARGET libedit)
 find_package(nlohmann_json REQUIRED)
 
-# ctl_records has the code that runs for each record of a dump or a load. Only this code needs to be fast.
-tinykv_library(ctl_records
-  SOURCES key_access.cc progress_bar.cc text_format.cc transfer_commands.cc
-  DEPENDS common_ctl)
+# ctl_records and ctl_files have the code that runs for each record of a dump or a load. Only this code needs to be fast.
+tinykv_library(ctl_records SOURCES key_access.cc text_format.cc DEPENDS common_ctl)
 
+# common_ctl has the commands for single keys, which are enough for stage 1.
 tinykv_library(common_ctl
   SOURCES
     arguments.cc
-    check_command.cc
-    cluster_commands.cc
-    cluster_view.cc
     key_commands.cc
     line_editor.cc
     program.cc
+    repl.cc
+    session.cc
+    time_text.cc
+  DEPENDS ctl_records common_client common_config nlohmann_json::nlohmann_json PkgConfig::LIBEDIT
+  SPEED cold)
+
+tinykv_library(ctl_files
+  SOURCES load/json_pairs.cc load/pair_file.cc load/table_pairs.cc load/text_file.cc progress_bar.cc transfer_commands.cc
+          txn_keys.cc
+  DEPENDS common_ctl common_txn)
+
+tinykv_library(ctl_cluster
+  SOURCES
+    check_command.cc
+    cluster_arguments.cc
+    cluster_commands.cc
+    cluster_view.cc
     record_arguments.cc
     record_commands.cc
     region_commands.cc
     region_show.cc
-    repl.cc
     scheduler_arguments.cc
     scheduler_commands.cc
-    session.cc
     sql_commands.cc
     sql_schema.cc
     store_commands.cc
     table.cc
-    time_text.cc
     txn_session.cc
     watch_command.cc
-  DEPENDS ctl_records common_client common_sql common_txn nlohmann_json::nlohmann_json PkgConfig::LIBEDIT
+  DEPENDS ctl_files common_sql
   SPEED cold)
+
+# The hand-out of stage 1 lacks ctl_cluster, and no hand-out has extras/.
+if(TARGET ctl_cluster)
+  target_link_libraries(common_ctl PUBLIC ctl_cluster)
+  target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_CLUSTER)
+endif()
+add_subdirectory(extras)
 
 tinykv_program(tinykv-ctl SOURCES main.cc DEPENDS common_ctl SPEED cold)
 
 tinykv_test(tinykv_ctl_test
   SOURCES
     cluster_view_test.cc
+    load/pair_file_test.cc
     progress_bar_test.cc
     region_commands_test.cc
     repl_test.cc

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/storage/column_family.h"
@@ -17,6 +19,25 @@ class App;
 
 namespace tinykv::ctl {
 
+class KeyAccess;
+
+// KeySpan has the keys from `start` on and before `end`. An empty `end` means that there is none.
+struct KeySpan {
+  std::string start = {};
+  std::string end = {};
+};
+
+// FileOptions say how to read a file of keys and values. What is empty, the content must show.
+struct FileOptions {
+  std::string format = {};
+  std::string encoding = {};
+  std::string separator = {};
+  std::optional<bool> has_header = {};
+  std::string key_column = "key";
+  std::string value_column = "value";
+  bool keeps_backslashes = false;
+};
+
 struct Arguments {
   // Access says how the commands for keys reach them.
   enum class Access {
@@ -27,6 +48,13 @@ struct Arguments {
 
   // This function runs the command. It is null if there was no command.
   ExitCode (*run)(Session& session, const Arguments& arguments) = nullptr;
+  bool uses_data = false;  // whether the command is for stores, and never for a scheduler
+
+  // Groups of commands set these functions. They are null if a hand-out lacks the group.
+  absl::StatusOr<std::unique_ptr<KeyAccess>> (*open_transactions)(Session&,
+                                                                  const Arguments&) = nullptr;
+  std::string (*find_stores)(Session&) = nullptr;
+  decltype(Session::explain) explain = nullptr;
 
   // These texts are as the user typed them. If form() is kEscaped, `key`, `value`, `start`,
   // `end` and `region_key` may contain escapes. Each command uses some of the texts.
@@ -54,18 +82,44 @@ struct Arguments {
   int64_t ttl_seconds = 0;
   bool follows = true;  // whether watch waits for further changes
   bool literal = false;
+  bool is_prefix = false;
+  bool keys_only = false;
+  bool counts = false;
+  FileOptions file_options;
+  bool checks_first = true;  // whether load reads the whole file before it writes
+  std::string directory;
+  std::vector<uint64_t> lost_stores;
+  bool is_confirmed = false;
+  bool is_dry_run = false;
+  std::string shell;
+  std::vector<std::string> typed_words;  // for a completion
+  const CLI::App* commands = nullptr;    // the same
   Access access = Access::kAny;
 
   TextForm form() const { return literal ? TextForm::kLiteral : TextForm::kEscaped; }
   // Returns the column family that the user has named, or the default one. Errors:
   // kInvalidArgument.
   absl::StatusOr<ColumnFamily> column_family() const;
+  // Returns the range that begins with the text `first`. Errors: kInvalidArgument.
+  absl::StatusOr<KeySpan> RangeFrom(const std::string& first) const;
 };
 
-// Adds get, put, delete and scan to `app`, and the groups raw and txn with the same commands.
+// Adds all groups of commands below that this program has.
+void AddAllCommands(CLI::App& app, Arguments& arguments);
+
+// Runs a parsed command. If it needs stores, and the session has a scheduler's address, finds them.
+ExitCode RunCommand(Session& session, const Arguments& arguments);
+
+// Adds get, put, delete and scan to `app`, and the group raw with the same commands.
 // Parsing then fills `arguments`, which must outlive `app`. A CLI::App keeps its results, so create
 // a new one and new Arguments for each line.
 void AddKeyCommands(CLI::App& app, Arguments& arguments);
+
+// Adds the group txn in the same way.
+void AddTxnCommands(CLI::App& app, Arguments& arguments);
+
+// Adds doctor, recover, directory and completion in the same way.
+void AddOperatorCommands(CLI::App& app, Arguments& arguments);
 
 // Adds load and dump in the same way.
 void AddTransferCommands(CLI::App& app, Arguments& arguments);
@@ -85,6 +139,21 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments);
 // Adds a command. Parsing it sets `arguments.run` to `run`.
 CLI::App* AddCommand(CLI::App& app, const std::string& name, const std::string& description,
                      Arguments& arguments, decltype(Arguments::run) run);
+
+// Does the same for a command that reads or writes the keys of clients.
+CLI::App* AddDataCommand(CLI::App& app, const std::string& name, const std::string& description,
+                         Arguments& arguments, decltype(Arguments::run) run);
+
+// Adds get, put, delete and scan.
+void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access access);
+
+// Add --cf; --raw; and --end and --prefix for a range that begins with the argument `first`.
+void AddColumnFamily(CLI::App& command, Arguments& arguments);
+void AddLiteral(CLI::App& command, Arguments& arguments);
+void AddRange(CLI::App& command, const std::string& first, Arguments& arguments);
+
+// Returns a text such as `; did you mean "get"?` for `words` that `app` has not expected, or "".
+std::string SuggestionFor(const CLI::App& app, const std::vector<std::string>& words);
 
 // Adds an option that is a moment in the past.
 void AddMoment(CLI::App& command, const std::string& option, const std::string& description,

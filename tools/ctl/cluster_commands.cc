@@ -121,7 +121,10 @@ ExitCode RunCluster(Session& session, const Arguments& /*arguments*/) {
   } else {
     PrintText(session, *cluster);
   }
-  return cluster->IsWhole() ? ExitCode::kOk : ExitCode::kNotFound;
+  if (!cluster->IsWhole()) return ExitCode::kNotFound;
+  const absl::Status scheduler = CheckScheduler(session, *cluster);
+  if (!scheduler.ok()) session.err << "tinykv-ctl: " << MessageOf(scheduler) << '\n';
+  return scheduler.ok() ? ExitCode::kOk : ExitCode::kNotFound;
 }
 
 ExitCode RunBackup(Session& session, const Arguments& arguments) {

@@ -3,6 +3,9 @@
 #include <algorithm>
 
 #include "common/base/status.h"
+#include "common/client/connection.h"
+#include "common/client/raw_status.h"
+#include "tools/ctl/ask_scheduler.h"
 #include "tools/ctl/text_format.h"
 
 namespace tinykv::ctl {
@@ -19,6 +22,53 @@ absl::StatusOr<ClusterStatus> ReadRegions(const Session& session) {
     if (!store.status.stopped().empty()) return Unavailable(store.address, " ", TroubleOf(store));
   }
   return FailedPrecondition("no store has a region");
+}
+
+bool IsScheduler(const kvrpcpb::StoreStatusResponse& status) {
+  return status.cluster_id() >> 63 != 0 && !status.has_transactions();  // docs/formats/store.md
+}
+
+std::string FindStoresOfScheduler(Session& session) {
+  if (session.has_transactions) return "";
+  // Give up early. The command itself then waits for the servers, and reports the error.
+  ClientOptions options = session.options;
+  options.attempts_max = 3;
+  options.deadline = std::min<Duration>(options.deadline, std::chrono::milliseconds(1500));
+  const auto connection = Connection::Open(options);
+  if (!connection.ok()) return "";
+  const auto status =
+      (*connection)->Call(&Connection::Rpcs::StoreStatus, kvrpcpb::StoreStatusRequest());
+  if (absl::IsUnimplemented(status.status())) session.has_transactions = false;
+  if (!RawStatusOf(status).ok()) return "";
+  if (!IsScheduler(*status)) {
+    session.has_transactions = status->has_transactions();
+    return "";
+  }
+  schedulerpb::GetAllStoresRequest request;
+  request.set_exclude_tombstone_stores(true);
+  const auto all = AskScheduler(session, &SchedulerRpcs::GetAllStores, request);
+  constexpr int kEnough = 16;  // Each store names the others.
+  std::string addresses;
+  for (int i = 0; all.ok() && i < std::min(all->stores_size(), kEnough); ++i) {
+    addresses += Concat(i == 0 ? "" : ",", all->stores(i).address());
+  }
+  return addresses;
+}
+
+absl::Status CheckScheduler(const Session& session, const ClusterStatus& cluster) {
+  const auto is_store = [](const StoreCondition& one) {
+    return one.error.ok() && one.status.cluster_id() >> 63 == 0;
+  };
+  const auto store = std::ranges::find_if(cluster.stores, is_store);
+  if (store == cluster.stores.end()) return absl::OkStatus();
+  const auto answer =
+      AskScheduler(session, &SchedulerRpcs::IsBootstrapped, schedulerpb::IsBootstrappedRequest());
+  if (absl::IsUnimplemented(answer.status())) return absl::OkStatus();
+  if (!answer.ok())
+    return Annotate(answer.status(), "the scheduler of these stores does not answer");
+  if (answer->bootstrapped() && answer->header().cluster_id() == store->status.cluster_id())
+    return absl::OkStatus();
+  return FailedPrecondition("the scheduler does not know these stores");
 }
 
 absl::StatusOr<const RegionLeader*> FindRegion(const ClusterStatus& cluster, uint64_t id) {

@@ -19,6 +19,15 @@ inline constexpr uint64_t kMissingEntriesMax = 1000;
 // store has a region.
 absl::StatusOr<ClusterStatus> ReadRegions(const Session& session);
 
+// Returns whether a server is a member of the scheduler, and has no data of clients.
+bool IsScheduler(const kvrpcpb::StoreStatusResponse& status);
+
+// Returns the addresses of the stores if the session has those of schedulers. Otherwise returns "".
+std::string FindStoresOfScheduler(Session& session);
+
+// Returns OK if the scheduler answers and knows the stores, or if they have none.
+absl::Status CheckScheduler(const Session& session, const ClusterStatus& cluster);
+
 // Returns the region with this id. Errors: kNotFound.
 absl::StatusOr<const RegionLeader*> FindRegion(const ClusterStatus& cluster, uint64_t id);
 

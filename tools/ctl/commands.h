@@ -7,6 +7,7 @@
 #pragma once
 
 #include "tools/ctl/arguments.h"
+#include "tools/ctl/key_access.h"
 #include "tools/ctl/session.h"
 
 namespace tinykv::ctl {
@@ -20,6 +21,7 @@ ExitCode RunGet(Session& session, const Arguments& arguments);
 // These commands print {"key":"a","committed":"466857811845120001"}, with the commit timestamp.
 // If the key does not have the expected value, they print {"key":"a","ok":false,"value":"1"},
 // without "value" if the key does not exist, and return kNotFound.
+// With a range, delete prints {"deleted":3,"ok":true}.
 ExitCode RunPut(Session& session, const Arguments& arguments);
 ExitCode RunDelete(Session& session, const Arguments& arguments);
 
@@ -77,13 +79,18 @@ ExitCode RunTable(Session& session, const Arguments& arguments);
 // `records` counts the records that the store has acknowledged (load) or returned (dump). `bytes`
 // is the length of the lines that were read or written. An error is added to the same object.
 
-// Puts every line of a file. After a malformed line or a failed put, it starts no more puts, waits
-// for those in flight, and reports how many records were acknowledged.
+// Checks a whole file (load/pair_file.h), and then puts its records. After a failed put, it starts
+// no more puts, waits for those in flight, and reports how many records were acknowledged.
 ExitCode RunLoad(Session& session, const Arguments& arguments);
 
 // Writes every pair of a range to a file. After an error, the file is as it was before. A dump to
 // standard output cannot use --json.
 ExitCode RunDump(Session& session, const Arguments& arguments);
+
+// Does the same with the pages that `scan` returns for the range. `left_out` says what they lack.
+ExitCode DumpPages(Session& session, const Arguments& arguments,
+                   absl::FunctionRef<absl::StatusOr<KeyAccess::PageSource>(const KeySpan&)> scan,
+                   const std::string& left_out);
 
 // ---- cluster_commands.cc: a whole cluster ----
 

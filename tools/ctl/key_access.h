@@ -37,8 +37,9 @@ class KeyAccess {
  public:
   // Returns the next pairs of a range, sorted by key. An empty page marks the end.
   using PageSource = absl::AnyInvocable<absl::StatusOr<std::vector<KeyValue>>()>;
-  // Returns the next pair to load, or nullopt at the end.
-  using PairSource = absl::FunctionRef<absl::StatusOr<std::optional<KeyValue>>()>;
+  // A source calls its sink with each pair, until the first error.
+  using PairSink = absl::FunctionRef<absl::Status(const KeyValue&)>;
+  using PairSource = absl::FunctionRef<absl::Status(PairSink)>;
   // Gets the number of pairs that were acknowledged so far.
   using Progress = std::function<void(uint64_t acknowledged)>;
 
@@ -58,14 +59,31 @@ class KeyAccess {
   virtual absl::StatusOr<PageSource> Scan(const std::string& start, const std::string& end,
                                           uint32_t page_pairs) = 0;
 
+  // Deletes the keys of `pairs`; in one transaction, if there are transactions.
+  virtual absl::Status DeleteAll(const std::vector<KeyValue>& pairs) = 0;
+
   // Puts all pairs. After an error, starts no more puts, and waits for those in flight. The last
   // call of `on_progress` tells how many pairs were acknowledged.
-  virtual absl::Status Load(PairSource next, const Progress& on_progress) = 0;
+  virtual absl::Status Load(PairSource source, const Progress& on_progress) = 0;
+
+ protected:
+  // Puts all pairs with `loader`, which is a RawLoader or a TxnLoader.
+  template <typename Loader>
+  static absl::Status LoadWith(Loader& loader, PairSource source) {
+    absl::Status status =
+        source([&](const KeyValue& pair) { return loader.Put(pair.key, pair.value); });
+    status.Update(loader.Finish());
+    return status;
+  }
 };
 
 // Returns the access that a command needs: what the user has asked for, or else what the cluster
 // stores. `session` must outlive the result.
 // Errors: those of Session::HasTransactions(); kInvalidArgument for contradicting options.
 absl::StatusOr<std::unique_ptr<KeyAccess>> OpenKeys(Session& session, const Arguments& arguments);
+
+// Returns the access with transactions.
+absl::StatusOr<std::unique_ptr<KeyAccess>> OpenTransactions(Session& session,
+                                                            const Arguments& arguments);
 
 }  // namespace tinykv::ctl

@@ -18,6 +18,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr uint64_t kPagePairsMax = 256;
+constexpr uint32_t kRangePagePairs = 1000;
 
 absl::StatusOr<std::string> ReadAll(std::istream& in, std::string_view name) {
   std::string bytes;
@@ -25,6 +26,11 @@ absl::StatusOr<std::string> ReadAll(std::istream& in, std::string_view name) {
   do {
     in.read(buffer.data(), buffer.size());
     bytes.append(buffer.data(), static_cast<size_t>(in.gcount()));
+    if (bytes.size() > kValueBytesMax) {
+      return InvalidArgument(
+          name,
+          " has more than 16 MiB, the limit of a request; by default, a value may have 8 MiB");
+    }
   } while (in.good());
   if (in.bad()) return ErrnoStatus("read", name, errno);
   return bytes;
@@ -57,8 +63,8 @@ absl::Status WriteValueFile(const std::string& path, std::string_view value) {
 }
 
 // Returns the first members of the object that --json prints for a key.
-Json ObjectOfKey(const KeyAccess& keys, const std::string& key) {
-  Json object = {{"key", Escape(key)}};
+Json ObjectOfKey(const Session& session, const KeyAccess& keys, const std::string& key) {
+  Json object = {{"key", session.Text(key)}};
   if (const auto column_family = keys.column_family()) object["cf"] = NameOf(*column_family);
   return object;
 }
@@ -74,12 +80,12 @@ absl::Status PrintValue(Session& session, const Arguments& arguments, Json objec
   if (to_file) TKV_RETURN_IF_ERROR(WriteValueFile(arguments.value_file, value));
   if (session.json) {
     object["found"] = true;
-    if (!to_file) object["value"] = Escape(value);
+    if (!to_file) object["value"] = session.Text(value);
     session.PrintJson(object);
   } else if (to_out) {
     session.out << value;
   } else if (!to_file) {
-    session.out << TextOfBytes(value, arguments.form()) << '\n';
+    session.out << session.Text(value, arguments.form()) << '\n';
   }
   return absl::OkStatus();
 }
@@ -88,7 +94,7 @@ absl::StatusOr<ExitCode> GetKey(Session& session, const Arguments& arguments) {
   TKV_ASSIGN_OR_RETURN(const std::string key, BytesOfText(arguments.key, arguments.form()));
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   TKV_ASSIGN_OR_RETURN(const std::optional<std::string> value, keys->Get(key));
-  Json object = ObjectOfKey(*keys, key);
+  Json object = ObjectOfKey(session, *keys, key);
   if (value) {
     TKV_RETURN_IF_ERROR(PrintValue(session, arguments, std::move(object), *value));
     return ExitCode::kOk;
@@ -106,10 +112,10 @@ void PrintMismatch(Session& session, const Arguments& arguments, Json object,
                    const std::optional<std::string>& found) {
   if (session.json) {
     object["ok"] = false;
-    if (found) object["value"] = Escape(*found);
+    if (found) object["value"] = session.Text(*found);
     session.PrintJson(object);
   } else if (found) {
-    session.err << "not written: the value is " << TextOfBytes(*found, arguments.form()) << '\n';
+    session.err << "not written: the value is " << session.Text(*found, arguments.form()) << '\n';
   } else {
     session.err << "not written: the key does not exist\n";
   }
@@ -130,13 +136,13 @@ absl::StatusOr<ExitCode> WriteKey(Session& session, const Arguments& arguments,
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   TKV_ASSIGN_OR_RETURN(const Written written, keys->Write(key, write));
   if (!written.is_done) {
-    PrintMismatch(session, arguments, ObjectOfKey(*keys, key), written.found);
+    PrintMismatch(session, arguments, ObjectOfKey(session, *keys, key), written.found);
     return ExitCode::kNotFound;
   }
   const uint64_t committed = written.committed;
   const bool is_raw = committed == 0;
   if (session.json) {
-    Json object = ObjectOfKey(*keys, key);
+    Json object = ObjectOfKey(session, *keys, key);
     if (is_raw) {
       object["ok"] = true;
     } else {
@@ -154,7 +160,7 @@ absl::StatusOr<ExitCode> PrintTtl(Session& session, const Arguments& arguments) 
   TKV_ASSIGN_OR_RETURN(const ColumnFamily column_family, arguments.column_family());
   TKV_ASSIGN_OR_RETURN(const auto ttl, session.client.GetTtl(key, column_family));
   if (session.json) {
-    Json object = {{"key", Escape(key)}, {"found", ttl.has_value()}};
+    Json object = {{"key", session.Text(key)}, {"found", ttl.has_value()}};
     if (ttl) object["ttl_seconds"] = ttl->count();
     session.PrintJson(object);
   } else if (ttl) {
@@ -179,26 +185,58 @@ bool PrintPage(Session& session, const Arguments& arguments, const std::vector<K
       return false;
     }
     if (session.json) {
-      session.PrintJson({{"key", Escape(pair.key)}, {"value", Escape(pair.value)}});
-    } else {
-      session.out << TsvLine(pair, arguments.form());
+      Json object = {{"key", session.Text(pair.key)}};
+      if (!arguments.keys_only) object["value"] = session.Text(pair.value);
+      session.PrintJson(object);
+      continue;
     }
+    session.out << session.Text(pair.key, arguments.form());
+    if (!arguments.keys_only) session.out << '\t' << session.Text(pair.value, arguments.form());
+    session.out << '\n';
   }
   return true;
 }
 
 absl::Status ScanKeys(Session& session, const Arguments& arguments) {
-  TKV_ASSIGN_OR_RETURN(const std::string start, BytesOfText(arguments.start, arguments.form()));
-  TKV_ASSIGN_OR_RETURN(const std::string end, BytesOfText(arguments.end, arguments.form()));
+  TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   uint64_t left = arguments.limit == 0 ? std::numeric_limits<uint64_t>::max() : arguments.limit;
   // Request one more pair than the limit, to find out whether there are more.
   const auto page_pairs = static_cast<uint32_t>(std::min(left, kPagePairsMax - 1) + 1);
-  TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next, keys->Scan(start, end, page_pairs));
+  TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next, keys->Scan(range.start, range.end, page_pairs));
   while (true) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, next());
     if (page.empty() || !PrintPage(session, arguments, page, left)) return absl::OkStatus();
   }
+}
+
+// Counts the keys of a range, and perhaps deletes them.
+absl::Status VisitRange(Session& session, const Arguments& arguments, bool deletes,
+                        uint64_t& count) {
+  TKV_ASSIGN_OR_RETURN(const KeySpan range,
+                       arguments.RangeFrom(deletes ? arguments.key : arguments.start));
+  if (deletes && range.start.empty()) return InvalidArgument("the key is empty");
+  TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next,
+                       keys->Scan(range.start, range.end, kRangePagePairs));
+  while (true) {
+    TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, next());
+    if (page.empty()) return absl::OkStatus();
+    if (deletes) TKV_RETURN_IF_ERROR(keys->DeleteAll(page));
+    count += page.size();
+  }
+}
+
+ExitCode RunOnRange(Session& session, const Arguments& arguments, bool deletes) {
+  uint64_t count = 0;
+  absl::Status status = VisitRange(session, arguments, deletes, count);
+  if (!status.ok()) {
+    if (deletes && count > 0)
+      status = Annotate(status, Concat("stopped after deleting ", Counted(count, "key")));
+    return session.Fail(status);
+  }
+  return session.Report(status, deletes ? "deleted" : "count", count,
+                        deletes ? Concat("deleted ", Counted(count, "key")) : Concat(count));
 }
 
 }  // namespace
@@ -213,6 +251,8 @@ ExitCode RunPut(Session& session, const Arguments& arguments) {
 }
 
 ExitCode RunDelete(Session& session, const Arguments& arguments) {
+  if (arguments.is_prefix || !arguments.end.empty())
+    return RunOnRange(session, arguments, /*deletes=*/true);
   return CodeOf(session, WriteKey(session, arguments, std::nullopt));
 }
 
@@ -221,6 +261,7 @@ ExitCode RunTtl(Session& session, const Arguments& arguments) {
 }
 
 ExitCode RunScan(Session& session, const Arguments& arguments) {
+  if (arguments.counts) return RunOnRange(session, arguments, /*deletes=*/false);
   const absl::Status status = ScanKeys(session, arguments);
   return status.ok() ? ExitCode::kOk : session.Fail(status);
 }

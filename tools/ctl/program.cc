@@ -15,12 +15,15 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
 #include "common/base/status.h"
 #include "common/base/version.h"
 #include "common/client/raw_client.h"
 #include "common/env/clock.h"
 #include "common/env/file_system.h"
 #include "common/env/prepare_threads.h"
+#include "common/env/small_file.h"
 #include "tools/ctl/arguments.h"
 #include "tools/ctl/line_editor.h"
 #include "tools/ctl/repl.h"
@@ -87,16 +90,18 @@ struct GlobalOptions {
   std::optional<std::string> address;
   double deadline_seconds = 5;
   bool json = false;
+  bool utf8 = false;
   TlsFiles tls;
   std::string token_file;
 };
 
 void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
   app.add_option("--address", options.address,
-                 "Address of a store, or of several stores in a cluster; default: $TINYKV_ADDRESS")
+                 "Addresses of stores, or of schedulers; default: $TINYKV_ADDRESS")
       ->type_name("HOST:PORT,…")
       ->envname("TINYKV_ADDRESS");
-  const std::map<std::string, double> units = {{"ms", 0.001}, {"s", 1}, {"m", 60}};
+  const std::map<std::string, double> units = {
+      {"ms", 0.001}, {"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
   CLI::AsNumberWithUnit with_unit(
       units, CLI::AsNumberWithUnit::Options(CLI::AsNumberWithUnit::UNIT_REQUIRED));
   with_unit.description("");  // The help text below explains the units.
@@ -114,6 +119,7 @@ void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
   add_file("--tls-key", "TINYKV_TLS_KEY", options.tls.key, "The private key of the certificate");
   add_file("--token-file", "TINYKV_TOKEN_FILE", options.token_file, "Send the token in this file");
   app.add_flag("--json", options.json, "Print one JSON object per line, also for errors");
+  app.add_flag("--utf8", options.utf8, "Print readable UTF-8 as it is, as on a terminal");
 }
 
 int Exit(ExitCode code) { return static_cast<int>(code); }
@@ -155,12 +161,13 @@ std::optional<std::filesystem::path> FolderOfRunningCluster() {
 }
 
 // Fills in the address and the files for TLS of the cluster that ./tinykv up has started, if any.
-// Errors: kDataLoss if cluster.json does not have the format of ./tinykv up; those of ReadFile().
+// Errors: kDataLoss if cluster.json does not have the format of ./tinykv up; those of
+// ReadSmallFile().
 absl::Status UseRunningCluster(GlobalOptions& options) {
   const auto folder = FolderOfRunningCluster();
   if (!folder) return absl::OkStatus();
   const std::string path = *folder / "cluster.json";
-  TKV_ASSIGN_OR_RETURN(const std::string text, ReadFile(PosixFileSystem(), path));
+  TKV_ASSIGN_OR_RETURN(const std::string text, ReadSmallFile(PosixFileSystem(), path));
   TKV_ASSIGN_OR_RETURN(options.address, AddressesIn(path, text));
   const std::filesystem::path tls = *folder / "tls";
   if (!options.tls.ca.empty() || !PosixFileSystem().Exists(tls)) return absl::OkStatus();
@@ -172,12 +179,31 @@ absl::Status UseRunningCluster(GlobalOptions& options) {
 
 absl::StatusOr<ClientOptions> ClientOptionsOf(GlobalOptions options) {
   if (!options.address) TKV_RETURN_IF_ERROR(UseRunningCluster(options));
+  if (options.address) {
+    if (absl::StrContains(*options.address, "https://") && options.tls.ca.empty()) {
+      return InvalidArgument("an address with https:// needs --tls-ca");
+    }
+    options.address = absl::StrReplaceAll(
+        *options.address, {{"http://", ""}, {"https://", ""}, {"/,", ","}, {", ", ","}});
+    if (options.address->ends_with('/')) options.address->pop_back();
+  }
   TKV_ASSIGN_OR_RETURN(auto credentials, Credentials::Load(options.tls, options.token_file));
   const std::chrono::duration<double> deadline(options.deadline_seconds);
   return ClientOptions{.address = options.address.value_or(ClientOptions().address),
                        .credentials = std::move(credentials),
                        .deadline = std::chrono::duration_cast<Duration>(deadline),
                        .seed = std::random_device()()};
+}
+
+bool IsUtf8Terminal() {
+  for (const char* variable : {"LC_ALL", "LC_CTYPE", "LANG"}) {
+    const char* locale = std::getenv(variable);
+    if (locale == nullptr || *locale == 0) continue;
+    const bool is_utf8 =
+        absl::EndsWithIgnoreCase(locale, "UTF-8") || absl::EndsWithIgnoreCase(locale, "utf8");
+    return is_utf8 && isatty(STDOUT_FILENO) == 1;
+  }
+  return false;
 }
 
 ExitCode RunSession(Session& session) {
@@ -212,9 +238,10 @@ ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
                   .err = std::cerr,
                   .json = options.json,
                   .in = &std::cin,
-                  .show_progress = isatty(STDERR_FILENO) == 1};
+                  .show_progress = isatty(STDERR_FILENO) == 1,
+                  .prints_utf8 = options.utf8 || (!options.json && IsUtf8Terminal())};
   const ExitCode code =
-      arguments.run != nullptr ? arguments.run(session, arguments) : RunSession(session);
+      arguments.run != nullptr ? RunCommand(session, arguments) : RunSession(session);
   if (!std::cout.flush()) {
     std::cerr << "tinykv-ctl: " << MessageOf(ErrnoStatus("write", "standard output", errno))
               << '\n';
@@ -232,14 +259,7 @@ int Main(int argc, char** argv) {
   GlobalOptions options;
   AddGlobalOptions(app, options);
   Arguments arguments;
-  AddKeyCommands(app, arguments);
-  AddTransferCommands(app, arguments);
-  AddClusterCommands(app, arguments);
-  AddRegionCommands(
-      *app.add_subcommand("region", "list, show, split, transfer, move, add-peer, remove-peer"),
-      arguments);
-  AddSchedulerCommands(app, arguments);
-  AddRecordCommands(app, arguments);
+  AddAllCommands(app, arguments);
   const CLI::App* const help = app.add_subcommand("help", "the same as --help");
   app.footer(kFooter);                        // Set this last, because later commands inherit it.
   const std::string whole_help = app.help();  // app.parse() changes the result of help().
@@ -252,7 +272,9 @@ int Main(int argc, char** argv) {
     std::cout << version.what() << '\n';
     return Exit(ExitCode::kOk);
   } catch (const CLI::ParseError& error) {
-    std::cerr << "tinykv-ctl: " << error.what() << "; see tinykv-ctl --help\n";
+    const std::string guess = SuggestionFor(app, app.remaining(/*recurse=*/true));
+    std::cerr << "tinykv-ctl: " << error.what()
+              << (guess.empty() ? "; see tinykv-ctl --help" : guess) << '\n';
     return Exit(ExitCode::kError);
   }
   if (help->parsed()) {

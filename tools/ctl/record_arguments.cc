@@ -16,13 +16,13 @@ void AddLimit(CLI::App& command, Arguments& arguments) {
 
 void AddRecordCommands(CLI::App& app, Arguments& arguments) {
   CLI::App* mvcc =
-      AddCommand(app, "mvcc", "Show the versions and the lock of a key", arguments, &RunMvcc);
+      AddDataCommand(app, "mvcc", "Show the versions and the lock of a key", arguments, &RunMvcc);
   mvcc->add_option("KEY", arguments.key)->required()->type_name("");
   mvcc->add_flag("--raw", arguments.literal, "Read the key without escapes");
   AddLimit(*mvcc, arguments);
 
-  CLI::App* locks = AddCommand(app, "locks", "Show the locks of transactions, and how these stand",
-                               arguments, &RunLocks);
+  CLI::App* locks = AddDataCommand(
+      app, "locks", "Show the locks of transactions, and how these stand", arguments, &RunLocks);
   AddLimit(*locks, arguments);
   locks->footer(
       "The last column has the state of the transaction, according to its primary key:\n"
@@ -32,11 +32,11 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments) {
   AddMoment(*locks, "--older", "Show only transactions that began at this time or before",
             arguments);
 
-  CLI::App* watch = AddCommand(app, "watch", "Print the changes of a range as they are committed",
-                               arguments, &RunWatch);
+  CLI::App* watch = AddDataCommand(
+      app, "watch", "Print the changes of a range as they are committed", arguments, &RunWatch);
   watch->add_option("START", arguments.start, "The first key; without it, the first of all")
       ->type_name("");
-  watch->add_option("--end", arguments.end, "Stop before this key")->type_name("KEY");
+  AddRange(*watch, "START", arguments);
   watch->add_flag("!--no-follow", arguments.follows, "End after the changes up to now");
   watch->add_flag("--raw", arguments.literal, "Read and print keys and values without escapes");
   watch->footer(
@@ -45,9 +45,9 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments) {
       "that you have processed completely. Stores keep the changes for txn.keep_versions.");
   AddMoment(*watch, "--after", "Begin with the changes after this time; default: now", arguments);
 
-  CLI::App* table =
-      AddCommand(app, "table", "List the SQL tables, or show the indexes, regions and rows of one",
-                 arguments, &RunTable);
+  CLI::App* table = AddDataCommand(
+      app, "table", "List the SQL tables, or show the indexes, regions and rows of one", arguments,
+      &RunTable);
   CLI::Option* name = table->add_option("NAME", arguments.table, "DATABASE.TABLE")->type_name("");
   table->add_option("--index", arguments.index, "Show the entries of this index")
       ->type_name("NAME")

@@ -15,13 +15,7 @@ namespace {
 struct Line {
   Line() : app("", "") {
     app.require_subcommand(0, 1);  // A key or a value may be equal to the name of a command.
-    AddKeyCommands(app, arguments);
-    AddTransferCommands(app, arguments);
-    AddClusterCommands(app, arguments);
-    AddRegionCommands(*app.add_subcommand("region", "List and change the regions of a cluster"),
-                      arguments);
-    AddSchedulerCommands(app, arguments);
-    AddRecordCommands(app, arguments);
+    AddAllCommands(app, arguments);
   }
 
   Arguments arguments;
@@ -37,7 +31,7 @@ std::vector<const CLI::App*> Commands(const Line& line) {
 void PrintHelp(Session& session) {
   const auto print = [&](const std::string& name, const std::string& what) {
     std::string padded = name;
-    padded.resize(std::max<size_t>(name.size(), 10), ' ');
+    padded.resize(std::max<size_t>(name.size() + 1, 10), ' ');
     session.out << "  " << padded << what << '\n';
   };
   const Line line;
@@ -54,7 +48,9 @@ ExitCode RunWords(Session& session, std::vector<std::string> words) {
   Line line;
   const std::string& command = words.front();
   if (line.app.get_subcommands([&](auto* known) { return known->check_name(command); }).empty()) {
-    return session.Fail(InvalidArgument("there is no command ", Quote(command), "; try help"));
+    const std::string guess = SuggestionFor(line.app, words);
+    return session.Fail(InvalidArgument("there is no command ", Quote(command),
+                                        guess.empty() ? "; try help" : guess));
   }
   // CLI11 expects the words in reverse order.
   std::reverse(words.begin(), words.end());
@@ -68,7 +64,7 @@ ExitCode RunWords(Session& session, std::vector<std::string> words) {
   }
   if (line.arguments.run == nullptr)
     return session.Fail(InvalidArgument(MissingCommandText(line.app)));
-  return line.arguments.run(session, line.arguments);
+  return RunCommand(session, line.arguments);
 }
 
 }  // namespace
@@ -77,7 +73,14 @@ LineSource LinesOf(std::istream& script) {
   return [&script, is_first = true]() mutable -> std::optional<std::string> {
     constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
     std::string line;
-    if (!std::getline(script, line)) return std::nullopt;
+    if (script.peek() == EOF) return std::nullopt;
+    for (int c = script.rdbuf()->sbumpc(); c != EOF && c != '\n'; c = script.rdbuf()->sbumpc()) {
+      line += static_cast<char>(c);
+      if (line.size() <= kLineBytesMax) continue;
+      script.setstate(
+          std::ios::failbit);  // The input ends with this line, which SplitLine() refuses.
+      break;
+    }
     const bool has_mark = std::exchange(is_first, false) && line.starts_with(kByteOrderMark);
     return has_mark ? line.substr(kByteOrderMark.size()) : line;
   };
@@ -114,6 +117,8 @@ ExitCode RunRepl(Session& session, const LineSource& next_line) {
 }
 
 absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line) {
+  if (line.size() > kLineBytesMax)
+    return InvalidArgument("a line is longer than the limit of 64 MiB");
   std::vector<std::string> words;
   bool in_word = false;
   bool in_quotes = false;

@@ -47,6 +47,9 @@ ExitCode Session::Fail(const absl::Status& status, Json details) {
     details["code"] = absl::StatusCodeToString(status.code());
     PrintJson(details);
   } else {
+    const bool is_silent = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+    const std::string cause = is_silent && explain != nullptr ? explain(*this) : "";
+    if (!cause.empty()) err << "tinykv-ctl: " << cause << '\n';
     err << "tinykv-ctl: " << MessageOf(status) << '\n';
   }
   return ExitCode::kError;

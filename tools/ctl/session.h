@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "common/client/raw_client.h"
 #include "common/env/clock.h"
+#include "tools/ctl/text_format.h"
 
 namespace tinykv::ctl {
 
@@ -41,6 +42,24 @@ struct Session {
 
   // The result of HasTransactions(), as soon as it is known.
   std::optional<bool> has_transactions = std::nullopt;
+
+  // If this is set, results contain printable UTF-8 without escapes.
+  bool prints_utf8 = false;
+
+  // Returns why the cluster does not answer, or "". Fail() prints this first. It may be null.
+  std::string (*explain)(const Session&) = nullptr;
+
+  // Returns the same session with other servers.
+  Session With(RawClient& other, const ClientOptions& other_options) const {
+    return {other, other_options, clock, out,         err,    json,
+            in,    show_progress, {},    prints_utf8, explain};
+  }
+
+  // Returns a key or a value as a result shows it.
+  std::string Text(std::string_view bytes, TextForm form = TextForm::kEscaped) const {
+    return prints_utf8 && form == TextForm::kEscaped ? ReadableText(bytes)
+                                                     : TextOfBytes(bytes, form);
+  }
 
   // Returns whether the cluster stores transactions, and not raw keys. Asks a store at the first
   // call. Errors: those of RawClient.

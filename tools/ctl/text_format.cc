@@ -1,9 +1,59 @@
 #include "tools/ctl/text_format.h"
 
+#include <algorithm>
+#include <clocale>
+#include <cwchar>
+#include <cwctype>
+
 #include "common/base/status.h"
 #include "common/base/strings.h"
 
 namespace tinykv::ctl {
+namespace {
+
+struct Character {
+  size_t bytes = 0;  // 0 if it is not valid
+  bool is_visible = false;
+};
+
+// Returns the first character of UTF-8 in `bytes`, which are not empty.
+Character FirstCharacter(std::string_view bytes) {
+  static const locale_t kUtf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  const locale_t before = uselocale(kUtf8);
+  std::mbstate_t state = {};
+  wchar_t c = 0;
+  const size_t size = std::mbrtowc(&c, bytes.data(), bytes.size(), &state);
+  // These characters are invisible, or change the direction of the text.
+  const bool deceives = c == 0x61c || (c >= 0x200b && c <= 0x200f) ||
+                        (c >= 0x2028 && c <= 0x202e) || (c >= 0x2060 && c <= 0x206f) ||
+                        c == 0xfeff || c >= 0xe0000;
+  const bool is_visible = std::iswprint(c) != 0 && !deceives;
+  uselocale(before);
+  return size > 4 ? Character() : Character{std::max<size_t>(size, 1), is_visible};
+}
+
+}  // namespace
+
+std::string ReadableText(std::string_view bytes) {
+  std::string text;
+  while (!bytes.empty()) {
+    const Character first = FirstCharacter(bytes);
+    const bool stays = first.bytes > 1 && first.is_visible;
+    text += stays ? std::string(bytes.substr(0, first.bytes)) : Escape(bytes.substr(0, 1));
+    bytes.remove_prefix(stays ? first.bytes : 1);
+  }
+  return text;
+}
+
+bool IsUtf8(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const size_t size =
+        static_cast<unsigned char>(bytes[0]) < 0x80 ? 1 : FirstCharacter(bytes).bytes;
+    if (size == 0) return false;
+    bytes.remove_prefix(size);
+  }
+  return true;
+}
 
 absl::StatusOr<std::string> BytesOfText(std::string_view text, TextForm form) {
   if (form == TextForm::kLiteral) return std::string(text);
@@ -38,21 +88,6 @@ std::string ShortText(std::string_view bytes, size_t columns_max) {
 
 std::string TextOfBytes(std::string_view bytes, TextForm form) {
   return form == TextForm::kLiteral ? std::string(bytes) : Escape(bytes);
-}
-
-absl::StatusOr<KeyValue> ParseTsvLine(std::string_view line) {
-  const size_t tab = line.find('\t');
-  if (tab == std::string_view::npos) {
-    return InvalidArgument("no tab between key and value: ", Quote(line));
-  }
-  const std::string_view value = line.substr(tab + 1);
-  if (value.find('\t') != std::string_view::npos) {
-    return InvalidArgument("more than one tab (inside a value it is written \\t): ", Quote(line));
-  }
-  KeyValue pair;
-  TKV_ASSIGN_OR_RETURN(pair.key, BytesOfText(line.substr(0, tab), TextForm::kEscaped));
-  TKV_ASSIGN_OR_RETURN(pair.value, BytesOfText(value, TextForm::kEscaped));
-  return pair;
 }
 
 std::string TsvLine(const KeyValue& pair, TextForm form) {

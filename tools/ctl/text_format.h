@@ -14,6 +14,10 @@
 
 namespace tinykv::ctl {
 
+// A request has at most 16 MiB, and an escape has four characters.
+inline constexpr size_t kValueBytesMax = 16 << 20;
+inline constexpr size_t kLineBytesMax = 4 * kValueBytesMax;
+
 // TextForm says whether text is escaped or literal (--raw).
 enum class TextForm { kEscaped, kLiteral };
 
@@ -28,11 +32,12 @@ std::string ShortText(std::string_view bytes, size_t columns_max);
 // Does the inverse of BytesOfText().
 std::string TextOfBytes(std::string_view bytes, TextForm form);
 
-// Parses a line without its newline. Errors: kInvalidArgument; the message says what is wrong.
-absl::StatusOr<KeyValue> ParseTsvLine(std::string_view line);
+// Returns escaped text, in which visible characters of UTF-8 stay as they are.
+std::string ReadableText(std::string_view bytes);
 
-// Returns KEY, tab, VALUE and newline. The literal form is for people, and ParseTsvLine() may not
-// understand it.
+bool IsUtf8(std::string_view bytes);
+
+// Returns KEY, tab, VALUE and newline. The literal form is for people, and load may not read it.
 std::string TsvLine(const KeyValue& pair, TextForm form = TextForm::kEscaped);
 
 }  // namespace tinykv::ctl

@@ -7,6 +7,7 @@
 #include <optional>
 #include <sstream>
 
+#include "absl/time/time.h"
 #include "common/base/status.h"
 #include "common/storage/timestamp.h"
 
@@ -54,9 +55,25 @@ std::optional<uint64_t> ParseTimeOfDay(std::string_view text) {
 std::optional<uint64_t> ParseAge(std::string_view text) {
   const auto number = TakeNumber(text);
   if (!number || *number > 1'000'000'000) return std::nullopt;
+  if (text == "ms") return *number;
+  if (text == "d") return *number * kDayMs;
   if (text == "s") return *number * 1000;
   if (text == "m") return *number * 60 * 1000;
   if (text == "h") return *number * 60 * 60 * 1000;
+  return std::nullopt;
+}
+
+// Returns the last millisecond that a date like 2026-12-27T15:25:00Z stands for.
+std::optional<uint64_t> ParseDate(std::string text) {
+  if (text.ends_with(" UTC")) text.resize(text.size() - 4);
+  if (text.size() > 10 && text[10] == ' ') text[10] = 'T';
+  for (const char* format : {"%E4Y-%m-%dT%H:%M:%E*S%Ez", "%E4Y-%m-%dT%H:%M:%E*S",
+                             "%E4Y-%m-%dT%H:%M%Ez", "%E4Y-%m-%dT%H:%M", "%E4Y-%m-%d"}) {
+    absl::Time time;
+    if (!absl::ParseTime(format, text, &time, nullptr) || time < absl::UnixEpoch()) continue;
+    return static_cast<uint64_t>(absl::ToUnixMillis(time)) +
+           (text.find('.') == std::string::npos ? 999 : 0);
+  }
   return std::nullopt;
 }
 
@@ -74,14 +91,17 @@ absl::StatusOr<uint64_t> ParseMoment(std::string_view text, uint64_t now) {
   } else if (const auto time = ParseTimeOfDay(text)) {
     const uint64_t today = now_ms - now_ms % kDayMs;
     unix_ms = (today + *time > now_ms ? today - kDayMs : today) + *time + 999;
+  } else if (const auto date = ParseDate(std::string(text)); date && *date <= now_ms + 999) {
+    unix_ms = date;
   }
   if (unix_ms) return std::min(((*unix_ms + 1) << kLogicalBits) - 1, now);
   std::string_view rest = text;
   const auto timestamp = TakeNumber(rest);
   if (timestamp && rest.empty() && *timestamp <= now) return *timestamp;
-  return InvalidArgument(Quote(text),
-                         " is no time in the past; write 18:03:15, or 5m for five "
-                         "minutes ago, or a timestamp");
+  return InvalidArgument(
+      Quote(text),
+      " is no time in the past; write 18:03:15 or 2026-12-27T18:03:15Z, or 5m for five "
+      "minutes ago, or a timestamp");
 }
 
 }  // namespace tinykv::ctl

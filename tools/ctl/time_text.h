@@ -16,8 +16,8 @@ std::string DateText(uint64_t timestamp);
 std::string TimeOfDay(uint64_t timestamp);
 
 // Returns the last timestamp of the moment that `text` describes: "18:03:15" today, or yesterday if
-// that is in the future; "90s", "5m" or "2h" ago; or a timestamp as a number. `now` is a new
-// timestamp. Errors: kInvalidArgument.
+// that is in the future; "90s", "5m" or "2h" ago; a date of RFC 3339; or a timestamp as a number.
+// `now` is a new timestamp. Errors: kInvalidArgument.
 absl::StatusOr<uint64_t> ParseMoment(std::string_view text, uint64_t now);
 
 }  // namespace tinykv::ctl

@@ -23,9 +23,14 @@ TEST(TimeText, UnderstandsMoments) {
   EXPECT_EQ(text_of("20s"), "2026-12-23 18:03:00.123 UTC");
   EXPECT_EQ(text_of("5m"), "2026-12-23 17:58:20.123 UTC");
   EXPECT_EQ(text_of("2h"), "2026-12-23 16:03:20.123 UTC");
+  EXPECT_EQ(text_of("1d"), "2026-12-22 18:03:20.123 UTC");
+  EXPECT_EQ(text_of("2026-12-22T15:25:00Z"), "2026-12-22 15:25:00.999 UTC");
+  EXPECT_EQ(text_of("2026-12-22T15:25+01:00"), "2026-12-22 14:25:00.999 UTC");
+  EXPECT_EQ(text_of("2026-12-22 15:25:00.120 UTC"), "2026-12-22 15:25:00.120 UTC");
   EXPECT_EQ(*ParseMoment("471339179278532608", kNow), 471339179278532608u);
-  for (const char* const wrong : {"", "x", "5", "5d", "24:00:00", "1:60:00", "1:2", "1:2:3:4",
-                                  "-5m", "99999999999999999999", "999999999h"}) {
+  for (const char* const wrong :
+       {"", "x", "5", "5w", "2026-12-24", "2026-02-30", "infinite-future", "24:00:00", "1:60:00",
+        "1:2", "1:2:3:4", "-5m", "99999999999999999999", "999999999h"}) {
     const auto moment = ParseMoment(wrong, kNow);
     EXPECT_EQ(moment.ok(), std::string(wrong) == "5") << wrong;  // a very early timestamp
   }

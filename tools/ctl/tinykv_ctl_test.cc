@@ -139,6 +139,44 @@ TEST_F(TinyKvCtl, ScansARangeUpToALimit) {
   EXPECT_EQ(r.out, "");
 }
 
+TEST_F(TinyKvCtl, ScansCountsAndDeletesByPrefix) {
+  Run({"load", "-"}, "a\t1\nb\t2\nb\\xff\t3\nb\\xffx\t4\nc\t5\n");
+  EXPECT_EQ(Run({"scan", "--prefix", "b\\xff", "--keys-only"}).out, "b\\xff\nb\\xffx\n");
+  EXPECT_EQ(Run({"scan", "b", "--count"}).out, "4\n");
+  EXPECT_EQ(Run({"delete", "", "--prefix"}).exit, 2);
+  EXPECT_EQ(Run({"delete", "a", "--end", ""}).exit, 2);
+  EXPECT_EQ(Run({"delete", "b", "--prefix"}).out, "deleted 3 keys\n");
+  EXPECT_EQ(Run({"delete", "a", "--end", "c"}).out, "deleted 1 key\n");
+  EXPECT_EQ(Run({"--address", "http://" + store_.address() + "/", "scan"}).out, "c\t5\n");
+}
+
+TEST_F(TinyKvCtl, PrintsUtf8OnlyOnRequest) {
+  Run({"put", "k", "é\\x1b\\xe2\\x80\\xae\\xff"});
+  EXPECT_EQ(Run({"get", "k"}).out, "\\xc3\\xa9\\x1b\\xe2\\x80\\xae\\xff\n");
+  EXPECT_EQ(Run({"get", "k", "--utf8"}).out, "é\\x1b\\xe2\\x80\\xae\\xff\n");
+}
+
+TEST_F(TinyKvCtl, SuggestsWhatWasMeant) {
+  EXPECT_TRUE(Contains(Run({"del", "a"}).err, "did you mean \"delete\"?"));
+  EXPECT_TRUE(Contains(Run({"gte", "a"}).err, "did you mean \"get\"?"));
+  EXPECT_TRUE(Contains(Run({"store", "lst"}).err, "did you mean \"list\"?"));
+  EXPECT_TRUE(Contains(Run({"scan", "--prefx"}).err, "did you mean \"--prefix\"?"));
+}
+
+TEST_F(TinyKvCtl, StopsReadingAtTheLimit) {
+  EXPECT_TRUE(Contains(Run({"put", "k", "--value-file", "/dev/zero"}).err, "16 MiB"));
+  WriteFile(Path("huge"), "");
+  std::filesystem::resize_file(Path("huge"), uint64_t{3} << 30);
+  EXPECT_TRUE(Contains(Run({"--token-file", Path("huge"), "get", "k"}).err, "16 MiB"));
+}
+
+TEST_F(TinyKvCtl, KeepsADumpPrivate) {
+  using std::filesystem::perms;
+  EXPECT_TRUE(Contains(Run({"dump", Path("d")}).err, "leaves out times to live"));
+  EXPECT_EQ(std::filesystem::status(Path("d")).permissions(),
+            perms::owner_read | perms::owner_write);
+}
+
 TEST_F(TinyKvCtl, PrintsTheJsonThatIsDocumented) {
   const auto out = [this](std::vector<std::string> arguments) {
     arguments.insert(arguments.begin(), "--json");
@@ -179,7 +217,7 @@ TEST_F(TinyKvCtl, LoadsWhatItDumped) {
     lines += Concat(Escape(std::string(2, byte)), '\t',
                     Escape(std::string({byte, '\t', '\n', byte})), '\n');
   }
-  Result r = Run({"load", "-", "--cf", "write"}, lines);
+  Result r = Run({"load", "-", "--cf", "write", "--format", "dump"}, lines);
   EXPECT_EQ(r.exit, 0) << r.err;
   EXPECT_EQ(r.err.find("loaded 256 records"), 0u) << r.err;
   const auto loaded = store_.contents(ColumnFamily::kWrite);
@@ -218,13 +256,16 @@ TEST_F(TinyKvCtl, NamesTheLineThatCannotBeLoaded) {
   Result r = Run({"load", Path("bad.tsv")});
   EXPECT_EQ(r.exit, 2);
   EXPECT_NE(r.err.find(Path("bad.tsv") + ":3: no tab"), std::string::npos) << r.err;
+  EXPECT_TRUE(store_.contents(ColumnFamily::kDefault).empty());
+
+  r = Run({"load", "--no-check", Path("bad.tsv")});
   EXPECT_NE(r.err.find("2 records were acknowledged"), std::string::npos) << r.err;
   EXPECT_EQ(store_.contents(ColumnFamily::kDefault).size(), 2u);
 
   r = Run({"--json", "load", "-"}, "x\t1\n\\q\t2\n");
   EXPECT_EQ(r.exit, 2);
   const Json object = ParseJsonLines(r.out).at(0);
-  EXPECT_EQ(object["records"], 1);
+  EXPECT_EQ(object["records"], 0);
   EXPECT_EQ(object["error"].get<std::string>().find("standard input:2: "), 0u);
   EXPECT_EQ(object["code"], "INVALID_ARGUMENT");
 }

@@ -17,6 +17,7 @@
 #include "common/env/file_system.h"
 #include "tools/ctl/commands.h"
 #include "tools/ctl/key_access.h"
+#include "tools/ctl/load/pair_file.h"
 #include "tools/ctl/progress_bar.h"
 
 namespace tinykv::ctl {
@@ -29,6 +30,7 @@ struct Sums {
   uint64_t records = 0;
   uint64_t bytes = 0;
   double seconds = 0;
+  bool is_untouched = false;  // A load has failed before its first write.
 };
 
 double SecondsSince(Duration start, const Clock& clock) {
@@ -54,36 +56,64 @@ uint64_t FileBytes(const std::string& path) {
   return stat(path.c_str(), &file) == 0 && S_ISREG(file.st_mode) ? file.st_size : 0;
 }
 
+// Largest is the record of a file with the largest key, or with the largest value.
+struct Largest {
+  KeyValue pair = {};
+  uint64_t line = 0;
+};
+
+// Reads the whole file. Returns the records that may exceed a limit of the stores, the worst first.
+absl::StatusOr<std::vector<Largest>> CheckFile(PairFile& file) {
+  constexpr size_t kUsualKeyBytesMax = 4 << 10;
+  constexpr size_t kHarmlessBytes = 128;
+  Largest key;
+  Largest value;
+  TKV_RETURN_IF_ERROR(file.Read([&](const KeyValue& pair) {
+    if (pair.key.size() > std::max(kHarmlessBytes, key.pair.key.size())) key = {pair, file.line()};
+    if (pair.value.size() > std::max(kHarmlessBytes, value.pair.value.size()))
+      value = {pair, file.line()};
+    return absl::OkStatus();
+  }));
+  std::vector<Largest> largest = {value, key};
+  if (key.pair.key.size() > kUsualKeyBytesMax) std::swap(largest[0], largest[1]);
+  std::erase_if(largest, [](const Largest& one) { return one.line == 0; });
+  return largest;
+}
+
 absl::Status Load(Session& session, const Arguments& arguments, std::istream& in, Sums* sums) {
   const std::string name = arguments.file == "-" ? "standard input" : arguments.file;
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  PairFile file(in, name, arguments.file_options, session.err);
+  absl::Status status = file.Open();
+  if (status.ok() && arguments.checks_first) {
+    const auto largest = CheckFile(file);
+    status = largest.status();
+    // Only the stores know their limits. So they get the largest records before all others.
+    for (const auto& [pair, line] : largest.value_or(std::vector<Largest>())) {
+      const auto written = keys->Write(pair.key, {.swap = {.next = pair.value}});
+      if (!written.ok()) return Annotate(written.status(), Concat(name, ":", line));
+      ++sums->records;
+    }
+  }
+  sums->is_untouched = !status.ok();
+  TKV_RETURN_IF_ERROR(status);
   ProgressBar bar("load", session.err, session.clock, session.show_progress);
   bar.SetBytesTotal(FileBytes(arguments.file));
-  uint64_t number = 0;
-  const auto next_pair = [&]() -> absl::StatusOr<std::optional<KeyValue>> {
-    std::string line;
-    if (!std::getline(in, line)) {
-      if (in.bad()) return ErrnoStatus("read", name, errno);
-      return std::nullopt;
-    }
-    ++number;
-    sums->bytes += line.size() + 1;
-    absl::StatusOr<KeyValue> pair = ParseTsvLine(line);
-    if (!pair.ok()) return Annotate(pair.status(), Concat(name, ":", number));
-    return *std::move(pair);
-  };
-  return keys->Load(next_pair, [&](uint64_t acknowledged) {
-    sums->records = acknowledged;
-    bar.Update(acknowledged, sums->bytes);
-  });
+  return keys->Load([&](KeyAccess::PairSink put) { return file.Read(put, /*is_last=*/true); },
+                    [&](uint64_t acknowledged) {
+                      sums->records = acknowledged;
+                      sums->bytes = file.bytes();
+                      bar.Update(acknowledged, sums->bytes);
+                    });
 }
 
-absl::Status Dump(Session& session, const Arguments& arguments, std::ostream& out, Sums* sums) {
+using Scanner = absl::FunctionRef<absl::StatusOr<KeyAccess::PageSource>(const KeySpan&)>;
+
+absl::Status Dump(Session& session, const Arguments& arguments, Scanner scan, std::ostream& out,
+                  Sums* sums) {
   const std::string name = arguments.file == "-" ? "standard output" : arguments.file;
-  TKV_ASSIGN_OR_RETURN(const std::string start, BytesOfText(arguments.start, arguments.form()));
-  TKV_ASSIGN_OR_RETURN(const std::string end, BytesOfText(arguments.end, arguments.form()));
-  TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
-  TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next, keys->Scan(start, end, kDumpPagePairs));
+  TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
+  TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next, scan(range));
   ProgressBar bar("dump", session.err, session.clock, session.show_progress);
   while (true) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, next());
@@ -110,17 +140,28 @@ absl::Status RenameDurably(const std::string& from, const std::string& to) {
   return PosixFileSystem().SyncDirectory(DirectoryOf(to));
 }
 
+// Creates an empty file that its owner may write, and that never had other rights than `mode`.
+absl::Status CreateWithMode(const std::string& path, mode_t mode) {
+  unlink(path.c_str());
+  const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode | 0600);
+  if (file < 0) return ErrnoStatus("open", path, errno);
+  close(file);
+  return absl::OkStatus();
+}
+
 // Dumps to a temporary file, and renames it at the end. So a failed dump does not destroy an
 // earlier one.
-absl::Status DumpToFile(Session& session, const Arguments& arguments, Sums* sums) {
+absl::Status DumpToFile(Session& session, const Arguments& arguments, Scanner scan, Sums* sums) {
   const std::string& path = arguments.file;
   struct stat old = {};
   // Write directly to a device or a pipe, because a rename would replace it.
   const bool is_special = stat(path.c_str(), &old) == 0 && !S_ISREG(old.st_mode);
   const std::string written = is_special ? path : Concat(path, ".tmp");
+  if (!is_special)
+    TKV_RETURN_IF_ERROR(CreateWithMode(written, S_ISREG(old.st_mode) ? old.st_mode & 0666 : 0600));
   std::ofstream file(written, std::ios::binary);
   if (!file) return ErrnoStatus("open", written, errno);
-  absl::Status status = Dump(session, arguments, file, sums);
+  absl::Status status = Dump(session, arguments, scan, file, sums);
   if (is_special) return status;
   if (status.ok()) status = RenameDurably(written, path);
   if (!status.ok()) std::remove(written.c_str());
@@ -143,9 +184,11 @@ ExitCode RunLoad(Session& session, const Arguments& arguments) {
       Load(session, arguments, arguments.file == "-" ? *session.in : file, &sums);
   sums.seconds = SecondsSince(start, session.clock);
   if (!status.ok()) {
-    const std::string rest = Concat("; ", sums.records,
-                                    " records were acknowledged before the load stopped, and to "
-                                    "load them again does no harm");
+    const std::string rest =
+        sums.is_untouched ? "; nothing was written"
+                          : Concat("; ", sums.records,
+                                   " records were acknowledged before the load stopped, and to "
+                                   "load them again does no harm");
     return session.Fail(MakeStatus(status.code(), Concat(MessageOf(status), rest)), SumsJson(sums));
   }
   if (session.json) {
@@ -157,6 +200,18 @@ ExitCode RunLoad(Session& session, const Arguments& arguments) {
 }
 
 ExitCode RunDump(Session& session, const Arguments& arguments) {
+  std::unique_ptr<KeyAccess> keys;
+  std::string left_out = "older versions";
+  const auto scan = [&](const KeySpan& range) -> absl::StatusOr<KeyAccess::PageSource> {
+    TKV_ASSIGN_OR_RETURN(keys, OpenKeys(session, arguments));
+    if (keys->column_family()) left_out = "times to live, and the other column families (--cf)";
+    return keys->Scan(range.start, range.end, kDumpPagePairs);
+  };
+  return DumpPages(session, arguments, scan, left_out);
+}
+
+ExitCode DumpPages(Session& session, const Arguments& arguments, Scanner scan,
+                   const std::string& left_out) {
   const Duration start = session.clock.Now();
   const bool to_out = arguments.file == "-";
   if (to_out && session.json) {
@@ -164,8 +219,8 @@ ExitCode RunDump(Session& session, const Arguments& arguments) {
         "a dump to standard output is not JSON; name a FILE, or use scan --limit 0"));
   }
   Sums sums;
-  const absl::Status status =
-      to_out ? Dump(session, arguments, session.out, &sums) : DumpToFile(session, arguments, &sums);
+  const absl::Status status = to_out ? Dump(session, arguments, scan, session.out, &sums)
+                                     : DumpToFile(session, arguments, scan, &sums);
   sums.seconds = SecondsSince(start, session.clock);
   if (!status.ok()) {
     const std::string rest = Concat("; the dump has failed after ", sums.records, " records");
@@ -174,7 +229,7 @@ ExitCode RunDump(Session& session, const Arguments& arguments) {
   if (session.json) {
     session.PrintJson(SumsJson(sums));
   } else {
-    session.err << SumsText("dumped", sums);
+    session.err << SumsText("dumped", sums) << "the dump leaves out " << left_out << '\n';
   }
   return ExitCode::kOk;
 }

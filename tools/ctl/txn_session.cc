@@ -143,7 +143,7 @@ absl::Status TxnSession::Get(const Args& args) {
   TKV_RETURN_IF_ERROR(CheckBegun());
   TKV_ASSIGN_OR_RETURN(std::string key, Bytes(args[0]));
   TKV_ASSIGN_OR_RETURN(const auto value, WaitFor(InlineExecutor(), txn_->Get(std::move(key))));
-  session_.out << (value ? TextOfBytes(*value, TextForm::kEscaped) : "(none)") << '\n';
+  session_.out << (value ? session_.Text(*value) : "(none)") << '\n';
   return absl::OkStatus();
 }
 
@@ -154,7 +154,8 @@ absl::Status TxnSession::Scan(const Args& args) {
   TKV_ASSIGN_OR_RETURN(
       const auto pairs,
       WaitFor(InlineExecutor(), txn_->Scan(std::move(start), std::move(end), kScanLimit)));
-  for (const KeyValue& pair : pairs) session_.out << TsvLine(pair);
+  for (const KeyValue& pair : pairs)
+    session_.out << session_.Text(pair.key) << '\t' << session_.Text(pair.value) << '\n';
   if (pairs.size() == kScanLimit) session_.out << "(the first " << kScanLimit << " pairs)\n";
   return absl::OkStatus();
 }

@@ -18,13 +18,13 @@ constexpr Duration kCompleteInterval = std::chrono::seconds(1);
 void PrintChange(Session& session, const Arguments& arguments, const tinykv::Change& change) {
   if (session.json) {
     nlohmann::ordered_json object = {{"timestamp", Concat(change.timestamp)},
-                                     {"key", Escape(change.key)}};
-    if (change.value) object["value"] = Escape(*change.value);
+                                     {"key", session.Text(change.key)}};
+    if (change.value) object["value"] = session.Text(*change.value);
     return session.PrintJson(object);
   }
   session.out << change.timestamp << (change.value ? "\tput\t" : "\tdelete\t")
-              << TextOfBytes(change.key, arguments.form());
-  if (change.value) session.out << '\t' << TextOfBytes(*change.value, arguments.form());
+              << session.Text(change.key, arguments.form());
+  if (change.value) session.out << '\t' << session.Text(*change.value, arguments.form());
   session.out << '\n';
 }
 
@@ -52,8 +52,7 @@ absl::Status PrintChanges(Session& session, const Arguments& arguments, ChangeSt
 }
 
 absl::Status WatchRange(Session& session, const Arguments& arguments) {
-  TKV_ASSIGN_OR_RETURN(std::string first, BytesOfText(arguments.start, arguments.form()));
-  TKV_ASSIGN_OR_RETURN(std::string end, BytesOfText(arguments.end, arguments.form()));
+  TKV_ASSIGN_OR_RETURN(const KeySpan range, arguments.RangeFrom(arguments.start));
   TKV_ASSIGN_OR_RETURN(const bool has_versions, session.HasTransactions());
   if (!has_versions) {
     return FailedPrecondition("raw keys have no past; watch needs a cluster of stage 4");
@@ -66,7 +65,7 @@ absl::Status WatchRange(Session& session, const Arguments& arguments) {
   if (!arguments.moment.empty()) {
     TKV_ASSIGN_OR_RETURN(after, ParseMoment(arguments.moment, present.timestamp()));
   }
-  return PrintChanges(session, arguments, database->Watch(std::move(first), std::move(end), after),
+  return PrintChanges(session, arguments, database->Watch(range.start, range.end, after),
                       present.timestamp());
 }
 

@@ -1,0 +1,209 @@
+// The doctor compares what the stores say with what the scheduler knows about them.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_join.h"
+#include "stage3-multiraft/extras/care/rebuild.h"
+#include "tools/ctl/cluster_view.h"
+#include "tools/ctl/extras/operator_commands.h"
+
+namespace tinykv::ctl {
+namespace {
+
+constexpr size_t kKeyColumns = 24;
+
+struct Finding {
+  std::string problem;
+  std::string remedy;
+  bool is_outage = false;  // It makes requests fail.
+};
+
+std::string StoresText(const std::set<StoreId>& stores) {
+  return Concat(stores.size() == 1 ? "store " : "stores ", absl::StrJoin(stores, ", "));
+}
+
+class Examination {
+ public:
+  Examination(const Session& session, ClusterStatus cluster)
+      : session_(session), cluster_(std::move(cluster)) {}
+
+  std::vector<Finding> Run() && {
+    ExamineScheduler();
+    ExamineStores();
+    ExamineRegions();
+    std::ranges::stable_partition(findings_, &Finding::is_outage);
+    return std::move(findings_);
+  }
+
+ private:
+  void ExamineScheduler() {
+    if (const absl::Status status = CheckScheduler(session_, cluster_); !status.ok()) {
+      has_scheduler_ = true;
+      findings_.push_back({std::string(MessageOf(status)),
+                           "start it. If its data is lost, run: tinykv-ctl recover scheduler",
+                           true});
+      return;
+    }
+    if (cluster_.regions.empty()) return;
+    const auto config = AskScheduler(session_, &SchedulerRpcs::GetClusterConfig,
+                                     schedulerpb::GetClusterConfigRequest());
+    const auto all =
+        AskScheduler(session_, &SchedulerRpcs::GetAllStores, schedulerpb::GetAllStoresRequest());
+    if (!config.ok() || !all.ok() || all->stores().empty()) return;
+    has_scheduler_ = true;
+    replicas_ = static_cast<int>(config->cluster().max_peer_count());
+    for (const metapb::Store& store : all->stores()) {
+      if (store.state() == metapb::Tombstone) explained_.insert(store.id());
+    }
+    ExamineMembers();
+    const auto known =
+        AskRegistrar(session_, &care::CareClient::Stub::Examine, carepb::ExamineRequest());
+    if (!known.ok()) return;  // An older scheduler knows no more.
+    unavailable_ = known->unavailable_regions();
+    for (const carepb::Problem& problem : known->problems()) {
+      findings_.push_back({problem.text(), problem.remedy()});
+      explained_.insert(problem.store_id());
+    }
+  }
+
+  void ExamineMembers() {
+    const auto members =
+        AskScheduler(session_, &SchedulerRpcs::GetMembers, schedulerpb::GetMembersRequest());
+    if (!members.ok() || members->leader().client_urls().empty()) return;
+    ClientOptions options = session_.options;
+    options.address = AddressInUrl(members->leader().client_urls(0));
+    const auto group = ReadClusterStatus(options);
+    if (!group.ok() || group->regions.empty()) return;
+    for (const StoreId id : MissingOf(*group, group->regions.front())) {
+      findings_.push_back({Concat("member ", id, " of the scheduler does not work"),
+                           Concat("start it. If its data is lost, run: tinykv-ctl --address ",
+                                  options.address, " region remove-peer 1 ", id)});
+    }
+  }
+
+  void ExamineStores() {
+    for (const StoreCondition& store : cluster_.stores) {
+      const bool has_no_regions = absl::IsUnimplemented(store.error);  // It is of stage 1.
+      const bool is_explained = store.store_id != 0 && explained_.contains(store.store_id);
+      if (TroubleOf(store).empty() || has_no_regions || is_explained) continue;
+      findings_.push_back({Concat("the store at ", store.address, " ", TroubleOf(store)),
+                           "start it, or read its log"});
+    }
+  }
+
+  // Returns the stores on which a region lacks a working peer.
+  static std::set<StoreId> MissingOf(const ClusterStatus& cluster, const RegionLeader& region) {
+    std::set<StoreId> missing;
+    for (const metapb::Peer& peer : region.region.peers()) missing.insert(peer.store_id());
+    for (const StoreCondition& store : cluster.stores) {
+      if (FindWorkingPeer(store, region.region_id) != nullptr) missing.erase(store.store_id);
+    }
+    return missing;
+  }
+
+  // The problem is empty if there is none.
+  Finding FindingOf(const RegionLeader& region) const {
+    const std::set<StoreId> missing = MissingOf(cluster_, region);
+    const int peers = region.region.peers_size();
+    if (2 * std::ssize(missing) >= peers) {
+      return {"no majority without " + StoresText(missing),
+              Concat("start or repair ", StoresText(missing), ". If the data there is lost, run: ",
+                     has_scheduler_ ? "tinykv-ctl recover stores " + absl::StrJoin(missing, " ")
+                                    : "tinykv-ctl directory dump"),
+              true};
+    }
+    if (region.store_id == 0)
+      return {"no leader", "wait some seconds; then check the network between the stores", true};
+    if (!missing.empty()) {
+      return {"no working peer on " + StoresText(missing),
+              "stop no other store until tinykv-ctl region list succeeds"};
+    }
+    if (peers >= replicas_) return {};
+    return {Concat("only ", peers, " of ", replicas_, " copies"),
+            Concat("wait, add a store, or run: tinykv-ctl scheduler config replicas ", peers)};
+  }
+
+  void ExamineRegions() {
+    std::map<std::string, std::vector<const RegionLeader*>> by_problem;
+    std::vector<metapb::Region> known;
+    for (const RegionLeader& region : cluster_.regions) {
+      if (region.region.peers().empty()) continue;
+      known.push_back(region.region);
+      by_problem[FindingOf(region).problem].push_back(&region);
+    }
+    by_problem.erase("");
+    for (const auto& [problem, regions] : by_problem) {
+      const metapb::Region& first = regions.front()->region;
+      Finding& finding = findings_.emplace_back(FindingOf(*regions.front()));
+      finding.problem = Concat(
+          "region ", first.id(), " (", RangeText(first.start_key(), first.end_key(), kKeyColumns),
+          ")", regions.size() == 1 ? " has " : Concat(" and ", regions.size() - 1, " more have "),
+          problem);
+    }
+    const auto gaps = care::Without(metapb::Region(), known);
+    if (!gaps.empty() && (has_scheduler_ || !known.empty())) {
+      findings_.push_back(
+          {"no store that answers has the keys " +
+               RangeText(gaps[0].start_key(), gaps[0].end_key(), kKeyColumns),
+           "start the other stores. If their data is lost, run: tinykv-ctl recover stores ID…",
+           true});
+    }
+    if (unavailable_ > 0 && std::ranges::none_of(findings_, &Finding::is_outage)) {
+      findings_.push_back(
+          {Concat(Counted(unavailable_, "region"),
+                  " cannot serve requests, because the leader or most peers do not work"),
+           "solve the problems of the stores", true});
+    }
+  }
+
+  const Session& session_;
+  const ClusterStatus cluster_;
+  std::vector<Finding> findings_;
+  bool has_scheduler_ = false;
+  int replicas_ = 0;
+  uint64_t unavailable_ = 0;     // regions, according to the scheduler
+  std::set<StoreId> explained_;  // These stores were removed, or have a finding.
+};
+
+absl::StatusOr<std::vector<Finding>> Examine(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(ClusterStatus cluster, ReadClusterStatus(session.options));
+  // Look for the scheduler at the stores that answer.
+  ClientOptions options = session.options;
+  std::vector<std::string> answering;
+  for (const StoreCondition& store : cluster.stores) {
+    if (store.error.ok()) answering.push_back(store.address);
+  }
+  if (!answering.empty()) options.address = absl::StrJoin(answering, ",");
+  return Examination(session.With(session.client, options), std::move(cluster)).Run();
+}
+
+}  // namespace
+
+ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
+  const auto findings = Examine(session);
+  if (!findings.ok()) return session.Fail(findings.status());
+  for (const auto& [problem, remedy, is_outage] : *findings) {
+    if (session.json) {
+      session.PrintJson({{"problem", problem}, {"remedy", remedy}, {"is_outage", is_outage}});
+    } else {
+      session.out << (is_outage ? "outage:  " : "warning: ") << problem << "\n  to do: " << remedy
+                  << '\n';
+    }
+  }
+  if (findings->empty() && !session.json) session.out << "no problem was found\n";
+  return findings->empty() ? ExitCode::kOk : ExitCode::kNotFound;
+}
+
+std::string ExplainOutage(const Session& session) {
+  ClientOptions options = session.options;
+  options.deadline = std::chrono::seconds(1);
+  if (session.options.deadline < options.deadline) return "";  // The user is in a hurry.
+  const auto findings = Examine(session.With(session.client, options));
+  if (!findings.ok() || findings->empty() || !findings->front().is_outage) return "";
+  return findings->front().problem + "; tinykv-ctl doctor says what to do";
+}
+
+}  // namespace tinykv::ctl

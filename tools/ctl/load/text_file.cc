@@ -1,0 +1,173 @@
+#include "tools/ctl/load/text_file.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <string_view>
+
+#include "tools/ctl/text_format.h"
+
+namespace tinykv::ctl {
+namespace {
+
+using std::string_view_literals::operator""sv;  // NOLINT(misc-unused-using-decls): it is used
+
+constexpr size_t kChunkBytes = 64 << 10;
+constexpr std::string_view kUtf8Mark = "\xef\xbb\xbf";
+
+// Returns the encoding that the first bytes show, or "" for UTF-8.
+std::string EncodingOf(std::string_view bytes) {
+  if (bytes.starts_with("\xff\xfe\0\0"sv)) return "UTF-32LE";
+  if (bytes.starts_with("\0\0\xfe\xff"sv)) return "UTF-32BE";
+  if (bytes.starts_with("\xff\xfe")) return "UTF-16LE";
+  if (bytes.starts_with("\xfe\xff")) return "UTF-16BE";
+  // Without a mark, every other byte of the first three letters is 0.
+  std::string zeros;
+  for (const char byte : bytes.substr(0, 6)) zeros += byte == 0 ? '0' : 'x';
+  return zeros == "x0x0x0" ? "UTF-16LE" : zeros == "0x0x0x" ? "UTF-16BE" : "";
+}
+
+// Returns why the bytes are no text, or "".
+std::string_view OtherFormatOf(std::string_view bytes) {
+  if (bytes.starts_with("PK\3\4") || bytes.starts_with("\xd0\xcf\x11\xe0")) {
+    return "this is a workbook or a zip file; save the sheet as CSV";
+  }
+  const bool is_packed = bytes.starts_with("\x1f\x8b") || bytes.starts_with("\x28\xb5\x2f\xfd");
+  return is_packed ? "the file is compressed; unpack it, or pipe it to load -" : "";
+}
+
+}  // namespace
+
+TextFile::~TextFile() {
+  if (converter_) iconv_close(*converter_);
+}
+
+absl::Status TextFile::Open(std::string encoding) {
+  origin_ = in_.tellg();
+  if (origin_ == -1) {
+    const char* folder = std::getenv("TMPDIR");
+    std::string path =
+        Concat(folder != nullptr && *folder != 0 ? folder : "/tmp", "/tinykv-load-XXXXXX");
+    const int file = mkstemp(path.data());
+    if (file < 0) return ErrnoStatus("create", path, errno);
+    copy_.open(path, std::ios::in | std::ios::out | std::ios::binary);
+    unlink(path.c_str());
+    close(file);
+  }
+  const std::string first = ReadBytes();
+  if (!OtherFormatOf(first).empty()) return Error(OtherFormatOf(first));
+  if (encoding.empty()) encoding = EncodingOf(first);
+  if (!encoding.empty()) {
+    iconv_t converter = iconv_open("UTF-8", encoding.c_str());
+    if (reinterpret_cast<intptr_t>(converter) == -1) {
+      return InvalidArgument("the encoding ", Quote(encoding),
+                             " is unknown; iconv --list shows all");
+    }
+    converter_ = converter;
+  }
+  Rewind();
+  head_ = text_.substr(next_);
+  // A cell may have other line breaks than the file, so the first one counts.
+  const size_t end = head_.find_first_of("\r\n");
+  const bool has_return = end != std::string::npos && head_[end] == '\r';
+  const size_t after = head_.find_first_not_of('\r', end);
+  const bool is_windows = has_return && after != std::string::npos && head_[after] == '\n';
+  if (has_return && !is_windows &&
+      std::ranges::count(head_, '\r') > std::ranges::count(head_, '\n'))
+    line_end_ = '\r';
+  is_foreign_ = converter_ || first.starts_with(kUtf8Mark) || is_windows || line_end_ == '\r';
+  return status_;
+}
+
+void TextFile::Rewind(bool is_last) {
+  if (origin_ != -1) {
+    in_.clear();
+    in_.seekg(origin_);
+  }
+  if (converter_) iconv(*converter_, nullptr, nullptr, nullptr, nullptr);
+  keeps_copy_ = !is_last;
+  offset_ = 0;
+  line_ = 1;
+  unconverted_.clear();
+  BeginRecord();
+  if (Fill() && text_.starts_with(kUtf8Mark)) next_ = kUtf8Mark.size();
+}
+
+bool TextFile::ReadLine(std::string& line) {
+  line.clear();
+  while (Peek() != EOF) {
+    const size_t end = std::min(text_.find(line_end_, next_), text_.size());
+    line.append(text_, next_, end - next_);
+    next_ = end;
+    is_cut_ = end == text_.size();
+    if (is_cut_) continue;
+    Skip();
+    return true;
+  }
+  return status_.ok() && !line.empty();
+}
+
+void TextFile::BeginRecord() {
+  record_line_ = line_;
+  record_offset_ = offset_;
+}
+
+void TextFile::Note(const std::string& text) {
+  if (noted_.insert(text).second)
+    notes_ << "tinykv-ctl: " << name_ << ':' << record_line_ << ": note: " << text << '\n';
+}
+
+bool TextFile::Fill() {
+  next_ = 0;
+  text_.clear();
+  if (offset_ - record_offset_ > kLineBytesMax)
+    status_ = Error("the record is longer than the limit of 64 MiB");
+  if (!status_.ok()) return false;
+  if (converter_) {
+    Convert(ReadBytes());
+  } else {
+    text_ = ReadBytes();
+  }
+  if (!status_.ok()) text_.clear();
+  return !text_.empty();
+}
+
+std::string TextFile::ReadBytes() {
+  std::string bytes(kChunkBytes, '\0');
+  if (offset_ < copied_) {
+    bytes.resize(std::min(kChunkBytes, copied_ - offset_));
+    copy_.seekg(static_cast<std::streamoff>(offset_)).read(bytes.data(), std::ssize(bytes));
+  } else {
+    bytes.resize(in_.read(bytes.data(), std::ssize(bytes)).gcount());
+    if (in_.bad()) status_.Update(ErrnoStatus("read", name_, errno));
+    if (origin_ == -1 && keeps_copy_) {
+      copy_.seekp(0, std::ios::end).write(bytes.data(), std::ssize(bytes)).flush();
+      copied_ += bytes.size();
+    }
+  }
+  if (!copy_)
+    status_.Update(
+        ErrnoStatus("write", "a copy of the input in TMPDIR (--no-check needs none)", errno));
+  offset_ += bytes.size();
+  return bytes;
+}
+
+void TextFile::Convert(const std::string& bytes) {
+  unconverted_ += bytes;
+  text_.resize(4 * unconverted_.size());
+  char* from = unconverted_.data();
+  char* to = text_.data();
+  size_t from_left = unconverted_.size();
+  size_t to_left = text_.size();
+  iconv(*converter_, &from, &from_left, &to, &to_left);
+  const bool may_continue = errno == EINVAL && bytes.size() == kChunkBytes;
+  text_.resize(text_.size() - to_left);
+  unconverted_.erase(0, unconverted_.size() - from_left);
+  if (from_left == 0 || may_continue) return;
+  record_line_ = line_ + std::ranges::count(text_, line_end_);
+  status_ = Error("a character is not valid in the file's encoding; is --encoding right?");
+}
+
+}  // namespace tinykv::ctl

@@ -1,0 +1,108 @@
+// This file implements KeyAccess with transactions.
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/client/txn/blocking.h"
+#include "common/client/txn/database.h"
+#include "common/client/txn/txn_loader.h"
+#include "tools/ctl/key_access.h"
+#include "tools/ctl/time_text.h"
+
+namespace tinykv::ctl {
+namespace {
+
+class TxnKeys final : public KeyAccess {
+ public:
+  // Reads the data of `moment`, or the current data if it is empty.
+  TxnKeys(std::unique_ptr<Database> database, const Clock& clock, std::string moment)
+      : database_(std::move(database)), clock_(clock), moment_(std::move(moment)) {}
+
+  std::optional<ColumnFamily> column_family() const override { return std::nullopt; }
+
+  absl::StatusOr<std::optional<std::string>> Get(const std::string& key) override {
+    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, ReadSnapshot());
+    return snapshot.Get(key);
+  }
+  absl::StatusOr<Written> Write(const std::string& key, const KeyWrite& write) override {
+    const Swap& swap = write.swap;
+    if (key.empty()) return InvalidArgument("the key is empty");
+    if (swap.ttl.count() != 0) {
+      return InvalidArgument("--ttl: only raw keys can expire, in a cluster of stage 3");
+    }
+    Written written;
+    const auto body = [&](blocking::Transaction& txn) -> absl::Status {
+      if (write.is_conditional) {
+        TKV_ASSIGN_OR_RETURN(written.found, txn.Get(key));
+        written.is_done = written.found == swap.expected;
+      }
+      if (written.is_done) swap.next ? txn.Put(key, *swap.next) : txn.Delete(key);
+      return absl::OkStatus();
+    };
+    TKV_ASSIGN_OR_RETURN(written.committed, blocking::Run(*database_, body));
+    return written;
+  }
+  absl::StatusOr<PageSource> Scan(const std::string& start, const std::string& end,
+                                  uint32_t page_pairs) override {
+    TKV_ASSIGN_OR_RETURN(blocking::Snapshot snapshot, ReadSnapshot());
+    return PageSource([this, snapshot = std::move(snapshot), next = start, end, page_pairs,
+                       is_done = false]() mutable -> absl::StatusOr<std::vector<KeyValue>> {
+      if (is_done) return std::vector<KeyValue>();
+      Keep(snapshot.timestamp());
+      TKV_ASSIGN_OR_RETURN(std::vector<KeyValue> page, snapshot.Scan(next, end, page_pairs));
+      is_done = page.size() < page_pairs;
+      if (!page.empty()) next = page.back().key + '\0';
+      return page;
+    });
+  }
+  absl::Status DeleteAll(const std::vector<KeyValue>& pairs) override {
+    const auto body = [&](blocking::Transaction& txn) {
+      for (const KeyValue& pair : pairs) txn.Delete(pair.key);
+      return absl::OkStatus();
+    };
+    return blocking::Run(*database_, body).status();
+  }
+  absl::Status Load(PairSource source, const Progress& on_progress) override {
+    TxnLoader loader(*database_, {.on_progress = on_progress});
+    return LoadWith(loader, source);
+  }
+
+ private:
+  // Returns the same snapshot for all reads of a command.
+  absl::StatusOr<blocking::Snapshot> ReadSnapshot() {
+    if (!timestamp_) {
+      TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database_));
+      TKV_ASSIGN_OR_RETURN(
+          timestamp_, moment_.empty() ? now.timestamp() : ParseMoment(moment_, now.timestamp()));
+    }
+    return blocking::Snapshot(database_->ReadAt(*timestamp_));
+  }
+
+  // Keeps the versions of a long scan from being deleted. After an error, the previous hold still
+  // counts, and the stores refuse the scan if it has ended.
+  void Keep(uint64_t timestamp) {
+    if (clock_.Now() < next_hold_) return;
+    WaitFor(InlineExecutor(), database_->Keep(timestamp)).IgnoreError();
+    next_hold_ = clock_.Now() + kHoldInterval;
+  }
+
+  static constexpr Duration kHoldInterval = std::chrono::seconds(2);
+
+  const std::unique_ptr<Database> database_;
+  const Clock& clock_;
+  const std::string moment_;
+  std::optional<uint64_t> timestamp_;
+  // A short scan of the current data needs no hold.
+  Duration next_hold_ = clock_.Now() + (moment_.empty() ? kHoldInterval : Duration::zero());
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<KeyAccess>> OpenTransactions(Session& session,
+                                                            const Arguments& arguments) {
+  const TransactionOptions options = {.deadline = session.options.deadline,
+                                      .seed = session.options.seed};
+  TKV_ASSIGN_OR_RETURN(auto database, Database::Open(session.options, options));
+  return std::make_unique<TxnKeys>(std::move(database), session.clock, arguments.moment);
+}
+
+}  // namespace tinykv::ctl
