@@ -199,6 +199,18 @@ class Arena:
         self.wait_until(missing, WHOLE_SECONDS_MAX)
         return self.schedulers[leading.pop()]
 
+    def wait_dashboard(self, is_available: bool) -> None:
+        """Waits until the scheduler's dashboard agrees with what the clients have seen."""
+
+        def missing() -> str:
+            views = [view for one in self.schedulers.values() if (view := one.cluster())]
+            if views and all((view["unavailable"] == 0) == is_available for view in views):
+                return ""
+            return f"calls {'succeed' if is_available else 'fail'}, but the dashboard disagrees"
+
+        if self.schedulers:
+            self.wait_until(missing, FELT_SECONDS_MAX)
+
     def wait_leaders_without(self, lost: int) -> None:
         """Waits until the other stores have elected a leader for each region."""
         others = self.others(lost)

@@ -69,6 +69,23 @@ def pause_leader(arena: Arena) -> str:
     return f"store-{leads}"
 
 
+def pause_majority(arena: Arena) -> str:
+    """Stops all stores but one with SIGSTOP, until both clients and dashboard show the outage."""
+    victims = arena.followers()
+    for victim in victims:
+        arena.stores[victim].signal(signal.SIGSTOP)
+    arena.wait_until(
+        lambda: "" if any(arena.load.counts()["failed_calls"].values()) else "no call has failed",
+        FELT_SECONDS_MAX,
+    )
+    failed_at = arena.now()
+    arena.wait_dashboard(is_available=False)
+    delay = arena.now() - failed_at
+    for victim in victims:
+        arena.stores[victim].signal(signal.SIGCONT)
+    return f"{len(victims)} stores; the dashboard knew it {delay:.0f} s after a call had failed"
+
+
 def pause_followers(arena: Arena) -> str:
     """Stops two followers in turn with SIGSTOP."""
     victims = arena.random.sample(arena.followers(), 2)
@@ -271,6 +288,7 @@ FAULTS = [
     Fault("kill-all", "kill -9 of all servers", kill_all),
     Fault("pause-leader", "SIGSTOP of the leader", pause_leader),
     Fault("pause-followers", "SIGSTOP of two followers in turn", pause_followers),
+    Fault("pause-majority", "SIGSTOP of all stores but one", pause_majority, needs_scheduler=True),
     Fault("isolate-leader", "the leader's network is cut", isolate_leader),
     Fault("isolate-follower", "a follower's network is cut", isolate_follower),
     Fault(

@@ -315,6 +315,7 @@ def strike(fault: Fault, arena: Arena) -> Struck:
     arena.wait_whole()
     arena.wait_answers()
     arena.read_all()
+    arena.wait_dashboard(is_available=True)
     counts = arena.load.end_phase()
     struck = Struck(begin, fault.name, whom, arena.now() - begin, counts)
     struck.standstill_seconds = arena.standstill.seconds - stood

@@ -95,6 +95,11 @@ class Server:
         self.id = answer.get("store", {}).get("id", 0)
         return answer
 
+    def cluster(self) -> dict | None:
+        """Returns the cluster as the dashboard shows it, if this is the leading scheduler."""
+        page = server.ask_json(self._plan.status_address.reachable, "GET", "/cluster")
+        return (page or {}).get("cluster")
+
     def memory_bytes(self) -> int:
         """Returns the resident memory of the process, or 0."""
         return memory_bytes(self.pid)

@@ -1,0 +1,1 @@
+"""Tests real servers after losses, and after mistakes of their operator."""

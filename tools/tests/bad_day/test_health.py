@@ -1,0 +1,60 @@
+"""Compares the reported health with what clients see, when disks and clocks go wrong."""
+
+import json
+import subprocess
+
+from .cluster import BIN, ClusterTest
+
+
+class HealthTest(ClusterTest):
+    def leader(self):
+        return self.objects("region", "list")[0]["leader"]
+
+    def test_slow_and_hung_disks(self):
+        self.begin()
+        stores = {store.id(): store for store in self.stores}
+        slow = self.leader()
+        stores[slow].fault("sync", 800)
+        self.wait_for_doctor(f"store {slow} has a slow disk")
+        self.wait_until(lambda: self.leader() != slow)
+
+        hung = {slow, self.leader()}
+        for store in hung:
+            stores[store].fault("sync", 1_000_000)
+        self.assertEqual(self.ctl("--deadline", "2s", "put", "a", "2").returncode, 2)
+
+        def shows_outage():
+            cluster = json.loads(self.scheduler.page("/cluster"))["cluster"]
+            named = {one["id"] for one in cluster["stores"] if "for its disk" in one["trouble"]}
+            return cluster["unavailable"] == 1 and named == hung
+
+        self.wait_until(shows_outage)
+        self.assertFalse(json.loads(stores[slow].page("/status"))["serving"])
+        self.assertIn("the disk is slow", stores[slow].log())
+        for store in hung:
+            stores[store].fault("sync", 0)
+        self.insist("put", "a", "3")
+        self.insist("doctor")
+
+    def test_a_wrong_clock_deletes_no_key(self):
+        self.begin(stores=1, stage=3)
+        self.insist("put", "lease", "ann", "--ttl", "1h")
+        self.stores[0].shift_clock(86_400)
+        self.wait_for_doctor("has a clock that is 86400 s ahead")
+        for _ in range(7):  # Expired keys would be deleted meanwhile.
+            self.wait_for_check_ins()
+        self.stores[0].shift_clock(0)
+        self.assertEqual(self.insist("get", "lease"), "ann\n")
+
+    def test_metrics_show_conflicts_and_free_space(self):
+        self.begin(stores=1)
+        command = [BIN / "tinykv-ctl", "--address", self.addresses(), "txn"]
+        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+        with subprocess.Popen(command, text=True, **pipes) as session:
+            print("begin\nget a", file=session.stdin, flush=True)
+            self.assertIn("1\n", iter(session.stdout.readline, ""))
+            self.insist("put", "a", "2")
+            session.communicate("put a 3\ncommit\n")
+        metrics = self.stores[0].page("/metrics")
+        self.assertRegex(metrics, r"\ntinykv_txn_conflicts_total [1-9]")
+        self.assertRegex(metrics, r"\ntinykv_store_free_bytes [1-9]")

@@ -1,0 +1,115 @@
+"""Follows docs/recovery.md."""
+
+import re
+import shutil
+
+from .cluster import ClusterTest
+
+PAIRS = "a\t1\n" + "".join(f"{key}\t{key * 300}\n" for key in "bcmnxyz")
+
+
+class LossTest(ClusterTest):
+    def fill(self):
+        self.insist("region", "split", 1, "m")
+        self.insist("load", "-", typed=PAIRS + "gone\t1\n")
+        self.insist("delete", "gone")
+        self.wait_until(
+            lambda: all(
+                peer["lag"] == 0 for one in self.objects("region", "list") for peer in one["peers"]
+            )
+        )
+
+    def test_a_scheduler_is_rebuilt_after_all_its_ids_and_timestamps(self):
+        self.begin()
+        self.scheduler.shift_clock(86_400)
+        self.fill()
+        self.wait_for_doctor("the clock of the leading scheduler is 86400 s ahead")
+        self.wait_for_check_ins()
+        before = self.seconds()
+        self.scheduler.lose()
+        self.scheduler.fault("clock", 0)
+        self.assertIn("scheduler", self.ctl("--deadline", "1s", "get", "a").stderr)
+        self.assertEqual(self.ctl("--deadline", "1s", "cluster").returncode, 1)
+        advice = self.ctl("--deadline", "1s", "recover", "scheduler").stderr
+        for store in self.stores:
+            store.kill()
+            store.start()
+        self.follow(
+            "Rebuilding the scheduler",
+            EMPTY=self.scheduler.data,
+            SCHEDULER=self.scheduler.address,
+            NUMBER=re.search(r"cluster\.id (\d+)", advice)[1],
+            STORES=self.addresses(),
+        )
+        self.assertGreater(self.seconds(), before)
+        self.assertEqual(self.insist("--address", self.scheduler.address, "dump"), PAIRS)
+        self.insist("region", "split", 1, "c")
+        _, new, old = (region["region"] for region in self.objects("region", "list"))
+        self.assertGreater(new, old)
+        self.insist("doctor")
+
+    def test_the_last_copy_continues_and_lost_stores_stay_out(self):
+        self.begin()
+        self.fill()
+        ids = [store.id() for store in self.stores[:2]]
+        self.assertIn("is not lost", self.ctl("recover", "stores", *ids, "--yes").stderr)
+        for store in self.stores[:2]:
+            store.kill()
+        lost = " ".join(map(str, ids))
+        self.wait_for_doctor(f"store {ids[1]} does not check in")
+        self.wait_for_doctor(f"store {ids[0]} does not check in")
+        self.assertIn(f"tinykv-ctl recover stores {lost}", self.last.stdout)
+        error = self.ctl("--deadline", "1s", "get", "a").stderr.splitlines()[0]
+        self.assertIn(f"no majority without stores {ids[0]}, {ids[1]}", error)
+        self.assertIn("does not work either", self.ctl("recover", "stores", ids[0]).stderr)
+        self.assertEqual(self.ctl("recover", "stores", *ids, typed="no\n").returncode, 1)
+
+        shown = self.follow("Continuing without a majority", LOST=lost)
+        self.assertIn('"m" .. end: continues with the copy', shown)
+        self.assertEqual(self.insist("dump"), PAIRS)
+        self.assertIn("no write is lost", self.insist("recover", "stores", *ids, "--yes"))
+        for store in self.stores[:2]:
+            store.start()
+            self.assertEqual(store.process.wait(60), 1)
+            self.assertIn("was removed from the cluster", store.log())
+            store.lose()
+            store.start()
+        self.insist("doctor")
+        self.stores[2].kill()
+        self.assertEqual(self.insist("dump"), PAIRS)
+
+    def test_keys_without_any_copy_continue_empty(self):
+        self.begin(stores=1, stage=3)
+        lost = self.stores[0].id()
+        self.stores[0].lose()
+        self.stores[0].start()
+        self.assertIn("ALL KEYS ARE LOST", self.insist("recover", "stores", lost, "--yes"))
+        self.insist("put", "b", "2")
+        self.assertEqual(self.insist("dump"), "b\t2\n")
+
+    def test_a_stopped_store_is_read_without_a_change(self):
+        self.begin(stores=1)
+        self.insist("load", "-", typed=PAIRS + "gone\t1\n")
+        self.insist("backup", "to-write-tables")
+        self.insist("delete", "gone")
+        data = self.stores[0].data
+        self.assertIn("stop it first", self.ctl("directory", "show", data).stderr)
+        self.stores[0].kill()
+        # Power loss takes the writes that only the Raft log has synced.
+        max(data.glob("kv/*.log")).write_bytes(b"")
+
+        def contents():
+            return {file: file.read_bytes() for file in data.rglob("*") if file.is_file()}
+
+        before = contents()
+        self.assertIn("start .. end", self.follow("Reading a stopped store", DIRECTORY=data))
+        self.assertEqual((self.root / "rescued.tsv").read_text(), PAIRS)
+        self.assertEqual(contents(), before)
+
+        shutil.rmtree(data / "raft")
+        self.assertIn("gone\t1\n", self.ctl("directory", "dump", data).stdout)
+        self.assertIn("may lack its last writes", self.last.stderr)
+        table = min(data.glob("kv/*.sst"))
+        table.write_bytes(b"damage" + before[table][6:])
+        self.assertIn(str(table), self.ctl("directory", "verify", data).stdout)
+        self.assertEqual(self.last.returncode, 1)

@@ -1,0 +1,77 @@
+"""Starts servers from old copies, with wrong addresses, and with wrong programs."""
+
+import subprocess
+
+from tinykv.ports import HOST, free_ports
+
+from .cluster import BIN, ClusterTest
+
+
+class MistakeTest(ClusterTest):
+    def test_an_old_scheduler_gives_out_no_id_again(self):
+        self.begin(stores=1)
+        self.scheduler.copy()
+        self.insist("region", "split", 1, "m")
+        self.wait_for_check_ins()
+        self.scheduler.start_from_copy()
+        self.insist("region", "split", 1, "f")
+        _, new, old = (region["region"] for region in self.objects("region", "list"))
+        self.assertGreater(new, old + 1000)
+        self.assertEqual(self.insist("get", "a"), "1\n")
+        self.assertEqual(self.scheduler.log().count("was an old copy"), 1)
+
+    def test_an_old_store_is_refused_and_replaced(self):
+        self.begin()
+        store = self.stores[2]
+        old = store.id()
+        store.copy()
+        self.insist("put", "b", "2")
+        self.wait_for_check_ins()
+        self.scheduler.kill()
+        store.start_from_copy()
+        self.scheduler.start()
+        self.assertEqual(store.process.wait(60), 1)
+        self.assertIn(f"an old copy of store {old}", store.log())
+        self.wait_for_doctor(f"store {old} was started from an old copy")
+        store.lose()
+        store.start()
+        self.wait_until(lambda: len(self.objects("store", "list")) == 4)
+        self.follow("Replacing a lost disk", OLD=old)
+        self.insist("doctor")
+        self.stores[0].kill()
+        self.assertEqual(self.insist("get", "b"), "2\n")
+
+    def test_stores_that_do_not_fit_get_no_peer(self):
+        self.begin(stores=1)
+        nobody = f"{HOST}:{free_ports(2)}"
+        unreachable = self.add_store("--cluster.address", nobody)
+        self.add_store("--cluster.address", self.stores[0].address)
+        self.wait_for_doctor(f"cannot reach store {unreachable.id()} at {nobody}")
+        self.wait_for_doctor(f"this is store {self.stores[0].id()}")
+        for _ in range(4):  # The region reports meanwhile.
+            self.wait_for_check_ins()
+        self.assertEqual(len(self.objects("region", "list")[0]["peers"]), 1)
+        self.insist("put", "b", "2")
+        raw = self.add_store(stage=3)
+        self.assertEqual(raw.process.wait(60), 1)
+        self.assertIn("the cluster stores transactions", raw.log())
+
+    def test_a_record_past_a_limit_stops_a_load_before_any_write(self):
+        self.begin(stores=1)
+        for record in ("k" * 5000 + "\tv", "k\t" + "v" * (9 << 20)):
+            self.ctl("load", "-", typed=f"{'b' * 200}\t{'2' * 200}\n{record}\n")
+            self.assertIn("standard input:2: ", self.last.stderr)
+            self.assertEqual(self.insist("dump"), "a\t1\n")
+
+    def test_bash_completes_commands_and_options(self):
+        for typed, words in (
+            ("--address get recover s", "scheduler stores"),
+            ("scan --ke", "--keys-only"),
+            ("--json operator ''", "list"),
+        ):
+            script = (
+                f'source <("$0" completion bash); COMP_WORDS=("$0" {typed});'
+                'COMP_CWORD=$((${#COMP_WORDS[@]} - 1)); _tinykv_ctl "$0"; echo "${COMPREPLY[*]}"'
+            )
+            found = subprocess.check_output(["bash", "-c", script, BIN / "tinykv-ctl"], text=True)
+            self.assertEqual(found.strip(), words)
