@@ -216,6 +216,8 @@ absl::Status VisitRange(Session& session, const Arguments& arguments, bool delet
   TKV_ASSIGN_OR_RETURN(const KeySpan range,
                        arguments.RangeFrom(deletes ? arguments.key : arguments.start));
   if (deletes && range.start.empty()) return InvalidArgument("the key is empty");
+  if (deletes && !range.end.empty() && range.end < range.start)
+    return InvalidArgument("--end is before the first key");
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next,
                        keys->Scan(range.start, range.end, kRangePagePairs));

@@ -51,9 +51,10 @@ class RecordFinder final : public nlohmann::json::json_sax_t {
     return Add(depth_ > record_depth_ ? nlohmann::json(value).dump() : value);
   }
   bool key(std::string& name) override {
+    if (depth_ == 2 && member_ == "header" && name == "revision") has_etcd_header_ = true;
     if (depth_ > record_depth_) return Add(nlohmann::json(name).dump() + ':');
     member_ = name;
-    has_etcd_header_ = has_etcd_header_ || (depth_ == 1 && name == "header");
+
     target_ = IsSameTitle(name, options_.key_column)     ? &key_
               : IsSameTitle(name, options_.value_column) ? &value_
                                                          : nullptr;
@@ -84,7 +85,7 @@ class RecordFinder final : public nlohmann::json::json_sax_t {
   }
   bool end_object() override {
     if (depth_-- > record_depth_) return Close('}');
-    if (depth_ == 0 && (is_etcd_ || has_etcd_header_) && !key_) return true;
+    if (depth_ == 0 && (is_etcd_ || has_etcd_header_) && !key_ && !value_) return true;
     return EndRecord();
   }
   bool parse_error(size_t, const std::string&, const nlohmann::json::exception& error) override {

@@ -1,5 +1,7 @@
 #include "tools/ctl/load/pair_file.h"
 
+#include <nlohmann/json.hpp>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 
@@ -10,9 +12,11 @@ bool LooksLikeJson(const std::string& head) {
   const auto text = absl::StripLeadingAsciiWhitespace(head);
   if (text.empty() || (text[0] != '{' && text[0] != '[')) return false;
   // The key of a dump may begin like JSON, but a tab follows it.
-  if (absl::StrContains(head.substr(0, head.find_first_of("\r\n", head.size() - text.size())),
-                        '\t'))
-    return false;
+  const std::string line = head.substr(0, head.find_first_of("\r\n", head.size() - text.size()));
+  if (absl::StrContains(line, '\t')) {
+    return !line.ends_with('\t') && absl::StrContains(line, "\"key\"") &&
+           nlohmann::json::accept(line);
+  }
   const auto rest = absl::StripLeadingAsciiWhitespace(text.substr(1));
   return rest.find_first_of("\"{}[]") == 0;
 }

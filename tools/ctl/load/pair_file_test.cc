@@ -62,7 +62,7 @@ TEST(PairFile, GivesTheSamePairsHoweverTheyWereSaved) {
         "a,1\nb,\"x, y\"\n", "Our users;;\n;;\nValue;Key;Note\n1;a;\nx, y;b;new\n",
         "sep=;\na;1\nb;x, y\n", "key, value\na, 1\nb, \"x, y\"\n",
         "Export\nkey\tvalue\n\"a\"\t\"1\"\nb\t\"x, y\"\n", "a|1|\nb|x, y|\n",
-        "{\"key\":\"a\",\"value\":1}\n\n{\"value\":\"x, y\",\"more\":[{}],\"key\":\"b\"}\n",
+        "{\"key\":\"a\",\t\"value\":1}\n\n{\"value\":\"x, y\",\"more\":[{}],\"key\":\"b\"}\n",
         "[\n\t{\"key\": \"a\", \"value\": \"1\"},\n\t{\"key\": \"b\", \"value\": \"x, y\"}\n]",
         R"({"header":{"revision":3},"kvs":[{"key":"YQ==","value":"MQ=="},)"
         R"({"key":"Yg==","version":1,"value":"eCwgeQ=="}],"count":2})"}) {
@@ -116,6 +116,9 @@ TEST(PairFile, NamesTheLineAndTheCause) {
            {R"({"key":"a","value":null})", "null"},
            {R"({"key":"a","value":"\\x00"})", "--format scan"},
            {R"({"kvs":[],"more":true})", "without --limit"},
+           {"a\tLee, Di\tNY\n", "3 columns"},
+           {"a\t1\r\nkey\tvalue\r\n", "--no-header"},
+           {R"({"header":"h","value":"2"})", "has no \"key\""},
            {"[[1,2]]", "must be an object"},
            {"PK\3\4", "save the sheet as CSV"},
            {InUtf16("a\t1\nb\t2\n") + "x", "f:3: a character is not valid"}}) {
@@ -136,7 +139,7 @@ TEST(PairFile, FollowsTheOptions) {
   EXPECT_EQ(LoadText("a\t\"\"\"1\"\"\"\n", {.format = "tsv"}).result, "a\t\"1\"\n");
   EXPECT_EQ(LoadText("a\tC:\\new\n", {.keeps_backslashes = true}).result, "a\tC:\\\\new\n");
   EXPECT_EQ(LoadText("a;\xeb\n", {.encoding = "windows-1252"}).result, "a\t\\xc3\\xab\n");
-  EXPECT_EQ(LoadText("id,name\na,1\n", {.has_header = true}).result, "a\t1\n");
+  EXPECT_EQ(LoadText("id,\"long\nz,name\"\na,1\n", {.has_header = true}).result, "a\t1\n");
   EXPECT_EQ(LoadText("x,n,id\n0,1,a\n", {.key_column = "id", .value_column = "n"}).result,
             "a\t1\n");
   EXPECT_EQ(LoadText(R"({"key":"a","value":"\\x00"})", {.format = "scan"}).result, "a\t\\x00\n");

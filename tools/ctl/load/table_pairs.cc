@@ -125,14 +125,14 @@ bool FindTitles(const TextFile& text, const FileOptions& options, Layout& layout
   return false;
 }
 
-// Chooses the separator that gives two columns in most of the first rows.
+// Chooses the separator that occurs in most of the first rows.
 absl::Status FindSeparator(const TextFile& text, const std::string& candidates, Layout& layout) {
   std::multimap<size_t, char, std::greater<>> scores;
   for (const char separator : candidates) {
     layout.separator = separator;
     size_t score = 0;
     for (const auto& [line, cells] : FirstRows(text, layout)) {
-      if (cells.size() > 1) score += WidthOf(cells) <= 2 ? 2 : 1;
+      if (cells.size() > 1) ++score;
     }
     scores.emplace(score, separator);
   }
@@ -161,6 +161,13 @@ absl::Status FindColumns(TextFile& text, const FileOptions& options, Layout& lay
   for (const char separator : candidates) {
     layout.separator = separator;
     if (options.has_header == false || !FindTitles(text, options, layout)) continue;
+    const auto above = FirstRows(text, {.separator = separator});
+    const bool follows_record = !above.empty() && above.begin()->first < layout.first_line &&
+                                WidthOf(above.begin()->second) == 2;
+    if (separator == '\t' && layout.is_guessed && !options.has_header && follows_record) {
+      return text.Error("line ", layout.first_line,
+                        " may have titles or a record; choose with --header or --no-header");
+    }
     if (layout.first_line > 1)
       text.Note(Concat("line ", layout.first_line,
                        " has the titles, so the lines before it are left out"));
@@ -176,7 +183,8 @@ absl::Status FindColumns(TextFile& text, const FileOptions& options, Layout& lay
   TKV_RETURN_IF_ERROR(FindSeparator(text, candidates, layout));
   const auto rows = FirstRows(text, layout);
   if (options.has_header == true && !rows.empty()) {
-    layout.first_line = rows.begin()->first + 1;
+    layout.first_line = rows.begin()->first;
+    layout.titles = {"", ""};
   } else if (!options.has_header && layout.separator != '\t') {
     text.Note("the first row is loaded as a record; if it has titles, use --header");
   }

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <string_view>
+#include <utility>
 
 #include "tools/ctl/text_format.h"
 
@@ -46,16 +47,6 @@ TextFile::~TextFile() {
 
 absl::Status TextFile::Open(std::string encoding) {
   origin_ = in_.tellg();
-  if (origin_ == -1) {
-    const char* folder = std::getenv("TMPDIR");
-    std::string path =
-        Concat(folder != nullptr && *folder != 0 ? folder : "/tmp", "/tinykv-load-XXXXXX");
-    const int file = mkstemp(path.data());
-    if (file < 0) return ErrnoStatus("create", path, errno);
-    copy_.open(path, std::ios::in | std::ios::out | std::ios::binary);
-    unlink(path.c_str());
-    close(file);
-  }
   const std::string first = ReadBytes();
   if (!OtherFormatOf(first).empty()) return Error(OtherFormatOf(first));
   if (encoding.empty()) encoding = EncodingOf(first);
@@ -136,22 +127,40 @@ bool TextFile::Fill() {
 
 std::string TextFile::ReadBytes() {
   std::string bytes(kChunkBytes, '\0');
-  if (offset_ < copied_) {
+  if (offset_ == 0 && copied_ > 0) {
+    bytes = first_bytes_;
+  } else if (offset_ < copied_) {
     bytes.resize(std::min(kChunkBytes, copied_ - offset_));
-    copy_.seekg(static_cast<std::streamoff>(offset_)).read(bytes.data(), std::ssize(bytes));
+    copy_.seekg(static_cast<std::streamoff>(offset_ - kChunkBytes))
+        .read(bytes.data(), std::ssize(bytes));
   } else {
     bytes.resize(in_.read(bytes.data(), std::ssize(bytes)).gcount());
     if (in_.bad()) status_.Update(ErrnoStatus("read", name_, errno));
-    if (origin_ == -1 && keeps_copy_) {
-      copy_.seekp(0, std::ios::end).write(bytes.data(), std::ssize(bytes)).flush();
-      copied_ += bytes.size();
-    }
+    if (origin_ == -1 && keeps_copy_ && !bytes.empty()) Keep(bytes);
   }
   if (!copy_)
     status_.Update(
         ErrnoStatus("write", "a copy of the input in TMPDIR (--no-check needs none)", errno));
   offset_ += bytes.size();
   return bytes;
+}
+
+void TextFile::Keep(const std::string& bytes) {
+  if (std::exchange(copied_, copied_ + bytes.size()) == 0) {
+    first_bytes_ = bytes;
+    return;
+  }
+  if (!copy_.is_open()) {
+    const char* folder = std::getenv("TMPDIR");
+    std::string path =
+        Concat(folder != nullptr && *folder != 0 ? folder : "/tmp", "/tinykv-load-XXXXXX");
+    const int file = mkstemp(path.data());
+    if (file < 0) return copy_.setstate(std::ios::failbit);
+    copy_.open(path, std::ios::in | std::ios::out | std::ios::binary);
+    unlink(path.c_str());
+    close(file);
+  }
+  copy_.seekp(0, std::ios::end).write(bytes.data(), std::ssize(bytes)).flush();
 }
 
 void TextFile::Convert(const std::string& bytes) {

@@ -68,6 +68,7 @@ class TextFile {
   // Replaces text_ by the next part. Returns false at the end and after an error.
   bool Fill();
   std::string ReadBytes();
+  void Keep(const std::string& bytes);
   void Convert(const std::string& bytes);
 
   std::istream& in_;
@@ -75,7 +76,8 @@ class TextFile {
   std::ostream& notes_;
   std::set<std::string> noted_;
   std::streampos origin_ = -1;  // -1 for a pipe
-  std::fstream copy_;           // of a pipe
+  std::string first_bytes_;     // of a pipe
+  std::fstream copy_;           // has the rest of it
   uint64_t copied_ = 0;
   bool keeps_copy_ = true;
   std::optional<iconv_t> converter_;
