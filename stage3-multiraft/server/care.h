@@ -49,7 +49,9 @@ class SchedulerCare {
 
   virtual void Start(scheduler::Scheduler&, CallRunner&, Server&, Metrics&) {}
   // See Leadership::Environment::check_records.
-  virtual absl::Status CheckRecords(scheduler::Leadership&) { return absl::OkStatus(); }
+  virtual absl::Status CheckRecords(scheduler::Leadership&, bool /*for_ids*/) {
+    return absl::OkStatus();
+  }
 };
 
 // `config` names a scheduler. All arguments must outlive the result.

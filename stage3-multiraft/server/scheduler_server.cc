@@ -47,7 +47,7 @@ SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServ
                        .extensions = GroupExtensions()}),
       actor_(MakeThreadExecutor({.threads = 1, .name = "scheduler"})),
       runner_(*actor_, config.limits.requests_in_flight),
-      care_(MakeSchedulerCare(*actor_, SystemClock(), uint64_t{std::random_device()()} << 32)) {}
+      care_(MakeSchedulerCare(*actor_, SystemClock(), std::random_device()())) {}
 
 absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
   TKV_RETURN_IF_ERROR(group_.Open(server, metrics));

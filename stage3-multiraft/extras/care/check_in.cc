@@ -54,6 +54,8 @@ class CheckIn final : public StoreCare {
     request_.mutable_header()->set_cluster_id(ident.cluster_id());
     request_.set_store_id(ident.store_id());
     TKV_RETURN_IF_ERROR(file_.Load());
+    if (!file_.knows_count())
+      log::Warning("the file CHECK-IN is empty or damaged, so the age of the data is not checked");
     TKV_ASSIGN_OR_RETURN(const auto states, raftstore::ReadRegionStates(engines.kv));
     uint64_t id_max = ident.store_id();
     for (const auto& local : states) {
@@ -200,6 +202,7 @@ class CheckIn final : public StoreCare {
     if (scheduler_ == nullptr) {
       TKV_ASSIGN_OR_RETURN(scheduler_, SchedulerConnection::Open(options_));
     }
+    const bool knows_count = file_.knows_count();
     *request_.mutable_record() = file_.record();
     const int64_t epoch_ms = EpochMillis();
     request_.set_unix_ms(clock_.UnixMillis());
@@ -213,11 +216,12 @@ class CheckIn final : public StoreCare {
     if (absl::IsFailedPrecondition(answer.status())) scheduler_.reset();
     TKV_RETURN_IF_ERROR(answer.status());
     if (!answer->refusal().empty()) return End(FailedPrecondition(answer->refusal()));
-    if (answer->count() > request_.record().count()) {
+    if (knows_count && answer->count() > request_.record().count()) {
       request_.set_is_old_copy(true);
       to_scheduler_.Ask(*scheduler_, &CareClient::Stub::CheckIn, request_).IgnoreError();
       return End(DataLoss("this is an old copy of store ", self_.store_id(),
-                          ", which has forgotten votes and acknowledged writes"));
+                          ", which has forgotten votes and acknowledged writes. If no better copy "
+                          "is left, see \"Old copies\" in docs/recovery.md"));
     }
     file_.Advance(*answer);
     is_reachable_ = answer->is_reachable();

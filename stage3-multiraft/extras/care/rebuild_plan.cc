@@ -16,7 +16,8 @@ struct Copy {
   // A later copy of a key has a higher rank.
   auto rank() const {
     const metapb::RegionEpoch& epoch = region().region_epoch();
-    return std::tuple(epoch.version(), epoch.conf_ver(), peer->committed(), peer->last_index());
+    return std::tuple(epoch.version(), epoch.conf_ver(), peer->term(), peer->last_index(),
+                      peer->committed());
   }
 };
 

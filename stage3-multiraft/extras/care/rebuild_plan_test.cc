@@ -92,6 +92,7 @@ TEST(PlanRebuild, TakesTheLongestLogOfAMinority) {
     for (const StoreId member : {1, 2, 3, 4, 5})
       peer.mutable_region()->add_peers()->set_store_id(member);
     peer.set_last_index(10 * store);
+    peer.set_committed(10 - store);
   }
   const RebuildPlan plan = PlanRebuild(survivors).value();
   ASSERT_EQ(plan.pieces.size(), 1u);

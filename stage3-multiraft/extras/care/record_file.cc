@@ -27,10 +27,16 @@ absl::Status RecordFile::Load() {
   MutexLock lock(mutex_);
   if (!GetOrdered64(&rest, &checksum) || checksum != ChecksumOf(rest) ||
       !durable_.ParseFromString(std::string(rest))) {
-    return DataLoss(path_, " is damaged");
+    durable_.Clear();
+    knows_count_ = false;
   }
   next_ = durable_;
   return absl::OkStatus();
+}
+
+bool RecordFile::knows_count() const {
+  MutexLock lock(mutex_);
+  return knows_count_;
 }
 
 carepb::StoreRecord RecordFile::record() const {
@@ -40,7 +46,7 @@ carepb::StoreRecord RecordFile::record() const {
 
 void RecordFile::Advance(const carepb::CheckInResponse& answer) {
   MutexLock lock(mutex_);
-  next_.set_count(durable_.count() + 1);
+  next_.set_count(std::max(durable_.count(), answer.count()) + 1);
   if (answer.has_memento()) *next_.mutable_memento() = answer.memento();
 }
 
@@ -50,6 +56,7 @@ absl::Status RecordFile::Save() {
   carepb::StoreRecord saved;
   {
     MutexLock lock(mutex_);
+    if (!knows_count_ && next_.count() == 0) return absl::OkStatus();
     saved = next_;
     saving_since_ = began;
   }
@@ -60,7 +67,9 @@ absl::Status RecordFile::Save() {
   MutexLock lock(mutex_);
   saving_since_.reset();
   sync_times_[saves_++ % sync_times_.size()] = (clock_.Now() - began) / kSyncs;
-  if (status.ok()) durable_ = std::move(saved);
+  if (!status.ok()) return status;
+  durable_ = std::move(saved);
+  knows_count_ = true;
   return status;
 }
 

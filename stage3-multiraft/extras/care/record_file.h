@@ -22,8 +22,10 @@ class RecordFile {
   RecordFile(FileSystem& disk, const std::string& directory, const Clock& clock)
       : disk_(disk), path_(JoinPath(directory, "CHECK-IN")), clock_(clock) {}
 
-  // Reads the file, if it exists. Errors: kDataLoss; those of the disk.
+  // Reads the file, if it exists. Errors: those of the disk.
   absl::Status Load();
+  // Returns false if the file was empty or damaged, until a count from the scheduler is saved.
+  bool knows_count() const;
   // Returns the last record that is known to be durable.
   carepb::StoreRecord record() const;
 
@@ -44,6 +46,7 @@ class RecordFile {
 
   mutable Mutex mutex_;
   carepb::StoreRecord durable_ ABSL_GUARDED_BY(mutex_);
+  bool knows_count_ ABSL_GUARDED_BY(mutex_) = true;
   carepb::StoreRecord next_ ABSL_GUARDED_BY(mutex_);
   std::optional<Duration> saving_since_ ABSL_GUARDED_BY(mutex_);
   std::array<Duration, 3> sync_times_ ABSL_GUARDED_BY(mutex_) = {};

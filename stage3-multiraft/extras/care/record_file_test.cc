@@ -31,7 +31,7 @@ TEST(RecordFile, NeverForgetsACountThatItHasShown) {
   }
 }
 
-TEST(RecordFile, FindsDamage) {
+TEST(RecordFile, TakesTheSchedulersCountAfterDamage) {
   sim::SimFileSystem disk;
   const sim::SimClock clock;
   ASSERT_TRUE(disk.CreateDirectories("data").ok());
@@ -39,7 +39,15 @@ TEST(RecordFile, FindsDamage) {
   file.Advance({});
   ASSERT_TRUE(file.Save().ok());
   ASSERT_TRUE(disk.FlipBit("data/CHECK-IN", 9, 2).ok());
-  EXPECT_TRUE(absl::IsDataLoss(file.Load()));
+  ASSERT_TRUE(file.Load().ok());
+  ASSERT_TRUE(file.Save().ok());
+  EXPECT_FALSE(file.knows_count());
+  carepb::CheckInResponse answer;
+  answer.set_count(7);
+  file.Advance(answer);
+  ASSERT_TRUE(file.Save().ok());
+  EXPECT_TRUE(file.knows_count());
+  EXPECT_EQ(file.record().count(), 8u);
 }
 
 }  // namespace

@@ -3,8 +3,7 @@
 //
 // Each leadership begins at the bounds that all earlier ones have saved. So if a store remembers a
 // higher bound of another leadership, the records are an old copy, or were lost. The registrar then
-// raises them, and begins a new leadership. A process that has just started reserves no ids and no
-// timestamps until most stores have shown their mementos.
+// raises them, and begins a new leadership. A new process waits for the mementos.
 #include <algorithm>
 #include <atomic>
 #include <optional>
@@ -23,7 +22,10 @@ using scheduler::Answer;
 using scheduler::Leadership;
 
 constexpr Duration kJudgeInterval = std::chrono::milliseconds(500);
-// A new process waits at most this long for the stores.
+// A new process gives out no timestamps for this time, in which running stores check in. Those that
+// start later do so before they serve. A longer wait would end TinySQL.
+constexpr Duration kTimestampWait = std::chrono::milliseconds(1500);
+// It gives out no ids until it has heard most stores, or after this time, any store.
 constexpr Duration kStartWait = std::chrono::seconds(10);
 // A memento is about a second old. These margins cover what was given out since.
 constexpr uint64_t kIdMargin = 10'000;
@@ -77,10 +79,6 @@ asio::awaitable<absl::Status> RaiseRecords(Leadership& leadership,
   WriteSet writes;
   scheduler::SaveNumber(scheduler::kIdBoundKey, ids, writes);
   scheduler::SaveNumber(scheduler::kTimestampBoundKey, unix_ms, writes);
-  scheduler::SaveNumber(scheduler::kSafePointKey,
-                        std::max(leadership.records().safe_point, memento.safe_point()), writes);
-  if (memento.replicas() > 0)
-    scheduler::SaveNumber(scheduler::kReplicasKey, memento.replicas(), writes);
   leadership.End();  // So no later write of it lowers the records again.
   kvrpcpb::Context context;
   context.set_term(leadership.term());
@@ -94,7 +92,7 @@ asio::awaitable<absl::Status> RaiseRecords(Leadership& leadership,
 class Registrar final : public SchedulerCare {
  public:
   Registrar(Executor& actor, const Clock& clock, uint64_t seed)
-      : actor_(actor), clock_(clock), source_(seed) {}
+      : actor_(actor), clock_(clock), source_(seed << 32) {}
 
   void Start(scheduler::Scheduler& scheduler, CallRunner& runner, Server& server,
              Metrics& metrics) override {
@@ -111,15 +109,21 @@ class Registrar final : public SchedulerCare {
     asio::co_spawn(runner.actor(), Work(), asio::detached);
   }
 
-  absl::Status CheckRecords(Leadership& leadership) override {
+  absl::Status CheckRecords(Leadership& leadership, bool for_ids) override {
     if (NeedsRecovery(leadership)) {
       return Unavailable(
           "the scheduler is new, but the stores have data; run tinykv-ctl recover scheduler");
     }
-    has_waited_ =
-        has_waited_ || RosterOf(leadership).HasHeardMost() || clock_.Now() - started_ > kStartWait;
-    return has_waited_ ? absl::OkStatus()
-                       : Unavailable("the scheduler has just started, and waits for the stores");
+    const Roster& roster = RosterOf(leadership);
+    const bool is_young = clock_.Now() - started_ < kStartWait;
+    const auto has_reported = [](const auto& entry) { return entry.second.stats.store_id() != 0; };
+    has_heard_ =
+        has_heard_ || roster.HasHeardMost() ||
+        (!is_young && std::ranges::any_of(leadership.core().stores().stores(), has_reported));
+    const bool may_wait =
+        for_ids || (is_young && clock_.Now() - leadership.began() < kTimestampWait);
+    if (has_heard_ || !may_wait) return absl::OkStatus();
+    return Unavailable("the scheduler waits for its stores; start those that have data first");
   }
 
  private:
@@ -168,6 +172,21 @@ class Registrar final : public SchedulerCare {
             std::cmp_greater(memento.timestamp_bound_ms(), first.timestamp_bound_ms));
   }
 
+  // Takes over the settings of a former scheduler. The caller must save `writes`.
+  void Inherit(Leadership& leadership, const carepb::Memento& memento, WriteSet& writes) {
+    const bool is_own = memento.source() >> 32 == source_ >> 32;
+    if (!inherited_ || is_own || memento.timestamp_bound_ms() <= inherited_->timestamp_bound_ms())
+      return;
+    if (memento.replicas() != inherited_->replicas() && memento.replicas() > 0) {
+      leadership.core().SetReplicas(memento.replicas());
+      scheduler::SaveNumber(scheduler::kReplicasKey, memento.replicas(), writes);
+    }
+    uint64_t& safe_point = leadership.records().safe_point;
+    safe_point = std::max(safe_point, memento.safe_point());
+    scheduler::SaveNumber(scheduler::kSafePointKey, safe_point, writes);
+    inherited_ = memento;
+  }
+
   carepb::Memento MementoOf(Leadership& leadership) const {
     carepb::Memento memento;
     memento.set_source(source_);
@@ -186,8 +205,12 @@ class Registrar final : public SchedulerCare {
     Roster& roster = RosterOf(leadership);
     TKV_CO_RETURN_IF_ERROR(CheckRequest(request, roster));
     if (request.has_regions()) store_with_data_ = request.store_id();
-    if (KnowsMore(request, leadership)) co_return co_await RaiseRecords(leadership, request);
+    if (KnowsMore(request, leadership)) {
+      if (!inherited_) inherited_.emplace();
+      co_return co_await RaiseRecords(leadership, request);
+    }
     WriteSet writes;
+    Inherit(leadership, request.record().memento(), writes);
     RemoveStores(leadership, request.record().memento().removed_stores(), writes);
     carepb::CheckInResponse response;
     if (!WasRemoved(leadership, request.store_id())) {
@@ -198,7 +221,8 @@ class Registrar final : public SchedulerCare {
                                   " was removed from the cluster, so its data is out of date; "
                                   "start it with an empty directory"));
     }
-    if (CheckRecords(leadership).ok()) *response.mutable_memento() = MementoOf(leadership);
+    if (CheckRecords(leadership, /*for_ids=*/false).ok())
+      *response.mutable_memento() = MementoOf(leadership);
     if (!writes.empty()) TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(writes)));
     co_return response;
   }
@@ -293,13 +317,15 @@ class Registrar final : public SchedulerCare {
   const Clock& clock_;
   const Duration started_ = clock_.Now();
   scheduler::Scheduler* scheduler_ = nullptr;  // null before Start()
-  bool has_waited_ = false;
+  bool has_heard_ = false;                     // whether enough stores have shown their mementos
+  // This is the latest memento of a former scheduler, if the records were behind.
+  std::optional<carepb::Memento> inherited_;
   StoreId store_with_data_ = 0;  // any that has checked in
 
   // These belong to the current leadership.
   std::optional<Roster> roster_;
   Duration roster_since_{0};
-  uint64_t source_;
+  uint64_t source_;  // The upper half stands for the process.
   bool is_saved_ = true;
 
   std::map<StoreId, carepb::Problem> logged_;

@@ -131,8 +131,10 @@ Roster::Reach Roster::ReachOf(const Entry& store, Duration now) const {
   for (const auto& [id, other] : entries_) {
     if (&other == &store || !other.last.has_regions()) continue;
     has_partner = true;
+    const std::string earlier_error = error;
     const bool is_reached = reaches(other.last, store.last);
     if (reaches(store.last, other.last) && is_reached) return {.is_proven = true};
+    if (now - other.last_at > kPartnerWait) error = earlier_error;  // The other store has failed.
   }
   // A store checks in before it listens, so the first greetings may fail.
   if (now - store.first_at < kPartnerWait) return {};

@@ -53,6 +53,12 @@ TEST_F(RosterTest, ANewStoreMustReachAndBeReachedAtItsCurrentAddress) {
   EXPECT_FALSE(Ask(2).is_reachable());
 }
 
+TEST_F(RosterTest, AStoreIsNotBlamedForASilentOne) {
+  now_ += seconds(6);
+  Greet(2, 1, "refused");
+  EXPECT_EQ(Health(2).trouble, "");
+}
+
 TEST_F(RosterTest, ALateRequestIsNoOldCopy) {
   stores_[1].mutable_record()->set_count(6);
   EXPECT_EQ(Ask(1).count(), 7u);

@@ -74,15 +74,15 @@ asio::awaitable<absl::Status> Leadership::Renew() {
   core_.AdvanceTo(now());
   const kvrpcpb::Context context = ContextOf(term_);
   absl::Status status = (co_await environment_.storage.Reader(context)).status();
-  if (status.ok() && !is_over_ && !CheckRecords().ok()) co_return status;
+  if (status.ok() && !is_over_ && !CheckRecords(/*for_ids=*/false).ok()) co_return status;
   if (status.ok()) status = co_await ReserveTimestamps();
-  if (status.ok()) status = co_await ReserveIds();
+  if (status.ok() && CheckRecords(/*for_ids=*/true).ok()) status = co_await ReserveIds();
   if (!status.ok()) End();
   co_return status;
 }
 
-absl::Status Leadership::CheckRecords() {
-  return environment_.check_records ? environment_.check_records(*this) : absl::OkStatus();
+absl::Status Leadership::CheckRecords(bool for_ids) {
+  return environment_.check_records ? environment_.check_records(*this, for_ids) : absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> Leadership::ReserveTimestamps() {
@@ -123,7 +123,7 @@ asio::awaitable<absl::Status> Leadership::ReserveIds() {
 asio::awaitable<absl::StatusOr<uint64_t>> Leadership::NewId() {
   std::optional<uint64_t> id = ids_.Take();
   if (!id) {
-    TKV_CO_RETURN_IF_ERROR(CheckRecords());
+    TKV_CO_RETURN_IF_ERROR(CheckRecords(/*for_ids=*/true));
     TKV_CO_RETURN_IF_ERROR(co_await ReserveIds());
     id = ids_.Take();
   }

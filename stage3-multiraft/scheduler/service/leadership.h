@@ -39,8 +39,8 @@ class Leadership {
     TimestampOracle& timestamps;
     Clock& clock;
     // Runs before each reservation of timestamps or ids, unless it is empty. While it returns an
-    // error, nothing is reserved, because the records may be out of date.
-    std::function<absl::Status(Leadership&)> check_records = {};
+    // error, none are reserved, because the records may be out of date.
+    std::function<absl::Status(Leadership&, bool for_ids)> check_records = {};
   };
 
   // Makes this member the active scheduler in `term`. REQUIRES: its last leadership is over.
@@ -83,7 +83,7 @@ class Leadership {
   Leadership(const Environment& environment, const SchedulerOptions& options, raft::Term term,
              Records records);
 
-  absl::Status CheckRecords();
+  absl::Status CheckRecords(bool for_ids);
   asio::awaitable<absl::Status> ReserveIds();
   asio::awaitable<absl::Status> ReserveTimestamps();
   // Lowers a safe point that is in the future. Old releases have accepted one.

@@ -26,7 +26,7 @@ class Scheduler {
     std::function<std::map<StoreId, std::string>()> addresses = {};
     bool uses_tls = false;  // for the URLs of the members
     SchedulerOptions core = {};
-    std::function<absl::Status(Leadership&)> check_records = {};  // see Leadership::Environment
+    decltype(Leadership::Environment::check_records) check_records = {};
   };
   // All members must outlive the scheduler.
   struct Environment {

@@ -14,6 +14,7 @@ namespace tinykv::ctl {
 namespace {
 
 constexpr size_t kKeyColumns = 24;
+constexpr char kNoStore[] = "no store answers";
 
 struct Finding {
   std::string problem;
@@ -143,6 +144,11 @@ class Examination {
           ")", regions.size() == 1 ? " has " : Concat(" and ", regions.size() - 1, " more have "),
           problem);
     }
+    const auto is_silent = [](const StoreCondition& store) {
+      return !store.error.ok() && !absl::IsUnimplemented(store.error);
+    };
+    if (std::ranges::all_of(cluster_.stores, is_silent))
+      findings_.push_back({kNoStore, "start the stores, or correct --address", true});
     const auto gaps = care::Without(metapb::Region(), known);
     if (!gaps.empty() && (has_scheduler_ || !known.empty())) {
       findings_.push_back(
@@ -203,6 +209,7 @@ std::string ExplainOutage(const Session& session) {
   if (session.options.deadline < options.deadline) return "";  // The user is in a hurry.
   const auto findings = Examine(session.With(session.client, options));
   if (!findings.ok() || findings->empty() || !findings->front().is_outage) return "";
+  if (findings->front().problem == kNoStore) return "";  // The error says this, too.
   return findings->front().problem + "; tinykv-ctl doctor says what to do";
 }
 

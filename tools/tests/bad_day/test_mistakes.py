@@ -1,6 +1,8 @@
 """Starts servers from old copies, with wrong addresses, and with wrong programs."""
 
+import json
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from tinykv.ports import HOST, free_ports
 
@@ -10,15 +12,48 @@ from .cluster import BIN, ClusterTest
 class MistakeTest(ClusterTest):
     def test_an_old_scheduler_gives_out_no_id_again(self):
         self.begin(stores=1)
+        self.wait_for_check_ins()
         self.scheduler.copy()
         self.insist("region", "split", 1, "m")
+        self.insist("scheduler", "config", "replicas", 5)
         self.wait_for_check_ins()
         self.scheduler.start_from_copy()
         self.insist("region", "split", 1, "f")
         _, new, old = (region["region"] for region in self.objects("region", "list"))
         self.assertGreater(new, old + 1000)
+        self.assertEqual(self.objects("scheduler", "config")[0]["replicas"], 5)
         self.assertEqual(self.insist("get", "a"), "1\n")
         self.assertEqual(self.scheduler.log().count("was an old copy"), 1)
+
+    def test_an_old_scheduler_lets_no_store_join_before_it_has_heard_one(self):
+        self.begin(stores=1)
+        self.wait_for_check_ins()
+        self.scheduler.copy()
+        used = self.add_store().id()
+        self.wait_for_check_ins()
+        for store in self.stores:
+            store.kill()
+        self.scheduler.start_from_copy()
+        self.wait_until(lambda: json.loads(self.scheduler.page("/status"))["uptime_seconds"] > 11)
+        with ThreadPoolExecutor() as pool:
+            joining = pool.submit(self.add_store)
+            log = self.root / "store-2.log"
+            self.wait_until(lambda: joining.done() or (log.exists() and "waits" in log.read_text()))
+            self.stores[0].start()
+        self.assertGreater(joining.result().id(), used)
+
+    def test_the_only_copy_can_be_accepted_although_it_is_old(self):
+        self.begin(stores=1)
+        store = self.stores[0]
+        store.copy()
+        self.wait_for_check_ins()
+        store.start_from_copy()
+        self.assertEqual(store.process.wait(60), 1)
+        self.wait_for_doctor("outage:  no store answers")
+        (store.data / "CHECK-IN").write_bytes(b"")
+        store.start()
+        self.wait_for_check_ins()
+        self.assertEqual(self.insist("get", "a"), "1\n")
 
     def test_an_old_store_is_refused_and_replaced(self):
         self.begin()
