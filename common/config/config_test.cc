@@ -87,7 +87,7 @@ TEST_F(ConfigTest, SaysWhatWouldBeRight) {
             "\"64MiB\"");
   EXPECT_EQ(Set("time", "3h"), "3h is out of range; it must be from 1ms to 2h");
   EXPECT_EQ(Set("time", "5"),
-            "\"5\" is not a time; write a number with ms, s, m or h as in \"5s\"");
+            "\"5\" is not a time; write a number with ms, s, m, h or d as in \"5s\"");
 }
 
 TEST_F(ConfigTest, RefusesWhatIsNoNumber) {

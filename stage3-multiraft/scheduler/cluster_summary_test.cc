@@ -99,6 +99,9 @@ TEST_F(ClusterSummaryTest, KnowsWhichStoresAndRegionsFail) {
   now_ += seconds(31);
   core_.SetStore(RecordOf(4, "", metapb::Offline), now_);
   ReportStores({3, 4});
+  EXPECT_EQ(Summarize(core_, now_).all.unavailable, 3u) << "no leader reports";
+  Report({.id = 2, .start = "b", .end = "c", .stores = {2, 3, 4}, .leader = 3});
+  Report({.id = 3, .start = "c", .stores = {1, 3, 4}, .leader = 3});
   ClusterSummary cluster = Summarize(core_, now_);
   EXPECT_EQ(cluster.stores.at(1).state, State::kSilent);
   EXPECT_EQ(cluster.stores.at(1).silence, seconds(31));
@@ -108,6 +111,9 @@ TEST_F(ClusterSummaryTest, KnowsWhichStoresAndRegionsFail) {
   EXPECT_EQ(cluster.ranges[1].unavailable, 0u);
   EXPECT_EQ(cluster.all.unavailable, 1u);
   EXPECT_EQ(cluster.all.too_few_peers, 2u);
+
+  core_.SetHealth(4, {.is_stalled = true});
+  EXPECT_EQ(Summarize(core_, now_).all.unavailable, 3u);
 
   now_ += minutes(30);
   core_.SetStore(RecordOf(4, "", metapb::Tombstone), now_);

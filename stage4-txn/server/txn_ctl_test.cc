@@ -77,7 +77,7 @@ TEST_F(TxnCtl, UsesTransactionsByDefault) {
   EXPECT_EQ(Command({"scan", "k", "--limit", "1"}).out, "k101\t101\n");
   const Result wrong = Command({"load", "-"}, "a\t1\nb 2\n");
   EXPECT_TRUE(Contains(wrong.err, "standard input:2: no tab")) << wrong.err;
-  EXPECT_TRUE(Contains(wrong.err, "1 records were acknowledged")) << wrong.err;
+  EXPECT_TRUE(Contains(wrong.err, "nothing was written")) << wrong.err;
 }
 
 TEST_F(TxnCtl, WritesOnlyIfTheKeyIsAsExpected) {

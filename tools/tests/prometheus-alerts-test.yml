@@ -216,3 +216,17 @@ tests:
       - {series: 'up{job="tinykv-store",instance="b"}', values: 1x30}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 20m, exp_samples: []}
+
+  - name: a server has a problem, and one of two disks fills up
+    interval: 1m
+    input_series:
+      - {series: 'tinykv_scheduler_problems{instance="a"}', values: 1x30}
+      - {series: 'tinykv_store_free_bytes{instance="b"}', values: 1000000000x30}
+      - {series: 'tinykv_store_free_bytes{instance="c"}', values: 9000000000x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m, exp_samples: []}
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="TinyKVServerHasProblem",instance="a",severity="warning"}', value: 1}
+          - {labels: '{alertname="TinyKVDiskFillsUp",instance="b",severity="warning"}', value: 1}

@@ -174,8 +174,8 @@ class DashboardTest(ScratchTest):
         self.assertEqual(
             seen["findings"],
             [
-                "1 region cannot serve requests, because most of the peers do not answer."
-                " Start the silent stores again.",
+                "1 region cannot serve requests, because the leader or most of the peers do not work."
+                ' "tinykv-ctl doctor" says what to do.',
                 "The disk of store 1 is 100% full.",
                 "Store 2 has been silent for 2 min. It has 2 peers.",
                 "Store 3 leaves the cluster. It still has 2 peers.",

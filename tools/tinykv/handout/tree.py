@@ -361,9 +361,10 @@ def verify(reference: Mapping[str, File], course: Course) -> None:
             solutions.append(replace(solution, lines_min=max(3, count // 2 + 1)))
     texts = texts_of(tree)
     binary = tree.keys() - texts.keys()  # The hand-out has these files, such as pictures.
+    visible = {name: texts[name] for name in texts if not name.startswith(trim.FOR_THE_PRODUCT)}
     findings = [
         *leaks.marks(texts),
-        *leaks.solutions(texts, solutions),
+        *leaks.solutions(visible, solutions),
         *leaks.dead_links(texts, reference.keys() - binary),
     ]
     if findings:
