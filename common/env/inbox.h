@@ -23,6 +23,9 @@
 
 namespace tinykv {
 
+// Returns whether MakeThreadExecutor() has started the calling thread.
+bool IsExecutorThread();
+
 template <typename Message>
 class Inbox : public std::enable_shared_from_this<Inbox<Message>> {
  public:
@@ -85,8 +88,9 @@ class Inbox : public std::enable_shared_from_this<Inbox<Message>> {
 
   void HandleAll() {
     // If other threads wait for a processor, let them run first. They may post more messages, and
-    // one call with many messages takes less time than many calls.
-    std::this_thread::yield();
+    // one call with many messages takes less time than many calls. A simulation has no such
+    // threads, and would give its time to other programs.
+    if (IsExecutorThread()) std::this_thread::yield();
     std::vector<Message> messages;
     {
       MutexLock lock(mutex_);

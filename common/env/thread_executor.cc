@@ -15,9 +15,12 @@
 #include "common/base/check.h"
 #include "common/base/mutex.h"
 #include "common/env/executor.h"
+#include "common/env/inbox.h"
 
 namespace tinykv {
 namespace {
+
+thread_local bool is_executor_thread = false;
 
 // ThreadExecutor runs an asio::io_context on several threads. The threads end when the context has
 // no more work. It has work while `work_`, a task or a timer exists.
@@ -32,6 +35,7 @@ class ThreadExecutor final : public Executor {
         pthread_setname_np(pthread_self(), name.c_str());
         // On Linux, this changes only the calling thread.
         if (has_low_priority) ::setpriority(PRIO_PROCESS, 0, kLowPriority);
+        is_executor_thread = true;
         context_.run();
       });
     }
@@ -102,6 +106,8 @@ class ThreadExecutor final : public Executor {
 };
 
 }  // namespace
+
+bool IsExecutorThread() { return is_executor_thread; }
 
 std::unique_ptr<Executor> MakeThreadExecutor(const ThreadExecutorOptions& options) {
   return std::make_unique<ThreadExecutor>(options);

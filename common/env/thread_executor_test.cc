@@ -10,6 +10,7 @@
 
 #include "common/env/clock.h"
 #include "common/env/executor.h"
+#include "common/env/inbox.h"
 
 namespace tinykv {
 namespace {
@@ -109,6 +110,13 @@ TEST(ThreadExecutor, NamesItsThreads) {
     name.set_value(text);
   });
   EXPECT_EQ(name.get_future().get(), "a name that is ");
+}
+
+TEST(ThreadExecutor, MarksOnlyItsOwnThreads) {
+  bool is_marked = false;
+  MakeThreadExecutor({})->Post([&] { is_marked = IsExecutorThread(); });
+  EXPECT_TRUE(is_marked);
+  EXPECT_FALSE(IsExecutorThread());
 }
 
 TEST(ThreadExecutor, TakesTasksFromManyThreads) {
