@@ -64,8 +64,8 @@ TEST(PairFile, GivesTheSamePairsHoweverTheyWereSaved) {
         "Export\nkey\tvalue\n\"a\"\t\"1\"\nb\t\"x, y\"\n", "a|1|\nb|x, y|\n",
         "{\"key\":\"a\",\t\"value\":1}\n\n{\"value\":\"x, y\",\"more\":[{}],\"key\":\"b\"}\n",
         "[\n\t{\"key\": \"a\", \"value\": \"1\"},\n\t{\"key\": \"b\", \"value\": \"x, y\"}\n]",
-        R"({"header":{"revision":3},"kvs":[{"key":"YQ==","value":"MQ=="},)"
-        R"({"key":"Yg==","version":1,"value":"eCwgeQ=="}],"count":2})"}) {
+        (R"({"header":{"revision":3},"kvs":[{"key":"YQ==","value":"MQ=="},)"
+         R"({"key":"Yg==","version":1,"value":"eCwgeQ=="}],"count":2})")}) {
     for (const char* end : {"\n", "\r\n", "\r"}) {
       const std::string saved = absl::StrReplaceAll(text, {{"\n", end}});
       for (const std::string& bytes : {saved, "\xef\xbb\xbf" + saved, InUtf16(saved)}) {
