@@ -95,7 +95,10 @@ asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::SendTyped(KeySpan keys,
     std::optional<TxnResponse> answer = co_await Exchange(route->leader.store_id(), request);
     const bool is_late = clock_.Now() >= deadline;
     if (!answer) {
-      if (is_late) co_return DeadlineExceeded("the store does not answer");
+      if (is_late) {
+        routes_.Forget(*route);  // The region may have left all stores of this route.
+        co_return DeadlineExceeded("the store does not answer");
+      }
       routes_.TryNextPeer(*route);
       continue;
     }
