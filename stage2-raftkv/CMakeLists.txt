@@ -77,6 +77,7 @@ tinykv_library(stage2_raftstore
     raftstore/peer.cc
     raftstore/peer_proposals.cc
     raftstore/peer_removal.cc
+    raftstore/extras/peer_learners.cc
     raftstore/extras/peer_sleep.cc
     raftstore/peer_storage.cc
     raftstore/peer_storage_load.cc

@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/base/status.h"
-#include "lsm/write_batch.h"
+#include "lsm/db.h"
 #include "proto/raft_cmdpb.pb.h"
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raft/raft_node.h"
@@ -33,6 +33,10 @@ struct Effect {
   lsm::WriteBatch batch = {};
   // New regions, which take over keys of the command's region. Their data is already in the engine.
   std::vector<metapb::Region> begun = {};
+  // Changes the kv engine in a way that no batch can. It runs after all earlier entries are
+  // written, and may run again after a crash. An error stops the store. The course does not need
+  // it.
+  std::function<absl::Status(lsm::DB&)> write_directly = {};
 };
 
 struct AdminHandler {

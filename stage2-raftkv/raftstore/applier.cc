@@ -15,7 +15,8 @@ namespace {
 
 // Returns a number that grows with every change of the region.
 uint64_t EpochSum(const metapb::Region& region) {
-  return region.region_epoch().conf_ver() + region.region_epoch().version();
+  const metapb::RegionEpoch& epoch = region.region_epoch();
+  return 2 * (epoch.conf_ver() + epoch.version()) + static_cast<uint64_t>(VotersIn(region));
 }
 
 }  // namespace
@@ -29,6 +30,7 @@ struct Applier::Round {
   std::vector<Answer> answers = {};
   std::map<RegionId, Applied> touched = {};
   absl::Status error = {};  // set if an entry cannot be applied; then nothing is written
+  decltype(Effect::write_directly) write_directly = {};  // of the last entry
 };
 
 Applier::Applier(lsm::DB& kv, const AdminHandlers& handlers, Executor& executor, Listener listener)
@@ -94,22 +96,35 @@ void Applier::ApplyAll(ApplyEntries& entries, Round& round) {
   AppliedRegion& region = regions_.at(entries.region);
   const raft::Index truncated = region.state.truncated_state().index();
   const uint64_t epoch = EpochSum(region.region);
+  const auto note = [&] {
+    Applied& applied = round.touched[entries.region];
+    applied.region = entries.region;
+    applied.last = {.index = region.state.applied_index(), .term = region.applied_term};
+    if (region.state.truncated_state().index() != truncated) {
+      applied.truncated = {.index = region.state.truncated_state().index(),
+                           .term = region.state.truncated_state().term()};
+    }
+    if (EpochSum(region.region) != epoch) {
+      applied.description = region.region;
+      PutRegionState(region.region, raft_serverpb::Normal, round.batch);
+    }
+  };
   for (ApplyEntries::Committed& committed : entries.entries) {
+    const raft::Term earlier_term = region.applied_term;
     absl::Status status = ApplyEntry(committed.entry, region, round);
+    if (const auto write = std::exchange(round.write_directly, nullptr)) {
+      // End the round before this entry.
+      region.state.set_applied_index(committed.entry.index - 1);
+      region.applied_term = earlier_term;
+      note();
+      Finish(round);
+      round.error = error_.ok() ? write(kv_) : error_;
+      region.state.set_applied_index(committed.entry.index);
+      region.applied_term = committed.entry.term;
+    }
     if (committed.done) round.answers.push_back({std::move(committed.done), std::move(status)});
   }
-
-  Applied& applied = round.touched[entries.region];
-  applied.region = entries.region;
-  applied.last = {.index = region.state.applied_index(), .term = region.applied_term};
-  if (region.state.truncated_state().index() != truncated) {
-    applied.truncated = {.index = region.state.truncated_state().index(),
-                         .term = region.state.truncated_state().term()};
-  }
-  if (EpochSum(region.region) != epoch) {
-    applied.description = region.region;
-    PutRegionState(region.region, raft_serverpb::Normal, round.batch);
-  }
+  note();
 }
 
 absl::Status Applier::ApplyEntry(const raft::Entry& entry, AppliedRegion& region, Round& round) {
@@ -128,6 +143,7 @@ absl::Status Applier::ApplyEntry(const raft::Entry& entry, AppliedRegion& region
   Effect effect;
   TKV_RETURN_IF_ERROR(ApplyCommand(id, *command, region, effect));
   round.batch.Append(effect.batch);
+  round.write_directly = std::move(effect.write_directly);
   for (const metapb::Region& begun : effect.begun) {
     const absl::Status status = Begin(begun, round.touched[region.region.id()], round.batch);
     if (!status.ok()) round.error = status;

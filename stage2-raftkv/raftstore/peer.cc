@@ -38,7 +38,8 @@ std::optional<Rejoin> RejoinOf(const StoreOptions& options, const LoadedPeer& lo
 bool MayBeFirst(const raft::Message& message, const raft::RaftCore& core) {
   if (raft::Is<raft::RequestVote>(message) || raft::Is<raft::PreVote>(message)) return true;
   const auto progress = core.progress().find(message.to);
-  return progress != core.progress().end() && progress->second.match() == 0;
+  if (progress == core.progress().end()) return raft::IsFromLeader(message);  // It is a learner.
+  return progress->second.match() == 0;
 }
 
 bool MovesBoundaries(const std::vector<Command>& commands, const AdminHandlers& handlers) {
@@ -65,6 +66,7 @@ Peer::Peer(const PeerServices& services, const metapb::Peer& self, LoadedPeer lo
   services_.applier.Add(
       {.region = region_, .state = loaded.apply_state, .applied_term = loaded.applied_term});
   if (HasRegion()) services_.map.Set(region_);
+  if (VotersIn(region_) < region_.peers_size()) SwitchMembers(region_);
   PublishView();
 }
 
@@ -88,6 +90,7 @@ void Peer::Step(const Incoming& incoming) {
   const auto* snapshot = std::get_if<raft::Snapshot>(&incoming.message.body);
   if (snapshot != nullptr && incoming.files == nullptr) return;
   absl::Status status = snapshot != nullptr ? CheckSnapshot(*snapshot) : absl::OkStatus();
+  const raft::Index committed = core().log().committed();
   if (status.ok()) status = node_.Step(incoming.message);
   if (!status.ok()) {
     services_.refusals.Warning(services_.clock.Now(), "refused a raft message",
@@ -101,7 +104,12 @@ void Peer::Step(const Incoming& incoming) {
   if (snapshot != nullptr && core().log().last_included() == snapshot->last) {
     if (!HasRegion()) services_.map.Set(RegionOf(*snapshot));  // No other peer may get these keys.
     received_.push_back({snapshot->last, incoming.files});
+    // Raft has taken all peers of the snapshot for members.
+    const metapb::Region region = RegionOf(*snapshot);
+    const bool has_learners = is_learner_ || VotersIn(region) < region.peers_size();
+    if (has_learners && committed < snapshot->last.index) SwitchMembers(region);
   }
+  if (tutor_ != nullptr && CurrentTutor() != nullptr) tutor_->OnMessage(incoming.message);
 }
 
 absl::Status Peer::CheckSnapshot(const raft::Snapshot& snapshot) const {
@@ -128,6 +136,7 @@ void Peer::Tick() {
     node_.Tick();
   }
   snapshot_sender_.Tick();
+  if (Tutor* tutor = CurrentTutor()) tutor->Tick();
   // On a peer that is not the leader, requests could wait forever. So give up the old ones.
   if (IsLeader() || tick_ <= services_.options.request_timeout_ticks) return;
   const uint64_t oldest = tick_ - services_.options.request_timeout_ticks;
@@ -187,9 +196,10 @@ void Peer::OnApplied(const Applied& applied) {
     snapshot_sender_.OnRegionChange(applied_.index);
     strangers_.clear();
     removal_known_at_ = core().log().last_index() + 1;
-    if (!applied.snapshot) node_.SwitchMembership(MembersOf(region_));
+    // A snapshot brings its members at once, and the entries before it must not take them back.
+    if (applied_.index > core().log().last_included().index) SwitchMembers(region_);
   }
-  if (applied_.index >= membership_change_) node_.HoldElections(false);
+  if (applied_.index >= membership_change_) node_.HoldElections(is_learner_);
   if (applied.snapshot) {
     TKV_CHECK(stage_ == Stage::kInstalling);
     stage_ = Stage::kInstalled;

@@ -114,6 +114,8 @@ class Peer {
   void EndWrite();
   // Returns whether BeginWrite() has something to do.
   bool HasWork() const;
+  // Sends a message at once.
+  void Send(const raft::Message& message);
 
   // Answers all waiting requests with "stale command" or "not leader".
   void GiveUp(std::string_view why);
@@ -151,6 +153,12 @@ class Peer {
   // Returns whether this peer campaigns first if the store of `leader` falls silent.
   bool IsSuccessorOf(const metapb::Peer& leader) const;
 
+  // ---- extras/peer_learners.cc ----
+  // Tells Raft the members of `region`.
+  void SwitchMembers(const metapb::Region& region);
+  // Returns null unless this peer leads a region with learners.
+  Tutor* CurrentTutor();
+
   void MaybeCompactLog(uint64_t log_bytes);
   // Returns whether the log in memory must not be compacted now.
   bool KeepsLog();
@@ -166,7 +174,6 @@ class Peer {
   void SendBeforeSync();
   // Sends the other messages in ready_. REQUIRES: the Ready is on disk.
   void SendAfterSync();
-  void Send(const raft::Message& message);
   void HandOverCommitted(std::vector<ApplyEntries>& committed);
   // Returns the address of a member, or of a peer that has sent a message.
   const metapb::Peer* FindReceiver(raft::PeerId id) const;
@@ -200,6 +207,10 @@ class Peer {
   uint64_t last_use_tick_ = 0;  // when the region was last written or read
   std::optional<uint64_t> asleep_since_;
   uint64_t campaign_tick_ = 0;  // This peer campaigns at this tick, if it hears no leader.
+
+  bool is_learner_ = false;
+  std::unique_ptr<Tutor> tutor_;
+  raft::Term tutor_term_ = 0;
 
   std::vector<Command> proposing_;
   ProposalQueue proposals_;

@@ -17,6 +17,7 @@
 #include "stage2-raftkv/raftstore/applier.h"
 #include "stage2-raftkv/raftstore/extras/disk_space.h"
 #include "stage2-raftkv/raftstore/extras/store_watch.h"
+#include "stage2-raftkv/raftstore/extras/tutor.h"
 #include "stage2-raftkv/raftstore/region_map.h"
 #include "stage2-raftkv/raftstore/region_view.h"
 #include "stage2-raftkv/raftstore/snapshots/snapshots.h"
@@ -75,6 +76,7 @@ struct PeerServices {
   // Called when the transfer of a snapshot to a peer has ended. The store then calls
   // SnapshotSender::OnTransferEnded().
   std::function<void(RegionId, raft::PeerId self, raft::PeerId to, absl::Status)> transfer_ended;
+  MakeTutor make_tutor = {};
 };
 
 }  // namespace tinykv::raftstore

@@ -33,6 +33,12 @@ raft::Membership MembersOf(const metapb::Region& region) {
   return members;
 }
 
+int VotersIn(const metapb::Region& region) {
+  int voters = 0;
+  for (const metapb::Peer& peer : region.peers()) voters += peer.is_learner() ? 0 : 1;
+  return voters;
+}
+
 absl::Status CheckSuccession(const metapb::Region& earlier, const metapb::Region& later) {
   const metapb::RegionEpoch& old_epoch = earlier.region_epoch();
   const metapb::RegionEpoch& epoch = later.region_epoch();

@@ -26,6 +26,8 @@ namespace tinykv::raftstore {
 const metapb::Peer* FindPeer(const metapb::Region& region, raft::PeerId id);
 const metapb::Peer* FindPeerOnStore(const metapb::Region& region, StoreId store);
 raft::Membership MembersOf(const metapb::Region& region);
+// Returns the number of peers that are no learners. In the course, these are all.
+int VotersIn(const metapb::Region& region);
 
 // Returns OK if `later` can be a newer state of the region `earlier`: the epoch has not decreased,
 // members and key range have changed only together with the epoch, and the key range has not grown.

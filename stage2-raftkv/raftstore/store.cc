@@ -110,7 +110,8 @@ Store::Store(const StoreOptions& options, const StoreEnvironment& environment,
                 .refusals = *refusals_,
                 .build_snapshot = [this](RegionId region,
                                          raft::PeerId peer) { BuildSnapshot(region, peer); },
-                .transfer_ended = nullptr},
+                .transfer_ended = nullptr,
+                .make_tutor = extensions_.make_tutor},
       repairs_(services_, environment.engines, peers_),
       copier_(services_, environment.snapshot),
       batcher_(options_.waiting_bytes_max, environment.apply, [this] { Post(CommandsWait{}); }),
@@ -167,6 +168,9 @@ void Store::Start() {
 // ---- from any thread ----
 
 void Store::Propose(raft_cmdpb::RaftCmdRequest request, CommandDone done) {
+  if (request.has_admin_request() && extensions_.prepare) {
+    extensions_.prepare(*request.mutable_admin_request());
+  }
   std::string data = request.SerializeAsString();
   const uint64_t bytes = data.size();
   if (bytes > options_.command_bytes_max) {
@@ -226,7 +230,7 @@ void Store::Handle(std::vector<Message> messages) {
 
 void Store::HandleOne(Message& message, Touched& touched) {
   if (auto* incoming = std::get_if<std::unique_ptr<Incoming>>(&message)) {
-    OnIncoming(**incoming, touched);
+    if (!IsSuspended()) OnIncoming(**incoming, touched);
   } else if (std::holds_alternative<CommandsWait>(message)) {
     for (Command& command : batcher_.Take()) OnCommand(command, touched);
   } else if (auto* read = std::get_if<Read>(&message)) {
@@ -263,6 +267,7 @@ void Store::OnCommand(Command& command, Touched& touched) {
 void Store::TickAll(Touched& touched) {
   disk_space_->Check(environment_.clock.Now());
   batcher_.Tick();
+  if (IsSuspended()) return inbox_->PostAfter(options_.tick_interval, Ticked{});
   if (life_ != nullptr) life_->Tick();
   if (extensions_.observe) {  // This includes peers that have fallen asleep since the last tick.
     for (const auto& [region, peer] : awake_) extensions_.observe(*peer);

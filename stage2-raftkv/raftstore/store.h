@@ -76,6 +76,13 @@ struct Extensions {
   // Called on the store's actor for each peer that is awake: at each tick, and when its region has
   // changed.
   std::function<void(const Peer&)> observe = {};
+
+  // The course needs none of the following.
+  // May change an admin command before it is proposed. It is called on any thread.
+  std::function<void(raft_cmdpb::AdminRequest&)> prepare = {};
+  MakeTutor make_tutor = {};
+  // While this returns true, the peers get no messages and no ticks.
+  std::function<bool()> is_suspended = {};
 };
 
 class Store {
@@ -170,6 +177,7 @@ class Store {
   void Handle(std::vector<Message> messages);
   void HandleOne(Message& message, Touched& touched);
   void OnCommand(Command& command, Touched& touched);
+  bool IsSuspended() const { return extensions_.is_suspended && extensions_.is_suspended(); }
   void TickAll(Touched& touched);
   // Returns the peer and adds it to `touched`, or returns null if there is no such peer.
   Peer* Touch(RegionId region, Touched& touched);

@@ -16,14 +16,18 @@ constexpr uint64_t kKeptTicks = 20;
 }  // namespace
 
 void SnapshotSender::Provide() {
+  if (const raft::Snapshot* snapshot = Get()) node_.ProvideSnapshot(*snapshot);
+}
+
+const raft::Snapshot* SnapshotSender::Get() {
   // An earlier snapshot is still useful if the log has all entries after it.
   const raft::Index first = std::max(useful_from_, node_.core().log().last_included().index);
-  if (built_ && built_->snapshot.last.index >= first) {
-    node_.ProvideSnapshot(built_->snapshot);
-  } else if (!building_ && services_.disk_space.MayPropose().ok()) {  // otherwise Raft asks again
+  if (built_ && built_->snapshot.last.index >= first) return &built_->snapshot;
+  if (!building_ && services_.disk_space.MayPropose().ok()) {  // otherwise Raft asks again
     building_ = true;
     services_.build_snapshot(region_, node_.core().id());
   }
+  return nullptr;
 }
 
 void SnapshotSender::OnBuilt(absl::StatusOr<BuiltSnapshot> built) {

@@ -30,6 +30,8 @@ class SnapshotSender {
 
   // Provides Raft with a snapshot, now or as soon as the store has built one.
   void Provide();
+  // Returns a snapshot that can be sent. If there is none, returns null, and has one built.
+  const raft::Snapshot* Get();
   // Handles the result of PeerServices::build_snapshot.
   void OnBuilt(absl::StatusOr<BuiltSnapshot> built);
 
@@ -42,6 +44,10 @@ class SnapshotSender {
   // Handles the end of the transfer to a peer.
   void OnTransferEnded(raft::PeerId to, const absl::Status& status);
 
+  // Returns whether a snapshot is on its way to `to`, or `to` may still be installing it.
+  bool IsSending(raft::PeerId to) const {
+    return transfers_.contains(to) || ask_again_.contains(to);
+  }
   // Returns whether no member needs a snapshot, as far as this sender knows.
   bool IsIdle() const { return !built_ && !building_ && transfers_.empty() && ask_again_.empty(); }
 

@@ -1,0 +1,32 @@
+// This file keeps learners out of the Raft group (tutor.h).
+#include <utility>
+
+#include "stage2-raftkv/raftstore/peer.h"
+#include "stage2-raftkv/raftstore/region.h"
+
+namespace tinykv::raftstore {
+
+// A learner counts itself as a member, so that it does not vote by the rules for removed members
+// (removed_member.h). It never campaigns.
+void Peer::SwitchMembers(const metapb::Region& region) {
+  raft::Membership members = MembersOf(region);
+  std::erase_if(members, [&](raft::PeerId id) {
+    return id != self_.id() && FindPeer(region, id)->is_learner();
+  });
+  const metapb::Peer* self = FindPeer(region, self_.id());
+  is_learner_ = self != nullptr && self->is_learner();
+  node_.SwitchMembership(std::move(members));
+  node_.HoldElections(is_learner_ || applied_.index < membership_change_);
+}
+
+Tutor* Peer::CurrentTutor() {
+  if (!IsLeader() || !services_.make_tutor || VotersIn(region_) == region_.peers_size()) {
+    tutor_.reset();
+  } else if (tutor_ == nullptr || tutor_term_ != core().term()) {
+    tutor_term_ = core().term();
+    tutor_ = services_.make_tutor(*this);
+  }
+  return tutor_.get();
+}
+
+}  // namespace tinykv::raftstore
