@@ -139,6 +139,8 @@ void AddSchedulerKeys(Config& config, ServerConfig::Scheduler* scheduler) {
   config.AddDuration("scheduler.max_store_down_time", &scheduler->max_store_down_time,
                      {std::chrono::seconds(30), std::chrono::hours(24 * 365)},
                      "Replace the peers of a store that has been silent for longer than this");
+  config.AddCount("scheduler.format_level_max", &scheduler->format_level_max, {1, 1000},
+                  "Raise the format level at most to this; with 1, older programs keep working");
 }
 
 void AddRaftKeys(Config& config, ServerConfig::Raft* raft) {

@@ -106,6 +106,7 @@ struct ServerConfig {
   // Scheduler configures tinyscheduler-server.
   struct Scheduler {
     Duration max_store_down_time = std::chrono::minutes(30);
+    uint64_t format_level_max = 2;
     bool operator==(const Scheduler&) const = default;
   } scheduler;
 

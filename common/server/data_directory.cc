@@ -12,7 +12,7 @@
 namespace tinykv {
 namespace {
 
-constexpr int kFormat = 1;
+constexpr int kFirstFormat = 1;
 
 constexpr char kIdentityName[] = "IDENTITY";
 constexpr char kIdentityTemporaryName[] = "IDENTITY.tmp";  // left by WriteFileAtomically()
@@ -21,7 +21,7 @@ constexpr char kLockName[] = "IDENTITY.lock";
 constexpr std::string_view kHead = "tinykv data directory\nformat ";
 constexpr std::string_view kStage = "\nstage ";
 
-std::string IdentityText(int stage) { return Concat(kHead, kFormat, kStage, stage, '\n'); }
+std::string IdentityText(int stage) { return Concat(kHead, kFirstFormat, kStage, stage, '\n'); }
 
 // Parses `prefix` and the number after it, and removes both from the beginning of `text`.
 std::optional<int> TakeNumber(std::string_view& text, std::string_view prefix) {
@@ -39,8 +39,9 @@ absl::Status CheckIdentity(std::string_view text, int stage) {
   std::string_view rest = text;
   const std::optional<int> format = TakeNumber(rest, kHead);
   // Check the format first, because the rest of the file may look different in other formats.
-  if (format.has_value() && *format != kFormat) {
-    return FailedPrecondition("has format ", *format, ", and this server knows format ", kFormat,
+  if (format.has_value() && (*format < kFirstFormat || *format > kDataFormatMax)) {
+    return FailedPrecondition("has format ", *format, ", and this server knows formats up to ",
+                              kDataFormatMax,
                               "; use the server that made it, or choose another with --data");
   }
   const std::optional<int> owner = TakeNumber(rest, kStage);
@@ -102,6 +103,17 @@ absl::StatusOr<std::unique_ptr<FileLock>> ClaimDataDirectory(FileSystem& file_sy
   auto lock = Claim(file_system, path, stage);
   if (!lock.ok()) return Annotate(lock.status(), Concat("data directory ", path));
   return lock;
+}
+
+absl::Status RaiseDataFormat(FileSystem& file_system, const std::string& path, int format) {
+  const std::string identity = JoinPath(path, kIdentityName);
+  TKV_ASSIGN_OR_RETURN(const std::string text, ReadSmallFile(file_system, identity));
+  std::string_view rest = text;
+  const std::optional<int> current = TakeNumber(rest, kHead);
+  if (!current) return DataLoss(identity, " is damaged");
+  // An earlier call may have failed before the new name was durable.
+  if (*current >= format) return file_system.SyncDirectory(path);
+  return WriteFileAtomically(file_system, identity, Concat(kHead, format, rest));
 }
 
 }  // namespace tinykv

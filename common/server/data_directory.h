@@ -16,6 +16,9 @@
 
 namespace tinykv {
 
+// A new directory has format 1. It gets a higher one with the format level of its cluster.
+inline constexpr int kDataFormatMax = 2;
+
 // Locks the directory `path` for a server of `stage`. Creates the directory if it is missing. If it
 // is empty, writes the file IDENTITY; otherwise, checks that file. No other server can use the
 // directory until the result is destroyed.
@@ -26,5 +29,8 @@ namespace tinykv {
 // solution. An error leaves all existing files unchanged.
 absl::StatusOr<std::unique_ptr<FileLock>> ClaimDataDirectory(FileSystem& file_system,
                                                              const std::string& path, int stage);
+
+// Makes older programs refuse the claimed directory `path`. Never lowers its format.
+absl::Status RaiseDataFormat(FileSystem& file_system, const std::string& path, int format);
 
 }  // namespace tinykv

@@ -77,10 +77,20 @@ TEST_F(DataDirectoryTest, OfAnotherStageIsRefused) {
 }
 
 TEST_F(DataDirectoryTest, OfAnotherFormatIsRefusedWhateverElseItSays) {
-  Write("IDENTITY", "tinykv data directory\nformat 2\nsomething new\n");
+  Write("IDENTITY", "tinykv data directory\nformat 3\nsomething new\n");
   EXPECT_EQ(Refusal(1),
-            "has format 2, and this server knows format 1; use the server that made it, or choose "
-            "another with --data");
+            "has format 3, and this server knows formats up to 2; use the server that made it, or "
+            "choose another with --data");
+}
+
+TEST_F(DataDirectoryTest, GetsAHigherFormatButNeverALowerOne) {
+  ASSERT_TRUE(Claim(1).ok());
+  for (const int format : {2, 1}) {
+    ASSERT_TRUE(RaiseDataFormat(fs_, path_, format).ok());
+    EXPECT_EQ(*ReadFile(fs_, JoinPath(path_, "IDENTITY")),
+              "tinykv data directory\nformat 2\nstage 1\n");
+    EXPECT_TRUE(Claim(1).ok());
+  }
 }
 
 TEST_F(DataDirectoryTest, WithADamagedIdentityIsRefused) {

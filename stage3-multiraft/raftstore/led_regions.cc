@@ -7,7 +7,7 @@ namespace tinykv::raftstore {
 namespace {
 
 // Returns the members that need a snapshot, because the leader has compacted entries that they
-// need.
+// need. Learners have no progress, so they are among them.
 std::vector<metapb::Peer> PendingPeers(const Peer& leader) {
   std::vector<metapb::Peer> pending;
   const raft::RaftCore& core = leader.core();

@@ -133,7 +133,8 @@ asio::awaitable<absl::Status> Reporter::ReportStore() {
     } else if (was_removed) {
       co_return EndForGood();
     } else {
-      is_registered = store.address() == own.address() && store.location() == own.location();
+      is_registered = store.address() == own.address() && store.location() == own.location() &&
+                      store.format_level_max() == own.format_level_max();
     }
   }
   if (!is_registered) TKV_CO_RETURN_IF_ERROR(co_await parts_.scheduler.PutStore(own));

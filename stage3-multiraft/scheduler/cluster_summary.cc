@@ -29,10 +29,12 @@ StoreSummary::State StateOf(const StoreInfo& store, const StoreTable& stores) {
 
 void Add(const RegionReport& region, const Situation& situation, RangeSummary& range) {
   size_t working = 0;
+  size_t voters = 0;
   for (const metapb::Peer& peer : region.region().peers()) {
     const bool is_lagging = IsPending(region, peer.id());
     PeerCounts& counts = range.stores[peer.store_id()];
     ++counts.peers;
+    if (!peer.is_learner()) ++voters;
     if (is_lagging) ++counts.lagging;
     if (peer.id() == region.leader().id()) ++counts.leaders;
     if (!is_lagging && situation.working.contains(peer.store_id())) ++working;
@@ -43,7 +45,7 @@ void Add(const RegionReport& region, const Situation& situation, RangeSummary& r
   const Duration age = situation.now - situation.core.ReportedAt(region.region().id());
   const bool has_leader =
       age <= kReportAgeMax && situation.working.contains(region.leader().store_id());
-  if (!has_leader || working * 2 <= static_cast<size_t>(region.region().peers_size())) {
+  if (!has_leader || working * 2 <= voters) {
     ++range.unavailable;
   } else if (working < situation.core.replicas()) {
     ++range.too_few_peers;

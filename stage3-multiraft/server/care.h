@@ -4,7 +4,10 @@
 // product. Hand-outs lack that folder, so students need not compile it.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
+#include <string>
 
 #include "absl/status/status.h"
 #include "common/base/metrics.h"
@@ -38,16 +41,34 @@ class StoreCare {
   virtual absl::Status Health() const { return absl::OkStatus(); }
   // Returns whether the store should get no peers and no leaders.
   virtual bool IsBusy() const { return false; }
+  // See Extensions::is_suspended.
+  virtual bool IsSuspended() const { return false; }
   // Returns whether the store may delete data because of its date.
   virtual bool TrustsClock() const { return true; }
+  // Return the format level of the cluster, and the highest one that this program supports.
+  virtual uint32_t format_level() const { return 1; }
+  virtual uint32_t format_level_max() const { return 0; }
 };
 
-// Thread-safety: none. After Start(), the scheduler's actor owns it.
+// Thread-safety: format_level() is safe. After Start(), the scheduler's actor owns the rest.
 class SchedulerCare {
  public:
+  struct Parts {
+    scheduler::Scheduler& scheduler;
+    CallRunner& runner;
+    Server& server;
+    Metrics& metrics;
+    uint64_t group_id = 0;  // the cluster id of the scheduler's Raft group
+    // Returns the members of this group, with their addresses. It is called on any thread.
+    std::function<std::map<StoreId, std::string>()> members = {};
+  };
+
   virtual ~SchedulerCare() = default;
 
-  virtual void Start(scheduler::Scheduler&, CallRunner&, Server&, Metrics&) {}
+  virtual void Start(Parts) {}
+  // Runs before the parts and the actor end. A second call does nothing.
+  virtual void Close() {}
+  virtual uint32_t format_level() const { return 1; }
   // See Leadership::Environment::check_records.
   virtual absl::Status CheckRecords(scheduler::Leadership&, bool /*for_ids*/) {
     return absl::OkStatus();
@@ -57,8 +78,12 @@ class SchedulerCare {
 // `config` names a scheduler. All arguments must outlive the result.
 std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig& config, const Server& server,
                                          const Clock& clock, bool has_transactions);
-// `seed` must differ from that of all earlier processes.
-std::unique_ptr<SchedulerCare> MakeSchedulerCare(Executor& actor, const Clock& clock,
-                                                 uint64_t seed);
+// `seed` must differ from that of all earlier processes. A standalone server has no stores.
+std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig& config, Executor& actor,
+                                                 const Clock& clock, uint64_t seed,
+                                                 bool has_stores);
+// Adds the commands of higher format levels. `format_level` returns the cluster's, on any thread.
+void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
+                 std::function<uint32_t()> format_level);
 
 }  // namespace tinykv

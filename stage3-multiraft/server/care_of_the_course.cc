@@ -7,8 +7,11 @@ std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig&, const Server&, con
   return std::make_unique<StoreCare>();
 }
 
-std::unique_ptr<SchedulerCare> MakeSchedulerCare(Executor&, const Clock&, uint64_t) {
+std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig&, Executor&, const Clock&,
+                                                 uint64_t, bool) {
   return std::make_unique<SchedulerCare>();
 }
+
+void ExtendStore(raftstore::Extensions&, const ServerConfig&, std::function<uint32_t()>) {}
 
 }  // namespace tinykv

@@ -146,6 +146,8 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
     return WithSample(storage, observed->requests);
   };
   if (scheduler == nullptr) return result;
+  ExtendStore(result.extensions, config, [observed] { return observed->care->format_level(); });
+  result.extensions.is_suspended = [observed] { return observed->care->IsSuspended(); };
   result.begin = [scheduler, observed, record = RecordOf(config)](
                      raftstore::Engines engines) -> absl::StatusOr<raft_serverpb::StoreIdent> {
     TKV_ASSIGN_OR_RETURN(auto ident, BeginWithScheduler(engines, *scheduler, record));
@@ -212,6 +214,7 @@ const StoreCare& RegionServer::care() const { return *observed_->care; }
 void RegionServer::StartReporter(const Metrics& metrics) {
   metapb::Store record = RecordOf(config_);
   record.set_id(store().id());
+  record.set_format_level_max(care().format_level_max());
   reporting_ = MakeThreadExecutor({.threads = 1, .name = "reporter"});
   reporter_ = std::make_unique<raftstore::Reporter>(raftstore::Reporter::Parts{
       .store = store(),

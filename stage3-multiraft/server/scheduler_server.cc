@@ -29,9 +29,11 @@ ServerConfig GroupConfigOf(ServerConfig config) {
 }
 
 // Returns the extensions for one region, which never splits, but whose members may change.
-raftstore::Extensions GroupExtensions() {
+raftstore::Extensions GroupExtensions(const ServerConfig& config,
+                                      std::function<uint32_t()> format_level) {
   raftstore::Extensions extensions = raftstore::RegionExtensions();
   extensions.handlers.erase(raft_cmdpb::Split);
+  ExtendStore(extensions, config, std::move(format_level));
   return extensions;
 }
 
@@ -41,13 +43,18 @@ SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServ
     : config_(GroupConfigOf(config)),
       // A standalone server reports no regions, so TiKV's clients could not find its data.
       serves_pd_(config.tikv_protocol && !options.has_transactions),
-      group_(config_, {.stores_are_fixed = false,
-                       .serves_raw_requests = options.serves_raw_requests,
-                       .has_transactions = options.has_transactions,
-                       .extensions = GroupExtensions()}),
+      group_(config_,
+             {.stores_are_fixed = false,
+              .serves_raw_requests = options.serves_raw_requests,
+              .has_transactions = options.has_transactions,
+              .extensions = GroupExtensions(config, [this] { return care_->format_level(); })}),
       actor_(MakeThreadExecutor({.threads = 1, .name = "scheduler"})),
       runner_(*actor_, config.limits.requests_in_flight),
-      care_(MakeSchedulerCare(*actor_, SystemClock(), std::random_device()())) {}
+      care_(MakeSchedulerCare(config_, *actor_, SystemClock(), std::random_device()(),
+                              /*has_stores=*/!options.has_transactions)) {}
+
+// If the start has failed, Close() is not called.
+SchedulerServer::~SchedulerServer() { care_->Close(); }
 
 absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
   TKV_RETURN_IF_ERROR(group_.Open(server, metrics));
@@ -71,7 +78,12 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
                                         .actor = *actor_});
   InstallScheduler(server, *scheduler_, group_.storage(), runner_);
   if (serves_pd_) InstallPd(server, *scheduler_, runner_, *actor_);
-  care_->Start(*scheduler_, runner_, server, metrics);
+  care_->Start({.scheduler = *scheduler_,
+                .runner = runner_,
+                .server = server,
+                .metrics = metrics,
+                .group_id = group_.cluster_id(),
+                .members = [this] { return Members(); }});
   scheduler_->Start();
   dashboard_.emplace(config_.cluster.store_id, *scheduler_, *actor_, SystemClock());
   dashboard_->Start();
@@ -88,6 +100,7 @@ nlohmann::json SchedulerServer::Status() {
 
 absl::Status SchedulerServer::Close() {
   collector_.reset();
+  care_->Close();
   // The closed store answers all requests of the scheduler, whose actor then has nothing to do.
   group_.store().Close();
   actor_.reset();
@@ -100,6 +113,17 @@ asio::awaitable<absl::StatusOr<uint64_t>> SchedulerServer::NewTimestamp() {
   request.set_count(1);
   TKV_CO_ASSIGN_OR_RETURN(const auto response, co_await scheduler_->Tso(request));
   co_return ToNumber(response->timestamp());
+}
+
+std::map<StoreId, std::string> SchedulerServer::Members() {
+  std::map<StoreId, std::string> known = group_.Addresses();
+  std::map<StoreId, std::string> members;
+  if (const auto view = group_.store().views().Find(0)) {
+    for (const metapb::Peer& peer : view->description.peers()) {
+      members[peer.store_id()] = known[peer.store_id()];
+    }
+  }
+  return members;
 }
 
 void SchedulerServer::Greet(Executor& actor) {

@@ -36,6 +36,7 @@ struct SchedulerServerOptions {
 class SchedulerServer : public StageParts {
  public:
   SchedulerServer(const ServerConfig& config, const SchedulerServerOptions& options);
+  ~SchedulerServer() override;
 
   // Opens the member, and installs its services in `server`. Errors: the reason why it can't start,
   // with what to do.
@@ -53,6 +54,8 @@ class SchedulerServer : public StageParts {
   asio::awaitable<absl::StatusOr<uint64_t>> NewTimestamp();
 
  private:
+  // Returns the members of the group. An unknown address is empty.
+  std::map<StoreId, std::string> Members();
   // `actor` is *actor_, which is already null while the actor's last tasks run.
   void Greet(Executor& actor);
 

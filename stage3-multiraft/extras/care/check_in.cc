@@ -1,21 +1,20 @@
-// CheckIn is the StoreCare of the product. It tells the scheduler how the store is, and ends the
-// store if the answer shows that it must not run. It also greets the other stores, and takes the
-// orders of `tinykv-ctl recover`.
-//
-// A store starts even if the scheduler does not answer. It is then checked as soon as possible.
+// CheckIn is the StoreCare of the product. It connects a StoreCheck to the scheduler and to the
+// other stores. It also takes the requests of `tinykv-ctl recover` and `restore`.
 #include <algorithm>
 #include <atomic>
 #include <optional>
 #include <utility>
 
-#include "absl/strings/str_replace.h"
 #include "common/base/log.h"
 #include "common/server/rpc.h"
-#include "stage2-raftkv/raftstore/region.h"
+#include "common/storage/region_error.h"
 #include "stage3-multiraft/extras/care/care_client.h"
+#include "stage3-multiraft/extras/care/format_level.h"
+#include "stage3-multiraft/extras/care/ingest.h"
+#include "stage3-multiraft/extras/care/learners.h"
 #include "stage3-multiraft/extras/care/rebuild.h"
-#include "stage3-multiraft/extras/care/record_file.h"
 #include "stage3-multiraft/extras/care/roster.h"
+#include "stage3-multiraft/extras/care/store_check.h"
 #include "stage3-multiraft/server/care.h"
 
 namespace tinykv::care {
@@ -23,48 +22,23 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr Duration kCheckInInterval = std::chrono::seconds(1);
-// The store asks again after this time if others may be waiting for it.
-constexpr Duration kHurriedInterval = milliseconds(200);
 // Before the start, each of three schedulers gets a chance.
 constexpr int kFirstAttempts = 3;
-constexpr int64_t kNever = int64_t{1} << 60;  // a date that no clock shows
-
-// Returns a text that fits into a message, which must have valid UTF-8.
-std::string SafeText(const absl::Status& status) {
-  return Escape(MessageOf(status).substr(0, 300));
-}
 
 class CheckIn final : public StoreCare {
  public:
-  CheckIn(const ServerConfig& config, const ClientOptions& options, const Clock& clock,
+  CheckIn(const ServerConfig& config, ClientOptions options, const Clock& clock,
           bool has_transactions)
       : clock_(clock),
-        options_(options),
-        directory_(config.data),
-        file_(PosixFileSystem(), config.data, clock) {
-    request_.set_address(AddressOf(config));
-    request_.set_has_transactions(has_transactions);
-  }
+        options_(std::move(options)),
+        check_(PosixFileSystem(), config.data, clock, AddressOf(config), has_transactions) {}
 
   absl::Status Admit(raftstore::Engines engines, const raft_serverpb::StoreIdent& ident) override {
     engines_.emplace(engines);
     self_.set_cluster_id(ident.cluster_id());
     self_.set_store_id(ident.store_id());
-    request_.mutable_header()->set_cluster_id(ident.cluster_id());
-    request_.set_store_id(ident.store_id());
-    TKV_RETURN_IF_ERROR(file_.Load());
-    if (!file_.knows_count())
-      log::Warning("the file CHECK-IN is empty or damaged, so the age of the data is not checked");
-    TKV_ASSIGN_OR_RETURN(const auto states, raftstore::ReadRegionStates(engines.kv));
-    uint64_t id_max = ident.store_id();
-    for (const auto& local : states) {
-      if (local.state() != raft_serverpb::Tombstone) request_.set_has_regions(true);
-      id_max = std::max(id_max, local.region().id());
-      for (const auto& peer : local.region().peers())
-        id_max = std::max({id_max, peer.id(), peer.store_id()});
-    }
-    request_.set_id_max(id_max);
+    self_.set_format_level_max(kFormatLevelMax);
+    TKV_RETURN_IF_ERROR(check_.Load(engines.kv, ident));
     for (int attempt = 0; attempt < kFirstAttempts; ++attempt) {
       if (Ask().ok()) break;
     }
@@ -78,6 +52,7 @@ class CheckIn final : public StoreCare {
     store_ = &store;
     server.AddRpc({"/carepb.Care/Greet", Role::kStore, Serving(&CheckIn::CheckIdentity)});
     server.AddRpc({"/carepb.Care/Rebuild", Role::kAdmin, Serving(&CheckIn::TakeOrder)});
+    server.AddRpc({"/carepb.Care/Ingest", Role::kAdmin, [this](UnaryCall& call) { Ingest(call); }});
     collector_ = metrics.AddCollector([this](MetricSink& sink) {
       sink.Gauge("tinykv_store_sync_seconds",
                  "The time of a sync, or for how long the disk has not answered.",
@@ -104,17 +79,20 @@ class CheckIn final : public StoreCare {
     absl::Status status = verdict();
     if (absl::IsAborted(status)) return status;
     if (!status.ok()) return Internal(MessageOf(status));  // This code ends the process.
+    if (IsSuspended())
+      return FailedPrecondition("the store waits until the scheduler has checked its data's age");
     if (StallTime() <= kStallMax) return absl::OkStatus();
     return FailedPrecondition("the store has waited for its disk for ",
                               StallTime() / std::chrono::seconds(1), " s");
   }
 
   bool IsBusy() const override {
-    return HasSlowDisk() || (!is_reachable_ && store_->views().size() == 0);
+    return HasSlowDisk() || (!check_.is_reachable() && store_->views().size() == 0);
   }
-  bool TrustsClock() const override {
-    return std::abs(EpochMillis() - trusted_epoch_ms_) <= kClockErrorMillisMax;
-  }
+  bool IsSuspended() const override { return check_.is_suspended(); }
+  bool TrustsClock() const override { return check_.TrustsClock(); }
+  uint32_t format_level() const override { return check_.format_level(); }
+  uint32_t format_level_max() const override { return kFormatLevelMax; }
 
  private:
   // Runs `step` again and again, after the pause that it returns.
@@ -150,13 +128,34 @@ class CheckIn final : public StoreCare {
     return absl::OkStatus();
   }
 
+  absl::StatusOr<raft_cmdpb::RaftCmdRequest> CommandOf(UnaryCall& call) {
+    carepb::IngestRequest request;
+    TKV_RETURN_IF_ERROR(call.Parse(request));
+    if (format_level() < kLevelOfIngestion) {
+      return FailedPrecondition("tables can be ingested from format level ", kLevelOfIngestion,
+                                " on; tinykv-ctl doctor says what the level waits for");
+    }
+    TKV_RETURN_IF_ERROR(store_->disk_space().MayPropose());
+    return IngestCommand(std::move(request));
+  }
+
+  void Ingest(UnaryCall& call) {
+    const auto answer = [&call](const absl::Status& status) {
+      carepb::IngestResponse response;
+      const auto error = RegionErrorOf(call.WithoutPaths(status));
+      if (error) *response.mutable_region_error() = *error;
+      call.SetResponse(response);
+      call.Finish(error ? absl::OkStatus() : status);
+    };
+    absl::StatusOr<raft_cmdpb::RaftCmdRequest> command = CommandOf(call);
+    if (!command.ok()) return answer(command.status());
+    store_->Propose(*std::move(command), answer);
+  }
+
   absl::Status verdict() const {
     MutexLock lock(mutex_);
     return verdict_;
   }
-
-  // Returns the date at which Clock::Now() was 0. It changes only if the date jumps.
-  int64_t EpochMillis() const { return clock_.UnixMillis() - clock_.Now() / milliseconds(1); }
 
   Duration StallTime() const {
     const Duration asked = actor_asked_at_->load();
@@ -177,23 +176,22 @@ class CheckIn final : public StoreCare {
   }
 
   Duration Round() {
-    request_.set_has_regions(store_->views().size() > 0 ||
-                             (request_.has_regions() && !store_->status().ok()));
-    request_.set_sync_ms(file_.sync_time() / milliseconds(1));
-    request_.set_stall_ms(StallTime() / milliseconds(1));
-    // Users who may only read see these texts, so they must not have the path of the data.
-    request_.set_stopped(absl::StrReplaceAll(SafeText(store_->status()), {{directory_, "DATA"}}));
-    request_.set_refuses_writes(
-        absl::StrReplaceAll(SafeText(store_->disk_space().MayPropose()), {{directory_, "DATA"}}));
+    check_.Describe(*store_, StallTime());
     const bool is_slow = HasSlowDisk();
     if (!std::exchange(was_slow_, is_slow) && is_slow) {
       log::Warning("the disk is slow, so the store hands over its leaderships",
-                   {{"sync_ms", std::max(request_.sync_ms(), request_.stall_ms())}});
+                   {{"sync_ms", std::max(file_.sync_time(), StallTime()) / milliseconds(1)}});
     }
     const auto answer = Ask();
     if (!answer.ok()) return kHurriedInterval;
-    if (GreetNext(*answer)) return Duration(0);
-    return is_reachable_ || request_.has_regions() ? kCheckInInterval : kHurriedInterval;
+    const auto other = check_.NextToGreet(*answer);
+    if (!other) return check_.Pause();
+    carepb::Identity meant = self_;
+    meant.set_store_id(other->first);
+    const absl::Status status =
+        CareClient(options_).Ask(other->second, &CareClient::Stub::Greet, meant).status();
+    check_.OnGreeting(other->first, other->second, status);
+    return status.ok() ? Duration(0) : check_.Pause();
   }
 
   // Checks in once, and acts on the answer.
@@ -202,71 +200,29 @@ class CheckIn final : public StoreCare {
     if (scheduler_ == nullptr) {
       TKV_ASSIGN_OR_RETURN(scheduler_, SchedulerConnection::Open(options_));
     }
-    const bool knows_count = file_.knows_count();
-    *request_.mutable_record() = file_.record();
-    const int64_t epoch_ms = EpochMillis();
-    request_.set_unix_ms(clock_.UnixMillis());
-    auto answer = to_scheduler_.Ask(*scheduler_, &CareClient::Stub::CheckIn, request_);
-    if (absl::IsUnimplemented(answer.status())) {  // The scheduler is of an older version.
-      is_reachable_ = true;
-      trusted_epoch_ms_ = epoch_ms;
+    const auto send = [this] {
+      return to_scheduler_.Ask(*scheduler_, &CareClient::Stub::CheckIn, check_.NextRequest());
+    };
+    auto answer = send();
+    if (absl::IsUnimplemented(answer.status())) {
+      check_.OnOldScheduler();
       return carepb::CheckInResponse();
     }
     // The connection stays with the cluster that it has met first, which may be the wrong one.
     if (absl::IsFailedPrecondition(answer.status())) scheduler_.reset();
     TKV_RETURN_IF_ERROR(answer.status());
-    if (!answer->refusal().empty()) return End(FailedPrecondition(answer->refusal()));
-    if (knows_count && answer->count() > request_.record().count()) {
-      request_.set_is_old_copy(true);
-      to_scheduler_.Ask(*scheduler_, &CareClient::Stub::CheckIn, request_).IgnoreError();
-      return End(DataLoss("this is an old copy of store ", self_.store_id(),
-                          ", which has forgotten votes and acknowledged writes. If no better copy "
-                          "is left, see \"Old copies\" in docs/recovery.md"));
-    }
-    file_.Advance(*answer);
-    is_reachable_ = answer->is_reachable();
-    if (answer->has_wrong_clock() && !had_wrong_clock_) {
-      log::Warning("the clock differs from those of the other servers; correct it");
-    }
-    had_wrong_clock_ = answer->has_wrong_clock();
-    trusted_epoch_ms_ = had_wrong_clock_ ? kNever : epoch_ms;
-    return answer;
-  }
-
-  absl::Status End(const absl::Status& why) {
+    const absl::Status why = check_.OnAnswer(*answer);
+    if (why.ok()) return answer;
+    if (absl::IsDataLoss(why)) send().IgnoreError();
     MutexLock lock(mutex_);
     verdict_ = why;
     return why;
   }
 
-  // Greets one of the stores that have not answered yet, in turn. Returns whether it has answered.
-  bool GreetNext(const carepb::CheckInResponse& answer) {
-    auto& greetings = *request_.mutable_greetings();
-    std::map<StoreId, std::string> due;
-    for (const auto& [id, address] : answer.addresses()) {
-      const auto last = greetings.find(id);
-      if (last == greetings.end() || last->second.address() != address ||
-          !last->second.error().empty())
-        due[id] = address;
-    }
-    for (const StoreId removed : answer.memento().removed_stores()) greetings.erase(removed);
-    if (due.empty()) return false;
-    const auto next = due.upper_bound(greeted_last_);
-    const auto& [id, address] = next == due.end() ? *due.begin() : *next;
-    greeted_last_ = id;
-    carepb::Identity meant = self_;
-    meant.set_store_id(id);
-    const absl::Status status =
-        CareClient(options_).Ask(address, &CareClient::Stub::Greet, meant).status();
-    greetings[id].set_address(address);
-    greetings[id].set_error(SafeText(status));
-    return status.ok();
-  }
-
   const Clock& clock_;
   const ClientOptions options_;
-  const std::string directory_;
-  RecordFile file_;
+  StoreCheck check_;  // After Start(), only asking_ changes it.
+  RecordFile& file_ = check_.file();
   // Admit() and Start() set these.
   std::optional<raftstore::Engines> engines_;
   carepb::Identity self_;
@@ -275,13 +231,8 @@ class CheckIn final : public StoreCare {
   // After Start(), only asking_ uses these.
   std::unique_ptr<SchedulerConnection> scheduler_;
   CareClient to_scheduler_{options_};
-  carepb::CheckInRequest request_;
-  StoreId greeted_last_ = 0;
   bool was_slow_ = false;
-  bool had_wrong_clock_ = false;
 
-  std::atomic<bool> is_reachable_ = false;
-  std::atomic<int64_t> trusted_epoch_ms_ = kNever;  // when the scheduler last accepted the date
   // This is 0 if the actor has answered. It may do so when this object is gone.
   const std::shared_ptr<std::atomic<Duration>> actor_asked_at_ =
       std::make_shared<std::atomic<Duration>>(Duration(0));
@@ -299,6 +250,15 @@ class CheckIn final : public StoreCare {
 }  // namespace tinykv::care
 
 namespace tinykv {
+
+void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
+                 std::function<uint32_t()> format_level) {
+  care::AddLearners(
+      extensions, [level = std::move(format_level)] { return level() >= care::kLevelOfLearners; });
+  // Each start empties this folder.
+  extensions.handlers[raft_cmdpb::Ingest] =
+      care::IngestHandler(PosixFileSystem(), JoinPath(config.data, "snapshots"));
+}
 
 std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig& config, const Server& server,
                                          const Clock& clock, bool has_transactions) {

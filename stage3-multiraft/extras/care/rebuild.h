@@ -10,6 +10,7 @@
 
 #include <map>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -22,6 +23,9 @@ namespace tinykv::care {
 
 // Survivors has the peers of each store that is not lost.
 using Survivors = std::map<StoreId, std::vector<kvrpcpb::PeerStatus>>;
+
+// The lost stores may have split a region without telling any other server, but not this often.
+inline constexpr uint64_t kVersionMargin = 1000;
 
 struct RebuildPlan {
   struct Piece {
@@ -36,6 +40,12 @@ struct RebuildPlan {
 // Returns a plan after which each key has exactly one region that can elect a leader. Errors:
 // kUnavailable if a working region is catching up; kFailedPrecondition if no store is left.
 absl::StatusOr<RebuildPlan> PlanRebuild(const Survivors& survivors);
+
+// Returns the orders for each store, without its identity. `ids` has two new ids for each piece,
+// and `version` is higher than that of all earlier regions.
+std::map<StoreId, carepb::RebuildRequest> OrdersFor(const RebuildPlan& plan,
+                                                    std::span<const uint64_t> ids,
+                                                    uint64_t version);
 
 // Returns OK if the order fits the regions of the store. Errors: kFailedPrecondition.
 absl::Status CheckRebuild(lsm::DB& kv, const carepb::RebuildRequest& order);

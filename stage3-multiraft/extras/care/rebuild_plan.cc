@@ -16,8 +16,8 @@ struct Copy {
   // A later copy of a key has a higher rank.
   auto rank() const {
     const metapb::RegionEpoch& epoch = region().region_epoch();
-    return std::tuple(epoch.version(), epoch.conf_ver(), peer->term(), peer->last_index(),
-                      peer->committed());
+    return std::tuple(epoch.version(), epoch.conf_ver(), raftstore::VotersIn(region()),
+                      peer->term(), peer->last_index(), peer->committed());
   }
 };
 
@@ -50,10 +50,11 @@ std::map<raftstore::RegionId, metapb::Region> WorkingRegions(const Survivors& su
     const metapb::Region& region = entry.second;
     // A leader creates missing peers. Without one, the copy may be that of a removed peer.
     const auto left = std::ranges::count_if(region.peers(), [&](const metapb::Peer& peer) {
+      if (peer.is_learner()) return false;
       return led.contains(region.id()) ? survivors.contains(peer.store_id())
                                        : present.contains({peer.store_id(), region.id()});
     });
-    return 2 * left <= region.peers_size();
+    return 2 * left <= raftstore::VotersIn(region);
   });
   return regions;
 }
@@ -122,6 +123,26 @@ absl::StatusOr<RebuildPlan> PlanRebuild(const Survivors& survivors) {
   }
   std::ranges::sort(plan.pieces, {}, [](const auto& piece) { return piece.keys.start_key(); });
   return plan;
+}
+
+std::map<StoreId, carepb::RebuildRequest> OrdersFor(const RebuildPlan& plan,
+                                                    std::span<const uint64_t> ids,
+                                                    uint64_t version) {
+  std::map<StoreId, carepb::RebuildRequest> orders;
+  auto id = ids.begin();
+  for (const auto& [keys, store, source] : plan.pieces) {
+    metapb::Region& region = *orders[store].add_begun();
+    region.set_id(*id++);
+    region.set_start_key(keys.start_key());
+    region.set_end_key(keys.end_key());
+    region.mutable_region_epoch()->set_version(version);
+    region.mutable_region_epoch()->set_conf_ver(1);
+    region.add_peers()->set_id(*id++);
+    region.mutable_peers(0)->set_store_id(store);
+  }
+  for (const auto& [store, regions] : plan.ended)
+    orders[store].mutable_ended()->Add(regions.begin(), regions.end());
+  return orders;
 }
 
 }  // namespace tinykv::care

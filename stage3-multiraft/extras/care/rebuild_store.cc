@@ -5,6 +5,7 @@
 #include "stage2-raftkv/raftstore/new_peers.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/write_command.h"
+#include "stage3-multiraft/extras/care/ingest.h"
 #include "stage3-multiraft/extras/care/rebuild.h"
 #include "stage3-multiraft/raftstore/change_peer.h"
 #include "stage3-multiraft/raftstore/split.h"
@@ -31,6 +32,7 @@ absl::Status Replay(const raft_cmdpb::RaftCmdRequest& command, metapb::Region& r
     TKV_RETURN_IF_ERROR(raftstore::CheckSplit(region, admin.split()));
     raftstore::ApplySplit(admin.split(), region);
   }
+  if (admin.cmd_type() == raft_cmdpb::Ingest) return AddIngested(admin.ingest(), region, batch);
   if (command.has_admin_request()) return absl::OkStatus();
   TKV_RETURN_IF_ERROR(raftstore::CheckKeys(command, region));
   return raftstore::AddWrites(command, batch);

@@ -45,6 +45,20 @@ carepb::CheckInResponse Roster::CheckIn(const carepb::CheckInRequest& request, D
                                 KindText(request.has_transactions())));
     return response;
   }
+  const carepb::Memento& memento = request.record().memento();
+  RaiseLevel(*record_.mutable_level(), memento.level());
+  const uint32_t level = record_.level().announced();
+  if (level > 1 && request.format_level_max() < level) {
+    response.set_refusal(Concat("the cluster has format level ", level,
+                                ", which this program does not support; upgrade it"));
+    return response;
+  }
+  // This roster may be an old copy itself.
+  for (const auto& [other, known] : memento.counts()) {
+    if (removed_.contains(other)) continue;
+    uint64_t& highest = (*record_.mutable_counts())[other];
+    highest = std::max(highest, known);
+  }
   const StoreId id = request.store_id();
   uint64_t& count = (*record_.mutable_counts())[id];
   count = std::max(count, request.record().count());
@@ -70,11 +84,28 @@ void Roster::Remove(StoreId store) {
   record_.mutable_counts()->erase(store);
   entries_.erase(store);
   old_copies_.erase(store);
+  removed_.insert(store);
+}
+
+ServerLevel Roster::LevelOf(StoreId store, Duration now) const {
+  const auto entry = entries_.find(store);
+  if (entry == entries_.end() || now - entry->second.last_at > kStallMax) return {};
+  const carepb::CheckInRequest& last = entry->second.last;
+  return {.supported = last.format_level_max(), .closed = last.closed_level()};
 }
 
 Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
   const StoreId id = store.record.id();
-  if (!record_.counts().contains(id)) return {};
+  if (!record_.counts().contains(id)) {
+    // It may have registered while the scheduler was an old copy.
+    const uint32_t level = record_.level().active();
+    const bool is_too_old = level > 1 && store.record.format_level_max() < level;
+    if (id == 0 || removed_.contains(id) || !is_too_old) return {};
+    return {{.trouble = Concat("does not support format level ", level),
+             .is_stalled = true,
+             .is_lost = true},
+            "upgrade its program"};
+  }
   const auto entry = entries_.find(id);
   const Duration last_at = entry == entries_.end() ? began_ : entry->second.last_at;
   const bool is_gone = now - std::max(last_at, store.last_report) > kLostAfter;

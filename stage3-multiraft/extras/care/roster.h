@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "proto/carepb.pb.h"
+#include "stage3-multiraft/extras/care/format_level.h"
 #include "stage3-multiraft/scheduler/store_table.h"
 
 namespace tinykv::care {
@@ -40,8 +41,10 @@ class Roster {
                                   int64_t unix_ms);
   // Forgets a store that was removed from the cluster.
   void Remove(StoreId store);
+  void SetLevel(const carepb::FormatLevel& level) { RaiseLevel(*record_.mutable_level(), level); }
 
   Judgement Judge(const scheduler::StoreInfo& store, Duration now) const;
+  ServerLevel LevelOf(StoreId store, Duration now) const;
   // Returns the last check-ins of the stores that are not silent.
   std::vector<const carepb::CheckInRequest*> Present(Duration now) const;
   // Returns whether most stores of the record have checked in with this roster.
@@ -69,6 +72,7 @@ class Roster {
   carepb::RosterRecord record_;
   Duration began_;
   std::map<StoreId, Entry> entries_;
+  std::set<StoreId> removed_;
   std::set<StoreId> old_copies_;  // that were started since the last check-in of the real store
 };
 

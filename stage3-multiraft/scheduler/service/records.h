@@ -39,6 +39,8 @@ struct Records {
   uint64_t safe_point = 0;         // see UpdateGCSafePoint
   Holds holds = {};
   std::string roster = {};  // see SchedulerCare
+  // Stores that do not support this level cannot register. SchedulerCare sets it from `roster`.
+  uint32_t format_level = 0;
 };
 
 // Errors: kDataLoss if a record is damaged; those of the reader.

@@ -102,6 +102,11 @@ Answer<schedulerpb::PutStoreResponse> PutStore(Leadership& leadership,
   if (leadership.records().first_store == 0) co_return NotBootstrapped<Response>();
   const StoreId id = request.store().id();
   if (IsRemoved(leadership, id)) co_return Removed<Response>(id);
+  const uint32_t level = leadership.records().format_level;
+  if (level > 1 && request.store().format_level_max() < level) {
+    co_return FailedPrecondition("the cluster has format level ", level, ", which store ", id,
+                                 " does not support; upgrade its program");
+  }
   TKV_CO_RETURN_IF_ERROR(co_await Register(leadership, request.store(), WriteSet()));
   co_return Response();
 }

@@ -6,6 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_join.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/extras/care/format_level.h"
 #include "stage3-multiraft/extras/care/rebuild.h"
 #include "tools/ctl/cluster_view.h"
 #include "tools/ctl/extras/operator_commands.h"
@@ -20,6 +22,7 @@ struct Finding {
   std::string problem;
   std::string remedy;
   bool is_outage = false;  // It makes requests fail.
+  bool is_note = false;    // It is worth knowing, but no problem.
 };
 
 std::string StoresText(const std::set<StoreId>& stores) {
@@ -68,6 +71,14 @@ class Examination {
       findings_.push_back({problem.text(), problem.remedy()});
       explained_.insert(problem.store_id());
     }
+    if (known->level().active() >= care::kFormatLevelMax) return;
+    const std::string waits_for = absl::StrJoin(known->level_waits_for(), ", ");
+    findings_.push_back(
+        {.problem =
+             Concat("the format level is ", std::max(known->level().active(), 1U), " of ",
+                    care::kFormatLevelMax, waits_for.empty() ? "" : ", and waits for ", waits_for),
+         .remedy = waits_for.empty() ? "wait some seconds" : "start and upgrade all servers",
+         .is_note = true});
   }
 
   void ExamineMembers() {
@@ -109,7 +120,12 @@ class Examination {
   Finding FindingOf(const RegionLeader& region) const {
     const std::set<StoreId> missing = MissingOf(cluster_, region);
     const int peers = region.region.peers_size();
-    if (2 * std::ssize(missing) >= peers) {
+    std::set<StoreId> learners;
+    for (const metapb::Peer& peer : region.region.peers()) {
+      if (peer.is_learner()) learners.insert(peer.store_id());
+    }
+    const auto is_voter = [&](StoreId store) { return !learners.contains(store); };
+    if (2 * std::ranges::count_if(missing, is_voter) >= raftstore::VotersIn(region.region)) {
       return {"no majority without " + StoresText(missing),
               Concat("start or repair ", StoresText(missing), ". If the data there is lost, run: ",
                      has_scheduler_ ? "tinykv-ctl recover stores " + absl::StrJoin(missing, " ")
@@ -118,6 +134,11 @@ class Examination {
     }
     if (region.store_id == 0)
       return {"no leader", "wait some seconds; then check the network between the stores", true};
+    if (!learners.empty()) {
+      return {"a new peer that has not caught up on " + StoresText(learners),
+              "wait. If this lasts, check the network and the disk there, or run: tinykv-ctl "
+              "region remove-peer REGION STORE"};
+    }
     if (!missing.empty()) {
       return {"no working peer on " + StoresText(missing),
               "stop no other store until tinykv-ctl region list succeeds"};
@@ -191,16 +212,18 @@ absl::StatusOr<std::vector<Finding>> Examine(const Session& session) {
 ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
   const auto findings = Examine(session);
   if (!findings.ok()) return session.Fail(findings.status());
-  for (const auto& [problem, remedy, is_outage] : *findings) {
+  for (const auto& [problem, remedy, is_outage, is_note] : *findings) {
     if (session.json) {
-      session.PrintJson({{"problem", problem}, {"remedy", remedy}, {"is_outage", is_outage}});
+      session.PrintJson(
+          {{is_note ? "note" : "problem", problem}, {"remedy", remedy}, {"is_outage", is_outage}});
     } else {
-      session.out << (is_outage ? "outage:  " : "warning: ") << problem << "\n  to do: " << remedy
-                  << '\n';
+      const char* kind = is_note ? "note:    " : "warning: ";
+      session.out << (is_outage ? "outage:  " : kind) << problem << "\n  to do: " << remedy << '\n';
     }
   }
-  if (findings->empty() && !session.json) session.out << "no problem was found\n";
-  return findings->empty() ? ExitCode::kOk : ExitCode::kNotFound;
+  const bool is_well = std::ranges::all_of(*findings, &Finding::is_note);
+  if (is_well && !session.json) session.out << "no problem was found\n";
+  return is_well ? ExitCode::kOk : ExitCode::kNotFound;
 }
 
 std::string ExplainOutage(const Session& session) {

@@ -17,8 +17,6 @@ namespace {
 
 using Stub = care::CareClient::Stub;
 
-// The lost stores may have split a region without telling any other server, but not this often.
-constexpr uint64_t kVersionMargin = 1000;
 constexpr Duration kRebuildTimeMax = std::chrono::minutes(2);
 
 // Returns whether the user wants to continue.
@@ -158,7 +156,7 @@ absl::StatusOr<Recovery> PlanRecovery(const Session& session, const std::set<Sto
     if (was_removed || lost.contains(id) || survivors.contains(id)) continue;
     return FailedPrecondition("store ", id, " does not work either; start it, or name it as lost");
   }
-  recovery.version += kVersionMargin;
+  recovery.version += care::kVersionMargin;
   TKV_ASSIGN_OR_RETURN(recovery.plan, care::PlanRebuild(survivors));
   return recovery;
 }
@@ -182,22 +180,14 @@ absl::Status SendOrders(const Session& session, const Recovery& recovery,
   const auto bound = [&](const std::string& key) {
     return recovery.cluster.HasTransactions() && !key.empty() ? EncodeBytes(key) : key;
   };
-  std::map<StoreId, carepb::RebuildRequest> orders;
   std::vector<uint64_t> begun;
-  auto id = numbers.ids().begin();
-  for (const auto& [keys, store, source] : recovery.plan.pieces) {
-    metapb::Region& region = *orders[store].add_begun();
-    region.set_id(begun.emplace_back(*id++));
-    region.set_start_key(bound(keys.start_key()));
-    region.set_end_key(bound(keys.end_key()));
-    region.mutable_region_epoch()->set_version(recovery.version);
-    region.mutable_region_epoch()->set_conf_ver(1);
-    region.add_peers()->set_id(*id++);
-    region.mutable_peers(0)->set_store_id(store);
-  }
-  for (const auto& [store, regions] : recovery.plan.ended)
-    orders[store].mutable_ended()->Add(regions.begin(), regions.end());
-  for (auto& [store, order] : orders) {
+  const std::vector<uint64_t> ids(numbers.ids().begin(), numbers.ids().end());
+  for (auto& [store, order] : care::OrdersFor(recovery.plan, ids, recovery.version)) {
+    for (metapb::Region& region : *order.mutable_begun()) {
+      begun.push_back(region.id());
+      region.set_start_key(bound(region.start_key()));
+      region.set_end_key(bound(region.end_key()));
+    }
     order.mutable_store()->set_cluster_id(ClusterIdOf(recovery.cluster));
     order.mutable_store()->set_store_id(store);
     TKV_RETURN_IF_ERROR(care::CareClient(session.options)

@@ -7,6 +7,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/key_codec.h"
 #include "common/env/small_file.h"
+#include "common/server/data_directory.h"
 #include "common/storage/txn_records.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/extras/raw/stored_value.h"
@@ -68,7 +69,9 @@ absl::Status StoppedStore::Open() {
   TKV_ASSIGN_OR_RETURN(const std::string identity,
                        ReadSmallFile(disk, JoinPath(directory_, "IDENTITY")));
   for (const int stage : {2, 3, kTransactionStage}) {
-    if (identity.ends_with(Concat("format 1\nstage ", stage, "\n"))) stage_ = stage;
+    for (int format = 1; format <= kDataFormatMax; ++format) {
+      if (identity.ends_with(Concat("format ", format, "\nstage ", stage, "\n"))) stage_ = stage;
+    }
   }
   if (stage_ == 0) return InvalidArgument(directory_, " is no data directory of stage 2, 3 or 4");
   // Other errors mean that the directory is read-only, so that no store runs there.

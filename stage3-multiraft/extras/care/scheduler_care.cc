@@ -1,0 +1,138 @@
+// ServedRegistrar is the SchedulerCare of the product. It connects a Registrar to the network, and
+// asks the members of the scheduler for their format levels.
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "stage3-multiraft/extras/care/care_client.h"
+#include "stage3-multiraft/extras/care/registrar.h"
+#include "stage3-multiraft/server/call_runner.h"
+#include "stage3-multiraft/server/care.h"
+
+namespace tinykv::care {
+namespace {
+
+constexpr Duration kMemberInterval = std::chrono::milliseconds(500);
+
+class ServedRegistrar final : public SchedulerCare {
+ public:
+  ServedRegistrar(const ServerConfig& config, Executor& actor, const Clock& clock,
+                  const Registrar::Options& options)
+      : config_(config), actor_(actor), registrar_(actor, clock, options) {}
+
+  void Start(Parts parts) override {
+    Server& server = parts.server;
+    server.AddRpc({"/carepb.Care/CheckIn", Role::kStore, Serving(parts, &Registrar::CheckIn)});
+    server.AddRpc({"/carepb.Care/Examine", Role::kRead, Serving(parts, &Registrar::Examine)});
+    server.AddRpc({"/carepb.Care/Recover", Role::kAdmin, Serving(parts, &Registrar::Recover)});
+    server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
+                     carepb::Identity meant;
+                     absl::Status status = call.Parse(meant);
+                     if (status.ok()) status = OnGreeting(meant);
+                     call.SetResponse(self_);
+                     call.Finish(status);
+                   }});
+    collector_ = parts.metrics.AddCollector([this](MetricSink& sink) {
+      sink.Gauge(
+          "tinykv_scheduler_problems",
+          "Problems of servers that the leading scheduler knows; tinykv-ctl doctor names them.",
+          static_cast<double>(registrar_.problems()));
+      sink.Gauge("tinykv_scheduler_format_level",
+                 "The format level of the cluster, as this member has last seen it while it led.",
+                 registrar_.active_level());
+    });
+    self_.set_cluster_id(parts.group_id);
+    self_.set_store_id(config_.cluster.store_id);
+    self_.set_format_level_max(kFormatLevelMax);
+    options_ = {.credentials = server.credentials(), .deadline = kMemberInterval};
+    scheduler_ = &parts.scheduler;
+    members_ = std::move(parts.members);
+    registrar_.Start(parts.scheduler);
+    asking_->Post([this, &asking = *asking_] { AskMembers(asking); });
+  }
+
+  void Close() override { asking_.reset(); }
+
+  absl::Status CheckRecords(scheduler::Leadership& leadership, bool for_ids) override {
+    return registrar_.CheckRecords(leadership, for_ids);
+  }
+  uint32_t format_level() const override { return registrar_.active_level(); }
+
+ private:
+  template <typename Request, typename Response>
+  Rpc::Unary Serving(const Parts& parts,
+                     scheduler::Answer<Response> (Registrar::*call)(const Request&)) {
+    return parts.runner.Unary<Request, Response>(std::bind_front(call, &registrar_));
+  }
+
+  absl::Status OnGreeting(const carepb::Identity& meant) {
+    if (meant.cluster_id() != self_.cluster_id() || meant.store_id() != self_.store_id())
+      return FailedPrecondition("this is member ", self_.store_id(), " of a scheduler");
+    const uint32_t level = std::min(meant.announced_level(), kFormatLevelMax);
+    MutexLock lock(mutex_);
+    if (level <= closed_level_) return absl::OkStatus();
+    TKV_RETURN_IF_ERROR(RaiseDataFormat(PosixFileSystem(), config_.data, static_cast<int>(level)));
+    closed_level_ = level;
+    return absl::OkStatus();
+  }
+
+  ServerLevel Greet(StoreId member, const std::string& address) {
+    carepb::Identity meant = self_;
+    meant.set_store_id(member);
+    meant.set_announced_level(registrar_.announced_level());
+    absl::StatusOr<carepb::Identity> answer = self_;
+    if (member != self_.store_id()) {
+      CareClient& client = clients_.try_emplace(member, options_).first->second;
+      answer = client.Ask(address, &CareClient::Stub::Greet, meant);
+    } else if (!OnGreeting(meant).ok()) {
+      return {};
+    }
+    if (!answer.ok()) return {};
+    return {.supported = answer->format_level_max(),
+            .closed = std::min(answer->format_level_max(), meant.announced_level())};
+  }
+
+  // Does not use asking_, because Close() clears it before this has ended.
+  void AskMembers(Executor& asking) {
+    ServerLevels levels;
+    // In memory, there is no directory to close, so the level stays 1.
+    if (scheduler_->IsActive() && config_.memory == nullptr) {
+      for (const auto& [member, address] : members_())
+        levels[Concat("scheduler ", member)] = Greet(member, address);
+    }
+    actor_.Post([this, levels] { registrar_.SetMembers(levels); });
+    asking.PostAfter(kMemberInterval, [this, &asking] { AskMembers(asking); });
+  }
+
+  const ServerConfig& config_;
+  Executor& actor_;
+  Registrar registrar_;
+  // Start() sets these.
+  carepb::Identity self_;
+  ClientOptions options_;
+  scheduler::Scheduler* scheduler_ = nullptr;
+  std::function<std::map<StoreId, std::string>()> members_;
+
+  Mutex mutex_;
+  uint32_t closed_level_ ABSL_GUARDED_BY(mutex_) = 1;
+  std::map<StoreId, CareClient> clients_;  // Only asking_ uses them.
+  std::unique_ptr<Metrics::Registration> collector_;
+  std::unique_ptr<Executor> asking_ = MakeThreadExecutor({.name = "members"});
+};
+
+}  // namespace
+}  // namespace tinykv::care
+
+namespace tinykv {
+
+std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig& config, Executor& actor,
+                                                 const Clock& clock, uint64_t seed,
+                                                 bool has_stores) {
+  const care::Registrar::Options options = {
+      .seed = seed,
+      .format_level_max = static_cast<uint32_t>(config.scheduler.format_level_max),
+      .has_stores = has_stores};
+  return std::make_unique<care::ServedRegistrar>(config, actor, clock, options);
+}
+
+}  // namespace tinykv
