@@ -103,8 +103,12 @@ RegionChanges::Command RegionChanges::AddPeerOn(StoreId store) {
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> RegionChanges::NewId() {
-  if (scheduler_ != nullptr) co_return co_await scheduler_->NewId();
-  co_return ids_.Next();
+  if (scheduler_ == nullptr) co_return ids_.Next();
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t id, co_await scheduler_->NewId());
+  // A scheduler that has lost its data knows no store, and begins with the first id again.
+  TKV_CO_ASSIGN_OR_RETURN(const auto stores, co_await scheduler_->GetStores());
+  if (stores.empty()) co_return Unavailable("the scheduler knows no store; is its data lost?");
+  co_return id;
 }
 
 asio::awaitable<absl::Status> RegionChanges::SplitLargeRegions(const raftstore::LedRegions& regions,

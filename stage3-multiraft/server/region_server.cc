@@ -189,7 +189,8 @@ absl::Status RegionServer::Health() {
   absl::Status health = care().Health();
   health.Update(StoreServer::Health());
   const bool was_removed = reporter_ != nullptr && reporter_->was_removed();
-  if (!health.ok() || !was_removed) return health;
+  // A removed store may be suspended, too.
+  if (!was_removed || !(health.ok() || absl::IsFailedPrecondition(health))) return health;
   return FailedPrecondition("the store was removed from the cluster");
 }
 

@@ -100,5 +100,16 @@ TEST(PlanRebuild, TakesTheLongestLogOfAMinority) {
   EXPECT_EQ(plan.ended.size(), 2u);
 }
 
+TEST(RebuildPlan, ALearnerMakesNoMajorityButHasACopy) {
+  kvrpcpb::PeerStatus peer;
+  peer.mutable_region()->set_id(1);
+  for (const StoreId store : {1, 2, 3}) peer.mutable_region()->add_peers()->set_store_id(store);
+  const auto pieces = [&] { return PlanRebuild({{2, {peer}}, {3, {peer}}})->pieces; };
+  EXPECT_TRUE(pieces().empty());
+  peer.mutable_region()->mutable_peers(2)->set_is_learner(true);
+  ASSERT_EQ(pieces().size(), 1U);
+  EXPECT_EQ(pieces()[0].source, 1U);
+}
+
 }  // namespace
 }  // namespace tinykv::care

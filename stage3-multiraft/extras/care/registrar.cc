@@ -53,17 +53,14 @@ bool WasRemoved(Leadership& leadership, StoreId store) {
   return leadership.core().stores().Get(store).record.state() == metapb::Tombstone;
 }
 
-// Removes stores for good. The caller must save `writes`.
-template <typename Ids>
-void RemoveStores(Leadership& leadership, const Ids& stores, WriteSet& writes) {
-  for (const StoreId id : stores) {
-    if (id == 0 || WasRemoved(leadership, id)) continue;
-    metapb::Store record = leadership.core().stores().Get(id).record;
-    record.set_id(id);
-    record.set_state(metapb::Tombstone);
-    leadership.core().SetStore(record, leadership.now());
-    scheduler::SaveStore(record, writes);
-  }
+// Removes a store for good. The caller must save `writes`.
+void RemoveStore(Leadership& leadership, StoreId store, WriteSet& writes) {
+  if (store == 0) return;
+  metapb::Store record = leadership.core().stores().Get(store).record;
+  record.set_id(store);
+  record.set_state(metapb::Tombstone);
+  leadership.core().SetStore(record, leadership.now());
+  scheduler::SaveStore(record, writes);
 }
 
 // Raises the records above what a store knows, saves them with `writes`, and ends the leadership.
@@ -107,7 +104,7 @@ absl::Status Registrar::CheckRecords(Leadership& leadership, bool for_ids) {
     // The scheduler is new, or its stores are too old for check-ins. A new one may replace a lost
     // one.
     const bool is_new = options_.has_stores && leadership.records().first_store == 0;
-    if (for_ids || !is_new || !has_just_begun) return absl::OkStatus();
+    if (!is_new || !has_just_begun) return absl::OkStatus();
     return Unavailable("the scheduler is new, and waits for its stores");
   }
   const auto has_reported = [](const auto& entry) { return entry.second.stats.store_id() != 0; };
@@ -129,10 +126,12 @@ Answer<carepb::CheckInResponse> Registrar::CheckIn(const carepb::CheckInRequest&
   if (knows_more && !inherited_) inherited_.emplace();
   WriteSet writes;
   const bool inherits = Inherit(leadership, memento, writes);
-  RemoveStores(leadership, memento.removed_stores(), writes);
+  for (const StoreId removed : memento.removed_stores()) {
+    if (!WasRemoved(leadership, removed)) RemoveStore(leadership, removed, writes);
+    roster.Remove(removed);
+  }
   if (knows_more) co_return co_await RaiseRecords(leadership, request, std::move(writes));
   if (inherits) inherited_ = memento;
-  for (const StoreId removed : memento.removed_stores()) roster.Remove(removed);
 
   carepb::CheckInResponse response;
   if (!WasRemoved(leadership, request.store_id())) {
@@ -144,6 +143,8 @@ Answer<carepb::CheckInResponse> Registrar::CheckIn(const carepb::CheckInRequest&
     response.set_refusal(Concat("store ", request.store_id(),
                                 " was removed from the cluster, so its data is out of date; "
                                 "start it with an empty directory"));
+  } else {
+    response.set_is_in_doubt(true);  // So it takes no peer. Its reporter says that it was removed.
   }
   if (CheckRecords(leadership, /*for_ids=*/false).ok())
     *response.mutable_memento() = MementoOf(leadership);
@@ -190,15 +191,16 @@ Answer<carepb::RecoverResponse> Registrar::Recover(const carepb::RecoverRequest&
     co_return FailedPrecondition("store ", present->store_id(),
                                  " has just checked in; stop it, and wait 5 s");
   }
+  // An earlier request may have made the same changes without saving them yet. So save them anyway.
   WriteSet writes;
-  if (request.adopts_stores() && NeedsRecovery(leadership)) {
-    leadership.records().first_store = store_with_data_;
-    scheduler::SaveNumber(scheduler::kFirstStoreKey, store_with_data_, writes);
+  StoreId& first_store = leadership.records().first_store;
+  if (request.adopts_stores() && NeedsRecovery(leadership)) first_store = store_with_data_;
+  scheduler::SaveNumber(scheduler::kFirstStoreKey, first_store, writes);
+  for (const StoreId lost : request.lost_stores()) {
+    RemoveStore(leadership, lost, writes);
+    RosterOf(leadership).Remove(lost);  // The ids below must not wait for this store.
   }
-  RemoveStores(leadership, request.lost_stores(), writes);
-  // The ids below must not wait for these stores.
-  for (const StoreId lost : request.lost_stores()) RosterOf(leadership).Remove(lost);
-  if (!writes.empty()) TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(writes)));
+  TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(writes)));
   carepb::RecoverResponse response;
   for (uint32_t i = 0; i < request.ids(); ++i) {
     TKV_CO_ASSIGN_OR_RETURN(const uint64_t id, co_await leadership.NewId());

@@ -24,7 +24,7 @@ class Registrar {
   struct Options {
     uint64_t seed = 0;  // must differ from that of all earlier processes
     uint32_t format_level_max = kFormatLevelMax;
-    bool has_stores = true;  // false in a standalone server
+    bool has_stores = true;  // false if no store can have data of an earlier scheduler
   };
 
   // `actor` and `clock` must outlive this object.

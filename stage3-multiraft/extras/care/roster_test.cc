@@ -100,5 +100,41 @@ TEST_F(RosterTest, TheMajorityOfClocksIsRight) {
   EXPECT_EQ(roster_.UsualLeadMillis(now_), 90'000);
 }
 
+TEST_F(RosterTest, AnOldRosterLearnsCountsFromOtherStores) {
+  (*stores_[2].mutable_record()->mutable_memento()->mutable_counts())[1] = 9;
+  (*stores_[2].mutable_record()->mutable_memento()->mutable_counts())[3] = 9;
+  roster_.Remove(3);
+  Ask(2);
+  EXPECT_EQ(Ask(1).count(), 9U);
+  EXPECT_FALSE(roster_.record().counts().contains(3));
+}
+
+TEST_F(RosterTest, StoresBelowTheFormatLevelStayOut) {
+  stores_[1].set_format_level_max(2);
+  stores_[1].mutable_record()->mutable_memento()->mutable_level()->set_announced(2);
+  stores_[1].mutable_record()->mutable_memento()->mutable_level()->set_active(2);
+  infos_[4].record.set_id(4);  // It never checks in.
+  EXPECT_FALSE(Health(4).is_lost);
+  EXPECT_EQ(Ask(1).refusal(), "");
+  EXPECT_NE(Ask(2).refusal(), "");
+  EXPECT_TRUE(Health(4).is_lost);
+}
+
+TEST(FormatLevel, RisesInTwoStepsWhenAllServersAllowIt) {
+  carepb::FormatLevel level;
+  ServerLevels servers = {{"new", {.supported = 2}}, {"old or silent", {}}};
+  EXPECT_EQ(NextLevel(level, servers, /*limit=*/2).announced(), 0U);
+  servers["old or silent"].supported = 2;
+  EXPECT_EQ(NextLevel(level, servers, /*limit=*/1).announced(), 1U);
+  level = NextLevel(level, servers, /*limit=*/2);
+  EXPECT_EQ(level.announced(), 2U);
+  servers["new"].closed = 2;
+  EXPECT_EQ(NextLevel(level, servers, /*limit=*/2).active(), 0U);
+  servers["old or silent"].closed = 2;
+  level = NextLevel(level, servers, /*limit=*/2);
+  EXPECT_EQ(level.active(), 2U);
+  EXPECT_EQ(NextLevel(level, {{"silent", {}}}, /*limit=*/1).active(), 2U);
+}
+
 }  // namespace
 }  // namespace tinykv::care

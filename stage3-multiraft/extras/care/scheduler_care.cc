@@ -131,7 +131,7 @@ std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig& config, Exe
   const care::Registrar::Options options = {
       .seed = seed,
       .format_level_max = static_cast<uint32_t>(config.scheduler.format_level_max),
-      .has_stores = has_stores};
+      .has_stores = has_stores && config.memory == nullptr};
   return std::make_unique<care::ServedRegistrar>(config, actor, clock, options);
 }
 

@@ -42,9 +42,8 @@ absl::Status StoreCheck::Load(lsm::DB& kv, const raft_serverpb::StoreIdent& iden
       id_max = std::max({id_max, peer.id(), peer.store_id()});
   }
   request_.set_id_max(id_max);
-  const carepb::StoreRecord record = file_.record();
-  is_suspended_ = request_.has_transactions() && record.count() > 0;
-  Adopt(record.memento().level());
+  is_suspended_ = request_.has_transactions() && file_.knows_count();
+  Adopt(file_.record().memento().level());
   return absl::OkStatus();
 }
 

@@ -6,10 +6,15 @@
 
 #include "common/base/log.h"
 #include "common/base/status.h"
+#include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
 
 namespace tinykv::scheduler {
 namespace {
+
+// Clients expect an id as soon as there is a leader. So at first, they wait instead of failing.
+constexpr Duration kIdWait = std::chrono::seconds(2);
+constexpr Duration kIdRetryInterval = std::chrono::milliseconds(20);
 
 kvrpcpb::Context ContextOf(raft::Term term) {
   kvrpcpb::Context context;
@@ -122,6 +127,11 @@ asio::awaitable<absl::Status> Leadership::ReserveIds() {
 
 asio::awaitable<absl::StatusOr<uint64_t>> Leadership::NewId() {
   std::optional<uint64_t> id = ids_.Take();
+  while (!id && environment_.actor != nullptr && now() < began_ + kIdWait && !is_over_ &&
+         !CheckRecords(/*for_ids=*/true).ok()) {
+    co_await SleepFor(*environment_.actor, kIdRetryInterval);
+    id = ids_.Take();
+  }
   if (!id) {
     TKV_CO_RETURN_IF_ERROR(CheckRecords(/*for_ids=*/true));
     TKV_CO_RETURN_IF_ERROR(co_await ReserveIds());

@@ -23,6 +23,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/env/clock.h"
+#include "common/env/executor.h"
 #include "common/storage/storage.h"
 #include "stage2-raftkv/raft/types.h"
 #include "stage3-multiraft/scheduler/scheduler_core.h"
@@ -41,6 +42,8 @@ class Leadership {
     // Runs before each reservation of timestamps or ids, unless it is empty. While it returns an
     // error, none are reserved, because the records may be out of date.
     std::function<absl::Status(Leadership&, bool for_ids)> check_records = {};
+    // If this is set, a request for an id waits a moment for check_records.
+    Executor* actor = nullptr;
   };
 
   // Makes this member the active scheduler in `term`. REQUIRES: its last leadership is over.

@@ -59,7 +59,8 @@ asio::awaitable<void> Scheduler::TryToLead() {
   const Leadership::Environment environment = {.storage = environment_.storage,
                                                .timestamps = timestamps_,
                                                .clock = environment_.clock,
-                                               .check_records = options_.check_records};
+                                               .check_records = options_.check_records,
+                                               .actor = &environment_.actor};
   absl::StatusOr<std::shared_ptr<Leadership>> leadership =
       co_await Leadership::Begin(environment, options_.core, view->term);
   if (leadership.ok()) {

@@ -16,6 +16,8 @@ namespace tinykv::ctl {
 namespace {
 
 constexpr size_t kKeyColumns = 24;
+// The scheduler writes about three entries per second.
+constexpr uint64_t kMemberLagMax = 15;
 constexpr char kNoStore[] = "no store answers";
 
 struct Finding {
@@ -89,10 +91,22 @@ class Examination {
     options.address = AddressInUrl(members->leader().client_urls(0));
     const auto group = ReadClusterStatus(options);
     if (!group.ok() || group->regions.empty()) return;
-    for (const StoreId id : MissingOf(*group, group->regions.front())) {
-      findings_.push_back({Concat("member ", id, " of the scheduler does not work"),
-                           Concat("start it. If its data is lost, run: tinykv-ctl --address ",
-                                  options.address, " region remove-peer 1 ", id)});
+    const RegionLeader& region = group->regions.front();
+    const auto add = [&](StoreId id, const char* problem, const char* advice) {
+      findings_.push_back({Concat("member ", id, " of the scheduler ", problem),
+                           Concat(advice, ", run: tinykv-ctl --address ", options.address,
+                                  " region remove-peer 1 ", id)});
+    };
+    const std::set<StoreId> missing = MissingOf(*group, region);
+    for (const StoreId id : missing) add(id, "does not work", "start it. If its data is lost");
+    // A leader never repeats entries that a member has acknowledged, so an old copy falls behind.
+    for (const StoreCondition& member : group->stores) {
+      const kvrpcpb::PeerStatus* peer = FindWorkingPeer(member, region.region_id);
+      const bool is_member = raftstore::FindPeerOnStore(region.region, member.store_id) != nullptr;
+      if (is_member && peer != nullptr && LagOf(region, *peer) > kMemberLagMax) {
+        add(member.store_id, "lags behind",
+            "wait some seconds. If it was started from an old copy, it never catches up. Then");
+      }
     }
   }
 
