@@ -36,6 +36,7 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(bench)   # load generators and comparisons
 endif()
 if(TINYKV_WITH_GRPC AND NOT EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
+  add_subdirectory(mistakes) # a simulated cluster with learners, and with operators who make mistakes
   add_subdirectory(fuzz)    # the fuzzers of ./tinykv fuzz, and a test with their inputs
 endif()
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)

@@ -43,6 +43,7 @@ class RegionClients final : public WorldClients {
   std::string AnyBound(Random& random) const override {
     return RegionKey(random.Between(1, plan_.keys));
   }
+  const check::Recorder& recorder() const { return recorder_; }
 
  private:
   struct Client {

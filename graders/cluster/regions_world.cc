@@ -254,7 +254,7 @@ bool RegionsWorld::MayLoseAStore() {
   for (const auto& [store, process] : processes_) {
     if (Working(store) == nullptr) return false;
     for (const auto& [id, peer] : process->store().peers()) {
-      if (peer->region().peers_size() < 3) return false;
+      if (raftstore::VotersIn(peer->region()) < 3) return false;
     }
   }
   return !Leaders().empty();
@@ -349,8 +349,8 @@ raft_cmdpb::AdminRequest RegionsWorld::SplitOf(const metapb::Region& region,
   admin.set_cmd_type(raft_cmdpb::Split);
   raft_cmdpb::SplitRequest& split = *admin.mutable_split();
   split.set_split_key(key);
-  split.set_new_region_id(++next_id_);
-  for (int i = 0; i < region.peers_size(); ++i) split.add_new_peer_ids(++next_id_);
+  split.set_new_region_id(NewId());
+  for (int i = 0; i < region.peers_size(); ++i) split.add_new_peer_ids(NewId());
   return admin;
 }
 
@@ -366,7 +366,7 @@ raft_cmdpb::AdminRequest RegionsWorld::MoveOf(const metapb::Region& region, uint
     *change.mutable_peer() = *there;
   } else {
     change.set_change_type(eraftpb::AddNode);
-    change.mutable_peer()->set_id(++next_id_);
+    change.mutable_peer()->set_id(NewId());
     change.mutable_peer()->set_store_id(store);
   }
   return admin;
@@ -385,7 +385,7 @@ Result RegionsWorld::Run() {
   if (Result found = RunLiveness()) return found;
   if (Result found = CheckData()) return found;
   if (Result found = Blackout()) return found;
-  return clients_->Check();
+  return CheckClients();
 }
 
 Result RegionsWorld::RunFaultyTime() {

@@ -38,7 +38,7 @@ class RegionsWorld {
  public:
   RegionsWorld(const RegionsPlan& plan, bool keep_trace,
                const MakeClients& make_clients = MakeRegionClients);
-  ~RegionsWorld();
+  virtual ~RegionsWorld();
 
   // Runs the plan. Returns nothing if there is no error. REQUIRES: this is the first call.
   Result Run();
@@ -51,7 +51,7 @@ class RegionsWorld {
   // Returns how often the store plan.cut_store has changed its disk before the repair of faults.
   uint64_t disk_changes() const { return disk_changes_; }
 
- private:
+ protected:  // Worlds that test the product beyond the course add to this one.
   // Led is the latest leader of a region, and the store on which this leader runs.
   struct Led {
     StoreProcess* store = nullptr;
@@ -59,7 +59,7 @@ class RegionsWorld {
   };
 
   void AddStores();
-  std::unique_ptr<sim::Process> StartStore(sim::Machine& machine, const StoreSetup& setup);
+  virtual std::unique_ptr<sim::Process> StartStore(sim::Machine& machine, const StoreSetup& setup);
   // Returns null unless the store is up and has no error.
   StoreProcess* Working(uint64_t store);
   std::map<uint64_t, Led> Leaders();
@@ -79,6 +79,8 @@ class RegionsWorld {
   // Changes one region at random.
   void Change(const Led& led);
   void Ask(const Led& led, const raft_cmdpb::AdminRequest& admin);
+  // Returns an id for a region or a peer.
+  virtual uint64_t NewId() { return ++next_id_; }
   // Return requests for a region.
   raft_cmdpb::AdminRequest SplitOf(const metapb::Region& region, const std::string& key);
   raft_cmdpb::AdminRequest TransferOf(const metapb::Region& region);
@@ -96,10 +98,13 @@ class RegionsWorld {
   std::string Unrest();
   bool IsQuiet() { return Unrest().empty(); }
 
-  Result RunFaultyTime();
+  virtual Result RunFaultyTime();
   Result RunLiveness();
+  // Runs until the regions have been at rest for a second.
+  Result Settle();
   Result CheckData();
   Result Blackout();
+  virtual Result CheckClients() { return clients_->Check(); }
 
   const RegionsPlan plan_;
   sim::World world_;

@@ -20,9 +20,10 @@ constexpr uint64_t kDiskBytesMax = 1 << 30;
 }  // namespace
 
 ScheduledStore::ScheduledStore(sim::Machine& machine, const StoreSetup& setup,
-                               SchedulerGroup& schedulers, StoreProcess*& opened)
+                               SchedulerGroup& schedulers, StoreProcess*& opened, Adjust adjust)
     : machine_(machine),
       opened_(opened),
+      adjust_(std::move(adjust)),
       background_(machine.NewExecutor()),
       actor_(machine.NewExecutor()),
       setup_(setup),
@@ -83,7 +84,7 @@ asio::awaitable<void> ScheduledStore::Register() {
 }
 
 void ScheduledStore::StartReporter() {
-  reporter_ = std::make_unique<raftstore::Reporter>(raftstore::Reporter::Parts{
+  raftstore::Reporter::Parts parts = {
       .store = store_->store(),
       .kv = store_->kv_engine(),
       .regions = regions_,
@@ -99,7 +100,9 @@ void ScheduledStore::StartReporter() {
             stats.set_available(std::min(machine_.disk().free_bytes(), kDiskBytesMax));
             return stats;
           },
-      .learn = [](const metapb::Store&) {}});
+      .learn = [](const metapb::Store&) {}};
+  if (adjust_) adjust_(parts);
+  reporter_ = std::make_unique<raftstore::Reporter>(std::move(parts));
 }
 
 }  // namespace tinykv::grading

@@ -192,7 +192,8 @@ SchedulerGroup::SchedulerGroup(sim::World& world, const Options& options)
   for (const uint64_t member : setup.stores) {
     members_[member] = nullptr;
     world_.AddNode({}, [this, setup](sim::Machine& machine) {
-      auto process = std::make_unique<SchedulerProcess>(machine, setup, no_jump_ms_, options_.core);
+      auto process = std::make_unique<SchedulerProcess>(machine, setup, date_error_ms_,
+                                                        options_.core, make_guard_);
       members_[machine.id()] = process.get();
       return process;
     });

@@ -55,18 +55,23 @@ class SchedulerGroup {
   // Returns what is wrong with the timestamps, or nothing.
   const Result& finding() const { return finding_; }
 
- private:
-  class Client;
-
   // Reply has the bytes of a response, as on a real network.
   using Reply = absl::StatusOr<std::string>;
   using Handler = std::function<asio::awaitable<Reply>(scheduler::Scheduler&)>;
-
-  // Returns null while the member does not work.
-  SchedulerProcess* Working(uint64_t member);
   // Passes a request of `store` to a member. `answer` is called later, or never.
   void Ask(uint64_t store, uint64_t member, const Handler& handler,
            const std::function<void(const Reply&)>& answer);
+
+  // Gives a guard to each member that starts from now on.
+  void SetGuard(MakeGuard make_guard) { make_guard_ = std::move(make_guard); }
+  // Makes the dates of all members wrong by this much.
+  void SetDateError(int64_t error_ms) { date_error_ms_ = error_ms; }
+
+ private:
+  class Client;
+
+  // Returns null while the member does not work.
+  SchedulerProcess* Working(uint64_t member);
   // Runs `arrive` after some time, unless the message gets lost.
   void Send(uint64_t from, uint64_t to, const std::function<void()>& arrive);
 
@@ -79,7 +84,8 @@ class SchedulerGroup {
   std::map<uint64_t, SchedulerProcess*> members_;  // by machine
   absl::Status prepare_error_;
   Result finding_;
-  const int64_t no_jump_ms_ = 0;
+  MakeGuard make_guard_;
+  int64_t date_error_ms_ = 0;
   uint64_t highest_timestamp_ = 0;
 };
 

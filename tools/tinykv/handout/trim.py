@@ -23,6 +23,7 @@ FOR_THE_PRODUCT = (
     "docs/examples/",
     "graders/bench/",
     "graders/clients/",
+    "graders/mistakes/",
     "proto/carepb.proto",
     "stage3-multiraft/extras/care/",
     "tools/ctl/extras/",
