@@ -19,6 +19,7 @@ constexpr uint64_t kRegionEventsMax = 6'000'000;
 // Each region reports to the scheduler every 10 s. If nothing changes for two such intervals, the
 // scheduler has nothing to do.
 constexpr Duration kQuietTime = seconds(25);
+constexpr Duration kSettleLimit = seconds(300);
 constexpr int kReplicas = 3;
 
 }  // namespace
@@ -111,6 +112,7 @@ std::string RegionsWorld::Unrest() {
       return Concat("region ", id, " has ", Counted(region.peers_size(), "member"));
     }
     for (const metapb::Peer& member : region.peers()) {
+      if (member.is_learner()) return Concat("peer ", member.id(), " is still a learner");
       StoreProcess* store = Working(member.store_id());
       const raftstore::Peer* peer = store == nullptr ? nullptr : store->store().peer(id);
       if (peer == nullptr || peer->self().id() != member.id() ||
@@ -139,8 +141,20 @@ std::string RegionsWorld::Unrest() {
   return end.empty() ? "" : Concat("no region begins at key ", Quote(end));
 }
 
+// Stores may still be deleting the data of removed peers. And a late order of the scheduler may end
+// the rest at any time, even by adding a peer on a destroyed store.
+Result RegionsWorld::Settle() {
+  const Duration deadline = world_.clock().Now() + kSettleLimit;
+  for (world_.RunFor(seconds(1)); !IsQuiet(); world_.RunFor(seconds(1))) {
+    if (world_.clock().Now() > deadline) return Stuck("all clients have stopped, but " + Unrest());
+    world_.RunUntil([this] { return IsOver() || IsQuiet(); }, kSettleLimit);
+    if (Result found = Found()) return found;
+  }
+  return std::nullopt;
+}
+
 Result RegionsWorld::CheckData() {
-  world_.RunFor(seconds(1));  // Stores may still be deleting the data of removed peers.
+  if (Result found = Settle()) return found;
   for (const auto& [store, process] : processes_) {
     const auto all = ContentOf(process->kv_engine(), {});
     if (!all.ok()) return Wrong(Concat("store ", store, ": ", MessageOf(all.status())));
