@@ -65,3 +65,24 @@ jobs:
             .tinykv/fuzz/*-*
           include-hidden-files: true
           if-no-files-found: ignore
+
+  bad-day:
+    name: mistakes and an upgrade
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    env:
+      PROGRAMS: tinykv-ctl stage4-server tinyscheduler-server
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - run: |
+          ./tinykv setup
+          git worktree add "$RUNNER_TEMP/old" 30b629e
+          (cd "$RUNNER_TEMP/old" && cmake --preset release && cmake --build build/release --target $PROGRAMS)
+          cmake --preset release && cmake --build build/release --target $PROGRAMS mistakes_test
+      - run: TINYKV_OLD_PROGRAMS="$RUNNER_TEMP/old/build/release/bin" python3 -m unittest tests.bad_day.test_upgrade
+        working-directory: tools
+      - run: |
+          export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 1000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 1000 + 1000))
+          build/release/bin/mistakes_test

@@ -57,12 +57,13 @@ class Server:
         self.data = test.root / name
         self.words = [program, "--data", self.data, "--listen", self.address]
         self.process = None
+        self.programs = test.programs
         test.addCleanup(self.kill)
 
     def start(self):
         """Returns when the server listens, or has ended."""
         faults = {"LD_PRELOAD": str(self.data.with_name("faults.so")), "FAULTS": str(self.data)}
-        command = [BIN / self.words[0], *self.words[1:], "--status-listen", self.status]
+        command = [self.programs / self.words[0], *self.words[1:], "--status-listen", self.status]
         with self.data.with_suffix(".log").open("a") as log:
             self.process = subprocess.Popen(
                 command, env=os.environ | faults, stdout=subprocess.PIPE, stderr=log
@@ -111,14 +112,23 @@ class Server:
 
 @unittest.skipUnless((BIN / "stage4-server").exists(), "needs ./tinykv build")
 class ClusterTest(ScratchTest):
-    def begin(self, stores=3, stage=4):
+    programs = BIN  # of the servers that are added
+
+    def begin(self, stores=3, stage=4, schedulers=1, flags=()):
         compiler = ["c++", "-w", "-shared", "-fPIC", "-xc++", "-", "-o", self.root / "faults.so"]
         subprocess.run(compiler, input=FAULTS, text=True, check=True)
-        self.scheduler = Server(self, "scheduler", "tinyscheduler-server")
-        members = f"1={self.scheduler.address}"
-        self.scheduler.words += ["--cluster.stores", members, "--cluster.new", "true"]
-        self.scheduler.start()
         self.stores = []
+        names = ["scheduler", "scheduler-2", "scheduler-3"][:schedulers]
+        self.schedulers = [Server(self, name, "tinyscheduler-server") for name in names]
+        self.scheduler = self.schedulers[0]
+        members = ",".join(f"{i}={one.address}" for i, one in enumerate(self.schedulers, 1))
+        for i, member in enumerate(self.schedulers, 1):
+            member.words += ["--cluster.stores", members, "--cluster.new", "true"]
+            member.words += ["--cluster.store-id", str(i), *flags]
+            member.words += ["--cluster.id", "4711"] if schedulers > 1 else []
+            member.start()
+        if self.programs != BIN:  # Older stores do not wait for the scheduler.
+            self.insist("--address", self.scheduler.address, "tso")
         for _ in range(stores):
             self.add_store(stage=stage)
         self.insist("put", "a", "1")
@@ -127,7 +137,8 @@ class ClusterTest(ScratchTest):
 
     def add_store(self, *flags, stage=4):
         store = Server(self, f"store-{len(self.stores)}", f"stage{stage}-server")
-        store.words += ["--cluster.scheduler", self.scheduler.address, *flags]
+        store.words += ["--cluster.scheduler", ",".join(one.address for one in self.schedulers)]
+        store.words += flags
         self.stores.append(store)
         store.start()
         return store
@@ -172,6 +183,9 @@ class ClusterTest(ScratchTest):
         for _ in range(3):
             old = {file.read_bytes() for file in files}
             self.wait_until(lambda old=old: all(file.read_bytes() not in old for file in files))
+
+    def wait_for_level_2(self):
+        self.wait_until(lambda: self.ctl("doctor").stdout == "no problem was found\n")
 
     def wait_for_doctor(self, text):
         self.wait_until(lambda: text in self.ctl("--deadline", "2s", "doctor").stdout)

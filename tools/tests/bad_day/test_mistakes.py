@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tinykv.ports import HOST, free_ports
 
-from .cluster import BIN, ClusterTest
+from .cluster import BIN, ClusterTest, Server
 
 
 class MistakeTest(ClusterTest):
@@ -90,6 +90,50 @@ class MistakeTest(ClusterTest):
         raw = self.add_store(stage=3)
         self.assertEqual(raw.process.wait(60), 1)
         self.assertIn("the cluster stores transactions", raw.log())
+
+    def test_an_old_store_does_not_vote_while_the_scheduler_is_down(self):
+        self.begin()
+        old, behind, current = self.stores
+        old.copy()
+        behind.kill()
+        self.insist("put", "b", "2")
+        self.stores = [old, current]
+        self.wait_for_check_ins()
+        self.stores = [old, behind, current]
+        self.scheduler.kill()
+        current.kill()
+        old.start_from_copy()
+        behind.start()
+        self.wait_until(lambda: json.loads(behind.page("/status"))["uptime_seconds"] > 5)
+        self.assertIn("waits until the scheduler", json.loads(old.page("/status"))["error"])
+        self.scheduler.start()
+        self.assertEqual(old.process.wait(60), 1)
+        current.start()
+        self.assertEqual(self.insist("get", "b"), "2\n")
+
+    def test_an_unreachable_member_does_not_stop_the_scheduler(self):
+        self.begin()
+        self.wait_for_level_2()
+        cluster = json.loads(self.scheduler.page("/status"))["scheduler"]["cluster_id"]
+        member = Server(self, "member", "tinyscheduler-server")
+        members = f"1={self.scheduler.address},2={HOST}:{free_ports(2)}"
+        member.words += ["--cluster.stores", members, "--cluster.store-id", "2"]
+        member.words += ["--cluster.join", "true", "--cluster.id", str(cluster)]
+        member.start()
+        self.insist("--address", self.scheduler.address, "region", "add-peer", 1, 2)
+        self.wait_for_doctor("member 2 of the scheduler does not work")
+        self.wait_for_check_ins()  # These need a leader.
+        self.follow("Replacing a scheduler", SCHEDULER=self.scheduler.address, MEMBER=2)
+        self.insist("doctor")
+
+    def test_an_old_member_of_the_scheduler_is_reported(self):
+        self.begin(schedulers=3)
+        leads = [json.loads(one.page("/status"))["scheduler"]["leads"] for one in self.schedulers]
+        follower = leads.index(False)
+        self.schedulers[follower].copy()
+        self.wait_for_check_ins()
+        self.schedulers[follower].start_from_copy()
+        self.wait_for_doctor(f"member {follower + 1} of the scheduler lags behind")
 
     def test_a_record_past_a_limit_stops_a_load_before_any_write(self):
         self.begin(stores=1)

@@ -1,0 +1,100 @@
+"""Follows docs/upgrading.md. $TINYKV_OLD_PROGRAMS may name a folder with the programs of 30b629e."""
+
+import itertools
+import os
+import subprocess
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from .cluster import BIN, ClusterTest
+
+OLD = os.environ.get("TINYKV_OLD_PROGRAMS")
+
+
+class UpgradeTest(ClusterTest):
+    def formats(self):
+        servers = [*self.schedulers, *self.stores]
+        return {(one.data / "IDENTITY").read_text().splitlines()[1] for one in servers}
+
+    def wait_for_note(self, text):
+        self.wait_until(lambda: text in self.ctl("doctor").stdout)
+
+    def test_the_level_waits_for_the_setting_and_for_all_servers(self):
+        self.begin(flags=["--scheduler.format-level-max", "1"])
+        self.wait_for_note("level is 1 of 2, and waits for the setting scheduler.format_level_max")
+        self.assertEqual(self.last.returncode, 0)
+        silent = self.stores[2].id()
+        self.stores[2].kill()
+        self.scheduler.kill()
+        self.scheduler.words[self.scheduler.words.index("--scheduler.format-level-max") + 1] = "2"
+        self.scheduler.start()
+        self.wait_for_note(f"waits for store {silent}\n")
+        self.assertEqual(self.formats(), {"format 1"})
+        self.assertNotIn("a learner votes now", "".join(one.log() for one in self.stores))
+
+        self.stores[2].start()
+        self.wait_for_level_2()
+        self.assertEqual(self.formats(), {"format 2"})
+        self.assertIn("\ntinykv_scheduler_format_level 2", self.scheduler.page("/metrics"))
+        self.add_store()
+        self.insist("store", "offline", silent)
+        self.wait_until(lambda: any("a learner votes now" in one.log() for one in self.stores))
+
+    def write(self, programs, name, is_over):
+        """Puts keys until the end. Returns the lines of their dump. No request may fail."""
+        lines = []
+        for i in itertools.takewhile(lambda _: not is_over.is_set(), itertools.count()):
+            pairs = [(f"{i % 10}-{name}-{i}-{j}", str(j)) for j in range(20)]
+            script = "begin\n" + "".join(f"put {key} {value}\n" for key, value in pairs) + "commit\n"
+            command = [programs / "tinykv-ctl", "--address", self.addresses(), "--deadline=1m", "txn"]
+            done = subprocess.run(command, input=script, text=True, capture_output=True, check=False)
+            self.assertEqual(done.returncode, 0, done)
+            lines += [f"{key}\t{value}" for key, value in pairs]
+        return lines
+
+    def replace(self, server, programs):
+        server.process.terminate()
+        server.process.wait()
+        server.programs = programs
+        server.start()
+        self.wait_until(
+            lambda: all(
+                peer["lag"] is not None and peer["lag"] < 20
+                for region in self.objects("region", "list")
+                for peer in region["peers"]
+            )
+        )
+        self.insist("doctor")
+
+    @unittest.skipUnless(OLD, "needs $TINYKV_OLD_PROGRAMS")
+    def test_a_cluster_of_30b629e_is_upgraded_under_load(self):
+        self.programs = old = Path(OLD)
+        self.begin(schedulers=3)
+        is_over = threading.Event()
+        self.addCleanup(is_over.set)
+        pool = ThreadPoolExecutor()
+        writers = [pool.submit(self.write, *one, is_over) for one in ((old, "o"), (BIN, "n")) ]
+        *first, last = [*self.schedulers, *self.stores]
+        for number, server in enumerate(first, 1):
+            self.replace(server, BIN)
+            self.insist("region", "split", self.objects("region", "list")[-1]["region"], number)
+        self.wait_for_note(f"waits for store {last.id()}\n")
+        self.assertEqual(self.formats(), {"format 1"})
+        for programs in (old, BIN):  # There is a way back.
+            self.replace(self.stores[0], programs)
+        self.replace(last, BIN)
+        self.wait_for_level_2()
+        is_over.set()
+        written = sorted(line for writer in writers for line in writer.result())
+        self.assertEqual(self.insist("dump").splitlines(), [*written, "a\t1"])
+
+        late = self.add_store()
+        self.wait_until(lambda: "does not support; upgrade its program" in late.log())
+        for server in (last, self.scheduler):
+            server.kill()
+            server.programs = old
+            server.start()
+            self.assertEqual(server.process.wait(60), 1)
+            self.assertIn("has format 2", server.log())
