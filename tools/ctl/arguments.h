@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "common/storage/column_family.h"
 #include "tools/ctl/session.h"
@@ -55,6 +56,10 @@ struct Arguments {
                                                                   const Arguments&) = nullptr;
   std::string (*find_stores)(Session&) = nullptr;
   decltype(Session::explain) explain = nullptr;
+  absl::Status (*publish_dump)(const std::string& written, const std::string& path,
+                               uint64_t records,
+                               absl::FunctionRef<absl::Status()> rename) = nullptr;
+  absl::Status (*verify_dump)(const std::string& path, std::ostream& notes) = nullptr;
 
   // These texts are as the user typed them. If form() is kEscaped, `key`, `value`, `start`,
   // `end` and `region_key` may contain escapes. Each command uses some of the texts.
@@ -88,6 +93,8 @@ struct Arguments {
   FileOptions file_options;
   bool checks_first = true;  // whether load reads the whole file before it writes
   std::string directory;
+  std::vector<std::string> bases;  // folders of backups
+  bool resumes = false;
   std::vector<uint64_t> lost_stores;
   bool is_confirmed = false;
   bool is_dry_run = false;
@@ -118,7 +125,8 @@ void AddKeyCommands(CLI::App& app, Arguments& arguments);
 // Adds the group txn in the same way.
 void AddTxnCommands(CLI::App& app, Arguments& arguments);
 
-// Adds doctor, recover, directory and completion in the same way.
+// Adds doctor, recover, directory, restore, verify-backup and completion in the same way. Extends
+// backup, dump and load, which must exist.
 void AddOperatorCommands(CLI::App& app, Arguments& arguments);
 
 // Adds load and dump in the same way.

@@ -79,12 +79,15 @@ ExitCode RunTable(Session& session, const Arguments& arguments);
 // `records` counts the records that the store has acknowledged (load) or returned (dump). `bytes`
 // is the length of the lines that were read or written. An error is added to the same object.
 
+// Returns a line like "loaded 12,345 records (1.2 MB) in 3.4 s, 3,631/s".
+std::string TransferText(std::string_view verb, uint64_t records, uint64_t bytes, double seconds);
+
 // Checks a whole file (load/pair_file.h), and then puts its records. After a failed put, it starts
 // no more puts, waits for those in flight, and reports how many records were acknowledged.
 ExitCode RunLoad(Session& session, const Arguments& arguments);
 
 // Writes every pair of a range to a file. After an error, the file is as it was before. A dump to
-// standard output cannot use --json.
+// standard output cannot use --json. The object also has a text "leaves_out".
 ExitCode RunDump(Session& session, const Arguments& arguments);
 
 // Does the same with the pages that `scan` returns for the range. `left_out` says what they lack.

@@ -44,7 +44,11 @@ constexpr char kFooter[] =
     "  tinykv-ctl put photo --value-file photo.jpg\n"
     "  tinykv-ctl dump all.tsv && tinykv-ctl --address 10.0.0.7:20160 load all.tsv\n"
     "  tinykv-ctl cluster\n"
+#ifdef TINYKV_CTL_EXTRAS
+    "  tinykv-ctl backup --to monday && tinykv-ctl --address 10.0.0.7:20161 restore monday\n"
+#else
     "  tinykv-ctl backup monday\n"
+#endif
     "  tinykv-ctl region list\n"
     "  tinykv-ctl region show --key hello\n"
     "  tinykv-ctl region split 1 m\n"

@@ -37,14 +37,8 @@ double SecondsSince(Duration start, const Clock& clock) {
   return std::chrono::duration<double>(clock.Now() - start).count();
 }
 
-// Returns a text like "loaded 12,345 records (1.2 MB) in 3.4 s, 3,631/s".
 std::string SumsText(std::string_view verb, const Sums& sums) {
-  char seconds[32];
-  std::snprintf(seconds, sizeof(seconds), "%.1f", sums.seconds);
-  const double rate = sums.seconds > 0 ? static_cast<double>(sums.records) / sums.seconds : 0;
-  return Concat(verb, " ", WithThousands(sums.records), " records (",
-                BytesText(static_cast<double>(sums.bytes)), ") in ", seconds, " s, ",
-                WithThousands(static_cast<uint64_t>(rate)), "/s\n");
+  return TransferText(verb, sums.records, sums.bytes, sums.seconds);
 }
 
 nlohmann::ordered_json SumsJson(const Sums& sums) {
@@ -84,7 +78,10 @@ absl::Status Load(Session& session, const Arguments& arguments, std::istream& in
   const std::string name = arguments.file == "-" ? "standard input" : arguments.file;
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
   PairFile file(in, name, arguments.file_options, session.err);
-  absl::Status status = file.Open();
+  absl::Status status;
+  if (arguments.verify_dump != nullptr && arguments.checks_first && arguments.file != "-")
+    status = arguments.verify_dump(arguments.file, session.err);
+  if (status.ok()) status = file.Open();
   if (status.ok() && arguments.checks_first) {
     const auto largest = CheckFile(file);
     status = largest.status();
@@ -163,12 +160,26 @@ absl::Status DumpToFile(Session& session, const Arguments& arguments, Scanner sc
   if (!file) return ErrnoStatus("open", written, errno);
   absl::Status status = Dump(session, arguments, scan, file, sums);
   if (is_special) return status;
-  if (status.ok()) status = RenameDurably(written, path);
+  const auto rename = [&] { return RenameDurably(written, path); };
+  if (status.ok()) {
+    status = arguments.publish_dump != nullptr
+                 ? arguments.publish_dump(written, path, sums->records, rename)
+                 : rename();
+  }
   if (!status.ok()) std::remove(written.c_str());
   return status;
 }
 
 }  // namespace
+
+std::string TransferText(std::string_view verb, uint64_t records, uint64_t bytes, double seconds) {
+  char time[32];
+  std::snprintf(time, sizeof(time), "%.1f", seconds);
+  const double rate = seconds > 0 ? static_cast<double>(records) / seconds : 0;
+  return Concat(verb, " ", WithThousands(records), " records (",
+                BytesText(static_cast<double>(bytes)), ") in ", time, " s, ",
+                WithThousands(static_cast<uint64_t>(rate)), "/s\n");
+}
 
 ExitCode RunLoad(Session& session, const Arguments& arguments) {
   const Duration start = session.clock.Now();
@@ -207,7 +218,11 @@ ExitCode RunDump(Session& session, const Arguments& arguments) {
     if (keys->column_family()) left_out = "times to live, and the other column families (--cf)";
     return keys->Scan(range.start, range.end, kDumpPagePairs);
   };
-  return DumpPages(session, arguments, scan, left_out);
+  const ExitCode code = DumpPages(session, arguments, scan, left_out);
+  // Hand-outs have neither the sums of dumps nor this command.
+  if (code == ExitCode::kOk && !session.json && arguments.publish_dump != nullptr)
+    session.err << "backup --to FOLDER keeps all current data, and is restored faster\n";
+  return code;
 }
 
 ExitCode DumpPages(Session& session, const Arguments& arguments, Scanner scan,
@@ -227,7 +242,9 @@ ExitCode DumpPages(Session& session, const Arguments& arguments, Scanner scan,
     return session.Fail(MakeStatus(status.code(), Concat(MessageOf(status), rest)), SumsJson(sums));
   }
   if (session.json) {
-    session.PrintJson(SumsJson(sums));
+    nlohmann::ordered_json object = SumsJson(sums);
+    object["leaves_out"] = left_out;
+    session.PrintJson(object);
   } else {
     session.err << SumsText("dumped", sums) << "the dump leaves out " << left_out << '\n';
   }

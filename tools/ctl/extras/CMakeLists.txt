@@ -1,7 +1,16 @@
 # These commands are for operators. Hand-outs lack them.
+add_subdirectory(backup)
 tinykv_library(ctl_extras
-  SOURCES completion.cc directory_commands.cc doctor.cc operator_arguments.cc recover_commands.cc stopped_store.cc
-  DEPENDS ctl_cluster stage3_raw stage3_rebuild
+  SOURCES
+    backup_commands.cc
+    completion.cc
+    directory_commands.cc
+    doctor.cc
+    dump_sums.cc
+    operator_arguments.cc
+    recover_commands.cc
+    stopped_store.cc
+  DEPENDS ctl_backup ctl_cluster stage3_raw stage3_rebuild
   SPEED cold)
 target_link_libraries(common_ctl PUBLIC ctl_extras)
 target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_EXTRAS)

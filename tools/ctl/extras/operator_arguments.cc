@@ -1,5 +1,6 @@
 #include <CLI/CLI.hpp>
 
+#include "tools/ctl/extras/dump_sums.h"
 #include "tools/ctl/extras/operator_commands.h"
 
 namespace tinykv::ctl {
@@ -41,10 +42,76 @@ void AddDirectoryCommands(CLI::App& app, Arguments& arguments) {
   AddColumnFamily(*dump, arguments);
 }
 
+CLI::Option* AddFolder(CLI::App& command, const char* name, std::string& folder, const char* help) {
+  return command.add_option(name, folder, help)->check([](const std::string& text) {
+    return text.empty() ? "the name of the folder is empty" : "";
+  });
+}
+
+CLI::Option* AddBases(CLI::App& command, Arguments& arguments, const char* help) {
+  return command.add_option("--base", arguments.bases, help)
+      ->type_name("FOLDER")
+      ->allow_extra_args(false);
+}
+
+// Adds the backup in a folder to the command, which so far copies the files of a single region.
+void ExtendBackupCommand(CLI::App& command, Arguments& arguments) {
+  command.description("Back up all data to a folder");
+  const std::string of_name = command.get_footer();
+  command.footer(
+      "backup --to FOLDER writes the data of one moment while the cluster goes on working. If it\n"
+      "is interrupted, the same command continues. The command restore reads the folder.");
+  CLI::Option* name = command.get_option("NAME")->required(false)->description(
+      "Instead of --to: copy the files of the only region; letters, digits, - _ and .");
+  CLI::Option* to = AddFolder(command, "--to", arguments.directory, "A new folder on this machine")
+                        ->type_name("FOLDER")
+                        ->excludes(name);
+  AddBases(command, arguments,
+           "Store only the changes since this backup; repeat it for its bases that were moved")
+      ->needs(to);
+  AddMoment(command, "--at", "Back up the data as it was at this time", arguments);
+  command.get_option("--at")->needs(to);
+  command.footer(Concat(command.get_footer(),
+                        "\n\nbackup NAME is for a single region without a scheduler.\n", of_name));
+  command.callback([&arguments, name, to] {
+    arguments.uses_data = !to->empty();
+    arguments.run = &RunAnyBackup;
+    if (!name->empty() || !to->empty()) return;
+    arguments.run = [](Session& session, const Arguments&) {
+      return session.Fail(InvalidArgument("backup needs --to FOLDER; see backup --help"));
+    };
+  });
+}
+
+void AddRestoreCommands(CLI::App& app, Arguments& arguments) {
+  CLI::App* restore = AddDataCommand(app, "restore", "Write a backup into an empty cluster",
+                                     arguments, &RunRestore);
+  CLI::App* verify = AddCommand(app, "verify-backup", "Read a whole backup, and report any damage",
+                                arguments, &RunVerifyBackup);
+  for (CLI::App* command : {restore, verify}) {
+    AddFolder(*command, "FOLDER", arguments.directory, "The folder of backup --to")
+        ->required()
+        ->type_name("");
+    AddBases(*command, arguments, "A base of the backup that was moved; may be repeated");
+  }
+  restore->add_flag("--resume", arguments.resumes,
+                    "Continue an interrupted restore; the cluster must have no other data");
+  restore->footer(
+      "The command verifies the backup and its bases before it writes anything. The cluster may\n"
+      "have any number of stores. Start its clients when the command has ended.");
+  verify->footer(
+      "The command needs no cluster. It also verifies the bases of an incremental backup.\n"
+      "Exit status: 0 if the backup can be restored, else 1; 2 an error.");
+}
+
 }  // namespace
 
 void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
   arguments.explain = &ExplainOutage;
+  arguments.publish_dump = &PublishDump;
+  arguments.verify_dump = &VerifyDump;
+  ExtendBackupCommand(*app.get_subcommand("backup"), arguments);
+  AddRestoreCommands(app, arguments);
   AddDataCommand(app, "doctor", "Name each problem of the cluster, and what solves it", arguments,
                  &RunDoctor)
       ->footer("Exit status: 0 if there is no problem, else 1; 2 an error.");

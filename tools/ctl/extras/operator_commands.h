@@ -26,6 +26,17 @@ ExitCode RunDirectoryShow(Session& session, const Arguments& arguments);
 ExitCode RunDirectoryVerify(Session& session, const Arguments& arguments);
 ExitCode RunDirectoryDump(Session& session, const Arguments& arguments);
 
+// Makes a backup in a folder, and prints an object like this, with "seconds" at its end:
+//   {"folder":"monday","id":"9f3c…","base":"","has_transactions":true,"timestamp":"4668…",
+//    "records":3,"deletions":0,"bytes":30,"file_bytes":250}
+// With a NAME instead of a folder, calls RunBackup(), and explains the limits of its result.
+ExitCode RunAnyBackup(Session& session, const Arguments& arguments);
+// Prints {"records":3,"bytes":30,"seconds":0.1}.
+ExitCode RunRestore(Session& session, const Arguments& arguments);
+// Prints an object as above for each backup of the chain, {"problem":"…"} for each problem, and
+// then {"ok":true}. Returns kNotFound if there is a problem.
+ExitCode RunVerifyBackup(Session& session, const Arguments& arguments);
+
 // Prints the script for a shell, or the words that may follow the typed ones.
 ExitCode RunCompletion(Session& session, const Arguments& arguments);
 

@@ -1,0 +1,24 @@
+// A dump cannot have a count or a checksum itself, because its format is fixed. So they are in a
+// second file beside it (docs/formats/backup.md).
+#pragma once
+
+#include <cstdint>
+#include <ostream>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+
+namespace tinykv::ctl {
+
+// Calls `rename`, which must rename the complete dump `written` to `path`, and writes the sum. The
+// sum of an earlier dump is never beside the new one.
+absl::Status PublishDump(const std::string& written, const std::string& path, uint64_t records,
+                         absl::FunctionRef<absl::Status()> rename);
+
+// Compares a file with its sum. If it has none, finds out whether it is the beginning of a dump in
+// the same folder. Errors: kDataLoss if the sum differs, or if the file ends within a record of
+// that dump.
+absl::Status VerifyDump(const std::string& path, std::ostream& notes);
+
+}  // namespace tinykv::ctl
