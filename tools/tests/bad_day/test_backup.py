@@ -1,0 +1,256 @@
+"""Follows docs/backup.md."""
+
+import itertools
+import json
+import random
+import re
+import shlex
+import shutil
+import signal
+import subprocess
+import threading
+import time
+
+from .cluster import BIN, ROOT, SECONDS_MAX, ClusterTest, Server
+
+ODD = "\\x00\tzero\n\\xff\\xff\t\\x00\\x0a\nempty\t\nlong\t" + "x" * 300 + "\n"
+ACCOUNTS = [f"{letter}-account" for letter in "bnz"]
+
+
+def random_pairs(count, value_bytes):
+    generator = random.Random(count)
+    return "".join(
+        f"{generator.randbytes(8).hex()}\t{generator.randbytes(value_bytes // 2).hex()}\n"
+        for _ in range(count)
+    )
+
+
+class BackupTest(ClusterTest):
+    def replace_cluster(self, stores, *flags, stage=4):
+        """Loses the whole cluster, and starts an empty one."""
+        for server in [*self.stores, self.scheduler]:
+            server.lose()
+        self.scheduler.start()
+        self.stores = []
+        for _ in range(stores):
+            self.add_store(*flags, stage=stage)
+        self.insist("doctor" if stores >= 3 else "scan")
+
+    def must(self, *words, typed=""):
+        self.assertEqual(self.ctl(*words, typed=typed).returncode, 0, self.last)
+        return self.last.stdout
+
+    def assert_refused(self, text, *words):
+        self.assertEqual(self.ctl(*words).returncode, 2, self.last)
+        self.assertIn(text, self.last.stderr)
+
+    def run_manual(self, title, block=0):
+        """Runs a block of commands in a section of the manual. Returns their output."""
+        section = (ROOT / "docs/backup.md").read_text().split(f"# {title}\n")[1]
+        script = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[block].replace("\\\n", "")
+        alone = Server(self, "restored", "stage4-server")
+        places = {"NEW": self.scheduler.address}
+        places |= {"127.0.0.1:20170": alone.address, "127.0.0.1:20190": alone.status}
+        output = ""
+        for line in re.sub("|".join(places), lambda name: places[name[0]], script).splitlines():
+            words = shlex.split(line)
+            if words[0] == "tinykv-ctl":
+                output += self.must(*words[1:])
+            elif words[-1] == "&":
+                alone.process = subprocess.Popen(
+                    [BIN / words[0], *words[1:-1]],
+                    cwd=self.root,
+                    stdout=subprocess.DEVNULL,
+                    stderr=subprocess.DEVNULL,
+                )
+            else:
+                subprocess.run(words, cwd=self.root, check=True)
+        return output
+
+    def delete_all(self):
+        self.must("delete", r"\x00", "--end", r"\xff\xff\xff")
+
+    def start_ctl(self, *words):
+        command = [BIN / "tinykv-ctl", "--address", self.addresses(), *words]
+        child = subprocess.Popen(command, cwd=self.root, stdout=subprocess.DEVNULL)
+        self.addCleanup(child.wait)
+        self.addCleanup(child.kill)
+        return child
+
+    def split(self, key):
+        def is_split():
+            region = self.objects("region", "show", "--key", key)[0]
+            self.ctl("region", "split", region["region"], key)
+            return region["start"] == key
+
+        self.wait_until(is_split)
+
+    def write_accounts(self, stop):
+        """Writes transactions across regions. The accounts always have equal values."""
+        numbers = itertools.count()
+        while not stop.is_set():
+            script = ""
+            for number in itertools.islice(numbers, 20):
+                puts = "".join(f"put {account} {number}\n" for account in ACCOUNTS)
+                script += f"begin\n{puts}commit\n"
+            command = [BIN / "tinykv-ctl", "--address", self.addresses(), "txn"]
+            subprocess.run(command, input=script, text=True, capture_output=True, check=False)
+
+    def test_a_busy_cluster_is_restored_into_one_of_another_size(self):
+        self.begin()
+        self.must("load", "-", typed=ODD + random_pairs(3000, 200))
+        for key in "5m":
+            self.split(key)
+        stop = threading.Event()
+        writer = threading.Thread(target=self.write_accounts, args=[stop])
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(stop.set)
+        self.insist("get", ACCOUNTS[0])
+        self.assertRegex(self.run_manual("Making a backup"), r"monday: full backup .*\nok\n$")
+        self.must("delete", "0", "--prefix")
+        self.must("put", "long", "y" * 400)
+        self.split("t")
+        self.run_manual("Incremental backups")
+        stop.set()
+        writer.join()
+        tuesday, monday, _ = self.objects("verify-backup", "tuesday")
+        self.assertLess(tuesday["records"], 5)
+        self.assertGreater(tuesday["deletions"], 100)
+        dumps = [self.must("dump", "--at", one["timestamp"]) for one in (monday, tuesday)]
+        self.assert_refused("backup --to FOLDER", "backup", "wednesday")
+        self.assert_refused("is not empty", "restore", "tuesday")
+        self.assert_refused("not from this backup", "restore", "monday", "--resume")
+        modes = {path.stat().st_mode & 0o777 for path in self.root.glob("monday/*")}
+        self.assertEqual((modes, (self.root / "monday").stat().st_mode & 0o777), ({0o600}, 0o700))
+
+        self.replace_cluster(1)
+        self.assert_refused("of another cluster", "backup", "--to", "x", "--base", "monday")
+        table = self.root / "monday/000001.default.sst"
+        content = table.read_bytes()
+        table.write_bytes(content[:-1] + b"?")
+        self.assert_refused("wrong checksum; nothing was written", "restore", "tuesday")
+        self.assertEqual(self.ctl("verify-backup", "tuesday").returncode, 1)
+        self.assertEqual(self.must("dump"), "")
+        table.write_bytes(content)
+        self.run_manual("Restoring")
+        self.assertEqual(self.last.stderr, "")  # The stores have ingested tables.
+        self.assertEqual(self.must("dump"), dumps[1])
+        self.assertEqual(len({self.must("get", account) for account in ACCOUNTS}), 1)
+
+        self.run_manual("Incremental backups", block=1)
+        self.assert_refused("name its folder with --base", "restore", "tuesday")
+        self.replace_cluster(4)
+        self.split("8")
+        self.must("restore", "archive/")
+        self.assertEqual(self.must("dump"), dumps[0])
+        # The deletions are newer than the backup.
+        self.delete_all()
+        self.must("restore", "--base", "archive", "tuesday")
+        self.assertEqual(self.must("dump"), dumps[1])
+        self.must("put", "long", "newer")
+        self.assertEqual(self.must("get", "long"), "newer\n")
+
+    def test_both_commands_continue_after_they_were_killed(self):
+        self.begin(stores=1)
+        self.must("load", "-", typed=random_pairs(400, 100_000))
+        before = self.must("dump")
+        # The backup syncs slowly, so it is still running when it has written its first chunk.
+        (self.root / "ctl.sync").write_text("500")
+        slow = ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/ctl"]
+        words = [BIN / "tinykv-ctl", "--address", self.addresses(), "backup", "--to", "tuesday"]
+        with subprocess.Popen([*slow, *words], cwd=self.root) as backup:
+            self.wait_until((self.root / "tuesday/000002.write.sst").exists)
+            backup.kill()
+        self.assertEqual(backup.returncode, -signal.SIGKILL)
+        self.assert_refused("is unfinished", "restore", "tuesday")
+        self.must("put", "zzz", "later")
+        self.must("backup", "--to", "tuesday")
+        self.assertRegex(self.last.stderr, "continuing the backup of .* after [1-9]")
+
+        self.replace_cluster(3)
+        for store in self.stores:
+            store.fault("sync", 300)
+        restore = self.start_ctl("restore", "tuesday")
+        deadline = time.monotonic() + SECONDS_MAX
+        while not self.ctl("scan", "--keys-only", "--limit", 1).stdout:
+            self.assertLess(time.monotonic(), deadline)
+        restore.kill()
+        for store in self.stores:
+            store.fault("sync", 0)
+        self.assert_refused("with --resume", "restore", "tuesday")
+        leader = self.objects("region", "list")[-1]["leader"]
+        next(store for store in self.stores if store.id() == leader).kill()
+        self.run_manual("Restoring", block=1)
+        self.assertTrue(self.must("dump") == before)
+
+    def test_raw_keys_keep_their_column_families_and_times_to_live(self):
+        self.begin(stores=1, stage=3)
+        self.must("load", "-", typed=ODD)
+        self.split("m")
+        self.must("put", "lease", "ann", "--ttl", "1h")
+        for family in ("lock", "write"):
+            self.must("load", "-", "--cf", family, typed=f"a\t{family}\nz\t{family}\n")
+        self.must("backup", "--to", "full one")
+        self.must("delete", "a", "--cf", "lock")
+        more = json.loads(self.must("--json", "backup", "--to", "more", "--base", "full one"))
+        self.assertEqual((more["records"], more["deletions"]), (0, 1))
+        dumps = {cf: self.must("dump", "--cf", cf) for cf in ("default", "lock", "write")}
+        self.assertRegex(self.last.stderr, "leaves out times to live.*\nbackup --to FOLDER")
+
+        self.replace_cluster(1)
+        self.assert_refused("the backup has raw keys", "restore", "more")
+        self.replace_cluster(1, stage=3)
+        self.split("f")
+        self.must("restore", "more")
+        self.assertEqual({cf: self.must("dump", "--cf", cf) for cf in dumps}, dumps)
+        self.assertAlmostEqual(self.objects("ttl", "lease")[0]["ttl_seconds"], 3300, delta=302)
+        self.assertEqual(self.objects("ttl", "a")[0]["ttl_seconds"], 0)
+
+    def test_a_dump_is_verified_before_it_is_loaded(self):
+        self.begin(stores=1)
+        self.must("put", "account", "1000000")
+        self.run_manual("Dumps")
+        dump, cut = self.root / "monday.tsv", self.root / "cut"
+        whole = dump.read_text()
+        self.assertEqual({path.stat().st_mode & 0o777 for path in self.root.glob("mon*")}, {0o600})
+        self.delete_all()
+        cut.write_text(whole[:-4])
+        self.assert_refused("cut off within a record", "load", cut)
+        for damaged in (whole[:-4], "a\t1\n", "", whole.replace("1000", "9000")):
+            dump.write_text(damaged)
+            self.assert_refused("delete monday.tsv.tinykv-sum; nothing was", "load", dump.name)
+        self.assertEqual(self.must("dump"), "")
+
+        dump.write_text(whole)
+        for text, note in (("a\t1\n", "only the first records"), ("b\t2", "has no end")):
+            cut.write_text(text)
+            self.must("load", cut)
+            self.assertIn(note, self.last.stderr)
+        self.must("dump", dump)
+        self.must("load", dump)
+        self.assertEqual(dump.read_text(), "a\t1\nb\t2\n")
+
+    def test_the_files_of_a_single_region_reach_both_kinds_of_clusters(self):
+        self.begin(stores=1)
+        self.must("load", "-", typed=ODD)
+        before = self.must("dump")
+        self.must("backup", "monday")
+        self.assertIn("docs/backup.md has the detour", self.last.stderr)
+        shutil.copytree(self.stores[0].data / "backups/monday", self.root / "monday")
+        self.replace_cluster(1)
+        self.assert_refused("start a standalone server", "restore", "monday")
+        self.run_manual("Into a cluster with a scheduler")
+        self.assertEqual(self.must("dump"), before)
+
+        alone = Server(self, "alone", "stage4-server")
+        alone.words += ["--cluster.store-id", "1", "--cluster.stores", f"1={alone.address}"]
+        alone.words += ["--cluster.new", "true", "--cluster.id", "7"]
+        alone.words += ["--cluster.restore", self.root / "monday"]
+        alone.start()
+        self.stores = [alone]
+        self.assertEqual(self.insist("dump"), before)
+        self.delete_all()
+        self.must("restore", "converted")
+        self.assertIn("uses ordinary writes", self.last.stderr)
+        self.assertEqual(self.must("dump"), before)
