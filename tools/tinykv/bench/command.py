@@ -13,7 +13,7 @@ from ..cluster import plans, scheduled
 from ..console import Failure, UsageError, say
 from ..flags import Parser
 from ..workspace import Workspace
-from . import cluster, idle, lsm, regions, scheduler, transactions
+from . import cluster, idle, lsm, regions, restore, scheduler, transactions
 
 PROGRAM = "tinykv-bench"
 LSM_PROGRAM = "lsm-bench"
@@ -33,6 +33,7 @@ Builds a benchmark and runs it. WHAT is
   txn        transactions on stores of stage 4, next to raw requests to stores of stage 3; with
              --against etcd,postgres also next to three servers of etcd and one of PostgreSQL
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
+  restore    backup and restore on the default cluster, next to load
   tso        timestamps of a scheduler with three members
   scheduler  processor time of a scheduler with 100,000 regions
   raft       proposals through three Raft cores in memory, next to three plain logs
@@ -72,6 +73,10 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         return compare_engines(workspace, words[1:])
     if words[0] == "ycsb":
         return ycsb.bench(workspace, words[1:])
+    if words[0] == "restore":
+        options = restore.parse(words[1:])
+        build.build(workspace, "release", [restore.CTL, plans.SERVERS[4], scheduled.PROGRAM])
+        return restore.bench(workspace.state, workspace.program("release", plans.SERVERS[4]), options)
     program = workspace.program("release", PROGRAM)
     if words[0] == "idle":
         options = idle.parse(words[1:])
