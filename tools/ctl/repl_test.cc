@@ -31,7 +31,9 @@ TEST(SplitLine, WantsQuotesClosed) {
 TEST(ReplWords, AreAllCommands) {
   Words words = ReplWords();
   // Hand-outs lack these.
-  for (const char* word : {"completion", "directory", "doctor", "recover"}) std::erase(words, word);
+  for (const char* word :
+       {"completion", "directory", "doctor", "recover", "restore", "verify-backup"})
+    std::erase(words, word);
   EXPECT_EQ(words,
             (Words{"backup",    "check", "cluster", "delete",   "dump", "exit", "get",    "help",
                    "load",      "locks", "mvcc",    "operator", "put",  "quit", "region", "scan",

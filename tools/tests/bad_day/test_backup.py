@@ -9,9 +9,8 @@ import shutil
 import signal
 import subprocess
 import threading
-import time
 
-from .cluster import BIN, ROOT, SECONDS_MAX, ClusterTest, Server
+from .cluster import BIN, ROOT, ClusterTest, Server
 
 ODD = "\\x00\tzero\n\\xff\\xff\t\\x00\\x0a\nempty\t\nlong\t" + "x" * 300 + "\n"
 ACCOUNTS = [f"{letter}-account" for letter in "bnz"]
@@ -72,7 +71,10 @@ class BackupTest(ClusterTest):
 
     def start_ctl(self, *words):
         command = [BIN / "tinykv-ctl", "--address", self.addresses(), *words]
-        child = subprocess.Popen(command, cwd=self.root, stdout=subprocess.DEVNULL)
+        child = subprocess.Popen(
+            command, cwd=self.root, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL
+        )
+        self.addCleanup(child.stdin.close)
         self.addCleanup(child.wait)
         self.addCleanup(child.kill)
         return child
@@ -141,11 +143,14 @@ class BackupTest(ClusterTest):
         self.run_manual("Incremental backups", block=1)
         self.assert_refused("name its folder with --base", "restore", "tuesday")
         self.replace_cluster(4)
-        self.split("8")
-        self.must("restore", "archive/")
+        region = self.objects("region", "list")[0]
+        followers = {peer["store"] for peer in region["peers"]} - {region["leader"]}
+        follower = next(store for store in self.stores if store.id() in followers)
+        self.must("--address", follower.address, "restore", "archive/")
         self.assertEqual(self.must("dump"), dumps[0])
         # The deletions are newer than the backup.
         self.delete_all()
+        self.split("8")
         self.must("restore", "--base", "archive", "tuesday")
         self.assertEqual(self.must("dump"), dumps[1])
         self.must("put", "long", "newer")
@@ -172,9 +177,7 @@ class BackupTest(ClusterTest):
         for store in self.stores:
             store.fault("sync", 300)
         restore = self.start_ctl("restore", "tuesday")
-        deadline = time.monotonic() + SECONDS_MAX
-        while not self.ctl("scan", "--keys-only", "--limit", 1).stdout:
-            self.assertLess(time.monotonic(), deadline)
+        self.wait_until(lambda: self.ctl("scan", "--keys-only", "--limit", 1).stdout)
         restore.kill()
         for store in self.stores:
             store.fault("sync", 0)
@@ -183,6 +186,29 @@ class BackupTest(ClusterTest):
         next(store for store in self.stores if store.id() == leader).kill()
         self.run_manual("Restoring", block=1)
         self.assertTrue(self.must("dump") == before)
+
+    def test_a_backup_has_the_largest_value_and_settles_the_locks_of_a_dead_client(self):
+        self.begin(stores=1)
+        self.split("m")
+        self.must("load", "-", typed="z\t1\n" + random_pairs(100, 2) + random_pairs(1, 8 << 20))
+        self.stores[0].fault("sync", 500)
+
+        def leaves_locks():
+            client = self.start_ctl("txn")
+            client.stdin.write(b"begin\nput a 2\nput z 2\ncommit\n")
+            client.stdin.close()
+            self.wait_until(lambda: self.objects("locks") or client.poll() is not None)
+            client.kill()
+            return self.objects("locks")
+
+        self.wait_until(leaves_locks)
+        self.stores[0].fault("sync", 0)
+        made = json.loads(self.must("--json", "backup", "--to", "b"))
+        before = self.must("dump", "--at", made["timestamp"])
+        self.replace_cluster(1)
+        self.must("restore", "b")
+        self.assertTrue(self.must("dump") == before)
+        self.assertEqual(self.must("get", "a"), self.must("get", "z"))
 
     def test_raw_keys_keep_their_column_families_and_times_to_live(self):
         self.begin(stores=1, stage=3)

@@ -177,6 +177,12 @@ absl::Status Ingester::Attempt(const Place& place, const carepb::IngestRequest& 
   SetDeadline(context, timeout);
   carepb::IngestResponse response;
   const grpc::Status sent = stub->Ingest(&context, request, &response);
+  // In a cluster with one region, the routes follow a leader only by its address.
+  const errorpb::NotLeader& named = response.region_error().not_leader();
+  if (const auto leader = addresses_.find(named.leader().store_id());
+      leader != addresses_.end() && named.leader_address().empty()) {
+    response.mutable_region_error()->mutable_not_leader()->set_leader_address(leader->second);
+  }
   absl::Status status =
       StatusOfAttempt({.address = address, .timeout = timeout}, sent,
                       response.has_region_error() ? &response.region_error() : nullptr);

@@ -21,9 +21,11 @@ namespace tinykv::ctl::backup {
 
 class Ingester {
  public:
-  // `options` must have a clock and an executor.
-  Ingester(ClientOptions options, std::unique_ptr<ClusterRoutes> routes)
+  // `options` must have a clock and an executor. `addresses` has those of the stores, by id.
+  Ingester(ClientOptions options, std::map<uint64_t, std::string> addresses,
+           std::unique_ptr<ClusterRoutes> routes)
       : options_(std::move(options)),
+        addresses_(std::move(addresses)),
         routes_(std::move(routes)),
         reader_(*routes_, *options_.clock) {}
 
@@ -52,6 +54,7 @@ class Ingester {
   absl::Status IngestInParts(const Chunk& chunk);
 
   const ClientOptions options_;
+  const std::map<uint64_t, std::string> addresses_;
   const std::unique_ptr<ClusterRoutes> routes_;
   RegionReader reader_;
   Mutex mutex_;

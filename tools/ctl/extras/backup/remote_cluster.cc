@@ -19,6 +19,7 @@ namespace {
 
 constexpr Duration kDeadlineMin = std::chrono::seconds(30);
 constexpr Duration kHoldInterval = std::chrono::seconds(2);
+constexpr int kAddressesMax = 16;
 // Stores can be configured for values of 128 MiB.
 constexpr uint64_t kMessageBytesMax = 129 << 20;
 
@@ -120,10 +121,19 @@ absl::Status RemoteCluster::Open() {
   }
   options_.deadline = std::max(options_.deadline, kDeadlineMin);
   options_.message_bytes_max = kMessageBytesMax;
+  std::map<uint64_t, std::string> addresses;
+  for (const metapb::Store& other : store->stores()) {
+    if (!CheckStoreAddress(other.address()).ok()) continue;
+    addresses[other.id()] = other.address();
+    // A long transfer must not depend on the one store that the user has named.
+    if (std::ranges::count(options_.address, ',') + 1 < kAddressesMax) {
+      options_.address += Concat(',', other.address());
+    }
+  }
   TKV_ASSIGN_OR_RETURN(connection_, Connection::Open(options_));
   TKV_ASSIGN_OR_RETURN(raw_, RawClient::Open(options_));
   TKV_ASSIGN_OR_RETURN(auto routes, ClusterRoutes::Make(options_));
-  ingester_ = std::make_unique<Ingester>(options_, std::move(routes));
+  ingester_ = std::make_unique<Ingester>(options_, std::move(addresses), std::move(routes));
   if (!store->has_transactions()) return absl::OkStatus();
   TKV_ASSIGN_OR_RETURN(cluster_, GrpcCluster::Open(options_));
   const TransactionOptions limits = {.deadline = options_.deadline, .seed = options_.seed};
