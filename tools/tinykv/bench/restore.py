@@ -169,7 +169,8 @@ def new_cluster(server: Path, folder: Path) -> Iterator[Client]:
             launch([scheduler], stack)
             launch(stores, stack)
             deadline = time.monotonic() + WAIT_SECONDS_MAX
-            while (answer := capture([*client.words, "doctor"]))[0] != 0:
+            # A note, too, has output: it says that the format level has not risen yet.
+            while (answer := capture([*client.words, "--json", "doctor"])) != (0, ""):
                 if time.monotonic() > deadline:
                     raise Failure("the new cluster has a problem", answer[1])
                 time.sleep(POLL_SECONDS)
