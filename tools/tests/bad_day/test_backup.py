@@ -187,10 +187,24 @@ class BackupTest(ClusterTest):
         self.run_manual("Restoring", block=1)
         self.assertTrue(self.must("dump") == before)
 
-    def test_a_backup_has_the_largest_value_and_settles_the_locks_of_a_dead_client(self):
+    def test_the_largest_values_are_restored_into_regions_that_are_split_first(self):
+        self.begin(stores=1)
+        value = random.Random(1).randbytes(8 << 20)
+        (self.root / "value").write_bytes(value)
+        for number in range(9):
+            self.insist("put", f"k{number}", "--value-file", "value")
+        self.must("backup", "--to", "b")
+        self.replace_cluster(1)
+        self.must("restore", "b")
+        self.assertEqual([one["start"] for one in self.objects("region", "list")], ["", "k8"])
+        for number in range(9):
+            self.must("get", f"k{number}", "--value-file", "value")
+            self.assertTrue((self.root / "value").read_bytes() == value)
+
+    def test_a_backup_settles_the_locks_of_a_dead_client(self):
         self.begin(stores=1)
         self.split("m")
-        self.must("load", "-", typed="z\t1\n" + random_pairs(100, 2) + random_pairs(1, 8 << 20))
+        self.must("load", "-", typed="z\t1\n" + random_pairs(100, 2))
         self.stores[0].fault("sync", 500)
 
         def leaves_locks():

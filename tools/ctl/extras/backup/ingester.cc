@@ -34,8 +34,11 @@ bool IsBusy(const absl::Status& error) {
 
 absl::Status Ingester::Split(const std::vector<std::string>& bounds) {
   // In this order, the same region is split each time, and it already has a leader.
-  for (const std::string& bound : std::views::reverse(bounds)) TKV_RETURN_IF_ERROR(SplitAt(bound));
-  return bounds.empty() ? absl::OkStatus() : Scatter(bounds);
+  std::vector<metapb::Region> regions;
+  for (const std::string& bound : std::views::reverse(bounds)) {
+    TKV_ASSIGN_OR_RETURN(regions.emplace_back(), SplitAt(bound));
+  }
+  return regions.empty() ? absl::OkStatus() : Scatter(regions);
 }
 
 absl::Status Ingester::Ingest(const Chunk& chunk) {
@@ -84,40 +87,38 @@ RetrySchedule Ingester::NewSchedule(Duration deadline) const {
   return RetrySchedule(limits, options_.seed, options_.clock->Now());
 }
 
-absl::Status Ingester::SplitAt(const std::string& bound) {
+absl::StatusOr<metapb::Region> Ingester::SplitAt(const std::string& bound) {
   for (RetrySchedule schedule = NewSchedule(kPreparationWait);;) {
     ReadRegions(bound).IgnoreError();  // The last split has changed the epoch.
     const absl::StatusOr<Place> place = Locate(bound);
     absl::Status status = place.status();
     if (place.ok()) {
       const metapb::Region& region = place->region->region;
-      if (region.start_key() == bound) return absl::OkStatus();
+      if (region.start_key() == bound) return region;
       kvrpcpb::ChangeRegionRequest request;
       request.mutable_context()->set_region_id(region.id());
       *request.mutable_context()->mutable_region_epoch() = region.region_epoch();
       request.set_split_at(bound);
       status = ChangeRegion(options_, std::move(request));
     }
-    if (status.ok() || absl::IsUnimplemented(status) || absl::IsPermissionDenied(status)) {
-      return status;
-    }
+    if (absl::IsUnimplemented(status) || absl::IsPermissionDenied(status)) return status;
+    // After a success, the next round reads the new region. A follower may learn of it late.
+    if (status.ok()) status = Unavailable("the split is not visible yet");
     TKV_RETURN_IF_ERROR(Pause(schedule, status, Haste::kAfterPause));
   }
 }
 
-absl::Status Ingester::Scatter(const std::vector<std::string>& bounds) {
+absl::Status Ingester::Scatter(const std::vector<metapb::Region>& regions) {
   using Rpcs = SchedulerConnection::Rpcs;
   TKV_ASSIGN_OR_RETURN(const auto scheduler, SchedulerConnection::Open(options_));
   schedulerpb::GetAllStoresRequest question;
   question.set_exclude_tombstone_stores(true);
   TKV_ASSIGN_OR_RETURN(const auto all,
                        WaitFor(InlineExecutor(), scheduler->Call(&Rpcs::GetAllStores, question)));
-  TKV_RETURN_IF_ERROR(ReadRegions(bounds.front()));
-  for (const std::string& bound : bounds) {
-    TKV_ASSIGN_OR_RETURN(const Place place, Locate(bound));
-    if (place.region->region.peers_size() >= all.stores_size()) continue;
+  for (const metapb::Region& region : regions) {
+    if (region.peers_size() >= all.stores_size()) continue;
     schedulerpb::ScatterRegionRequest request;
-    request.set_region_id(place.region->region.id());
+    request.set_region_id(region.id());
     for (RetrySchedule schedule = NewSchedule(kPreparationWait);;) {
       TKV_ASSIGN_OR_RETURN(
           const auto response,

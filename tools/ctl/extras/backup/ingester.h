@@ -45,8 +45,9 @@ class Ingester {
   absl::Status Pause(RetrySchedule& schedule, const absl::Status& error, Haste haste);
   RetrySchedule NewSchedule(Duration deadline) const;
 
-  absl::Status SplitAt(const std::string& bound);
-  absl::Status Scatter(const std::vector<std::string>& bounds);
+  // Returns the region that begins at `bound`, after a split if necessary.
+  absl::StatusOr<metapb::Region> SplitAt(const std::string& bound);
+  absl::Status Scatter(const std::vector<metapb::Region>& regions);
 
   // Ingests a chunk with one request. Returns false if it belongs to several regions.
   absl::StatusOr<bool> Offer(const Chunk& chunk);
