@@ -102,6 +102,8 @@ class RegionsWorld {
   Result RunLiveness();
   // Runs until the regions have been at rest for a second.
   Result Settle();
+  // Looks for data outside of the regions of its store.
+  Result FindStrayData();
   Result CheckData();
   Result Blackout();
   virtual Result CheckClients() { return clients_->Check(); }

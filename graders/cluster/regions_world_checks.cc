@@ -20,6 +20,7 @@ constexpr uint64_t kRegionEventsMax = 6'000'000;
 // scheduler has nothing to do.
 constexpr Duration kQuietTime = seconds(25);
 constexpr Duration kSettleLimit = seconds(300);
+constexpr int kDeletionSecondsMax = 20;
 constexpr int kReplicas = 3;
 
 }  // namespace
@@ -141,8 +142,8 @@ std::string RegionsWorld::Unrest() {
   return end.empty() ? "" : Concat("no region begins at key ", Quote(end));
 }
 
-// Stores may still be deleting the data of removed peers. And a late order of the scheduler may end
-// the rest at any time, even by adding a peer on a destroyed store.
+// A late order of the scheduler may end the rest at any time, even by adding a peer on a destroyed
+// store.
 Result RegionsWorld::Settle() {
   const Duration deadline = world_.clock().Now() + kSettleLimit;
   for (world_.RunFor(seconds(1)); !IsQuiet(); world_.RunFor(seconds(1))) {
@@ -153,8 +154,7 @@ Result RegionsWorld::Settle() {
   return std::nullopt;
 }
 
-Result RegionsWorld::CheckData() {
-  if (Result found = Settle()) return found;
+Result RegionsWorld::FindStrayData() {
   for (const auto& [store, process] : processes_) {
     const auto all = ContentOf(process->kv_engine(), {});
     if (!all.ok()) return Wrong(Concat("store ", store, ": ", MessageOf(all.status())));
@@ -166,6 +166,17 @@ Result RegionsWorld::CheckData() {
     if (all->size() == in_regions) continue;
     return Wrong(Concat("store ", store, " has ", Counted(all->size() - in_regions, "value"),
                         " outside of its regions"));
+  }
+  return std::nullopt;
+}
+
+Result RegionsWorld::CheckData() {
+  // A store deletes the data of a removed peer in the background, perhaps after much other work.
+  for (int attempt = 1;; ++attempt) {
+    if (Result found = Settle()) return found;
+    Result stray = FindStrayData();
+    if (!stray) break;
+    if (attempt == kDeletionSecondsMax) return stray;
   }
   for (const auto& [id, led] : Leaders()) {
     const metapb::Region& region = led.peer->region();
