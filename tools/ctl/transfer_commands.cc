@@ -242,9 +242,7 @@ ExitCode DumpPages(Session& session, const Arguments& arguments, Scanner scan,
     return session.Fail(MakeStatus(status.code(), Concat(MessageOf(status), rest)), SumsJson(sums));
   }
   if (session.json) {
-    nlohmann::ordered_json object = SumsJson(sums);
-    object["leaves_out"] = left_out;
-    session.PrintJson(object);
+    session.PrintJson(SumsJson(sums));
   } else {
     session.err << SumsText("dumped", sums) << "the dump leaves out " << left_out << '\n';
   }

@@ -1,6 +1,7 @@
 #include "stage3-multiraft/extras/care/ingest.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -43,14 +44,21 @@ absl::Status CheckBounds(const raft_cmdpb::IngestRequest& ingest, const metapb::
   return raftstore::CheckKey(ingest.last_key(), region);
 }
 
-absl::Status IngestTables(FileSystem& disk, const std::string& folder,
-                          const raft_cmdpb::IngestRequest& ingest, lsm::DB& kv) {
-  std::vector<lsm::Ingestion::File> files;
+using Files = std::vector<lsm::Ingestion::File>;
+
+absl::StatusOr<Files> SaveTables(FileSystem& disk, const std::string& folder,
+                                 const raft_cmdpb::IngestRequest& ingest) {
+  Files files;
   for (const SentTable& table : ingest.tables()) {
     TKV_ASSIGN_OR_RETURN(files.emplace_back(), SaveTable(disk, folder, table));
   }
-  absl::Status status = kv.Ingest({.files = files});
-  for (const lsm::Ingestion::File& file : files) disk.Remove(file.path).IgnoreError();
+  return files;
+}
+
+absl::Status IngestFiles(FileSystem& disk, const absl::StatusOr<Files>& files, lsm::DB& kv) {
+  TKV_RETURN_IF_ERROR(files.status());
+  absl::Status status = kv.Ingest({.files = *files});
+  for (const lsm::Ingestion::File& file : *files) disk.Remove(file.path).IgnoreError();
   return status;
 }
 
@@ -90,9 +98,9 @@ raftstore::AdminHandler IngestHandler(FileSystem& disk, std::string folder) {
                   raftstore::AppliedRegion& applied, raftstore::Effect& effect) {
                 // A split may have been applied since the proposal.
                 TKV_RETURN_IF_ERROR(CheckBounds(request.ingest(), applied.region));
-                effect.write_directly = [&disk, folder, ingest = request.ingest()](lsm::DB& kv) {
-                  return IngestTables(disk, folder, ingest, kv);
-                };
+                // An error of this disk must stop the store, and not refuse the command.
+                effect.write_directly = std::bind_front(IngestFiles, std::ref(disk),
+                                                        SaveTables(disk, folder, request.ingest()));
                 return absl::OkStatus();
               }};
 }

@@ -63,10 +63,16 @@ absl::StatusOr<DumpSum> ReadSum(const std::string& path) {
   return sum;
 }
 
-absl::Status CompareWithSum(const std::string& path, const std::string& sum_path) {
+absl::Status CompareWithSum(const std::string& path, const std::string& sum_path,
+                            std::ostream& notes) {
   TKV_ASSIGN_OR_RETURN(const DumpSum wanted, ReadSum(sum_path));
   TKV_ASSIGN_OR_RETURN(const DumpSum found, SumOfFile(path));
-  if (found.bytes != wanted.bytes) {
+  if (found.bytes > wanted.bytes) {
+    // Damage adds no bytes, but an editor does, and so do the line ends of Windows.
+    notes << "tinykv-ctl: " << path << " has grown since it was dumped, so it is not verified\n";
+    return absl::OkStatus();
+  }
+  if (found.bytes < wanted.bytes) {
     return DataLoss(path, " was cut off or changed: it has ", found.bytes,
                     " bytes, but the dump had ", Counted(wanted.records, "record"), " in ",
                     wanted.bytes, " bytes");
@@ -148,7 +154,7 @@ absl::Status VerifyDump(const std::string& path, std::ostream& notes) {
   if (!std::filesystem::is_regular_file(path, error)) return absl::OkStatus();
   const std::string sum_path = Concat(path, kSumSuffix);
   if (!PosixFileSystem().Exists(sum_path)) return CompareWithNeighbours(path, notes);
-  const absl::Status status = CompareWithSum(path, sum_path);
+  const absl::Status status = CompareWithSum(path, sum_path, notes);
   if (status.ok()) return absl::OkStatus();
   return WithMessage(status,
                      Concat(MessageOf(status), "; to load the file as it is, delete ", sum_path));

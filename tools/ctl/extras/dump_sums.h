@@ -17,8 +17,8 @@ absl::Status PublishDump(const std::string& written, const std::string& path, ui
                          absl::FunctionRef<absl::Status()> rename);
 
 // Compares a file with its sum. If it has none, finds out whether it is the beginning of a dump in
-// the same folder. Errors: kDataLoss if the sum differs, or if the file ends within a record of
-// that dump.
+// the same folder. Errors: kDataLoss if the sum differs and the file has not grown, or if the file
+// ends within a record of that dump.
 absl::Status VerifyDump(const std::string& path, std::ostream& notes);
 
 }  // namespace tinykv::ctl

@@ -262,6 +262,12 @@ class BackupTest(ClusterTest):
             self.assert_refused("delete monday.tsv.tinykv-sum; nothing was", "load", dump.name)
         self.assertEqual(self.must("dump"), "")
 
+        dump.write_bytes(whole.replace("\n", "\r\n").encode())
+        self.must("load", dump)
+        self.assertIn("has grown", self.last.stderr)
+        self.assertEqual(self.must("dump"), whole)
+        self.delete_all()
+
         dump.write_text(whole)
         for text, note in (("a\t1\n", "only the first records"), ("b\t2", "has no end")):
             cut.write_text(text)
