@@ -84,7 +84,18 @@ inline Extensions TestExtensions(std::function<void()>& during_split) {
     if (const auto callback = std::exchange(during_split, nullptr)) callback();
     return ApplySplit(request, region, effect);
   };
+  // This sets the first key to the last one, instead of reading tables.
+  const auto ingest = [](const raft::EntryId&, const raft_cmdpb::AdminRequest& request,
+                         AppliedRegion&, Effect& effect) {
+    effect.write_directly = [pair = request.ingest()](lsm::DB& kv) {
+      lsm::Ingestion ingestion;
+      ingestion.batch.Put(0, pair.first_key(), pair.last_key());
+      return kv.Ingest(std::move(ingestion));
+    };
+    return absl::OkStatus();
+  };
   return {.handlers = {{raft_cmdpb::CompactLog, CompactLogHandler()},
+                       {raft_cmdpb::Ingest, {.propose = kMayPropose, .apply = ingest}},
                        {raft_cmdpb::Split,
                         {.moves_boundaries = true, .propose = kMayPropose, .apply = apply_split}},
                        {raft_cmdpb::ChangePeer, {.propose = kMayPropose, .apply = ApplyChange}}},

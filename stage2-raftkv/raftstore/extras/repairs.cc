@@ -246,6 +246,9 @@ absl::Status Applier::Restore(const RestoreKeys& restore) {
   // of the region are the same, so each write succeeds or fails as it did the first time.
   for (const raft::Entry& entry : restore.entries) {
     TKV_ASSIGN_OR_RETURN(const auto command, ParseCommand(entry.data.view(), entry.type));
+    if (command.admin_request().cmd_type() == raft_cmdpb::Ingest) {
+      return FailedPrecondition("tables were ingested after the copy was made");
+    }
     if (command.has_admin_request()) continue;
     Effect effect;
     if (ApplyCommand({.index = entry.index, .term = entry.term}, command, region, effect).ok()) {

@@ -176,6 +176,25 @@ TEST_F(Repair, KeepsTheWritesThatComeWhileTheCopyIsOnItsWay) {
             PeerOf(store, 1)->core().log().last_included().index + 15);
 }
 
+TEST_F(Repair, KeepsTheTablesThatAreIngestedWhileTheCopyIsOnItsWay) {
+  Fill();
+  const StoreId store = FollowerOf(LeaderOf(1));
+  HoldTransfers();
+  Damage(store, 'k');
+  ASSERT_FALSE(Verify(store));
+  Pass(milliseconds(300));
+  raft_cmdpb::RaftCmdRequest command;
+  command.mutable_admin_request()->set_cmd_type(raft_cmdpb::Ingest);
+  command.mutable_admin_request()->mutable_ingest()->set_first_key("j");
+  command.mutable_admin_request()->mutable_ingest()->set_last_key(model_["j"] = "ingested");
+  ASSERT_TRUE(Propose(1, command).ok());
+  for (int second = 0; second < 60; ++second) {
+    Pass(seconds(1));
+    DeliverTransfers();
+  }
+  ExpectIntact();
+}
+
 TEST_F(Repair, WaitsWithACopyThatIsAheadOfTheStore) {
   Fill();
   const StoreId store = FollowerOf(LeaderOf(1));
