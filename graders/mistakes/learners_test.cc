@@ -1,7 +1,7 @@
 // These tests run the commands of format level 2 in a RegionsWorld: learners, and ingested tables.
 #include <gtest/gtest.h>
 
-#include <map>
+#include <algorithm>
 
 #include "common/base/log.h"
 #include "common/env/memory_file_system.h"
@@ -51,6 +51,20 @@ class LevelTwoWorld final : public RegionsWorld {
     clients_->Start();
     return world_.RunUntil([this] { return clients_->HaveAllProgressed(); },
                            std::chrono::seconds(30));
+  }
+
+  // Returns the fewest entries that the leader's log has during some seconds.
+  uint64_t ShortestLog() {
+    world_.RunFor(std::chrono::seconds(5));
+    uint64_t shortest = UINT64_MAX;
+    world_.RunUntil(
+        [&] {
+          const raft::RaftLog& log = Leaders().at(raftstore::kFirstRegion).peer->core().log();
+          shortest = std::min(shortest, log.last_index() - log.last_included().index);
+          return false;
+        },
+        std::chrono::seconds(5));
+    return shortest;
   }
 
   size_t ingested() const { return ingested_.size(); }
@@ -116,6 +130,14 @@ class LevelTwoTest : public testing::Test {
 TEST_F(LevelTwoTest, AnUnreachablePeerStopsARegionOnlyIfItVotes) {
   EXPECT_TRUE(LevelTwoWorld({.seed = 1}, /*has_learners=*/true).SurvivesAnUnreachablePeer());
   EXPECT_FALSE(LevelTwoWorld({.seed = 1}, /*has_learners=*/false).SurvivesAnUnreachablePeer());
+}
+
+TEST_F(LevelTwoTest, ALeaderKeepsAPartOfItsLogForALearner) {
+  LevelTwoWorld world({.seed = 1, .log_entries_max = 40}, /*has_learners=*/true);
+  ASSERT_TRUE(world.SurvivesAnUnreachablePeer());
+  const uint64_t shortest = world.ShortestLog();
+  EXPECT_GE(shortest, 25U);
+  EXPECT_LE(shortest, 40U);
 }
 
 TEST_F(LevelTwoTest, LearnersAndTablesSurviveAllFaults) {

@@ -398,8 +398,18 @@ void Peer::MaybeCompactLog(uint64_t log_bytes) {
   if (IsIdle() && AllHaveTheLog(/*except_silent=*/false)) {
     limits.entries_max = 2;  // Keep only the entry that compacts the log.
   }
-  const auto wanted = WantedCompaction(core(), applied_.index, log_bytes, limits);
+  // Raft does not know the learners. Keep as much for them as for a member that lags.
+  const bool has_learners = tutor_ != nullptr;
+  if (has_learners) {
+    limits.entries_max += limits.entries_max / 2;
+    limits.bytes_max += limits.bytes_max / 2;
+  }
+  auto wanted = WantedCompaction(core(), applied_.index, log_bytes, limits);
   if (!wanted) return;
+  if (has_learners) {
+    const raft::Index middle = (core().log().first_index() + applied_.index) / 2;
+    if (middle < wanted->index) wanted = {.index = middle, .term = *core().log().TermAt(middle)};
+  }
   compaction_proposed_ = true;
   Command command;
   *command.request.mutable_admin_request() = CompactLogRequest(*wanted);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "stage2-raftkv/raftstore/region.h"
+
 namespace tinykv::raftstore {
 namespace {
 
@@ -26,6 +28,7 @@ bool IsUpToDate(const LedRegions::Report& report, const Peer& leader,
   const metapb::RegionEpoch& current = leader.region().region_epoch();
   return report.term() == leader.core().term() && known.version() == current.version() &&
          known.conf_ver() == current.conf_ver() &&
+         VotersIn(report.region()) == VotersIn(leader.region()) &&
          std::equal(pending.begin(), pending.end(), report.pending_peers().begin(),
                     report.pending_peers().end(),
                     [](const metapb::Peer& a, const metapb::Peer& b) { return a.id() == b.id(); });

@@ -54,6 +54,14 @@ TEST_F(RepairRegionTest, RemovesTheWorstPeerIfThereAreTooMany) {
   EXPECT_EQ(PlanFor({.stores = {1, 2, 3, 4}, .leader = 4}), "-4 >1");
 }
 
+TEST_F(RepairRegionTest, ALearnerIsWorseThanASilentVoter) {
+  OnlyReports({1, 2, 4}, std::chrono::minutes(1));
+  RegionReport region = ReportOf({.stores = {1, 2, 3, 4}, .pending = {4}});
+  EXPECT_EQ(WorstPeer(region, stores_).store_id(), 3u);
+  region.mutable_region()->mutable_peers(3)->set_is_learner(true);
+  EXPECT_EQ(WorstPeer(region, stores_).store_id(), 4u);
+}
+
 TEST_F(RepairRegionTest, ReplacesAPeerOnADeadStoreAndRemovesItFirst) {
   OnlyReports({1, 2, 4, 5}, std::chrono::minutes(29));
   EXPECT_EQ(PlanFor({.stores = {1, 2, 3}}), "") << "the store may come back";

@@ -65,7 +65,8 @@ StoreId BestFollower(const RegionReport& region, const StoreTable& stores) {
 const metapb::Peer& WorstPeer(const RegionReport& region, const StoreTable& stores) {
   const auto rank = [&](const metapb::Peer& peer) {
     const StoreInfo& store = stores.Get(peer.store_id());
-    return std::tuple(stores.IsDead(store), !stores.IsConnected(store),
+    // A learner goes before a silent voter, which has the data and may come back.
+    return std::tuple(stores.IsDead(store), peer.is_learner(), !stores.IsConnected(store),
                       IsPending(region, peer.id()), store.record.state() != metapb::Up,
                       Closeness(store, region, peer.store_id(), stores),
                       FillWith(store, store.bytes));

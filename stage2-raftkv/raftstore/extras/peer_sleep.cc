@@ -91,7 +91,7 @@ bool Peer::OnSilence(StoreId store) {
 bool Peer::IsSuccessorOf(const metapb::Peer& leader) const {
   std::vector<raft::PeerId> followers;
   for (const metapb::Peer& member : region_.peers()) {
-    if (member.id() != leader.id()) followers.push_back(member.id());
+    if (member.id() != leader.id() && !member.is_learner()) followers.push_back(member.id());
   }
   if (followers.empty()) return false;  // This peer was removed, and only the leader is left.
   return followers[Random(region_.id()).Uniform(followers.size())] == self_.id();
