@@ -57,7 +57,8 @@ class Client:
         """Runs a command, which must succeed without a note."""
         with Step(name) as step:
             begin = time.monotonic()
-            command = [*self.words, "--json", *words]
+            # Compactions may stall the writes of a large load for longer than the default.
+            command = [*self.words, "--deadline", "1m", "--json", *words]
             with subprocess.Popen(
                 command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
             ) as child:
