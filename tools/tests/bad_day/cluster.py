@@ -158,6 +158,31 @@ class ClusterTest(ScratchTest):
         )
         return self.last
 
+    def start_ctl(self, *words):
+        command = [BIN / "tinykv-ctl", "--address", self.addresses(), *words]
+        child = subprocess.Popen(
+            command, cwd=self.root, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL
+        )
+        self.addCleanup(child.stdin.close)
+        self.addCleanup(child.wait)
+        self.addCleanup(child.kill)
+        return child
+
+    def leave_locks(self):
+        """Kills a client that commits "a" and "z", which must be in two regions of one store."""
+        self.stores[0].fault("sync", 500)
+
+        def leaves_locks():
+            client = self.start_ctl("txn")
+            client.stdin.write(b"begin\nput a 2\nput z 2\ncommit\n")
+            client.stdin.close()
+            self.wait_until(lambda: self.objects("locks") or client.poll() is not None)
+            client.kill()
+            return self.objects("locks")
+
+        self.wait_until(leaves_locks)
+        self.stores[0].fault("sync", 0)
+
     def wait_until(self, holds):
         deadline = time.monotonic() + SECONDS_MAX
         while not holds():

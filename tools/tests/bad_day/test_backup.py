@@ -69,16 +69,6 @@ class BackupTest(ClusterTest):
     def delete_all(self):
         self.must("delete", r"\x00", "--end", r"\xff\xff\xff")
 
-    def start_ctl(self, *words):
-        command = [BIN / "tinykv-ctl", "--address", self.addresses(), *words]
-        child = subprocess.Popen(
-            command, cwd=self.root, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL
-        )
-        self.addCleanup(child.stdin.close)
-        self.addCleanup(child.wait)
-        self.addCleanup(child.kill)
-        return child
-
     def split(self, key):
         def is_split():
             region = self.objects("region", "show", "--key", key)[0]
@@ -205,18 +195,7 @@ class BackupTest(ClusterTest):
         self.begin(stores=1)
         self.split("m")
         self.must("load", "-", typed="z\t1\n" + random_pairs(100, 2))
-        self.stores[0].fault("sync", 500)
-
-        def leaves_locks():
-            client = self.start_ctl("txn")
-            client.stdin.write(b"begin\nput a 2\nput z 2\ncommit\n")
-            client.stdin.close()
-            self.wait_until(lambda: self.objects("locks") or client.poll() is not None)
-            client.kill()
-            return self.objects("locks")
-
-        self.wait_until(leaves_locks)
-        self.stores[0].fault("sync", 0)
+        self.leave_locks()
         made = json.loads(self.must("--json", "backup", "--to", "b"))
         before = self.must("dump", "--at", made["timestamp"])
         self.replace_cluster(1)

@@ -46,6 +46,17 @@ class HealthTest(ClusterTest):
         self.stores[0].shift_clock(0)
         self.assertEqual(self.insist("get", "lease"), "ann\n")
 
+    def test_a_lock_expires_after_a_clock_is_corrected(self):
+        self.begin(stores=1)
+        self.insist("region", "split", 1, "m")
+        self.scheduler.shift_clock(86_400)
+        self.insist("put", "z", "1")
+        self.scheduler.shift_clock(0)
+        self.insist("put", "z", "1")
+        self.leave_locks()
+        self.assertEqual(self.insist("get", "a"), self.insist("get", "z"))
+        self.assertEqual(self.objects("locks"), [])
+
     def test_metrics_show_conflicts_and_free_space(self):
         self.begin(stores=1)
         command = [BIN / "tinykv-ctl", "--address", self.addresses(), "txn"]

@@ -127,7 +127,8 @@ class MistakeTest(ClusterTest):
         self.insist("doctor")
 
     def test_an_old_member_of_the_scheduler_is_reported(self):
-        self.begin(schedulers=3)
+        # A new leader would bring the member up to date.
+        self.begin(schedulers=3, flags=["--raft.election-ticks", "50"])
         leads = [json.loads(one.page("/status"))["scheduler"]["leads"] for one in self.schedulers]
         follower = leads.index(False)
         self.schedulers[follower].copy()
