@@ -11,8 +11,9 @@
 //      the target is no longer a member. A repeated request does not extend it. A request for
 //      another member replaces it, and a request for the leader itself cancels it.
 //   5. A TimeoutNow may arrive at any later time, so its sender has no lease for the rest of its
-//      term (RaftCore::LeaseEnd()). If such a transfer ends without a new term, the leader starts
-//      an election of a newer term at once, on its own behalf. It begins no other transfer then.
+//      term (RaftCore::LeaseEnd()). If a tick ends such a transfer, the leader starts an election
+//      of a newer term at once, on its own behalf. It may also do so if a request cancels or
+//      replaces the transfer, and then need not begin the new one.
 //
 // Thread-safety: none. It belongs to a RaftNode.
 #pragma once

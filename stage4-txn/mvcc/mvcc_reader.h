@@ -1,6 +1,6 @@
 // MvccReader reads the versions and locks of single keys. All its answers are about the same
 // moment, because they come from one StorageReader. All methods return the errors of this reader
-// unchanged, and kDataLoss for a damaged record.
+// unchanged, and an error such as kDataLoss for a damaged record.
 //
 // Thread-safety: same as the StorageReader.
 #pragma once
@@ -38,7 +38,7 @@ struct History {
   };
   std::optional<End> own = std::nullopt;
   // The timestamp of the newest commit of another transaction since the transaction began, or 0.
-  // A commit at the start timestamp itself counts.
+  // A commit at the start timestamp itself may count. Only a faulty client causes one.
   uint64_t conflict = 0;
 };
 
