@@ -20,6 +20,7 @@ tinykv_library(stage2bc_tasks
     kv_answers_task.cc
     kv_apply_task.cc
     kv_choice_task.cc
+    kv_deposed_task.cc
     kv_log_task.cc
     kv_save_task.cc
     kv_sim_tasks.cc

@@ -54,6 +54,11 @@ struct Told {
   absl::Status status = {};
 };
 
+bool IsStale(const absl::Status& status) {
+  const auto error = RegionErrorOf(status);
+  return error && error->has_stale_command();
+}
+
 Result CheckTold(const Told& told, bool at_the_end) {
   const std::string who = Concat("the command at ", raft::ToString(told.id));
   if (told.answers > 1) return Wrong(Concat(who, " was answered ", told.answers, " times"));
@@ -61,6 +66,10 @@ Result CheckTold(const Told& told, bool at_the_end) {
     return Stuck(Concat(who, " is applied, but was not answered"));
   if (told.answers == 0)
     return at_the_end ? Result(Stuck(Concat(who, " was never answered"))) : std::nullopt;
+  if (!told.is_decided && !told.status.ok() && !IsStale(told.status)) {
+    return Wrong(Concat(who, " was replaced, so its answer must be \"stale command\", not ",
+                        told.status.ToString()));
+  }
   if (told.is_decided == told.status.ok()) return std::nullopt;
   return Wrong(
       told.is_decided
@@ -122,9 +131,10 @@ Result RunReigns(const Reigns& program) {
 Result CheckOlderEntryWins() {
   raftstore::ProposalQueue queue;
   bool is_refused = false;
-  queue.Add({.index = 5, .term = 7}, 0, [&](absl::Status status) { is_refused = !status.ok(); });
+  queue.Add({.index = 5, .term = 7}, 0, [&](absl::Status status) { is_refused = IsStale(status); });
   if (!queue.Take({.index = 5, .term = 6}) && is_refused) return std::nullopt;
-  return Wrong("entry 5 of term 6 is committed, so the command at 5@7 must get an error at once");
+  return Wrong(
+      "entry 5 of term 6 is committed, so the command at 5@7 must get \"stale command\" at once");
 }
 
 // ReadStep is an event: a read arrives, Raft confirms a read with an index, or entries are applied.

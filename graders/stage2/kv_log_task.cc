@@ -184,7 +184,29 @@ Result Run(const Program& program) {
   return session.Run();
 }
 
-Result RunSeed(uint64_t seed) { return CheckProgram<Program>(seed, AnyProgram(), Run); }
+// Applies commands as entry 9 of a log that is compacted to entry 5.
+Result CheckResults() {
+  constexpr raft::Index kOwn = 9;
+  for (raft::Index target = 4; target <= kOwn + 1; ++target) {
+    raftstore::AppliedRegion region{.region = raftstore::FirstRegion({1}), .applied_term = kTerm};
+    region.state.set_applied_index(kOwn - 1);
+    region.state.mutable_truncated_state()->set_index(5);
+    region.state.mutable_truncated_state()->set_term(kTerm);
+    const absl::Status status = raftstore::ApplyCompactLog(
+        {.index = kOwn, .term = kTerm},
+        raftstore::CompactLogRequest({.index = target, .term = kTerm}), region);
+    if (target < kOwn ? status.ok() : absl::IsInvalidArgument(status)) continue;
+    return Wrong(Concat("the log is compacted to entry 5, and entry ", kOwn,
+                        " compacts it to entry ", target, ", so ApplyCompactLog() must return ",
+                        target < kOwn ? "OK" : "kInvalidArgument", ", not ", status.ToString()));
+  }
+  return std::nullopt;
+}
+
+Result RunSeed(uint64_t seed) {
+  if (Result found = CheckProgram<Program>(seed, AnyProgram(), Run)) return found;
+  return Guarded(CheckResults);
+}
 
 }  // namespace kv_log
 

@@ -31,7 +31,15 @@ Task HuntTask(std::string id, const ClusterPlanKind& kind) {
 
 Task KvCalm() { return SimTask("2b-calm", {}); }
 Task KvNetwork() {
-  return HuntTask("2b-network", {.faults = {.partitions = true}, .bad_links = true, .drift = true});
+  Task task =
+      HuntTask("2b-network", {.faults = {.partitions = true}, .bad_links = true, .drift = true});
+  task.run = [run = task.run](uint64_t seed) {
+    constexpr uint64_t kSeedsPerCheck = 100;
+    Result finding = run(seed);
+    if (finding || seed % kSeedsPerCheck != 1) return finding;
+    return Guarded([seed] { return CheckDeposedLeader(seed); });
+  };
+  return task;
 }
 Task KvCrash() {
   return HuntTask("2b-crash", {.faults = {.crashes = true, .kills = true, .partitions = true},

@@ -24,5 +24,7 @@ Task KvRejoin();
 
 // Defined in kv_choice_task.cc, a part of task 2c-network:
 Result CheckCompactionChoice(uint64_t seed);
+// Defined in kv_deposed_task.cc, a part of task 2b-network:
+Result CheckDeposedLeader(uint64_t seed);
 
 }  // namespace tinykv::grading

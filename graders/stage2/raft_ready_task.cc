@@ -314,7 +314,24 @@ rc::Gen<Program> AnyProgram() {
       gen::set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
 }
 
-Result RunSeed(uint64_t seed) { return CheckSteps<Session>(seed, AnyProgram()); }
+// A member starts with ten committed entries, of which only three fit into a Ready.
+Result CheckApplyLimit() {
+  raft::StoredState stored{.hard_state = {.term = 1, .commit = 10}, .members = {1, 2, 3}};
+  for (Index index = 1; index <= 10; ++index) {
+    stored.entries.push_back({.term = 1, .index = index, .data = std::string(100, 'x')});
+  }
+  const size_t bytes = raft::SizeOf(stored.entries.front());
+  raft::RaftCore core({.id = 1, .apply_bytes_max = 3 * bytes}, std::move(stored));
+  const size_t count = core.TakeReady().committed.size();
+  if (count <= 3) return std::nullopt;
+  return Wrong(Concat("a Ready hands out ", count, " committed entries of ", bytes,
+                      " bytes each, but options.apply_bytes_max is ", 3 * bytes));
+}
+
+Result RunSeed(uint64_t seed) {
+  if (Result finding = CheckSteps<Session>(seed, AnyProgram())) return finding;
+  return Guarded(CheckApplyLimit);
+}
 
 }  // namespace raft_ready
 
