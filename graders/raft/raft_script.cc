@@ -252,17 +252,24 @@ class ScriptRunner {
 
   absl::Status DoPropose(Words& words, bool wanted) {
     absl::Status result;
+    bool leads = false;
     absl::Status status = Input(words, [&](raft::RaftNode& node) {
+      leads = node.core().role() == raft::Role::kLeader;
       result = node.Propose(raft::EntryType::kNormal,
                             std::vector<raft::Payload>(words.begin(), words.end()));
     });
-    return status.ok() ? CheckProposal(result, wanted) : status;
+    return status.ok() ? CheckProposal(result, wanted, leads) : status;
   }
 
-  static absl::Status CheckProposal(const absl::Status& result, bool wanted) {
-    if (result.ok() == wanted) return absl::OkStatus();
-    return FailedPrecondition(wanted ? Concat("the proposal is refused: ", MessageOf(result))
-                                     : std::string("the proposal is accepted"));
+  // In a script, a member that `leads` refuses a proposal only because of one of its features.
+  static absl::Status CheckProposal(const absl::Status& result, bool wanted, bool leads) {
+    if (result.ok() != wanted) {
+      return FailedPrecondition(wanted ? Concat("the proposal is refused: ", MessageOf(result))
+                                       : std::string("the proposal is accepted"));
+    }
+    if (wanted || !leads || absl::IsUnavailable(result)) return absl::OkStatus();
+    return FailedPrecondition("the leader must refuse the proposal with kUnavailable, not with ",
+                              result.ToString());
   }
 
   // "change 1 add 4" proposes to peer 1 that peer 4 becomes a member; "change 1 remove 2", that
@@ -274,7 +281,9 @@ class ScriptRunner {
     const auto changed = ParseNumber(words.back());
     if (!changed.ok()) return changed.status();
     absl::Status result;
+    bool leads = false;
     absl::Status status = Input(words, [&](raft::RaftNode& node) {
+      leads = node.core().role() == raft::Role::kLeader;
       raft::Membership next = node.core().members();
       if (words.at(0) == "add") {
         next.insert(*changed);
@@ -283,7 +292,7 @@ class ScriptRunner {
       }
       result = node.Propose(raft::EntryType::kConfChange, {EncodeMembers(next)});
     });
-    return status.ok() ? CheckProposal(result, wanted) : status;
+    return status.ok() ? CheckProposal(result, wanted, leads) : status;
   }
 
   // "transfer 2 3" asks peer 2 to make peer 3 the leader.

@@ -258,7 +258,31 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
   return DescribeSteps<Session>(out, program);
 }
 
-Result RunSeed(uint64_t seed) { return CheckSteps<Session, Program>(seed, AnyProgram()); }
+// The peer on store 2 lags, perhaps forever. Plans that remove it must not wait for it.
+Result CheckLaggingPeer() {
+  for (const Plan kind : {Plan::kRemoveFollower, Plan::kMoveFollower}) {
+    RegionReport region = scheduler::ReportOf({.conf_ver = 7});
+    *region.add_pending_peers() = PeerOn(2);
+    const Operator plan = OperatorFor(kind, region);
+    if (kind == Plan::kMoveFollower) {
+      *region.mutable_region()->add_peers() = plan.add;
+      region.mutable_region()->mutable_region_epoch()->set_conf_ver(8);
+    }
+    const scheduler::Step step = NextStep(plan, region);
+    const scheduler::Step right = {.kind = scheduler::Step::Kind::kOrder,
+                                   .order = RemovePeer(region, plan.remove)};
+    if (Describe(step) == Describe(right)) continue;
+    return Wrong(Concat("NextStep() returns ", Describe(step), ", but must return ",
+                        Describe(right),
+                        ": this peer is pending, but a plan waits only for its new peer"));
+  }
+  return std::nullopt;
+}
+
+Result RunSeed(uint64_t seed) {
+  if (Result found = CheckSteps<Session, Program>(seed, AnyProgram())) return found;
+  return Guarded(CheckLaggingPeer);
+}
 
 }  // namespace next_step
 

@@ -1,5 +1,6 @@
 // Task 3b-change adds peers to a region and removes some, in any order. It compares the region with
 // a list of its peers, and tries out whether the remaining peers could still commit an entry.
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -69,7 +70,9 @@ class Session {
     const PeerId peer = request.peer().id();
     done_.push_back(Concat(step.adds ? "add" : "remove", " peer ", peer, " on store ", step.store,
                            "; the leader hears from ", DescribeAnswering(step)));
-    const std::string why = WhyRefused(step, peer);
+    const std::string invalid = WhyInvalid(step, peer);
+    const std::string harmful = WhyHarmful(step, peer);
+    const std::string& why = invalid.empty() ? harmful : invalid;
     const raft::RaftCore leader = LeaderThatHears(step);
     const absl::Status status = raftstore::CheckChange(leader, region_, request);
     if (status.ok() != why.empty()) {
@@ -77,7 +80,14 @@ class Session {
                        ? Concat("CheckChange() refuses a possible change: ", MessageOf(status))
                        : Concat("CheckChange() must refuse this change, because ", why));
     }
-    if (!status.ok()) return std::nullopt;
+    if (!status.ok()) {
+      // If there are reasons of both kinds, both codes are right.
+      if (!invalid.empty() && absl::IsInvalidArgument(status)) return std::nullopt;
+      if (!harmful.empty() && absl::IsFailedPrecondition(status)) return std::nullopt;
+      return Wrong(Concat("CheckChange() must return ",
+                          invalid.empty() ? "kFailedPrecondition" : "kInvalidArgument",
+                          ", because ", why, ", but it returns ", status.ToString()));
+    }
     if (Result found = Apply(request, true)) return found;
     if (step.adds) {
       peers_[step.store] = peer;
@@ -108,8 +118,8 @@ class Session {
     return request;
   }
 
-  // Returns why the command makes no sense or would stop the region, or "".
-  std::string WhyRefused(const Step& step, PeerId peer) {
+  // Returns why the command makes no sense, or "".
+  std::string WhyInvalid(const Step& step, PeerId peer) const {
     const auto there = peers_.find(step.store);
     if (step.adds && peer == 0) return "the peer has no id";
     if (step.adds && step.store == 0) return "the peer has no store";
@@ -118,9 +128,24 @@ class Session {
     if (!step.adds && (there == peers_.end() || there->second != peer)) {
       return "there is no such peer";
     }
+    return "";
+  }
+
+  // Returns why the command would stop the region, or "". It may also make no sense.
+  std::string WhyHarmful(const Step& step, PeerId peer) const {
     if (!step.adds && peer == kLeader) return "the leader would remove itself";
-    if (peers_.size() == 1) return "";  // The new peer cannot answer before it is a member.
+    if (peers_.size() == 1) {
+      // A new peer cannot answer before it is a member.
+      return step.adds ? "" : "the region has only one peer";
+    }
     raft::Membership next = raftstore::MembersOf(region_);
+    if (!WhyInvalid(step, peer).empty()) {
+      // It is open which members such a command would leave, so each silent one is a reason.
+      const auto is_silent = [&](const auto& one) {
+        return one.second != kLeader && !Answers(step, one.first);
+      };
+      return std::ranges::any_of(peers_, is_silent) ? "not all peers answer the leader" : "";
+    }
     if (step.adds) {
       next.insert(peer);
     } else {
@@ -191,6 +216,12 @@ class Session {
       return Wrong(is_possible
                        ? Concat("ApplyChange() refuses a possible change: ", MessageOf(status))
                        : "ApplyChange() must refuse a change that is already applied");
+    }
+    if (!is_possible && !absl::IsInvalidArgument(status)) {
+      return Wrong(
+          Concat("ApplyChange() must return kInvalidArgument for a change that is already "
+                 "applied, but it returns ",
+                 status.ToString()));
     }
     const uint64_t conf_ver = before.region_epoch().conf_ver() + (is_possible ? 1 : 0);
     if (region_.region_epoch().conf_ver() != conf_ver) {

@@ -75,7 +75,11 @@ class Session {
                        ? "CheckSplit() accepts this split, but it must refuse it"
                        : Concat("CheckSplit() refuses a possible split: ", MessageOf(status)));
     }
-    if (!status.ok()) return std::nullopt;
+    if (absl::IsInvalidArgument(status)) return std::nullopt;
+    if (!status.ok()) {
+      return Wrong(Concat("CheckSplit() must refuse this split with kInvalidArgument, not with ",
+                          status.ToString()));
+    }
     const metapb::Region before = region;
     regions_.push_back(raftstore::ApplySplit(request, region));
     keys_[request.new_region_id()] = right;
