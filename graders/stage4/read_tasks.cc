@@ -82,22 +82,23 @@ Result Run(const Program& program) {
   return std::nullopt;
 }
 
-// The first keys are enough for the scan. After them, there are many locks.
-Result CheckSteps() {
+// The first keys in its direction are enough for the scan. After them, there are many locks.
+Result CheckSteps(bool is_reverse) {
   constexpr int kLocks = 2000;
   constexpr int64_t kStepsMax = 300;
   TxnModel model;
-  for (const char* key : {"a", "b", "c"}) {
+  for (const char* key : {"a", "b", "c", "x", "y", "z"}) {
     model.keys[key].Finish({txn::RecordKind::kPut, At(2), At(3), "v"});
   }
   for (int i = 0; i < kLocks; ++i) {
     model.keys[Concat("locked ", i)].lock = {txn::RecordKind::kPut, At(9), 3000, "locked 0", "v"};
   }
   TxnSession session(std::move(model));
-  Read read{.is_scan = true, .version = At(5), .limit = 3};
+  Read read{.is_scan = true, .version = At(5), .limit = 3, .is_reverse = is_reverse};
   if (Result finding = session.Check(RequestOf(read))) return finding;
   if (session.seen().iterator_steps <= kStepsMax) return std::nullopt;
-  return Wrong(Concat("a KvScan has moved its iterators ", session.seen().iterator_steps,
+  return Wrong(Concat(is_reverse ? "a reverse" : "a", " KvScan has moved its iterators ",
+                      session.seen().iterator_steps,
                       " times to return three pairs, because there are ", kLocks,
                       " locks after them; the limit is ", kStepsMax));
 }
@@ -105,7 +106,9 @@ Result CheckSteps() {
 Result RunScans(uint64_t seed) {
   constexpr uint64_t kSeedsPerStepCheck = 100;
   if (seed % kSeedsPerStepCheck == 1) {
-    if (Result finding = Guarded(CheckSteps)) return finding;
+    for (const bool is_reverse : {false, true}) {
+      if (Result finding = Guarded([&] { return CheckSteps(is_reverse); })) return finding;
+    }
   }
   return CheckProgram<Program>(seed, AnyProgram(true), Run);
 }

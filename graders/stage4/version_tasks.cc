@@ -210,7 +210,7 @@ std::string HistoryText(const txn::History& history) {
 Checked CheckHistory(StorageReader& reader, const TxnModel& model, const Read& read) {
   const TxnModel::Key& key = model.Of(KeyOf(read.key));
   for (const auto& [start, end] : key.ends) {
-    // No transaction begins at the commit timestamp of another one.
+    // The contract leaves open whether a commit at the start timestamp counts.
     if (start != read.timestamp && end.timestamp == read.timestamp) return {};
   }
   const auto history = txn::MvccReader(reader).GetHistory(KeyOf(read.key), read.timestamp);
@@ -268,10 +268,48 @@ Checked CheckScan(StorageReader& reader, const TxnModel& model, const Read& read
   }
 }
 
+constexpr uint64_t kVersions = 10'000;
+
+// Returns how often GetValue() moves an iterator for all keys. Its contract has no limit for this.
+int64_t StepsOfGetValue(ReadStage& stage) {
+  const int64_t before = stage.storage().seen().iterator_steps;
+  try {
+    for (const char* key : {"a", "new", "o", "old", "z"}) {
+      txn::MvccReader(stage.reader()).GetValue(key, At(5)).IgnoreError();
+    }
+  } catch (const NotStarted&) {
+    return 0;
+  }
+  return stage.storage().seen().iterator_steps - before;
+}
+
+template <typename Scanner>
+Result CheckStepsOf(ReadStage& stage) {
+  constexpr bool kIsReverse = std::is_same_v<Scanner, txn::ReverseScanner>;
+  constexpr int64_t kStepsMax = 1000;
+  const char* what = kIsReverse ? "a reverse scan" : "a scan";
+  std::vector<std::string> keys = {"a", "o", "old", "z"};
+  if (kIsReverse) std::ranges::reverse(keys);
+  const int64_t before = stage.storage().seen().iterator_steps;
+  Scanner scanner(stage.reader(), {}, At(5));
+  for (const std::string& key : keys) {
+    const auto pair = scanner.Next();
+    if (!pair.ok()) return Wrong(Concat(what, " returned ", pair.status().ToString()));
+    if (*pair != txn::Pair{key, "v"}) {
+      return Wrong(Concat(what, " over keys with ", kVersions, " versions has missed key ", key));
+    }
+  }
+  const int64_t steps = stage.storage().seen().iterator_steps - before;
+  if (steps <= kStepsMax) return std::nullopt;
+  // The given ReverseScanner calls GetValue() for each key.
+  if (kIsReverse && steps <= kStepsMax + StepsOfGetValue(stage)) return std::nullopt;
+  return Wrong(Concat(what, " over five keys has moved its iterator ", steps,
+                      " times, because two of them have ", kVersions, " versions; the limit is ",
+                      kStepsMax));
+}
+
 // One key has 10,000 old versions, and another one has 10,000 versions that are too new.
 Result CheckSteps() {
-  constexpr uint64_t kVersions = 10'000;
-  constexpr int64_t kStepsMax = 1000;
   TxnModel model;
   for (uint64_t i = 1; i <= kVersions; ++i) {
     model.keys["old"].Finish({txn::RecordKind::kPut, At(1, 2 * i), At(1, 2 * i + 1), "v"});
@@ -281,45 +319,122 @@ Result CheckSteps() {
     model.keys[key].Finish({txn::RecordKind::kPut, At(2), At(3), "v"});
   }
   ReadStage stage(model.ToContent());
-  txn::MvccScanner scanner(stage.reader(), {}, At(5));
-  for (const char* key : {"a", "o", "old", "z"}) {
-    const auto pair = scanner.Next();
-    if (!pair.ok()) return Wrong(Concat("a scan returned ", pair.status().ToString()));
-    if (*pair != txn::Pair{key, "v"}) {
-      return Wrong(Concat("a scan over keys with ", kVersions, " versions has missed key ", key));
+  if (Result finding = CheckStepsOf<txn::MvccScanner>(stage)) return finding;
+  try {
+    return CheckStepsOf<txn::ReverseScanner>(stage);
+  } catch (const NotStarted& missing) {
+    if (missing.hole() != "4A-value") throw;  // as in CheckScan()
+    return std::nullopt;
+  }
+}
+
+// Asks for three of many locks.
+Result CheckLockSteps() {
+  constexpr int kLocks = 2000;
+  constexpr int64_t kStepsMax = 300;
+  TxnModel model;
+  for (int i = 0; i < kLocks; ++i)
+    model.keys[Concat(i)].lock = {txn::RecordKind::kDelete, At(2), 5, "0"};
+  ReadStage stage(model.ToContent());
+  for (const bool is_reverse : {false, true}) {
+    const int64_t before = stage.storage().seen().iterator_steps;
+    txn::MvccReader(stage.reader())
+        .GetLocks({}, {.limit = 3, .is_reverse = is_reverse}, [](const auto&) { return true; })
+        .IgnoreError();
+    const int64_t steps = stage.storage().seen().iterator_steps - before;
+    if (steps <= kStepsMax) continue;
+    return Wrong(Concat("GetLocks() has moved its iterator ", steps, " times to return the ",
+                        is_reverse ? "last" : "first", " three of ", kLocks,
+                        " locks; the limit is ", kStepsMax));
+  }
+  return std::nullopt;
+}
+
+// Returns the records of key "k", which has a lock and a long value that was committed at 3 ms. The
+// records of the column family `damaged` are cut off, or missing if they are values.
+Content DamagedContent(ColumnFamily damaged) {
+  TxnModel model;
+  model.keys["k"].Finish({txn::RecordKind::kPut, At(2), At(3), std::string(900, 'v')});
+  model.keys["k"].lock = {txn::RecordKind::kDelete, At(4), 5, "k"};
+  Content content;
+  for (const auto& [place, bytes] : model.ToContent()) {
+    if (place.first != damaged) {
+      content[place] = bytes;
+    } else if (damaged != ColumnFamily::kDefault) {
+      content[place] = bytes.substr(0, 2);
     }
   }
-  const int64_t steps = stage.storage().seen().iterator_steps;
-  if (steps <= kStepsMax) return std::nullopt;
-  return Wrong(Concat("a scan over five keys has moved its iterator ", steps,
-                      " times, because two of them have ", kVersions, " versions; the limit is ",
-                      kStepsMax));
+  return content;
 }
 
-template <typename Check>
-std::function<Result(uint64_t)> RunWith(Check check) {
-  return [check](uint64_t seed) {
-    return CheckProgram<Program>(
-        seed, AnyProgram(), [check](const Program& program) { return RunReads(program, check); });
-  };
+Result Unnoticed(std::string_view function, std::string_view damage) {
+  return Wrong(Concat(function, " must return an error if ", damage, ", but it succeeds"));
 }
 
-Result RunScan(uint64_t seed) {
-  constexpr uint64_t kSeedsPerStepCheck = 100;
-  if (seed % kSeedsPerStepCheck == 1) {
-    if (Result finding = Guarded(CheckSteps)) return finding;
+Result CheckDamagedValue() {
+  ReadStage writes(DamagedContent(ColumnFamily::kWrite));
+  if (txn::MvccReader(writes.reader()).GetValue("k", At(5)).ok()) {
+    return Unnoticed("GetValue()", "the write record is damaged");
   }
-  return RunWith(CheckScan)(seed);
+  if (txn::MvccReader(writes.reader()).GetRecord({"k", At(3)}).ok()) {
+    return Unnoticed("GetRecord()", "the write record is damaged");
+  }
+  ReadStage locks(DamagedContent(ColumnFamily::kLock));
+  if (txn::MvccReader(locks.reader()).GetLock("k").ok()) {
+    return Unnoticed("GetLock()", "the lock is damaged");
+  }
+  const auto any = [](const txn::LockedKey&) { return true; };
+  if (txn::MvccReader(locks.reader()).GetLocks({}, {.limit = 1}, any).ok()) {
+    return Unnoticed("GetLocks()", "a lock is damaged");
+  }
+  ReadStage values(DamagedContent(ColumnFamily::kDefault));
+  if (txn::MvccReader(values.reader()).GetValue("k", At(5)).ok()) {
+    return Unnoticed("GetValue()", "the long value of the version is missing");
+  }
+  const absl::Status status =
+      txn::ValueOf(values.reader(), "k", {.kind = txn::RecordKind::kPut, .start = At(2)}).status();
+  if (absl::IsDataLoss(status)) return std::nullopt;
+  return Wrong(Concat("ValueOf() must return kDataLoss if a long value is missing, not ",
+                      status.ToString()));
+}
+
+Result CheckDamagedHistory() {
+  ReadStage stage(DamagedContent(ColumnFamily::kWrite));
+  if (!txn::MvccReader(stage.reader()).GetHistory("k", At(1)).ok()) return std::nullopt;
+  return Unnoticed("GetHistory()", "a write record after the start is damaged");
+}
+
+// Runs a random program with `check`. For a few seeds, also runs the checks that have no seed.
+template <typename Check>
+std::function<Result(uint64_t)> RunWith(Check check, std::vector<Result (*)()> fixed_checks) {
+  return [check, fixed_checks](uint64_t seed) {
+    constexpr uint64_t kSeedsPerFixedCheck = 100;
+    Result finding = CheckProgram<Program>(
+        seed, AnyProgram(), [check](const Program& program) { return RunReads(program, check); });
+    if (seed % kSeedsPerFixedCheck != 1) return finding;
+    for (const auto fixed : fixed_checks) {
+      if (!finding) finding = Guarded(fixed);
+    }
+    return finding;
+  };
 }
 
 }  // namespace version_tasks
 
 Task VersionValue() {
-  return {.id = "4a-value", .run = version_tasks::RunWith(version_tasks::CheckValue)};
+  return {
+      .id = "4a-value",
+      .run = version_tasks::RunWith(version_tasks::CheckValue, {version_tasks::CheckDamagedValue,
+                                                                version_tasks::CheckLockSteps})};
 }
 Task VersionHistory() {
-  return {.id = "4a-history", .run = version_tasks::RunWith(version_tasks::CheckHistory)};
+  return {.id = "4a-history",
+          .run = version_tasks::RunWith(version_tasks::CheckHistory,
+                                        {version_tasks::CheckDamagedHistory})};
 }
-Task VersionScan() { return {.id = "4a-scan", .run = version_tasks::RunScan}; }
+Task VersionScan() {
+  return {.id = "4a-scan",
+          .run = version_tasks::RunWith(version_tasks::CheckScan, {version_tasks::CheckSteps})};
+}
 
 }  // namespace tinykv::grading

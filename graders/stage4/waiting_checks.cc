@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -131,21 +132,31 @@ Result CheckQueue(Queue& queue, Random& random) {
   return std::nullopt;
 }
 
-Result CheckLimits(Queue& queue) {
+Result CheckWaitForAll(Queue& queue) {
   const size_t first = queue.Add({"hot"});
+  const size_t second = queue.Add({"hot"});
   const size_t all = queue.Add({});
   if (!queue.IsWaiting(all)) {
     queue.End(all);
     return Wrong("WaitForAll() returns while a command holds a latch");
   }
   queue.End(first);
+  if (!queue.IsWaiting(all)) {
+    return Wrong("WaitForAll() returns before the end of a command that was waiting for a latch");
+  }
+  queue.End(second);
   if (queue.IsWaiting(all)) return Stuck("WaitForAll() waits although no command holds a latch");
+  return std::nullopt;
+}
+
+Result CheckLimits(Queue& queue) {
   const size_t holder = queue.Add({"hot"});
   for (size_t i = 1; i <= Latches::kWaitingMax; ++i) {
     if (!queue.IsWaiting(queue.Add({"hot"}))) return Wrong(Concat(i, " commands may not wait"));
   }
   const size_t last = queue.Add({"cold", "hot"});
-  if (queue.IsWaiting(last) || !RegionErrorOf(queue.ResultOf(last))) {
+  const auto error = queue.IsWaiting(last) ? std::nullopt : RegionErrorOf(queue.ResultOf(last));
+  if (!error || !error->has_server_is_busy()) {
     return Wrong("kWaitingMax commands wait for a key, so the next one must get 'server is busy'");
   }
   const size_t other = queue.Add({"cold"});
@@ -199,6 +210,7 @@ asio::awaitable<void> NoPause() { co_return; }
 // The storage answers at once, like that of stage 1. So only the handler can let other tasks run.
 Result CheckLongResolve() {
   constexpr int kLocks = 4200;
+  constexpr size_t kKeysMax = 4096;
   TxnModel model;
   for (int i = 0; i < kLocks; ++i) {
     model.keys[Concat(i)].lock = {txn::RecordKind::kDelete, At(10), 5, "0"};
@@ -228,7 +240,15 @@ Result CheckLongResolve() {
     return Wrong(what + "does not remove them all");
   }
   const size_t writes = parts->storage.seen().writes.size();
-  if (writes == 1) return Wrong(what + "changes all keys in one write");
+  for (const WriteSet& write : parts->storage.seen().writes) {
+    std::set<std::string> keys;
+    for (const Modify& modify : write.modifies()) {
+      if (modify.column_family == ColumnFamily::kLock) keys.insert(modify.key);
+    }
+    if (keys.size() <= kKeysMax) continue;
+    return Wrong(
+        Concat(what, "changes ", keys.size(), " keys in one write; the limit is ", kKeysMax));
+  }
   if (writes_before_other_task == writes) return Wrong(what + "lets no other task run meanwhile");
   return std::nullopt;
 }
@@ -244,6 +264,7 @@ Result CheckWaiting() {
     for (int round = 0; round < 50; ++round) {
       if (Result found = CheckQueue(*queue, random)) return found;
     }
+    if (Result found = CheckWaitForAll(*queue)) return found;
     return CheckLimits(*queue);
   });
   if (finding) KeepForever(std::move(queue));

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "common/base/status.h"
 #include "common/client/txn/database.h"
+#include "common/env/coroutine.h"
 #include "graders/sim/coroutines.h"
 #include "graders/stage4/clients/scripted_cluster.h"
 
@@ -27,6 +29,8 @@ constexpr std::array<std::string_view, 7> kTroubles = {
     "they are in one region, which gets the prewrites but never answers them"};
 
 constexpr uint64_t kOnePhaseTimestamp = 2'000'000;
+// The transaction runs this long before it commits.
+constexpr Duration kThinking = seconds(1);
 
 class Scene {
  public:
@@ -62,8 +66,9 @@ class Scene {
     TKV_CO_ASSIGN_OR_RETURN(const auto txn, co_await database_.Begin());
     const std::string value(trouble_ == Trouble::kLarge ? 60'000 : 3, 'v');
     for (size_t i = 0; i < keys_; ++i) txn->Put({static_cast<char>('a' + i)}, value);
+    co_await SleepFor(executor_, kThinking);
     absl::StatusOr<uint64_t> result = co_await database_.Commit(*txn);
-    took_ = clock_.Now() - began_;
+    took_ = clock_.Now() - began_ - kThinking;
     co_return result;
   }
 
@@ -115,6 +120,10 @@ class Scene {
 
   absl::StatusOr<TxnResponse> AnswerTo(const kvrpcpb::PrewriteRequest& request) {
     primary_ = request.primary_lock();
+    if (!first_life_) {
+      const Duration sent = clock_.Now() - DelayOf(request);
+      first_life_ = began_ + milliseconds(request.lock_ttl()) - sent;
+    }
     bytes_max_ = std::max(bytes_max_, request.ByteSizeLong());
     for (const kvrpcpb::Mutation& mutation : request.mutations()) {
       if (mutation.key() == primary_) expires_ = began_ + milliseconds(request.lock_ttl());
@@ -150,6 +159,15 @@ class Scene {
     if (!result.ok()) return Wrong("the commit must succeed, but returns " + text);
     if (committed_.size() != keys_) return Wrong("not all keys are committed");
     if (has_expired_) return Wrong("the lock of the primary expires while its client is working");
+    // A request that was refused may be repeated unchanged.
+    const Duration ttl = TransactionOptions().lock_ttl;
+    if (trouble_ != Trouble::kUnavailable &&
+        std::chrono::abs(first_life_.value_or(ttl) - ttl) > milliseconds(50)) {
+      return Wrong(Concat("a lock lives for ", first_life_.value_or(ttl) / milliseconds(1),
+                          " ms from the time of its prewrite, but options.lock_ttl is ",
+                          ttl / milliseconds(1),
+                          " ms; the field lock_ttl counts from the start of the transaction"));
+    }
     if (bytes_max_ > (1 << 20) + 1000) return Wrong(Concat("a request has ", bytes_max_, " bytes"));
     if (trouble_ != Trouble::kFar || took_ < milliseconds(400)) return std::nullopt;
     return Wrong(Concat("the caller waits for ", took_ / milliseconds(1),
@@ -167,7 +185,8 @@ class Scene {
   Duration began_ = {};
   Duration took_ = {};
   std::string primary_;
-  Duration expires_ = {};  // the lock of the primary
+  Duration expires_ = {};               // the lock of the primary
+  std::optional<Duration> first_life_;  // of the first lock, from the time of its request
   bool has_expired_ = false;
   bool may_be_committed_ = false;  // A prewrite has allowed a commit in one phase.
   bool is_fenced_ = false;         // The client has tried to end the transaction.
@@ -176,7 +195,81 @@ class Scene {
   std::set<std::string> committed_;
 };
 
+// Key "a" is locked by a transaction that began at `other`, and never ends.
+TxnResponse AnswerWhileLocked(const TxnRequest& request, uint64_t other) {
+  constexpr uint64_t kTtlMs = 3'600'000;
+  TxnResponse response = Success(request);
+  const auto* question = std::get_if<kvrpcpb::CheckTxnStatusRequest>(&request);
+  if (question != nullptr && question->lock_ts() == other) {
+    std::get<kvrpcpb::CheckTxnStatusResponse>(response).set_lock_ttl(kTtlMs);
+  }
+  if (auto* prewrite = std::get_if<kvrpcpb::PrewriteResponse>(&response)) {
+    kvrpcpb::LockInfo& lock = *prewrite->add_errors()->mutable_locked();
+    lock.set_key("a");
+    lock.set_primary_lock("a");
+    lock.set_lock_version(other);
+    lock.set_lock_ttl(kTtlMs);
+  }
+  return response;
+}
+
+class LockedScene {
+ public:
+  explicit LockedScene(uint64_t seed)
+      : is_younger_(seed % 2 == 1),
+        options_{.seed = seed},
+        executor_(clock_, Random(seed)),
+        cluster_(executor_, Random(seed + 1)),
+        database_(cluster_, clock_, executor_, options_) {}
+
+  Result Run() {
+    cluster_.SetDelay([](const TxnRequest&) { return milliseconds(1); });
+    const auto pending = sim::Spawn(executor_, Commit());
+    while (executor_.RunOne()) {
+    }
+    const std::string what =
+        Concat("a commit meets the lock of ", is_younger_ ? "a younger" : "an older",
+               " transaction that keeps running, and ");
+    if (!pending->done()) return Stuck(what + "does not end");
+    const absl::Status status = pending->Take().status();
+    if (!absl::IsAborted(status)) {
+      return Wrong(Concat(what, "must return kAborted, not ", status.ToString()));
+    }
+    // The last pause and a few requests may come after the limit.
+    if (took_ <= options_.lock_wait_max + options_.backoff_max + milliseconds(50))
+      return std::nullopt;
+    return Wrong(Concat(what, "waits for ", took_ / milliseconds(1),
+                        " ms, but options.lock_wait_max is ",
+                        options_.lock_wait_max / milliseconds(1), " ms"));
+  }
+
+ private:
+  asio::awaitable<absl::StatusOr<uint64_t>> Commit() {
+    TKV_CO_ASSIGN_OR_RETURN(const auto txn, co_await database_.Begin());
+    const uint64_t other = is_younger_ ? txn->timestamp() + 1 : txn->timestamp() - 1;
+    cluster_.SetAnswer(
+        [other](const TxnRequest& request) { return AnswerWhileLocked(request, other); });
+    txn->Put("a", "v");
+    const Duration began = clock_.Now();
+    absl::StatusOr<uint64_t> result = co_await database_.Commit(*txn);
+    took_ = clock_.Now() - began;
+    co_return result;
+  }
+
+  const bool is_younger_;
+  const TransactionOptions options_;
+  sim::SimClock clock_;
+  sim::SimExecutor executor_;
+  ScriptedCluster cluster_;
+  Database database_;
+  Duration took_ = {};
+};
+
 }  // namespace committer_checks
+
+Result CheckLockWait(uint64_t seed) {
+  return Guarded([&] { return committer_checks::LockedScene(seed).Run(); });
+}
 
 Result CheckCommitter(uint64_t seed) {
   return Guarded([&] { return committer_checks::Scene(seed).Run(); });

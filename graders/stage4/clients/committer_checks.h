@@ -1,4 +1,5 @@
-// This function checks the promises at the top of committer.h, on a cluster that is slow or splits.
+// These functions check the promises at the top of committer.h, on a cluster that is slow or
+// splits.
 #pragma once
 
 #include <cstdint>
@@ -9,5 +10,8 @@ namespace tinykv::grading {
 
 // The seed selects one kind of trouble.
 Result CheckCommitter(uint64_t seed);
+
+// Lets a commit meet the lock of a running transaction. This also needs LockResolver::Resolve().
+Result CheckLockWait(uint64_t seed);
 
 }  // namespace tinykv::grading

@@ -27,6 +27,10 @@ class Scene {
       : random_(seed),
         end_(static_cast<End>(seed % kEnds.size())),
         conflicts_(end_ == End::kConflicts ? 1'000'000 : random_.Uniform(4)),
+        // Even with the code of a conflict, an error of the body is no reason for another attempt.
+        body_error_(
+            seed / kEnds.size() % 2 == 0 ? absl::StatusCode::kNotFound : absl::StatusCode::kAborted,
+            "the body does not like the data"),
         executor_(clock_, random_.Fork()),
         cluster_(executor_, random_.Fork()),
         database_(cluster_, clock_, executor_,
@@ -49,7 +53,7 @@ class Scene {
     snapshots_.push_back(txn.timestamp());
     txn.Put("a", std::to_string(snapshots_.size()));
     const bool fails = end_ == End::kBodyFails && snapshots_.size() > conflicts_;
-    co_return fails ? NotFound("the body does not like the data") : absl::OkStatus();
+    co_return fails ? body_error_ : absl::OkStatus();
   }
 
   absl::StatusOr<TxnResponse> AnswerTo(const TxnRequest& request) {
@@ -86,11 +90,15 @@ class Scene {
     if (snapshots_.size() <= conflicts_)
       return Wrong("the body is not called again after a conflict");
     if (snapshots_.size() > conflicts_ + 1) {
+      if (end_ == End::kBodyFails) {
+        return Wrong("the body is called again, although it has returned " +
+                     body_error_.ToString());
+      }
       return Wrong(Concat("the body is called again, although the transaction ",
                           kEnds.at(static_cast<size_t>(end_))));
     }
     const bool is_right = end_ == End::kCommits     ? result.ok()
-                          : end_ == End::kBodyFails ? absl::IsNotFound(result.status())
+                          : end_ == End::kBodyFails ? result.status().code() == body_error_.code()
                                                     : MayHaveCommitted(result.status());
     if (!is_right) return Wrong("the result is " + text);
     return std::nullopt;
@@ -109,6 +117,7 @@ class Scene {
   Random random_;
   const End end_;
   const size_t conflicts_;
+  const absl::Status body_error_;
   sim::SimClock clock_;
   sim::SimExecutor executor_;
   ScriptedCluster cluster_;
