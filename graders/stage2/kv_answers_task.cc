@@ -67,8 +67,8 @@ Result CheckTold(const Told& told, bool at_the_end) {
   if (told.answers == 0)
     return at_the_end ? Result(Stuck(Concat(who, " was never answered"))) : std::nullopt;
   if (!told.is_decided && !told.status.ok() && !IsStale(told.status)) {
-    return Wrong(Concat(who, " was replaced, so its answer must be \"stale command\", not ",
-                        told.status.ToString()));
+    return Wrong(Concat(who, " was replaced, so its answer must be \"stale command\", not: ",
+                        MessageOf(told.status)));
   }
   if (told.is_decided == told.status.ok()) return std::nullopt;
   return Wrong(

@@ -46,7 +46,7 @@ class Scene {
     return Wrong(
         Concat("a leader has queued a command and is deposed before ProposeAll(), so it "
                "must answer \"not leader\", but ",
-               answer_ ? "the answer is " + answer_->ToString() : "there is no answer"));
+               answer_ ? Concat("the answer is: ", MessageOf(*answer_)) : "there is no answer"));
   }
 
  private:
