@@ -132,8 +132,8 @@ class Peer {
   // Appends a membership change to the log, as an entry of type kConfChange.
   void ProposeChange(Command command);
   // Appends all queued commands to the log at once, each as one entry, and adds them to proposals_.
-  // If Raft refuses them, answers all with "server is busy". If this peer does not lead any more,
-  // "not leader" is allowed, too. REQUIRES: at least one command is queued.
+  // If Raft refuses them, answers all with "server is busy", or with "not leader" if this peer does
+  // not lead any more. REQUIRES: at least one command is queued.
   void ProposeAll();
 
   // ---- peer_sleep.cc ----
