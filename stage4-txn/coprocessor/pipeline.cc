@@ -54,8 +54,10 @@ absl::StatusOr<AggregateFunction> ParseFunction(const tipb::Expr& expr,
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Pipeline>> Pipeline::Make(tipb::DAGRequest plan,
-                                                         std::vector<ColumnType> columns) {
-  std::unique_ptr<Pipeline> pipeline(new Pipeline(std::move(plan), std::move(columns)));
+                                                         std::vector<ColumnType> columns,
+                                                         size_t result_bytes_max) {
+  std::unique_ptr<Pipeline> pipeline(
+      new Pipeline(std::move(plan), std::move(columns), result_bytes_max));
   TKV_RETURN_IF_ERROR(pipeline->ParsePlan());
   return pipeline;
 }
@@ -80,10 +82,10 @@ absl::StatusOr<tipb::SelectResponse> Pipeline::Finish() {
   return response;
 }
 
-Pipeline::Pipeline(tipb::DAGRequest plan, std::vector<ColumnType> columns)
+Pipeline::Pipeline(tipb::DAGRequest plan, std::vector<ColumnType> columns, size_t result_bytes_max)
     : plan_(std::move(plan)),
       columns_(std::move(columns)),
-      result_(plan_.output_offsets()),
+      result_(plan_.output_offsets(), result_bytes_max),
       width_(columns_.size()) {}
 
 absl::Status Pipeline::ParsePlan() {

@@ -18,8 +18,9 @@ class Pipeline {
  public:
   // `columns` are the types of the scan's columns. Errors: kInvalidArgument, naming what the
   // coprocessor does not support.
-  static absl::StatusOr<std::unique_ptr<Pipeline>> Make(tipb::DAGRequest plan,
-                                                        std::vector<ColumnType> columns);
+  static absl::StatusOr<std::unique_ptr<Pipeline>> Make(
+      tipb::DAGRequest plan, std::vector<ColumnType> columns,
+      size_t result_bytes_max = ResultWriter::kBytesMax);
 
   // Returns whether more rows would change nothing.
   bool is_done() const { return producer_->is_done(); }
@@ -31,7 +32,7 @@ class Pipeline {
   absl::StatusOr<tipb::SelectResponse> Finish();
 
  private:
-  Pipeline(tipb::DAGRequest plan, std::vector<ColumnType> columns);
+  Pipeline(tipb::DAGRequest plan, std::vector<ColumnType> columns, size_t result_bytes_max);
 
   absl::Status ParsePlan();
   absl::Status ParseStep(const tipb::Executor& step);

@@ -8,8 +8,8 @@ namespace {
 
 constexpr size_t kChunkBytes = 64 << 10;
 
-absl::Status ResultTooLarge() {
-  return ResourceExhausted("the result of one region has more than ", ResultWriter::kBytesMax >> 20,
+absl::Status ResultTooLarge(size_t bytes_max) {
+  return ResourceExhausted("the result of one region has more than ", bytes_max >> 20,
                            " MiB; select fewer rows or columns, or split the region");
 }
 
@@ -20,7 +20,7 @@ absl::Status ResultWriter::Add(const Batch& batch, const Rows& rows) {
     std::string& out = NextRow();
     for (const uint32_t offset : offsets_) {
       AppendDatum(batch.columns[offset], row, out);
-      if (full_chunks_bytes_ + out.size() > kBytesMax) return ResultTooLarge();
+      if (full_chunks_bytes_ + out.size() > bytes_max_) return ResultTooLarge(bytes_max_);
     }
   }
   return absl::OkStatus();
@@ -31,7 +31,7 @@ absl::Status ResultWriter::Add(const std::vector<Value>& row) {
   for (const uint32_t offset : offsets_) {
     if (offset >= row.size()) return Internal("a row of the result has too few values");
     AppendDatum(row[offset], out);
-    if (full_chunks_bytes_ + out.size() > kBytesMax) return ResultTooLarge();
+    if (full_chunks_bytes_ + out.size() > bytes_max_) return ResultTooLarge(bytes_max_);
   }
   return absl::OkStatus();
 }

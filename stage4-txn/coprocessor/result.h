@@ -21,10 +21,11 @@ class ResultWriter {
   static constexpr size_t kBytesMax = 512 << 20;
 
   // The result has the values at these positions of each row. `offsets` must outlive the writer.
-  explicit ResultWriter(const Offsets& offsets) : offsets_(offsets) {}
+  explicit ResultWriter(const Offsets& offsets, size_t bytes_max = kBytesMax)
+      : offsets_(offsets), bytes_max_(bytes_max) {}
 
   // Adds some rows of a batch, or a single row. REQUIRES: each row has a value at every offset.
-  // Errors: kResourceExhausted if the result has more than kBytesMax.
+  // Errors: kResourceExhausted if the result has more than `bytes_max`.
   absl::Status Add(const Batch& batch, const Rows& rows);
   absl::Status Add(const std::vector<Value>& row);
 
@@ -35,6 +36,7 @@ class ResultWriter {
   std::string& NextRow();
 
   const Offsets& offsets_;
+  const size_t bytes_max_;
   tipb::SelectResponse response_;
   size_t full_chunks_bytes_ = 0;  // the size of all chunks except the last one
 };

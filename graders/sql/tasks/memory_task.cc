@@ -15,13 +15,26 @@ constexpr int64_t kRows = 1600;
 constexpr size_t kItemBytes = 64 << 10;
 
 // Each row has a new item, which is larger than all earlier ones.
-absl::Status Run(const ShopQuery& query) {
+absl::Status Run(const ShopQuery& query, int64_t rows = kRows,
+                 size_t result_bytes_max = sql::ResultWriter::kBytesMax) {
   int64_t id = 0;
-  const auto next_batch = [&id]() -> std::vector<SqlRow> {
-    if (++id > kRows) return {};
+  const auto next_batch = [&id, rows]() -> std::vector<SqlRow> {
+    if (++id > rows) return {};
     return {{.values = {id, "a", Concat(10'000 + id, std::string(kItemBytes, 'x')), id, 1.5}}};
   };
-  return RunQuery(query, next_batch).status();
+  return RunQuery(query, next_batch, result_bytes_max).status();
+}
+
+Result CheckLongResults() {
+  for (const ShopQuery& query :
+       {ShopQuery{.group_by = {"item"}}, ShopQuery{.order_by = {{"id"}}, .limit = 100}}) {
+    const absl::Status status = Run(query, /*rows=*/20, /*result_bytes_max=*/1 << 20);
+    if (absl::IsResourceExhausted(status)) continue;
+    return Wrong(Concat("the ResultWriter refuses the result of ", TextOf(query),
+                        " as too long. Finish() must return this error, but returns ",
+                        status.ToString()));
+  }
+  return std::nullopt;
 }
 
 Result Check() {
@@ -48,7 +61,7 @@ Result Check() {
         " needs more than Producer::kBytesMax. It must fail with kResourceExhausted, but returns ",
         status.ToString()));
   }
-  return std::nullopt;
+  return CheckLongResults();
 }
 
 }  // namespace sql_memory

@@ -98,13 +98,14 @@ tipb::DAGRequest PlanOf(const ShopQuery& query) {
 }
 
 absl::StatusOr<tipb::SelectResponse> RunQuery(const ShopQuery& query,
-                                              absl::FunctionRef<std::vector<SqlRow>()> next_batch) {
+                                              absl::FunctionRef<std::vector<SqlRow>()> next_batch,
+                                              size_t result_bytes_max) {
   const tipb::DAGRequest plan = PlanOf(query);
   TKV_ASSIGN_OR_RETURN(const auto columns,
                        sql::ParseColumns(plan.executors(0).tbl_scan().columns()));
   std::vector<sql::ColumnType> types;
   for (const sql::ColumnInfo& column : columns) types.push_back(column.type);
-  TKV_ASSIGN_OR_RETURN(const auto pipeline, sql::Pipeline::Make(plan, types));
+  TKV_ASSIGN_OR_RETURN(const auto pipeline, sql::Pipeline::Make(plan, types, result_bytes_max));
   SqlTable table = ShopTable();
   for (table.rows = next_batch(); !table.rows.empty(); table.rows = next_batch()) {
     sql::Batch batch = sql::NewBatch(columns);

@@ -11,6 +11,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "graders/sql/sql_table.h"
+#include "stage4-txn/coprocessor/result.h"
 
 namespace tinykv::grading {
 
@@ -41,7 +42,8 @@ tipb::DAGRequest PlanOf(const ShopQuery& query);
 
 // Runs the query with the student's code. `next_batch` returns the rows of one batch after the
 // other, and no rows at the end.
-absl::StatusOr<tipb::SelectResponse> RunQuery(const ShopQuery& query,
-                                              absl::FunctionRef<std::vector<SqlRow>()> next_batch);
+absl::StatusOr<tipb::SelectResponse> RunQuery(
+    const ShopQuery& query, absl::FunctionRef<std::vector<SqlRow>()> next_batch,
+    size_t result_bytes_max = sql::ResultWriter::kBytesMax);
 
 }  // namespace tinykv::grading
