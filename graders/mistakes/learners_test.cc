@@ -123,8 +123,8 @@ class LevelTwoWorld final : public RegionsWorld {
 
 class LevelTwoTest : public testing::Test {
  protected:
-  LevelTwoTest() { log::SetLevel(log::Level::kOff); }
-  ~LevelTwoTest() override { log::SetLevel(log::Level::kInfo); }
+  void SetUp() override { log::SetLevel(log::Level::kOff); }
+  void TearDown() override { log::SetLevel(log::Level::kInfo); }
 };
 
 TEST_F(LevelTwoTest, AnUnreachablePeerStopsARegionOnlyIfItVotes) {

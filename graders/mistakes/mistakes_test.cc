@@ -10,8 +10,8 @@ namespace {
 
 class MistakesTest : public testing::TestWithParam<Mistake::Kind> {
  protected:
-  MistakesTest() { log::SetLevel(log::Level::kOff); }
-  ~MistakesTest() override { log::SetLevel(log::Level::kInfo); }
+  void SetUp() override { log::SetLevel(log::Level::kOff); }
+  void TearDown() override { log::SetLevel(log::Level::kInfo); }
 
   // Returns "" if the plan passes, and otherwise the finding with the last events.
   static std::string FailureOf(const MistakesPlan& plan) {

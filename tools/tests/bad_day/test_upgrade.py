@@ -1,4 +1,4 @@
-"""Follows docs/upgrading.md. $TINYKV_OLD_PROGRAMS may name a folder with the programs of 30b629e."""
+"""Follows docs/upgrading.md. $TINYKV_OLD_PROGRAMS may name a folder with programs of 30b629e."""
 
 import itertools
 import os
@@ -47,9 +47,14 @@ class UpgradeTest(ClusterTest):
         lines = []
         for i in itertools.takewhile(lambda _: not is_over.is_set(), itertools.count()):
             pairs = [(f"{i % 10}-{name}-{i}-{j}", str(j)) for j in range(20)]
-            script = "begin\n" + "".join(f"put {key} {value}\n" for key, value in pairs) + "commit\n"
-            command = [programs / "tinykv-ctl", "--address", self.addresses(), "--deadline=1m", "txn"]
-            done = subprocess.run(command, input=script, text=True, capture_output=True, check=False)
+            puts = "".join(f"put {key} {value}\n" for key, value in pairs)
+            done = subprocess.run(
+                [programs / "tinykv-ctl", "--address", self.addresses(), "--deadline=1m", "txn"],
+                input=f"begin\n{puts}commit\n",
+                text=True,
+                capture_output=True,
+                check=False,
+            )
             self.assertEqual(done.returncode, 0, done)
             lines += [f"{key}\t{value}" for key, value in pairs]
         return lines
@@ -75,7 +80,7 @@ class UpgradeTest(ClusterTest):
         is_over = threading.Event()
         self.addCleanup(is_over.set)
         pool = ThreadPoolExecutor()
-        writers = [pool.submit(self.write, *one, is_over) for one in ((old, "o"), (BIN, "n")) ]
+        writers = [pool.submit(self.write, *one, is_over) for one in ((old, "o"), (BIN, "n"))]
         *first, last = [*self.schedulers, *self.stores]
         for number, server in enumerate(first, 1):
             self.replace(server, BIN)
