@@ -1,4 +1,4 @@
-// This file defines files that are stored in strings, for tests.
+// This file defines files that are stored in strings.
 #pragma once
 
 #include <algorithm>
