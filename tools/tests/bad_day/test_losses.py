@@ -91,6 +91,7 @@ class LossTest(ClusterTest):
         self.begin(stores=1)
         self.insist("load", "-", typed=PAIRS + "gone\t1\n")
         self.insist("backup", "to-write-tables")
+        self.assertIn(str(self.stores[0].id()), self.follow("Checking all tables"))
         self.insist("delete", "gone")
         data = self.stores[0].data
         self.assertIn("stop it first", self.ctl("directory", "show", data).stderr)
