@@ -12,6 +12,7 @@
 #include "stage3-multiraft/extras/care/format_level.h"
 #include "stage3-multiraft/extras/care/ingest.h"
 #include "stage3-multiraft/extras/care/learners.h"
+#include "stage3-multiraft/extras/care/merges.h"
 #include "stage3-multiraft/extras/care/rebuild.h"
 #include "stage3-multiraft/extras/care/roster.h"
 #include "stage3-multiraft/extras/care/store_check.h"
@@ -89,6 +90,7 @@ class CheckIn final : public StoreCare {
   bool IsBusy() const override {
     return HasSlowDisk() || (!check_.is_reachable() && store_->views().size() == 0);
   }
+  uint64_t ingestions() const override { return ingestions_; }
   bool IsSuspended() const override { return check_.is_suspended(); }
   bool TrustsClock() const override { return check_.TrustsClock(); }
   uint32_t format_level() const override { return check_.format_level(); }
@@ -140,6 +142,7 @@ class CheckIn final : public StoreCare {
   }
 
   void Ingest(UnaryCall& call) {
+    ++ingestions_;
     const auto answer = [&call](const absl::Status& status) {
       carepb::IngestResponse response;
       const auto error = RegionErrorOf(call.WithoutPaths(status));
@@ -236,6 +239,7 @@ class CheckIn final : public StoreCare {
   // This is 0 if the actor has answered. It may do so when this object is gone.
   const std::shared_ptr<std::atomic<Duration>> actor_asked_at_ =
       std::make_shared<std::atomic<Duration>>(Duration(0));
+  std::atomic<uint64_t> ingestions_ = 0;
   mutable Mutex mutex_;
   absl::Status verdict_ ABSL_GUARDED_BY(mutex_);
   std::optional<carepb::RebuildRequest> order_ ABSL_GUARDED_BY(mutex_);
@@ -255,6 +259,7 @@ void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
                  std::function<uint32_t()> format_level) {
   care::AddLearners(
       extensions, [level = std::move(format_level)] { return level() >= care::kLevelOfLearners; });
+  care::AddMerges(extensions);
   // Each start empties this folder.
   extensions.handlers[raft_cmdpb::Ingest] =
       care::IngestHandler(PosixFileSystem(), JoinPath(config.data, "snapshots"));
