@@ -18,6 +18,9 @@ constexpr uint64_t kMemberMessageBytesMin = 4 << 20;
 // The minimum snapshot rate. 4 parallel snapshots then each send 1 MiB every 4 s (timeout: 10 s).
 constexpr uint64_t kSnapshotRateMin = 1 << 20;
 
+// With less memory, the program and a few of the largest messages would leave nothing for data.
+constexpr uint64_t kMemoryBytesMin = 256 << 20;
+
 // Checks that a server without a cluster has no settings of [cluster] and [raft], because it would
 // ignore them.
 absl::Status CheckAlone(const ServerConfig& server, int stage) {
@@ -184,6 +187,11 @@ absl::Status CheckServerConfig(const ServerConfig& server) {
   if (server.listen == server.cluster.listen && !server.listen.ends_with(":0")) {
     return InvalidArgument("listen and cluster.listen are both ", server.listen,
                            "; give each its own port, or leave cluster.listen empty");
+  }
+  if (server.memory_bytes > 0 && server.memory_bytes < kMemoryBytesMin) {
+    return InvalidArgument("memory_bytes is ", FormatSize(server.memory_bytes),
+                           "; it must be 0, for no limit, or at least ",
+                           FormatSize(kMemoryBytesMin));
   }
   const uint64_t rate = server.raft.snapshot_bytes_per_second;
   if (rate > 0 && rate < kSnapshotRateMin) {

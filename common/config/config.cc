@@ -154,6 +154,11 @@ const Config::Key* Config::Find(std::string_view name) const {
 
 void Config::AddKey(Key key) {
   TKV_CHECK(Find(key.name) == nullptr && "a key is added once");
+  key.set = [set = std::move(key.set), name = key.name, names = set_names_](std::string_view text) {
+    absl::Status status = set(text);
+    if (status.ok()) names->insert(name);
+    return status;
+  };
   keys_.push_back(std::move(key));
 }
 

@@ -14,6 +14,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,10 +65,15 @@ class Config {
   // Returns the key with this name, or null. The pointer is valid until another key is added.
   const Key* Find(std::string_view name) const;
 
+  // Returns whether the key has got a value, even if that is its default.
+  bool WasSet(std::string_view name) const { return set_names_->contains(std::string(name)); }
+
  private:
   void AddKey(Key key);
 
   std::vector<Key> keys_;
+  // The `set` functions of the keys share this, because they may be copied.
+  std::shared_ptr<std::set<std::string>> set_names_ = std::make_shared<std::set<std::string>>();
 };
 
 // Returns a Check that accepts only the texts in `choices`.

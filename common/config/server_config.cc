@@ -1,5 +1,8 @@
 #include "common/config/server_config.h"
 
+#include <dlfcn.h>
+#include <sys/types.h>
+
 #include <algorithm>
 #include <charconv>
 #include <utility>
@@ -141,6 +144,11 @@ void AddSchedulerKeys(Config& config, ServerConfig::Scheduler* scheduler) {
                      "Replace the peers of a store that has been silent for longer than this");
   config.AddCount("scheduler.format_level_max", &scheduler->format_level_max, {1, 1000},
                   "Raise the format level at most to this; with 1, older programs keep working");
+  config.AddSize("scheduler.merge_region_bytes", &scheduler->merge_region_bytes, {0, kGiB << 10},
+                 "Merge neighbouring regions that are smaller than this; 0 for never");
+  config.AddDuration("scheduler.merge_delay", &scheduler->merge_delay,
+                     {Duration::zero(), std::chrono::hours(24 * 365)},
+                     "How long a region must be unchanged before it merges");
 }
 
 void AddRaftKeys(Config& config, ServerConfig::Raft* raft) {
@@ -179,6 +187,8 @@ void AddServerKeys(Config& config, ServerConfig* server) {
              "Listen beyond loopback although there is neither TLS nor a secret");
   config.Add("tikv_protocol", &server->tikv_protocol,
              "Also serve TiKV's clients, on the same port (from stage 3 on)");
+  config.AddSize("memory_bytes", &server->memory_bytes, {0, kGiB << 10},
+                 "Memory of the server, which gives all sizes that are not set; 0 for no limit");
   AddSecurityKeys(config, &server->security);
   AddLimitKeys(config, &server->limits);
   AddEngineKeys(config, &server->engine);
@@ -219,6 +229,45 @@ FileSystem& FileSystemOf(const ServerConfig& server) {
 
 std::string AddressOf(const ServerConfig& server) {
   return server.cluster.address.empty() ? server.listen : server.cluster.address;
+}
+
+void ShareMemory(const Config& config, ServerConfig& server) {
+  const uint64_t total = server.memory_bytes;
+  if (total == 0) return;
+  const auto limit = [&config](std::string_view key, uint64_t& field, uint64_t share) {
+    if (!config.WasSet(key)) field = std::min(field, share);
+  };
+  ServerConfig::Shares& shares = server.shares;
+  const uint64_t message = server.limits.message_bytes;  // One must always fit.
+  limit("engine.memtable_bytes", server.engine.memtable_bytes, total / 16);
+  limit("engine.memtable_bytes", shares.raft_memtable_bytes, total / 40);
+  limit("limits.buffer_bytes", server.limits.buffer_bytes, std::max(total / 12, message));
+  limit("limits.connections", server.limits.connections, total / (256 << 10));
+  shares.raft_log_bytes = total / 16;
+  shares.queue_bytes = std::max(total / 24, message);
+  if (config.WasSet("engine.block_cache_bytes")) return;
+  // The other parts stop growing at their defaults, so the cache gets more of a large budget.
+  const uint64_t surplus = total - std::min(total, uint64_t{2} << 30);
+  server.engine.block_cache_bytes = total / 5 + surplus / 2;
+  server.engine.cache_includes_indexes = true;
+}
+
+void ReturnFreeMemorySoon() {
+  using Control = int (*)(const char* name, void* old, size_t* old_size, void* value, size_t size);
+  const auto control = reinterpret_cast<Control>(dlsym(RTLD_DEFAULT, "mallctl"));
+  if (control == nullptr) return;
+  ssize_t decay_ms = 200;  // The default is 10 s.
+  control("arenas.dirty_decay_ms", nullptr, nullptr, &decay_ms, sizeof(decay_ms));
+  unsigned arenas = 0;
+  size_t size = sizeof(arenas);
+  control("arenas.narenas", &arenas, &size, nullptr, 0);
+  for (unsigned i = 0; i < arenas; ++i) {  // This fails for arenas that do not exist yet.
+    const std::string name = Concat("arena.", i, ".dirty_decay_ms");
+    control(name.c_str(), nullptr, nullptr, &decay_ms, sizeof(decay_ms));
+  }
+  // Without these threads, an arena returns memory only while it is used.
+  bool is_on = true;
+  control("background_thread", nullptr, nullptr, &is_on, sizeof(is_on));
 }
 
 }  // namespace tinykv

@@ -55,7 +55,7 @@ struct ServerConfig {
     bool operator==(const Limits&) const = default;
   } limits;
 
-  // All names except the last three are the same as in lsm::Options.
+  // Most names are the same as in lsm::Options.
   struct Engine {
     uint64_t memtable_bytes = 64 << 20;
     uint64_t block_cache_bytes = 128 << 20;
@@ -66,6 +66,7 @@ struct ServerConfig {
     uint64_t background_threads = 2;
     Duration check_interval = std::chrono::hours(24);  // 0 for no checks in the background
     uint64_t check_bytes_per_second = 8 << 20;
+    bool cache_includes_indexes = false;  // has no key; see ShareMemory()
     bool operator==(const Engine&) const = default;
   } engine;
 
@@ -106,7 +107,9 @@ struct ServerConfig {
   // Scheduler configures tinyscheduler-server.
   struct Scheduler {
     Duration max_store_down_time = std::chrono::minutes(30);
-    uint64_t format_level_max = 2;
+    uint64_t format_level_max = 3;
+    uint64_t merge_region_bytes = 16 << 20;  // 0 for no merges
+    Duration merge_delay = std::chrono::minutes(10);
     bool operator==(const Scheduler&) const = default;
   } scheduler;
 
@@ -115,6 +118,16 @@ struct ServerConfig {
     Duration keep_versions = std::chrono::minutes(10);
     bool operator==(const Txn&) const = default;
   } txn;
+
+  uint64_t memory_bytes = 0;  // 0 for no limit
+
+  // Shares lowers sizes that have no keys. ShareMemory() derives them from memory_bytes.
+  struct Shares {
+    uint64_t raft_memtable_bytes = UINT64_MAX;
+    uint64_t raft_log_bytes = UINT64_MAX;  // of all regions
+    uint64_t queue_bytes = UINT64_MAX;     // for each queue of commands or Raft messages
+    bool operator==(const Shares&) const = default;
+  } shares;
 
   bool operator==(const ServerConfig&) const = default;
 };
@@ -139,5 +152,12 @@ FileSystem& FileSystemOf(const ServerConfig& server);
 
 // Returns the address at which other stores and clients reach a store that has a scheduler.
 std::string AddressOf(const ServerConfig& server);
+
+// Derives the sizes in `server` from its memory_bytes, except for those that were set through
+// `config`. Does nothing if memory_bytes is 0. docs/limits.md has a table of the shares.
+void ShareMemory(const Config& config, ServerConfig& server);
+
+// Makes the allocator of this process return free memory to the system soon, if it is jemalloc.
+void ReturnFreeMemorySoon();
 
 }  // namespace tinykv

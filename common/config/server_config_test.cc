@@ -53,6 +53,30 @@ TEST(ServerConfig, NeedsMessagesThatHoldAKeyAndAValue) {
             "limits.value_bytes (8MiB) together; it must be at least 8197KiB");
 }
 
+TEST(MemoryBytes, GivesTheSizesThatAreNotSet) {
+  ServerConfig server;
+  Config config;
+  AddServerKeys(config, &server);
+  ShareMemory(config, server);
+  EXPECT_EQ(server, ServerConfig());
+
+  ASSERT_TRUE(config.Find("memory_bytes")->set("400MiB").ok());
+  ASSERT_TRUE(config.Find("limits.buffer_bytes")->set("256MiB").ok());  // the default
+  ShareMemory(config, server);
+  EXPECT_EQ(server.limits.buffer_bytes, 256u << 20);
+  EXPECT_EQ(server.engine.memtable_bytes, 25u << 20);
+  EXPECT_EQ(server.engine.block_cache_bytes, 80u << 20);
+  EXPECT_TRUE(server.engine.cache_includes_indexes);
+  EXPECT_GE(server.shares.queue_bytes, server.limits.message_bytes);
+}
+
+TEST(MemoryBytes, HasAMinimum) {
+  ServerConfig server;
+  server.memory_bytes = 400;
+  EXPECT_EQ(MessageOf(CheckServerConfig(server)),
+            "memory_bytes is 400; it must be 0, for no limit, or at least 256MiB");
+}
+
 TEST(ServerConfig, NeedsTwoPorts) {
   ServerConfig server;
   server.status_listen = server.listen;

@@ -213,6 +213,8 @@ absl::StatusOr<ProgramAction> ReadConfig(const ServerProgram& program, int argc,
   TKV_RETURN_IF_ERROR(CheckServerConfig(*server));
   TKV_RETURN_IF_ERROR(CheckStageConfig(*server, program.stage));
   TKV_RETURN_IF_ERROR(log::SetLevel(server->log_level));
+  ShareMemory(config, *server);
+  if (server->memory_bytes > 0) ReturnFreeMemorySoon();
   // Errors then contain the path in one form only, which the server hides from clients.
   std::error_code error;
   const std::filesystem::path data = std::filesystem::absolute(server->data, error);
