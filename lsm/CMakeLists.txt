@@ -114,6 +114,8 @@ if(TINYKV_ENGINE STREQUAL "own")
   return()  # The tests below expect the design of the given engine.
 endif()
 
+add_subdirectory(extras)
+
 tinykv_test(lsm_format_test
   SOURCES
     format/fragmented_tombstones_test.cc

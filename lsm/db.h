@@ -112,6 +112,9 @@ struct Statistics {
   // This is the first write error, which every write has returned since then. It is OK while writes
   // work.
   absl::Status write_error = absl::OkStatus();
+  uint64_t index_bytes = 0;     // memory for the indexes and filters of all open tables
+  uint64_t ingested_bytes = 0;  // size of the tables that ingestions have added
+  bool is_reclaiming = false;   // see DB::Reclaim()
 };
 
 class DB {
@@ -238,6 +241,10 @@ class DB {
   virtual void DropDamage() = 0;
 
   virtual Statistics GetStatistics() = 0;
+
+  // Starts to flush, and to drop all deleted and overwritten data that no snapshot sees. Does not
+  // wait: Statistics::is_reclaiming is true until the end. Does nothing without a planner.
+  virtual void Reclaim() {}
 };
 
 }  // namespace tinykv::lsm

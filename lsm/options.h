@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,7 +16,9 @@
 
 namespace tinykv::lsm {
 
+class Planner;
 class Snapshot;
+struct PlannerHost;
 
 // A compaction filter returns true for an entry that its owner no longer needs, such as an old
 // version. The compaction then drops the entry, which costs no write.
@@ -40,7 +43,7 @@ struct Options {
 
   // These column families contain versioned keys: each key ends with a version of kVersionBytes.
   // Their Bloom filters ignore the version, so that a read with ReadOptions::prefix skips most
-  // tables without the key. Tables of TableWriter are skipped only after a compaction.
+  // tables without the key. For tables of TableWriter, see `table_is_versioned`.
   // Errors of Open(): kInvalidArgument if a name is not in `column_families`.
   std::vector<std::string> versioned_column_families = {};
 
@@ -101,6 +104,19 @@ struct Options {
   // The engine writes this number into its logs and its manifest. So the next Open() notices a log
   // that comes from another database. Use a new random number for each Open().
   uint64_t log_stamp = 0;
+
+  // The course needs none of the following.
+
+  // The tables of these column families are not compressed, which suits short-lived data.
+  // Errors of Open(): kInvalidArgument if a name is not in `column_families`.
+  std::vector<std::string> uncompressed_column_families = {};
+  // If this is true, the indexes and filters of all tables count toward `block_cache_bytes`. When
+  // they fill three quarters of it, further tables are read without their filters.
+  bool cache_includes_indexes = false;
+  // Only TableWriter uses this option. Set it for a table of a versioned column family.
+  bool table_is_versioned = false;
+  // Creates the planner of a database (lsm/db/planner.h). If this is empty, it has none.
+  std::function<std::unique_ptr<Planner>(const PlannerHost&)> new_planner = {};
 };
 
 struct WriteOptions {

@@ -22,7 +22,7 @@ TableWriter::TableWriter(const Options& options, std::string path,
     : file_system_(*options.file_system),
       path_(std::move(path)),
       file_(std::move(file)),
-      builder_(options, *file_) {}
+      builder_(options, *file_, options.table_is_versioned) {}
 
 TableWriter::~TableWriter() {
   if (finished_) return;

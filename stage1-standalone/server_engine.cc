@@ -12,6 +12,10 @@
 #include "common/base/status.h"
 #include "common/env/file_system.h"
 
+#ifdef TINYKV_LSM_EXTRAS
+#include "lsm/extras/tiered_planner.h"
+#endif
+
 namespace tinykv {
 namespace {
 
@@ -32,6 +36,8 @@ constexpr Field kGauges[] = {
      "Live snapshots, which keep old versions."},
     {&lsm::Statistics::block_cache_bytes, "block_cache_bytes", "tinykv_engine_block_cache_bytes",
      "Blocks of tables kept in memory."},
+    {&lsm::Statistics::index_bytes, "index_bytes", "tinykv_engine_index_bytes",
+     "Indexes and filters of tables kept in memory."},
     {&lsm::Statistics::pending_compaction_bytes, "pending_compaction_bytes",
      "tinykv_engine_pending_compaction_bytes",
      "Minimum bytes that compactions must still move to deeper levels."},
@@ -58,6 +64,8 @@ constexpr Field kCounters[] = {
     {&lsm::Statistics::flushes, "flushes", "tinykv_engine_flushes_total", "Memtables flushed."},
     {&lsm::Statistics::flush_bytes, "flush_bytes", "tinykv_engine_flush_bytes_total",
      "Bytes of tables written by flushes."},
+    {&lsm::Statistics::ingested_bytes, "ingested_bytes", "tinykv_engine_ingested_bytes_total",
+     "Bytes of tables added by ingestions."},
     {&lsm::Statistics::compactions, "compactions", "tinykv_engine_compactions_total",
      "Compactions done."},
     {&lsm::Statistics::compaction_bytes_read, "compaction_bytes_read",
@@ -74,16 +82,22 @@ double Seconds(Duration duration) { return std::chrono::duration<double>(duratio
 
 lsm::Options EngineOptions(const ServerConfig::Engine& engine, Executor& background) {
   std::random_device random;
-  return {.file_system = &PosixFileSystem(),
-          .background = &background,
-          .clock = &SystemClock(),
-          .memtable_bytes = engine.memtable_bytes,
-          .block_bytes = static_cast<uint32_t>(engine.block_bytes),
-          .table_bytes = engine.table_bytes,
-          .bloom_bits_per_key = static_cast<int>(engine.bloom_bits_per_key),
-          .zstd_level = static_cast<int>(engine.zstd_level),
-          .block_cache_bytes = engine.block_cache_bytes,
-          .log_stamp = uint64_t{random()} << 32 | random()};
+  lsm::Options options = {.file_system = &PosixFileSystem(),
+                          .background = &background,
+                          .clock = &SystemClock(),
+                          .memtable_bytes = engine.memtable_bytes,
+                          .block_bytes = static_cast<uint32_t>(engine.block_bytes),
+                          .table_bytes = engine.table_bytes,
+                          .bloom_bits_per_key = static_cast<int>(engine.bloom_bits_per_key),
+                          .zstd_level = static_cast<int>(engine.zstd_level),
+                          .block_cache_bytes = engine.block_cache_bytes,
+                          .manifest_bytes_max = 4 << 20,
+                          .log_stamp = uint64_t{random()} << 32 | random(),
+                          .cache_includes_indexes = engine.cache_includes_indexes};
+#ifdef TINYKV_LSM_EXTRAS
+  lsm::UseTieredPlanner(options);
+#endif
+  return options;
 }
 
 absl::Status ExplainOpenError(const absl::Status& error, const std::string& directory) {

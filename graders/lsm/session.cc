@@ -52,6 +52,7 @@ std::string Session::Run(const std::vector<Command>& commands) {
 }
 
 void Session::Run(const Command& command) {
+  if (extension_.tick && std::holds_alternative<RunBackground>(command.action)) extension_.tick();
   std::visit([this](const auto& action) { Do(action); }, command.action);
 }
 
@@ -209,7 +210,9 @@ Options Session::DiskOptions() {
 }
 
 absl::Status Session::Open() {
-  TKV_ASSIGN_OR_RETURN(db_, DB::Open(DiskOptions(), kDirectory));
+  Options options = DiskOptions();
+  if (extension_.adjust) extension_.adjust(options);
+  TKV_ASSIGN_OR_RETURN(db_, DB::Open(options, kDirectory));
   return absl::OkStatus();
 }
 

@@ -47,6 +47,14 @@ class Session {
     inspector_ = std::move(inspector);
   }
 
+  // Extension lets a session test a database with a planner.
+  struct Extension {
+    std::function<void(Options&)> adjust = {};  // called before each start
+    std::function<void()> tick = {};            // called before each RunBackground command
+    int level0_width = 1;                       // multiplies the limit for the tables of level 0
+  };
+  void Extend(Extension extension) { extension_ = std::move(extension); }
+
   // Returns the number of file changes by the commands, without the final restart. The count starts
   // after the last crash or fault.
   uint64_t changes() const { return changes_; }
@@ -154,6 +162,7 @@ class Session {
   void Fail(std::string what);
 
   const Setup setup_;
+  Extension extension_;
   const Keys keys_;
   sim::SimFileSystem disk_;
   sim::SimClock clock_;

@@ -98,8 +98,8 @@ void Session::CheckStatistics() {
   // Writers wait when level 0 has l0_stop_tables tables. More tables may still come from the
   // memtables that already wait for a flush, from each restart, which turns the logs into tables,
   // and from one ingestion.
-  const int tables_max =
-      options.l0_stop_tables + options.immutable_memtables_max + starts_ + kIngestedFilesMax + 2;
+  const int tables_max = options.l0_stop_tables * extension_.level0_width +
+                         options.immutable_memtables_max + starts_ + kIngestedFilesMax + 2;
   for (const auto& levels : statistics.levels) {
     if (levels[0].tables > tables_max) {
       Fail(Concat("level 0 has ", levels[0].tables, " tables, more than ", tables_max));

@@ -54,6 +54,7 @@ absl::Status Merge(const Context& context, const CompactionRequest& request, Tab
   const CompactionFilter is_unneeded = new_filter ? new_filter(request.column_family) : nullptr;
   size_t reported_tables = 0;
   uint64_t entries = 0;
+  auto cut = request.cuts.begin();
   const auto it = NewInputIterator(request.compaction, request.skipped);
   for (it->SeekToFirst(); it->Valid(); it->Next()) {
     if (entries++ % kEntriesBetweenQuestions == 0 && request.cancelled()) {
@@ -76,8 +77,12 @@ absl::Status Merge(const Context& context, const CompactionRequest& request, Tab
       value = {};
     }
     if (filter.NeedsNoSequence(key)) key.sequence = 0;
+    for (; cut != request.cuts.end() && *cut <= key.user_key; ++cut) {
+      TKV_RETURN_IF_ERROR(output->CutBefore(*cut));
+    }
     TKV_RETURN_IF_ERROR(output->Add(key, value));
   }
+  for (; cut != request.cuts.end(); ++cut) TKV_RETURN_IF_ERROR(output->CutBefore(*cut));
   return it->status();
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -20,7 +21,8 @@ struct CompactionRequest {
   std::vector<SequenceNumber> snapshots = {};
   std::function<bool()> cancelled = {};  // called from time to time
   std::function<void()> table_written = {};
-  SkippedBlocks skipped = {};  // damaged blocks that no reader needs
+  SkippedBlocks skipped = {};          // damaged blocks that no reader needs
+  std::vector<std::string> cuts = {};  // see PlannedCompaction
 };
 
 // Merges the tables and returns the output tables. Their files and names are durable.

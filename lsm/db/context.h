@@ -28,6 +28,7 @@ struct Counters {
   std::atomic<uint64_t> compaction_bytes_read = 0;
   std::atomic<uint64_t> compaction_bytes_written = 0;
   std::atomic<uint64_t> write_stalls = 0;
+  std::atomic<uint64_t> ingested_bytes = 0;
 };
 
 inline void AddTo(std::atomic<uint64_t>& counter, uint64_t amount = 1) {
@@ -42,7 +43,7 @@ struct Context {
   Context(Options database_options, std::string path)
       : options(std::move(database_options)),
         directory(std::move(path)),
-        block_cache(options.block_cache_bytes) {}
+        block_cache(options.block_cache_bytes, options.cache_includes_indexes) {}
 
   FileSystem& file_system() const { return *options.file_system; }
 
@@ -60,6 +61,16 @@ struct Context {
   bool IsRepairable(ColumnFamilyId column_family) const {
     const auto& names = options.repairable_column_families;
     return std::count(names.begin(), names.end(), options.column_families[column_family]) > 0;
+  }
+
+  // Returns the options with which the tables of the column family are built.
+  Options TableOptions(ColumnFamilyId column_family) const {
+    const auto& names = options.uncompressed_column_families;
+    Options result = options;
+    if (std::count(names.begin(), names.end(), options.column_families[column_family]) > 0) {
+      result.zstd_level = 0;
+    }
+    return result;
   }
 
   const Options options;

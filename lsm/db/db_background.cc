@@ -129,6 +129,13 @@ DBImpl::CompactionWork DBImpl::NextCompaction() {
       request.done = true;
       compact_requests_.pop_front();
     }
+  } else if (urgent && planner_ != nullptr) {
+    work.column_family = *urgent;
+    mutex_.Unlock();  // Only this task removes tables, so the choice stays valid.
+    PlannedCompaction plan = planner_->Pick(*urgent, work.version->levels(*urgent));
+    mutex_.Lock();
+    work.compaction = std::move(plan.compaction);
+    work.cuts = std::move(plan.cuts);
   } else if (urgent) {
     work.column_family = *urgent;
     work.compaction = PickCompaction(context_->options, work.version->levels(work.column_family),
@@ -143,7 +150,9 @@ std::optional<ColumnFamilyId> DBImpl::MostUrgent() const {
   double highest = 1;  // a compaction with a lower score is not due
   for (ColumnFamilyId id = 0; id < state->version->column_families(); ++id) {
     if (IsPaused(*state->version, id)) continue;
-    const double score = CompactionScore(context_->options, state->version->levels(id));
+    const Levels& levels = state->version->levels(id);
+    const double score =
+        planner_ ? planner_->Score(id, levels) : CompactionScore(context_->options, levels);
     if (score >= highest && (!result || score > highest)) {
       result = id;
       highest = score;
@@ -170,7 +179,8 @@ absl::Status DBImpl::CompactTables(const CompactionWork& work) {
                                            .snapshots = snapshots_.Sequences(),
                                            .cancelled = [this] { return Closing(); },
                                            .table_written = [this] { ReportProgress(); },
-                                           .skipped = std::move(skipped)}));
+                                           .skipped = std::move(skipped),
+                                           .cuts = work.cuts}));
   }
   TKV_RETURN_IF_ERROR(Install(EditOf(work.column_family, compaction, outputs), outputs, nullptr));
   AddTo(context_->counters.compactions);

@@ -46,15 +46,24 @@ DBImpl::DBImpl(std::unique_ptr<FileLock> file_lock, std::unique_ptr<Context> con
       manifest_(std::move(recovered.manifest)) {
   const size_t column_families = context_->options.column_families.size();
   memtable_ = std::make_shared<MemTable>(column_families, log_->number);
+  if (const auto& new_planner = context_->options.new_planner) {
+    const auto wake = [this] {
+      MutexLock lock(mutex_);
+      ScheduleWork();
+    };
+    planner_ = new_planner({*this, *context_, read_state_, snapshots_, wake});
+  }
   MutexLock lock(mutex_);
   cursors_.assign(column_families, CompactionCursors(context_->options.levels));
   const auto before = Publish({memtable_, {}, std::move(recovered.version)});
   ScheduleWork();
+  if (planner_ != nullptr) planner_->Start();
 }
 
 DBImpl::~DBImpl() { Close().IgnoreError(); }
 
 absl::Status DBImpl::Close() {
+  if (planner_ != nullptr) planner_->Stop();
   std::shared_ptr<const ReadState> state;
   absl::Status error;
   {
@@ -155,18 +164,22 @@ std::unique_ptr<Iterator> DBImpl::NewIterator(const ReadOptions& options,
   state->version->AddIterators(column_family, range, options.prefix, options.fill_cache,
                                &iterators);
   state->version->AddTombstones(column_family, range, &tombstones);
-  return NewDBIterator(NewMergingIterator(std::move(iterators)),
-                       {.sequence = sequence,
-                        .lower_bound = bounds.lower,
-                        .upper_bound = bounds.upper,
-                        .tombstones = std::move(tombstones),
-                        .pinned = std::move(state)});
+  std::unique_ptr<Iterator> versions = NewMergingIterator(std::move(iterators));
+  if (planner_ != nullptr && !options.prefix) {
+    versions = planner_->Watch(column_family, std::move(versions), tombstones);
+  }
+  return NewDBIterator(std::move(versions), {.sequence = sequence,
+                                             .lower_bound = bounds.lower,
+                                             .upper_bound = bounds.upper,
+                                             .tombstones = std::move(tombstones),
+                                             .pinned = std::move(state)});
 }
 
 std::unique_ptr<const Snapshot> DBImpl::NewSnapshot() { return snapshots_.Create(last_sequence_); }
 
 Statistics DBImpl::GetStatistics() {
   Statistics result;
+  result.is_reclaiming = planner_ != nullptr && planner_->IsReclaiming();
   if (const auto state = read_state_.Load()) {
     for (ColumnFamilyId id = 0; id < state->version->column_families(); ++id) {
       auto& levels = result.levels.emplace_back();
@@ -174,7 +187,9 @@ Statistics DBImpl::GetStatistics() {
         levels.push_back({static_cast<int>(tables.size()), TotalBytes(tables)});
       }
       result.pending_compaction_bytes +=
-          PendingCompactionBytes(context_->options, state->version->levels(id));
+          planner_ != nullptr
+              ? planner_->PendingBytes(state->version->levels(id))
+              : PendingCompactionBytes(context_->options, state->version->levels(id));
     }
     result.memtable_bytes = state->memtable->memory_bytes();
     for (const auto& memtable : state->immutables) {
@@ -200,6 +215,8 @@ Statistics DBImpl::GetStatistics() {
   result.compaction_bytes_read = counters.compaction_bytes_read.load();
   result.compaction_bytes_written = counters.compaction_bytes_written.load();
   result.write_stalls = counters.write_stalls.load();
+  result.ingested_bytes = counters.ingested_bytes.load();
+  result.index_bytes = context_->block_cache.index_bytes();
 
   MutexLock lock(mutex_);
   const ObsoleteTables::Sum obsolete = obsolete_tables_.InUse();
@@ -208,6 +225,10 @@ Statistics DBImpl::GetStatistics() {
   result.writes_stalled = !closing_ && WritePressure() == Pressure::kStop;
   result.write_error = error_;
   return result;
+}
+
+void DBImpl::Reclaim() {
+  if (planner_ != nullptr) planner_->Reclaim();
 }
 
 }  // namespace tinykv::lsm

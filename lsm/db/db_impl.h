@@ -35,6 +35,7 @@
 #include "lsm/db/ingest_job.h"
 #include "lsm/db/lost_keys.h"
 #include "lsm/db/obsolete_tables.h"
+#include "lsm/db/planner.h"
 #include "lsm/db/read_state.h"
 #include "lsm/db/recovery.h"
 #include "lsm/db/snapshot_list.h"
@@ -76,6 +77,7 @@ class DBImpl final : public DB {
   std::vector<DamagedTable> FindDamage() override;
   void DropDamage() override;
   Statistics GetStatistics() override;
+  void Reclaim() override;
 
  private:
   // CompactRequest is a pending call to Compact(), or a rewrite for DropDamage().
@@ -95,6 +97,7 @@ class DBImpl final : public DB {
     ColumnFamilyId column_family = 0;
     std::optional<Compaction> compaction;     // nullopt if there is nothing to do
     std::shared_ptr<CompactRequest> request;  // null if the compaction was not requested
+    std::vector<std::string> cuts;            // see PlannedCompaction
   };
 
   struct RoomRequest {
@@ -196,6 +199,7 @@ class DBImpl final : public DB {
 
   SnapshotList snapshots_;
   WriteQueue queue_;
+  std::unique_ptr<Planner> planner_;  // null without Options::new_planner
 
   // Only the leader of the write queue uses these members. memtable_ is the same object as in
   // read_state_.

@@ -71,6 +71,7 @@ absl::Status DBImpl::InstallIngestion(const Ingestion& ingestion,
                                                       .files = files,
                                                       .last_sequence = last_sequence_.load()}));
   absl::Status status = Install(made.edit, made.tables, nullptr);
+  if (status.ok()) AddTo(context_->counters.ingested_bytes, TotalBytes(made.tables));
   MutexLock lock(mutex_);
   SetError(status);
   ScheduleWork();

@@ -42,6 +42,8 @@ absl::Status CheckOptions(const Options& options) {
       CheckListed(options, options.versioned_column_families, "versioned_column_families"));
   TKV_RETURN_IF_ERROR(
       CheckListed(options, options.repairable_column_families, "repairable_column_families"));
+  TKV_RETURN_IF_ERROR(
+      CheckListed(options, options.uncompressed_column_families, "uncompressed_column_families"));
   if (options.levels < 2) {
     return InvalidArgument("options.levels is ", options.levels, "; it must be at least 2");
   }

@@ -169,7 +169,8 @@ DBImpl::Pressure DBImpl::WritePressure() const {
   for (ColumnFamilyId id = 0; id < state->version->column_families(); ++id) {
     // A repair is a write, so writes must not wait for a compaction that waits for the repair.
     if (IsPaused(*state->version, id)) continue;
-    level0 = std::max(level0, state->version->levels(id).front().size());
+    const Levels& levels = state->version->levels(id);
+    level0 = std::max(level0, planner_ ? planner_->Level0Load(levels) : levels.front().size());
   }
   if (state->immutables.size() >= static_cast<size_t>(options.immutable_memtables_max) ||
       level0 >= static_cast<size_t>(options.l0_stop_tables)) {

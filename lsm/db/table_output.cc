@@ -9,6 +9,7 @@ namespace tinykv::lsm {
 
 TableOutput::TableOutput(Context& context, ColumnFamilyId column_family, uint64_t table_bytes_max)
     : context_(context),
+      options_(context.TableOptions(column_family)),
       table_bytes_max_(table_bytes_max),
       versioned_(context.IsVersioned(column_family)) {}
 
@@ -34,6 +35,13 @@ absl::Status TableOutput::Add(const ParsedInternalKey& key, std::string_view val
   return builder_->Add(last_key_, value);
 }
 
+absl::Status TableOutput::CutBefore(std::string_view user_key) {
+  const bool has_tombstone =
+      next_tombstone_ < tombstones_.size() && tombstones_[next_tombstone_].begin < user_key;
+  if (builder_ == nullptr && has_tombstone) TKV_RETURN_IF_ERROR(StartTable());
+  return builder_ == nullptr ? absl::OkStatus() : FinishTable(user_key);
+}
+
 absl::StatusOr<TableList> TableOutput::Finish() {
   if (builder_ == nullptr && next_tombstone_ < tombstones_.size()) {
     TKV_RETURN_IF_ERROR(StartTable());
@@ -47,7 +55,7 @@ absl::Status TableOutput::StartTable() {
   number_ = context_.NewFileNumber();
   TKV_ASSIGN_OR_RETURN(file_,
                        context_.file_system().Create(TablePath(context_.directory, number_)));
-  builder_ = std::make_unique<TableBuilder>(context_.options, *file_, versioned_);
+  builder_ = std::make_unique<TableBuilder>(options_, *file_, versioned_);
   return absl::OkStatus();
 }
 

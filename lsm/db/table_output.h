@@ -44,6 +44,11 @@ class TableOutput {
   // Errors: those of the file system. Afterwards, the output may only be destroyed.
   absl::Status Add(const ParsedInternalKey& key, std::string_view value);
 
+  // Ends the current table, so that no table has keys both before `user_key` and from it on.
+  // REQUIRES: all earlier entries are before `user_key`, and no later one is.
+  // Errors: same as Add().
+  absl::Status CutBefore(std::string_view user_key);
+
   // Returns the open tables, or none if nothing was added. Their contents are durable. Their names
   // become durable with the next sync of the folder.
   // Errors: same as Add().
@@ -60,6 +65,7 @@ class TableOutput {
   void AddTombstonesBefore(std::string_view end);
 
   Context& context_;
+  const Options options_;
   const uint64_t table_bytes_max_;
   const bool versioned_;
   FileNumber number_ = 0;  // of the current table

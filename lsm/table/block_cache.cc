@@ -1,5 +1,6 @@
 #include "lsm/table/block_cache.h"
 
+#include <algorithm>
 #include <list>
 #include <utility>
 
@@ -35,8 +36,6 @@ size_t ShardsFor(uint64_t capacity_bytes) {
 // Thread-safety: safe.
 class alignas(64) BlockCache::Shard {
  public:
-  explicit Shard(uint64_t capacity_bytes) : capacity_bytes_(capacity_bytes) {}
-
   Block Lookup(const Place& place) {
     MutexLock lock(mutex_);
     const auto found = map_.find(place);
@@ -49,18 +48,24 @@ class alignas(64) BlockCache::Shard {
     return found->second->block;
   }
 
-  void Insert(const Place& place, Block block) {
+  void Insert(const Place& place, Block block, uint64_t capacity_bytes) {
     const uint64_t charge = block->size() + kEntryOverheadBytes;
-    if (charge > capacity_bytes_) return;
+    if (charge > capacity_bytes) return;
     std::list<Entry> evicted;  // destroyed after the unlock, because freeing memory is slow
     MutexLock lock(mutex_);
     if (const auto found = map_.find(place); found != map_.end()) {
       Evict(found->second, evicted);
     }
-    while (size_bytes_ + charge > capacity_bytes_) Evict(std::prev(entries_.end()), evicted);
+    while (size_bytes_ + charge > capacity_bytes) Evict(std::prev(entries_.end()), evicted);
     entries_.push_front({place, std::move(block), charge});
     map_[place] = entries_.begin();
     size_bytes_ += charge;
+  }
+
+  void Shrink(uint64_t capacity_bytes) {
+    std::list<Entry> evicted;
+    MutexLock lock(mutex_);
+    while (size_bytes_ > capacity_bytes) Evict(std::prev(entries_.end()), evicted);
   }
 
   uint64_t size_bytes() {
@@ -90,7 +95,6 @@ class alignas(64) BlockCache::Shard {
     evicted.splice(evicted.end(), entries_, entry);
   }
 
-  const uint64_t capacity_bytes_;
   Mutex mutex_;
   std::list<Entry> entries_ ABSL_GUARDED_BY(mutex_);  // most recently used entry first
   absl::flat_hash_map<Place, std::list<Entry>::iterator> map_ ABSL_GUARDED_BY(mutex_);
@@ -99,10 +103,11 @@ class alignas(64) BlockCache::Shard {
   uint64_t misses_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
-BlockCache::BlockCache(uint64_t capacity_bytes) {
+BlockCache::BlockCache(uint64_t capacity_bytes, bool includes_indexes)
+    : capacity_bytes_(capacity_bytes), includes_indexes_(includes_indexes) {
   const size_t shards = ShardsFor(capacity_bytes);
   for (size_t i = 0; i < shards; ++i) {
-    shards_.push_back(std::make_unique<Shard>(capacity_bytes / shards));
+    shards_.push_back(std::make_unique<Shard>());
   }
 }
 
@@ -113,7 +118,17 @@ BlockCache::Block BlockCache::Lookup(FileNumber file, uint64_t offset) {
 }
 
 void BlockCache::Insert(FileNumber file, uint64_t offset, Block block) {
-  ShardOf(file, offset).Insert({file, offset}, std::move(block));
+  ShardOf(file, offset).Insert({file, offset}, std::move(block), ShardCapacity());
+}
+
+void BlockCache::AddIndex(uint64_t bytes) {
+  index_bytes_ += bytes;
+  if (!includes_indexes_) return;
+  for (const auto& shard : shards_) shard->Shrink(ShardCapacity());
+}
+
+bool BlockCache::AdmitsFilter(uint64_t bytes) const {
+  return !includes_indexes_ || index_bytes() + bytes <= capacity_bytes_ / 4 * 3;
 }
 
 uint64_t BlockCache::size_bytes() const {
@@ -139,6 +154,11 @@ BlockCache::Shard& BlockCache::ShardOf(FileNumber file, uint64_t offset) const {
   // shards. absl::Hash would differ from run to run, but a simulation must be repeatable.
   const uint64_t hash = (file * 0x9e3779b97f4a7c15 ^ offset) * 0xd6e8feb86659fd93;
   return *shards_[(hash >> 60) % shards_.size()];
+}
+
+uint64_t BlockCache::ShardCapacity() const {
+  const uint64_t taken = includes_indexes_ ? std::min(index_bytes(), capacity_bytes_) : 0;
+  return (capacity_bytes_ - taken) / shards_.size();
 }
 
 }  // namespace tinykv::lsm

@@ -8,6 +8,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <vector>
@@ -21,7 +22,8 @@ class BlockCache {
  public:
   using Block = std::shared_ptr<const Buffer>;
 
-  explicit BlockCache(uint64_t capacity_bytes);
+  // If `includes_indexes` is true, blocks get only the part of the capacity that indexes leave.
+  explicit BlockCache(uint64_t capacity_bytes, bool includes_indexes = false);
   ~BlockCache();
 
   BlockCache(const BlockCache&) = delete;
@@ -33,6 +35,13 @@ class BlockCache {
   // is larger than a shard.
   void Insert(FileNumber file, uint64_t offset, Block block);
 
+  // Count the memory in which an open table keeps its index and its filter.
+  void AddIndex(uint64_t bytes);
+  void RemoveIndex(uint64_t bytes) { index_bytes_ -= bytes; }
+  // Returns whether a table may keep a filter of this size in memory.
+  bool AdmitsFilter(uint64_t bytes) const;
+
+  uint64_t index_bytes() const { return index_bytes_; }
   uint64_t size_bytes() const;
   uint64_t hits() const;
   uint64_t misses() const;
@@ -40,7 +49,11 @@ class BlockCache {
  private:
   class Shard;
   Shard& ShardOf(FileNumber file, uint64_t offset) const;
+  uint64_t ShardCapacity() const;
 
+  const uint64_t capacity_bytes_;
+  const bool includes_indexes_;
+  std::atomic<uint64_t> index_bytes_ = 0;
   std::vector<std::unique_ptr<Shard>> shards_;
 };
 

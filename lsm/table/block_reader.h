@@ -52,6 +52,7 @@ class BlockReader {
   // Returns the errors of the damaged places, by their offsets.
   std::map<uint64_t, absl::Status> damage() const;
 
+  BlockCache* cache() const { return file_.cache; }
   uint64_t file_bytes() const { return file_.size_bytes; }
   const std::string& path() const { return file_.path; }
 

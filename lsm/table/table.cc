@@ -29,6 +29,7 @@ struct Table::State {
   BlockHandle index_handle;              // absent if there are no entries
   Buffer index;
   BloomFilter filter;
+  uint64_t filter_bytes = 0;
   TableProperties properties;
   Buffer tombstones_block;  // contains the keys of `tombstones`
   std::shared_ptr<const FragmentedTombstones> tombstones;
@@ -45,9 +46,15 @@ absl::StatusOr<std::shared_ptr<Table>> Table::Open(std::unique_ptr<RandomAccessF
   return std::shared_ptr<Table>(new Table(std::move(state)));
 }
 
-Table::Table(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Table::Table(std::unique_ptr<State> state) : state_(std::move(state)) {
+  BlockCache* cache = state_->blocks.cache();
+  if (cache != nullptr) cache->AddIndex(state_->index.size() + state_->filter_bytes);
+}
 
-Table::~Table() = default;
+Table::~Table() {
+  BlockCache* cache = state_->blocks.cache();
+  if (cache != nullptr) cache->RemoveIndex(state_->index.size() + state_->filter_bytes);
+}
 
 absl::Status Table::Get(
     std::string_view internal_key, bool fill_cache,
@@ -225,6 +232,9 @@ absl::Status Table::State::VerifyLoaded() const {
 absl::Status Table::State::LoadFilter(const BlockHandle& handle) {
   if (handle.absent()) return absl::OkStatus();
   TKV_ASSIGN_OR_RETURN(const Buffer encoded, blocks.Read(handle));
+  const BlockCache* cache = blocks.cache();
+  if (cache != nullptr && !cache->AdmitsFilter(encoded.size())) return absl::OkStatus();
+  filter_bytes = encoded.size();
   if (!filter.Decode(encoded)) return blocks.Damage(handle.offset, "a malformed filter");
   return absl::OkStatus();
 }

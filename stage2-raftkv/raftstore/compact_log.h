@@ -43,14 +43,20 @@ class LogBytes {
   // still count until all entries that were new in the same call are deleted.
   uint64_t Count(const raft::RaftLog& log, raft::Index applied);
 
+  // Returns whether the log is large enough to be worth a compaction, and has an entry that was
+  // applied at least `calls` calls of Count() ago.
+  bool IsStale(uint64_t calls) const;
+
  private:
   struct Piece {
     raft::Index last = 0;
     uint64_t bytes = 0;
+    uint64_t call = 0;
   };
   std::deque<Piece> pieces_;  // one for each call, oldest first
   uint64_t bytes_ = 0;        // the sum of all pieces
   uint64_t added_ = 0;        // since the last call of Count()
+  uint64_t calls_ = 0;
 };
 
 // Returns the last entry that the leader `core` should delete from its log now, or nothing.

@@ -20,10 +20,10 @@ absl::Status Propose(const raft::RaftCore& core, const metapb::Region&,
 
 LogLimits ShareOf(const LogLimits& limits, size_t regions) {
   // Each log may have this many bytes. With less, members that lag only a little need snapshots.
-  constexpr uint64_t kBytesMin = 1 << 20;
+  const uint64_t bytes_min = std::min<uint64_t>(1 << 20, limits.store_bytes_max / 256);
   const uint64_t share = limits.store_bytes_max / std::max<size_t>(regions, 1);
   LogLimits result = limits;
-  result.bytes_max = std::min(limits.bytes_max, std::max(share, kBytesMin));
+  result.bytes_max = std::min(limits.bytes_max, std::max(share, bytes_min));
   return result;
 }
 
@@ -32,13 +32,19 @@ LogBytes::LogBytes(const raft::RaftLog& log) {
 }
 
 uint64_t LogBytes::Count(const raft::RaftLog& log, raft::Index applied) {
-  if (added_ > 0) pieces_.push_back({.last = applied, .bytes = added_});
+  ++calls_;
+  if (added_ > 0) pieces_.push_back({.last = applied, .bytes = added_, .call = calls_});
   bytes_ += std::exchange(added_, 0);
   while (!pieces_.empty() && pieces_.front().last < log.first_index()) {
     bytes_ -= pieces_.front().bytes;
     pieces_.pop_front();
   }
   return bytes_;
+}
+
+bool LogBytes::IsStale(uint64_t calls) const {
+  constexpr uint64_t kBytesMin = 256 << 10;
+  return bytes_ >= kBytesMin && calls_ - pieces_.front().call >= calls;
 }
 
 std::optional<raft::EntryId> WantedCompaction(const raft::RaftCore& core, raft::Index applied,

@@ -57,6 +57,18 @@ TEST(LogBytes, CountsTheAppliedEntriesInTheLog) {
   EXPECT_EQ(count_to(20), 0u);
 }
 
+TEST(LogBytes, IsStaleOnlyIfItIsOldAndLarge) {
+  const raft::RaftLog log({});
+  LogBytes counted(log);
+  counted.Add(100);
+  for (int call = 0; call < 5; ++call) counted.Count(log, 1);
+  EXPECT_FALSE(counted.IsStale(1));
+  counted.Add(1 << 20);
+  counted.Count(log, 2);
+  EXPECT_TRUE(counted.IsStale(5));
+  EXPECT_FALSE(counted.IsStale(6));
+}
+
 struct Wanted {
   raft::Index lagging;  // the last entry of peer 3; the leader has 20 entries
   raft::Index applied;
@@ -176,6 +188,7 @@ TEST(CompactLog, TheLogsOfAStoreShareABudget) {
   EXPECT_EQ(ShareOf(limits, 16).bytes_max, 16u << 20);
   EXPECT_EQ(ShareOf(limits, 10'000).bytes_max, 1u << 20);
   EXPECT_EQ(ShareOf({.bytes_max = 100}, 10'000).bytes_max, 100u);
+  EXPECT_EQ(ShareOf({.store_bytes_max = 16 << 20}, 10'000).bytes_max, 64u << 10);
 }
 
 }  // namespace

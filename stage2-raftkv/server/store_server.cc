@@ -94,6 +94,10 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   options.log.entries_max = config.raft.log_entries_max;
   options.command_bytes_max = config.limits.message_bytes - kRaftMessageOverheadBytes;
   options.idle_regions_sleep = has_many_regions;
+  const ServerConfig::Shares& shares = config.shares;
+  options.log.store_bytes_max = std::min(options.log.store_bytes_max, shares.raft_log_bytes);
+  options.apply_backlog_bytes_max = std::min(options.apply_backlog_bytes_max, shares.queue_bytes);
+  options.waiting_bytes_max = std::min(options.waiting_bytes_max, shares.queue_bytes);
   return options;
 }
 
@@ -111,15 +115,17 @@ GrpcTransportOptions TransportOptions(const ServerConfig& config, const Server& 
                                       Stores stores, bool are_fixed) {
   const std::string own_address = stores[config.cluster.store_id];
   stores.erase(config.cluster.store_id);
-  return {.cluster_id = config.cluster.id,
-          .store_id = config.cluster.store_id,
-          .addresses = std::move(stores),
-          .own_address = own_address,
-          .stores_are_fixed = are_fixed,
-          .allow_anonymous = config.cluster.allow_anonymous_stores,
-          .credentials = server.credentials(),
-          .seed = std::random_device()(),
-          .message_bytes_max = config.limits.message_bytes};
+  GrpcTransportOptions options = {.cluster_id = config.cluster.id,
+                                  .store_id = config.cluster.store_id,
+                                  .addresses = std::move(stores),
+                                  .own_address = own_address,
+                                  .stores_are_fixed = are_fixed,
+                                  .allow_anonymous = config.cluster.allow_anonymous_stores,
+                                  .credentials = server.credentials(),
+                                  .seed = std::random_device()(),
+                                  .message_bytes_max = config.limits.message_bytes};
+  options.queue_bytes_max = std::min(options.queue_bytes_max, config.shares.queue_bytes);
+  return options;
 }
 
 }  // namespace
@@ -244,6 +250,7 @@ lsm::Options StoreServer::KvOptions() const {
   kv.column_families = kv_names_.column_families;
   kv.repairable_column_families.assign(kColumnFamilyNames.begin(), kColumnFamilyNames.end());
   if (options_.has_transactions) {
+    kv.uncompressed_column_families.emplace_back(NameOf(ColumnFamily::kLock));
     for (const ColumnFamily versioned : {ColumnFamily::kDefault, ColumnFamily::kWrite}) {
       kv.versioned_column_families.emplace_back(NameOf(versioned));
     }
@@ -276,6 +283,8 @@ absl::Status StoreServer::OpenEngines() {
   raft.file_system = &FileSystemOf(config_);
   raft.column_families = raft_names_.column_families;
   raft.block_cache_bytes = std::min(raft.block_cache_bytes, kRaftBlockCacheBytesMax);
+  raft.memtable_bytes = std::min(raft.memtable_bytes, config_.shares.raft_memtable_bytes);
+  raft.uncompressed_column_families = raft.column_families;  // Entries are deleted soon.
   TKV_ASSIGN_OR_RETURN(raft_, OpenEngine(raft, "raft"));
 
   const lsm::Options kv = KvOptions();

@@ -32,7 +32,7 @@ TEST(ReplWords, AreAllCommands) {
   Words words = ReplWords();
   // Hand-outs lack these.
   for (const char* word :
-       {"completion", "directory", "doctor", "recover", "restore", "verify-backup"})
+       {"compact", "completion", "directory", "doctor", "recover", "restore", "verify-backup"})
     std::erase(words, word);
   EXPECT_EQ(words,
             (Words{"backup",    "check", "cluster", "delete",   "dump", "exit", "get",    "help",

@@ -30,6 +30,7 @@ struct Options {
   uint64_t records = 2'000'000;
   double seconds_per_workload = 2;
   bool is_large = false;
+  bool has_text = false;
   std::string json_file;
   std::string folder = "lsm-bench-data";
   std::vector<std::string> peers;  // each as "NAME,FILE,BUILD"; see Subject
@@ -81,6 +82,7 @@ void AddFlags(CLI::App& app, Options& options) {
       ->check(CLI::Range(1000, 1'000'000'000))
       ->capture_default_str();
   app.add_flag("--large", options.is_large, "measure other workloads, with more data");
+  app.add_flag("--text", options.has_text, "use values of letters instead of arbitrary bytes");
   app.add_option("--json", options.json_file, "also write the rows to this file, as JSON");
   // `./tinykv bench lsm` passes these flags. The help does not show them.
   app.add_option("--folder", options.folder)->group("");
@@ -110,7 +112,8 @@ void MeasureHere(const Subject& subject, const Options& options) {
            .folder = Concat(options.folder, "/", subject.name),
            .records = options.records,
            .duration = std::chrono::duration_cast<Duration>(
-               std::chrono::duration<double>(options.seconds_per_workload))});
+               std::chrono::duration<double>(options.seconds_per_workload)),
+           .has_text = options.has_text});
   for (const Group& group : WantedGroups(options)) {
     if (group.name != options.group) continue;
     for (const Workload& workload : group.workloads) run.Measure(workload);

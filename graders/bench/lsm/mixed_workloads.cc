@@ -22,7 +22,7 @@ Duration PutSlowly(const Run& run, Engine& engine, const std::future<void>& stop
     for (int i = 0; i < kPutsPerPeriod; ++i) {
       const uint64_t record = random.Uniform(run.records());
       const Duration begin = SystemClock().Now();
-      writer->Put(0, Key(record).view(), Value(record).view());
+      writer->Put(0, Key(record).view(), run.ValueOf(record).view());
       writer->Commit(/*sync=*/false);
       longest = std::max(longest, SystemClock().Now() - begin);
     }

@@ -30,15 +30,19 @@ class Key {
   char bytes_[kKeyBytes];
 };
 
-// Value consists of 50 random bytes, twice. So it can be compressed to half of its size.
+// Value consists of 50 random bytes, twice. So it can be compressed to half of its size. In a
+// text, the bytes are lower-case letters, and it can be compressed to a third.
 class Value {
  public:
-  explicit Value(uint64_t seed) {
+  explicit Value(uint64_t seed, bool is_text = false) {
     constexpr size_t kHalf = kValueBytes / 2;
     Random random(seed);
     for (size_t i = 0; i < kHalf; i += sizeof(uint64_t)) {
       const uint64_t word = random.Next();
       std::memcpy(bytes_ + i, &word, sizeof(word));
+    }
+    for (size_t i = 0; is_text && i < kHalf; ++i) {
+      bytes_[i] = static_cast<char>('a' + static_cast<uint8_t>(bytes_[i]) * 26 / 256);
     }
     std::memcpy(bytes_ + kHalf, bytes_, kHalf);
   }

@@ -17,6 +17,9 @@ TEST(Records, HaveValuesThatCompressToHalf) {
   const Value value(7);
   EXPECT_EQ(value.view().substr(0, 50), value.view().substr(50));
   EXPECT_NE(value.view(), Value(8).view());
+  const Value text(7, /*is_text=*/true);
+  EXPECT_EQ(text.view().find_first_not_of("abcdefghijklmnopqrstuvwxyz"), std::string_view::npos);
+  EXPECT_EQ(text.view().substr(0, 50), text.view().substr(50));
 }
 
 TEST(Records, AreAllInTheRandomOrder) {

@@ -53,7 +53,7 @@ Engine& Run::OpenWithRecords() {
   const auto writer = engine_->NewWriter();
   for (uint64_t i = 0; i < options_.records; ++i) {
     const uint64_t record = ShuffledRecord(i, options_.records);
-    writer->Put(0, Key(record).view(), Value(record).view());
+    writer->Put(0, Key(record).view(), ValueOf(record).view());
     writer->Commit(/*sync=*/false);
   }
   engine_->Flush();

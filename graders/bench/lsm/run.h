@@ -11,6 +11,7 @@
 #include "common/env/clock.h"
 #include "graders/bench/lsm/comparison.h"
 #include "graders/bench/lsm/engine.h"
+#include "graders/bench/lsm/records.h"
 
 namespace tinykv::bench {
 
@@ -19,6 +20,7 @@ struct RunOptions {
   std::string folder;  // for the data; the run deletes its content
   uint64_t records = 0;
   Duration duration = {};  // of each workload that has no fixed number of operations
+  bool has_text = false;   // see Value
 };
 
 class Run;
@@ -48,6 +50,7 @@ class Run {
   int threads() const { return threads_; }
   const std::string& subject() const { return options_.subject.name; }
   const std::string& folder() const { return options_.folder; }
+  Value ValueOf(uint64_t seed) const { return Value(seed, options_.has_text); }
 
   // Adds a result of the current workload. If more is better, `measure` ends in "/s".
   void Report(const std::string& measure, double value);

@@ -7,6 +7,7 @@
 #include "common/env/file_system.h"
 #include "graders/bench/lsm/records.h"
 #include "lsm/db.h"
+#include "lsm/extras/tiered_planner.h"
 
 namespace tinykv::bench {
 namespace {
@@ -62,6 +63,8 @@ class TinyKvEngine final : public Engine {
     options.block_cache_bytes = kBlockCacheBytes;
     options.block_bytes = kBlockBytes;
     options.bloom_bits_per_key = kBloomBitsPerKey;
+
+    lsm::UseTieredPlanner(options, [this](lsm::TieredPlanner& planner) { planner_ = &planner; });
     auto db = lsm::DB::Open(options, folder);
     FailOnError(db.status());
     db_ = *std::move(db);
@@ -76,7 +79,11 @@ class TinyKvEngine final : public Engine {
     const auto snapshot = db_->NewSnapshot();
     return Find({.snapshot = snapshot.get()}, key);
   }
-  void Flush() override { FailOnError(db_->Flush()); }
+  void Flush() override {
+    FailOnError(db_->Flush());
+    // An idle engine would begin this work only later, and the measurement would miss its cost.
+    planner_->Settle();
+  }
   void CompactAll() override { FailOnError(db_->Compact(0, {})); }
 
  private:
@@ -87,7 +94,8 @@ class TinyKvEngine final : public Engine {
   }
 
   const std::unique_ptr<Executor> background_;
-  std::unique_ptr<lsm::DB> db_;  // must be destroyed before background_
+  std::unique_ptr<lsm::DB> db_;            // must be destroyed before background_
+  lsm::TieredPlanner* planner_ = nullptr;  // belongs to db_
 };
 
 }  // namespace

@@ -17,7 +17,7 @@ void MeasurePuts(Run& run, Engine& engine, uint64_t count,
   Duration longest = {};
   Duration last = begin;
   for (uint64_t i = 0; i < count; ++i) {
-    writer->Put(0, Key(record_at(i)).view(), Value(i).view());
+    writer->Put(0, Key(record_at(i)).view(), run.ValueOf(i).view());
     writer->Commit(/*sync=*/false);
     const Duration now = SystemClock().Now();
     longest = std::max(longest, now - last);
@@ -41,7 +41,7 @@ void MeasurePuts(Run& run, Engine& engine, uint64_t count,
 void MeasureParallelPuts(Run& run, Engine& engine, bool sync) {
   const double rate = MeasureRate(engine, run.threads(), run.duration(), [&](Client& client) {
     const uint64_t record = client.random.Uniform(run.records());
-    client.writer->Put(0, Key(record).view(), Value(record).view());
+    client.writer->Put(0, Key(record).view(), run.ValueOf(record).view());
     client.writer->Commit(sync);
   });
   run.Report("puts/s", rate);
@@ -79,7 +79,7 @@ void WriteBatches(Run& run) {
   const Duration begin = SystemClock().Now();
   for (uint64_t i = 0; i < batches; ++i) {
     const Key key(ShuffledRecord(i, batches));
-    const Value value(i);
+    const Value value = run.ValueOf(i);
     writer->Put(0, key.view(), value.view());
     writer->Put(1, key.view(), value.view().substr(0, 30));
     writer->Delete(1, key.view());

@@ -1,5 +1,5 @@
 // CheckIn is the StoreCare of the product. It connects a StoreCheck to the scheduler and to the
-// other stores. It also takes the requests of `tinykv-ctl recover` and `restore`.
+// other stores. It also takes the requests of `tinykv-ctl recover`, `restore` and `compact`.
 #include <algorithm>
 #include <atomic>
 #include <optional>
@@ -8,6 +8,8 @@
 #include "common/base/log.h"
 #include "common/server/rpc.h"
 #include "common/storage/region_error.h"
+#include "stage2-raftkv/raftstore/compact_log.h"
+#include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/extras/care/care_client.h"
 #include "stage3-multiraft/extras/care/format_level.h"
 #include "stage3-multiraft/extras/care/ingest.h"
@@ -25,6 +27,50 @@ using std::chrono::milliseconds;
 
 // Before the start, each of three schedulers gets a chance.
 constexpr int kFirstAttempts = 3;
+
+void CompactLogOf(const raftstore::Peer& peer, raftstore::Store& store) {
+  const raft::RaftCore& core = peer.core();
+  // A compacted log still has one entry. Raft does not know which entries a learner needs.
+  if (core.role() != raft::Role::kLeader || peer.applied().index <= core.log().first_index() ||
+      raftstore::VotersIn(peer.region()) < peer.region().peers_size()) {
+    return;
+  }
+  const auto last =
+      raftstore::ChooseCompaction(core, peer.applied().index, /*is_far_too_long=*/false);
+  if (!last) return;
+  raft_cmdpb::RaftCmdRequest command;
+  command.mutable_header()->set_region_id(peer.region_id());
+  *command.mutable_admin_request() = raftstore::CompactLogRequest(*last);
+  // After an error, the region compacts its log later by itself.
+  store.Propose(std::move(command), [](const absl::Status&) {});
+}
+
+// Starts the requested work, and does not wait for it. Errors: see CompactRequest.
+absl::StatusOr<carepb::CompactResponse> CompactStore(raftstore::Store& store,
+                                                     raftstore::Engines engines,
+                                                     const carepb::CompactRequest& request) {
+  if (request.begins_logs()) {
+    store.Inspect([&store](const raftstore::Peers& peers) {
+      for (const auto& [region, peer] : peers) CompactLogOf(*peer, store);
+    });
+  }
+  carepb::CompactResponse response;
+  for (lsm::DB* engine : {&engines.raft, &engines.kv}) {
+    if (!engine->FindDamage().empty()) {
+      return FailedPrecondition("a table is damaged; see tinykv-ctl check");
+    }
+    if (request.begins_tables()) engine->Reclaim();
+    const lsm::Statistics statistics = engine->GetStatistics();
+    TKV_RETURN_IF_ERROR(statistics.write_error);
+    uint64_t bytes = statistics.memtable_bytes;
+    for (const auto& levels : statistics.levels) {
+      for (const lsm::LevelStatistics& level : levels) bytes += level.bytes;
+    }
+    response.set_bytes(response.bytes() + bytes);
+    if (statistics.is_reclaiming) response.set_is_running(true);
+  }
+  return response;
+}
 
 class CheckIn final : public StoreCare {
  public:
@@ -54,6 +100,8 @@ class CheckIn final : public StoreCare {
     server.AddRpc({"/carepb.Care/Greet", Role::kStore, Serving(&CheckIn::CheckIdentity)});
     server.AddRpc({"/carepb.Care/Rebuild", Role::kAdmin, Serving(&CheckIn::TakeOrder)});
     server.AddRpc({"/carepb.Care/Ingest", Role::kAdmin, [this](UnaryCall& call) { Ingest(call); }});
+    server.AddRpc(
+        {"/carepb.Care/Compact", Role::kAdmin, [this](UnaryCall& call) { Compact(call); }});
     collector_ = metrics.AddCollector([this](MetricSink& sink) {
       sink.Gauge("tinykv_store_sync_seconds",
                  "The time of a sync, or for how long the disk has not answered.",
@@ -153,6 +201,14 @@ class CheckIn final : public StoreCare {
     absl::StatusOr<raft_cmdpb::RaftCmdRequest> command = CommandOf(call);
     if (!command.ok()) return answer(command.status());
     store_->Propose(*std::move(command), answer);
+  }
+
+  void Compact(UnaryCall& call) {
+    carepb::CompactRequest request;
+    if (const absl::Status status = call.Parse(request); !status.ok()) return call.Finish(status);
+    const auto response = CompactStore(*store_, *engines_, request);
+    if (response.ok()) call.SetResponse(*response);
+    call.Finish(call.WithoutPaths(response.status()));
   }
 
   absl::Status verdict() const {

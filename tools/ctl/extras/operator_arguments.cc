@@ -115,6 +115,11 @@ void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
   AddDataCommand(app, "doctor", "Name each problem of the cluster, and what solves it", arguments,
                  &RunDoctor)
       ->footer("Exit status: 0 if there is no problem, else 1; 2 an error.");
+  AddDataCommand(app, "compact", "Return the disk space of deleted data on all stores now",
+                 arguments, &RunCompact)
+      ->footer(
+          "The stores keep serving. Versions within txn.keep_versions stay.\n"
+          "Exit status: 0 if all stores were compacted, else 1; 2 an error.");
   AddRecoverCommands(
       *app.add_subcommand("recover", "Continue after the loss of the scheduler, or of most copies"),
       arguments);

@@ -37,6 +37,10 @@ ExitCode RunRestore(Session& session, const Arguments& arguments);
 // then {"ok":true}. Returns kNotFound if there is a problem.
 ExitCode RunVerifyBackup(Session& session, const Arguments& arguments);
 
+// Prints {"store":1,"address":"…","compacted":true,"bytes_before":900,"bytes":80} for each store.
+// Returns kNotFound if a store was not compacted.
+ExitCode RunCompact(Session& session, const Arguments& arguments);
+
 // Prints the script for a shell, or the words that may follow the typed ones.
 ExitCode RunCompletion(Session& session, const Arguments& arguments);
 
