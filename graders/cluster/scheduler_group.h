@@ -64,6 +64,10 @@ class SchedulerGroup {
 
   // Gives a guard to each member that starts from now on.
   void SetGuard(MakeGuard make_guard) { make_guard_ = std::move(make_guard); }
+  // Does the same with a policy for merges.
+  void SetMergePolicy(scheduler::MergePolicy policy) {
+    options_.core.merge_policy = std::move(policy);
+  }
   // Makes the dates of all members wrong by this much.
   void SetDateError(int64_t error_ms) { date_error_ms_ = error_ms; }
 
@@ -79,7 +83,7 @@ class SchedulerGroup {
   asio::awaitable<void> TakeTimestamps(SchedulerProcess& member, uint64_t known);
 
   sim::World& world_;
-  const Options options_;
+  Options options_;
   Random random_;
   std::map<uint64_t, SchedulerProcess*> members_;  // by machine
   absl::Status prepare_error_;

@@ -1,6 +1,7 @@
 # These simulations test what only the product has. No hand-out has this folder.
 tinykv_test(mistakes_test
-  SOURCES checked_store.cc learners_test.cc mistakes_test.cc mistakes_world.cc mistakes_world_operator.cc
-  DEPENDS cluster_world stage3_checks
+  SOURCES checked_store.cc learners_test.cc merges_test.cc mistakes_test.cc mistakes_world.cc
+          mistakes_world_operator.cc
+  DEPENDS cluster_world stage3_checks txn_cluster
   LABELS simulation
   SPEED warm)

@@ -4,6 +4,7 @@
 
 #include "stage3-multiraft/extras/care/format_level.h"
 #include "stage3-multiraft/extras/care/learners.h"
+#include "stage3-multiraft/extras/care/merges.h"
 
 namespace tinykv::grading {
 namespace {
@@ -27,6 +28,7 @@ CheckedStore::CheckedStore(sim::Machine& machine, StoreSetup setup, SchedulerGro
   if (!ClaimDataDirectory(machine.disk(), kDataFolder, /*stage=*/4).ok()) return;
   care::AddLearners(setup.extensions,
                     [this] { return check_.format_level() >= care::kLevelOfLearners; });
+  care::AddMerges(setup.extensions);
   setup.extensions.is_suspended = [this] { return IsSuspended(); };
   store_.emplace(machine, setup, schedulers, opened, [this](raftstore::Reporter::Parts& parts) {
     parts.record.set_format_level_max(care::kFormatLevelMax);

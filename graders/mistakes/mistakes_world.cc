@@ -7,6 +7,7 @@
 #include "graders/cluster/region_clients.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/extras/care/merge_policy.h"
 #include "stage3-multiraft/scheduler/service/cluster_calls.h"
 
 namespace tinykv::grading {
@@ -105,6 +106,8 @@ MistakesWorld::MistakesWorld(const MistakesPlan& plan, bool keep_trace)
     members_.push_back(member);
     empty_schedulers_[member] = world_.machine(member).disk().contents();
   }
+  schedulers_->SetMergePolicy(care::MakeMergePolicy(
+      {.bytes_max = 1 << 20, .is_allowed = [this] { return plan_.seed % 2 == 0; }}));
   schedulers_->SetGuard([this](sim::Machine& machine, Executor& actor, const Clock& clock) {
     return std::make_unique<Guard>(*this, machine, actor, clock);
   });

@@ -47,6 +47,7 @@ void Applier::Apply(std::vector<ApplyEntries> regions) { inbox_->Post(std::move(
 void Applier::Apply(ApplySnapshot snapshot) { inbox_->Post(std::move(snapshot)); }
 void Applier::Apply(RestoreKeys restore) { inbox_->Post(std::move(restore)); }
 void Applier::Apply(ClearKeys clear) { inbox_->Post(std::move(clear)); }
+void Applier::Apply(DurableWrite write) { inbox_->Post(std::move(write)); }
 void Applier::Capture(CaptureRegion capture) { inbox_->Post(std::move(capture)); }
 void Applier::End(EndRegion end) { inbox_->Post(std::move(end)); }
 void Applier::Close() { inbox_->Close(); }
@@ -75,6 +76,8 @@ void Applier::Handle(std::vector<Message> messages) {
       } else {
         listener_.applied({{.region = end->last.id(), .ended = true}});
       }
+    } else if (auto* write = std::get_if<DurableWrite>(&message)) {
+      if (error_.ok()) WriteDurably(*write);
     } else if (error_.ok()) {
       const auto* restore = std::get_if<RestoreKeys>(&message);
       const absl::Status status =
@@ -193,6 +196,14 @@ void Applier::Ingest(ApplySnapshot snapshot) {
                       .last = snapshot.last,
                       .description = snapshot.region,
                       .snapshot = true}});
+}
+
+void Applier::WriteDurably(const DurableWrite& write) {
+  const absl::Status status =
+      write.batch.empty() ? kv_.SyncLog() : kv_.Write({.sync = true}, write.batch);
+  if (!status.ok()) return Fail(status);
+  for (const RegionId region : write.ended) regions_.erase(region);
+  write.done();
 }
 
 void Applier::Fail(absl::Status status) {

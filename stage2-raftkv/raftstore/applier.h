@@ -75,6 +75,14 @@ struct ClearKeys {
   std::vector<lsm::Ingestion::Range> ranges = {};
 };
 
+// DurableWrite changes the states of regions for a merge (extras/merger.h). `done` is called on the
+// applier's executor when the batch and all earlier entries are durable, and never after an error.
+struct DurableWrite {
+  lsm::WriteBatch batch = {};
+  std::vector<RegionId> ended = {};
+  std::function<void()> done = {};
+};
+
 // Applied reports what the applier has done for a region. The changes that `truncated`, `snapshot`,
 // `begun` and `ended` report are durable.
 struct Applied {
@@ -109,6 +117,7 @@ class Applier {
   void Apply(ApplySnapshot snapshot);
   void Apply(RestoreKeys restore);
   void Apply(ClearKeys clear);
+  void Apply(DurableWrite write);
   void Capture(CaptureRegion capture);
   // Deletes the data of a region, and leaves a tombstone. After that, the region may be added
   // again.
@@ -119,7 +128,7 @@ class Applier {
 
  private:
   using Message = std::variant<AppliedRegion, std::vector<ApplyEntries>, ApplySnapshot,
-                               CaptureRegion, EndRegion, RestoreKeys, ClearKeys>;
+                               CaptureRegion, EndRegion, RestoreKeys, ClearKeys, DurableWrite>;
   // A Round collects one batch, and the answers to send after it is written.
   struct Round;
 
@@ -150,6 +159,7 @@ class Applier {
   // These are in extras/repairs.cc. After an error, the data is unchanged.
   absl::Status Restore(const RestoreKeys& restore);
   absl::Status Clear(const ClearKeys& clear);
+  void WriteDurably(const DurableWrite& write);
   void Fail(absl::Status status);
 
   lsm::DB& kv_;

@@ -164,6 +164,7 @@ void Peer::TickRejoin() {
 void Peer::AskToRead(Read read) {
   if (IsLeader()) Wake();
   if (const absl::Status status = CheckHeader(read.header); !status.ok()) return read.done(status);
+  if (region_.has_merge()) return read.done(CheckNotFrozen(region_));
   // Raft refuses the read if this peer loses the leadership before it is confirmed. So it can only
   // be confirmed in the current term, although it may be served in a later one.
   const raft::Term term = core().term();
@@ -368,6 +369,9 @@ absl::Status Peer::CheckCommand(const raft_cmdpb::RaftCmdRequest& request) const
 
 void Peer::Accept(Command command) {
   if (IsLeader()) Wake();
+  if (IsLeader() && region_.has_merge() && !command.request.has_admin_request()) {
+    return command.done(CheckNotFrozen(region_));
+  }
   const raft_cmdpb::AdminRequest& admin = command.request.admin_request();
   const auto handler = FindHandler(services_.handlers, admin.cmd_type());
   const bool is_change = admin.cmd_type() == raft_cmdpb::ChangePeer;
@@ -395,7 +399,8 @@ void Peer::ProposeChange(Command command) {
 void Peer::MaybeCompactLog(uint64_t log_bytes) {
   if (!IsLeader() || compaction_proposed_) return;
   LogLimits limits = ShareOf(services_.options.log, services_.map.size());
-  if (IsIdle() && AllHaveTheLog(/*except_silent=*/false)) {
+  const bool is_unwritten = IsIdle() || log_bytes_.IsStale(3 * services_.options.idle_ticks);
+  if (is_unwritten && AllHaveTheLog(/*except_silent=*/false)) {
     limits.entries_max = 2;  // Keep only the entry that compacts the log.
   }
   // Raft does not know the learners. Keep as much for them as for a member that lags.
@@ -435,7 +440,7 @@ void Peer::PublishView() {
     view_ = std::make_shared<RegionView>(region_, self_, core().term());
     services_.views.Replace(view_);
   }
-  const auto lease = core().LeaseEnd();
+  const auto lease = region_.has_merge() ? std::nullopt : core().LeaseEnd();
   const bool may_read =
       IsLeader() && lease && applied_.term == core().term() && applied_.index >= boundary_change_;
   view_->SetLease(may_read ? *lease : Duration(0));

@@ -55,6 +55,8 @@ struct Incoming {
   uint64_t running_since = 0;
   // Set in the messages that restore damaged data (extras/repairs.h). They are not for Raft.
   std::shared_ptr<const raft_serverpb::Repair> repair = {};
+  // Set in the messages for a Merger (extras/merger.h).
+  std::shared_ptr<const raft_serverpb::MergeNote> merge = {};
 };
 
 // PeerServices contains what all peers of a store share.

@@ -176,6 +176,11 @@ absl::Status CheckKeys(const raft_cmdpb::RaftCmdRequest& command, const metapb::
   return absl::OkStatus();
 }
 
+absl::Status CheckNotFrozen(const metapb::Region& region) {
+  if (!region.has_merge()) return absl::OkStatus();
+  return ServerIsBusy(Concat(NameOf(region.id()), " is being merged"));
+}
+
 absl::Status CheckVersion(const raft_cmdpb::RaftRequestHeader& header, const metapb::Region& region,
                           const metapb::Region* next) {
   if (!header.has_region_epoch()) return absl::OkStatus();
@@ -186,6 +191,9 @@ absl::Status CheckVersion(const raft_cmdpb::RaftRequestHeader& header, const met
 absl::Status CheckEpoch(const raft_cmdpb::RaftCmdRequest& command, const metapb::Region& region,
                         const metapb::Region* next) {
   const raft_cmdpb::AdminCmdType admin = command.admin_request().cmd_type();
+  if (admin != raft_cmdpb::Merge && admin != raft_cmdpb::CompactLog) {
+    TKV_RETURN_IF_ERROR(CheckNotFrozen(region));
+  }
   if (!command.header().has_region_epoch() || admin == raft_cmdpb::CompactLog) {
     return absl::OkStatus();
   }

@@ -74,6 +74,10 @@ absl::Status EpochNotMatch(const metapb::Region& region, const metapb::Region* n
 absl::Status CheckKeys(const raft_cmdpb::RaftCmdRequest& command, const metapb::Region& region);
 absl::Status CheckKey(std::string_view key, const metapb::Region& region);
 
+// Returns OK unless the region is frozen for a merge, which it never is in the course. CheckEpoch()
+// includes this check. Errors: server is busy.
+absl::Status CheckNotFrozen(const metapb::Region& region);
+
 // Return OK if the request was made for the current region. Reads and writes of data must know the
 // current key range (version). Commands that change the region must also know the current members
 // (conf_ver). CompactLog depends on neither. A request without an epoch always passes.

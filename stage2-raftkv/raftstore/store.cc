@@ -64,6 +64,9 @@ absl::StatusOr<std::unique_ptr<Incoming>> Decode(const raft_serverpb::RaftMessag
   if (message.has_repair()) {
     incoming->repair = std::make_shared<const raft_serverpb::Repair>(message.repair());
   }
+  if (message.has_merge()) {
+    incoming->merge = std::make_shared<const raft_serverpb::MergeNote>(message.merge());
+  }
   return incoming;
 }
 
@@ -225,6 +228,9 @@ void Store::Handle(std::vector<Message> messages) {
   if (life_ != nullptr && status().ok()) {
     if (absl::Status ended = life_->EndTurn(); !ended.ok()) Fail(std::move(ended));
   }
+  if (merger_ != nullptr && status().ok()) {
+    if (absl::Status ended = merger_->EndTurn(); !ended.ok()) Fail(std::move(ended));
+  }
   environment_.transport.Flush();
 }
 
@@ -269,6 +275,7 @@ void Store::TickAll(Touched& touched) {
   batcher_.Tick();
   if (IsSuspended()) return inbox_->PostAfter(options_.tick_interval, Ticked{});
   if (life_ != nullptr) life_->Tick();
+  if (merger_ != nullptr) merger_->Tick();
   if (extensions_.observe) {  // This includes peers that have fallen asleep since the last tick.
     for (const auto& [region, peer] : awake_) extensions_.observe(*peer);
   }

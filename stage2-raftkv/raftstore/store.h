@@ -43,6 +43,7 @@
 #include "stage2-raftkv/raftstore/extras/command_batcher.h"
 #include "stage2-raftkv/raftstore/extras/copier.h"
 #include "stage2-raftkv/raftstore/extras/disk_space.h"
+#include "stage2-raftkv/raftstore/extras/merger.h"
 #include "stage2-raftkv/raftstore/extras/repairs.h"
 #include "stage2-raftkv/raftstore/peer.h"
 #include "stage2-raftkv/raftstore/peer_policy.h"
@@ -83,6 +84,7 @@ struct Extensions {
   MakeTutor make_tutor = {};
   // While this returns true, the peers get no messages and no ticks.
   std::function<bool()> is_suspended = {};
+  MakeMerger make_merger = {};
 };
 
 class Store {
@@ -194,6 +196,7 @@ class Store {
   void OnApplied(const Applied& applied, Touched& touched);
   void OnRepair(Peer& peer, Incoming incoming);
   RegionLife& Life();
+  LifeServices ServicesForLife();
   // LifeServices explains the next three methods.
   absl::StatusOr<bool> StartPeer(const metapb::Region& region, bool campaigns);
   absl::Status StartEmptyPeer(const metapb::Region& known, const metapb::Peer& self);
@@ -224,6 +227,7 @@ class Store {
   const uint64_t started_at_;  // in milliseconds since 1970
 
   std::unique_ptr<RegionLife> life_;  // null until Life() needs it, which it never does in stage 2
+  std::unique_ptr<Merger> merger_;    // null in the course
 
   mutable Mutex mutex_;
   absl::Status status_ ABSL_GUARDED_BY(mutex_);

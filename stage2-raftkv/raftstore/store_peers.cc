@@ -28,12 +28,19 @@ absl::Status Store::LoadPeers() {
     }
     TKV_RETURN_IF_ERROR(Life().Load(local));
   }
+  if (extensions_.make_merger) {
+    merger_ = extensions_.make_merger(*this, options_, Life(), ServicesForLife());
+  }
   return absl::OkStatus();
 }
 
 RegionLife& Store::Life() {
-  if (life_ != nullptr) return *life_;
-  life_ = std::make_unique<RegionLife>(LifeServices{
+  if (life_ == nullptr) life_ = std::make_unique<RegionLife>(ServicesForLife());
+  return *life_;
+}
+
+LifeServices Store::ServicesForLife() {
+  return LifeServices{
       .engines = environment_.engines,
       .transport = environment_.transport,
       .applier = applier_,
@@ -43,8 +50,7 @@ RegionLife& Store::Life() {
       .start = std::bind_front(&Store::StartPeer, this),
       .start_empty = std::bind_front(&Store::StartEmptyPeer, this),
       .stop = std::bind_front(&Store::StopPeer, this),
-      .deliver = [this](Incoming late) { Post(std::make_unique<Incoming>(std::move(late))); }});
-  return *life_;
+      .deliver = [this](Incoming late) { Post(std::make_unique<Incoming>(std::move(late))); }};
 }
 
 // ---- messages ----
@@ -57,6 +63,7 @@ void Store::OnIncoming(Incoming& incoming, Touched& touched) {
     if (peer != nullptr) OnRepair(*peer, std::move(incoming));
     return;
   }
+  if (merger_ != nullptr && merger_->Intercept(incoming)) return;
   if (extensions_.policy && Life().Intercept(incoming, peer)) return;
   if (peer == nullptr) return;
   if (incoming.asking) {
@@ -85,6 +92,7 @@ void Store::OnApplied(const Applied& applied, Touched& touched) {
     if (peer == nullptr) return;
     peer->OnApplied(applied);
     if (applied.description && extensions_.observe) extensions_.observe(*peer);
+    if (applied.description && merger_ != nullptr) merger_->OnChange(*peer);
   }
   if (!applied.ended && applied.begun.empty()) return;
   if (absl::Status status = Life().OnApplied(applied); !status.ok()) Fail(std::move(status));

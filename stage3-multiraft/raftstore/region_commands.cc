@@ -30,6 +30,9 @@ absl::StatusOr<raft_cmdpb::RaftCmdRequest> CommandFor(const SchedulerClient::Ord
     *command.mutable_admin_request() = ChangePeerCommand(change.change_type(), change.peer());
   } else if (order.has_transfer_leader()) {
     *command.mutable_admin_request() = TransferLeaderCommand(order.transfer_leader().peer());
+  } else if (order.has_merge()) {
+    command.mutable_admin_request()->set_cmd_type(raft_cmdpb::Merge);
+    *command.mutable_admin_request()->mutable_merge()->mutable_plan() = order.merge();
   } else {
     return InvalidArgument("the order for region ", order.region_id(), " names no change");
   }

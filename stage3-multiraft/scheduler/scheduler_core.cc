@@ -131,6 +131,11 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
     operators_max /= 2;
     plan = ContinueToMove(region);
     if (!plan) plan = ContinueToScatter(region);
+    if (!plan && options_.merge_policy) {
+      const std::optional<MergeAdvice> advice = options_.merge_policy(*this, region, ids_, now);
+      if (advice && !advice->move) return advice->order;
+      if (advice) plan = advice->move;
+    }
     if (!plan) plan = BalanceRegion(region, stores_);
     if (!plan) plan = BalanceLeader(region, stores_);
   }

@@ -11,6 +11,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
@@ -25,6 +26,17 @@
 
 namespace tinykv::scheduler {
 
+class SchedulerCore;
+
+// A MergePolicy sees the reports of regions that need no repair. If it returns advice, the region
+// is not balanced. Each core has its own copy of the policy. The course has none.
+struct MergeAdvice {
+  std::optional<Operator> move = {};
+  std::optional<Order> order = {};
+};
+using MergePolicy = std::function<std::optional<MergeAdvice>(
+    const SchedulerCore&, const RegionReport&, IdRange&, Duration now)>;
+
 struct SchedulerOptions {
   size_t replicas = 3;  // the number of peers of each region
   StoreLimits stores = {};
@@ -33,6 +45,7 @@ struct SchedulerOptions {
   size_t operators_per_store_max = 4;
   // An operator that takes longer is given up.
   Duration operator_time_max = std::chrono::minutes(5);
+  MergePolicy merge_policy = {};
 };
 
 class SchedulerCore {

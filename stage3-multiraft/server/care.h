@@ -14,6 +14,7 @@
 #include "common/config/server_config.h"
 #include "common/server/server.h"
 #include "stage2-raftkv/raftstore/store.h"
+#include "stage3-multiraft/scheduler/scheduler_core.h"
 
 namespace tinykv {
 
@@ -41,6 +42,8 @@ class StoreCare {
   virtual absl::Status Health() const { return absl::OkStatus(); }
   // Returns whether the store should get no peers and no leaders.
   virtual bool IsBusy() const { return false; }
+  // Returns the number of requests to ingest tables so far.
+  virtual uint64_t ingestions() const { return 0; }
   // See Extensions::is_suspended.
   virtual bool IsSuspended() const { return false; }
   // Returns whether the store may delete data because of its date.
@@ -69,6 +72,7 @@ class SchedulerCare {
   // Runs before the parts and the actor end. A second call does nothing.
   virtual void Close() {}
   virtual uint32_t format_level() const { return 1; }
+  virtual scheduler::MergePolicy merge_policy() { return {}; }
   // See Leadership::Environment::check_records.
   virtual absl::Status CheckRecords(scheduler::Leadership&, bool /*for_ids*/) {
     return absl::OkStatus();

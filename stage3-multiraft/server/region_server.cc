@@ -217,27 +217,30 @@ void RegionServer::StartReporter(const Metrics& metrics) {
   record.set_id(store().id());
   record.set_format_level_max(care().format_level_max());
   reporting_ = MakeThreadExecutor({.threads = 1, .name = "reporter"});
-  reporter_ = std::make_unique<raftstore::Reporter>(raftstore::Reporter::Parts{
-      .store = store(),
-      .kv = engines().kv,
-      .regions = observed_->regions,
-      .requests = observed_->requests,
-      .scheduler = *scheduler_,
-      .executor = *reporting_,
-      .clock = SystemClock(),
-      .cluster_id = cluster_id(),
-      .record = std::move(record),
-      .measure_disk =
-          [&server_config = config_, rate = RequestRate(metrics)]() mutable {
-            schedulerpb::StoreStats stats = MeasureDisk(server_config);
-            stats.set_requests_per_second(rate.Measure());
-            return stats;
-          },
-      .learn =
-          [this](const metapb::Store& other) {
-            transport().SetAddress(other.id(), other.address());
-          },
-      .is_busy = [this] { return care().IsBusy(); }});
+  reporter_ = std::make_unique<raftstore::Reporter>(
+      raftstore::Reporter::Parts{.store = store(),
+                                 .kv = engines().kv,
+                                 .regions = observed_->regions,
+                                 .requests = observed_->requests,
+                                 .scheduler = *scheduler_,
+                                 .executor = *reporting_,
+                                 .clock = SystemClock(),
+                                 .cluster_id = cluster_id(),
+                                 .record = std::move(record),
+                                 .measure_disk =
+                                     [this, rate = RequestRate(metrics)]() mutable {
+                                       schedulerpb::StoreStats stats = MeasureDisk(config_);
+                                       stats.set_requests_per_second(rate.Measure());
+                                       stats.set_region_bytes(config_.cluster.region_bytes);
+                                       stats.set_region_requests(config_.cluster.region_requests);
+                                       stats.set_ingestions(care().ingestions());
+                                       return stats;
+                                     },
+                                 .learn =
+                                     [this](const metapb::Store& other) {
+                                       transport().SetAddress(other.id(), other.address());
+                                     },
+                                 .is_busy = [this] { return care().IsBusy(); }});
 }
 
 void RegionServer::DoUpkeep(Executor& upkeep) {

@@ -19,6 +19,7 @@ namespace tinykv::care {
 inline constexpr uint32_t kFormatLevelMax = kDataFormatMax;
 inline constexpr uint32_t kLevelOfLearners = 2;
 inline constexpr uint32_t kLevelOfIngestion = 2;
+inline constexpr uint32_t kLevelOfMerges = 3;
 
 // Both numbers are 0 if the server is silent, or too old to tell them.
 struct ServerLevel {

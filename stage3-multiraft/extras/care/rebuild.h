@@ -27,6 +27,9 @@ using Survivors = std::map<StoreId, std::vector<kvrpcpb::PeerStatus>>;
 // The lost stores may have split a region without telling any other server, but not this often.
 inline constexpr uint64_t kVersionMargin = 1000;
 
+// No leader has such an epoch. So a tombstone with it ends a region for good.
+inline constexpr uint64_t kLastConfVersion = uint64_t{1} << 62;
+
 struct RebuildPlan {
   struct Piece {
     metapb::Region keys = {};  // has only the bounds

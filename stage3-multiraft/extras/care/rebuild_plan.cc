@@ -59,6 +59,22 @@ std::map<raftstore::RegionId, metapb::Region> WorkingRegions(const Survivors& su
   return regions;
 }
 
+// Stores finish a committed merge even without a majority. A plan from before would not fit them.
+absl::Status CheckNoMergeEnds(const std::vector<Copy>& copies) {
+  std::set<raftstore::RegionId> begun;
+  std::map<std::pair<StoreId, raftstore::RegionId>, int> frozen;  // by the new region
+  for (const Copy& copy : copies) {
+    const metapb::Merge& merge = copy.region().merge();
+    begun.insert(merge.is_committed() ? merge.merged().id() : copy.region().id());
+    if (copy.region().has_merge()) ++frozen[{copy.store, merge.merged().id()}];
+  }
+  for (const auto& [place, peers] : frozen) {
+    if (peers == 2 && begun.contains(place.second))
+      return Unavailable("store ", place.first, " is merging two regions; try again in a moment");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::vector<metapb::Region> Without(const metapb::Region& keys,
@@ -85,6 +101,7 @@ std::vector<metapb::Region> Without(const metapb::Region& keys,
 absl::StatusOr<RebuildPlan> PlanRebuild(const Survivors& survivors) {
   if (survivors.empty()) return FailedPrecondition("no store is left; start an empty one");
   const std::vector<Copy> copies = CopiesOf(survivors);
+  TKV_RETURN_IF_ERROR(CheckNoMergeEnds(copies));
   const auto working = WorkingRegions(survivors, copies);
   std::vector<metapb::Region> taken;
   for (const auto& [id, region] : working) taken.push_back(region);

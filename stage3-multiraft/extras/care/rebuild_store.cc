@@ -6,15 +6,13 @@
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/write_command.h"
 #include "stage3-multiraft/extras/care/ingest.h"
+#include "stage3-multiraft/extras/care/merge_command.h"
 #include "stage3-multiraft/extras/care/rebuild.h"
 #include "stage3-multiraft/raftstore/change_peer.h"
 #include "stage3-multiraft/raftstore/split.h"
 
 namespace tinykv::care {
 namespace {
-
-// No message has such an epoch, so none creates the peer of a broken region again.
-constexpr uint64_t kLastConfVersion = uint64_t{1} << 62;
 
 bool Ends(const carepb::RebuildRequest& order, const raft_serverpb::RegionLocalState& local) {
   return local.state() != raft_serverpb::Tombstone &&
@@ -33,6 +31,7 @@ absl::Status Replay(const raft_cmdpb::RaftCmdRequest& command, metapb::Region& r
     raftstore::ApplySplit(admin.split(), region);
   }
   if (admin.cmd_type() == raft_cmdpb::Ingest) return AddIngested(admin.ingest(), region, batch);
+  if (admin.cmd_type() == raft_cmdpb::Merge) return ApplyMerge(admin.merge(), region);
   if (command.has_admin_request()) return absl::OkStatus();
   TKV_RETURN_IF_ERROR(raftstore::CheckKeys(command, region));
   return raftstore::AddWrites(command, batch);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "stage3-multiraft/extras/care/care_client.h"
+#include "stage3-multiraft/extras/care/merge_policy.h"
 #include "stage3-multiraft/extras/care/registrar.h"
 #include "stage3-multiraft/server/call_runner.h"
 #include "stage3-multiraft/server/care.h"
@@ -57,6 +58,11 @@ class ServedRegistrar final : public SchedulerCare {
     return registrar_.CheckRecords(leadership, for_ids);
   }
   uint32_t format_level() const override { return registrar_.active_level(); }
+  scheduler::MergePolicy merge_policy() override {
+    return MakeMergePolicy({.bytes_max = config_.scheduler.merge_region_bytes,
+                            .delay = config_.scheduler.merge_delay,
+                            .is_allowed = [this] { return format_level() >= kLevelOfMerges; }});
+  }
 
  private:
   template <typename Request, typename Response>

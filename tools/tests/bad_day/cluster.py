@@ -209,7 +209,7 @@ class ClusterTest(ScratchTest):
             old = {file.read_bytes() for file in files}
             self.wait_until(lambda old=old: all(file.read_bytes() not in old for file in files))
 
-    def wait_for_level_2(self):
+    def wait_for_highest_level(self):
         self.wait_until(lambda: self.ctl("doctor").stdout == "no problem was found\n")
 
     def wait_for_doctor(self, text):

@@ -23,21 +23,21 @@ class UpgradeTest(ClusterTest):
 
     def test_the_level_waits_for_the_setting_and_for_all_servers(self):
         self.begin(flags=["--scheduler.format-level-max", "1"])
-        self.wait_for_note("level is 1 of 2, and waits for the setting scheduler.format_level_max")
+        self.wait_for_note("level is 1 of 3, and waits for the setting scheduler.format_level_max")
         self.assertEqual(self.last.returncode, 0)
         silent = self.stores[2].id()
         self.stores[2].kill()
         self.scheduler.kill()
-        self.scheduler.words[self.scheduler.words.index("--scheduler.format-level-max") + 1] = "2"
+        self.scheduler.words[self.scheduler.words.index("--scheduler.format-level-max") + 1] = "3"
         self.scheduler.start()
         self.wait_for_note(f"waits for store {silent}\n")
         self.assertEqual(self.formats(), {"format 1"})
         self.assertNotIn("a learner votes now", "".join(one.log() for one in self.stores))
 
         self.stores[2].start()
-        self.wait_for_level_2()
-        self.assertEqual(self.formats(), {"format 2"})
-        self.assertIn("\ntinykv_scheduler_format_level 2", self.scheduler.page("/metrics"))
+        self.wait_for_highest_level()
+        self.assertEqual(self.formats(), {"format 3"})
+        self.assertIn("\ntinykv_scheduler_format_level 3", self.scheduler.page("/metrics"))
         self.add_store()
         self.insist("store", "offline", silent)
         self.wait_until(lambda: any("a learner votes now" in one.log() for one in self.stores))
@@ -90,7 +90,7 @@ class UpgradeTest(ClusterTest):
         for programs in (old, BIN):  # There is a way back.
             self.replace(self.stores[0], programs)
         self.replace(last, BIN)
-        self.wait_for_level_2()
+        self.wait_for_highest_level()
         is_over.set()
         written = sorted(line for writer in writers for line in writer.result())
         self.assertEqual(self.insist("dump").splitlines(), [*written, "a\t1"])
@@ -102,4 +102,4 @@ class UpgradeTest(ClusterTest):
             server.programs = old
             server.start()
             self.assertEqual(server.process.wait(60), 1)
-            self.assertIn("has format 2", server.log())
+            self.assertIn("has format 3", server.log())

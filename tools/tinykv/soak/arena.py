@@ -226,6 +226,14 @@ class Arena:
         ctl = self.ctl
         self.wait_until(lambda: lost_store(ctl("store", "list"), self.ids()), FELT_SECONDS_MAX)
 
+    def merges(self) -> int:
+        """Returns how often two regions have merged."""
+        return len({region for one in self.stores.values() for region in one.merged_regions()})
+
+    def wait_merge(self) -> None:
+        """Waits until any regions have merged. Busy ones may not, so stop the load first."""
+        self.wait_until(lambda: "" if self.merges() else "no regions merge", WHOLE_SECONDS_MAX)
+
     def wait_answers(self) -> None:
         """Waits until the cluster has answered requests that started after this call.
 

@@ -25,6 +25,8 @@ KEEP_VERSIONS_SECONDS = 60
 # The scheduler replaces the peers of a store that has been silent for this time. The servers accept
 # no shorter one.
 STORE_DOWN_TIME_MAX = "30s"
+# Regions merge soon after their split, so merges meet the faults.
+MERGE_DELAY = "20s"
 
 
 def scheduler_host(number: int) -> int:
@@ -64,6 +66,7 @@ class Plans:
         numbers = SCHEDULERS[self.stage]
         flags = self._members(number, {n: scheduler_host(n) for n in numbers})
         flags["--scheduler.max-store-down-time"] = STORE_DOWN_TIME_MAX
+        flags["--scheduler.merge-delay"] = MERGE_DELAY
         program = self.programs / scheduled.PROGRAM
         return self._plan("scheduler", number, scheduler_host(number), program, self.logs, flags)
 

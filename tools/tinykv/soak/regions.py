@@ -16,8 +16,8 @@ from .load import KEYS, key_text
 
 PAUSE_SECONDS_MAX = 1.0
 
-# Regions never merge again. When a store loses its disk, the peers of most regions must be replaced
-# one after the other, and the cluster must be healthy again within WHOLE_SECONDS_MAX (arena.py).
+# When a store loses its disk, the peers of most regions must be replaced one after the other, and
+# the cluster must be healthy again within WHOLE_SECONDS_MAX (arena.py).
 REGIONS_MAX = 50
 
 KINDS = ("split", "transfer", "add-peer")

@@ -274,6 +274,12 @@ def soak(arena: Arena, options: Options, outcome: Outcome) -> None:
     counts = arena.load.counts()
     outcome.written, outcome.timestamps = counts["written"], counts["timestamps"]
     arena.load.stop()
+    if arena.changes:
+        under_load = arena.merges()
+        arena.wait_merge()
+        outcome.region_changes["merge"] = merges = arena.merges()
+        figures = f"{merges} times, {under_load} of them under load"
+        outcome.verdicts.append(Verdict("regions merge", merges > 0, figures))
     checked = arena.read_all()
     arena.load.finish()
     if arena.schedulers:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -99,6 +100,11 @@ class Server:
         """Returns the cluster as the dashboard shows it, if this is the leading scheduler."""
         page = server.ask_json(self._plan.status_address.reachable, "GET", "/cluster")
         return (page or {}).get("cluster")
+
+    def merged_regions(self) -> set[str]:
+        """Returns the ids of the regions that merges have created here, according to the log."""
+        log = self._plan.log.read_text(encoding="utf-8", errors="replace")
+        return set(re.findall(r"merged two regions.*into\D+(\d+)", log))
 
     def memory_bytes(self) -> int:
         """Returns the resident memory of the process, or 0."""

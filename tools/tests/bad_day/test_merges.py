@@ -1,0 +1,41 @@
+"""Checks that small regions merge on a real cluster."""
+
+from .cluster import ClusterTest
+
+
+class MergesTest(ClusterTest):
+    def regions(self):
+        return self.objects("region", "list")
+
+    def split_last(self, key):
+        """Returns whether the last region begins at `key`. Otherwise, tries to split it there."""
+        last = self.regions()[-1]
+        if last["start"] != key:
+            self.ctl("region", "split", last["region"], key)
+        return last["start"] == key
+
+    def test_small_regions_on_different_stores_become_one(self):
+        self.begin(stores=4)
+        for key in "bcdefgh":
+            self.insist("put", key, key)
+            self.wait_until(lambda key=key: self.split_last(key))
+        self.wait_until(
+            lambda: len({peer["store"] for one in self.regions() for peer in one["peers"]}) == 4
+        )
+        self.assertEqual(len(self.regions()), 8)
+        before = self.insist("dump")
+
+        self.scheduler.kill()
+        self.scheduler.words += ["--scheduler.merge-delay", "1s"]
+        self.scheduler.start()
+        for left in range(7, 0, -1):
+            self.wait_until(lambda left=left: len(self.regions()) <= left)
+            self.assertEqual(self.insist("dump"), before)
+
+        for server in (self.scheduler, *self.stores):
+            server.kill()
+            server.start()
+        self.insist("put", "z", "1")
+        self.assertEqual(self.insist("dump"), before + "z\t1\n")
+        self.insist("doctor")
+        self.wait_until(lambda: [(one["start"], one["end"]) for one in self.regions()] == [("", "")])
