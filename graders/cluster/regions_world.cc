@@ -47,6 +47,10 @@ std::string DescribeRaftMessage(std::string_view bytes) {
   raft_serverpb::RaftMessage message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return "?";
   if (message.running_since() > 0) return "the store works";
+  if (message.has_merge()) {
+    return Concat("merge into region ", message.merge().plan().merged().id(), ": ",
+                  raft_serverpb::MergeNote::State_Name(message.merge().state()));
+  }
   const std::string region = Concat("region ", message.region_id(), ": ");
   if (message.is_tombstone()) {
     return Concat(region, "Tombstone: peer ", message.to_peer().id(), " is removed");

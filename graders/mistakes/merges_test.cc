@@ -22,6 +22,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+constexpr size_t kMergesMin = 2;  // in each run
+
 std::unique_ptr<WorldClients> MakeTxnClients(sim::World& world, const RegionsPlan& plan,
                                              WorldClients::FindStore find_store) {
   return std::make_unique<TxnClusterClients>(world, plan, std::move(find_store));
@@ -116,7 +118,13 @@ class MergesWorld final : public RegionsWorld {
   Result RunFaultyTime() override {
     strikes_ = true;
     if (!schedulers_) ScheduleMerges();
-    return RegionsWorld::RunFaultyTime();
+    if (Result found = RegionsWorld::RunFaultyTime()) return found;
+    // Some plans are too harsh for merges. They go on with better links, and with Strike().
+    const auto has_merged = [this] { return IsOver() || merged() >= kMergesMin; };
+    if (has_merged()) return Found();
+    faults_.RepairAll();
+    world_.network().SetLinks({.delay_max = milliseconds(5)});
+    return world_.RunUntil(has_merged, seconds(300)) ? Found() : Stuck("too few regions merge");
   }
 
   void ScheduleMerges() {
@@ -188,7 +196,6 @@ TEST_F(MergesTest, MergesSurviveAllFaults) {
                       .compaction = true});
   size_t begun = 0;
   size_t merged = 0;
-  size_t seeds_with_merges = 0;
   const uint64_t last_seed = TestSeeds(30);
   for (uint64_t seed = FirstSeed(); seed <= last_seed; ++seed) {
     const auto plans = seed % 5 == 0 ? AnyScheduledPlan() : unscheduled;
@@ -200,12 +207,9 @@ TEST_F(MergesTest, MergesSurviveAllFaults) {
                                       << plan;
     begun += world.begun();
     merged += world.merged();
-    if (world.merged() > 0) ++seeds_with_merges;
   }
-  std::cout << merged << " of " << begun << " merges were committed, in " << seeds_with_merges
-            << " seeds\n";
+  std::cout << merged << " of " << begun << " merges were committed\n";
   const uint64_t seeds = last_seed + 1 - FirstSeed();
-  EXPECT_GE(seeds_with_merges, seeds / 2);
   EXPECT_GE(begun - merged, seeds / 10);
 }
 

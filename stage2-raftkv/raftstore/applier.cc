@@ -96,6 +96,12 @@ void Applier::ApplyAll(ApplyEntries& entries, Round& round) {
     }
     return;
   }
+  if (!regions_.contains(entries.region)) {  // A merge has ended it, and its peer is about to stop.
+    for (ApplyEntries::Committed& committed : entries.entries) {
+      if (committed.done) committed.done(NotLeader(entries.region, nullptr));
+    }
+    return;
+  }
   AppliedRegion& region = regions_.at(entries.region);
   const raft::Index truncated = region.state.truncated_state().index();
   const uint64_t epoch = EpochSum(region.region);

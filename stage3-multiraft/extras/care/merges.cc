@@ -216,7 +216,9 @@ class StoreMerger final : public raftstore::Merger {
       if (!former.has_region()) Write(merge, {}, Stage::kSyncing);
     } else if (has_both && merge.stage == Stage::kReady && merge.decision == MergeNote::Committed) {
       merge.campaigns = Leads(left);
-      Replace(merge);
+      has_news_ = true;
+      // A peer that is applying may hold back a snapshot, which would overwrite the tombstone.
+      if (!left->IsApplying() && !right->IsApplying()) Replace(merge);
     }
     if (merge.decision == MergeNote::Waiting && left != nullptr) WorkForDecision(merge, *left);
     return absl::OkStatus();
@@ -266,20 +268,18 @@ class StoreMerger final : public raftstore::Merger {
     TellAll(merge);
   }
 
-  // The applier may still have entries of the old regions. They change no data, and come first.
+  // The old peers stay until the new one starts, because a recovery would take keys without a peer
+  // for lost. They get no more messages, and the applier drops their entries.
   void Replace(Running& merge) {
     const metapb::Merge& plan = merge.plan;
     if (merge.campaigns) TellAll(merge);
     raftstore::DurableWrite write;
     for (const metapb::Region* old : {&plan.left(), &plan.right()}) {
-      services_.stop(old->id());
-      services_.map.Remove(old->id());
       raftstore::PutRegionState(TombstoneOf(*old, plan).region(), raft_serverpb::Tombstone,
                                 write.batch);
       write.batch.Delete(raftstore::kMetaFamily, raftstore::ApplyStateKey(old->id()));
       write.ended.push_back(old->id());
     }
-    services_.map.Set(plan.merged());
     raftstore::PutRegionState(plan.merged(), raft_serverpb::Normal, write.batch);
     write.batch.Put(raftstore::kMetaFamily, raftstore::ApplyStateKey(plan.merged().id()),
                     raftstore::ApplyStateBehind(raft::kBootstrapEntry).SerializeAsString());
@@ -290,6 +290,8 @@ class StoreMerger final : public raftstore::Merger {
     const metapb::Merge& plan = merge.plan;
     merge.stage = Stage::kOver;
     for (const metapb::Region* old : {&plan.left(), &plan.right()}) {
+      services_.stop(old->id());
+      services_.map.Remove(old->id());
       TKV_RETURN_IF_ERROR(raftstore::DeletePeer(services_.engines.raft, old->id()));
       TKV_RETURN_IF_ERROR(life_.Load(TombstoneOf(*old, plan)));
     }
