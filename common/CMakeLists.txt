@@ -71,6 +71,10 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
             config/original_flags.cc config/server_config.cc
     DEPENDS common_base PkgConfig::TOMLPLUSPLUS
     SPEED cold)
+  set(server_extras "")
+  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/server/extras)  # Hand-outs lack it.
+    set(server_extras server/extras/batch_calls.cc)
+  endif()
   tinykv_library(common_server
     SOURCES
       server/connection_acceptor.cc
@@ -97,9 +101,13 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/open_connections.cc
       server/rpc.cc
       server/channelz.cc
+      ${server_extras}
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto
     SPEED hot)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
+  if(server_extras)
+    target_compile_definitions(common_server PRIVATE TINYKV_SERVER_EXTRAS)
+  endif()
 
   tinykv_test(common_server_test
     SOURCES

@@ -28,6 +28,9 @@
 #include "common/server/tinykv_service.h"
 #include "common/transport/store_identity.h"
 #include "common/transport/wire_bytes.h"
+#ifdef TINYKV_SERVER_EXTRAS
+#include "common/server/extras/batch_calls.h"
+#endif
 
 namespace tinykv {
 namespace {
@@ -224,6 +227,9 @@ absl::Status Server::Start() {
     state.ports.push_back(std::move(stores));
   }
   std::ranges::move(TinyKvRpcs(state.handlers, state.runner), std::back_inserter(rpcs));
+#ifdef TINYKV_SERVER_EXTRAS
+  AddBatchCalls(state.options.message_bytes_max, rpcs);
+#endif
   std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
   state.address = clients->address();
   clients->Serve(std::move(rpcs), state.options, state.rules, *state.watch);

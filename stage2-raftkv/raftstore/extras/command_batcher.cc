@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "common/env/burst.h"
 #include "common/storage/region_error.h"
 
 namespace tinykv::raftstore {
@@ -96,6 +97,7 @@ void CommandBatcher::AnswerAll(std::vector<Answer> answers) {
     MaybeWake();
   }
   if (answers.empty()) return;
+  const Burst burst;
   for (Answer& answer : answers) Finish(std::move(answer), absl::OkStatus());
   // If the applier has more entries, its task runs before this marker is handled. So the marker
   // arrives alone only if there is nothing more to answer.

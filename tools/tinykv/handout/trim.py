@@ -17,15 +17,21 @@ from .leaks import with_folders
 
 # No hand-out has files whose path begins like this.
 FOR_THE_PRODUCT = (
+    "common/client/extras/",
     "common/cmake/TinyKVConfig.cmake",
     "common/cmake/install",
+    "common/server/extras/",
+    "common/transport/call_batch.h",
     "docs/benchmarks.md",
     "docs/examples/",
     "graders/bench/",
     "graders/clients/",
+    "graders/lsm/extras/",
     "graders/mistakes/",
+    "lsm/extras/",
     "proto/carepb.proto",
     "stage3-multiraft/extras/care/",
+    "stage4-txn/extras/scale/",
     "tools/ctl/extras/",
     "tools/packaging/",
     "tools/tests/",
