@@ -3,6 +3,10 @@
 # common_region_routes is apart from common_client, because the simulations use it without gRPC.
 tinykv_library(common_region_routes SOURCES region_routes.cc DEPENDS common_base cluster_proto)
 
+set(client_extras "")
+if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/extras)  # Hand-outs lack it.
+  set(client_extras extras/call_stream.cc extras/region_lookup.cc extras/shortcuts.cc)
+endif()
 tinykv_library(common_client
   SOURCES
     attempt.cc
@@ -22,7 +26,9 @@ tinykv_library(common_client
     retry_schedule.cc
     scheduler_connection.cc
     store_routes.cc
+    ${client_extras}
   DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto)
+add_subdirectory(extras)
 
 add_subdirectory(txn)  # transactions
 

@@ -63,6 +63,11 @@ struct ClientOptions {
   // client, because such calls wait for timers on `executor`.
   const Clock* clock = nullptr;
   Executor* executor = nullptr;
+
+  // If this is true, small requests to a store share a stream, which costs much less. The store
+  // starts those of a batch one after the other, and their callers continue in the same way. Switch
+  // it off if most reads wait for the disk, or if coroutines block their threads.
+  bool batches_requests = true;
 };
 
 }  // namespace tinykv

@@ -82,11 +82,24 @@ std::optional<ClusterRoutes::Step> ClusterRoutes::After(const Aim& aim, const Pl
   return asked.names_peer ? AfterPeer(asked, reason) : AfterStore(asked, reason);
 }
 
+bool ClusterRoutes::HasRegions() {
+  MutexLock lock(mutex_);
+  return has_several_regions_ || !known_stores_.empty();
+}
+
 void ClusterRoutes::Learn(const StoreRoute& asked, const kvrpcpb::StoreStatusResponse& answer) {
+  {
+    MutexLock lock(mutex_);
+    for (const metapb::Store& store : answer.stores()) LearnAddress(store.id(), store.address());
+    // Behind a proxy, the store's own address may not be reachable, but this one is.
+    known_stores_[answer.store_id()].route = &asked;
+  }
+  Learn(answer);
+}
+
+void ClusterRoutes::Learn(const kvrpcpb::StoreStatusResponse& answer) {
   MutexLock lock(mutex_);
   for (const metapb::Store& store : answer.stores()) LearnAddress(store.id(), store.address());
-  // Behind a proxy, the store's own address may not be reachable, but this one is.
-  known_stores_[answer.store_id()].route = &asked;
   for (const kvrpcpb::PeerStatus& peer : answer.peers()) {
     regions_.Learn(peer.region(), PeerOnStore(peer.region(), peer.leader_store_id()));
     if (!HasAllKeys(peer.region())) has_several_regions_ = true;
@@ -118,7 +131,8 @@ std::shared_ptr<const RegionRoute> ClusterRoutes::FindRoute(const Aim& aim) cons
 std::optional<Place> ClusterRoutes::FindPlace(const Aim& aim) {
   auto route = FindRoute(aim);
   if (route == nullptr) return std::nullopt;
-  if (aim.kind != Aim::Kind::kRegion && HasAllKeys(route->region)) {
+  // After a region error, the store to ask first may be one without a peer.
+  if (aim.kind != Aim::Kind::kRegion && HasAllKeys(route->region) && !has_several_regions_) {
     return Place{.store = &stores_->First(), .region = std::move(route)};
   }
   // If the address of the leader is unknown, ask another peer, which may name it.

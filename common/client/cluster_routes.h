@@ -3,8 +3,8 @@
 // A client starts without regions. It sends every request to the leader that StoreRoutes knows, and
 // names no region. This is enough for a cluster with one region, and for a store without regions
 // (stage 1). If there are several regions, a store refuses the keys that it does not expect. The
-// client then reads the regions from the stores, and sends each request to the leader of its
-// region.
+// client then reads the regions from the scheduler or the stores, and sends each request to the
+// leader of its region.
 //
 // Scans are different. A scan that names no region would end with the region of the store, and the
 // client could not see that more keys follow. So the client reads the regions before its first
@@ -86,7 +86,11 @@ class ClusterRoutes {
 
   // Returns the store to ask for its regions.
   const StoreRoute& StoreToAsk() const { return stores_->First(); }
-  // Learns from the answer of `asked`.
+  // Returns whether an answer has shown that the cluster has regions.
+  bool HasRegions();
+  // Learns stores and regions.
+  void Learn(const kvrpcpb::StoreStatusResponse& answer);
+  // Does the same with the answer of `asked`.
   void Learn(const StoreRoute& asked, const kvrpcpb::StoreStatusResponse& answer);
   // Returns OK if the last answer of `asked` has made Find(aim) succeed. Otherwise, another store
   // is asked next. `status` is the result of the rpc. Errors: `status`; kUnavailable if the store

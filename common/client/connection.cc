@@ -33,6 +33,12 @@ absl::Status CheckOptions(const ClientOptions& options) {
 
 }  // namespace
 
+#ifndef TINYKV_CLIENT_EXTRAS
+std::unique_ptr<Shortcuts> Shortcuts::Make(const ClientOptions&, ClusterRoutes&) {
+  return std::make_unique<Shortcuts>();
+}
+#endif
+
 absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(const ClientOptions& options) {
   TKV_RETURN_IF_ERROR(CheckOptions(options));
   TKV_ASSIGN_OR_RETURN(auto routes, ClusterRoutes::Make(options));
@@ -47,7 +53,18 @@ Connection::Connection(const ClientOptions& options, std::unique_ptr<ClusterRout
                         : nullptr),
       executor_(options.executor != nullptr ? options.executor : own_executor_.get()),
       routes_(std::move(routes)),
-      region_reader_(*routes_, *clock_) {}
+      region_reader_(*routes_, *clock_),
+      shortcuts_(Shortcuts::Make(options, *routes_)) {}
+
+void Connection::FindRegion(const Aim& aim, Duration timeout, Found done) {
+  const auto after_scheduler = [this, aim, until = Now() + timeout, done](bool is_found) {
+    if (is_found) return done(routes_->StoreToAsk(), absl::OkStatus());
+    region_reader_.Read(aim, std::max(until - Now(), Duration::zero()), done);
+  };
+  if (!shortcuts_->FindRegion(aim, timeout, after_scheduler)) {
+    region_reader_.Read(aim, timeout, std::move(done));
+  }
+}
 
 Duration Connection::TimeoutOf(Duration remaining) const {
   if (!routes_->has_several_stores()) return remaining;

@@ -42,6 +42,8 @@
 #include "common/client/region_reader.h"
 #include "common/client/retry_schedule.h"
 #include "common/client/scan_regions.h"
+#include "common/client/shortcuts.h"
+#include "common/env/burst.h"
 #include "proto/tinykvpb.grpc.pb.h"
 
 namespace tinykv {
@@ -89,6 +91,9 @@ class Connection {
   Connection(const ClientOptions& options, std::unique_ptr<ClusterRoutes> routes);
 
   Duration Now() const { return clock_->Now(); }
+  // Does what RegionReader::Read() does, but asks the scheduler first.
+  using Found = std::function<void(const StoreRoute& asked, const absl::Status& status)>;
+  void FindRegion(const Aim& aim, Duration timeout, Found done);
   // Returns the timeout of an attempt when `remaining` is left for the call.
   Duration TimeoutOf(Duration remaining) const;
 
@@ -98,6 +103,7 @@ class Connection {
   Executor* const executor_;
   const std::unique_ptr<ClusterRoutes> routes_;
   RegionReader region_reader_;
+  const std::unique_ptr<Shortcuts> shortcuts_;
   std::atomic<uint64_t> calls_ = 0;
 };
 
@@ -134,10 +140,10 @@ class Connection::Operation {
     const Aim aim = AimOf(request_, keys_);
     if (!place_) place_ = connection_.routes_->Find(aim);
     if (!place_) {
-      return connection_.region_reader_.Read(
-          aim, timeout_, [this](const StoreRoute& asked, const absl::Status& status) {
-            OnRegions(asked, status);
-          });
+      return connection_.FindRegion(aim, timeout_,
+                                    [this](const StoreRoute& asked, const absl::Status& status) {
+                                      OnRegions(asked, status);
+                                    });
     }
     if (aim.kind == Aim::Kind::kKeys && !place_->Contains(aim.last)) {
       return Finish(Unavailable("the keys belong to several regions"));
@@ -148,11 +154,16 @@ class Connection::Operation {
       }
     }
     response_.Clear();
-    context_.emplace();  // gRPC needs a new context for each attempt.
+    const auto on_answer = [this](const grpc::Status& status) { OnAnswer(status); };
+    // An attempt without an answer may have broken its stream, so the next ones go alone.
+    if (!has_open_attempt_ &&
+        connection_.shortcuts_->Send(*place_->store, {request_, response_, timeout_, on_answer})) {
+      return;
+    }
+    context_ = std::make_unique<grpc::ClientContext>();  // Each attempt needs a new one.
     SetDeadline(*context_, timeout_);
     Rpcs& rpcs = *place_->store->stub->async();
-    (rpcs.*method_)(&*context_, &request_, &response_,
-                    [this](const grpc::Status& status) { OnAnswer(status); });
+    (rpcs.*method_)(context_.get(), &request_, &response_, on_answer);
   }
 
   void OnAnswer(const grpc::Status& grpc_status) {
@@ -222,7 +233,7 @@ class Connection::Operation {
   Duration timeout_ = {};          // the timeout of this attempt
   bool is_last_ = false;           // whether this attempt may use all remaining time
   bool has_open_attempt_ = false;  // whether a failed attempt may have been applied
-  std::optional<grpc::ClientContext> context_;
+  std::unique_ptr<grpc::ClientContext> context_;
   Response response_;
   FailedAttempts failed_;
 };
@@ -236,6 +247,7 @@ void Connection::Start(Method<Request, Response> method, Request request, Done<R
 
 template <typename Request, typename Response>
 absl::StatusOr<Response> Connection::Call(Method<Request, Response> method, Request request) {
+  Burst::End();
   std::promise<absl::StatusOr<Response>> promise;
   auto result = promise.get_future();
   // Move the promise into the callback. On this thread's stack, it could be destroyed before

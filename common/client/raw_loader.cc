@@ -5,6 +5,7 @@
 #include "common/base/status.h"
 #include "common/client/connection.h"
 #include "common/client/raw_status.h"
+#include "common/env/burst.h"
 
 namespace tinykv {
 
@@ -17,6 +18,7 @@ RawLoader::~RawLoader() {
 }
 
 absl::Status RawLoader::Put(std::string_view key, std::string_view value) {
+  Burst::End();
   kvrpcpb::RawPutRequest request;
   request.set_key(std::string(key));
   request.set_value(std::string(value));

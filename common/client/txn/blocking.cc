@@ -7,6 +7,7 @@
 
 #include "common/base/mutex.h"
 #include "common/base/status.h"
+#include "common/env/burst.h"
 #include "common/env/executor.h"
 
 namespace tinykv::blocking {
@@ -43,6 +44,7 @@ class CallingThread {
 
 absl::StatusOr<uint64_t> Run(Database& database,
                              absl::FunctionRef<absl::Status(Transaction& txn)> body) {
+  Burst::End();
   // This is shared, because the last Post() may return after this function.
   const auto thread = std::make_shared<CallingThread>();
   const auto body_on_thread = [&](tinykv::Transaction& txn) -> asio::awaitable<absl::Status> {

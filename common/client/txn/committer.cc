@@ -109,9 +109,9 @@ asio::awaitable<absl::Status> Committer::RollBack(std::shared_ptr<Committer> sel
 std::vector<Keys> Committer::Batches(Keys keys) const {
   std::vector<Keys> batches;
   for (Keys& group : services_.cluster.GroupByRegion(std::move(keys))) {
-    size_t bytes = kBatchBytes;
+    size_t bytes = SIZE_MAX;
     for (std::string& key : group) {
-      if (bytes >= kBatchBytes) {
+      if (bytes >= kBatchBytes && bytes >= services_.options.batch_bytes) {
         batches.emplace_back();
         bytes = 0;
       }

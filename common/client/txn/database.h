@@ -29,6 +29,7 @@
 #include <stop_token>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <asio/awaitable.hpp>
 
@@ -107,6 +108,12 @@ class Database {
   // Errors: those of LockResolver::Resolve().
   asio::awaitable<absl::Status> Resolve(const kvrpcpb::LockInfo& lock) {
     return services_.resolver.Resolve(lock);
+  }
+
+  // Splits sorted keys into groups that belong to one region each, as far as this is known. A
+  // transaction is faster if it writes only one group.
+  std::vector<Keys> GroupByRegion(Keys keys) {
+    return services_.cluster.GroupByRegion(std::move(keys));
   }
 
   // Begin() and Commit() are the steps of Run(), for programs that can't pass a body.

@@ -10,6 +10,7 @@
 
 #include "common/base/status.h"
 #include "common/client/retry_schedule.h"
+#include "common/env/burst.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
 
@@ -53,7 +54,10 @@ void TimestampClient::Join(Done done) {
     waiting_.push_back(std::move(done));
     if (std::exchange(is_serving_, true)) return;
   }
-  asio::co_spawn(InlineExecutor(), Serve(TakeWaiting()), asio::detached);
+  const auto serve = [this] {
+    asio::co_spawn(InlineExecutor(), Serve(TakeWaiting()), asio::detached);
+  };
+  if (!Burst::Defer(serve)) serve();
 }
 
 std::vector<TimestampClient::Done> TimestampClient::TakeWaiting() {
@@ -71,6 +75,7 @@ asio::awaitable<absl::Status> TimestampClient::Serve(std::vector<Done> callers) 
     const auto highest = co_await Ask(static_cast<uint32_t>(callers.size()));
     // The last caller may destroy this object as soon as it has its answer. So look for others now.
     std::vector<Done> next = TakeWaiting();
+    const Burst burst;
     for (size_t i = 0; i < callers.size(); ++i) {
       if (highest.ok()) {
         callers[i](*highest - (callers.size() - 1 - i));

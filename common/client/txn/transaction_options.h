@@ -26,6 +26,10 @@ struct TransactionOptions {
 
   // The seed determines the lengths of the pauses. Clients should have different seeds.
   uint64_t seed = 0;
+
+  // A commit may send this many bytes of keys and values to a region in one request, whatever its
+  // usual limit is. Large loads set this.
+  uint64_t batch_bytes = 0;
 };
 
 }  // namespace tinykv

@@ -7,20 +7,21 @@
 #include <asio/co_spawn.hpp>
 
 #include "common/base/status.h"
+#include "common/env/burst.h"
 #include "common/env/coroutine.h"
 
 namespace tinykv {
 
 absl::Status TxnLoader::Put(std::string_view key, std::string_view value) {
   if (key.empty()) return InvalidArgument("the key is empty");
-  (*pairs_)[std::string(key)] = std::string(value);
+  pairs_->insert_or_assign(pairs_->end(), std::string(key), std::string(value));
   bytes_ += key.size() + value.size();
   if (pairs_->size() < options_.pairs_max && bytes_ < options_.bytes_max) return absl::OkStatus();
   return StartTransaction();
 }
 
 absl::Status TxnLoader::Finish() {
-  const absl::Status status = pairs_->empty() ? absl::OkStatus() : StartTransaction();
+  const absl::Status status = Flush();
   WaitForAll();
   if (options_.on_progress) options_.on_progress(acknowledged());
   TKV_RETURN_IF_ERROR(status);
@@ -34,6 +35,7 @@ uint64_t TxnLoader::acknowledged() const {
 }
 
 absl::Status TxnLoader::StartTransaction() {
+  Burst::End();
   const std::shared_ptr<const Pairs> pairs = std::exchange(pairs_, std::make_shared<Pairs>());
   bytes_ = 0;
   {

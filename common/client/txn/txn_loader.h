@@ -18,6 +18,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -50,6 +51,9 @@ class TxnLoader {
   // transaction. All later calls return the same.
   absl::Status Put(std::string_view key, std::string_view value);
 
+  // Starts the current transaction, so that the next pair goes to a new one. Errors: same as Put().
+  absl::Status Flush() { return pairs_->empty() ? absl::OkStatus() : StartTransaction(); }
+
   // Commits everything, and waits for it. Errors: same as Put().
   absl::Status Finish();
 
@@ -72,7 +76,7 @@ class TxnLoader {
   mutable Mutex mutex_;
   CondVar ended_;
   size_t running_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::set<std::string> keys_in_flight_ ABSL_GUARDED_BY(mutex_);
+  std::unordered_set<std::string_view> keys_in_flight_ ABSL_GUARDED_BY(mutex_);
   uint64_t acknowledged_ ABSL_GUARDED_BY(mutex_) = 0;
   absl::Status error_ ABSL_GUARDED_BY(mutex_);  // the first error
 };

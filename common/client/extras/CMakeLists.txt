@@ -1,0 +1,3 @@
+# This folder implements shortcuts.h, as a part of common_client. Hand-outs lack it.
+target_compile_definitions(common_client PRIVATE TINYKV_CLIENT_EXTRAS)
+tinykv_test(shortcuts_test SOURCES shortcuts_test.cc DEPENDS common_client common_server LABELS common)

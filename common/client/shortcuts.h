@@ -1,0 +1,44 @@
+// Shortcuts are faster ways for a Connection to send requests and to find regions.
+//
+// This class has none, which is enough for the course. extras/ has those of the product. Hand-outs
+// lack that folder, so students need not compile it.
+//
+// Thread-safety: safe.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include <google/protobuf/message.h>
+#include <grpcpp/support/status.h>
+
+#include "common/client/cluster_routes.h"
+
+namespace tinykv {
+
+class Shortcuts {
+ public:
+  // The messages must live until `done` runs.
+  struct Call {
+    const google::protobuf::Message& request;
+    google::protobuf::Message& response;
+    Duration timeout;
+    std::function<void(const grpc::Status&)> done;
+  };
+
+  // `routes` must outlive the result.
+  static std::unique_ptr<Shortcuts> Make(const ClientOptions& options, ClusterRoutes& routes);
+  virtual ~Shortcuts() = default;
+
+  // Sends a call together with others. Returns false if it needs an rpc of its own.
+  virtual bool Send(const StoreRoute&, Call) { return false; }
+
+  // Tells the routes what the scheduler knows about an aim, which must live until `done` runs on
+  // another thread. Its argument is false if a store should be asked, too. Returns false if only a
+  // store can be asked.
+  virtual bool FindRegion(const Aim&, Duration /*timeout*/, std::function<void(bool)> /*done*/) {
+    return false;
+  }
+};
+
+}  // namespace tinykv
