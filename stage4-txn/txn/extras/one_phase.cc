@@ -1,27 +1,27 @@
 #include "stage4-txn/txn/extras/one_phase.h"
 
+#include <algorithm>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
-#include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "stage4-txn/mvcc/mvcc_writer.h"
+#include "stage4-txn/txn/key_commands.h"
 
 namespace tinykv::txn {
 namespace {
 
-absl::StatusOr<std::vector<LockedKey>> LocksIn(const WriteSet& writes) {
+// Returns the locks that `request` asks for, without what a version does not need. This costs less
+// than to decode them.
+std::vector<LockedKey> LocksOf(const kvrpcpb::PrewriteRequest& request) {
   std::vector<LockedKey> locks;
-  for (const Modify& modify : writes.modifies()) {
-    if (modify.column_family != ColumnFamily::kLock) continue;
-    LockedKey& locked = locks.emplace_back();
-    std::string_view key = modify.key;
-    if (!GetEncodedBytes(&key, &locked.key)) {
-      return DataLoss("storage key ", Quote(modify.key), " of a lock is not an encoded key");
-    }
-    TKV_ASSIGN_OR_RETURN(locked.lock, DecodeLock(modify.value));
+  locks.reserve(request.mutations_size());
+  for (const kvrpcpb::Mutation& mutation : request.mutations()) {
+    LockRecord lock = {.kind = KindOf(mutation.op()), .start = request.start_version()};
+    const bool is_short = mutation.value().size() <= kShortValueBytesMax;
+    if (is_short && mutation.op() == kvrpcpb::Op::Put) lock.short_value = mutation.value();
+    locks.push_back({mutation.key(), std::move(lock)});
   }
   return locks;
 }
@@ -59,12 +59,15 @@ absl::Status OnePhaseStorage::CheckEarlier(const MvccReader& reader, const Write
 
 asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& context,
                                                      WriteSet locks) {
-  TKV_CO_ASSIGN_OR_RETURN(const std::vector<LockedKey> locked, LocksIn(locks));
+  const auto count =
+      std::ranges::count(locks.modifies(), ColumnFamily::kLock, &Modify::column_family);
   // Keys that an earlier copy of the request has locked are missing here. The client may have begun
   // the second phase for them.
-  if (new_timestamp_ == nullptr || locked.size() != request_.key_count()) {
+  if (new_timestamp_ == nullptr || count != request_.key_count() ||
+      count != request_.mutations_size()) {
     co_return co_await storage_.Write(context, std::move(locks));
   }
+  const std::vector<LockedKey> locked = LocksOf(request_);
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
   const kvrpcpb::Context kept = context;  // `context` is valid only until the first wait.
   std::vector<std::string> keys;
