@@ -86,6 +86,7 @@ tinykv_library(stage4_verified SOURCES server/verified_calls.cc DEPENDS common_t
 tinykv_library(stage4_program
   SOURCES server/garbage_collector.cc server/stage4_program.cc
   DEPENDS stage4_verified stage4_coprocessor stage4_tikv stage3_scheduler_program)
+add_subdirectory(extras/scale)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test

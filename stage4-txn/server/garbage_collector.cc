@@ -45,7 +45,7 @@ asio::awaitable<absl::Status> GarbageCollector::CollectIfNecessary() {
   TKV_CO_ASSIGN_OR_RETURN(const Snapshot now, co_await database_.Read());
   const auto keep =
       static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(keep_).count());
-  if (MillisecondsOf(now.timestamp()) < MillisecondsOf(oldest) + 2 * keep) {
+  if (MillisecondsOf(now.timestamp()) < MillisecondsOf(oldest) + keep + keep / 4) {
     co_return absl::OkStatus();
   }
   co_return co_await Collect(now.timestamp() - (keep << kLogicalBits));

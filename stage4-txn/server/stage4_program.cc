@@ -16,12 +16,20 @@
 #include "stage4-txn/coprocessor/coprocessor.h"
 #include "stage4-txn/extras/tikv/tikv_txn_calls.h"
 #include "stage4-txn/server/garbage_collector.h"
+#include "stage4-txn/server/large_data.h"
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/split_key.h"
 #include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 namespace tinykv {
+
+#ifndef TINYKV_LARGE_DATA
+std::unique_ptr<txn::LargeData> txn::LargeData::Make(const Parts& parts) {
+  return std::make_unique<LargeData>(parts.storage);
+}
+#endif
+
 namespace {
 
 // While a store waits for a commit timestamp, readers of the same keys wait, too. After this time,
@@ -31,35 +39,34 @@ constexpr Duration kTimestampTimeout = std::chrono::milliseconds(150);
 // TxnParts are what transactions need in addition to the storage.
 class TxnParts {
  public:
-  // Creates the parts, and installs the handlers in `server`. `storage` must outlive them.
-  static absl::StatusOr<std::unique_ptr<TxnParts>> Open(const ServerConfig& config,
-                                                        Storage& storage, Server& server,
-                                                        txn::TimestampSource new_timestamp) {
+  // Creates the parts, and installs the handlers in `server`.
+  static absl::StatusOr<std::unique_ptr<TxnParts>> Open(const txn::LargeData::Parts& parts,
+                                                        Server& server) {
     // The store is a client of its own cluster. It needs this to delete old versions.
     auto timers = MakeThreadExecutor({.threads = 1, .name = "client-timers"});
-    TKV_ASSIGN_OR_RETURN(auto cluster, GrpcCluster::Open({.address = AddressOf(config),
+    TKV_ASSIGN_OR_RETURN(auto cluster, GrpcCluster::Open({.address = AddressOf(parts.config),
                                                           .credentials = server.credentials(),
                                                           .deadline = kDeadline,
                                                           .clock = &SystemClock(),
                                                           .executor = timers.get()}));
-    return std::make_unique<TxnParts>(config, storage, server, std::move(timers),
-                                      std::move(cluster), std::move(new_timestamp));
+    return std::make_unique<TxnParts>(parts.config, parts, server, std::move(timers),
+                                      std::move(cluster));
   }
 
-  TxnParts(const ServerConfig& config, Storage& storage, Server& server,
-           std::unique_ptr<Executor> timers, std::unique_ptr<Cluster> cluster,
-           txn::TimestampSource new_timestamp)
+  TxnParts(const ServerConfig& config, const txn::LargeData::Parts& parts, Server& server,
+           std::unique_ptr<Executor> timers, std::unique_ptr<Cluster> cluster)
       : timers_(std::move(timers)),
         cluster_(std::move(cluster)),
         database_(*cluster_, SystemClock(), *timers_, {}),
         commands_(MakeThreadExecutor({.threads = 1, .name = "commands"})),
-        handlers_(storage, *commands_,
+        large_(txn::LargeData::Make(parts)),
+        handlers_(large_->storage(), *commands_,
                   {.key_bytes_max = config.limits.key_bytes,
                    .value_bytes_max = config.limits.value_bytes},
-                  {.new_timestamp = std::move(new_timestamp),
+                  {.new_timestamp = parts.new_timestamp,
                    .safe_point = [this] { return database_.OldestTimestamp(); },
                    .clock = &SystemClock()}),
-        verified_(storage, handlers_, *cluster_),
+        verified_(parts.storage, handlers_, *cluster_),
         queries_(MakeThreadExecutor({.threads = kQueryThreads, .name = "coprocessor"})),
         coprocessor_(handlers_, *queries_),
         garbage_(std::make_unique<GarbageCollector>(database_, verified_, config.txn.keep_versions,
@@ -69,6 +76,7 @@ class TxnParts {
       return coprocessor_.Handle(request);
     };
     txn::InstallVerified(server, verified_);
+    large_->Install(server, verified_);
     RefuseRawWrites(server);
     if (config.tikv_protocol && !config.cluster.scheduler.empty()) {
       tikv_.emplace(handlers_, server.handlers().kv_resolve_lock_for_reader,
@@ -96,6 +104,7 @@ class TxnParts {
   const std::unique_ptr<Cluster> cluster_;
   Database database_;
   const std::unique_ptr<Executor> commands_;
+  const std::unique_ptr<txn::LargeData> large_;
   txn::TxnHandlers handlers_;
   txn::VerifiedCalls verified_;
   const std::unique_ptr<Executor> queries_;
@@ -119,8 +128,13 @@ class ClusterStore final : public RegionServer {
                                                              .deadline = kTimestampTimeout,
                                                              .clock = &SystemClock(),
                                                              .executor = timers_.get()}));
-    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(config, client_storage(), server,
-                                              [this] { return timestamps_->Get(); }));
+    const txn::LargeData::Parts parts = {.config = config,
+                                         .storage = client_storage(),
+                                         .metrics = metrics,
+                                         .new_timestamp = [this] { return timestamps_->Get(); },
+                                         .store = &store(),
+                                         .format_level = [this] { return care().format_level(); }};
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, server));
     txn_->AddMetrics(metrics);
     return absl::OkStatus();
   }
@@ -146,8 +160,11 @@ class Standalone final : public SchedulerServer {
 
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(SchedulerServer::Begin(server, metrics));
-    TKV_ASSIGN_OR_RETURN(
-        txn_, TxnParts::Open(config, client_storage(), server, [this] { return NewTimestamp(); }));
+    const txn::LargeData::Parts parts = {
+        .config = config, .storage = client_storage(), .metrics = metrics, .new_timestamp = [this] {
+          return NewTimestamp();
+        }};
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, server));
     txn_->AddMetrics(metrics);
     return absl::OkStatus();
   }

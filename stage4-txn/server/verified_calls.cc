@@ -72,7 +72,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> VerifiedCalls::CollectGarba
     while (known < wanted && !collected_.compare_exchange_weak(known, wanted)) {
     }
   }
-  co_return co_await handlers_.KvGC(request);
+  co_return co_await delete_versions_(request);
 }
 
 asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::LockInfo>>> VerifiedCalls::FindLock(

@@ -48,6 +48,10 @@ class VerifiedCalls {
   // Returns the highest safe point up to which some caller has begun to delete versions here.
   uint64_t collected() const { return collected_; }
 
+  // Returns the handler that CollectGarbage() calls after its checks. It may be replaced before the
+  // first request.
+  Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse>& delete_versions() { return delete_versions_; }
+
  private:
   using IsWanted = absl::FunctionRef<bool(const kvrpcpb::LockInfo& lock)>;
 
@@ -60,6 +64,8 @@ class VerifiedCalls {
   Storage& storage_;
   TxnHandlers& handlers_;
   Cluster& cluster_;
+  Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse> delete_versions_ =
+      std::bind_front(&TxnHandlers::KvGC, &handlers_);
   LockResolver resolver_;
   std::atomic<uint64_t> collected_ = 0;  // The cluster has no locks up to this start timestamp.
 };

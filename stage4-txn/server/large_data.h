@@ -1,0 +1,44 @@
+// LargeData has what a store needs for gigabytes: fast loads, and a garbage collection that skips
+// regions.
+//
+// This class adds nothing, which is enough for the course. extras/scale/ has that of the product.
+// Hand-outs lack that folder, so students need not compile it.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "stage2-raftkv/server/store_server.h"
+#include "stage4-txn/server/verified_calls.h"
+
+namespace tinykv::txn {
+
+class LargeData {
+ public:
+  // All of these must outlive the object.
+  struct Parts {
+    const ServerConfig& config;
+    Storage& storage;
+    Metrics& metrics;
+    TimestampSource new_timestamp;
+    raftstore::Store* store = nullptr;  // is null without a scheduler, like the next member
+    std::function<uint32_t()> format_level = nullptr;
+  };
+  static std::unique_ptr<LargeData> Make(const Parts& parts);
+
+  explicit LargeData(Storage& storage) : storage_(storage) {}
+  virtual ~LargeData() = default;
+
+  // Returns the storage for the handlers of transactions.
+  virtual Storage& storage() { return storage_; }
+  // Wraps some of the installed handlers.
+  virtual void Install(Server&, VerifiedCalls&) {}
+
+ private:
+  Storage& storage_;
+};
+
+}  // namespace tinykv::txn
