@@ -7,15 +7,21 @@
 #include "common/client/txn/txn_loader.h"
 #include "tools/ctl/key_access.h"
 #include "tools/ctl/time_text.h"
+#ifdef TINYKV_CTL_EXTRAS
+#include "tools/ctl/extras/sorted_load.h"
+#endif
 
 namespace tinykv::ctl {
 namespace {
 
 class TxnKeys final : public KeyAccess {
  public:
-  // Reads the data of `moment`, or the current data if it is empty.
-  TxnKeys(std::unique_ptr<Database> database, const Clock& clock, std::string moment)
-      : database_(std::move(database)), clock_(clock), moment_(std::move(moment)) {}
+  // Reads the data of `arguments.moment`, or the current data if it is empty.
+  TxnKeys(std::unique_ptr<Database> database, const Session& session, const Arguments& arguments)
+      : database_(std::move(database)),
+        session_(session),
+        moment_(arguments.moment),
+        may_read_ahead_(arguments.checks_first) {}
 
   std::optional<ColumnFamily> column_family() const override { return std::nullopt; }
 
@@ -62,6 +68,9 @@ class TxnKeys final : public KeyAccess {
     return blocking::Run(*database_, body).status();
   }
   absl::Status Load(PairSource source, const Progress& on_progress) override {
+#ifdef TINYKV_CTL_EXTRAS
+    if (may_read_ahead_) return LoadSorted(*database_, session_.options, source, on_progress);
+#endif
     TxnLoader loader(*database_, {.on_progress = on_progress});
     return LoadWith(loader, source);
   }
@@ -88,8 +97,10 @@ class TxnKeys final : public KeyAccess {
   static constexpr Duration kHoldInterval = std::chrono::seconds(2);
 
   const std::unique_ptr<Database> database_;
-  const Clock& clock_;
+  const Session& session_;
+  const Clock& clock_ = session_.clock;
   const std::string moment_;
+  const bool may_read_ahead_;  // Without a check, the input may be a slow pipe.
   std::optional<uint64_t> timestamp_;
   // A short scan of the current data needs no hold.
   Duration next_hold_ = clock_.Now() + (moment_.empty() ? kHoldInterval : Duration::zero());
@@ -102,7 +113,7 @@ absl::StatusOr<std::unique_ptr<KeyAccess>> OpenTransactions(Session& session,
   const TransactionOptions options = {.deadline = session.options.deadline,
                                       .seed = session.options.seed};
   TKV_ASSIGN_OR_RETURN(auto database, Database::Open(session.options, options));
-  return std::make_unique<TxnKeys>(std::move(database), session.clock, arguments.moment);
+  return std::make_unique<TxnKeys>(std::move(database), session, arguments);
 }
 
 }  // namespace tinykv::ctl

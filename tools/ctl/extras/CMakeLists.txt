@@ -3,6 +3,7 @@ add_subdirectory(backup)
 tinykv_library(ctl_extras
   SOURCES
     backup_commands.cc
+    compact_command.cc
     completion.cc
     directory_commands.cc
     doctor.cc
@@ -14,3 +15,7 @@ tinykv_library(ctl_extras
   SPEED cold)
 target_link_libraries(common_ctl PUBLIC ctl_extras)
 target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_EXTRAS)
+
+tinykv_library(ctl_sorted_load SOURCES sorted_load.cc DEPENDS common_txn)
+target_link_libraries(ctl_files PUBLIC ctl_sorted_load)
+target_compile_definitions(ctl_files PRIVATE TINYKV_CTL_EXTRAS)
