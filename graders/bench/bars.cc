@@ -16,6 +16,7 @@ struct RateBar {
 };
 
 constexpr RateBar kRateBars[] = {{"put-256", 2.0, 2.5}, {"get-256", 3.0, 0}};
+constexpr RateBar kLibraryBars[] = {{"put-256", 4.0, 0}, {"get-256", 5.0, 0}};
 
 // In these workloads, our median latency must not be longer than etcd's.
 constexpr const char* kLatencyBars[] = {"put-1", "get-1"};
@@ -118,6 +119,12 @@ std::string ToBars(const std::vector<Row>& rows) {
     const Row* ours = Find(rows, bar.workload, "tinykv");
     if (ours != nullptr && ours->ratio.has_value()) lines += RateLine(bar, *ours->ratio);
   }
+  for (const RateBar& bar : kLibraryBars) {
+    const Row* ours = Find(rows, bar.workload, "library");
+    if (ours == nullptr || !ours->ratio.has_value()) continue;
+    lines += TxnLine(*ours, "times etcd's rate through the library", *ours->ratio,
+                     {.is_maximum = false, .bar = bar.least});
+  }
   for (const char* workload : kLatencyBars) {
     const Row* ours = Find(rows, workload, "tinykv");
     const Row* etcd = Find(rows, workload, "etcd");
@@ -193,6 +200,9 @@ std::string ToTxnBars(const std::vector<Row>& rows) {
           {.is_maximum = true, .bar = 1.5});
   compare("history", "at once", "compacted", "times the time after a compaction", time,
           {.is_maximum = true, .bar = 1.2});
+  const auto etcd = [](const Row& row, const Row&) { return ResultOf(row, "times_etcd"); };
+  compare("txn-1", "tinykv", "etcd", "times etcd's rate", etcd, {.is_maximum = false, .bar = 1.5});
+  compare("txn-256", "tinykv", "etcd", "times etcd's rate", etcd, {.is_maximum = false, .bar = 3});
   return lines;
 }
 

@@ -57,6 +57,26 @@ std::string CheckSize(size_t found, size_t wanted) {
   return found == wanted ? "" : "a loaded key is not found, or its value has another size";
 }
 
+template <typename Request, typename Response>
+StartCall ClientCalls(Connection& connection, Connection::Method<Request, Response> method,
+                      const CallOptions& options, std::function<void(Random&, Request&)> fill) {
+  auto randoms = std::make_shared<std::vector<Random>>();
+  for (uint32_t i = 0; i < options.in_flight; ++i) randoms->push_back(Random(i + 1));
+  return [=, &connection, size = options.value_bytes](uint32_t slot, Done done) {
+    Request request;
+    fill((*randoms)[slot], request);
+    connection.Start<Request, Response>(
+        method, std::move(request),
+        [=, done = std::move(done)](const absl::StatusOr<Response>& response) mutable {
+          const absl::Status status = RawStatusOf(response);
+          if constexpr (std::is_same_v<Response, kvrpcpb::RawGetResponse>) {
+            if (status.ok() && response->value().size() != size) return done("wrong value");
+          }
+          done(status.ok() ? "" : status.ToString());
+        });
+  };
+}
+
 }  // namespace
 
 std::string KeyOf(const CallOptions& options, uint64_t number) {
@@ -127,18 +147,14 @@ StartCall EtcdPutCalls(UnaryClient& client, const CallOptions& options) {
 }
 
 StartCall ClientPutCalls(Connection& connection, const CallOptions& options) {
-  auto randoms = std::make_shared<std::vector<Random>>();
-  for (uint32_t i = 0; i < options.in_flight; ++i) randoms->push_back(Random(i + 1));
-  return [&connection, randoms, fill = FillRawPut(options)](uint32_t slot, Done done) {
-    kvrpcpb::RawPutRequest request;
-    fill((*randoms)[slot], request);
-    connection.Start<kvrpcpb::RawPutRequest, kvrpcpb::RawPutResponse>(
-        &Connection::Rpcs::RawPut, std::move(request),
-        [done = std::move(done)](const absl::StatusOr<kvrpcpb::RawPutResponse>& response) mutable {
-          const absl::Status status = RawStatusOf(response);
-          done(status.ok() ? "" : status.ToString());
-        });
-  };
+  return ClientCalls<kvrpcpb::RawPutRequest, kvrpcpb::RawPutResponse>(
+      connection, &Connection::Rpcs::RawPut, options, FillRawPut(options));
+}
+
+StartCall ClientGetCalls(Connection& connection, const CallOptions& options) {
+  return ClientCalls<kvrpcpb::RawGetRequest, kvrpcpb::RawGetResponse>(
+      connection, &Connection::Rpcs::RawGet, options,
+      [next = KeysOf(options)](Random& random, auto& request) { request.set_key(next(random)); });
 }
 
 StartCall MixedCalls(const CallOptions& options, uint32_t percent, StartCall most, StartCall rest) {

@@ -47,7 +47,8 @@ StartCall RawPutCalls(UnaryClient& client, const CallOptions& options);
 StartCall EtcdGetCalls(UnaryClient& client, const CallOptions& options);
 StartCall EtcdPutCalls(UnaryClient& client, const CallOptions& options);
 
-// Returns puts through the client library, which finds the leader of each region and retries.
+// These calls go through the client library, which finds the leader of each region and retries.
+StartCall ClientGetCalls(Connection& connection, const CallOptions& options);
 StartCall ClientPutCalls(Connection& connection, const CallOptions& options);
 
 // Returns a random mix with a fixed seed: `percent` percent of the calls are `most`, others `rest`.

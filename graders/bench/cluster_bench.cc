@@ -42,12 +42,13 @@ struct Subject {
   std::string name;
   std::unique_ptr<UnaryClient> client;
   std::vector<pid_t> pids;
-  std::optional<RegionRoutes> regions;  // If set, the calls name the region.
+  std::optional<RegionRoutes> regions;            // If set, the calls name the region.
+  std::unique_ptr<Connection> library = nullptr;  // If set, the calls go through it.
 };
 
 // Returns the subject with whose rate that of `subject` is compared, in addition to echo.
 std::string BaselineOf(const std::string& subject) {
-  if (subject == "tinykv") return "etcd";
+  if (subject == "tinykv" || subject == "library") return "etcd";
   return subject == "echo" || subject == "etcd" ? "" : "tinykv";
 }
 
@@ -61,11 +62,13 @@ CallOptions CallsOf(const Workload& workload, const Subject& subject,
 }
 
 StartCall Gets(const Subject& subject, const CallOptions& calls) {
+  if (subject.library != nullptr) return ClientGetCalls(*subject.library, calls);
   return subject.name == "etcd" ? EtcdGetCalls(*subject.client, calls)
                                 : RawGetCalls(*subject.client, calls);
 }
 
 StartCall Puts(const Subject& subject, const CallOptions& calls) {
+  if (subject.library != nullptr) return ClientPutCalls(*subject.library, calls);
   return subject.name == "etcd" ? EtcdPutCalls(*subject.client, calls)
                                 : RawPutCalls(*subject.client, calls);
 }
@@ -220,6 +223,12 @@ absl::Status RunClusterBench(const ClusterBenchOptions& options) {
     subjects.push_back(std::move(subject));
   }
   for (size_t i = 1; i < subjects.size(); ++i) TKV_RETURN_IF_ERROR(Load(subjects[i], options));
+  // This subject is our stores again, through the client library.
+  TKV_ASSIGN_OR_RETURN(const Servers ours, FindServers("tinykv", options.subjects));
+  Subject& library = subjects.emplace_back();
+  library.name = "library";
+  library.pids = ours.pids;
+  TKV_ASSIGN_OR_RETURN(library.library, Connection::Open({.address = ours.address}));
   std::vector<Row> rows;
   for (const Workload& workload : kWorkloads) {
     if (!IsWanted(workload, options)) continue;

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 
@@ -40,6 +41,21 @@ absl::StatusOr<uint64_t> BytesWrittenOf(const std::string& io) {
     if (name == "write_bytes:") return value;
   }
   return DataLoss("no write_bytes in /proc/PID/io: ", io);
+}
+
+double ThreadSeconds(const std::vector<pid_t>& pids, const std::string& name) {
+  uint64_t ticks = 0;
+  for (const pid_t pid : pids) {
+    std::error_code ended;
+    for (const auto& task :
+         std::filesystem::directory_iterator(Concat("/proc/", pid, "/task"), ended)) {
+      const std::string file = Concat("task/", task.path().filename().string(), "/stat");
+      const std::string stat = ReadProcessFile(pid, file).value_or("");
+      if (stat.find(Concat("(", name, ")")) == std::string::npos) continue;
+      ticks += CpuTicksOf(stat).value_or(0);
+    }
+  }
+  return static_cast<double>(ticks) / static_cast<double>(sysconf(_SC_CLK_TCK));
 }
 
 absl::StatusOr<ProcessUsage> UsageOf(const std::vector<pid_t>& pids) {

@@ -25,6 +25,9 @@ struct ProcessUsage {
 // Returns the sum over `pids`. Errors: kNotFound if a process has ended or belongs to another user.
 absl::StatusOr<ProcessUsage> UsageOf(const std::vector<pid_t>& pids);
 
+// Returns the processor time of those running threads of `pids` that have this name.
+double ThreadSeconds(const std::vector<pid_t>& pids, const std::string& name);
+
 // These functions parse /proc/PID/stat and /proc/PID/io. Errors: kDataLoss if a field is missing.
 absl::StatusOr<uint64_t> CpuTicksOf(const std::string& stat);
 absl::StatusOr<uint64_t> BytesWrittenOf(const std::string& io);

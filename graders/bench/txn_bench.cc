@@ -61,6 +61,13 @@ std::vector<TxnLoad> ReadsAndWrites(const TxnSystems& systems, const TxnWorkload
   return loads;
 }
 
+std::vector<TxnLoad> ReadsWithTimestamps(const TxnSystems& systems, const TxnWorkload& workload) {
+  const CallOptions rows = systems.one_store.With(kTxnRows, workload.in_flight);
+  std::vector<TxnLoad> loads = {{"tinykv", "", ReadCalls(*systems.tinykv.database, rows)}};
+  if (systems.etcd != nullptr) loads.push_back({"etcd", "", EtcdGetCalls(*systems.etcd, rows)});
+  return loads;
+}
+
 std::vector<TxnLoad> PointReads(const TxnSystems& systems, const TxnWorkload& workload) {
   const auto gets = [&](const TxnStores& stores, auto* calls) {
     return calls(*stores.leader, stores.With(kTxnRows, workload.in_flight));
@@ -93,6 +100,7 @@ std::vector<TxnLoad> Transfers(const TxnSystems& systems, const TxnWorkload& wor
 
 constexpr TxnWorkload kTxnWorkloads[] = {{"txn-1", 1, 0, ReadsAndWrites},
                                          {"txn-256", 256, 0, ReadsAndWrites},
+                                         {"read-256", 256, 0, ReadsWithTimestamps},
                                          {"get-256", 256, 0, PointReads},
                                          {"scan", kScansInFlight, kRowsPerScan, Scans},
                                          {"accounts", 64, 0, Transfers}};
@@ -103,9 +111,11 @@ constexpr const char* kVersionsWorkload = "versions";
 struct TxnSeries {
   TxnLoad load;
   uint32_t in_flight;
-  std::vector<pid_t> pids;  // the stores of a scan, whose processor time counts
+  std::vector<pid_t> pids;  // the stores whose processor time counts
   Series series;
   double cpu_seconds = 0;
+  double raft_seconds = 0;  // of the threads with this name
+  double apply_seconds = 0;
   double slowest_ms = 0;
   std::string first_error = {};
 };
@@ -130,10 +140,14 @@ absl::Status MeasureRound(const TxnSystems& systems, const TxnWorkload& workload
     const LoadOptions warm_up = {.in_flight = measured.in_flight, .duration = kTxnWarmUp};
     RunLoad(warm_up, SystemClock(), measured.load.start);
     TKV_ASSIGN_OR_RETURN(const ProcessUsage before, UsageOf(measured.pids));
+    measured.raft_seconds -= ThreadSeconds(measured.pids, "raft");
+    measured.apply_seconds -= ThreadSeconds(measured.pids, "apply");
     result = RunLoad({.in_flight = measured.in_flight, .duration = duration}, SystemClock(),
                      measured.load.start);
     TKV_ASSIGN_OR_RETURN(const ProcessUsage after, UsageOf(measured.pids));
     measured.cpu_seconds += (after - before).cpu_seconds;
+    measured.raft_seconds += ThreadSeconds(measured.pids, "raft");
+    measured.apply_seconds += ThreadSeconds(measured.pids, "apply");
   }
   measured.series.Add(result);
   measured.slowest_ms = std::max(measured.slowest_ms, result.LatencyMs(1));
@@ -155,7 +169,13 @@ Row TxnRowOf(const TxnWorkload& workload, const TxnSeries& measured,
   if (workload.rows_per_scan > 0) {
     row.more.emplace_back("rows_per_second", row.ops_per_second * workload.rows_per_scan);
   }
-  if (!measured.pids.empty()) {
+  if (!measured.pids.empty() && workload.rows_per_scan == 0) {
+    // These are the microseconds of all stores for one transaction.
+    const double factor = 1e6 / static_cast<double>(std::max<uint64_t>(row.operations, 1));
+    row.more.emplace_back("stores_us", factor * measured.cpu_seconds);
+    row.more.emplace_back("raft_us", factor * measured.raft_seconds);
+    row.more.emplace_back("apply_us", factor * measured.apply_seconds);
+  } else if (!measured.pids.empty()) {
     const double rows = static_cast<double>(row.operations) * workload.rows_per_scan;
     row.more.emplace_back("rows_per_cpu_second", rows / measured.cpu_seconds);
   }
@@ -174,7 +194,8 @@ absl::Status MeasureWorkload(const TxnSystems& systems, const TxnWorkload& workl
     row.workload = workload.name;
     row.subject = load.subject;
     row.in_flight = load.subject == kOneClient ? 1 : workload.in_flight;
-    const bool counts = workload.rows_per_scan > 0 && load.start != nullptr;
+    const bool counts =
+        workload.rows_per_scan > 0 ? load.start != nullptr : load.subject == "tinykv";
     const TxnStores& stores = load.subject == "one-store" ? systems.one_store : systems.tinykv;
     all.push_back({.load = std::move(load),
                    .in_flight = row.in_flight,

@@ -48,6 +48,13 @@ asio::awaitable<TxnResult> FillKeys(Database& database, std::vector<std::string>
   co_return co_await database.Run(std::move(put_all));
 }
 
+asio::awaitable<TxnResult> ReadOnly(Database& database, std::string key) {
+  TKV_CO_ASSIGN_OR_RETURN(const Snapshot snapshot, co_await database.Read());
+  TKV_CO_ASSIGN_OR_RETURN(const auto value, co_await snapshot.Get(key));
+  if (!value) co_return NotFound("key ", key, " was loaded, but is not found");
+  co_return snapshot.timestamp();
+}
+
 asio::awaitable<TxnResult> ReadAndWrite(Database& database, std::string key, std::string value) {
   auto replace = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
     TKV_CO_ASSIGN_OR_RETURN(const auto old, co_await txn.Get(key));
@@ -169,6 +176,12 @@ StartCall FillCalls(Database& database, const CallOptions& options, uint32_t cou
                           for (uint32_t i = 0; i < count; ++i) keys.push_back(next(random));
                           return FillKeys(database, std::move(keys), value);
                         });
+}
+
+StartCall ReadCalls(Database& database, const CallOptions& options) {
+  return CoroutineCalls(options.in_flight, [&database, next = KeysOf(options)](Random& random) {
+    return ReadOnly(database, next(random));
+  });
 }
 
 StartCall ReadWriteCalls(Database& database, const CallOptions& options) {

@@ -14,6 +14,8 @@ namespace tinykv::bench {
 // These functions return transactions through the client library.
 // Each transaction writes the next `count` keys. The values are valid balances of accounts.
 StartCall FillCalls(Database& database, const CallOptions& options, uint32_t count);
+// Each transaction reads a random key.
+StartCall ReadCalls(Database& database, const CallOptions& options);
 // Each transaction reads a random key and writes it.
 StartCall ReadWriteCalls(Database& database, const CallOptions& options);
 // The keys are accounts. Each transaction moves money from one to another. If there is only one

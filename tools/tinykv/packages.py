@@ -89,11 +89,6 @@ VENV = {
     "python3-venv": "installs the clients for Python",
 }
 
-# Only `./tinykv bench cluster --against etcd` and `./tinykv bench txn --against etcd` need these.
-ETCD = {
-    "etcd-server": "etcd, for comparison",
-}
-
 # Only `./tinykv bench txn --against postgres` needs these.
 POSTGRES = {
     "postgresql": "PostgreSQL, for comparison",

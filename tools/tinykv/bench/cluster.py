@@ -10,12 +10,10 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from .. import setup
 from ..cluster import group, leader, plans, security, server
 from ..cluster.address import Address
 from ..cluster.server import Plan
 from ..console import Failure, Step
-from ..packages import ETCD
 from ..ports import HOST, free_ports
 from . import etcd
 
@@ -32,6 +30,7 @@ class Programs:
 
     bench: Path  # tinykv-bench, which also serves the empty call (an rpc that does nothing).
     server: Path
+    etcd: Path | None = None  # If this is None, $PATH decides.
 
 
 @dataclass(frozen=True)
@@ -65,16 +64,9 @@ def peers_of(words: Sequence[str]) -> list[str]:
     return [name for names in values_of("--against", words) for name in names.split(",")]
 
 
-def find_etcd() -> Path:
+def find_etcd(programs: Programs) -> Path:
     """Returns the path of etcd, after installing it if necessary."""
-    if shutil.which("etcd") is None:
-        setup.ensure(ETCD)
-    program = shutil.which("etcd")
-    if program is None:
-        raise Failure(
-            "--against etcd: the package etcd-server is installed, but $PATH contains no etcd"
-        )
-    return Path(program)
+    return Path(programs.etcd or shutil.which("etcd") or etcd.install())
 
 
 def measure(
@@ -86,7 +78,7 @@ def measure(
     always removed.
     """
     peers = peers_of(words)
-    etcd_program = find_etcd() if "etcd" in peers else None
+    etcd_program = find_etcd(programs) if "etcd" in peers else None
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(state, stack)
         subjects = [start_echo(programs.bench, folder, stack)]

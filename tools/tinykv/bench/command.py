@@ -13,7 +13,7 @@ from ..cluster import plans, scheduled
 from ..console import Failure, UsageError, say
 from ..flags import Parser
 from ..workspace import Workspace
-from . import cluster, idle, lsm, regions, restore, scheduler, transactions
+from . import cluster, headline, idle, loading, lsm, regions, restore, scale, scheduler, transactions
 
 PROGRAM = "tinykv-bench"
 LSM_PROGRAM = "lsm-bench"
@@ -22,6 +22,7 @@ HELP = """\
 usage: ./tinykv bench WHAT [--against NAMES] [--json FILE] [FLAGS]
 
 Builds a benchmark and runs it. WHAT is
+  etcd       the default cluster and raw keys through the client library, next to current etcd
   server     raw gets and puts over gRPC, next to an empty call to the same server
   cluster    puts and gets on three stores of stage 2, next to an empty call; with --against
              etcd,stage3,tls also next to three servers of etcd, three stores of stage 3, and
@@ -34,6 +35,7 @@ Builds a benchmark and runs it. WHAT is
              --against etcd,postgres also next to three servers of etcd and one of PostgreSQL
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
   restore    backup and restore on the default cluster, next to load
+  scale      ten large loads into the default cluster, and its disk space after a deletion
   tso        timestamps of a scheduler with three members
   scheduler  processor time of a scheduler with 100,000 regions
   raft       proposals through three Raft cores in memory, next to three plain logs
@@ -68,16 +70,26 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         say(HELP.rstrip())
         return 0
     if not words or words[0].startswith("-"):
-        raise UsageError("which benchmark? Try ./tinykv bench server, or see ./tinykv bench -h")
+        raise UsageError("which benchmark? Try ./tinykv bench etcd, or see ./tinykv bench -h")
     if words[0] == "lsm":
         return compare_engines(workspace, words[1:])
     if words[0] == "ycsb":
         return ycsb.bench(workspace, words[1:])
     if words[0] == "restore":
         options = restore.parse(words[1:])
-        build.build(workspace, "release", [restore.CTL, plans.SERVERS[4], scheduled.PROGRAM])
+        build.build(workspace, "release", [loading.CTL, plans.SERVERS[4], scheduled.PROGRAM])
         return restore.bench(workspace.state, workspace.program("release", plans.SERVERS[4]), options)
+    if words[0] == "scale":
+        options = scale.parse(words[1:])
+        if options.programs is None:
+            build.build(workspace, "release", [loading.CTL, plans.SERVERS[4], scheduled.PROGRAM])
+        folder = options.programs or workspace.program("release", loading.CTL).parent
+        return scale.bench(workspace.state, folder.absolute() / plans.SERVERS[4], options)
     program = workspace.program("release", PROGRAM)
+    if words[0] == "etcd":
+        options = headline.parse(words[1:])
+        build_with_servers(workspace, "etcd", {n: plans.SERVERS[n] for n in (2, 3, 4)})
+        return headline.bench(workspace.state, program, options, call)
     if words[0] == "idle":
         options = idle.parse(words[1:])
         build_with_servers(workspace, "idle", {3: plans.SERVERS[3]})
@@ -105,7 +117,7 @@ def build_with_servers(workspace: Workspace, benchmark: str, servers: dict[int, 
         if not (workspace.root / plans.SOURCES[stage]).is_file():
             raise UsageError(f"bench {benchmark}: this tree has no server of stage {stage} yet")
     targets = [PROGRAM, *servers.values()]
-    if benchmark == "txn":
+    if 4 in servers:
         targets.append(scheduled.PROGRAM)
     build.build(workspace, "release", targets)
 

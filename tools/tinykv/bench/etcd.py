@@ -1,4 +1,4 @@
-"""Starts a cluster of etcd servers, as Debian packages them, for comparison."""
+"""Installs etcd, and starts a cluster of it for comparison."""
 
 from __future__ import annotations
 
@@ -8,17 +8,25 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from .. import workspace
+from ..clients.install import GO_SETTINGS, Unavailable, go_toolchain, run
 from ..cluster import server
 from ..cluster.address import Address
-from ..console import Failure
+from ..console import Failure, Step
+from ..files import cache_folder
+
+MODULE = "go.etcd.io/etcd/server/v3"
+VERSION = "3.7.4"
 
 # The longest time to wait for a leader. An election usually takes a second or two.
 START_SECONDS_MAX = 60.0
 
 # etcd keeps all versions of all values. With its default quota of 2 GiB, a run with large values
-# would fail. Apart from addresses and logs, this is the only setting that we change. It does not
-# affect the speed.
+# would fail.
 QUOTA_BYTES = 8 << 30
+# These settings give etcd more memory, so that it needs less processor time.
+ENTRIES_PER_SNAPSHOT = 100_000
+ENVIRONMENT = ("env", "GOGC=400")
 
 
 @dataclass(frozen=True)
@@ -29,6 +37,24 @@ class Node:
     client: Address
     child: subprocess.Popen
     log: Path
+
+
+def install() -> Path:
+    """Returns the path of etcd in VERSION. Installs it from its Go module the first time."""
+    program = cache_folder() / f"etcd-{VERSION}" / "etcd"
+    if program.exists():
+        return program
+    program.parent.mkdir(parents=True, exist_ok=True)
+    # `go install` refuses this module, because it has replace directives.
+    program.with_name("go.mod").write_text("module peer\n")
+    with Step(f"installing etcd {VERSION}"):
+        try:
+            go = go_toolchain(workspace.here())
+            for words in (["get", f"{MODULE}@v{VERSION}"], ["build", "-o", "etcd.new", MODULE]):
+                run([go, *words], program.parent, downloads=True, env=GO_SETTINGS)
+        except Unavailable as reason:
+            raise Failure(f"etcd cannot be installed: {reason}") from reason
+    return program.with_suffix(".new").rename(program)
 
 
 def flags(
@@ -47,6 +73,7 @@ def flags(
         "--initial-cluster": members,
         "--initial-cluster-state": "new",
         "--quota-backend-bytes": str(QUOTA_BYTES),
+        "--snapshot-count": str(ENTRIES_PER_SNAPSHOT),
         "--logger": "zap",
         "--log-level": "warn",
     }
@@ -66,7 +93,8 @@ def start(
     for number in range(1, count + 1):
         words = flags(number, clients, peers, folder / f"etcd-{number}")
         log = folder / f"etcd-{number}.log"
-        child = server.spawn(server.Plan(program, words, clients[number - 1], log))
+        plan = server.Plan(program, words, clients[number - 1], log, prefix=ENVIRONMENT)
+        child = server.spawn(plan)
         watch(child)
         nodes.append(Node(number, clients[number - 1], child, log))
     return nodes

@@ -25,7 +25,11 @@ from .cluster import (
     start_tinykv,
     store_plan,
     temporary_folder,
+    values_of,
 )
+
+# The other workloads need regions that stay as they are.
+THROUGH_THE_LIBRARY = ("txn-1", "txn-256", "read-256")
 
 
 def measure(
@@ -37,8 +41,10 @@ def measure(
     always removed.
     """
     peers = peers_of(words)
-    etcd_program = find_etcd() if "etcd" in peers else None
+    etcd_program = find_etcd(programs) if "etcd" in peers else None
     postgres_programs = postgres.find() if "postgres" in peers else None
+    only = ",".join(values_of("--only", words)).split(",")
+    settings = {} if set(only) <= set(THROUGH_THE_LIBRARY) else FIXED_REGIONS
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(state, stack)
         flags = ["--folder", str(folder)]
@@ -46,7 +52,7 @@ def measure(
             start_tinykv(
                 programs.server.with_name(plans.SERVERS[3]), folder, stack, "raw", FIXED_REGIONS
             ),
-            start_stores(programs.server, folder, stack),
+            start_stores(programs.server, folder, stack, settings),
             start_one_store(programs.server, folder, stack),
         ]
         if etcd_program is not None:
@@ -59,17 +65,18 @@ def measure(
         return call([programs.bench, "txn", *words, *flags])
 
 
-def start_stores(program: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:
+def start_stores(
+    program: Path, folder: Path, stack: contextlib.ExitStack, settings: dict[str, str]
+) -> Subject:
     """Starts three stores of stage 4 and a scheduler."""
     addresses = free_addresses(2 * NODES + 1 + scheduled.STATUS_PORT_OFFSET)
     stores = Group(
         "store", program, None, folder / "tinykv", folder, addresses[0], addresses[NODES]
     )
     scheduler, *found = scheduled.plans(stores, addresses[2 * NODES], 1, NODES)
-    fixed = [with_flags(plan, FIXED_REGIONS) for plan in found]
     with Step("starting tinykv") as step:
         launch([scheduler], stack)
-        started = launch(fixed, stack)
+        started = launch([with_flags(plan, settings) for plan in found], stack)
         step.result(f"{NODES} stores serve")
     return Subject("tinykv", addresses[0], [child.pid for _, child, _ in started])
 
