@@ -63,7 +63,8 @@ void FillAtRandom(Run& run) {
 
 void Overwrite(Run& run) {
   constexpr uint64_t kPutsMax = 5'000'000;
-  Random random(1);
+  // With a seed of MeasureRate(), later gets would read only the records that were put first here.
+  Random random(1000);
   MeasurePuts(run, run.OpenWithRecords(), std::min(run.records(), kPutsMax),
               [&](uint64_t) { return random.Uniform(run.records()); });
 }
