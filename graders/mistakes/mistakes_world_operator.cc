@@ -84,6 +84,9 @@ void MistakesWorld::StartFromOldCopies(const Mistake& mistake, bool of_store, bo
   for (const auto& [node, files] : copies) Restart(node);
   // After a clock was ahead, an old scheduler must hear a store soon (docs/recovery.md).
   if (!of_scheduler || !was_clock_ahead_) BeginFaults(mistake);
+  // With an old store, it must hear the others within 10 s. Bad links can keep it from leading.
+  if (of_store && of_scheduler)
+    world_.network().SetLinks({.delay_max = std::chrono::milliseconds(5)});
   if (!of_store || !Await("the old store ends", [&] { return !processes_.contains(store); }))
     return;
   AddSpare();

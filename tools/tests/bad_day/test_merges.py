@@ -38,4 +38,4 @@ class MergesTest(ClusterTest):
         self.insist("put", "z", "1")
         self.assertEqual(self.insist("dump"), before + "z\t1\n")
         self.insist("doctor")
-        self.wait_until(lambda: [(one["start"], one["end"]) for one in self.regions()] == [("", "")])
+        self.wait_until(lambda: [one["start"] + one["end"] for one in self.regions()] == [""])

@@ -26,7 +26,7 @@ KEEP_VERSIONS_SECONDS = 60
 # no shorter one.
 STORE_DOWN_TIME_MAX = "30s"
 # Regions merge soon after their split, so merges meet the faults.
-MERGE_DELAY = "20s"
+MERGE_DELAY = "5s"
 
 
 def scheduler_host(number: int) -> int:
