@@ -15,6 +15,9 @@
 namespace tinykv::txn {
 namespace {
 
+// These are the padding of the key, two timestamps, and the tags.
+constexpr size_t kRecordOverheadBytes = 28;
+
 // Returns whether `writes` are many versions, in the order of their keys.
 bool IsWorthTables(const WriteSet& writes) {
   std::array<std::string_view, kColumnFamilyNames.size()> last_keys;
@@ -25,8 +28,13 @@ bool IsWorthTables(const WriteSet& writes) {
         std::exchange(last_keys[EngineId(modify.column_family)], modify.key) >= modify.key) {
       return false;
     }
-    bytes += modify.key.size() + modify.value.size();
-    largest = std::max(largest, modify.value.size());
+    // Count at most the bytes that the client has sent.
+    const size_t record = modify.key.size() * 8 / 9 + modify.value.size();
+    const size_t own = modify.column_family == ColumnFamily::kDefault
+                           ? modify.value.size()
+                           : record - std::min(record, kRecordOverheadBytes);
+    bytes += own;
+    largest = std::max(largest, own);
   }
   return bytes - largest >= kIngestedBytesMin;
 }

@@ -28,7 +28,8 @@ class LargeDataOfProduct final : public LargeData {
   explicit LargeDataOfProduct(const Parts& parts)
       : LargeData(parts.storage),
         ingesting_(MakeIngesting(parts)),
-        unchanged_(ingesting_ != nullptr ? *ingesting_ : parts.storage, parts.new_timestamp),
+        unchanged_(ingesting_ != nullptr ? *ingesting_ : parts.storage, parts.new_timestamp,
+                   parts.config.txn.keep_versions),
         collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {}
 
   Storage& storage() override { return unchanged_; }
@@ -50,8 +51,7 @@ class LargeDataOfProduct final : public LargeData {
   void Collect(MetricSink& sink) const {
     sink.Counter("tinykv_txn_ingested_total", "Transactions that were written as sorted tables.",
                  ingesting_ != nullptr ? static_cast<double>(ingesting_->ingested()) : 0);
-    sink.Counter("tinykv_txn_gc_skipped_total",
-                 "Regions that a garbage collection has skipped, because they are unchanged.",
+    sink.Counter("tinykv_txn_gc_skipped_total", "Regions that a garbage collection has skipped.",
                  static_cast<double>(unchanged_.skipped()));
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/coding.h"
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/storage/timestamp.h"
@@ -16,15 +17,22 @@ constexpr uint64_t kFullSearchIntervalMillis = 24 * 60 * 60 * 1000;
 asio::awaitable<absl::Status> UnchangedRegions::Write(const kvrpcpb::Context& context,
                                                       WriteSet writes) {
   const uint64_t id = context.region_id();
-  const bool has_puts =
-      std::ranges::count(writes.modifies(), Modify::Type::kPut, &Modify::type) > 0;
+  uint64_t newest = 0;
+  for (const Modify& modify : writes.modifies()) {
+    if (modify.column_family != ColumnFamily::kWrite) continue;
+    std::string_view suffix = modify.key;
+    suffix.remove_prefix(suffix.size() - std::min(suffix.size(), sizeof(uint64_t)));
+    if (uint64_t timestamp = 0; GetDescending64(&suffix, &timestamp))
+      newest = std::max(newest, timestamp);
+  }
   absl::Status status = co_await storage_.Write(context, std::move(writes));
   // Do this last, because a search that began meanwhile may have missed the write.
   MutexLock lock(mutex_);
-  if (has_puts) {
-    regions_.erase(id);
-  } else if (const auto known = regions_.find(id); known != regions_.end()) {
-    ++known->second->deletions;
+  if (const auto known = regions_.find(id); known != regions_.end()) {
+    Region& region = *known->second;
+    ++region.writes;
+    region.newest = std::max(region.newest, newest);
+    region.clean.reset();
   }
   co_return status;
 }
@@ -41,21 +49,27 @@ asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> UnchangedRegions::Collect(
     before = *region;
   }
   const Position start(request.start_key(), request.start_version());
-  if (before.clean && before.clean->next.first.empty() && before.clean->start == start) {
+  const uint64_t safe_ms = MillisecondsOf(request.safe_point());
+  bool skips = before.clean && before.clean->next.first.empty() && before.clean->start == start;
+  const bool may_wait = before.newest > request.safe_point() && safe_ms < before.next_search_ms;
+  uint64_t now = 0;
+  if (!skips && (may_wait || !before.is_dated)) {
+    now = (co_await new_timestamp_()).value_or(0);
+    skips = may_wait && safe_ms + keep_ms_ <= MillisecondsOf(now);
+  }
+  if (skips) {
     ++skipped_;
     co_return kvrpcpb::GCResponse();
   }
-  if (!before.newest) {
-    const absl::StatusOr<uint64_t> now = co_await new_timestamp_();
-    if (now.ok()) before.newest = *now;
-  }
   TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::GCResponse response, co_await search(request));
   MutexLock lock(mutex_);
-  region->newest = before.newest;
+  if (now != 0 && !std::exchange(region->is_dated, true))
+    region->newest = std::max(region->newest, now);
+  if (response.next_key().empty()) region->next_search_ms = safe_ms + keep_ms_;
   region->clean.reset();
   // A search that deletes something may leave a part of the garbage to the next one.
-  if (before.newest && *before.newest <= request.safe_point() &&
-      region->deletions == before.deletions) {
+  if (region->is_dated && region->newest <= request.safe_point() &&
+      region->writes == before.writes) {
     const bool continues = before.clean && !start.first.empty() && before.clean->next == start;
     region->clean = {.start = continues ? before.clean->start : start,
                      .next = {response.next_key(), response.next_version()}};

@@ -5,6 +5,10 @@
 // searched again after an election or a split. Restored tables do not pass through here, and a
 // write may take effect after it has failed. So all regions are also searched once a day.
 //
+// Collections come often, so that the space of deleted data returns soon. For a region that keeps
+// changing, this would cost too much. It is searched only once in the time for which versions are
+// kept, unless a client asks to delete younger versions.
+//
 // Thread-safety: safe.
 #pragma once
 
@@ -28,8 +32,10 @@ class UnchangedRegions final : public Storage {
   using Search = Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse>;
 
   // `storage` must outlive this object.
-  UnchangedRegions(Storage& storage, TimestampSource new_timestamp)
-      : storage_(storage), new_timestamp_(std::move(new_timestamp)) {}
+  UnchangedRegions(Storage& storage, TimestampSource new_timestamp, Duration keep)
+      : storage_(storage),
+        new_timestamp_(std::move(new_timestamp)),
+        keep_ms_(keep / std::chrono::milliseconds(1)) {}
 
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet writes) override;
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> Reader(
@@ -37,7 +43,7 @@ class UnchangedRegions final : public Storage {
     return storage_.Reader(context);
   }
 
-  // Runs `search`, unless it would find nothing. It must write through this storage.
+  // Runs `search`, unless the region can be skipped. It must write through this storage.
   asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> Collect(Search search,
                                                                const kvrpcpb::GCRequest& request);
 
@@ -53,12 +59,14 @@ class UnchangedRegions final : public Storage {
     Position next = {};  // Its key is empty at the end of the region.
   };
 
-  // Region is what is known since the last put. The mutex guards it.
+  // Region is what its leader knows. The mutex guards it.
   struct Region {
     uint64_t term = 0;
     uint64_t version = 0;
-    std::optional<uint64_t> newest = std::nullopt;  // No record has a later timestamp.
-    uint64_t deletions = 0;
+    bool is_dated = false;  // whether `newest` covers the records from before this entry
+    uint64_t newest = 0;    // No record has a later timestamp.
+    uint64_t writes = 0;
+    uint64_t next_search_ms = 0;  // the safe point from which a changing region is searched again
     std::optional<Clean> clean = std::nullopt;
   };
 
@@ -66,6 +74,7 @@ class UnchangedRegions final : public Storage {
 
   Storage& storage_;
   const TimestampSource new_timestamp_;
+  const uint64_t keep_ms_;
   std::atomic<uint64_t> skipped_ = 0;
   Mutex mutex_;
   uint64_t cleared_at_ms_ ABSL_GUARDED_BY(mutex_) = 0;

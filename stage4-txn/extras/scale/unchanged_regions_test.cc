@@ -66,7 +66,7 @@ class UnchangedRegionsTest : public testing::Test {
   sim::SimClock clock_;
   sim::SimExecutor executor_{clock_, Random(1)};
   grading::ModelStorage model_{executor_};
-  UnchangedRegions regions_{model_, [this] { return Timestamp(); }};
+  UnchangedRegions regions_{model_, [this] { return Timestamp(); }, std::chrono::minutes(10)};
 };
 
 TEST_F(UnchangedRegionsTest, SkipsOnlyWhatHasNoGarbage) {
@@ -86,6 +86,20 @@ TEST_F(UnchangedRegionsTest, SkipsOnlyWhatHasNoGarbage) {
     ASSERT_TRUE(GarbageAt(safe_point).empty()) << "round " << round;
   }
   EXPECT_GT(regions_.skipped(), 500U);
+}
+
+TEST_F(UnchangedRegionsTest, SearchesAChangingRegionRarelyAndAgainWhenItsLastWriteExpires) {
+  constexpr uint64_t kMinute = uint64_t{60'000} << kLogicalBits;
+  now_ = 10 * kMinute;
+  for (int minute = 0; minute < 33; ++minute) {
+    if (minute < 23) {
+      ASSERT_TRUE(WaitFor(InlineExecutor(), Put(regions_, "a")).ok());
+    }
+    Collect(now_ - 10 * kMinute);
+    now_ += kMinute;
+  }
+  EXPECT_EQ(regions_.skipped(), 28U);  // all but the minutes 0, 10, 20, 30 and 32
+  EXPECT_TRUE(GarbageAt(now_).empty());
 }
 
 TEST_F(UnchangedRegionsTest, FindsRestoredVersionsWithinADay) {

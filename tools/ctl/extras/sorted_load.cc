@@ -56,8 +56,10 @@ class SortedLoad {
     if (std::exchange(bytes_, 0) < kSortedBytesMin) return WriteSmall(pairs);
     std::ranges::stable_sort(pairs, {}, &KeyValue::key);  // The last value of a key wins.
     absl::Status status = WriteLarge(pairs);
-    // The stores may have a lower limit for requests than usual.
-    if (absl::IsResourceExhausted(status)) status = WriteSmall(pairs);
+    // A large transaction may exceed a limit of the stores, or have conflicts all the time.
+    const bool is_outage =
+        absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || MayHaveCommitted(status);
+    if (!status.ok() && !is_outage) status = WriteSmall(pairs);
     if (status.ok()) Report(pairs.size());  // A transaction counts a repeated key only once.
     return status;
   }

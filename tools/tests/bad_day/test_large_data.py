@@ -32,7 +32,7 @@ class LargeDataTest(ClusterTest):
         self.begin()
         self.wait_for_highest_level()
         self.wait_for_check_ins()
-        self.insist("region", "split", "k2")
+        self.insist("region", "split", 1, "k2")
         expected = {"a": "1"}
         self.load_and_compare(1, expected)
         self.assertGreater(self.total("tinykv_txn_ingested_total"), 0)
@@ -57,7 +57,7 @@ class LargeDataTest(ClusterTest):
         self.stores[0].words += ["--txn.keep-versions", "10s"]
         self.stores[0].start()
         self.insist("put", "a", "replaced")
-        self.wait_until(lambda: self.total("tinykv_txn_gc_skipped_total") > 0)
+        self.wait_until(lambda: self.total("tinykv_txn_gc_skipped_total") > 5)
         self.assertIn("replaced", self.insist("mvcc", "a"))
         self.insist("put", "a", "new")
         self.wait_until(lambda: "replaced" not in self.insist("mvcc", "a"))
@@ -70,16 +70,15 @@ class LargeDataTest(ClusterTest):
 
     def test_clients_find_regions_through_the_scheduler_or_without_it(self):
         self.begin(stores=1, stage=3)
-        for key in "gp":
-            self.insist("region", "split", key)
+        self.insist("region", "split", 1, "p")
         self.insist("put", "z", "26")
         asked = 'tinykv_requests_total{method="StoreStatus"'
 
-        def asks_no_store():
+        def questions():
             before = self.total(asked)
-            self.assertEqual(self.insist("raw", "get", "z"), "26\n")
-            return self.total(asked) == before
+            self.assertEqual(self.insist("get", "z"), "26\n")
+            return self.total(asked) - before
 
-        self.wait_until(asks_no_store)
+        self.wait_until(lambda: questions() == 1)  # tinykv-ctl asks what the cluster stores.
         self.scheduler.kill()
-        self.assertFalse(asks_no_store())
+        self.assertGreater(questions(), 1)
