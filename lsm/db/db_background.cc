@@ -136,6 +136,7 @@ DBImpl::CompactionWork DBImpl::NextCompaction() {
     mutex_.Lock();
     work.compaction = std::move(plan.compaction);
     work.cuts = std::move(plan.cuts);
+    work.is_optional = plan.is_optional;
   } else if (urgent) {
     work.column_family = *urgent;
     work.compaction = PickCompaction(context_->options, work.version->levels(work.column_family),

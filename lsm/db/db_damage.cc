@@ -96,7 +96,7 @@ bool DBImpl::IsPaused(const Version& version, ColumnFamilyId column_family) cons
 
 bool DBImpl::ToleratesDamage(const CompactionWork& work) const {
   const bool drops_damage = work.request != nullptr && work.request->damaged_keys.has_value();
-  return drops_damage || context_->IsRepairable(work.column_family);
+  return drops_damage || work.is_optional || context_->IsRepairable(work.column_family);
 }
 
 }  // namespace tinykv::lsm

@@ -98,6 +98,7 @@ class DBImpl final : public DB {
     std::optional<Compaction> compaction;     // nullopt if there is nothing to do
     std::shared_ptr<CompactRequest> request;  // null if the compaction was not requested
     std::vector<std::string> cuts;            // see PlannedCompaction
+    bool is_optional = false;
   };
 
   struct RoomRequest {

@@ -30,6 +30,8 @@ struct PlannerHost {
 struct PlannedCompaction {
   std::optional<Compaction> compaction = {};
   std::vector<std::string> cuts = {};  // A new table begins at each of these ascending user keys.
+  // If this is true, a damaged input ends the compaction, but does not stop the writes.
+  bool is_optional = false;
 };
 
 class Planner {

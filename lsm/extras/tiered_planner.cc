@@ -97,7 +97,7 @@ PlannedCompaction TieredPlanner::Pick(ColumnFamilyId column_family, const Levels
   PlannedCompaction plan = PickTiered(tree);
   MutexLock lock(mutex_);
   auto& sweeps = sweeps_[column_family];
-  // A compaction that needs a damaged block may stop all writes.
+  // A compaction that needs a damaged block would fail again and again.
   if (!DamagedTables(levels).empty()) sweeps.clear();
   while (!plan.compaction && !sweeps.empty()) {
     const auto first = sweeps.begin();
@@ -105,6 +105,7 @@ PlannedCompaction TieredPlanner::Pick(ColumnFamilyId column_family, const Levels
     plan = NextOfSweep(tree, snapshots.empty() ? kMaxSequenceNumber : snapshots.front(),
                        first->second);
     mutex_.Lock();
+    plan.is_optional = true;
     if (!plan.compaction) sweeps.erase(first);
   }
   return plan;

@@ -99,6 +99,17 @@ TEST(PushDown, DividesASeedThatOverlapsTooMuch) {
   EXPECT_EQ(plan.cuts, (std::vector{NumberedKey(24), NumberedKey(48)}));
 }
 
+TEST_F(TieredPlannerTest, ASweepThatFindsDamageDoesNotStopWrites) {
+  Fill(100);
+  Flush();
+  ASSERT_TRUE(disk_.FlipBit(JoinPath(kDirectory, Files(".sst").back()), 10, 0).ok());
+  DeleteEach(0, 50);
+  BeIdle();
+  BeIdle();
+  EXPECT_EQ(db_->FindDamage().size(), 1u);
+  EXPECT_TRUE(TryPut("later", value_).ok());
+}
+
 TEST_F(TieredPlannerTest, RewritesLessThanLeveledCompaction) {
   const uint64_t keys = 30'000;
   Fill(keys);
