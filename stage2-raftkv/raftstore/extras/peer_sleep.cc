@@ -15,6 +15,12 @@ namespace {
 // After this many ticks, the other stores have noticed the silence, too, and grant their votes.
 constexpr uint64_t kTakeoverTicks = 3;
 
+void WatchMembers(const Peer& peer, StoreWatch& watch) {
+  for (const metapb::Peer& member : peer.region().peers()) {
+    if (member.store_id() != peer.self().store_id()) watch.Add(member.store_id());
+  }
+}
+
 }  // namespace
 
 void Peer::NoteUse() {
@@ -44,9 +50,7 @@ bool Peer::HasNothingToDo() const {
 
 bool Peer::MaybeSleep() {
   if (!services_.options.idle_regions_sleep || !IsLeader() || !IsIdle()) return false;
-  for (const metapb::Peer& member : region_.peers()) {
-    if (member.id() != self_.id()) services_.watch.Add(member.store_id());
-  }
+  WatchMembers(*this, services_.watch);
   if (!HasNothingToDo() || !AllHaveTheLog(/*except_silent=*/true)) return false;
   for (const metapb::Peer& member : region_.peers()) {
     if (member.id() == self_.id()) continue;
@@ -102,6 +106,14 @@ void Store::WatchStores(Touched& touched) {
     for (const auto& [region, peer] : peers_) {
       if (peer->OnSilence(silent)) touched[region] = peer.get();
     }
+  }
+  // Such a peer asks the watched stores whether it was removed. If all regions are busy, there are
+  // none yet.
+  const auto is_orphan = [](const auto& entry) {
+    return !entry.second->HasRegion() && !entry.second->core().HasLeader();
+  };
+  if (watch_.now() % options_.raft.election_ticks == 0 && std::ranges::any_of(awake_, is_orphan)) {
+    for (const auto& [region, peer] : peers_) WatchMembers(*peer, watch_);
   }
   if (watch_.now() % options_.raft.heartbeat_ticks == 0) SendHeartbeats();
   CheckSleeper();

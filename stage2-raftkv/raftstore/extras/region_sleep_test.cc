@@ -135,9 +135,16 @@ TEST_F(SleepTest, AMemberThatIsRemovedInItsSleepEnds) {
   EXPECT_EQ(PeerOf(removed, 1), nullptr);
 }
 
+// The parameter is idle_ticks. In a busy cluster, no region ever sleeps.
+class IdleOrBusyTest : public SleepTest, public testing::WithParamInterface<uint32_t> {
+ protected:
+  IdleOrBusyTest() { options_.idle_ticks = GetParam(); }
+};
+INSTANTIATE_TEST_SUITE_P(Ticks, IdleOrBusyTest, testing::Values(20, 1'000'000));
+
 // The new peer has no data, so it knows only the leader that has added it. It finds the members
 // with the heartbeats that the stores exchange for another region.
-TEST_F(SleepTest, APeerWithoutDataIsRemovedAlthoughItsLeaderIsLost) {
+TEST_P(IdleOrBusyTest, APeerWithoutDataIsRemovedAlthoughItsLeaderIsLost) {
   ASSERT_TRUE(Split().ok());
   RunFor(seconds(3));
   ASSERT_TRUE(Change(2, eraftpb::AddNode, 30, 4).ok());
