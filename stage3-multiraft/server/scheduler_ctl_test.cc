@@ -58,11 +58,15 @@ class SchedulerCtl : public TinyKvCtl {
     arguments.insert(arguments.end(), std::istream_iterator<std::string>(words), {});
     return Run(std::move(arguments));
   }
-  // Repeats a command until it prints `text`.
-  void Await(const std::string& command, const std::string& text) {
+  // Repeats a command until it prints `text`. Like a store, it repeats the report of the region,
+  // too, because a new scheduler cannot add a peer before it has reserved ids.
+  void Await(uint64_t peers, const std::string& command, const std::string& text) {
     const Duration end = SystemClock().Now() + kTimeout;
     std::string out;
-    while (!Contains(out, text) && SystemClock().Now() < end) out = Command(command).out;
+    while (!Contains(out, text) && SystemClock().Now() < end) {
+      ReportRegion(peers);
+      out = Command(command).out;
+    }
     EXPECT_TRUE(Contains(out, text)) << out;
   }
   Json Object(const std::string& command) {
@@ -118,20 +122,17 @@ TEST_F(SchedulerCtl, ChangesTheStateOfAStore) {
 }
 
 TEST_F(SchedulerCtl, ShowsTheOperatorOfARegion) {
-  ReportRegion(1);  // It needs three peers.
-  Await("operator list", "region  goal\n8       add a peer on store ");
+  Await(1, "operator list", "region  goal\n8       add a peer on store ");  // It needs three.
   EXPECT_EQ(Object("operator list")["region"], 8);
 }
 
 TEST_F(SchedulerCtl, MovesARegion) {
-  ReportRegion(3);
-  Await("region move 8 2 4", "the scheduler will move the region");
+  Await(3, "region move 8 2 4", "the scheduler will move the region");
   EXPECT_EQ(Object("region move 8 2 4").dump(), R"({"region":8,"ok":true})");
   const Result r = Command("region move 8 4 2");
   EXPECT_EQ(r.exit, 2);
   EXPECT_TRUE(Contains(r.err, "region 8 has no peer on store 4")) << r.err;
-  ReportRegion(3);
-  Await("operator list", "add a peer on store 4, remove the peer on store 2");
+  Await(3, "operator list", "add a peer on store 4, remove the peer on store 2");
 }
 
 TEST_F(SchedulerCtl, ShowsMembersAndSettings) {
