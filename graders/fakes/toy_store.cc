@@ -143,6 +143,8 @@ grpc::Status ToyStore::ChangeRegion(Context*, const kvrpcpb::ChangeRegionRequest
   MutexLock lock(mutex_);
   if (regions_ == nullptr) return {grpc::StatusCode::UNIMPLEMENTED, "the toy changes no regions"};
   *response = regions_->Change(store_id_, *request);
+  if (NextFailure() == Failure::kUnavailable)
+    return {grpc::StatusCode::UNAVAILABLE, "the answer is lost"};
   return grpc::Status::OK;
 }
 

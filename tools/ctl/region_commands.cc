@@ -205,18 +205,36 @@ absl::Status CheckChange(const ClusterStatus& cluster, const metapb::Region& reg
   }
 }
 
+// Returns whether region `id` is now as `change` would leave it.
+bool IsDone(const Session& session, uint64_t id, const kvrpcpb::ChangeRegionRequest& change) {
+  const auto cluster = ReadRegions(session);
+  if (!cluster.ok()) return false;
+  return std::ranges::any_of(cluster->regions, [&](const RegionLeader& led) {
+    const metapb::Region& region = led.region;
+    if (!change.split_at().empty()) return region.end_key() == change.split_at();
+    if (led.region_id != id || led.store_id == 0) return false;
+    if (change.has_add_peer_on()) return PeerOnStore(region, change.add_peer_on()) != nullptr;
+    return change.has_remove_peer_from() &&
+           PeerOnStore(region, change.remove_peer_from()) == nullptr;
+  });
+}
+
 // Makes `change` in region `id`, after a check that finds most mistakes. A split key is as users
 // know it.
 absl::Status Change(const Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest change) {
   TKV_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadRegions(session));
   TKV_ASSIGN_OR_RETURN(const RegionLeader* found, FindRegion(cluster, id));
   TKV_RETURN_IF_ERROR(CheckChange(cluster, found->region, change));
+  const kvrpcpb::ChangeRegionRequest wanted = change;
   if (cluster.HasTransactions() && !change.split_at().empty()) {
     change.set_split_at(EncodeBytes(change.split_at()));
   }
   change.mutable_context()->set_region_id(id);
   *change.mutable_context()->mutable_region_epoch() = found->region.region_epoch();
-  return ChangeRegion(session.options, std::move(change));
+  const absl::Status status = ChangeRegion(session.options, std::move(change));
+  if (status.ok() || absl::IsDeadlineExceeded(status)) return status;
+  // The client repeats a request whose answer is late. The copy fails if the first has succeeded.
+  return IsDone(session, id, wanted) ? absl::OkStatus() : status;
 }
 
 ExitCode RunChange(Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest change) {

@@ -64,6 +64,14 @@ TEST_F(RegionCtl, DrawsTheKeySpace) {
             R"([{"store":1,"missing":false,"lag":0},{"store":2,"missing":false,"lag":0}])");
 }
 
+TEST_F(RegionCtl, ReportsAChangeAsDoneAlthoughItsAnswerIsLost) {
+  for (const char* command : {"split 1 c", "remove-peer 1 3", "add-peer 1 3"}) {
+    Store(1).Follow({.failing = 1, .failure = ToyStore::Failure::kUnavailable});
+    const Result r = Command(Concat("region ", command));
+    EXPECT_EQ(r.exit, 0) << command << ": " << r.err;
+  }
+}
+
 TEST_F(RegionCtl, MarksWhatIsWrongWithARegion) {
   kvrpcpb::StoreStatusResponse status = regions_.StatusOf(2);
   for (kvrpcpb::PeerStatus& peer : *status.mutable_peers()) peer.set_committed(5000);

@@ -198,6 +198,18 @@ class ClusterTest(ScratchTest):
     def objects(self, *words):
         return [json.loads(line) for line in self.insist("--json", *words).splitlines()]
 
+    def split(self, *keys):
+        """Waits until a region begins at each key. A split may succeed after its deadline."""
+
+        def is_bound(key):
+            last = [one for one in self.objects("region", "list") if one["start"] <= key][-1]
+            if last["start"] != key:
+                self.ctl("region", "split", last["region"], key)
+            return last["start"] == key
+
+        for key in keys:
+            self.wait_until(lambda key=key: is_bound(key))
+
     def seconds(self):
         """Returns the time of a new timestamp."""
         return (int(self.objects("tso")[0]["timestamp"]) >> 18) / 1000

@@ -69,14 +69,6 @@ class BackupTest(ClusterTest):
     def delete_all(self):
         self.must("delete", r"\x00", "--end", r"\xff\xff\xff")
 
-    def split(self, key):
-        def is_split():
-            region = self.objects("region", "show", "--key", key)[0]
-            self.ctl("region", "split", region["region"], key)
-            return region["start"] == key
-
-        self.wait_until(is_split)
-
     def write_accounts(self, stop):
         """Writes transactions across regions. The accounts always have equal values."""
         numbers = itertools.count()

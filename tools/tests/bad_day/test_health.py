@@ -48,7 +48,7 @@ class HealthTest(ClusterTest):
 
     def test_a_lock_expires_after_a_clock_is_corrected(self):
         self.begin(stores=1)
-        self.insist("region", "split", 1, "m")
+        self.split("m")
         self.scheduler.shift_clock(86_400)
         self.insist("put", "z", "1")
         self.scheduler.shift_clock(0)

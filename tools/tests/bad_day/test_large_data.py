@@ -32,7 +32,7 @@ class LargeDataTest(ClusterTest):
         self.begin()
         self.wait_for_highest_level()
         self.wait_for_check_ins()
-        self.insist("region", "split", 1, "k2")
+        self.split("k2")
         expected = {"a": "1"}
         self.load_and_compare(1, expected)
         self.assertGreater(self.total("tinykv_txn_ingested_total"), 0)
@@ -70,7 +70,7 @@ class LargeDataTest(ClusterTest):
 
     def test_clients_find_regions_through_the_scheduler_or_without_it(self):
         self.begin(stores=1, stage=3)
-        self.insist("region", "split", 1, "p")
+        self.split("p")
         self.insist("put", "z", "26")
         asked = 'tinykv_requests_total{method="StoreStatus"'
 

@@ -10,7 +10,7 @@ PAIRS = "a\t1\n" + "".join(f"{key}\t{key * 300}\n" for key in "bcmnxyz")
 
 class LossTest(ClusterTest):
     def fill(self):
-        self.insist("region", "split", 1, "m")
+        self.split("m")
         self.insist("load", "-", typed=PAIRS + "gone\t1\n")
         self.insist("delete", "gone")
         self.wait_until(
@@ -43,7 +43,7 @@ class LossTest(ClusterTest):
         )
         self.assertGreater(self.seconds(), before)
         self.assertEqual(self.insist("--address", self.scheduler.address, "dump"), PAIRS)
-        self.insist("region", "split", 1, "c")
+        self.split("c")
         _, new, old = (region["region"] for region in self.objects("region", "list"))
         self.assertGreater(new, old)
         self.insist("doctor")

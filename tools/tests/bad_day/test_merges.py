@@ -7,18 +7,11 @@ class MergesTest(ClusterTest):
     def regions(self):
         return self.objects("region", "list")
 
-    def split_last(self, key):
-        """Returns whether the last region begins at `key`. Otherwise, tries to split it there."""
-        last = self.regions()[-1]
-        if last["start"] != key:
-            self.ctl("region", "split", last["region"], key)
-        return last["start"] == key
-
     def test_small_regions_on_different_stores_become_one(self):
         self.begin(stores=4)
         for key in "bcdefgh":
             self.insist("put", key, key)
-            self.wait_until(lambda key=key: self.split_last(key))
+            self.split(key)
         self.wait_until(
             lambda: len({peer["store"] for one in self.regions() for peer in one["peers"]}) == 4
         )

@@ -84,7 +84,7 @@ class UpgradeTest(ClusterTest):
         *first, last = [*self.schedulers, *self.stores]
         for number, server in enumerate(first, 1):
             self.replace(server, BIN)
-            self.insist("region", "split", self.objects("region", "list")[-1]["region"], number)
+            self.split(str(number))
         self.wait_for_note(f"waits for store {last.id()}\n")
         self.assertEqual(self.formats(), {"format 1"})
         for programs in (old, BIN):  # There is a way back.
