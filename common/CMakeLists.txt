@@ -73,7 +73,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
     SPEED cold)
   set(server_extras "")
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/server/extras)  # Hand-outs lack it.
-    set(server_extras server/extras/batch_calls.cc)
+    set(server_extras server/extras/batch_calls.cc server/extras/gzip.cc)
   endif()
   tinykv_library(common_server
     SOURCES
@@ -107,6 +107,8 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
   if(server_extras)
     target_compile_definitions(common_server PRIVATE TINYKV_SERVER_EXTRAS)
+    pkg_check_modules(GZIP REQUIRED IMPORTED_TARGET zlib)
+    target_link_libraries(common_server PRIVATE PkgConfig::GZIP)
   endif()
 
   tinykv_test(common_server_test

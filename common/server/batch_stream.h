@@ -88,6 +88,8 @@ class BatchStream final : public Rpc::StreamReactor {
  private:
   // A larger batch of responses has only one of them.
   static constexpr size_t kResponseBatchBytes = 1 << 20;
+  // A compressed batch may expand to the size of this many of the largest requests.
+  static constexpr uint64_t kCompressedRequestsMax = 4;
 
   class Call;
   using Calls = std::vector<std::unique_ptr<Call>>;
@@ -102,6 +104,10 @@ class BatchStream final : public Rpc::StreamReactor {
     const auto add = [&](uint64_t id, int method, std::string_view request) {
       calls.push_back(std::make_unique<Call>(*this, id, method, request));
     };
+    MemoryBudget::Reservation expanded;
+    TKV_RETURN_IF_ERROR(ExpandMessage(request_bytes_,
+                                      kCompressedRequestsMax * rules_.request_bytes_max,
+                                      rules_.requests, expanded));
     TKV_RETURN_IF_ERROR(Protocol::Read(request_bytes_, add));
     for (const std::unique_ptr<Call>& call : calls) {
       if (!call->Reserve()) return Unavailable("other requests use up the memory");

@@ -95,8 +95,9 @@ TEST_F(RudeClients, CannotFillTheMemoryWithACompressedRequest) {
   kvrpcpb::RawPutResponse response;
   grpc::ClientContext context;
   context.set_compression_algorithm(GRPC_COMPRESS_GZIP);
-  EXPECT_EQ(stub->RawPut(&context, request, &response).error_code(),
-            grpc::StatusCode::UNIMPLEMENTED);
+  // A hand-out refuses all compressed requests.
+  const grpc::StatusCode code = stub->RawPut(&context, request, &response).error_code();
+  EXPECT_TRUE(code == grpc::RESOURCE_EXHAUSTED || code == grpc::UNIMPLEMENTED) << code;
   ExpectPeakMemoryBelow(200 * kMiB);
 }
 
