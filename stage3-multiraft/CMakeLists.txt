@@ -105,6 +105,8 @@ tinykv_test(stage3_raw_test
   DEPENDS stage3_tikv model_storage sim
   LABELS stage3)
 
+add_subdirectory(extras/ranges)
+
 # stage3_care lets servers check each other, except in a hand-out.
 add_subdirectory(extras/care)
 if(NOT TARGET stage3_care)

@@ -75,6 +75,7 @@ class SchedulerCore {
   // Moves the peers of a region to random stores, after its next reports (scatter_region.h).
   // Errors: kNotFound if the region has not reported; kFailedPrecondition for too few stores.
   absl::Status Scatter(RegionId region);
+  bool IsScattering(RegionId region) const { return scattered_.contains(region); }
   // Moves the peer of a region from one store to another, after its next reports. The move is given
   // up if it becomes impossible. Until it ends, the same request has no further effect. Errors:
   // kNotFound if the region has not reported; kFailedPrecondition if the move is not possible now.

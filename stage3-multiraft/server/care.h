@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "common/base/metrics.h"
@@ -19,6 +20,9 @@
 namespace tinykv {
 
 class CallRunner;
+class RegionChanges;
+class Storage;
+class TikvService;
 namespace scheduler {
 class Leadership;
 class Scheduler;
@@ -42,6 +46,7 @@ class StoreCare {
   virtual absl::Status Health() const { return absl::OkStatus(); }
   // Returns whether the store should get no peers and no leaders.
   virtual bool IsBusy() const { return false; }
+  virtual bool HasSlowDisk() const { return false; }
   // Returns the number of requests to ingest tables so far.
   virtual uint64_t ingestions() const { return 0; }
   // See Extensions::is_suspended.
@@ -51,9 +56,15 @@ class StoreCare {
   // Return the format level of the cluster, and the highest one that this program supports.
   virtual uint32_t format_level() const { return 1; }
   virtual uint32_t format_level_max() const { return 0; }
+  // Returns OK if the store may write the records of a level. Data in memory needs no level.
+  // Errors: "server is busy" if the level is about to rise; kFailedPrecondition, naming the
+  // feature.
+  virtual absl::Status CheckFormatLevel(uint32_t /*level*/, std::string_view /*feature*/) const {
+    return absl::OkStatus();
+  }
 };
 
-// Thread-safety: format_level() is safe. After Start(), the scheduler's actor owns the rest.
+// Thread-safety: the const methods are safe. After Start(), the scheduler's actor owns the rest.
 class SchedulerCare {
  public:
   struct Parts {
@@ -64,6 +75,7 @@ class SchedulerCare {
     uint64_t group_id = 0;  // the cluster id of the scheduler's Raft group
     // Returns the members of this group, with their addresses. It is called on any thread.
     std::function<std::map<StoreId, std::string>()> members = {};
+    bool serves_pd = false;
   };
 
   virtual ~SchedulerCare() = default;
@@ -72,6 +84,10 @@ class SchedulerCare {
   // Runs before the parts and the actor end. A second call does nothing.
   virtual void Close() {}
   virtual uint32_t format_level() const { return 1; }
+  // See StoreCare.
+  virtual absl::Status CheckFormatLevel(uint32_t /*level*/, std::string_view /*feature*/) const {
+    return absl::OkStatus();
+  }
   virtual scheduler::MergePolicy merge_policy() { return {}; }
   // See Leadership::Environment::check_records.
   virtual absl::Status CheckRecords(scheduler::Leadership&, bool /*for_ids*/) {
@@ -89,5 +105,18 @@ std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig& config, Exe
 // Adds the commands of higher format levels. `format_level` returns the cluster's, on any thread.
 void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
                  std::function<uint32_t()> format_level);
+
+// All references must outlive the requests.
+struct TikvStoreParts {
+  raftstore::Store& store;
+  Storage& storage;
+  RegionChanges& changes;
+  const StoreCare& care;
+  Executor& timers;
+  uint64_t key_bytes_max;
+  bool has_transactions;
+};
+// Adds the calls that concern neither raw keys nor transactions.
+void ExtendTikvService(TikvService& service, const TikvStoreParts& parts);
 
 }  // namespace tinykv

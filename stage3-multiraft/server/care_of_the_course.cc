@@ -14,4 +14,6 @@ std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig&, Executor&,
 
 void ExtendStore(raftstore::Extensions&, const ServerConfig&, std::function<uint32_t()>) {}
 
+void ExtendTikvService(TikvService&, const TikvStoreParts&) {}
+
 }  // namespace tinykv

@@ -37,6 +37,14 @@ Answer<GetRegionResponse> WaitForRegion(scheduler::Scheduler& scheduler, Executo
   }
 }
 
+// When a stream ends with these words, client-go looks for the new leader at once.
+template <typename Response>
+Answer<std::optional<Response>> SayingNotLeader(Answer<std::optional<Response>> answer) {
+  absl::StatusOr<std::optional<Response>> result = co_await std::move(answer);
+  if (absl::IsUnavailable(result.status())) co_return Annotate(result.status(), "not leader");
+  co_return result;
+}
+
 // client-go repeats a lookup that finds nothing, so this need not wait.
 Answer<std::optional<pdpb::QueryRegionResponse>> QueryRegions(
     scheduler::Scheduler& scheduler, const pdpb::QueryRegionRequest& request) {
@@ -56,7 +64,11 @@ void InstallPd(Server& server, scheduler::Scheduler& scheduler, CallRunner& runn
   };
   using enum Role;
   add("GetMembers", kRead, ServeMembers(scheduler, runner));
-  add("Tso", kRead, ServeTimestamps(scheduler, runner));
+  add("Tso", kRead, Rpc::Stream([&](auto&, auto&) {
+        return new BidiStream<schedulerpb::TsoRequest, schedulerpb::TsoResponse>(
+            runner, InlineExecutor(),
+            [&](const auto& request) { return SayingNotLeader(scheduler.Tso(request)); });
+      }));
   add("IsBootstrapped", kRead, runner.AtLeader(scheduler, scheduler::IsBootstrapped));
   add("GetStore", kRead, runner.AtLeader(scheduler, scheduler::GetPdStore));
   add("GetAllStores", kRead, runner.AtLeader(scheduler, scheduler::GetAllPdStores));
@@ -66,7 +78,8 @@ void InstallPd(Server& server, scheduler::Scheduler& scheduler, CallRunner& runn
   add("ScanRegions", kRead, runner.AtLeader(scheduler, scheduler::ScanPdRegions));
   add("QueryRegion", kRead, Rpc::Stream([&](auto&, auto&) {
         return new BidiStream<pdpb::QueryRegionRequest, pdpb::QueryRegionResponse>(
-            runner, runner.actor(), std::bind_front(QueryRegions, std::ref(scheduler)));
+            runner, runner.actor(),
+            [&](const auto& request) { return SayingNotLeader(QueryRegions(scheduler, request)); });
       }));
   add("GetGCSafePoint", kRead, runner.AtLeader(scheduler, scheduler::GetGCSafePoint));
   add("UpdateGCSafePoint", kAdmin, runner.AtLeader(scheduler, scheduler::UpdateGCSafePoint));

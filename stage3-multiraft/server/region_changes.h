@@ -60,13 +60,13 @@ class RegionChanges {
                                                 raftstore::RequestSample& requests,
                                                 uint64_t rate_max);
 
- private:
   using Command = asio::awaitable<absl::StatusOr<raft_cmdpb::AdminRequest>>;
-
-  // Returns the command for a request. Errors: kInvalidArgument if it makes no sense.
-  Command CommandFor(const kvrpcpb::ChangeRegionRequest& request, const metapb::Region& region);
   // Returns the command that splits the region at `key`, or in the middle if `key` is empty.
   Command SplitAt(std::string key, const metapb::Region& region);
+
+ private:
+  // Returns the command for a request. Errors: kInvalidArgument if it makes no sense.
+  Command CommandFor(const kvrpcpb::ChangeRegionRequest& request, const metapb::Region& region);
   Command AddPeerOn(StoreId store);
   // Begins to split the region. `reason` is for the log.
   void Propose(const metapb::Region& region, raft_cmdpb::AdminRequest split, std::string reason);

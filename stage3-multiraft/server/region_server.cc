@@ -212,6 +212,16 @@ const raftstore::LedRegions& RegionServer::led_regions() const { return observed
 
 const StoreCare& RegionServer::care() const { return *observed_->care; }
 
+void RegionServer::AddTikvCalls(TikvService& service) {
+  ExtendTikvService(service, {.store = store(),
+                              .storage = client_storage(),
+                              .changes = *changes_,
+                              .care = care(),
+                              .timers = *upkeep_,
+                              .key_bytes_max = config_.limits.key_bytes,
+                              .has_transactions = has_transactions_});
+}
+
 void RegionServer::StartReporter(const Metrics& metrics) {
   metapb::Store record = RecordOf(config_);
   record.set_id(store().id());

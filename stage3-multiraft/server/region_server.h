@@ -50,6 +50,8 @@ class RegionServer : public StoreServer {
  protected:
   const raftstore::LedRegions& led_regions() const;
   const StoreCare& care() const;
+  // See ExtendTikvService(). REQUIRES: Start() has succeeded.
+  void AddTikvCalls(TikvService& service);
 
  private:
   struct Observations;

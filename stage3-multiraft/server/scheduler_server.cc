@@ -84,7 +84,8 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
                 .server = server,
                 .metrics = metrics,
                 .group_id = group_.cluster_id(),
-                .members = [this] { return Members(); }});
+                .members = [this] { return Members(); },
+                .serves_pd = serves_pd_});
   scheduler_->Start();
   dashboard_.emplace(config_.cluster.store_id, *scheduler_, *actor_, SystemClock());
   dashboard_->Start();

@@ -49,6 +49,8 @@ class SchedulerServer : public StageParts {
 
   // Returns the storage of the group, for the requests of clients.
   Storage& client_storage() { return group_.client_storage(); }
+  StoreServer& group() { return group_; }
+  const SchedulerCare& care() const { return *care_; }
 
   // Returns a new timestamp. Errors: this member does not lead the group.
   asio::awaitable<absl::StatusOr<uint64_t>> NewTimestamp();

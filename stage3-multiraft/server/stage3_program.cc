@@ -26,7 +26,9 @@ class RawStore final : public RegionServer {
     raw_ = std::make_unique<RawStorage>(client_storage(), SystemClock(), *waiting_);
     commands_ = std::make_unique<RawCommands>(*raw_, RawLimitsOf(config.limits), *ranges_);
     InstallRawCommands(server, *commands_);
-    if (config.tikv_protocol) InstallTikvRaw(server, *commands_);
+    if (config.tikv_protocol) {
+      InstallTikvRaw(server, *commands_, [this](TikvService& service) { AddTikvCalls(service); });
+    }
     sweeper_ = std::make_unique<ExpirySweeper>(
         *raw_, engines().kv, std::bind_front(&raftstore::LedRegions::After, &led_regions()));
     sweeping_->Post([this, &sweeping = *sweeping_] { Sweep(sweeping); });

@@ -12,10 +12,11 @@
 namespace tinykv {
 
 GarbageCollector::GarbageCollector(Database& database, const txn::VerifiedCalls& calls,
-                                   Duration keep, uint64_t seed)
+                                   Duration keep, uint64_t seed, bool is_manual)
     : database_(database),
       calls_(calls),
       keep_(keep),
+      is_manual_(is_manual),
       random_(seed),
       thread_(MakeThreadExecutor({.threads = 1, .name = "garbage"})) {
   thread_->Post([this, &thread = *thread_] { Work(thread); });
@@ -32,16 +33,19 @@ void GarbageCollector::Work(Executor& thread) {
     log::Warning("could not delete old versions; this will be tried again", {{"error", status}});
   }
   // The stores look at different moments, so that usually only one of them begins.
-  const auto pause = Duration(random_.Between(keep_.count() / 20, keep_.count() / 10));
+  const Duration longest = std::min<Duration>(keep_ / 10, std::chrono::minutes(1));
+  const auto pause = Duration(random_.Between(longest.count() / 2, longest.count()));
   thread.PostAfter(pause, [this, &thread] { Work(thread); });
 }
 
 asio::awaitable<absl::Status> GarbageCollector::CollectIfNecessary() {
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t oldest, co_await database_.OldestTimestamp());
-  if (!collected_) collected_ = oldest;
+  // A restart may have interrupted the last round. In the manual mode, no next one may ever come.
+  if (!collected_) collected_ = is_manual_ ? 0 : oldest;
   if (is_unfinished_ || oldest > std::max(*collected_, calls_.collected())) {
     TKV_CO_RETURN_IF_ERROR(co_await Collect(oldest));
   }
+  if (is_manual_) co_return absl::OkStatus();
   TKV_CO_ASSIGN_OR_RETURN(const Snapshot now, co_await database_.Read());
   const auto keep =
       static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(keep_).count());

@@ -27,9 +27,10 @@ namespace tinykv {
 class GarbageCollector {
  public:
   // Every version can be read for at least the time `keep`. `database` and `calls` must outlive
-  // this object. Each store should have another `seed`.
+  // this object. Each store should have another `seed`. A manual collector never raises the safe
+  // point.
   GarbageCollector(Database& database, const txn::VerifiedCalls& calls, Duration keep,
-                   uint64_t seed);
+                   uint64_t seed, bool is_manual = false);
   // Waits until the current request has ended.
   ~GarbageCollector();
 
@@ -45,6 +46,7 @@ class GarbageCollector {
   Database& database_;
   const txn::VerifiedCalls& calls_;
   const Duration keep_;
+  const bool is_manual_;
   Random random_;
   bool is_unfinished_ = false;  // The last round has failed, so the next one does not wait.
   // The safe point of the last round of this store, or the one that it found at its start.

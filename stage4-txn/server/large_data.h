@@ -1,5 +1,5 @@
-// LargeData has what a store needs for gigabytes: fast loads, and a garbage collection that skips
-// regions.
+// LargeData has what a store needs for gigabytes: fast loads, the deletion of ranges, and a garbage
+// collection that skips regions.
 //
 // This class adds nothing, which is enough for the course. extras/scale/ has that of the product.
 // Hand-outs lack that folder, so students need not compile it.
@@ -14,6 +14,10 @@
 #include "stage2-raftkv/server/store_server.h"
 #include "stage4-txn/server/verified_calls.h"
 
+namespace tinykv {
+class TikvService;
+}
+
 namespace tinykv::txn {
 
 class LargeData {
@@ -24,8 +28,10 @@ class LargeData {
     Storage& storage;
     Metrics& metrics;
     TimestampSource new_timestamp;
-    raftstore::Store* store = nullptr;  // is null without a scheduler, like the next member
+    std::function<absl::Status(uint32_t level, std::string_view feature)> check_level = nullptr;
+    raftstore::Store* store = nullptr;  // is null without a scheduler, like the next members
     std::function<uint32_t()> format_level = nullptr;
+    std::function<void(TikvService&)> add_store_calls = nullptr;
   };
   static std::unique_ptr<LargeData> Make(const Parts& parts);
 
@@ -35,7 +41,9 @@ class LargeData {
   // Returns the storage for the handlers of transactions.
   virtual Storage& storage() { return storage_; }
   // Wraps some of the installed handlers.
-  virtual void Install(Server&, VerifiedCalls&) {}
+  virtual void Install(Server&, VerifiedCalls&, Cluster&) {}
+  // REQUIRES: Install() was called, and the cluster has a scheduler.
+  virtual void AddTikvCalls(TikvService&) {}
 
  private:
   Storage& storage_;

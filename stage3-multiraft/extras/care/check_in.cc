@@ -18,6 +18,7 @@
 #include "stage3-multiraft/extras/care/rebuild.h"
 #include "stage3-multiraft/extras/care/roster.h"
 #include "stage3-multiraft/extras/care/store_check.h"
+#include "stage3-multiraft/extras/ranges/store_calls.h"
 #include "stage3-multiraft/server/care.h"
 
 namespace tinykv::care {
@@ -138,10 +139,16 @@ class CheckIn final : public StoreCare {
   bool IsBusy() const override {
     return HasSlowDisk() || (!check_.is_reachable() && store_->views().size() == 0);
   }
+  bool HasSlowDisk() const override {
+    return file_.sync_time() > milliseconds(kSyncMillisMax) || StallTime() > kStallMax;
+  }
   uint64_t ingestions() const override { return ingestions_; }
   bool IsSuspended() const override { return check_.is_suspended(); }
   bool TrustsClock() const override { return check_.TrustsClock(); }
   uint32_t format_level() const override { return check_.format_level(); }
+  absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const override {
+    return check_.CheckFormatLevel(level, feature);
+  }
   uint32_t format_level_max() const override { return kFormatLevelMax; }
 
  private:
@@ -219,9 +226,6 @@ class CheckIn final : public StoreCare {
   Duration StallTime() const {
     const Duration asked = actor_asked_at_->load();
     return std::max(file_.waiting_time(), asked == Duration(0) ? asked : clock_.Now() - asked);
-  }
-  bool HasSlowDisk() const {
-    return file_.sync_time() > milliseconds(kSyncMillisMax) || StallTime() > kStallMax;
   }
 
   // Gives the disk and the store's actor something to do.
@@ -319,6 +323,10 @@ void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
   // Each start empties this folder.
   extensions.handlers[raft_cmdpb::Ingest] =
       care::IngestHandler(PosixFileSystem(), JoinPath(config.data, "snapshots"));
+}
+
+void ExtendTikvService(TikvService& service, const TikvStoreParts& parts) {
+  ranges::AddStoreCalls(service, parts);
 }
 
 std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig& config, const Server& server,

@@ -6,11 +6,14 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <string>
 
+#include "common/base/status.h"
 #include "common/server/data_directory.h"
+#include "common/storage/region_error.h"
 #include "proto/carepb.pb.h"
 
 namespace tinykv::care {
@@ -20,6 +23,19 @@ inline constexpr uint32_t kFormatLevelMax = kDataFormatMax;
 inline constexpr uint32_t kLevelOfLearners = 2;
 inline constexpr uint32_t kLevelOfIngestion = 2;
 inline constexpr uint32_t kLevelOfMerges = 3;
+inline constexpr uint32_t kLevelOfLockFields = 3;
+inline constexpr uint32_t kLevelOfRawKeys = 3;  // next to transactions
+inline constexpr uint32_t kLevelOfHistory = 3;  // named holds and deleted ranges
+
+// While the level rises, the servers take their steps at this interval, because clients may wait.
+inline constexpr std::chrono::milliseconds kRisingInterval{50};
+
+// Returns the error for a request that needs a `level` above the active one.
+inline absl::Status LevelError(uint32_t level, std::string_view feature, bool is_expected) {
+  const std::string need = Concat(feature, " needs format level ", level);
+  if (is_expected) return ServerIsBusy(need + ", which the cluster is about to reach");
+  return FailedPrecondition(need, "; tinykv-ctl doctor says what the level waits for");
+}
 
 // Both numbers are 0 if the server is silent, or too old to tell them.
 struct ServerLevel {

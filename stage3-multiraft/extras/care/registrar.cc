@@ -22,6 +22,8 @@ constexpr Duration kJudgeInterval = std::chrono::milliseconds(500);
 constexpr Duration kTimestampWait = std::chrono::milliseconds(1500);
 // It gives out no ids until it has heard most stores, or after this time, any store.
 constexpr Duration kStartWait = std::chrono::seconds(10);
+// If the format level has not risen in this time, some server is old or down.
+constexpr Duration kRiseTimeout = std::chrono::seconds(10);
 // A memento is about a second old. These margins cover what was given out since.
 constexpr uint64_t kIdMargin = 10'000;
 constexpr uint64_t kTimestampMarginMs = 5'000;
@@ -146,6 +148,7 @@ Answer<carepb::CheckInResponse> Registrar::CheckIn(const carepb::CheckInRequest&
   } else {
     response.set_is_in_doubt(true);  // So it takes no peer. Its reporter says that it was removed.
   }
+  response.set_expected_level(expected_level());
   if (CheckRecords(leadership, /*for_ids=*/false).ok())
     *response.mutable_memento() = MementoOf(leadership);
   if (!writes.empty()) TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(writes)));
@@ -280,7 +283,9 @@ ServerLevels Registrar::LevelsOf(Leadership& leadership) {
   ServerLevels levels = members_;
   if (members_.empty()) levels["the members of the scheduler"] = {};
   // Until then, older stores may still come.
-  if (leadership.core().regions().size() == 0) levels["the first report of a region"] = {};
+  if (options_.has_stores && leadership.core().regions().size() == 0) {
+    levels["the first report of a region"] = {};
+  }
   for (const auto& [id, store] : leadership.core().stores().stores()) {
     if (WasRemoved(leadership, id)) continue;
     levels[Concat("store ", id)] = RosterOf(leadership).LevelOf(id, clock_.Now());
@@ -338,12 +343,20 @@ asio::awaitable<void> Registrar::SaveRoster(Leadership& leadership) {
   active_level_ = std::max(level.active(), 1U);
 }
 
+void Registrar::UpdateHope(Leadership& leadership) {
+  const bool may_rise = !options_.has_stores || leadership.core().regions().size() > 0;
+  if (may_rise && !hopes_since_) hopes_since_ = clock_.Now();
+  if (hopes_since_ && clock_.Now() - *hopes_since_ > kRiseTimeout) hoped_level_ = 1;
+}
+
 asio::awaitable<void> Registrar::Work() {
   while (true) {
-    co_await SleepFor(actor_, kJudgeInterval);
+    const Duration pause = is_rising() ? Duration(kRisingInterval) : kJudgeInterval;
+    co_await SleepFor(actor_, pause);
     const std::shared_ptr<Leadership> leadership = scheduler_->leadership();
     const bool leads = leadership != nullptr && !leadership->is_over();
     problems_ = leads ? Judge(*leadership).size() : 0;
+    if (leads) UpdateHope(*leadership);
     if (leads) co_await SaveRoster(*leadership);
   }
 }

@@ -47,6 +47,9 @@ class Registrar {
   size_t problems() const { return problems_; }
   uint32_t announced_level() const { return announced_level_; }
   uint32_t active_level() const { return active_level_; }
+  // Returns the level that should be active in a moment. It is the active one if that is stuck.
+  uint32_t expected_level() const { return std::max<uint32_t>(active_level_, hoped_level_); }
+  bool is_rising() const { return active_level_ < hoped_level_; }
 
  private:
   using Leadership = scheduler::Leadership;
@@ -66,6 +69,7 @@ class Registrar {
   std::map<StoreId, carepb::Problem> Judge(Leadership& leadership);
   // Saves the roster if it has changed, with the next step of the format level.
   asio::awaitable<void> SaveRoster(Leadership& leadership);
+  void UpdateHope(Leadership& leadership);
   asio::awaitable<void> Work();
 
   Executor& actor_;
@@ -90,6 +94,8 @@ class Registrar {
   std::atomic<size_t> problems_ = 0;
   std::atomic<uint32_t> announced_level_ = 1;
   std::atomic<uint32_t> active_level_ = 1;
+  std::atomic<uint32_t> hoped_level_ = std::min(options_.format_level_max, kFormatLevelMax);
+  std::optional<Duration> hopes_since_;
 };
 
 }  // namespace tinykv::care

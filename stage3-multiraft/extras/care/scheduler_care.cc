@@ -5,8 +5,11 @@
 #include <utility>
 
 #include "stage3-multiraft/extras/care/care_client.h"
+#include "stage3-multiraft/extras/care/deadlock_service.h"
 #include "stage3-multiraft/extras/care/merge_policy.h"
+#include "stage3-multiraft/extras/care/raw_port.h"
 #include "stage3-multiraft/extras/care/registrar.h"
+#include "stage3-multiraft/extras/ranges/scheduler_services.h"
 #include "stage3-multiraft/server/call_runner.h"
 #include "stage3-multiraft/server/care.h"
 
@@ -33,6 +36,7 @@ class ServedRegistrar final : public SchedulerCare {
                      call.SetResponse(self_);
                      call.Finish(status);
                    }});
+    ServeDeadlocks(server, SystemClock(), [this] { return scheduler_->IsActive(); });
     collector_ = parts.metrics.AddCollector([this](MetricSink& sink) {
       sink.Gauge(
           "tinykv_scheduler_problems",
@@ -42,6 +46,10 @@ class ServedRegistrar final : public SchedulerCare {
                  "The format level of the cluster, as this member has last seen it while it led.",
                  registrar_.active_level());
     });
+    if (const uint64_t offset = config_.scheduler.raw_port_offset; offset != 0 && parts.serves_pd) {
+      AddRawPort(parts, offset);
+    }
+    AddRangeCalls(parts);
     self_.set_cluster_id(parts.group_id);
     self_.set_store_id(config_.cluster.store_id);
     self_.set_format_level_max(kFormatLevelMax);
@@ -58,6 +66,12 @@ class ServedRegistrar final : public SchedulerCare {
     return registrar_.CheckRecords(leadership, for_ids);
   }
   uint32_t format_level() const override { return registrar_.active_level(); }
+  absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const override {
+    if (level <= format_level() || config_.memory != nullptr) return absl::OkStatus();
+    // Only the leader knows the level. Another member must get as far as naming the leader.
+    if (level <= closed_level_ && !scheduler_->IsActive()) return absl::OkStatus();
+    return LevelError(level, feature, level <= registrar_.expected_level());
+  }
   scheduler::MergePolicy merge_policy() override {
     return MakeMergePolicy({.bytes_max = config_.scheduler.merge_region_bytes,
                             .delay = config_.scheduler.merge_delay,
@@ -69,6 +83,21 @@ class ServedRegistrar final : public SchedulerCare {
   Rpc::Unary Serving(const Parts& parts,
                      scheduler::Answer<Response> (Registrar::*call)(const Request&)) {
     return parts.runner.Unary<Request, Response>(std::bind_front(call, &registrar_));
+  }
+
+  void AddRangeCalls(const Parts& parts) {
+    caller_.emplace(ClientOptions{.address = AddressOf(config_),
+                                  .credentials = parts.server.credentials(),
+                                  .deadline = std::chrono::seconds(10)});
+    const ranges::SchedulerParts all = {.server = parts.server,
+                                        .scheduler = parts.scheduler,
+                                        .runner = parts.runner,
+                                        .actor = actor_,
+                                        .care = *this,
+                                        .caller = *caller_,
+                                        .blocking = *splitting_};
+    ranges::InstallHistory(all, parts.serves_pd);
+    if (parts.serves_pd) ranges::InstallPlacement(all);
   }
 
   absl::Status OnGreeting(const carepb::Identity& meant) {
@@ -107,7 +136,8 @@ class ServedRegistrar final : public SchedulerCare {
         levels[Concat("scheduler ", member)] = Greet(member, address);
     }
     actor_.Post([this, levels] { registrar_.SetMembers(levels); });
-    asking.PostAfter(kMemberInterval, [this, &asking] { AskMembers(asking); });
+    asking.PostAfter(registrar_.is_rising() ? Duration(kRisingInterval) : kMemberInterval,
+                     [this, &asking] { AskMembers(asking); });
   }
 
   const ServerConfig& config_;
@@ -120,9 +150,11 @@ class ServedRegistrar final : public SchedulerCare {
   std::function<std::map<StoreId, std::string>()> members_;
 
   Mutex mutex_;
-  uint32_t closed_level_ ABSL_GUARDED_BY(mutex_) = 1;
-  std::map<StoreId, CareClient> clients_;  // Only asking_ uses them.
+  std::atomic<uint32_t> closed_level_ = 1;  // changes under the mutex
+  std::map<StoreId, CareClient> clients_;   // Only asking_ uses them.
   std::unique_ptr<Metrics::Registration> collector_;
+  std::optional<ranges::ClusterCaller> caller_;
+  const std::unique_ptr<Executor> splitting_ = MakeThreadExecutor({.name = "splits"});
   std::unique_ptr<Executor> asking_ = MakeThreadExecutor({.name = "members"});
 };
 

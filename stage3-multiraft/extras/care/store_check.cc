@@ -84,6 +84,7 @@ absl::Status StoreCheck::OnAnswer(const carepb::CheckInResponse& answer) {
   if (!is_suspended_) file_.Advance(answer);
   const carepb::FormatLevel& level = answer.memento().level();
   Adopt(level);
+  expected_level_ = std::min(answer.expected_level(), kFormatLevelMax);
   // A new store must get no peer before it has closed its directory.
   is_reachable_ =
       answer.is_reachable() && answer.has_memento() && request_.closed_level() >= level.announced();
@@ -101,10 +102,19 @@ void StoreCheck::OnOldScheduler() {
   is_suspended_ = false;
   is_reachable_ = true;
   is_in_a_hurry_ = false;
+  expected_level_ = 1;
   trusted_epoch_ms_ = asked_epoch_ms_;
 }
 
-Duration StoreCheck::Pause() const { return is_in_a_hurry_ ? kHurriedInterval : kCheckInInterval; }
+Duration StoreCheck::Pause() const {
+  if (active_level_ < expected_level_) return kRisingInterval;
+  return is_in_a_hurry_ ? kHurriedInterval : kCheckInInterval;
+}
+
+absl::Status StoreCheck::CheckFormatLevel(uint32_t level, std::string_view feature) const {
+  if (level <= active_level_) return absl::OkStatus();
+  return LevelError(level, feature, level <= expected_level_);
+}
 
 void StoreCheck::Adopt(const carepb::FormatLevel& level) {
   const uint32_t announced = std::min(level.announced(), kFormatLevelMax);

@@ -15,6 +15,7 @@
 
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raftstore/store.h"
+#include "stage3-multiraft/extras/care/format_level.h"
 #include "stage3-multiraft/extras/care/record_file.h"
 
 namespace tinykv::care {
@@ -49,6 +50,8 @@ class StoreCheck {
   bool is_suspended() const { return is_suspended_; }
   bool is_reachable() const { return is_reachable_; }
   uint32_t format_level() const { return active_level_; }
+  // See StoreCare.
+  absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const;
   // Returns whether the scheduler has accepted the date, which has not jumped since.
   bool TrustsClock() const;
 
@@ -74,6 +77,7 @@ class StoreCheck {
   std::atomic<bool> is_reachable_ = false;
   std::atomic<bool> is_in_a_hurry_ = true;
   std::atomic<uint32_t> active_level_ = 1;
+  std::atomic<uint32_t> expected_level_ = kFormatLevelMax;
   std::atomic<int64_t> trusted_epoch_ms_ = kNever;  // when the scheduler last accepted the date
 };
 

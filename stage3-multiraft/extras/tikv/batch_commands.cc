@@ -8,8 +8,19 @@
 namespace tinykv {
 namespace {
 
-const google::protobuf::FieldDescriptor* CommandField(int number) {
+namespace protobuf = google::protobuf;
+
+const protobuf::FieldDescriptor* CommandField(int number) {
   return tikvpb::Command::descriptor()->FindFieldByNumber(number);
+}
+
+// client-go asks for the feedback with a call, but takes it from the batch around the response.
+void AttachFeedback(const std::string& response, tikvpb::BatchCommandsResponse& batch) {
+  constexpr int kFeedbackOfBatch = 4;
+  protobuf::UnknownFieldSet fields;
+  if (!fields.ParseFromString(response) || fields.empty()) return;
+  tikvpb::BatchCommandsResponse::GetReflection()->MutableUnknownFields(&batch)->AddLengthDelimited(
+      kFeedbackOfBatch, fields.field(0).length_delimited());
 }
 
 struct TikvBatches {
@@ -25,12 +36,17 @@ struct TikvBatches {
                              " requests");
     }
     for (int i = 0; i < count; ++i) {
-      const int field = batch.requests(i).call_case();  // 0 if it is unknown
-      std::string empty;
-      add(batch.request_ids(i), field,
-          field == 0 ? empty
-                     : tikvpb::Command::GetReflection()->GetStringReference(
-                           batch.requests(i), CommandField(field), &empty));
+      const tikvpb::Command& command = batch.requests(i);
+      const protobuf::Reflection& fields = *tikvpb::Command::GetReflection();
+      if (const int field = command.call_case(); field != 0) {
+        std::string empty;
+        add(batch.request_ids(i), field,
+            fields.GetStringReference(command, CommandField(field), &empty));
+      } else {  // No unlisted call of a batch reads its request.
+        const protobuf::UnknownFieldSet& unlisted = fields.GetUnknownFields(command);
+        const int number = unlisted.empty() ? 0 : unlisted.field(0).number();
+        add(batch.request_ids(i), CommandField(number) == nullptr ? number : 0, "");
+      }
     }
     return absl::OkStatus();
   }
@@ -43,8 +59,13 @@ struct TikvBatches {
     batch.add_request_ids(answer.id);
     tikvpb::Command* const response = batch.add_responses();
     if (!answer.response.Valid()) return;
-    tikvpb::Command::GetReflection()->SetString(response, CommandField(answer.method),
-                                                ToString(answer.response));
+    const protobuf::Reflection& fields = *tikvpb::Command::GetReflection();
+    if (const auto* const field = CommandField(answer.method)) {
+      return fields.SetString(response, field, ToString(answer.response));
+    }
+    const std::string bytes = ToString(answer.response);
+    fields.MutableUnknownFields(response)->AddLengthDelimited(answer.method, bytes);
+    if (answer.method == kHealthFeedbackField) AttachFeedback(bytes, batch);
   }
 };
 

@@ -10,6 +10,7 @@
 #include "common/storage/region_error.h"
 #include "proto/tikvpb.pb.h"
 #include "stage3-multiraft/extras/tikv/batch_commands.h"
+#include "stage3-multiraft/extras/tikv/raw_port_mark.h"
 
 namespace tinykv {
 namespace {
@@ -63,6 +64,12 @@ void TikvService::Add(const std::string& name, Role role, Rpc::Unary serve) {
   calls_[name] = {role, std::move(serve)};
 }
 
+void TikvService::AddUnlisted(const std::string& name, int batch_field, const Rpc::Unary& serve) {
+  TKV_CHECK(TikvDescriptor().FindMethodByName(name) == nullptr);
+  if (!name.empty()) calls_[name] = {Role::kRead, serve};
+  if (batch_field != 0) unlisted_[batch_field] = serve;
+}
+
 void TikvService::Refuse(const std::string& name, const std::string& reason) {
   Add(name, Role::kRead, [name, reason](UnaryCall& call) { AnswerRefusal(name, reason, call); });
 }
@@ -73,7 +80,7 @@ void TikvService::Install(const std::string& reason) && {
     const std::string name(method.name());
     if (!method.client_streaming() && !calls_.contains(name)) Refuse(name, reason);
   }
-  BatchedRpcs batched;
+  BatchedRpcs batched = std::move(unlisted_);
   for (const auto& [name, added] : calls_) {
     server_.AddRpc({TikvPathOf(name), added.role, added.serve});
     const auto* const field = tikvpb::Command::descriptor()->FindFieldByName(name);
@@ -89,6 +96,12 @@ void TikvService::Install(const std::string& reason) && {
                   .role = Role::kRead,
                   .serve = ServeBatches(std::move(batched)),
                   .carries_batches = true});
+}
+
+absl::Status TikvService::CheckMainPort(const kvrpcpb::Context& context) {
+  if (!IsFromRawPort(context)) return absl::OkStatus();
+  return FailedPrecondition(
+      "the scheduler's raw port is only for raw clients of stage4-server; use its main port");
 }
 
 absl::Status TikvService::CheckApiVersion(const kvrpcpb::Context& context) {
@@ -109,6 +122,11 @@ absl::Status FinalRegionError(const std::string& text) {
   errorpb::Error::GetReflection()->MutableUnknownFields(&error)->AddLengthDelimited(
       kFinalErrorField, "");
   return RegionErrorStatus(error);
+}
+
+bool IsFinal(const errorpb::Error& error) {
+  const protobuf::UnknownFieldSet& fields = error.GetReflection()->GetUnknownFields(error);
+  return !fields.empty() && fields.field(0).number() == kFinalErrorField;
 }
 
 }  // namespace tinykv

@@ -24,13 +24,15 @@ namespace tinykv {
 // Returns a region error after which TiKV's clients give up at once, and report `text`. Use it for
 // responses that have no other field for errors.
 absl::Status FinalRegionError(const std::string& text);
+bool IsFinal(const errorpb::Error& error);
 
 // Returns `error` in a form that clients notice in a `Response`. They would take a response with
-// pairs and any other error than a region error for an empty result.
+// pairs or regions and any other error than a region error for an empty result.
 template <typename Response>
 absl::Status NoticedError(const absl::Status& error) {
-  const bool is_noticed =
-      !std::is_same_v<Response, tikvpb::RawPairsResponse> || RegionErrorOf(error);
+  constexpr bool kIsList = std::is_same_v<Response, tikvpb::RawPairsResponse> ||
+                           (requires(Response response) { response.regions(); });
+  const bool is_noticed = !kIsList || RegionErrorOf(error);
   return is_noticed ? error : FinalRegionError(std::string(MessageOf(error)));
 }
 
@@ -54,15 +56,25 @@ class TikvService {
     Add(name, role, Handler<Request, Response>(std::bind_front(method, &object)));
   }
 
-  // Returns an rpc that runs `handler`, unless the client uses a layout of keys that TinyKV lacks.
+  // Returns an rpc that runs `handler`, unless the client uses a layout of keys that TinyKV lacks,
+  // or the wrong port of the scheduler.
   template <typename Request, typename Response>
   Rpc::Unary Serve(const std::string& name, Handler<Request, Response> handler) {
     return server_.runner().Serve<Request, Response>(
-        name, [handler = std::move(handler)](const Request& request) {
+        name,
+        [handler = std::move(handler), accepts = AcceptsRawPort(name)](const Request& request) {
           absl::Status checked = CheckApiVersion(request.context());
+          if (checked.ok() && !accepts) checked = CheckMainPort(request.context());
           return checked.ok() ? handler(request) : Fail<Response>(std::move(checked));
         });
   }
+
+  // Adds a call that tikvpb.proto does not name, for all callers with a role. `batch_field` is its
+  // number in a batch, or 0. If `name` is empty, it comes only in batches.
+  void AddUnlisted(const std::string& name, int batch_field, const Rpc::Unary& serve);
+
+  // Lets the raw calls that are added from now on serve clients of the raw port (raw_port_mark.h).
+  void AcceptRawPort() { accepts_raw_port_ = true; }
 
   // Adds a call whose response always has the error `reason`.
   void Refuse(const std::string& name, const std::string& reason);
@@ -76,6 +88,10 @@ class TikvService {
     Rpc::Unary serve;
   };
 
+  bool AcceptsRawPort(const std::string& name) const {
+    return accepts_raw_port_ && (name.starts_with("Raw") || name == "SplitRegion");
+  }
+  static absl::Status CheckMainPort(const kvrpcpb::Context& context);
   static absl::Status CheckApiVersion(const kvrpcpb::Context& context);
 
   template <typename Response>
@@ -84,7 +100,12 @@ class TikvService {
   }
 
   Server& server_;
+  bool accepts_raw_port_ = false;
   std::map<std::string, Call> calls_;
+  std::map<int, Rpc::Unary> unlisted_;  // by their numbers in a batch
 };
+
+// MoreTikvCalls adds calls just before the service is installed.
+using MoreTikvCalls = std::function<void(TikvService&)>;
 
 }  // namespace tinykv

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/storage/timestamp.h"
+#include "stage3-multiraft/scheduler/service/safe_point.h"
 
 namespace tinykv::scheduler {
 namespace {
@@ -70,12 +70,7 @@ Answer<schedulerpb::GetGCSafePointResponse> GetGCSafePoint(
 Answer<schedulerpb::UpdateGCSafePointResponse> UpdateGCSafePoint(
     Leadership& leadership, const schedulerpb::UpdateGCSafePointRequest& request) {
   const uint64_t now_ms = leadership.timestamps().NowMillis();
-  if (MillisecondsOf(request.safe_point()) > now_ms) {
-    co_return InvalidArgument("safe point ", request.safe_point(),
-                              " is in the future, so no transaction could run; the current "
-                              "timestamp is about ",
-                              now_ms << kLogicalBits);
-  }
+  TKV_CO_RETURN_IF_ERROR(CheckSafePoint(request.safe_point(), now_ms));
   Records& records = leadership.records();
   Holds& holds = records.holds;
   const schedulerpb::SafePointHold& hold = request.hold();
@@ -85,14 +80,10 @@ Answer<schedulerpb::UpdateGCSafePointResponse> UpdateGCSafePoint(
     }
     holds[hold.timestamp()] = std::max(holds[hold.timestamp()], hold.until());
   }
-  uint64_t wanted = request.safe_point();
-  std::erase_if(holds, [wanted](const auto& held) { return held.second < wanted; });
-  if (!holds.empty()) wanted = std::min(wanted, holds.begin()->first);
-  const uint64_t safe_point = records.safe_point = std::max(records.safe_point, wanted);
+  RaiseSafePoint(records, request.safe_point(), now_ms);
+  const uint64_t safe_point = records.safe_point;
   // Save the safe point even if it stays the same. Another request may still be saving it.
-  WriteSet writes;
-  SaveHolds(holds, writes);
-  SaveNumber(kSafePointKey, safe_point, writes);
+  WriteSet writes = SafePointWrites(records);
   TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(writes)));
   schedulerpb::UpdateGCSafePointResponse response;
   response.set_new_safe_point(safe_point);

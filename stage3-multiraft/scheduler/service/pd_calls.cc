@@ -35,7 +35,13 @@ pdpb::Store PdStoreOf(const metapb::Store& record) {
 
 Answer<pdpb::GetStoreResponse> GetPdStore(Leadership& leadership,
                                           const schedulerpb::GetStoreRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(const auto found, co_await GetStore(leadership, request));
+  auto answer = co_await GetStore(leadership, request);
+  if (absl::IsNotFound(answer.status())) {
+    // client-go recognizes these words, and then forgets the store.
+    co_return Refusal<pdpb::GetStoreResponse>(
+        schedulerpb::UNKNOWN, Concat("invalid store ID ", request.store_id(), ", not found"));
+  }
+  TKV_CO_ASSIGN_OR_RETURN(const auto found, std::move(answer));
   pdpb::GetStoreResponse response;
   *response.mutable_header() = found.header();
   if (found.has_store()) *response.mutable_store() = PdStoreOf(found.store());

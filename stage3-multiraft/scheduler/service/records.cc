@@ -27,6 +27,16 @@ absl::StatusOr<Holds> LoadHolds(StorageReader& reader) {
   return holds;
 }
 
+absl::Status LoadNamedHolds(StorageReader& reader, Records& records) {
+  TKV_ASSIGN_OR_RETURN(const auto bytes, reader.Get(kRecordFamily, kNamedHoldsKey));
+  schedulerpb::NamedHolds saved;
+  if (bytes && !saved.ParseFromString(*bytes)) return DamagedRecord(kNamedHoldsKey);
+  for (const auto& hold : saved.holds()) {
+    records.named_holds[hold.name()] = {hold.timestamp(), hold.expires_ms()};
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<uint64_t> LoadNumber(StorageReader& reader, std::string_view key) {
@@ -56,6 +66,9 @@ absl::StatusOr<Records> LoadRecords(StorageReader& reader) {
   records.timestamp_bound_ms = static_cast<int64_t>(timestamp_bound);
   TKV_ASSIGN_OR_RETURN(const auto roster, reader.Get(kRecordFamily, kRosterKey));
   records.roster = roster.value_or("");
+  TKV_RETURN_IF_ERROR(LoadNamedHolds(reader, records));
+  TKV_ASSIGN_OR_RETURN(const auto deleted, reader.Get(kRecordFamily, kDeletedRangesKey));
+  records.deleted_ranges = deleted.value_or("");
   return records;
 }
 
@@ -75,6 +88,22 @@ void SaveHolds(const Holds& holds, WriteSet& writes) {
 
 void SaveStore(const metapb::Store& store, WriteSet& writes) {
   writes.Put(kRecordFamily, Concat(kStorePrefix, store.id()), store.SerializeAsString());
+}
+
+WriteSet SafePointWrites(const Records& records) {
+  WriteSet writes;
+  SaveHolds(records.holds, writes);
+  SaveNumber(kSafePointKey, records.safe_point, writes);
+  schedulerpb::NamedHolds saved;
+  for (const auto& [name, held] : records.named_holds) {
+    schedulerpb::NamedHolds::Hold& hold = *saved.add_holds();
+    hold.set_name(name);
+    hold.set_timestamp(held.timestamp);
+    hold.set_expires_ms(held.expires_ms);
+  }
+  saved.holds().empty() ? writes.Delete(kRecordFamily, kNamedHoldsKey)
+                        : writes.Put(kRecordFamily, kNamedHoldsKey, saved.SerializeAsString());
+  return writes;
 }
 
 }  // namespace tinykv::scheduler

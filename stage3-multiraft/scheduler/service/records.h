@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -24,10 +25,17 @@ inline constexpr char kTimestampBoundKey[] = "timestamp_bound_ms";
 inline constexpr char kIdBoundKey[] = "id_bound";
 inline constexpr char kSafePointKey[] = "safe_point";
 inline constexpr char kHoldsKey[] = "safe_point_holds";
+inline constexpr char kNamedHoldsKey[] = "named_holds";
+inline constexpr char kDeletedRangesKey[] = "deleted_ranges";
 inline constexpr char kRosterKey[] = "roster";
 
 // Holds maps the timestamp of each schedulerpb::SafePointHold to its end.
 using Holds = std::map<uint64_t, uint64_t>;
+
+struct NamedHold {
+  uint64_t timestamp = 0;
+  uint64_t expires_ms = 0;  // since 1970
+};
 
 struct Records {
   // The store that has created the first region, or 0 if the cluster is not bootstrapped.
@@ -41,6 +49,9 @@ struct Records {
   std::string roster = {};  // see SchedulerCare
   // Stores that do not support this level cannot register. SchedulerCare sets it from `roster`.
   uint32_t format_level = 0;
+  // Only extras/ranges/ adds to these two.
+  std::map<std::string, NamedHold> named_holds = {};
+  std::string deleted_ranges = {};
 };
 
 // Errors: kDataLoss if a record is damaged; those of the reader.
@@ -52,5 +63,8 @@ absl::StatusOr<uint64_t> LoadNumber(StorageReader& reader, std::string_view key)
 void SaveNumber(std::string_view key, uint64_t number, WriteSet& writes);
 void SaveHolds(const Holds& holds, WriteSet& writes);
 void SaveStore(const metapb::Store& store, WriteSet& writes);
+
+// Returns the writes that save the safe point and all holds.
+WriteSet SafePointWrites(const Records& records);
 
 }  // namespace tinykv::scheduler

@@ -1,7 +1,7 @@
 # This folder implements server/large_data.h. Hand-outs lack it.
 tinykv_library(stage4_scale
   SOURCES ingesting_storage.cc large_data.cc unchanged_regions.cc
-  DEPENDS care_proto stage2_raftstore stage4_verified)
+  DEPENDS care_proto stage2_raftstore stage4_ranges stage4_verified)
 target_link_libraries(stage4_program PUBLIC stage4_scale)
 target_compile_definitions(stage4_program PRIVATE TINYKV_LARGE_DATA)
 

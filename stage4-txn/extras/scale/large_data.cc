@@ -6,6 +6,7 @@
 
 #include "common/env/coroutine.h"
 #include "stage3-multiraft/extras/care/format_level.h"
+#include "stage4-txn/extras/ranges/range_deleter.h"
 #include "stage4-txn/extras/scale/ingesting_storage.h"
 #include "stage4-txn/extras/scale/unchanged_regions.h"
 
@@ -27,14 +28,27 @@ class LargeDataOfProduct final : public LargeData {
  public:
   explicit LargeDataOfProduct(const Parts& parts)
       : LargeData(parts.storage),
+        parts_(parts),
         ingesting_(MakeIngesting(parts)),
         unchanged_(ingesting_ != nullptr ? *ingesting_ : parts.storage, parts.new_timestamp,
-                   parts.config.txn.keep_versions),
+                   parts.config.txn.manual_gc ? Duration(0) : parts.config.txn.keep_versions),
         collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {}
 
   Storage& storage() override { return unchanged_; }
 
-  void Install(Server& server, VerifiedCalls& calls) override {
+  void Install(Server& server, VerifiedCalls& calls, Cluster& cluster) override {
+    if (parts_.store != nullptr) {
+      const ClientOptions scheduler = {.address = parts_.config.cluster.scheduler,
+                                       .credentials = server.credentials(),
+                                       .deadline = std::chrono::seconds(20)};
+      deleter_.emplace(RangeDeleter::Parts{.scheduler = scheduler,
+                                           .key_bytes_max = parts_.config.limits.key_bytes,
+                                           .storage = unchanged_,
+                                           .store = *parts_.store,
+                                           .cluster = cluster,
+                                           .verified = calls},
+                       server.handlers());
+    }
     calls.delete_versions() =
         std::bind_front(&UnchangedRegions::Collect, &unchanged_, calls.delete_versions());
     auto& prewrite = server.handlers().kv_prewrite;
@@ -47,6 +61,11 @@ class LargeDataOfProduct final : public LargeData {
     };
   }
 
+  void AddTikvCalls(TikvService& service) override {
+    parts_.add_store_calls(service);
+    deleter_->AddTo(service);
+  }
+
  private:
   void Collect(MetricSink& sink) const {
     sink.Counter("tinykv_txn_ingested_total", "Transactions that were written as sorted tables.",
@@ -55,8 +74,10 @@ class LargeDataOfProduct final : public LargeData {
                  static_cast<double>(unchanged_.skipped()));
   }
 
+  const Parts parts_;
   const std::unique_ptr<IngestingStorage> ingesting_;  // may be null
   UnchangedRegions unchanged_;
+  std::optional<RangeDeleter> deleter_;
   const std::unique_ptr<Metrics::Registration> collector_;
   const std::unique_ptr<Executor> loads_ = MakeThreadExecutor({.threads = 2, .name = "loads"});
 };

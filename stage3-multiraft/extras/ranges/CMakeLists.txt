@@ -1,0 +1,11 @@
+# This folder serves holds, splits and scattering, and refuses what TinyKV lacks of TiKV. Hand-outs lack it.
+tinykv_library(stage3_caller SOURCES cluster_caller.cc DEPENDS range_proto common_client SPEED cold)
+tinykv_library(stage3_history
+  SOURCES deleted_ranges.cc holds.cc
+  DEPENDS range_proto stage3_scheduler_service
+  SPEED cold)
+tinykv_library(stage3_ranges
+  SOURCES history_service.cc placement_service.cc split_region.cc store_calls.cc
+  DEPENDS stage3_caller stage3_history stage3_region_changes stage3_tikv
+  SPEED cold)
+tinykv_test(stage3_history_test SOURCES deleted_ranges_test.cc holds_test.cc DEPENDS stage3_history LABELS stage3)

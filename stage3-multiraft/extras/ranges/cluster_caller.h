@@ -1,0 +1,73 @@
+// ClusterCaller makes calls by their paths, to the scheduler and to the leaders of regions.
+//
+// Thread-safety: safe.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <google/protobuf/message.h>
+#include <grpcpp/channel.h>
+
+#include "absl/functional/function_ref.h"
+#include "common/base/mutex.h"
+#include "common/client/scheduler_connection.h"
+#include "common/env/wait_for.h"
+#include "common/storage/region_error.h"
+#include "proto/rangepb.pb.h"
+
+namespace tinykv::ranges {
+
+class ClusterCaller {
+ public:
+  using Message = google::protobuf::Message;
+
+  struct Leader {
+    metapb::Region region;
+    kvrpcpb::Context context;
+    std::string address;
+  };
+
+  // `options.address` names the scheduler or a store. If it is malformed, all calls fail.
+  explicit ClusterCaller(const ClientOptions& options);
+
+  // Makes one call. The messages must be valid until the coroutine ends.
+  asio::awaitable<absl::Status> Send(std::string address, std::string path, const Message& request,
+                                     Message& response, Duration timeout);
+
+  // Sets the header of `request`, and sends it to the leading scheduler, twice if necessary.
+  template <typename Request>
+  asio::awaitable<absl::Status> AskScheduler(const char* path, Request& request,
+                                             Message& response) {
+    return AskWithHeader(path, *request.mutable_header(), request, response);
+  }
+
+  // Calls `attempt` with the leader of the region that has the storage key `key`. Repeats this
+  // after kUnavailable, until the deadline of the options. Blocks.
+  absl::Status AtLeaderOf(const std::string& key,
+                          absl::FunctionRef<absl::Status(const Leader&)> attempt);
+
+ private:
+  asio::awaitable<absl::Status> AskWithHeader(const char* path, schedulerpb::RequestHeader& header,
+                                              const Message& request, Message& response);
+  absl::StatusOr<Leader> FindLeaderOf(const std::string& key);
+  std::shared_ptr<grpc::Channel> ChannelTo(const std::string& address);
+
+  const std::unique_ptr<Executor> timers_ = MakeThreadExecutor({.name = "caller"});
+  const ClientOptions options_;
+  const absl::StatusOr<std::unique_ptr<SchedulerConnection>> scheduler_;
+  Mutex mutex_;
+  std::map<std::string, std::shared_ptr<grpc::Channel>> channels_ ABSL_GUARDED_BY(mutex_);
+};
+
+// Runs `work`, which may block, on `thread`, and returns its result.
+template <typename Work>
+auto RunOn(Executor& thread, Work work) {
+  return AwaitCallback<decltype(work())>([&thread, work = std::move(work)](auto done) {
+    thread.Post([work, done = std::move(done)]() mutable { done(work()); });
+  });
+}
+
+}  // namespace tinykv::ranges

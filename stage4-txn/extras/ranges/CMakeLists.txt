@@ -1,0 +1,10 @@
+# This folder deletes ranges of transactional keys. Hand-outs lack it.
+tinykv_library(stage4_ranges
+  SOURCES erase_versions.cc range_deleter.cc
+  DEPENDS stage3_ranges stage4_verified)
+
+tinykv_test(stage4_ranges_test
+  SOURCES range_calls_test.cc
+  DEPENDS child_process common_txn stage3_caller
+  LABELS server)
+add_dependencies(stage4_ranges_test stage4-server tinykv-dev tinyscheduler-server)

@@ -1,0 +1,207 @@
+#include "stage4-txn/extras/ranges/range_deleter.h"
+
+#include <set>
+#include <string>
+#include <utility>
+
+#include "common/client/key_at_bound.h"
+#include "common/client/txn/txn_status.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/extras/ranges/store_calls.h"
+#include "stage4-txn/mvcc/mvcc_reader.h"
+
+namespace tinykv::txn {
+namespace {
+
+using rangepb::PlainResponse;
+
+// client-go waits this long for UnsafeDestroyRange.
+constexpr Duration kDestroyTimeout = std::chrono::minutes(5);
+
+template <typename Result>
+Result Await(asio::awaitable<Result> coroutine) {
+  return WaitFor(InlineExecutor(), std::move(coroutine));
+}
+
+rangepb::DeletionRequest DeletionOf(const auto& request) {
+  rangepb::DeletionRequest deletion;
+  deletion.mutable_range()->set_start_key(request.start_key());
+  deletion.mutable_range()->set_end_key(request.end_key());
+  return deletion;
+}
+
+// Makes the client try again if another server was not available.
+absl::Status BusyIfUnavailable(const absl::Status& status) {
+  const bool may_pass = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+  return may_pass ? ServerIsBusy(MessageOf(status)) : status;
+}
+
+absl::Status CheckDeletedRange(const rangepb::DeleteRangeRequest& request, uint64_t key_bytes_max) {
+  // The bound after the longest key has one more byte.
+  if (std::max(request.start_key().size(), request.end_key().size()) > key_bytes_max + 1) {
+    return InvalidArgument("a bound of the range is too long; keys have at most ", key_bytes_max,
+                           " bytes");
+  }
+  if (request.end_key().empty() || request.start_key() <= request.end_key())
+    return absl::OkStatus();
+  return InvalidArgument("the range ends at ", Quote(request.end_key()), ", before its start");
+}
+
+}  // namespace
+
+RangeDeleter::RangeDeleter(const Parts& parts, TinyKvHandlers& handlers)
+    : parts_(parts), handlers_(handlers) {
+  handlers.kv_changes = std::bind_front(&RangeDeleter::ReadChanges, this);
+}
+
+void RangeDeleter::AddTo(TikvService& service) {
+  using Method = absl::Status (RangeDeleter::*)(const Request&);
+  const auto serve = [&](const char* name, Executor* thread, Method method) {
+    const auto run = [this, method](const Request& request) -> absl::StatusOr<PlainResponse> {
+      TKV_RETURN_IF_ERROR(CheckDeletedRange(request, parts_.key_bytes_max));
+      const bool is_empty = !request.end_key().empty() && request.start_key() == request.end_key();
+      if (!is_empty) TKV_RETURN_IF_ERROR((this->*method)(request));
+      return PlainResponse();
+    };
+    return ranges::ForAdmins(
+        service.Serve<Request, PlainResponse>(name, [thread, run](const Request& request) {
+          return ranges::RunOn(*thread, [run, &request] { return run(request); });
+        }));
+  };
+  service.Add("KvDeleteRange", Role::kRead,
+              serve("KvDeleteRange", deleting_.get(), &RangeDeleter::DeleteInRegion));
+  service.AddUnlisted(
+      "UnsafeDestroyRange", 0,
+      serve("UnsafeDestroyRange", destroying_.get(), &RangeDeleter::DeleteEverywhere));
+}
+
+asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> RangeDeleter::ReadChanges(
+    const kvextpb::ChangesRequest& request) {
+  TKV_CO_ASSIGN_OR_RETURN(auto response, co_await handlers_.kv_changes(request));
+  // Ask after the read, so that the scheduler knows each deletion that the read has seen.
+  rangepb::DeletionRequest question = DeletionOf(request);
+  rangepb::DeletionResponse last;
+  const char* const path = "/rangepb.History/FindDeletion";
+  const absl::Status asked = co_await caller_.AskScheduler(path, question, last);
+  // An older scheduler allows no deletions.
+  if (!asked.ok() && !absl::IsUnimplemented(asked)) co_return BusyIfUnavailable(asked);
+  if (last.timestamp() <= request.after()) co_return response;
+  co_return FailedPrecondition("a range of the watched keys was deleted with its history at ",
+                               last.timestamp(), "; read the keys again, and watch from then on");
+}
+
+// The client asks all stores. Each of them covers all regions, because leaders may move meanwhile.
+absl::Status RangeDeleter::DeleteEverywhere(const Request& request) {
+  Request part;
+  part.set_start_key(request.start_key());
+  const auto delete_part = [&](const ranges::ClusterCaller::Leader& leader) -> absl::Status {
+    TKV_ASSIGN_OR_RETURN(const std::string end, KeyAtBound(leader.region.end_key()));
+    const bool is_last = end.empty() || (!request.end_key().empty() && request.end_key() < end);
+    part.set_end_key(is_last ? request.end_key() : end);
+    *part.mutable_context() = leader.context;
+    PlainResponse response;
+    TKV_RETURN_IF_ERROR(Await(caller_.Send(leader.address, "/tikvpb.Tikv/KvDeleteRange", part,
+                                           response, kDestroyTimeout)));
+    // The result must be no region error, which clients ignore in this call.
+    if (response.has_region_error()) return Unavailable(response.region_error().message());
+    return response.error().empty() ? absl::OkStatus() : FailedPrecondition(response.error());
+  };
+  do {
+    TKV_RETURN_IF_ERROR(caller_.AtLeaderOf(EncodeBytes(part.start_key()), delete_part));
+    part.set_start_key(part.end_key());
+  } while (part.end_key() != request.end_key());
+  return absl::OkStatus();
+}
+
+absl::Status RangeDeleter::DeleteInRegion(const Request& request) {
+  TKV_ASSIGN_OR_RETURN(const kvrpcpb::Context leader, CheckRegion(request));
+  if (request.notify_only()) return absl::OkStatus();
+  Erasure erasure = {.bounds = BoundsOf({.start = request.start_key(), .end = request.end_key()}),
+                     .collected = parts_.verified.collected()};
+  TKV_ASSIGN_OR_RETURN(erasure.until, TellScheduler(request));
+  TKV_RETURN_IF_ERROR(ResolveLocks(leader, request, erasure));
+  absl::Status status = Erase(leader, std::move(erasure));
+  status.Update(TellScheduler(request).status());
+  return status;
+}
+
+absl::StatusOr<kvrpcpb::Context> RangeDeleter::CheckRegion(const Request& request) {
+  TKV_ASSIGN_OR_RETURN(const auto reader, Await(parts_.storage.Reader(request.context())));
+  TKV_RETURN_IF_ERROR(reader->Covers(EncodeBytes(request.start_key())));
+  kvrpcpb::Context leader = reader->context();
+  const auto view = parts_.store.views().Find(leader.region_id());
+  if (view == nullptr) return raftstore::RegionNotFound(leader.region_id(), parts_.store.id());
+  const std::string& end = view->description.end_key();
+  if (!end.empty() && (request.end_key().empty() || EncodeBytes(request.end_key()) > end)) {
+    return raftstore::CheckKey(end, view->description);
+  }
+  return leader;
+}
+
+absl::StatusOr<uint64_t> RangeDeleter::TellScheduler(const Request& request) {
+  rangepb::DeletionRequest note = DeletionOf(request);
+  rangepb::DeletionResponse noted;
+  TKV_RETURN_IF_ERROR(
+      BusyIfUnavailable(Await(caller_.AskScheduler("/rangepb.History/NoteDeletion", note, noted))));
+  return noted.timestamp();
+}
+
+absl::Status RangeDeleter::ResolveLocks(const kvrpcpb::Context& leader, const Request& request,
+                                        Erasure& erasure) {
+  // The scan also waits for running commands, such as a one-phase commit with an earlier timestamp.
+  kvrpcpb::ScanLockRequest scan;
+  *scan.mutable_context() = leader;
+  scan.set_max_version(erasure.until);
+  scan.set_start_key(request.start_key());
+  const auto is_beyond = [&](const std::string& key) {
+    return !request.end_key().empty() && key >= request.end_key();
+  };
+  std::set<uint64_t> seen;
+  do {
+    TKV_ASSIGN_OR_RETURN(const auto page, Await(handlers_.kv_scan_lock(scan)));
+    for (const kvrpcpb::LockInfo& lock : page.locks()) {
+      if (is_beyond(lock.key()) || !seen.insert(lock.lock_version()).second) continue;
+      TKV_RETURN_IF_ERROR(Resolve(leader, lock, erasure));
+    }
+    scan.set_start_key(page.next_key());
+  } while (!scan.start_key().empty() && !is_beyond(scan.start_key()));
+  return absl::OkStatus();
+}
+
+// LockResolver would give the same error for a running transaction as for a silent region.
+absl::Status RangeDeleter::Resolve(const kvrpcpb::Context& leader, const kvrpcpb::LockInfo& lock,
+                                   Erasure& erasure) {
+  kvrpcpb::CheckTxnStatusRequest question;
+  question.set_primary_key(lock.primary_lock());
+  question.set_lock_ts(lock.lock_version());
+  question.set_met_lock_ttl(lock.lock_ttl());
+  question.set_current_ts(erasure.until);
+  const auto answer = Await(parts_.cluster.Call(KeySpan(lock.primary_lock()), question));
+  TKV_RETURN_IF_ERROR(BusyIfUnavailable(answer.status()));
+  if (answer->has_error()) return StatusOf(answer->error());
+  if (answer->lock_ttl() > 0) {
+    erasure.running.insert(lock.lock_version());
+    return absl::OkStatus();
+  }
+  kvrpcpb::ResolveLockRequest resolve;
+  *resolve.mutable_context() = leader;
+  resolve.set_start_version(lock.lock_version());
+  resolve.set_commit_version(answer->commit_version());
+  TKV_ASSIGN_OR_RETURN(const auto resolved, Await(handlers_.kv_resolve_lock(resolve)));
+  return resolved.has_error() ? StatusOf(resolved.error()) : absl::OkStatus();
+}
+
+absl::Status RangeDeleter::Erase(const kvrpcpb::Context& leader, Erasure erasure) {
+  do {
+    TKV_ASSIGN_OR_RETURN(auto reader, Await(parts_.storage.Reader(leader)));
+    TKV_ASSIGN_OR_RETURN(ErasureStep step, EraseVersions(*reader, erasure));
+    reader.reset();
+    if (!step.writes.empty()) {
+      TKV_RETURN_IF_ERROR(Await(parts_.storage.Write(leader, std::move(step.writes))));
+    }
+    erasure.bounds.upper_bound = std::move(step.next);
+  } while (erasure.bounds.upper_bound);
+  return absl::OkStatus();
+}
+
+}  // namespace tinykv::txn
