@@ -73,6 +73,11 @@ class Examination {
       findings_.push_back({problem.text(), problem.remedy()});
       explained_.insert(problem.store_id());
     }
+    if (std::string hold = DescribeBlockingHold(session_); !hold.empty()) {
+      findings_.push_back({.problem = std::move(hold),
+                           .remedy = "if it is not needed, run: tinykv-ctl gc release NAME",
+                           .is_note = true});
+    }
     if (known->level().active() >= care::kFormatLevelMax) return;
     const std::string waits_for = absl::StrJoin(known->level_waits_for(), ", ");
     findings_.push_back(

@@ -104,6 +104,27 @@ void AddRestoreCommands(CLI::App& app, Arguments& arguments) {
       "Exit status: 0 if the backup can be restored, else 1; 2 an error.");
 }
 
+void AddGcCommands(CLI::App& app, Arguments& arguments) {
+  AddDataCommand(app, "show", "Show the safe point, and the holds that keep old versions",
+                 arguments, &RunGcShow);
+  CLI::App* hold = AddDataCommand(
+      app, "hold", "Keep the data of a moment readable, or renew a hold", arguments, &RunGcHold);
+  AddMoment(*hold, "--at", "The moment; now by default", arguments);
+  AddTtl(*hold, arguments);
+  hold->get_option("--ttl")->required()->description(
+      "The hold expires after this time, such as 30s, 5m, 2h or 7d");
+  CLI::App* release = AddDataCommand(app, "release", "End a hold", arguments, &RunGcRelease);
+  for (CLI::App* command : {hold, release}) {
+    command->add_option("NAME", arguments.key, "The name of the hold")->required()->type_name("");
+  }
+  CLI::App* run = AddDataCommand(app, "run", "Delete old versions now, as far as the holds allow",
+                                 arguments, &RunGcRun);
+  AddMoment(*run, "--before", "The new safe point; older transactions and reads fail", arguments);
+  run->get_option("--before")->required()->check([](const std::string& text) {
+    return text.empty() ? "the time is empty" : "";
+  });
+}
+
 }  // namespace
 
 void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
@@ -120,6 +141,7 @@ void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
       ->footer(
           "The stores keep serving. Versions within txn.keep_versions stay.\n"
           "Exit status: 0 if all stores were compacted, else 1; 2 an error.");
+  AddGcCommands(*app.add_subcommand("gc", "Show, hold or delete old versions"), arguments);
   AddRecoverCommands(
       *app.add_subcommand("recover", "Continue after the loss of the scheduler, or of most copies"),
       arguments);

@@ -41,6 +41,15 @@ ExitCode RunVerifyBackup(Session& session, const Arguments& arguments);
 // Returns kNotFound if a store was not compacted.
 ExitCode RunCompact(Session& session, const Arguments& arguments);
 
+// These print the state of the garbage collection, after their change:
+//   {"safe_point":"4668…","holds":[{"name":"a","timestamp":"4668…","blocks":true,"ttl_seconds":9}]}
+ExitCode RunGcShow(Session& session, const Arguments& arguments);
+ExitCode RunGcHold(Session& session, const Arguments& arguments);
+ExitCode RunGcRelease(Session& session, const Arguments& arguments);
+ExitCode RunGcRun(Session& session, const Arguments& arguments);
+// Returns a sentence about the named hold that keeps the safe point from rising, or "".
+std::string DescribeBlockingHold(const Session& session);
+
 // Prints the script for a shell, or the words that may follow the typed ones.
 ExitCode RunCompletion(Session& session, const Arguments& arguments);
 
