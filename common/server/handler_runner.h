@@ -48,6 +48,11 @@ class HandlerRunner {
   // Returns an rpc that answers UNIMPLEMENTED with `reason`.
   Rpc::Unary Refuse(const std::string& name, const std::string& reason);
 
+  // Returns kUnavailable once the server shuts down. Long handlers call this, on any thread.
+  absl::Status CheckOpen() const {
+    return gate_.is_closed() ? Unavailable("the server is shutting down") : absl::OkStatus();
+  }
+
  private:
   // Outcome is how a request ended, as the metrics show it.
   enum class Outcome { kOk, kError, kRegionError, kBusy, kClosed, kUnimplemented, kFailed };

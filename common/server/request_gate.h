@@ -40,6 +40,7 @@ class RequestGate {
     return before == 0 || idle_.try_acquire_for(timeout);
   }
 
+  bool is_closed() const { return (state_.load() & kClosed) != 0; }
   uint64_t running() const { return state_.load(std::memory_order_relaxed) / kRequest; }
 
  private:

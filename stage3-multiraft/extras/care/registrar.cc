@@ -212,6 +212,11 @@ Answer<carepb::RecoverResponse> Registrar::Recover(const carepb::RecoverRequest&
   co_return response;
 }
 
+bool Registrar::is_rising() const {
+  return active_level_ < hoped_level_ &&
+         (clock_.Now() - started_ < kRiseTimeout || scheduler_->IsActive());
+}
+
 absl::StatusOr<std::shared_ptr<Leadership>> Registrar::LeadershipFor(
     const schedulerpb::RequestHeader& header) {
   TKV_RETURN_IF_ERROR(scheduler_->CheckCluster(header));

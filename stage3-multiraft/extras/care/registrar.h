@@ -49,7 +49,8 @@ class Registrar {
   uint32_t active_level() const { return active_level_; }
   // Returns the level that should be active in a moment. It is the active one if that is stuck.
   uint32_t expected_level() const { return std::max<uint32_t>(active_level_, hoped_level_); }
-  bool is_rising() const { return active_level_ < hoped_level_; }
+  // Returns whether the next steps of the level should be taken quickly. REQUIRES: started.
+  bool is_rising() const;
 
  private:
   using Leadership = scheduler::Leadership;

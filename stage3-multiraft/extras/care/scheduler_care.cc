@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "common/server/handler_runner.h"
 #include "stage3-multiraft/extras/care/care_client.h"
 #include "stage3-multiraft/extras/care/deadlock_service.h"
 #include "stage3-multiraft/extras/care/merge_policy.h"
@@ -88,7 +89,8 @@ class ServedRegistrar final : public SchedulerCare {
   void AddRangeCalls(const Parts& parts) {
     caller_.emplace(ClientOptions{.address = AddressOf(config_),
                                   .credentials = parts.server.credentials(),
-                                  .deadline = std::chrono::seconds(10)});
+                                  .deadline = std::chrono::seconds(10)},
+                    std::bind_front(&HandlerRunner::CheckOpen, &parts.server.runner()));
     const ranges::SchedulerParts all = {.server = parts.server,
                                         .scheduler = parts.scheduler,
                                         .runner = parts.runner,

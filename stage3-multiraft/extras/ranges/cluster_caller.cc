@@ -1,5 +1,6 @@
 #include "stage3-multiraft/extras/ranges/cluster_caller.h"
 
+#include <algorithm>
 #include <future>
 
 #include <grpcpp/generic/generic_stub.h>
@@ -12,15 +13,22 @@ namespace {
 
 using Rpcs = SchedulerConnection::Rpcs;
 
-ClientOptions WithTimers(ClientOptions options, Executor& timers) {
+// A member that hangs must not hold up a call for much longer than an election takes.
+constexpr Duration kFirstAttemptTimeout = std::chrono::seconds(2);
+constexpr Duration kLeaderSearchTimeout = 3 * kFirstAttemptTimeout;
+
+ClientOptions ForScheduler(ClientOptions options, Executor& timers) {
+  options.deadline = std::min(options.deadline, kLeaderSearchTimeout);
   options.executor = &timers;
   return options;
 }
 
 }  // namespace
 
-ClusterCaller::ClusterCaller(const ClientOptions& options)
-    : options_(WithTimers(options, *timers_)), scheduler_(SchedulerConnection::Open(options_)) {}
+ClusterCaller::ClusterCaller(const ClientOptions& options, std::function<absl::Status()> check_open)
+    : options_(options),
+      scheduler_(SchedulerConnection::Open(ForScheduler(options, *timers_))),
+      check_open_(std::move(check_open)) {}
 
 asio::awaitable<absl::Status> ClusterCaller::Send(std::string address, std::string path,
                                                   const Message& request, Message& response,
@@ -44,6 +52,7 @@ absl::Status ClusterCaller::AtLeaderOf(const std::string& key,
                                        absl::FunctionRef<absl::Status(const Leader&)> attempt) {
   RetrySchedule schedule(options_, options_.seed, SystemClock().Now());
   while (true) {
+    if (check_open_) TKV_RETURN_IF_ERROR(check_open_());
     const absl::StatusOr<Leader> leader = FindLeaderOf(key);
     absl::Status status = leader.ok() ? attempt(*leader) : leader.status();
     const auto pause = schedule.PauseAfter(status, SystemClock().Now());
@@ -67,7 +76,10 @@ asio::awaitable<absl::Status> ClusterCaller::AskWithHeader(const char* path,
     absl::Status status = leader.status();
     if (leader.ok()) {
       header.set_cluster_id(scheduler.cluster_id());
-      status = co_await Send((*leader)->address, name, request, response, options_.deadline);
+      const Duration timeout =
+          is_first ? std::min(options_.deadline, kFirstAttemptTimeout) : options_.deadline;
+      status = co_await Send((*leader)->address, name, request, response, timeout);
+      if (absl::IsUnavailable(status)) scheduler.ForgetLeader(*leader);
     }
     if (!absl::IsUnavailable(status) || !is_first) co_return status;
     // The connection repeats this call until it has found the leader.

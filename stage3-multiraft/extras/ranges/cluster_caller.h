@@ -3,6 +3,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -31,7 +32,9 @@ class ClusterCaller {
   };
 
   // `options.address` names the scheduler or a store. If it is malformed, all calls fail.
-  explicit ClusterCaller(const ClientOptions& options);
+  // An error of `check_open`, which may be null, ends the attempts of AtLeaderOf().
+  explicit ClusterCaller(const ClientOptions& options,
+                         std::function<absl::Status()> check_open = nullptr);
 
   // Makes one call. The messages must be valid until the coroutine ends.
   asio::awaitable<absl::Status> Send(std::string address, std::string path, const Message& request,
@@ -58,6 +61,7 @@ class ClusterCaller {
   const std::unique_ptr<Executor> timers_ = MakeThreadExecutor({.name = "caller"});
   const ClientOptions options_;
   const absl::StatusOr<std::unique_ptr<SchedulerConnection>> scheduler_;
+  const std::function<absl::Status()> check_open_;
   Mutex mutex_;
   std::map<std::string, std::shared_ptr<grpc::Channel>> channels_ ABSL_GUARDED_BY(mutex_);
 };

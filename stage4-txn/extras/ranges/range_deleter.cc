@@ -114,6 +114,7 @@ absl::Status RangeDeleter::DeleteEverywhere(const Request& request) {
 }
 
 absl::Status RangeDeleter::DeleteInRegion(const Request& request) {
+  TKV_RETURN_IF_ERROR(BusyIfUnavailable(parts_.runner.CheckOpen()));
   TKV_ASSIGN_OR_RETURN(const kvrpcpb::Context leader, CheckRegion(request));
   if (request.notify_only()) return absl::OkStatus();
   Erasure erasure = {.bounds = BoundsOf({.start = request.start_key(), .end = request.end_key()}),
@@ -193,6 +194,7 @@ absl::Status RangeDeleter::Resolve(const kvrpcpb::Context& leader, const kvrpcpb
 
 absl::Status RangeDeleter::Erase(const kvrpcpb::Context& leader, Erasure erasure) {
   do {
+    TKV_RETURN_IF_ERROR(BusyIfUnavailable(parts_.runner.CheckOpen()));
     TKV_ASSIGN_OR_RETURN(auto reader, Await(parts_.storage.Reader(leader)));
     TKV_ASSIGN_OR_RETURN(ErasureStep step, EraseVersions(*reader, erasure));
     reader.reset();

@@ -28,6 +28,7 @@ class RangeDeleter {
     raftstore::Store& store;
     Cluster& cluster;
     const VerifiedCalls& verified;
+    const HandlerRunner& runner;
   };
 
   // Uses the handlers of transactions, and makes that of change streams notice deletions.
@@ -56,7 +57,7 @@ class RangeDeleter {
 
   const Parts parts_;
   const TinyKvHandlers handlers_;
-  ranges::ClusterCaller caller_{parts_.scheduler};
+  ranges::ClusterCaller caller_{parts_.scheduler, [this] { return parts_.runner.CheckOpen(); }};
   // Deletions run one at a time. So if several stores ask for the same one, only the first writes.
   const std::unique_ptr<Executor> deleting_ = MakeThreadExecutor({.name = "delete-range"});
   const std::unique_ptr<Executor> destroying_ = MakeThreadExecutor({.name = "destroy-range"});

@@ -46,7 +46,8 @@ class LargeDataOfProduct final : public LargeData {
                                            .storage = unchanged_,
                                            .store = *parts_.store,
                                            .cluster = cluster,
-                                           .verified = calls},
+                                           .verified = calls,
+                                           .runner = server.runner()},
                        server.handlers());
     }
     calls.delete_versions() =
