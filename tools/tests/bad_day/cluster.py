@@ -176,7 +176,9 @@ class ClusterTest(ScratchTest):
             client = self.start_ctl("txn")
             client.stdin.write(b"begin\nput a 2\nput z 2\ncommit\n")
             client.stdin.close()
-            self.wait_until(lambda: self.objects("locks") or client.poll() is not None)
+            # The command locks would wait for the slow disk, too.
+            records = ["raw", "scan", "--records", "--cf", "lock"]
+            self.wait_until(lambda: self.objects(*records) or client.poll() is not None)
             client.kill()
             return self.objects("locks")
 
