@@ -30,7 +30,10 @@ std::string TextOf(const Aim& aim) {
 kvrpcpb::Context Place::ContextFor(const Aim& aim, kvrpcpb::Context context) const {
   if (aim.kind == Aim::Kind::kStore) return context;
   if (aim.kind != Aim::Kind::kRegion) {
-    context.Clear();
+    context.clear_region_id();
+    context.clear_region_epoch();
+    context.clear_peer();
+    context.clear_term();
     if (region == nullptr) return context;
     context.set_region_id(region->region.id());
     *context.mutable_region_epoch() = region->region.region_epoch();

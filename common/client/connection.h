@@ -82,7 +82,8 @@ class Connection {
 
   // Makes a call like Start(), and waits for the result.
   template <typename Request, typename Response>
-  absl::StatusOr<Response> Call(Method<Request, Response> method, Request request);
+  absl::StatusOr<Response> Call(Method<Request, Response> method, Request request,
+                                EncodedKeys keys = {});
 
  private:
   template <typename Request, typename Response>
@@ -246,16 +247,19 @@ void Connection::Start(Method<Request, Response> method, Request request, Done<R
 }
 
 template <typename Request, typename Response>
-absl::StatusOr<Response> Connection::Call(Method<Request, Response> method, Request request) {
+absl::StatusOr<Response> Connection::Call(Method<Request, Response> method, Request request,
+                                          EncodedKeys keys) {
   Burst::End();
   std::promise<absl::StatusOr<Response>> promise;
   auto result = promise.get_future();
   // Move the promise into the callback. On this thread's stack, it could be destroyed before
   // set_value() has returned.
-  Start<Request, Response>(method, std::move(request),
-                           [promise = std::move(promise)](absl::StatusOr<Response> r) mutable {
-                             promise.set_value(std::move(r));
-                           });
+  Start<Request, Response>(
+      method, std::move(request),
+      [promise = std::move(promise)](absl::StatusOr<Response> r) mutable {
+        promise.set_value(std::move(r));
+      },
+      std::move(keys));
   return result.get();
 }
 

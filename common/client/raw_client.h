@@ -6,7 +6,8 @@
 //
 // Keys and values may contain any bytes. A call blocks until it is answered or its deadline passes,
 // and retries as ClientOptions says. In a cluster, the client finds the region of the key and its
-// leader, remembers them, and follows their changes.
+// leader, remembers them, and follows their changes. In a cluster with transactions, raw keys are
+// separate from the keys of transactions.
 //
 // Retries can apply a put or delete twice: the answer to the first attempt may be lost, or the
 // first attempt may still be in transit when a later one is answered. A store may even apply an old
@@ -31,6 +32,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -95,7 +97,7 @@ class RawClient {
   absl::StatusOr<std::vector<KeyValue>> Scan(std::string_view start, uint32_t limit,
                                              ColumnFamily column_family = ColumnFamily::kDefault);
 
-  // The next three calls need a cluster of stage 3.
+  // The next three calls need a cluster of stage 3 or 4.
 
   // Puts a value that expires after `ttl`, by the clock of the region's leader. 0 means never.
   absl::Status PutWithTtl(std::string_view key, std::string_view value, std::chrono::seconds ttl,
@@ -111,12 +113,27 @@ class RawClient {
   absl::StatusOr<SwapResult> CompareAndSwap(std::string_view key, const Swap& swap,
                                             ColumnFamily column_family = ColumnFamily::kDefault);
 
+  // Returns a client with the same connection that reads the stored records of a cluster with
+  // transactions (docs/formats/mvcc.md), and cannot write there. In other clusters, it is like this
+  // client. It lives as long as this one.
+  RawClient& Records() { return records_ != nullptr ? *records_ : *this; }
+
  private:
   friend class RawLoader;
+  friend class RawScanner;
 
-  explicit RawClient(std::unique_ptr<Connection> connection);
+  explicit RawClient(std::shared_ptr<Connection> connection);
 
-  std::unique_ptr<Connection> connection_;
+  // Does what Scan() does, but may stop at `end` unless that is empty.
+  absl::StatusOr<std::vector<KeyValue>> ScanUntil(std::string start, const std::string& end,
+                                                  uint32_t limit, ColumnFamily column_family);
+  // Sends the request that `make` returns, in the mode that the cluster needs.
+  template <typename Method, typename Make>
+  auto Call(Method method, const Make& make);
+
+  std::shared_ptr<Connection> connection_;
+  std::unique_ptr<RawClient> records_;  // null in the result of Records()
+  std::atomic<int> mode_ = 0;           // a kvrpcpb::RawMode
 };
 
 }  // namespace tinykv

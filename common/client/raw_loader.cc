@@ -4,6 +4,7 @@
 
 #include "common/base/status.h"
 #include "common/client/connection.h"
+#include "common/client/raw_mode.h"
 #include "common/client/raw_status.h"
 #include "common/env/burst.h"
 
@@ -19,18 +20,9 @@ RawLoader::~RawLoader() {
 
 absl::Status RawLoader::Put(std::string_view key, std::string_view value) {
   Burst::End();
-  kvrpcpb::RawPutRequest request;
-  request.set_key(std::string(key));
-  request.set_value(std::string(value));
-  request.set_cf(std::string(NameOf(options_.column_family)));
-  const uint64_t bytes = key.size() + value.size();
-  TKV_RETURN_IF_ERROR(EnterWindow(request.key(), bytes));
-  client_.connection_->Start<kvrpcpb::RawPutRequest, kvrpcpb::RawPutResponse>(
-      &Connection::Rpcs::RawPut, std::move(request),
-      [this, key = std::string(key),
-       bytes](const absl::StatusOr<kvrpcpb::RawPutResponse>& response) {
-        LeaveWindow(key, bytes, RawWriteStatusOf(response));
-      });
+  const std::string kept(key);
+  TKV_RETURN_IF_ERROR(EnterWindow(kept, key.size() + value.size()));
+  Send(kept, value);
   ReportProgress();
   return absl::OkStatus();
 }
@@ -51,6 +43,30 @@ absl::Status RawLoader::Finish() {
 uint64_t RawLoader::acknowledged() const {
   MutexLock lock(mutex_);
   return acknowledged_;
+}
+
+void RawLoader::Send(const std::string& key, std::string_view value) {
+  // Until a put has succeeded, a store may ask for another mode. So read the mode after the count.
+  const bool is_settled = acknowledged() > 0;
+  const auto mode = static_cast<kvrpcpb::RawMode>(client_.mode_.load());
+  std::optional<std::string> again;
+  if (!is_settled && mode == kvrpcpb::RawPlainBounds) again = value;
+  kvrpcpb::RawPutRequest request;
+  request.mutable_context()->set_raw_mode(mode);
+  request.set_key(key);
+  request.set_value(std::string(value));
+  request.set_cf(std::string(NameOf(options_.column_family)));
+  EncodedKeys route = RouteOf(request);
+  client_.connection_->Start<kvrpcpb::RawPutRequest, kvrpcpb::RawPutResponse>(
+      &Connection::Rpcs::RawPut, std::move(request),
+      [this, key, again = std::move(again),
+       bytes = key.size() + value.size()](const absl::StatusOr<kvrpcpb::RawPutResponse>& response) {
+        const absl::Status status = RawWriteStatusOf(response);
+        if (!again || !AsksForEncodedBounds(status)) return LeaveWindow(key, bytes, status);
+        client_.mode_ = kvrpcpb::RawEncodedBounds;
+        Send(key, *again);
+      },
+      std::move(route));
 }
 
 bool RawLoader::HasRoom(const std::string& key, uint64_t bytes) const {

@@ -64,6 +64,8 @@ class RawLoader {
   uint64_t acknowledged() const;
 
  private:
+  // Starts a put that has entered the window.
+  void Send(const std::string& key, std::string_view value);
   bool HasRoom(const std::string& key, uint64_t bytes) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Waits for space in the in-flight window and reserves it.
   absl::Status EnterWindow(const std::string& key, uint64_t bytes);

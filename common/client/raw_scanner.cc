@@ -14,11 +14,15 @@ RawScanner::RawScanner(RawClient& client, RawScannerOptions options)
 
 absl::StatusOr<std::vector<KeyValue>> RawScanner::Next() {
   if (done_) return std::vector<KeyValue>();
-  auto page = client_.Scan(options_.start, options_.page_pairs_max, options_.column_family);
+  const auto read = [this] {
+    return client_.ScanUntil(options_.start, options_.end, options_.page_pairs_max,
+                             options_.column_family);
+  };
+  auto page = read();
   while (absl::IsResourceExhausted(page.status()) && options_.page_pairs_max > 1) {
     // The page exceeds the limit for a message, so read fewer pairs.
     options_.page_pairs_max /= 2;
-    page = client_.Scan(options_.start, options_.page_pairs_max, options_.column_family);
+    page = read();
   }
   if (!page.ok()) return page;
   size_t beyond = 0;

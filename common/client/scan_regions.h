@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "common/client/aim.h"
 #include "common/client/key_at_bound.h"
+#include "common/storage/raw_records.h"
 #include "proto/kvrpcpb.pb.h"
 #include "proto/metapb.pb.h"
 
@@ -18,15 +19,22 @@ namespace tinykv {
 // changes the request so that it continues in the next region. Otherwise returns false. Errors:
 // those of KeyAtBound().
 //
-// Requests that look for garbage take long, so they do not continue by themselves. Instead, the
-// response says where the next region begins.
+// Requests that look for garbage, or for raw keys among other records, take long. So they do not
+// continue by themselves. Instead, the response says where the next region begins.
 template <typename Request, typename Response>
 absl::StatusOr<bool> ContinueScan(const metapb::Region& region, Response& response,
                                   Request& request, EncodedKeys& keys) {
   if constexpr (std::is_same_v<Request, kvrpcpb::RawScanRequest>) {
-    if (!response.kvs().empty() || region.end_key().empty()) return false;
-    request.set_start_key(region.end_key());
-    return true;
+    if (!response.kvs().empty() || !response.next_key().empty() || region.end_key().empty())
+      return false;
+    if (request.context().raw_mode() == kvrpcpb::RawEncodedBounds) {
+      TKV_ASSIGN_OR_RETURN(*response.mutable_next_key(), KeyAtBound(region.end_key()));
+    } else if (request.cf() == kRawRecordsName) {
+      response.set_next_key(region.end_key());
+    } else {
+      request.set_start_key(region.end_key());
+      return true;
+    }
   } else if constexpr (std::is_same_v<Request, kvrpcpb::ScanRequest>) {
     const std::string& bound = request.reverse() ? region.start_key() : region.end_key();
     if (!response.pairs().empty() || bound.empty()) return false;

@@ -149,6 +149,8 @@ void AddSchedulerKeys(Config& config, ServerConfig::Scheduler* scheduler) {
   config.AddDuration("scheduler.merge_delay", &scheduler->merge_delay,
                      {Duration::zero(), std::chrono::hours(24 * 365)},
                      "How long a region must be unchanged before it merges");
+  config.AddCount("scheduler.raw_port_offset", &scheduler->raw_port_offset, {0, 65534},
+                  "Serve TiKV's raw clients this far above the port of listen; 0 for no such port");
 }
 
 void AddRaftKeys(Config& config, ServerConfig::Raft* raft) {
@@ -198,6 +200,8 @@ void AddServerKeys(Config& config, ServerConfig* server) {
   config.AddDuration("txn.keep_versions", &server->txn.keep_versions,
                      {std::chrono::seconds(10), std::chrono::hours(24 * 365)},
                      "How long old versions of keys can be read at least; only in stage 4");
+  config.Add("txn.manual_gc", &server->txn.manual_gc,
+             "Delete old versions only when an admin raises the safe point; only in stage 4");
 }
 
 absl::StatusOr<std::map<StoreId, std::string>> ParseStores(std::string_view text) {

@@ -110,12 +110,14 @@ struct ServerConfig {
     uint64_t format_level_max = 3;
     uint64_t merge_region_bytes = 16 << 20;  // 0 for no merges
     Duration merge_delay = std::chrono::minutes(10);
+    uint64_t raw_port_offset = 0;  // 0 for no raw port
     bool operator==(const Scheduler&) const = default;
   } scheduler;
 
   // Txn configures the transactions of stage 4.
   struct Txn {
     Duration keep_versions = std::chrono::minutes(10);
+    bool manual_gc = false;
     bool operator==(const Txn&) const = default;
   } txn;
 

@@ -16,6 +16,9 @@
 #include "common/security/guard.h"
 #include "common/storage/region_error.h"
 #include "common/transport/wire_bytes.h"
+#ifdef TINYKV_SERVER_EXTRAS
+#include "common/server/extras/gzip.h"
+#endif
 
 namespace tinykv {
 namespace {
@@ -47,12 +50,17 @@ class GrpcCall final : public UnaryCall, public grpc::MessageHolder<Bytes, Bytes
     return reactor_ = context.DefaultReactor();
   }
 
+  absl::Status Expand(CallRules& rules) {
+    return ExpandMessage(request_bytes_, rules.request_bytes_max, rules.requests, expanded_);
+  }
+
   void Release() override { delete this; }
 
  private:
   void Send(const grpc::Status& status) override { reactor_->Finish(status); }
 
   grpc::ServerUnaryReactor* reactor_ = nullptr;
+  MemoryBudget::Reservation expanded_;
 };
 
 // RpcService is a service that consists of Rpcs. It registers them in the same way as the code that
@@ -71,10 +79,12 @@ class RpcService final : public grpc::Service, private grpc::MessageAllocator<By
 
   void Register(const Rpc& rpc, const Rpc::Unary& serve) {
     auto handler = std::make_unique<grpc::internal::CallbackUnaryHandler<Bytes, Bytes>>(
-        [&](CallContext* context, const Bytes*, Bytes*) {
+        [&, this](CallContext* context, const Bytes*, Bytes*) {
           auto& call = *static_cast<GrpcCall*>(context->GetRpcAllocatorState());
           grpc::ServerUnaryReactor* const reactor = call.Begin(*context);
-          if (const absl::Status admitted = call.Admit(rpc.role); admitted.ok()) {
+          absl::Status admitted = call.Admit(rpc.role);
+          if (admitted.ok()) admitted = call.Expand(rules_);
+          if (admitted.ok()) {
             serve(call);
           } else {
             call.Finish(admitted);
@@ -134,6 +144,7 @@ absl::Status UnaryCall::Admit(Role role) const {
 absl::Status UnaryCall::Parse(google::protobuf::Message& request) {
   const bool is_small = request_bytes_.Length() <= MemoryBudget::kSmallBytes;
   TKV_RETURN_IF_ERROR(ParseMessage(request_bytes_, request));
+  if (translation_ != nullptr) translation_->request(request);
   // A request with many short fields needs much more memory than its bytes.
   if (is_small || rules_.requests.Reserve(request.SpaceUsedLong(), nullptr, request_memory_)) {
     return absl::OkStatus();
@@ -149,7 +160,11 @@ absl::Status UnaryCall::ReserveFor(const google::protobuf::Message& response) {
 }
 
 void UnaryCall::SetResponse(const google::protobuf::Message& response) {
-  SerializeMessage(response, response_bytes_);
+  if (translation_ == nullptr) return SerializeMessage(response, response_bytes_);
+  const std::unique_ptr<google::protobuf::Message> translated(response.New());
+  translated->CopyFrom(response);
+  translation_->response(*translated);
+  SerializeMessage(*translated, response_bytes_);
 }
 
 void UnaryCall::Finish(const absl::Status& status) {
@@ -185,6 +200,17 @@ Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other) {
     call.CheckRole(role).ok() ? trusted(call) : other(call);
   };
 }
+
+#ifdef TINYKV_SERVER_EXTRAS
+absl::Status ExpandMessage(Bytes& bytes, uint64_t bytes_max, MemoryBudget& budget,
+                           MemoryBudget::Reservation& memory) {
+  return Gunzip(bytes, bytes_max, budget, memory);
+}
+#else
+absl::Status ExpandMessage(Bytes&, uint64_t, MemoryBudget&, MemoryBudget::Reservation&) {
+  return absl::OkStatus();
+}
+#endif
 
 absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message) {
   // Most requests arrive in one piece. Protobuf parses this faster than gRPC's stream of pieces.

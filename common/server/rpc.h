@@ -44,6 +44,12 @@ struct CallRules {
 // Thread-safety: none.
 class UnaryCall {
  public:
+  // Translation changes a request after it is parsed, and a response before it is sent.
+  struct Translation {
+    std::function<void(google::protobuf::Message&)> request;
+    std::function<void(google::protobuf::Message&)> response;
+  };
+
   explicit UnaryCall(CallRules& rules) : rules_(rules) {}
   virtual ~UnaryCall() = default;
 
@@ -53,6 +59,9 @@ class UnaryCall {
   // Returns OK if the caller has `role`, and the request is not too large. Errors: those of
   // CheckRole(); kResourceExhausted.
   absl::Status Admit(Role role) const;
+
+  // `translation` must outlive the call.
+  void Translate(const Translation& translation) { translation_ = &translation; }
 
   // Parses the request. Errors: kInvalidArgument if it is malformed; "server is busy" if the
   // running requests use up the memory.
@@ -79,6 +88,7 @@ class UnaryCall {
 
  private:
   CallRules& rules_;
+  const Translation* translation_ = nullptr;  // null for most calls
   MemoryBudget::Reservation request_memory_;
   MemoryBudget::Reservation response_memory_;
 };
@@ -102,6 +112,9 @@ struct Rpc {
 // Returns an rpc that runs `trusted` for callers that have `role`, and `other` for all others.
 Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other);
 
+// Expands `bytes` if they are compressed. See extras/gzip.h; without that file, gRPC refuses them.
+absl::Status ExpandMessage(grpc::ByteBuffer& bytes, uint64_t bytes_max, MemoryBudget& budget,
+                           MemoryBudget::Reservation& memory);
 // Parses `bytes`, which are empty afterwards. Errors: kInvalidArgument, naming the type.
 absl::Status ParseMessage(grpc::ByteBuffer& bytes, google::protobuf::Message& message);
 // Serializes `message` into the empty buffer `bytes`.

@@ -30,6 +30,7 @@
 #include "common/transport/wire_bytes.h"
 #ifdef TINYKV_SERVER_EXTRAS
 #include "common/server/extras/batch_calls.h"
+#include "common/server/extras/unknown_calls.h"
 #endif
 
 namespace tinykv {
@@ -80,11 +81,12 @@ void Configure(const ServerOptions& options, bool has_batches, grpc::ServerBuild
   builder.SetResourceQuota(grpc::ResourceQuota().Resize(arriving_bytes_max));
   // Do not compress responses, because processor time usually limits the throughput.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_COMPRESSION, 0);
-  // Refuse compressed requests, because gRPC would check their size only after it has expanded
-  // them.
+  // gRPC must not expand requests, because it would check their size only afterwards.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_DEFLATE, false);
+#ifndef TINYKV_SERVER_EXTRAS
   builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_GZIP, false);
+#endif
 }
 
 // Port is a gRPC server on one address. Each port has its own limits for connections and for
@@ -100,6 +102,15 @@ class Port {
     return port;
   }
 
+  absl::StatusOr<std::unique_ptr<Port>> ListenAbove(uint64_t offset) const {
+    TKV_ASSIGN_OR_RETURN(Address address, ParseAddress(address_));
+    if (address.port + offset > std::numeric_limits<uint16_t>::max()) {
+      return InvalidArgument("there is no port ", offset, " above ", address_);
+    }
+    address.port += offset;
+    return Listen(address.ToString());
+  }
+
   void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules,
              ConnectionWatch& watch) {
     grpc::ServerBuilder builder;
@@ -109,6 +120,9 @@ class Port {
         ConnectionType::FROM_FD, rules.guard.MakeServerCredentials());
     services_ = MakeServices(std::move(rpcs), rules);
     for (const auto& service : services_) builder.RegisterService(service.get());
+#ifdef TINYKV_SERVER_EXTRAS
+    builder.RegisterCallbackGenericService(&unknown_calls_);
+#endif
     server_ = builder.BuildAndStart();
     TKV_CHECK(server_ != nullptr);
     server_->GetHealthCheckService()->SetServingStatus(kServiceName, true);
@@ -132,6 +146,9 @@ class Port {
  private:
   std::string address_;
   std::vector<std::unique_ptr<grpc::Service>> services_;
+#ifdef TINYKV_SERVER_EXTRAS
+  UnknownCalls unknown_calls_;
+#endif
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<ConnectionAcceptor> acceptor_;
 };
@@ -185,6 +202,7 @@ struct Server::State {
   TinyKvHandlers handlers;
   StreamHandlers stream_handlers;
   std::vector<Rpc> added_rpcs;
+  std::vector<std::pair<uint64_t, std::function<bool(Rpc&)>>> added_ports;
   std::unique_ptr<ConnectionWatch> watch;
   std::vector<std::unique_ptr<Port>> ports;  // empty before Start() and after Shutdown()
   std::string address;
@@ -204,6 +222,10 @@ void Server::AddRpc(Rpc rpc) { state_->added_rpcs.push_back(std::move(rpc)); }
 
 HandlerRunner& Server::runner() { return state_->runner; }
 
+void Server::AddPort(uint64_t offset, std::function<bool(Rpc&)> adapt) {
+  state_->added_ports.emplace_back(offset, std::move(adapt));
+}
+
 const std::shared_ptr<const Credentials>& Server::credentials() const {
   return state_->guard->own_credentials();
 }
@@ -218,6 +240,15 @@ absl::Status Server::Start() {
       .open_calls_max = OpenCallsMax(state.options), .idle_timeout = state.options.idle_timeout});
 
   TKV_ASSIGN_OR_RETURN(auto clients, Port::Listen(state.options.listen));
+  for (const auto& [offset, adapt] : state.added_ports) {
+    TKV_ASSIGN_OR_RETURN(auto port, clients->ListenAbove(offset));
+    std::vector<Rpc> adapted;
+    for (Rpc rpc : state.added_rpcs) {
+      if (adapt(rpc)) adapted.push_back(std::move(rpc));
+    }
+    port->Serve(std::move(adapted), state.options, state.rules, *state.watch);
+    state.ports.push_back(std::move(port));
+  }
   std::vector<Rpc> rpcs = StoreRpcs(state.stream_handlers);
   if (!state.options.cluster_listen.empty()) {
     TKV_ASSIGN_OR_RETURN(auto stores, Port::Listen(state.options.cluster_listen));

@@ -125,6 +125,9 @@ class Server {
   void AddRpc(Rpc rpc);
   // Returns the object that turns handlers into such rpcs. REQUIRES: not started.
   HandlerRunner& runner();
+  // Adds a port that is `offset` above that of clients. At the start, `adapt` gets a copy of each
+  // added rpc, may change it, and returns whether the port serves it. REQUIRES: not started.
+  void AddPort(uint64_t offset, std::function<bool(Rpc&)> adapt);
 
   // Returns the credentials with which this server calls other servers. They may be null.
   const std::shared_ptr<const Credentials>& credentials() const;

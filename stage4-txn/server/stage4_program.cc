@@ -17,12 +17,31 @@
 #include "stage4-txn/extras/tikv/tikv_txn_calls.h"
 #include "stage4-txn/server/garbage_collector.h"
 #include "stage4-txn/server/large_data.h"
+#include "stage4-txn/server/locking.h"
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/split_key.h"
 #include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 namespace tinykv {
+
+#ifndef TINYKV_RAW_KEYS
+std::unique_ptr<RawAccess> RawAccess::Make(const Parts&) { return std::make_unique<RawAccess>(); }
+#endif
+
+#ifndef TINYKV_LOCKING
+std::unique_ptr<txn::Locking> txn::Locking::Make(const Parts& parts) {
+  const auto refuse = [&](const std::string& name, Role role) {
+    parts.server.AddRpc(
+        {"/tinykvpb.TinyKv/" + name, role,
+         parts.server.runner().Refuse(name, "the course has no pessimistic locks")});
+  };
+  refuse("KvLock", Role::kWrite);
+  refuse("KvLockWaits", Role::kRead);
+  return std::make_unique<Locking>(
+      std::make_unique<TxnHandlers>(parts.storage, parts.executor, parts.limits, parts.scheduler));
+}
+#endif
 
 #ifndef TINYKV_LARGE_DATA
 std::unique_ptr<txn::LargeData> txn::LargeData::Make(const Parts& parts) {
@@ -41,6 +60,7 @@ class TxnParts {
  public:
   // Creates the parts, and installs the handlers in `server`.
   static absl::StatusOr<std::unique_ptr<TxnParts>> Open(const txn::LargeData::Parts& parts,
+                                                        const RawAccess::Parts& raw,
                                                         Server& server) {
     // The store is a client of its own cluster. It needs this to delete old versions.
     auto timers = MakeThreadExecutor({.threads = 1, .name = "client-timers"});
@@ -49,39 +69,51 @@ class TxnParts {
                                                           .deadline = kDeadline,
                                                           .clock = &SystemClock(),
                                                           .executor = timers.get()}));
-    return std::make_unique<TxnParts>(parts.config, parts, server, std::move(timers),
+    return std::make_unique<TxnParts>(parts.config, parts, raw, server, std::move(timers),
                                       std::move(cluster));
   }
 
-  TxnParts(const ServerConfig& config, const txn::LargeData::Parts& parts, Server& server,
-           std::unique_ptr<Executor> timers, std::unique_ptr<Cluster> cluster)
+  TxnParts(const ServerConfig& config, const txn::LargeData::Parts& parts,
+           const RawAccess::Parts& raw, Server& server, std::unique_ptr<Executor> timers,
+           std::unique_ptr<Cluster> cluster)
       : timers_(std::move(timers)),
         cluster_(std::move(cluster)),
         database_(*cluster_, SystemClock(), *timers_, {}),
         commands_(MakeThreadExecutor({.threads = 1, .name = "commands"})),
         large_(txn::LargeData::Make(parts)),
-        handlers_(large_->storage(), *commands_,
-                  {.key_bytes_max = config.limits.key_bytes,
-                   .value_bytes_max = config.limits.value_bytes},
-                  {.new_timestamp = parts.new_timestamp,
-                   .safe_point = [this] { return database_.OldestTimestamp(); },
-                   .clock = &SystemClock()}),
+        locking_(txn::Locking::Make(
+            {.store = parts,
+             .server = server,
+             .cluster = *cluster_,
+             .storage = large_->storage(),
+             .executor = *commands_,
+             .limits = {.key_bytes_max = config.limits.key_bytes,
+                        .value_bytes_max = config.limits.value_bytes},
+             .scheduler = {.new_timestamp = parts.new_timestamp,
+                           .safe_point = [this] { return database_.OldestTimestamp(); },
+                           .clock = &SystemClock()}})),
         verified_(parts.storage, handlers_, *cluster_),
+        raw_(RawAccess::Make(raw)),
         queries_(MakeThreadExecutor({.threads = kQueryThreads, .name = "coprocessor"})),
         coprocessor_(handlers_, *queries_),
         garbage_(std::make_unique<GarbageCollector>(database_, verified_, config.txn.keep_versions,
-                                                    std::hash<std::string>()(AddressOf(config)))) {
+                                                    std::hash<std::string>()(AddressOf(config)),
+                                                    config.txn.manual_gc)) {
     txn::InstallTxn(server, handlers_);
     server.handlers().coprocessor = [this](const coprocessor::Request& request) {
       return coprocessor_.Handle(request);
     };
     txn::InstallVerified(server, verified_);
-    large_->Install(server, verified_);
-    RefuseRawWrites(server);
+    large_->Install(server, verified_, *cluster_);
+    raw_->Install(server);
     if (config.tikv_protocol && !config.cluster.scheduler.empty()) {
       tikv_.emplace(handlers_, server.handlers().kv_resolve_lock_for_reader,
                     server.handlers().kv_check_txn_status_for_reader);
-      txn::InstallTikvTxn(server, *tikv_);
+      txn::InstallTikvTxn(server, *tikv_, [this](TikvService& service) {
+        locking_->AddTikvCalls(service);
+        raw_->AddTikvCalls(service);
+        large_->AddTikvCalls(service);
+      });
     }
   }
 
@@ -94,7 +126,10 @@ class TxnParts {
   }
 
   // Stops the work in the background. The handlers remain.
-  void Close() { garbage_.reset(); }
+  void Close() {
+    garbage_.reset();
+    raw_->Close();
+  }
 
  private:
   static constexpr Duration kDeadline = std::chrono::seconds(5);
@@ -105,8 +140,10 @@ class TxnParts {
   Database database_;
   const std::unique_ptr<Executor> commands_;
   const std::unique_ptr<txn::LargeData> large_;
-  txn::TxnHandlers handlers_;
+  const std::unique_ptr<txn::Locking> locking_;
+  txn::TxnHandlers& handlers_ = locking_->handlers();
   txn::VerifiedCalls verified_;
+  const std::unique_ptr<RawAccess> raw_;
   const std::unique_ptr<Executor> queries_;
   sql::Coprocessor coprocessor_;
   std::optional<txn::TikvTxnCalls> tikv_;
@@ -128,13 +165,26 @@ class ClusterStore final : public RegionServer {
                                                              .deadline = kTimestampTimeout,
                                                              .clock = &SystemClock(),
                                                              .executor = timers_.get()}));
-    const txn::LargeData::Parts parts = {.config = config,
-                                         .storage = client_storage(),
-                                         .metrics = metrics,
-                                         .new_timestamp = [this] { return timestamps_->Get(); },
-                                         .store = &store(),
-                                         .format_level = [this] { return care().format_level(); }};
-    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, server));
+    const txn::LargeData::Parts parts = {
+        .config = config,
+        .storage = client_storage(),
+        .metrics = metrics,
+        .new_timestamp = [this] { return timestamps_->Get(); },
+        .check_level =
+            [this](uint32_t level, std::string_view feature) {
+              return care().CheckFormatLevel(level, feature);
+            },
+        .store = &store(),
+        .format_level = [this] { return care().format_level(); },
+        .add_store_calls = [this](TikvService& service) { AddTikvCalls(service); }};
+    const RawAccess::Parts raw = {
+        .config = config,
+        .store = *this,
+        .check_level =
+            [this](uint32_t level) { return care().CheckFormatLevel(level, "a raw key"); },
+        .region_to_sweep = [this](uint64_t after) { return led_regions().After(after); },
+        .trusts_clock = [this] { return care().TrustsClock(); }};
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, server));
     txn_->AddMetrics(metrics);
     return absl::OkStatus();
   }
@@ -160,11 +210,26 @@ class Standalone final : public SchedulerServer {
 
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(SchedulerServer::Begin(server, metrics));
-    const txn::LargeData::Parts parts = {
-        .config = config, .storage = client_storage(), .metrics = metrics, .new_timestamp = [this] {
-          return NewTimestamp();
-        }};
-    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, server));
+    const txn::LargeData::Parts parts = {.config = config,
+                                         .storage = client_storage(),
+                                         .metrics = metrics,
+                                         .new_timestamp = [this] { return NewTimestamp(); },
+                                         .check_level =
+                                             [this](uint32_t level, std::string_view feature) {
+                                               return care().CheckFormatLevel(level, feature);
+                                             }};
+    const RawAccess::Parts raw = {
+        .config = config,
+        .store = group(),
+        .check_level =
+            [this](uint32_t level) { return care().CheckFormatLevel(level, "a raw key"); },
+        .region_to_sweep =
+            [this](uint64_t after) {
+              const auto view = group().store().views().Find(0);
+              return view != nullptr && after == 0 ? std::optional(view->description)
+                                                   : std::nullopt;
+            }};
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, server));
     txn_->AddMetrics(metrics);
     return absl::OkStatus();
   }

@@ -244,13 +244,12 @@ TEST_F(TxnCtl, ShowsHowTheTransactionsOfLocksStand) {
   EXPECT_TRUE(Contains(Command({"locks", "--older", "soon"}).err, "is no time")) << older;
 }
 
-// A raw write could change a record of a transaction.
-TEST_F(TxnCtl, CannotWriteRawKeys) {
-  const Result put = Command({"raw", "put", "k", "1"});
-  EXPECT_EQ(put.exit, 2);
-  EXPECT_TRUE(Contains(put.err, "this cluster stores transactions")) << put.err;
-  EXPECT_EQ(Command({"raw", "delete", "k"}).exit, 2);
-  EXPECT_EQ(Command({"put", "k", "1", "--cf", "write"}).exit, 2);
+// A hand-out refuses raw writes, and the product keeps them apart.
+TEST_F(TxnCtl, RawWritesCannotChangeRecords) {
+  Command({"raw", "put", R"(k\0\0\0\0\0\0\0\xf8)", "no lock", "--cf", "lock"});
+  EXPECT_EQ(Command({"put", "k", "1"}).exit, 0);
+  EXPECT_EQ(Command({"locks"}).out, "no locks\n");
+  EXPECT_EQ(Command({"raw", "scan", "--records", "--cf", "write", "--count"}).out, "1\n");
 }
 
 // TiKV's clients raise the safe point, and expect the stores to do the rest.
@@ -370,7 +369,7 @@ TEST_F(Roles, AreNeededForEveryMethod) {
   EXPECT_EQ(methods["none"], Names());
   EXPECT_EQ(methods["write"],
             Names({"RawPut", "RawPutWithTTL", "RawCompareAndSwap", "RawDelete", "KvPrewrite",
-                   "KvCommit", "KvBatchRollback", "KvTxnHeartBeat"}));
+                   "KvCommit", "KvBatchRollback", "KvTxnHeartBeat", "KvLock"}));
   EXPECT_EQ(methods["admin"],
             Names({"Backup", "ChangeRegion", "Check", "KvGC", "MoveRegion", "PutClusterConfig",
                    "ScatterRegion", "SetStoreState", "UpdateGCSafePoint"}));

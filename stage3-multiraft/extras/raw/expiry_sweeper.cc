@@ -23,6 +23,8 @@ constexpr Duration kSweepInterval = std::chrono::seconds(1);
 constexpr Duration kBusySweepInterval = std::chrono::milliseconds(10);
 // Most clusters have no values that expire. Their stores check this only from time to time.
 constexpr int64_t kIdleRoundIntervalMillis = int64_t{10} * 60 * 1000;
+// A round also reads the long values of transactions, so it is rare if there is nothing else.
+constexpr int64_t kUnusedRoundIntervalMillis = int64_t{6} * 3600 * 1000;
 
 }  // namespace
 
@@ -37,7 +39,9 @@ asio::awaitable<Duration> ExpirySweeper::Step() {
     if (!region) {
       // A store that has just started leads nothing yet, so this round says nothing about the data.
       const bool is_idle = !std::exchange(has_seen_ttl_, false) && finished_region_ != 0;
-      if (is_idle) next_round_ms_ = storage_.now_ms() + kIdleRoundIntervalMillis;
+      const int64_t pause_ms = has_transactions_ && !has_seen_key_ ? kUnusedRoundIntervalMillis
+                                                                   : kIdleRoundIntervalMillis;
+      if (is_idle) next_round_ms_ = storage_.now_ms() + pause_ms;
       finished_region_ = 0;
       break;
     }
@@ -45,11 +49,10 @@ asio::awaitable<Duration> ExpirySweeper::Step() {
       column_family_ = 0;
       key_.clear();
     }
-    const auto column_family = static_cast<ColumnFamily>(column_family_);
-    const std::vector<std::string> expired = FindExpired(*region, budget);
+    const std::vector<RawKey> expired = FindExpired(*region, budget);
     if (expired.empty()) continue;
     // End the step here, because the coroutine may now run on an actor of the store.
-    const absl::Status deleted = co_await Delete(*region, column_family, expired);
+    const absl::Status deleted = co_await Delete(*region, expired);
     if (!deleted.ok()) break;
     if (expired.size() == kExpiredKeysMax) co_return kBusySweepInterval;
     co_return std::max(kBusySweepInterval, kSweepInterval * (kSweepBytes - budget) / kSweepBytes);
@@ -57,13 +60,14 @@ asio::awaitable<Duration> ExpirySweeper::Step() {
   co_return kSweepInterval;
 }
 
-std::vector<std::string> ExpirySweeper::FindExpired(const metapb::Region& region, int64_t& budget) {
+std::vector<RawKey> ExpirySweeper::FindExpired(const metapb::Region& region, int64_t& budget) {
+  const auto column_family = static_cast<ColumnFamily>(column_family_);
   const auto at = kv_.NewIterator({.lower_bound = std::max(key_, region.start_key()),
                                    .upper_bound = raftstore::EndOf(region),
                                    .fill_cache = false},
-                                  EngineId(static_cast<ColumnFamily>(column_family_)));
+                                  EngineId(column_family));
   const int64_t now_ms = storage_.now_ms();
-  std::vector<std::string> expired;
+  std::vector<RawKey> expired;
   budget -= kSeekCostBytes;
   for (at->SeekToFirst(); at->Valid(); at->Next()) {
     if (budget <= 0 || expired.size() == kExpiredKeysMax) {
@@ -71,26 +75,29 @@ std::vector<std::string> ExpirySweeper::FindExpired(const metapb::Region& region
       return expired;
     }
     budget -= kPairCostBytes + static_cast<int64_t>(at->key().size() + at->value().size());
+    if (has_transactions_ && !IsRawRecord(at->key())) continue;
+    has_seen_key_ = true;
     const StoredValue stored = DecodeValue(at->value());
     has_seen_ttl_ = has_seen_ttl_ || stored.expires_ms != 0;
-    if (stored.HasExpired(now_ms)) expired.emplace_back(at->key());
+    if (!stored.HasExpired(now_ms)) continue;
+    expired.push_back(has_transactions_ ? *DecodeRawRecordKey(at->key())
+                                        : RawKey{column_family, std::string(at->key())});
   }
   key_.clear();
-  column_family_ = (column_family_ + 1) % kColumnFamilyNames.size();
+  if (!has_transactions_) column_family_ = (column_family_ + 1) % kColumnFamilyNames.size();
   if (column_family_ == 0) finished_region_ = region.id();
   return expired;
 }
 
 asio::awaitable<absl::Status> ExpirySweeper::Delete(const metapb::Region& region,
-                                                    ColumnFamily column_family,
-                                                    const std::vector<std::string>& keys) {
+                                                    const std::vector<RawKey>& keys) {
   kvrpcpb::Context context;
   context.set_region_id(region.id());
   *context.mutable_region_epoch() = region.region_epoch();
   // Clients may have written the keys again since the search.
   const auto delete_expired = [&](StorageReader& stored) -> absl::StatusOr<WriteSet> {
     WriteSet deletions;
-    for (const std::string& key : keys) {
+    for (const auto& [column_family, key] : keys) {
       TKV_ASSIGN_OR_RETURN(const auto bytes, stored.Get(column_family, key));
       if (bytes && DecodeValue(*bytes).HasExpired(storage_.now_ms())) {
         deletions.Delete(column_family, key);
@@ -98,7 +105,9 @@ asio::awaitable<absl::Status> ExpirySweeper::Delete(const metapb::Region& region
     }
     return deletions;
   };
-  co_return co_await storage_.Update(std::move(context), keys, delete_expired);
+  std::vector<std::string> names;
+  for (const RawKey& raw : keys) names.push_back(raw.key);
+  co_return co_await storage_.Update(std::move(context), std::move(names), delete_expired);
 }
 
 }  // namespace tinykv

@@ -17,6 +17,7 @@
 #include <asio/awaitable.hpp>
 
 #include "common/env/clock.h"
+#include "common/storage/raw_records.h"
 #include "lsm/db.h"
 #include "proto/metapb.pb.h"
 #include "stage3-multiraft/extras/raw/raw_storage.h"
@@ -28,9 +29,14 @@ class ExpirySweeper {
   // Returns the region with the lowest id above `region` that the store leads, or nothing.
   using RegionAfter = std::function<std::optional<metapb::Region>(uint64_t region)>;
 
-  // `kv` has the data of `storage`. Both must outlive the sweeper.
-  ExpirySweeper(RawStorage& storage, lsm::DB& kv, RegionAfter region_after)
-      : storage_(storage), kv_(kv), region_after_(std::move(region_after)) {}
+  // `kv` has the data of `storage`, as raw records if `has_transactions`. Both must outlive the
+  // sweeper.
+  ExpirySweeper(RawStorage& storage, lsm::DB& kv, RegionAfter region_after,
+                bool has_transactions = false)
+      : storage_(storage),
+        kv_(kv),
+        region_after_(std::move(region_after)),
+        has_transactions_(has_transactions) {}
 
   // Searches the next few megabytes, and deletes what has expired. Returns the pause before the
   // next call. After an error, the next round finds the values again.
@@ -39,13 +45,14 @@ class ExpirySweeper {
  private:
   // Returns the next expired keys, and moves the position behind them. Subtracts the bytes that it
   // reads from `budget`.
-  std::vector<std::string> FindExpired(const metapb::Region& region, int64_t& budget);
-  asio::awaitable<absl::Status> Delete(const metapb::Region& region, ColumnFamily column_family,
-                                       const std::vector<std::string>& keys);
+  std::vector<RawKey> FindExpired(const metapb::Region& region, int64_t& budget);
+  asio::awaitable<absl::Status> Delete(const metapb::Region& region,
+                                       const std::vector<RawKey>& keys);
 
   RawStorage& storage_;
   lsm::DB& kv_;
   const RegionAfter region_after_;
+  const bool has_transactions_;
 
   uint64_t finished_region_ = 0;  // the last one in this round
   // The search continues at this position, if the store still leads the region.
@@ -53,6 +60,7 @@ class ExpirySweeper {
   size_t column_family_ = 0;
   std::string key_;
 
+  bool has_seen_key_ = false;  // since the start
   bool has_seen_ttl_ = false;  // in this round
   int64_t next_round_ms_ = 0;  // unless a client writes a value that expires
 };

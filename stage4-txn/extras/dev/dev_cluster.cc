@@ -7,6 +7,7 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 
+#include "common/base/address.h"
 #include "common/base/status.h"
 #include "common/client/cluster_status.h"
 #include "common/client/raw_client.h"
@@ -118,6 +119,18 @@ absl::Status DevCluster::StartScheduler() {
   config.cluster.stores = Concat("1=", address);
   config.cluster.is_new = true;
   ShortenElections(config.raft);
+  PortReservation raw_reservation;
+  raw_scheduler_address_ = address;
+#ifdef TINYKV_RAW_KEYS
+  if (!options_.raw) {
+    TKV_ASSIGN_OR_RETURN(raw_scheduler_address_, raw_reservation.Reserve(options_.raw_port));
+    if (raw_scheduler_address_ == address)
+      return InvalidArgument("--raw-port must differ from --scheduler-port");
+    // If the raw port is the lower one, the offset wraps around, and so does the sum with it.
+    config.scheduler.raw_port_offset =
+        uint64_t{ParseAddress(raw_scheduler_address_)->port} - ParseAddress(address)->port;
+  }
+#endif
   return StartMember(SchedulerProgram(), std::move(config));
 }
 

@@ -29,6 +29,7 @@ struct DevOptions {
   uint64_t port = 0;  // of the first store; the others take free ports
   uint64_t scheduler_port = 0;
   uint64_t dashboard_port = 0;
+  uint64_t raw_port = 0;  // of the scheduler, unless `raw` is set
 };
 
 class DevCluster {
@@ -47,6 +48,7 @@ class DevCluster {
   // These methods return HOST:PORT, for several stores with commas. REQUIRES: started.
   std::string StoreAddresses() const;
   const std::string& scheduler_address() const { return members_.front().config.listen; }
+  const std::string& raw_scheduler_address() const { return raw_scheduler_address_; }
   const std::string& dashboard_address() const { return members_.front().server->status_address(); }
 
  private:
@@ -65,7 +67,8 @@ class DevCluster {
 
   const DevOptions options_;
   MemoryFileSystem files_;
-  std::deque<Member> members_;  // the scheduler, and then the stores
+  std::string raw_scheduler_address_;  // for TiKV's raw clients
+  std::deque<Member> members_;         // the scheduler, and then the stores
 };
 
 }  // namespace tinykv

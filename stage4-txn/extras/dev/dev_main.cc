@@ -19,7 +19,7 @@ constexpr Duration kHealthInterval = std::chrono::milliseconds(100);
 void AddDevKeys(Config& config, DevOptions* options) {
   constexpr Config::Range<uint64_t> kPorts = {0, 65535};
   constexpr uint64_t kBytesMax = uint64_t{1} << 40;
-  config.Add("raw", &options->raw, "Store raw keys instead of transactions");
+  config.Add("raw", &options->raw, "Store only raw keys, as stage 3 does");
   config.AddCount("stores", &options->stores, {1, 9}, "Number of stores");
   config.AddSize("memory", &options->memory_bytes, {16 << 20, kBytesMax},
                  "Memory for the data of all stores; the program ends if it needs more");
@@ -30,16 +30,18 @@ void AddDevKeys(Config& config, DevOptions* options) {
                   "Port of the scheduler; 0 takes a free one");
   config.AddCount("dashboard_port", &options->dashboard_port, kPorts,
                   "Port of the dashboard; 0 takes a free one");
+  config.AddCount("raw_port", &options->raw_port, kPorts,
+                  "Port of the scheduler for TiKV's raw clients; 0 takes a free one");
 }
 
 // Serves until a stop signal arrives or the cluster fails.
 absl::Status ServeDevCluster(DevCluster& cluster) {
   const absl::Status started = cluster.Start();
   if (!started.ok()) return absl::IsCancelled(started) ? absl::OkStatus() : started;
-  std::printf(R"({"address":"%s","scheduler":"%s","dashboard":"http://%s"})"
+  std::printf(R"({"address":"%s","scheduler":"%s","dashboard":"http://%s","raw_scheduler":"%s"})"
               "\n",
               cluster.StoreAddresses().c_str(), cluster.scheduler_address().c_str(),
-              cluster.dashboard_address().c_str());
+              cluster.dashboard_address().c_str(), cluster.raw_scheduler_address().c_str());
   std::fflush(stdout);
   while (!WaitForStopSignal(kHealthInterval)) TKV_RETURN_IF_ERROR(cluster.Health());
   return absl::OkStatus();
