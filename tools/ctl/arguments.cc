@@ -24,6 +24,8 @@ CLI::Option* AddExpectedValue(CLI::App& command, Arguments& arguments) {
       ->type_name("VALUE");
 }
 
+}  // namespace
+
 void AddTtl(CLI::App& command, Arguments& arguments) {
   const std::map<std::string, int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3600}, {"d", 86'400}};
   CLI::AsNumberWithUnit with_unit(
@@ -35,8 +37,6 @@ void AddTtl(CLI::App& command, Arguments& arguments) {
       ->transform(with_unit)
       ->type_name("TIME");
 }
-
-}  // namespace
 
 CLI::App* AddCommand(CLI::App& app, const std::string& name, const std::string& description,
                      Arguments& arguments, decltype(Arguments::run) run) {
@@ -87,8 +87,12 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
     AddLiteral(*command, arguments);
     return command;
   };
-  const auto add_past = [&](CLI::App& command) {
-    if (access == Arguments::Access::kRaw) return;
+  const auto add_read_options = [&](CLI::App& command) {
+    if (access == Arguments::Access::kRaw) {
+      command.add_flag("--records", arguments.reads_records,
+                       "Read the stored records of a cluster with transactions");
+      return;
+    }
     AddMoment(command, "--at", "Read the data as it was at this time", arguments);
   };
 
@@ -97,7 +101,7 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
   get->add_option("--value-file", arguments.value_file,
                   "Write the value there, byte by byte; - for standard output")
       ->type_name("FILE");
-  add_past(*get);
+  add_read_options(*get);
 
   CLI::App* put = add("put", "Set the value of a key", &RunPut);
   put->add_option("KEY", arguments.key)->required()->type_name("");
@@ -130,7 +134,7 @@ void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access acce
   scan->add_option("--limit", arguments.limit, "Stop after so many; 0 means never")
       ->type_name("N")
       ->capture_default_str();
-  add_past(*scan);
+  add_read_options(*scan);
 }
 
 absl::StatusOr<ColumnFamily> Arguments::column_family() const {

@@ -88,6 +88,7 @@ struct Arguments {
   bool follows = true;  // whether watch waits for further changes
   bool literal = false;
   bool is_prefix = false;
+  bool reads_records = false;
   bool keys_only = false;
   bool counts = false;
   FileOptions file_options;
@@ -155,7 +156,8 @@ CLI::App* AddDataCommand(CLI::App& app, const std::string& name, const std::stri
 // Adds get, put, delete and scan.
 void AddFourCommands(CLI::App& app, Arguments& arguments, Arguments::Access access);
 
-// Add --cf; --raw; and --end and --prefix for a range that begins with the argument `first`.
+// Add --ttl; --cf; --raw; and --end and --prefix for a range that begins with the argument `first`.
+void AddTtl(CLI::App& command, Arguments& arguments);
 void AddColumnFamily(CLI::App& command, Arguments& arguments);
 void AddLiteral(CLI::App& command, Arguments& arguments);
 void AddRange(CLI::App& command, const std::string& first, Arguments& arguments);

@@ -73,7 +73,8 @@ absl::StatusOr<std::unique_ptr<KeyAccess>> OpenKeys(Session& session, const Argu
     return InvalidArgument("--at: raw keys have no past; only transactions keep old versions");
   }
   TKV_ASSIGN_OR_RETURN(const ColumnFamily column_family, arguments.column_family());
-  return std::make_unique<RawKeys>(session.client, column_family);
+  return std::make_unique<RawKeys>(
+      arguments.reads_records ? session.client.Records() : session.client, column_family);
 }
 
 }  // namespace tinykv::ctl

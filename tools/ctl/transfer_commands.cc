@@ -212,7 +212,7 @@ ExitCode RunLoad(Session& session, const Arguments& arguments) {
 
 ExitCode RunDump(Session& session, const Arguments& arguments) {
   std::unique_ptr<KeyAccess> keys;
-  std::string left_out = "older versions";
+  std::string left_out = "older versions, and raw keys (--cf)";
   const auto scan = [&](const KeySpan& range) -> absl::StatusOr<KeyAccess::PageSource> {
     TKV_ASSIGN_OR_RETURN(keys, OpenKeys(session, arguments));
     if (keys->column_family()) left_out = "times to live, and the other column families (--cf)";

@@ -33,7 +33,7 @@ class TxnKeys final : public KeyAccess {
     const Swap& swap = write.swap;
     if (key.empty()) return InvalidArgument("the key is empty");
     if (swap.ttl.count() != 0) {
-      return InvalidArgument("--ttl: only raw keys can expire, in a cluster of stage 3");
+      return InvalidArgument("--ttl: only raw keys can expire; use raw put");
     }
     Written written;
     const auto body = [&](blocking::Transaction& txn) -> absl::Status {

@@ -174,6 +174,9 @@ ExitCode RunAnyBackup(Session& session, const Arguments& arguments) {
   session.out << TextOfBackup(made);
   if (!manifest->encoding.has_transactions) {
     session.err << "raw keys have no versions, so writes during the backup may be in it or not\n";
+  } else if (manifest->has_raw_records()) {
+    session.err << "the backup also has raw keys; they have no versions, so it has the values that "
+                   "they had while it ran\n";
   }
   return ExitCode::kOk;
 }

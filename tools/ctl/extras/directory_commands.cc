@@ -114,9 +114,11 @@ ExitCode RunDirectoryDump(Session& session, const Arguments& arguments) {
                   << " may lack its last writes: " << store.TextOf(status) << '\n';
     }
   }
+  const bool is_raw = store.stage() < 4 || arguments.column_family_name;
   const auto scan = [&](const KeySpan& range) -> absl::StatusOr<KeyAccess::PageSource> {
     TKV_ASSIGN_OR_RETURN(const ColumnFamily family, arguments.column_family());
-    auto pages = store.Scan(range, family, session.clock.UnixMillis());
+    auto pages = store.Scan(range, is_raw ? std::optional(family) : std::nullopt,
+                            session.clock.UnixMillis());
     if (store.undecided() > 0) {
       session.err << "note: " << Counted(store.undecided(), "write")
                   << " may be missing, because only another store knows whether the transaction is "
@@ -126,8 +128,8 @@ ExitCode RunDirectoryDump(Session& session, const Arguments& arguments) {
   };
   return DumpPages(session, arguments, scan,
                    Concat("writes that this store has not received, ",
-                          store.stage() < 4 ? "times to live, and the other column families (--cf)"
-                                            : "and older versions"));
+                          is_raw ? "times to live, and the other column families (--cf)"
+                                 : "older versions, and raw keys (--cf)"));
 }
 
 }  // namespace tinykv::ctl

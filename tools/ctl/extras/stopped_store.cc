@@ -8,6 +8,7 @@
 #include "common/base/key_codec.h"
 #include "common/env/small_file.h"
 #include "common/server/data_directory.h"
+#include "common/storage/raw_records.h"
 #include "common/storage/txn_records.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/extras/raw/stored_value.h"
@@ -103,28 +104,33 @@ absl::StatusOr<raftstore::Engines> StoppedStore::engines() {
   return raftstore::Engines{**raft_, *kv_};
 }
 
-absl::StatusOr<KeyAccess::PageSource> StoppedStore::Scan(const KeySpan& range, ColumnFamily family,
+absl::StatusOr<KeyAccess::PageSource> StoppedStore::Scan(const KeySpan& range,
+                                                         std::optional<ColumnFamily> family,
                                                          int64_t now_ms) {
-  const bool has_versions = stage_ == kTransactionStage;
-  if (has_versions) TKV_RETURN_IF_ERROR(FinishTransactions());
-  lsm::ReadOptions options = {.lower_bound = has_versions ? EncodeBytes(range.start) : range.start};
-  if (!range.end.empty()) options.upper_bound = has_versions ? EncodeBytes(range.end) : range.end;
-  auto records =
-      kv_->NewIterator(options, has_versions ? kWrites : static_cast<lsm::ColumnFamilyId>(family));
+  const bool is_encoded = stage_ == kTransactionStage;
+  if (!family) TKV_RETURN_IF_ERROR(FinishTransactions());
+  lsm::ReadOptions options = {.lower_bound = is_encoded ? EncodeBytes(range.start) : range.start};
+  if (!range.end.empty()) options.upper_bound = is_encoded ? EncodeBytes(range.end) : range.end;
+  auto source = static_cast<lsm::ColumnFamilyId>(family.value_or(ColumnFamily::kWrite));
+  if (family && is_encoded) source = kValues;
+  auto records = kv_->NewIterator(options, source);
   records->SeekToFirst();
   return KeyAccess::PageSource(
-      [this, has_versions, now_ms, records = std::move(records),
+      [this, family, is_encoded, now_ms, records = std::move(records),
        decided = std::string()]() mutable -> absl::StatusOr<std::vector<KeyValue>> {
         std::vector<KeyValue> page;
         for (size_t bytes = 0; records->Valid() && bytes < kPageBytes; records->Next()) {
           std::optional<KeyValue> pair;
-          if (has_versions) {
+          if (!family) {
             TKV_ASSIGN_OR_RETURN(pair, PairOfVersion(*kv_, *records, decided));
           } else {
             const StoredValue stored =
-                stage_ == 3 ? DecodeValue(records->value()) : StoredValue{records->value()};
-            if (!stored.HasExpired(now_ms))
-              pair = {std::string(records->key()), std::string(stored.value)};
+                stage_ >= 3 ? DecodeValue(records->value()) : StoredValue{records->value()};
+            const std::optional<RawKey> raw = is_encoded
+                                                  ? DecodeRawRecordKey(records->key())
+                                                  : RawKey{*family, std::string(records->key())};
+            if (raw && raw->column_family == family && !stored.HasExpired(now_ms))
+              pair = {raw->key, std::string(stored.value)};
           }
           if (!pair) continue;
           bytes += pair->key.size() + pair->value.size();
@@ -173,6 +179,7 @@ absl::Status StoppedStore::FinishTransactions() {
   const auto locks = kv_->NewIterator({}, kLocks);
   for (locks->SeekToFirst(); locks->Valid(); locks->Next()) {
     TKV_ASSIGN_OR_RETURN(const txn::LockRecord lock, txn::DecodeLock(locks->value()));
+    if (lock.is_pessimistic()) continue;  // It never becomes a version.
     const auto has_primary = [&](const metapb::Region& region) {
       return Contains(region, EncodeBytes(lock.primary));
     };

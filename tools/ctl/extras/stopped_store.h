@@ -33,9 +33,10 @@ class StoppedStore {
   // Errors: why the Raft logs cannot be opened. The data can be read without them.
   absl::StatusOr<raftstore::Engines> engines();
 
-  // Returns the newest values in a range. This object must outlive the result.
-  absl::StatusOr<KeyAccess::PageSource> Scan(const KeySpan& range, ColumnFamily family,
-                                             int64_t now_ms);
+  // Returns the newest values in a range: those of the raw keys in `family`, or without it those of
+  // transactions. This object must outlive the result.
+  absl::StatusOr<KeyAccess::PageSource> Scan(const KeySpan& range,
+                                             std::optional<ColumnFamily> family, int64_t now_ms);
   // Returns how many locks Scan() has ignored, because their primary key is on another store.
   uint64_t undecided() const { return undecided_; }
 

@@ -6,6 +6,7 @@
 #include "common/base/check.h"
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/storage/raw_records.h"
 #include "common/storage/txn_records.h"
 #include "lsm/format/internal_key.h"
 #include "lsm/string_file.h"
@@ -66,7 +67,9 @@ absl::Status EncodeVersions(std::span<const Record> records, Chunk& chunk) {
 }
 
 absl::Status EncodeRawKeys(std::span<const Record> records, Chunk& chunk) {
-  TableInMemory table(records.front().position.family, /*is_versioned=*/false);
+  const ColumnFamily family = records.front().position.family;
+  TableInMemory table(family == kRawRecords ? ColumnFamily::kDefault : family,
+                      /*is_versioned=*/family == kRawRecords);
   for (const Record& record : records) {
     const int64_t expires_ms = record.is_deletion ? kDeletionExpiresMillis : record.expires_ms;
     TKV_RETURN_IF_ERROR(table.Add(record.position.key, EncodeValue({record.value, expires_ms})));
@@ -118,25 +121,37 @@ absl::StatusOr<Record> DecodeVersion(std::string_view key, std::string_view entr
   return record;
 }
 
-Record DecodeRawKey(Position position, std::string_view entry) {
+absl::StatusOr<Record> DecodeRawKey(Position position, std::string_view entry) {
+  if (position.family == kRawRecords && !IsRawRecord(position.key)) {
+    return DataLoss(Quote(position.key), " is not the key of a raw record");
+  }
   const StoredValue stored = DecodeValue(entry);
   if (stored.expires_ms == kDeletionExpiresMillis) {
-    return {.position = std::move(position), .is_deletion = true};
+    return Record{.position = std::move(position), .is_deletion = true};
   }
-  return {std::move(position), std::string(stored.value), stored.expires_ms};
+  return Record{std::move(position), std::string(stored.value), stored.expires_ms};
 }
 
 }  // namespace
 
-std::string Encoding::BoundAt(const std::string& key) const {
-  return has_transactions ? EncodeBytes(key) : key;
+std::string Encoding::BoundAt(const Position& position) const {
+  if (position.family == kRawRecords) {
+    return EncodeBytes(DecodeRawRecordKey(position.key).value_or(RawKey()).key);
+  }
+  return has_transactions ? EncodeBytes(position.key) : position.key;
+}
+
+ColumnFamily Chunk::family() const {
+  if (!encoding.has_transactions) return tables[0].family;
+  return tables[0].family == ColumnFamily::kWrite ? ColumnFamily::kDefault : kRawRecords;
 }
 
 absl::StatusOr<Chunk> EncodeChunk(std::span<const Record> records, const Encoding& encoding) {
   TKV_CHECK(!records.empty());
   Chunk chunk = {encoding, records.front().position.key, records.back().position.key};
-  TKV_RETURN_IF_ERROR(encoding.has_transactions ? EncodeVersions(records, chunk)
-                                                : EncodeRawKeys(records, chunk));
+  const bool has_versions = encoding.has_transactions && records[0].position.family != kRawRecords;
+  TKV_RETURN_IF_ERROR(has_versions ? EncodeVersions(records, chunk)
+                                   : EncodeRawKeys(records, chunk));
   return chunk;
 }
 
@@ -152,13 +167,14 @@ absl::StatusOr<RecordSource> DecodeChunk(Chunk chunk, const std::string& name) {
     TKV_RETURN_IF_ERROR(cursors->values.Open(std::move(chunk.tables[1].bytes), name));
   }
   return RecordSource([cursors = std::move(cursors), encoding = chunk.encoding, name,
-                       family = chunk.tables[0].family]() -> absl::StatusOr<std::optional<Record>> {
+                       family = chunk.family()]() -> absl::StatusOr<std::optional<Record>> {
     TKV_ASSIGN_OR_RETURN(const auto key, cursors->keys.Key());
     if (!key) return std::nullopt;
     lsm::Iterator& entries = *cursors->keys.entries;
     absl::StatusOr<Record> record =
-        encoding.has_transactions ? DecodeVersion(*key, entries.value(), cursors->values)
-                                  : DecodeRawKey({family, std::string(*key)}, entries.value());
+        encoding.has_transactions && family != kRawRecords
+            ? DecodeVersion(*key, entries.value(), cursors->values)
+            : DecodeRawKey({family, std::string(*key)}, entries.value());
     if (!record.ok()) return Annotate(record.status(), name);
     entries.Next();
     return *std::move(record);

@@ -19,7 +19,7 @@ struct Encoding {
   uint64_t timestamp = 0;  // With transactions, all records are committed at this timestamp.
 
   // Returns a key in the form that the bounds of regions have.
-  std::string BoundAt(const std::string& key) const;
+  std::string BoundAt(const Position& position) const;
 };
 
 struct ChunkTable {
@@ -33,6 +33,9 @@ struct Chunk {
   std::string last_key = {};
   // The first table has an entry for each record. A second one has the long values of transactions.
   std::vector<ChunkTable> tables = {};
+
+  // Returns the column family in the positions of the records.
+  ColumnFamily family() const;
 };
 
 // REQUIRES: `records` is not empty, is sorted, and belongs to one column family.

@@ -35,6 +35,9 @@ class ClusterAccess {
   // `timestamp`. REQUIRES: has_transactions().
   virtual absl::StatusOr<bool> HasVersionsAfter(const std::string& start, uint64_t timestamp) = 0;
 
+  // Returns OK if a cluster with transactions serves raw keys, too.
+  virtual absl::Status CheckRawKeys() { return absl::OkStatus(); }
+
   // Tries to begin a region at each of the sorted bounds. A failure only costs time later.
   virtual void Split(const std::vector<std::string>& bounds) = 0;
 

@@ -131,8 +131,8 @@ absl::Status Ingester::Scatter(const std::vector<metapb::Region>& regions) {
 }
 
 absl::StatusOr<bool> Ingester::Offer(const Chunk& chunk) {
-  const std::string first = chunk.encoding.BoundAt(chunk.first_key);
-  const std::string last = chunk.encoding.BoundAt(chunk.last_key);
+  const std::string first = chunk.encoding.BoundAt({chunk.family(), chunk.first_key});
+  const std::string last = chunk.encoding.BoundAt({chunk.family(), chunk.last_key});
   carepb::IngestRequest request;
   RetrySchedule schedule = NewSchedule(2 * options_.deadline);
   std::optional<RetrySchedule> level_schedule;
@@ -196,7 +196,7 @@ absl::Status Ingester::Attempt(const Place& place, const carepb::IngestRequest& 
 absl::Status Ingester::IngestInParts(const Chunk& chunk) {
   TKV_ASSIGN_OR_RETURN(const Records records, RecordsOf(chunk, "a chunk"));
   const auto bound_of = [&](const Record& record) {
-    return chunk.encoding.BoundAt(record.position.key);
+    return chunk.encoding.BoundAt(record.position);
   };
   // Each failed attempt halves the part, so the loop ends. A single record belongs to one region.
   size_t records_max = records.size();

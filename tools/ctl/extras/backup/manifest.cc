@@ -10,6 +10,7 @@
 
 #include "absl/strings/numbers.h"
 #include "common/base/status.h"
+#include "common/storage/raw_records.h"
 #include "lsm/format/checksum.h"
 
 namespace tinykv::ctl::backup {
@@ -96,9 +97,12 @@ std::optional<ChunkEntry> ParseEntry(const Json& line, const Manifest& manifest)
   const auto tables = line.find("tables");
   if (tables == line.end() || !tables->is_array() || tables->empty()) return std::nullopt;
   Fields fields(line);
+  const bool has_raw_records =
+      manifest.encoding.has_transactions && fields.Text("cf") == kRawRecordsName;
+  const ColumnFamily family = has_raw_records ? kRawRecords : fields.Family();
   ChunkEntry chunk = {
-      .first = {fields.Family(), fields.Text("first")},
-      .last = {fields.Family(), fields.Text("last")},
+      .first = {family, fields.Text("first")},
+      .last = {family, fields.Text("last")},
       .totals = {fields.Number("records"), fields.Number("deletions"), fields.Number("bytes")}};
   for (const Json& object : *tables) {
     Fields table(object);
@@ -159,9 +163,13 @@ std::string ManifestLines::Head(const Manifest& manifest) {
 }
 
 std::string ManifestLines::Entry(const ChunkEntry& chunk) {
-  Json entry = {{"cf", NameOf(chunk.first.family)},    {"first", Escape(chunk.first.key)},
-                {"last", Escape(chunk.last.key)},      {"records", chunk.totals.records},
-                {"deletions", chunk.totals.deletions}, {"bytes", chunk.totals.bytes}};
+  const ColumnFamily family = chunk.first.family;
+  Json entry = {{"cf", family == kRawRecords ? kRawRecordsName : NameOf(family)},
+                {"first", Escape(chunk.first.key)},
+                {"last", Escape(chunk.last.key)},
+                {"records", chunk.totals.records},
+                {"deletions", chunk.totals.deletions},
+                {"bytes", chunk.totals.bytes}};
   for (const TableEntry& table : chunk.tables) {
     entry["tables"].push_back(
         {{"cf", NameOf(table.family)}, {"bytes", table.file_bytes}, {"checksum", table.checksum}});

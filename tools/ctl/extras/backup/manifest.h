@@ -54,6 +54,9 @@ struct Manifest {
   // The id is the checksum of the whole manifest. It is empty if the manifest is incomplete.
   std::string id = {};
 
+  bool has_raw_records() const {
+    return !chunks.empty() && chunks.back().last.family == kRawRecords;
+  }
   Totals totals() const;
   uint64_t file_bytes() const;
 };

@@ -13,6 +13,10 @@
 
 namespace tinykv::ctl::backup {
 
+// In a cluster with transactions, the raw keys of all column families follow in this one. Their
+// keys are those of the raw records (common/storage/raw_records.h), so one pass reads all of them.
+inline constexpr auto kRawRecords = static_cast<ColumnFamily>(kColumnFamilyNames.size());
+
 // Position orders the records. The keys of transactions all count as kDefault.
 struct Position {
   ColumnFamily family = ColumnFamily::kDefault;

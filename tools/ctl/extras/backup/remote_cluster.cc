@@ -8,10 +8,12 @@
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/client/connection.h"
+#include "common/client/raw_mode.h"
 #include "common/client/txn/blocking.h"
 #include "common/client/txn/grpc_cluster.h"
 #include "common/storage/timestamp.h"
 #include "common/storage/txn_records.h"
+#include "stage3-multiraft/extras/raw/stored_value.h"
 #include "tools/ctl/extras/backup/ingester.h"
 
 namespace tinykv::ctl::backup {
@@ -49,11 +51,14 @@ absl::StatusOr<std::vector<Response>> CallAll(Connection& connection,
     while (status.ok() && answers.size() < std::min(requests.size(), ended + kCallsInFlight)) {
       std::promise<absl::StatusOr<Response>> promise;
       answers.push_back(promise.get_future());
+      Request& request = requests[answers.size() - 1];
+      EncodedKeys route = RouteOf(request);
       connection.Start<Request, Response>(
-          method, std::move(requests[answers.size() - 1]),
+          method, std::move(request),
           [promise = std::move(promise)](absl::StatusOr<Response> response) mutable {
             promise.set_value(std::move(response));
-          });
+          },
+          std::move(route));
     }
     absl::StatusOr<Response> response = answers[ended].get();
     status.Update(RawStatusOf(response));
@@ -78,6 +83,7 @@ class RemoteCluster final : public ClusterAccess {
   absl::StatusOr<bool> Keep(uint64_t timestamp) override;
   RecordSource Read(Position start, uint64_t timestamp) override;
   absl::StatusOr<bool> HasVersionsAfter(const std::string& start, uint64_t timestamp) override;
+  absl::Status CheckRawKeys() override { return raw_->GetTtl("any").status(); }
   void Split(const std::vector<std::string>& bounds) override {
     ingester_->Split(bounds).IgnoreError();
   }
@@ -88,6 +94,7 @@ class RemoteCluster final : public ClusterAccess {
   absl::StatusOr<Page> ReadPage(const Position& start, uint64_t timestamp, uint32_t& pairs_max);
   absl::StatusOr<Page> ReadVersions(const std::string& start, uint64_t timestamp, uint32_t limit);
   absl::StatusOr<Page> ReadRawKeys(const Position& start, uint32_t limit);
+  absl::StatusOr<Page> ReadRawRecords(const std::string& start, uint32_t limit);
   // Sets the expiry of each record, and removes those that no longer exist.
   absl::Status AddExpiries(Records& records);
 
@@ -161,9 +168,12 @@ RecordSource RemoteCluster::Read(Position start, uint64_t timestamp) {
           pairs_max = uint32_t{1}]() mutable -> absl::StatusOr<std::optional<Record>> {
     while (taken == page.records.size()) {
       if (!page.next) return std::nullopt;
-      const size_t next_family = static_cast<size_t>(page.next->family) + 1;
+      const ColumnFamily family = page.next->family;
+      const size_t next_family = static_cast<size_t>(family) + 1;
       TKV_ASSIGN_OR_RETURN(page, ReadPage(*page.next, timestamp, pairs_max));
       taken = 0;
+      if (!page.next && has_transactions() && family != kRawRecords)
+        page.next = {.family = kRawRecords};
       if (!page.next && !has_transactions() && next_family < kColumnFamilyNames.size()) {
         page.next = {.family = static_cast<ColumnFamily>(next_family)};
       }
@@ -174,7 +184,8 @@ RecordSource RemoteCluster::Read(Position start, uint64_t timestamp) {
 
 absl::StatusOr<bool> RemoteCluster::HasVersionsAfter(const std::string& start, uint64_t timestamp) {
   for (std::string next = EncodeBytes(start);;) {
-    TKV_ASSIGN_OR_RETURN(const auto page, raw_->Scan(next, kPagePairsMax, ColumnFamily::kWrite));
+    TKV_ASSIGN_OR_RETURN(const auto page,
+                         raw_->Records().Scan(next, kPagePairsMax, ColumnFamily::kWrite));
     if (page.empty()) return false;
     for (const KeyValue& pair : page) {
       TKV_ASSIGN_OR_RETURN(const txn::VersionKey version, txn::DecodeVersionKey(pair.key));
@@ -194,7 +205,8 @@ absl::Status RemoteCluster::Write(const Chunk& chunk) {
   for (BatchSource steps = InBatches(std::move(records), kStepBytes);;) {
     TKV_ASSIGN_OR_RETURN(const Records step, steps());
     if (step.empty()) return absl::OkStatus();
-    TKV_RETURN_IF_ERROR(has_transactions() ? PutInTransaction(step) : PutRawKeys(step));
+    TKV_RETURN_IF_ERROR(has_transactions() && chunk.family() != kRawRecords ? PutInTransaction(step)
+                                                                            : PutRawKeys(step));
   }
 }
 
@@ -203,6 +215,7 @@ absl::StatusOr<Page> RemoteCluster::ReadPage(const Position& start, uint64_t tim
   // If the hold fails, the previous one still counts. The stores refuse the scan if it has ended.
   if (options_.clock->Now() >= next_hold_) Keep(timestamp).IgnoreError();
   const auto read = [&] {
+    if (start.family == kRawRecords) return ReadRawRecords(start.key, pairs_max);
     return has_transactions() ? ReadVersions(start.key, timestamp, pairs_max)
                               : ReadRawKeys(start, pairs_max);
   };
@@ -266,6 +279,26 @@ absl::StatusOr<Page> RemoteCluster::ReadRawKeys(const Position& start, uint32_t 
   return page;
 }
 
+absl::StatusOr<Page> RemoteCluster::ReadRawRecords(const std::string& start, uint32_t limit) {
+  kvrpcpb::RawScanRequest request;
+  request.set_start_key(start);
+  request.set_limit(limit);
+  request.set_cf(kRawRecordsName);
+  const auto response = connection_->Call(&Connection::Rpcs::RawScan, std::move(request));
+  Page page;
+  // An older store does not know the name. It keeps the format level too low for raw keys.
+  if (response.ok() && response->error().starts_with("column family ")) return page;
+  TKV_RETURN_IF_ERROR(RawStatusOf(response));
+  for (const kvrpcpb::KvPair& pair : response->kvs()) {
+    const StoredValue stored = DecodeValue(pair.value());
+    page.records.push_back(
+        {{kRawRecords, pair.key()}, std::string(stored.value), stored.expires_ms});
+  }
+  if (!page.records.empty()) page.next = page.records.back().position.Next();
+  if (!response->next_key().empty()) page.next = {kRawRecords, response->next_key()};
+  return page;
+}
+
 absl::Status RemoteCluster::AddExpiries(Records& records) {
   std::vector<kvextpb::RawGetKeyTTLRequest> requests(records.size());
   for (size_t i = 0; i < records.size(); ++i) {
@@ -300,10 +333,13 @@ absl::Status RemoteCluster::PutRawKeys(const Records& records) {
   std::vector<kvextpb::RawPutWithTTLRequest> expiring;
   const int64_t now_ms = options_.clock->UnixMillis();
   for (const Record& record : records) {
+    const Position& at = record.position;
+    const RawKey raw = has_transactions() ? *DecodeRawRecordKey(at.key) : RawKey{at.family, at.key};
     const auto fill = [&](auto& request) {
-      request.set_key(record.position.key);
+      if (has_transactions()) request.mutable_context()->set_raw_mode(kvrpcpb::RawEncodedBounds);
+      request.set_key(raw.key);
       request.set_value(record.value);
-      request.set_cf(std::string(NameOf(record.position.family)));
+      request.set_cf(std::string(NameOf(raw.column_family)));
     };
     if (record.expires_ms == 0) {
       fill(lasting.emplace_back());

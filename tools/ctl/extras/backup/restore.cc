@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/storage/raw_records.h"
 #include "tools/ctl/extras/backup/task_window.h"
 #include "tools/ctl/extras/backup/transfer.h"
 
@@ -15,6 +16,9 @@ struct RestorePlan {
 };
 
 std::string KeyText(const Position& position) {
+  if (position.family == kRawRecords) {
+    return Concat("the raw key ", Quote(DecodeRawRecordKey(position.key).value_or(RawKey()).key));
+  }
   if (position.family == ColumnFamily::kDefault) return Concat("the key ", Quote(position.key));
   return Concat("the key ", Quote(position.key), " in the column family ", NameOf(position.family));
 }
@@ -45,6 +49,9 @@ absl::StatusOr<RestorePlan> PlanRestore(const Transfer& transfer, const Chain& c
                               ", but the cluster stores ", KindText(cluster.has_transactions()));
   }
   TKV_RETURN_IF_ERROR(VerifyChecksums(transfer.disk, chain));
+  if (std::ranges::any_of(chain, &Manifest::has_raw_records, &Backup::manifest)) {
+    TKV_RETURN_IF_ERROR(cluster.CheckRawKeys());
+  }
   TKV_ASSIGN_OR_RETURN(const uint64_t now, cluster.Now());
   TKV_ASSIGN_OR_RETURN(const std::optional<Record> found, cluster.Read({}, now)());
   if (found && !resumes) {
@@ -58,7 +65,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const Transfer& transfer, const Chain& c
     transfer.on_note(plan.start ? Concat("continuing the restore at ", KeyText(*plan.start))
                                 : "the cluster already has all records of the backup");
   }
-  if (!plan.start || !cluster.has_transactions()) return plan;
+  if (!plan.start || !cluster.has_transactions() || plan.start->family == kRawRecords) return plan;
   // Versions must not be in the future, and deletions from an earlier use must not hide them.
   TKV_ASSIGN_OR_RETURN(const bool has_newer,
                        cluster.HasVersionsAfter(plan.start->key, plan.encoding.timestamp));
@@ -72,12 +79,15 @@ std::vector<std::string> RegionBounds(const Chain& chain, uint64_t region_bytes)
   for (const Backup& backup : chain) {
     for (const ChunkEntry& chunk : backup.manifest.chunks) chunks.push_back(&chunk);
   }
-  std::ranges::sort(chunks, {}, [](const ChunkEntry* chunk) { return chunk->first.key; });
+  const auto bound_of = [&](const ChunkEntry* chunk) {
+    return chain.front().manifest.encoding.BoundAt(chunk->first);
+  };
+  std::ranges::sort(chunks, {}, bound_of);
   std::vector<std::string> bounds;
   uint64_t bytes = 0;
   for (const ChunkEntry* chunk : chunks) {
     if (bytes >= region_bytes) {
-      bounds.push_back(chain.front().manifest.encoding.BoundAt(chunk->first.key));
+      bounds.push_back(bound_of(chunk));
       bytes = 0;
     }
     bytes += chunk->file_bytes();
