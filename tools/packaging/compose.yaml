@@ -28,6 +28,7 @@ services:
     restart: unless-stopped
     ports:
       - 127.0.0.1:2379:2379
+      - 127.0.0.1:2380:2380
       - 127.0.0.1:2381:2381
       - 127.0.0.1:20161:20161
       - 127.0.0.1:20162:20162
@@ -52,7 +53,7 @@ services:
       - new=true; test -e /var/lib/tinykv-cluster/begun && new=false; exec "$$0" "$$@" --cluster.new $$new
     command: >
       tinykv-scheduler --insecure --listen 0.0.0.0:2379 --status-listen 0.0.0.0:2381
-      --cluster.stores 1=127.0.0.1:2379
+      --cluster.stores 1=127.0.0.1:2379 --scheduler.raw-port-offset 1
     volumes: ["scheduler:/var/lib/tinykv", "cluster:/var/lib/tinykv-cluster"]
 
   store-1:

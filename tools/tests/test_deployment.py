@@ -94,7 +94,7 @@ class ServersTest(ScratchTest):
     def moved(self, text: str) -> str:
         """Returns `text` with free ports on the loopback address, and with temporary folders."""
         for port in set(ADDRESS.findall(text)) - set(self.ports):
-            self.ports[port] = free_ports(1)
+            self.ports[port] = free_ports(2)  # The scheduler's raw port follows its main port.
         text = ADDRESS.sub(lambda match: f"127.0.0.1:{self.ports[match[1]]}", text)
         return re.sub(r"(/etc|/var/lib)/tinykv", lambda _: str(self.root), text)
 
@@ -164,7 +164,7 @@ class ComposeTest(ServersTest):
             self.assertEqual(capture([PROGRAMS[name], "--check-config", *words]), (0, ""))
         used = set(ADDRESS.findall(str(commands)))
         published = set(re.findall(r'(?m)^ +- "?(\S*\d)"?$', COMPOSE))
-        self.assertEqual(published, {f"127.0.0.1:{port}:{port}" for port in used})
+        self.assertEqual(published, {f"127.0.0.1:{port}:{port}" for port in {*used, "2380"}})
 
     def test_prometheus_has_data_for_each_panel_and_alert(self) -> None:
         program = prometheus.program("prometheus")

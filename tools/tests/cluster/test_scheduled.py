@@ -58,6 +58,13 @@ class ScheduledTest(RunningTest):
         self.assertIsNone(state.load(self.workspace))
         self.assertIsNone(server.ask(self.options.status_listen))
 
+    def test_the_product_of_stage_4_gets_a_raw_port(self) -> None:
+        (self.workspace.root / "stage4-txn/extras/raw").mkdir(parents=True)
+        raw_port = group.nth(self.options.scheduler_listen, 2, "test")
+        self.assertIn(f"TiKV's raw clients use {raw_port}\n", self.up(stage=4))
+        self.assertEqual(self.flags("scheduler-1")[scheduled.RAW_PORT_FLAG], "1")
+        self.assertNotIn(scheduled.RAW_PORT_FLAG, self.flags("store-1"))
+
     def test_up_starts_a_scheduler_before_the_stores(self) -> None:
         text = self.up()
         self.assertEqual(self.names(), ["scheduler-1", "store-1", "store-2", "store-3"])

@@ -14,7 +14,7 @@ from ..workspace import Workspace
 PROGRAM = "tinykv-dev"
 
 FLAGS = """The most important flags (docs/operating.md has all):
-  --raw          store raw keys instead of transactions
+  --raw          store only raw keys, as stage 3 does
   --stores N     number of stores (default: 1)
   --memory SIZE  memory for the data (default: 1GiB)
   --port N       port of the first store (default: a free one)

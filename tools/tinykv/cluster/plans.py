@@ -145,6 +145,8 @@ def cluster_plans(workspace: Workspace, program: Path, options: Options) -> list
         found = scheduled.plans(
             stores, options.scheduler_listen, options.schedulers, options.stores
         )
+        if needs_raw_port(workspace, options):
+            found = [scheduled.with_raw_port(plan) for plan in found]
     elif any(stores.data.glob("scheduler-*")):
         raise UsageError(f"the cluster in {stores.data} has a scheduler; remove --schedulers 0")
     else:
@@ -153,6 +155,16 @@ def cluster_plans(workspace: Workspace, program: Path, options: Options) -> list
     for first in {plan.role: plan for plan in reversed(found)}.values():
         check_config(first.program, first.flags)
     return found
+
+
+def needs_raw_port(workspace: Workspace, options: Options) -> bool:
+    """Returns whether `up` chooses a raw port. Hand-outs have none, and the user's settings win."""
+    configured = settings(options.config) if options.config else {}
+    table = configured.get("scheduler")
+    is_set = isinstance(table, dict) and "raw_port_offset" in table
+    if is_set or configured.get("tikv_protocol") is False:
+        return False
+    return options.stage == 4 and (workspace.root / "stage4-txn/extras/raw").is_dir()
 
 
 def store_group(workspace: Workspace, program: Path, options: Options) -> Group:

@@ -19,6 +19,8 @@ PROGRAM = "tinyscheduler-server"
 LISTEN_DEFAULT = "127.0.0.1:2379"
 PORT_STEP = 10
 STATUS_PORT_OFFSET = 2
+# With transactions, TiKV's raw clients use the port between these two.
+RAW_PORT_FLAG = "--scheduler.raw-port-offset"
 
 # One scheduler, or three, which survive the loss of one. 0 stands for a cluster without a scheduler.
 COUNTS = (0, 1, 3)
@@ -64,6 +66,22 @@ def plans(
     return [
         *group.static_plans(numbers, may_join=False),
         *(store_plan(stores, number, where) for number in store_numbers(stores, count)),
+    ]
+
+
+def with_raw_port(plan: Plan) -> Plan:
+    """Returns `plan`, with a raw port if it is that of a scheduler."""
+    if plan.role != "scheduler":
+        return plan
+    return dataclasses.replace(plan, flags=[*plan.flags, RAW_PORT_FLAG, "1"])
+
+
+def raw_addresses(cluster: Cluster) -> list[str]:
+    """Returns the addresses of the raw ports that with_raw_port() has added."""
+    return [
+        str(nth(addresses.parse(member.address, "address").reachable, 2, RAW_PORT_FLAG))
+        for member in cluster.schedulers
+        if RAW_PORT_FLAG in member.flags
     ]
 
 

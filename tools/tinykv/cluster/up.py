@@ -30,6 +30,7 @@ created. If some servers of a running cluster have died, up restarts them.
 
 From stage 3 on, a scheduler places the regions. It uses the port of --scheduler-listen, and its
 status page is two ports above. The addresses of scheduler 2 are ten ports higher, and so on.
+In stage 4, TiKV's raw clients use the port after that of --scheduler-listen.
 """
 
 
@@ -178,6 +179,8 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
         copies.wait_for(cluster)
     say(f"stage {options.stage} is up")
     describe_all(cluster)
+    if raw := scheduled.raw_addresses(cluster):
+        say(f"TiKV's raw clients use {','.join(raw)}")
     suggest(workspace, cluster)
     return 0
 
