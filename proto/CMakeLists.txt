@@ -26,7 +26,7 @@ endfunction()
 
 set(care "")
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/carepb.proto)  # Hand-outs lack it.
-  set(care carepb)
+  set(care carepb lockpb)
 endif()
 foreach(package metapb errorpb kvrpcpb coprocessor eraftpb raft_cmdpb raft_serverpb schedulerpb
                 kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb ${care})
@@ -36,6 +36,9 @@ foreach(package schedulerpb tinykvpb etcdserverpb ${care})
   tinykv_generate(${package} grpc.pb
     --grpc_out=${gen}/proto --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN_PROGRAM})
 endforeach()
+if(care)
+  tinykv_generate(rangepb pb --cpp_out=${gen}/proto)
+endif()
 add_custom_target(proto_headers DEPENDS ${generated})
 add_dependencies(generated_headers proto_headers)
 add_library(proto_includes INTERFACE)
@@ -70,6 +73,8 @@ tinykv_messages(cluster_proto warm FILES schedulerpb pdpb etcdserverpb tikvpb ti
 tinykv_messages(store_stub_proto warm FILES tinykvpb.grpc DEPENDS tinykv_proto)
 tinykv_messages(cluster_stub_proto cold FILES schedulerpb.grpc etcdserverpb.grpc DEPENDS cluster_proto store_stub_proto)
 if(care AND PROJECT_IS_TOP_LEVEL)
+  tinykv_messages(range_proto cold FILES rangepb DEPENDS cluster_proto)
+  tinykv_messages(lock_proto warm FILES lockpb lockpb.grpc DEPENDS cluster_proto)
   tinykv_messages(care_proto cold FILES carepb carepb.grpc DEPENDS cluster_proto)
 endif()
 # tinykvpb has a service but no messages, so no code refers to its descriptor. Without this option,

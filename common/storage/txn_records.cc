@@ -9,6 +9,21 @@ namespace {
 
 // The fields after the fixed part of a record are optional. A tag identifies each of them.
 constexpr char kShortValueTag = 'v';
+constexpr char kMinCommitTag = 'm';
+constexpr char kTxnSizeTag = 's';
+constexpr char kForUpdateTag = 'f';
+
+void PutNumber(std::string* out, char tag, uint64_t number) {
+  if (number == 0) return;
+  out->push_back(tag);
+  PutOrdered64(out, number);
+}
+
+bool GetNumber(std::string_view* input, char tag, uint64_t* number) {
+  if (!input->starts_with(tag)) return true;
+  input->remove_prefix(1);
+  return GetOrdered64(input, number) && *number != 0;
+}
 
 void PutShortValue(std::string* out, const std::optional<std::string>& value) {
   if (!value) return;
@@ -16,7 +31,7 @@ void PutShortValue(std::string* out, const std::optional<std::string>& value) {
   PutLengthPrefixed(out, *value);
 }
 
-// Reads the optional fields, which are the rest of a record.
+// Reads the last optional field, which is the rest of a record.
 bool GetShortValue(std::string_view input, std::optional<std::string>* value) {
   if (input.empty()) return true;
   if (input.front() != kShortValueTag) return false;
@@ -41,6 +56,9 @@ std::string Encode(const LockRecord& lock) {
   PutOrdered64(&out, lock.start);
   PutOrdered64(&out, lock.ttl_ms);
   PutLengthPrefixed(&out, lock.primary);
+  PutNumber(&out, kMinCommitTag, lock.min_commit_ts);
+  PutNumber(&out, kTxnSizeTag, lock.txn_size);
+  PutNumber(&out, kForUpdateTag, lock.for_update_ts);
   PutShortValue(&out, lock.short_value);
   return out;
 }
@@ -57,7 +75,12 @@ absl::StatusOr<LockRecord> DecodeLock(std::string_view bytes) {
   std::string_view primary;
   if (!GetKind(&bytes, &lock.kind) || lock.kind == RecordKind::kRollback ||
       !GetOrdered64(&bytes, &lock.start) || !GetOrdered64(&bytes, &lock.ttl_ms) ||
-      !GetLengthPrefixed(&bytes, &primary) || !GetShortValue(bytes, &lock.short_value)) {
+      !GetLengthPrefixed(&bytes, &primary) ||
+      !GetNumber(&bytes, kMinCommitTag, &lock.min_commit_ts) ||
+      !GetNumber(&bytes, kTxnSizeTag, &lock.txn_size) ||
+      !GetNumber(&bytes, kForUpdateTag, &lock.for_update_ts) ||
+      !GetShortValue(bytes, &lock.short_value) ||
+      (lock.is_pessimistic() && lock.kind != RecordKind::kLock)) {
     return DataLoss("the lock is damaged, or a newer version of TinyKV has written it");
   }
   lock.primary = std::string(primary);

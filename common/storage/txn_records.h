@@ -39,6 +39,13 @@ struct LockRecord {
   uint64_t ttl_ms = 0;                 // how long the lock lives, counted from the time of `start`
   std::string primary = {};            // the primary key of the transaction
   std::optional<std::string> short_value = std::nullopt;  // only for kPut
+  // The exercises need none of the following members, which are 0 in the locks of the course.
+  uint64_t min_commit_ts = 0;  // the lowest commit timestamp; readers may raise it unless it is 0
+  uint64_t txn_size = 0;       // the number of keys that the transaction locks in the region
+  uint64_t for_update_ts = 0;  // The key had no later commit when it got a pessimistic lock.
+
+  // A pessimistic lock only reserves the key for a later prewrite. Its kind is kLock.
+  bool is_pessimistic() const { return for_update_ts != 0; }
 
   bool operator==(const LockRecord&) const = default;
 };

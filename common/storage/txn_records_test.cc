@@ -42,6 +42,20 @@ TEST(Records, AreDecoded) {
   EXPECT_EQ(*DecodeLock(Encode(lock)), lock);
 }
 
+TEST(Records, KeepTheOptionalFieldsOfALock) {
+  LockRecord lock{.kind = RecordKind::kLock, .start = kStart, .primary = "pk"};
+  const std::string plain = Encode(lock);
+  lock.min_commit_ts = 1;
+  lock.txn_size = 2;
+  lock.for_update_ts = 3;
+  const std::string zeros(7, '\0');
+  const std::string bytes = plain + 'm' + zeros + "\1s" + zeros + "\2f" + zeros + '\3';
+  EXPECT_EQ(Encode(lock), bytes);
+  EXPECT_EQ(*DecodeLock(bytes), lock);
+  EXPECT_TRUE(absl::IsDataLoss(DecodeLock(plain + 'm' + zeros).status()));
+  EXPECT_TRUE(absl::IsDataLoss(DecodeLock('\1' + bytes.substr(1)).status()));  // a pessimistic put
+}
+
 // Every proper beginning of a record is damaged, and so is a record with more bytes or an unknown
 // kind.
 TEST(Records, RefuseDamagedBytes) {
