@@ -86,6 +86,8 @@ tinykv_library(stage4_verified SOURCES server/verified_calls.cc DEPENDS common_t
 tinykv_library(stage4_program
   SOURCES server/garbage_collector.cc server/stage4_program.cc
   DEPENDS stage4_verified stage4_coprocessor stage4_tikv stage3_scheduler_program)
+add_subdirectory(extras/locks)
+add_subdirectory(extras/ranges)
 add_subdirectory(extras/scale)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
@@ -107,3 +109,5 @@ tinykv_test(tinykv_dev_test
   DEPENDS child_process common_txn PkgConfig::HTTPLIB
   LABELS server)
 add_dependencies(tinykv_dev_test tinykv-ctl tinykv-dev)
+
+add_subdirectory(extras/raw)

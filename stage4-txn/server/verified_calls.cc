@@ -16,10 +16,14 @@ namespace tinykv::txn {
 
 asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>>
 VerifiedCalls::CheckStatusForReader(const kvrpcpb::CheckTxnStatusRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(const bool is_known, co_await IsKnown(request));
+  TKV_CO_ASSIGN_OR_RETURN(const Trace trace, co_await FindTrace(request));
+  const bool is_known = trace == Trace::kLockOrRecord;
   const absl::StatusOr<uint64_t> now = co_await cluster_.Timestamp();
   if (!now.ok()) co_return ServerIsBusy(MessageOf(now.status()));
   kvrpcpb::CheckTxnStatusRequest question = request;
+  // A reader must not delay a commit into the future. The largest timestamp delays nothing.
+  const uint64_t caller = request.caller_start_ts();
+  if (caller > *now && caller != UINT64_MAX) question.clear_caller_start_ts();
   question.set_current_ts(std::min(request.current_ts(), *now));
   if (is_known) co_return co_await handlers_.KvCheckTxnStatus(question);
 
@@ -27,6 +31,13 @@ VerifiedCalls::CheckStatusForReader(const kvrpcpb::CheckTxnStatusRequest& reques
   // Otherwise "running" is the right answer: it decides nothing, and the reader reads again.
   kvrpcpb::CheckTxnStatusResponse running;
   running.set_lock_ttl(std::max<uint64_t>(request.met_lock_ttl(), 1));
+  if (trace == Trace::kPessimisticLock && question.caller_start_ts() != 0) {
+    kvrpcpb::CheckTxnStatusRequest push = question;  // It can neither expire nor leave a record.
+    push.set_current_ts(request.lock_ts());
+    push.set_met_pessimistic_lock(true);
+    auto pushed = co_await handlers_.KvCheckTxnStatus(push);
+    if (!pushed.ok() || pushed->is_pushed()) co_return pushed;
+  }
   const uint64_t begin_ms = MillisecondsOf(request.lock_ts());
   const uint64_t age_ms = std::max(begin_ms, MillisecondsOf(question.current_ts())) - begin_ms;
   if (age_ms < request.met_lock_ttl()) co_return running;
@@ -43,7 +54,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> VerifiedCalls::Res
     const kvrpcpb::ResolveLockRequest& request) {
   TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await storage_.Reader(request.context()));
   const auto is_wanted = [&](const LockedKey& locked) {
-    return locked.lock.start == request.start_version();
+    return locked.lock.start == request.start_version() && !locked.lock.is_pessimistic();
   };
   TKV_CO_ASSIGN_OR_RETURN(const auto locks,
                           MvccReader(*reader).GetLocks({}, {.limit = 1}, is_wanted));
@@ -91,16 +102,19 @@ asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::LockInfo>>> VerifiedCalls:
   co_return std::nullopt;
 }
 
-asio::awaitable<absl::StatusOr<bool>> VerifiedCalls::IsKnown(
+asio::awaitable<absl::StatusOr<VerifiedCalls::Trace>> VerifiedCalls::FindTrace(
     const kvrpcpb::CheckTxnStatusRequest& request) {
   const std::string& key = request.primary_key();
   TKV_CO_ASSIGN_OR_RETURN(const auto opened, co_await storage_.Reader(request.context()));
   TKV_CO_RETURN_IF_ERROR(opened->Covers(EncodeBytes(key)));
   const MvccReader reader(*opened);
   TKV_CO_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(key));
-  if (lock && lock->start == request.lock_ts()) co_return true;
+  // A pessimistic lock does not prove that its key is still the primary.
+  if (lock && lock->start == request.lock_ts()) {
+    co_return lock->is_pessimistic() ? Trace::kPessimisticLock : Trace::kLockOrRecord;
+  }
   TKV_CO_ASSIGN_OR_RETURN(const History history, reader.GetHistory(key, request.lock_ts()));
-  co_return history.own.has_value();
+  co_return history.own ? Trace::kLockOrRecord : Trace::kNone;
 }
 
 void InstallVerified(Server& server, VerifiedCalls& calls) {

@@ -53,13 +53,14 @@ class VerifiedCalls {
   Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse>& delete_versions() { return delete_versions_; }
 
  private:
+  enum class Trace { kNone, kPessimisticLock, kLockOrRecord };
   using IsWanted = absl::FunctionRef<bool(const kvrpcpb::LockInfo& lock)>;
 
   // Searches all regions for a lock whose start timestamp is at most `start_max`.
   asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::LockInfo>>> FindLock(uint64_t start_max,
                                                                              IsWanted is_wanted);
-  // Returns whether the key of `request` has a lock or a record of its transaction.
-  asio::awaitable<absl::StatusOr<bool>> IsKnown(const kvrpcpb::CheckTxnStatusRequest& request);
+  // Returns what the transaction of `request` has left at its key.
+  asio::awaitable<absl::StatusOr<Trace>> FindTrace(const kvrpcpb::CheckTxnStatusRequest& request);
 
   Storage& storage_;
   TxnHandlers& handlers_;

@@ -11,6 +11,7 @@ kvrpcpb::KeyError LockedError(const LockedKey& locked) {
   info.set_primary_lock(locked.lock.primary);
   info.set_lock_version(locked.lock.start);
   info.set_lock_ttl(locked.lock.ttl_ms);
+  info.set_min_commit_ts(locked.lock.min_commit_ts);
   return error;
 }
 

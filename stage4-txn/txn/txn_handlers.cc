@@ -36,7 +36,7 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::Rea
   co_await commits_.WaitForRange(keys.start, keys.end, timestamp);
   TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await storage_.Reader(context));
   TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(timestamp));
-  co_return reader;
+  co_return ViewAt(std::move(reader), context, timestamp);
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> TxnHandlers::KvGet(
@@ -55,8 +55,9 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> TxnHandlers::KvBatchG
     TKV_CO_RETURN_IF_ERROR(CheckKey(key));
     co_await commits_.WaitFor(key, request.version());
   }
-  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
+  TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await storage_.Reader(request.context()));
   TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(request.version()));
+  reader = ViewAt(std::move(reader), request.context(), request.version());
   kvrpcpb::BatchGetResponse response;
   size_t bytes = 0;
   for (const std::string& key : request.keys()) {

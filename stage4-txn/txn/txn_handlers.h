@@ -65,6 +65,7 @@ class TxnHandlers {
         limits_(limits),
         new_timestamp_(std::move(scheduler.new_timestamp)),
         future_(new_timestamp_, scheduler.clock) {}
+  virtual ~TxnHandlers() = default;
 
   // Returns a reader that sees everything in `keys` that was committed up to `timestamp`.
   // `context` must be valid until the coroutine ends. Errors: those of the storage; the data of
@@ -77,30 +78,30 @@ class TxnHandlers {
       const kvrpcpb::BatchGetRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> KvScan(
       const kvrpcpb::ScanRequest& request);
-  asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> KvPrewrite(
+  virtual asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> KvPrewrite(
       const kvrpcpb::PrewriteRequest& request) {
     return PrewriteIf(request, {});
   }
   asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> PrewriteIf(
       const kvrpcpb::PrewriteRequest& request, PrewriteCondition condition);
-  asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> KvCommit(
+  virtual asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> KvCommit(
       const kvrpcpb::CommitRequest& request);
-  asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> KvBatchRollback(
+  virtual asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> KvBatchRollback(
       const kvrpcpb::BatchRollbackRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::TxnHeartBeatResponse>> KvTxnHeartBeat(
       const kvrpcpb::TxnHeartBeatRequest& request);
-  asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> KvCheckTxnStatus(
+  virtual asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> KvCheckTxnStatus(
       const kvrpcpb::CheckTxnStatusRequest& request);
   // Commits or rolls back all locks of the transaction in the region, with the promises of
   // commands.h. A region may have very many of them. So one write changes a limited number of keys,
   // at most 4,096, and other tasks of the executor can run between two writes. Errors: those of
   // CheckCommit(), unless the request rolls the locks back; those of the storage.
-  asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
+  virtual asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
   // Servers call this instead of KvResolveLock(). It refuses a commit timestamp in the future.
   asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> CheckAndResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
-  asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> KvScanLock(
+  virtual asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> KvScanLock(
       const kvrpcpb::ScanLockRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> KvGC(const kvrpcpb::GCRequest& request);
   asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> KvChanges(
@@ -129,6 +130,13 @@ class TxnHandlers {
   static absl::Status CheckCommit(uint64_t start, uint64_t commit);
   absl::Status CheckKey(const std::string& key) const;
   absl::Status CheckMutation(const kvrpcpb::Mutation& mutation) const;
+
+  // The product adds pessimistic locks in a subclass, which hides them from reads with this method.
+  friend class LockingHandlers;
+  virtual std::unique_ptr<StorageReader> ViewAt(std::unique_ptr<StorageReader> reader,
+                                                const kvrpcpb::Context&, uint64_t /*timestamp*/) {
+    return reader;
+  }
 
   std::atomic<uint64_t> conflicts_ = 0;
   RecentCommits recent_;

@@ -316,7 +316,7 @@ TikvTxnCalls::Answer<kvrpcpb::ScanLockResponse> TikvTxnCalls::ScanLock(
   co_return response;
 }
 
-void InstallTikvTxn(Server& server, TikvTxnCalls& calls) {
+void InstallTikvTxn(Server& server, TikvTxnCalls& calls, const MoreTikvCalls& more) {
   const TinyKvHandlers& same = server.handlers();
   TikvService service(server);
   using enum Role;
@@ -344,6 +344,7 @@ void InstallTikvTxn(Server& server, TikvTxnCalls& calls) {
   service.Refuse("KVPessimisticRollback", kNoPessimistic);
   service.Refuse("KvDeleteRange",
                  "TinyKV can't delete a range at once; delete its keys in transactions");
+  if (more) more(service);
   std::move(service).Install(
       "this cluster stores transactions; use a transactional client, or start a cluster of stage 3 "
       "for raw keys");

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "common/server/server.h"
 #include "proto/tikvpb.pb.h"
+#include "stage3-multiraft/extras/tikv/tikv_service.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 namespace tinykv::txn {
@@ -51,7 +52,7 @@ class TikvTxnCalls {
 };
 
 // Makes `server` handle the transactions of TiKV's clients with `calls`, which must outlive the
-// server. REQUIRES: InstallTxn() was called.
-void InstallTikvTxn(Server& server, TikvTxnCalls& calls);
+// server. `more` may add or replace calls. REQUIRES: InstallTxn() was called.
+void InstallTikvTxn(Server& server, TikvTxnCalls& calls, const MoreTikvCalls& more = {});
 
 }  // namespace tinykv::txn

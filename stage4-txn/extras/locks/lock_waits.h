@@ -1,0 +1,143 @@
+// LockWaits has a queue for each key whose lock is awaited, and reports the queues to the deadlock
+// detector.
+//
+// When a key becomes free, its oldest transaction is woken and has the turn: for a short time,
+// younger ones wait as if the key were locked. Queues and turns only decide the order of requests.
+// The locks in the storage decide what is correct.
+//
+// Thread-safety: safe. A std::shared_ptr must own the object, because timers may outlive it.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <asio/awaitable.hpp>
+
+#include "absl/status/statusor.h"
+#include "common/base/mutex.h"
+#include "common/env/clock.h"
+#include "common/env/executor.h"
+#include "common/server/server.h"
+#include "proto/lockpb.pb.h"
+
+namespace tinykv::txn {
+
+// Lets the WaitGraph of the cluster handle a request. A store makes one call at a time.
+using DetectDeadlocks = Handler<lockpb::DetectRequest, lockpb::DetectResponse>;
+
+class LockWaits : public std::enable_shared_from_this<LockWaits> {
+ public:
+  static constexpr Duration kTurn = std::chrono::milliseconds(20);
+
+  using Ticket = uint64_t;
+  using KeyList = std::vector<std::string>;
+
+  struct Wish {
+    std::string key = {};
+    uint64_t start = 0;
+    uint64_t owner = 0;  // 0 if the key is free, but another transaction has the turn
+    bool is_first_lock = false;
+    std::string tag = {};
+    Duration since = {};
+  };
+
+  // `executor` and `clock` must outlive this object. One key may have half of `waiters_max`.
+  LockWaits(Executor& executor, const Clock& clock, DetectDeadlocks detect, size_t waiters_max)
+      : executor_(executor), clock_(clock), detect_(std::move(detect)), waiters_max_(waiters_max) {}
+
+  // REQUIRES (for the next five methods): the caller holds the latches of the keys. So no change of
+  // an owner gets lost between the read of a lock and Join().
+
+  // Returns true only if there are no queues.
+  bool IsIdle() const { return is_idle_; }
+  // Returns whether an older transaction than `start` has the turn.
+  bool MustYield(const std::string& key, uint64_t start) const;
+  // Adds a request to the queue of one of its `keys`. Leave() must follow. If the request is not
+  // the first there, its turns at the other keys end. Errors: "server is busy" if too many wait.
+  absl::StatusOr<Ticket> Join(Wish wish, const KeyList& keys);
+  // Records who has the lock of `key` now. 0 wakes the next transaction.
+  void SetOwner(const std::string& key, uint64_t owner);
+  // Records that a client is told to ask again for the free `keys`. Some clients begin a new
+  // transaction instead. So the keys are kept only for a transaction that has come back before.
+  void ExpectAgain(const KeyList& keys, uint64_t start);
+
+  // Waits until the request is woken, and returns true. Returns false after `timeout`.
+  asio::awaitable<bool> Wait(Ticket ticket, Duration timeout);
+  // Removes the request. Returns the deadlock that has ended its wait, if any.
+  std::optional<lockpb::Deadlock> Leave(Ticket ticket);
+  // Gives the turns that `start` has at `keys` to the next transactions.
+  void EndTurns(const KeyList& keys, uint64_t start);
+
+  kvextpb::LockWaitsResponse List() const;
+  size_t waiting() const;
+  uint64_t deadlocks() const { return deadlocks_; }
+
+ private:
+  struct Waiter {
+    Wish wish = {};
+    bool is_woken = false;  // It has left its queue.
+    std::optional<lockpb::Deadlock> deadlock = std::nullopt;
+    absl::AnyInvocable<void(bool)> resume = nullptr;
+  };
+  struct Turn {
+    uint64_t start = 0;
+    uint64_t id = 0;
+    bool is_exclusive = false;  // Otherwise new requests may take the key.
+  };
+  // A queue exists while it has waiters or a turn. It has either an owner or a turn.
+  struct Queue {
+    uint64_t owner = 0;
+    Turn turn = {};
+    std::set<std::pair<uint64_t, Ticket>> order = {};  // by start timestamp
+  };
+  using Queues = std::map<std::string, Queue>;
+
+  // Calls `step` after `delay`, unless this object is gone.
+  void After(Duration delay, absl::AnyInvocable<void(LockWaits&)> step);
+  void OnWaitTimeout(Ticket ticket);
+  void OnTurnTimeout(const std::string& key, uint64_t id);
+
+  // Restores the invariant of a queue that has changed. This may remove it.
+  void Settle(Queues::iterator queue) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void BeginTurn(Queues::iterator queue, uint64_t start) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Wake(Queue& queue, Ticket ticket) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Wakes all requests of one transaction.
+  void WakeTransaction(Queue& queue, uint64_t start,
+                       const std::optional<lockpb::Deadlock>& deadlock)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  kvextpb::LockWait Describe(const Wish& wish) const;
+
+  void ReportSoon(const std::string& key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  lockpb::DetectRequest TakeChanges();
+  void Report();
+  static asio::awaitable<void> Send(std::weak_ptr<LockWaits> weak, DetectDeadlocks detect,
+                                    lockpb::DetectRequest request);
+  void OnReported(const lockpb::DetectResponse& response);
+
+  Executor& executor_;
+  const Clock& clock_;
+  const DetectDeadlocks detect_;
+  const size_t waiters_max_;
+  std::atomic<bool> is_idle_ = true;
+  std::atomic<uint64_t> deadlocks_ = 0;
+
+  mutable Mutex mutex_;
+  uint64_t last_id_ ABSL_GUARDED_BY(mutex_) = 0;
+  Queues queues_ ABSL_GUARDED_BY(mutex_);
+  std::map<Ticket, Waiter> waiters_ ABSL_GUARDED_BY(mutex_);
+  std::set<uint64_t> sent_back_ ABSL_GUARDED_BY(mutex_);    // the transactions of ExpectAgain()
+  std::set<std::string> changed_ ABSL_GUARDED_BY(mutex_);   // the keys for the next report
+  std::set<std::string> reported_ ABSL_GUARDED_BY(mutex_);  // those whose last report had waits
+  bool is_reporting_ ABSL_GUARDED_BY(mutex_) = false;
+};
+
+}  // namespace tinykv::txn
