@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .. import build
-from ..clients import ycsb
+from ..clients import contention, ycsb
 from ..cluster import plans, scheduled
 from ..console import Failure, UsageError, say
 from ..flags import Parser
@@ -34,6 +34,7 @@ Builds a benchmark and runs it. WHAT is
   txn        transactions on stores of stage 4, next to raw requests to stores of stage 3; with
              --against etcd,postgres also next to three servers of etcd and one of PostgreSQL
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
+  contention pessimistic transactions of client-go on a few accounts, next to optimistic ones
   restore    backup and restore on the default cluster, next to load
   scale      ten large loads into the default cluster, and its disk space after a deletion
   tso        timestamps of a scheduler with three members
@@ -75,6 +76,8 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         return compare_engines(workspace, words[1:])
     if words[0] == "ycsb":
         return ycsb.bench(workspace, words[1:])
+    if words[0] == "contention":
+        return contention.bench(workspace, words[1:])
     if words[0] == "restore":
         options = restore.parse(words[1:])
         build.build(workspace, "release", [loading.CTL, plans.SERVERS[4], scheduled.PROGRAM])

@@ -18,7 +18,7 @@ from ..flags import Parser
 from ..workspace import Workspace
 from .driver import Driver
 
-# A cluster contains either raw keys or transactions.
+# The first stage that serves each mode.
 STAGES = {"raw": 3, "txn": 4}
 
 CTL = "tinykv-ctl"
@@ -61,9 +61,19 @@ class Arena:
     """A new cluster, and the drivers that call it. `stack` ends all of these processes."""
 
     def __init__(
-        self, programs: Path, mode: str, folder: Path, stack: contextlib.ExitStack, tls: bool = False
+        self,
+        programs: Path,
+        mode: str,
+        folder: Path,
+        stack: contextlib.ExitStack,
+        tls: bool = False,
+        raw_port: bool = False,
     ) -> None:
-        """Starts the servers from the folder `programs`. Their data and logs are in `folder`."""
+        """Starts the servers from the folder `programs`. Their data and logs are in `folder`.
+
+        With `raw_port`, the cluster has transactions, and the drivers use its port for raw keys.
+        """
+        stage = STAGES["txn" if raw_port else mode]
         self.mode = mode
         self.folder = folder
         self.certificates = folder / "tls" if tls else None
@@ -71,21 +81,21 @@ class Arena:
         self._stack = stack
         self._drivers = 0
         addresses = free_addresses(2 * NODES + 1 + scheduled.STATUS_PORT_OFFSET)
-        self.address = str(addresses[2 * NODES])
+        self.address = str(addresses[2 * NODES + raw_port])
         stores = group.Group(
             "store",
-            programs / plans.SERVERS[STAGES[mode]],
+            programs / plans.SERVERS[stage],
             None,
             folder / "data",
             folder,
             addresses[0],
             addresses[NODES],
-            protection=security.create(self.certificates, STAGES[mode]) if tls else {},
+            protection=security.create(self.certificates, stage) if tls else {},
         )
         scheduler, *store_plans = scheduled.plans(stores, addresses[2 * NODES], 1, NODES)
         self._stores = {group.pairs(plan.flags)["--listen"]: plan for plan in store_plans}
         self._running: dict[str, tuple[server.Plan, subprocess.Popen, int]] = {}
-        self._start([scheduler])
+        self._start([scheduled.with_raw_port(scheduler) if raw_port else scheduler])
         self._start(store_plans)
         self.wait_until_healthy()
 

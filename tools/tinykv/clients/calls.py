@@ -239,27 +239,42 @@ def one_phase_commits(scene: Scene) -> None:
 
 
 def async_commits(scene: Scene) -> None:
-    optional_commit(scene, "async")
+    """Checks that an async commit either works, or fails with an error that names it."""
+    changes = {"k1": "1", "k9": "2"}
+    try:
+        write(scene.first, changes, "begin-async")
+    except CallFailed as failure:
+        if "async" not in failure.error.lower():
+            raise Failure(f"the error should contain 'async': {failure}") from None
+        abandon(scene.first)
+        changes = {}
+    wait_for_data(scene, changes)
 
 
 def pessimistic_commits(scene: Scene) -> None:
-    optional_commit(scene, "pessimistic")
-
-
-def optional_commit(scene: Scene, kind: str) -> None:
-    """Checks that a kind of transaction either works, or fails with an error that names it."""
+    """Checks that earlier writes are no conflict, that readers pass, and that a rollback unlocks."""
     changes = {"k1": "1", "k9": "2"}
-    try:
-        scene.first(f"begin-{kind}")
-        scene.first("lock", *changes)
+    for end in ("rollback", "commit"):
+        scene.first("begin-pessimistic")
+        write(scene.second, {"k9": end})
+        scene.first("lock", "k4", *changes)
+        scene.expect_data({"k9": end})
         for key, value in changes.items():
             scene.first("put", key, value)
-        scene.first("commit")
-    except CallFailed as failure:
-        if kind not in failure.error.lower():
-            raise Failure(f"the error should contain '{kind}': {failure}") from None
-        abandon(scene.first)
-        changes = {}
+        scene.first(end)
+    wait_for_data(scene, changes)
+
+
+def passing_readers(scene: Scene) -> None:
+    """Checks that reads return the old values while a transaction stays between its phases."""
+    writer = scene.connect_go()
+    changes = {"k1": "1", "k9": "2"}
+    stage(writer, changes)
+    writer("prewrite", "k1", 600_000)
+    gets(scene)
+    scene.expect_data({})
+    writer("commit-primary")
+    scene.second.expect(["get", "k9"], ["v9"])
     wait_for_data(scene, changes)
 
 
@@ -335,6 +350,7 @@ CHECKS: dict[str, Sequence[Check]] = {
         one_phase_commits,
         async_commits,
         pessimistic_commits,
+        passing_readers,
         dead_clients,
         live_primary_locks,
         live_secondary_locks,

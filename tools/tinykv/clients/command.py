@@ -8,7 +8,7 @@ import tempfile
 import time
 from collections import Counter
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
@@ -30,6 +30,7 @@ class Test:
     mode: str
     run: Callable[[Workspace, Arena, Command], str]
     tls: bool = False
+    raw_port: bool = False
 
 
 @dataclass(frozen=True)
@@ -121,6 +122,7 @@ CLIENTS = {
                 *(calls.reverse_scans, calls.one_phase_commits, calls.async_commits),
                 # If a secondary lock has expired, this client ignores the heartbeats of its owner.
                 calls.live_secondary_locks,
+                calls.passing_readers,  # Its reads cannot name the locks to pass.
             ),
             example("hello.py"),
         ],
@@ -137,7 +139,7 @@ CLIENTS = {
             # Raw scans of version 0.4.0 have two bugs. After the last region, they begin again with
             # the first one. Reverse scans visit the regions in ascending order.
             library("raw", calls.scans_without_end, calls.reverse_scans, calls.checksums),
-            library("txn"),
+            library("txn", calls.passing_readers),
         ],
         by_default=False,
     ),
@@ -196,7 +198,8 @@ def known(name: str) -> str:
 def test_client(workspace: Workspace, programs: Path, name: str) -> list[str]:
     """Installs a client and runs its tests. Prints and returns their verdicts."""
     client = CLIENTS[name]
-    tests = client.tests
+    raw_tests = [test for test in client.tests if test.mode == "raw"]
+    tests = [*client.tests, *(replace(test, name="raw port", raw_port=True) for test in raw_tests)]
     if workspace.is_handout:  # Its README has no examples.
         tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != "README.md"]
     try:
@@ -227,7 +230,7 @@ def run_test(workspace: Workspace, programs: Path, test: Test, program: Command)
         removal.callback(shutil.rmtree, folder)
         try:
             with contextlib.ExitStack() as processes:
-                arena = Arena(programs, test.mode, folder, processes, test.tls)
+                arena = Arena(programs, test.mode, folder, processes, test.tls, test.raw_port)
                 try:
                     return test.run(workspace, arena, program)
                 finally:

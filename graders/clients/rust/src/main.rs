@@ -100,7 +100,7 @@ fn options(command: &str) -> Option<TransactionOptions> {
         "begin" => TransactionOptions::new_optimistic(),
         "begin-one-phase" => TransactionOptions::new_optimistic().try_one_pc(),
         "begin-async" => TransactionOptions::new_optimistic().use_async_commit(),
-        "begin-pessimistic" => TransactionOptions::new_pessimistic(),
+        "begin-pessimistic" => TransactionOptions::default(),
         _ => return None,
     };
     Some(options.drop_check(CheckLevel::None))
