@@ -4,8 +4,11 @@
 tinykv_library(common_region_routes SOURCES region_routes.cc DEPENDS common_base cluster_proto)
 
 set(client_extras "")
+set(txn_extras "")
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/extras)  # Hand-outs lack it.
   set(client_extras extras/call_stream.cc extras/region_lookup.cc extras/shortcuts.cc)
+  set(txn_extras extras/locking.cc extras/pessimistic_locks.cc)
+  list(TRANSFORM txn_extras PREPEND ../)
 endif()
 tinykv_library(common_client
   SOURCES

@@ -18,9 +18,14 @@ tinykv_library(common_txn
     snapshot.cc
     timestamp_client.cc
     timestamp_stream.cc
+    transaction.cc
     turns.cc
     txn_loader.cc
     txn_status.cc
+    ${txn_extras}
   DEPENDS common_client)
+if(txn_extras)
+  target_compile_definitions(common_txn PRIVATE TINYKV_CLIENT_EXTRAS)
+endif()
 
 tinykv_test(common_txn_test SOURCES turns_test.cc DEPENDS common_txn sim LABELS common)

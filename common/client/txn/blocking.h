@@ -62,6 +62,9 @@ class Transaction : public Snapshot {
   void Put(std::string key, std::string value) { txn_.Put(std::move(key), std::move(value)); }
   void Delete(std::string key) { txn_.Delete(std::move(key)); }
   void Lock(std::string key) { txn_.Lock(std::move(key)); }
+  absl::StatusOr<std::optional<std::string>> GetForUpdate(std::string key) {
+    return WaitFor(InlineExecutor(), txn_.GetForUpdate(std::move(key)));
+  }
 
  private:
   tinykv::Transaction& txn_;

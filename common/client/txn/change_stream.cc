@@ -78,7 +78,7 @@ asio::awaitable<absl::StatusOr<std::vector<Change>>> ChangeStream::Next() {
 }
 
 asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ChangeStream::ReadPage(
-    const kvextpb::ChangesRequest& request) {
+    kvextpb::ChangesRequest request) {
   RetrySchedule schedule = services_->NewSchedule();
   while (true) {
     auto page = co_await services_->cluster.Call(KeySpan(request.start_key()), request);
@@ -89,7 +89,8 @@ asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ChangeStream::ReadPage
       for (const kvrpcpb::LockInfo& lock : page->locks()) {
         kvrpcpb::KeyError met;
         *met.mutable_locked() = lock;
-        obstacle.Update(co_await services_->Settle(std::move(met)));
+        obstacle.Update(co_await services_->SettleOrPass(std::move(met), request.until(), schedule,
+                                                         *request.mutable_context()));
       }
     }
     TKV_CO_RETURN_IF_ERROR(co_await services_->PauseAfter(std::move(obstacle), schedule));

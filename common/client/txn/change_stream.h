@@ -71,7 +71,7 @@ class ChangeStream {
  private:
   // Repeats `request` until its region answers, and no lock is in the way.
   asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ReadPage(
-      const kvextpb::ChangesRequest& request);
+      kvextpb::ChangesRequest request);
 
   Services* services_;  // never null
   std::string start_;

@@ -102,6 +102,14 @@ class Cluster {
     co_return std::get<ResponseTo<Request>>(std::move(response));
   }
 
+  // Returns whether this class implements Lock(), and sends the passed_locks in the context of a
+  // request. The stores may still be too old for both.
+  virtual bool has_locking() const { return false; }
+  // Does the same as Call() for a request that takes a pessimistic lock.
+  virtual asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> Lock(kvextpb::LockRequest) {
+    co_return absl::UnimplementedError("this cluster has no pessimistic locks");
+  }
+
  protected:
   // Implements Call(). The response has the type that belongs to the request.
   virtual asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) = 0;

@@ -1,6 +1,8 @@
 #include "common/client/txn/committer.h"
 
+#include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <utility>
 
 #include "common/base/status.h"
@@ -33,7 +35,9 @@ Committer::Committer(Services& services, const Transaction& txn)
       start_(txn.timestamp()),
       began_(txn.began()),
       writes_(txn.writes()),
-      keys_(KeysOf(*writes_)) {}
+      keys_(KeysOf(*writes_)),
+      held_(txn.locks()),
+      primary_(held_ != nullptr ? held_->primary() : keys_.front()) {}
 
 asio::awaitable<absl::Status> Committer::Prewrite() {
   if (is_prewritten_) co_return absl::OkStatus();
@@ -46,33 +50,42 @@ asio::awaitable<absl::Status> Committer::Prewrite() {
 asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> Committer::CommitPrimary(uint64_t commit) {
   RetrySchedule schedule = services_.NewSchedule();
   while (true) {
-    Keys keys = std::move(Batches(keys_).front());
-    const size_t count = keys.size();
-    const KeySpan span(keys);
+    for (Keys& batch : Batches(keys_)) {
+      if (std::ranges::binary_search(batch, primary_)) committed_ = std::move(batch);
+    }
+    const KeySpan span(committed_);
     kvrpcpb::CommitRequest request;
     request.set_start_version(start_);
     request.set_commit_version(commit);
-    AddKeys(std::move(keys), request);
+    AddKeys(committed_, request);
     auto response = co_await services_.cluster.Call(span, std::move(request));
-    if (response.ok()) {
-      committed_ = count;
+    if (!response.ok()) {
+      TKV_CO_RETURN_IF_ERROR(co_await services_.PauseAfter(response.status(), schedule));
+      continue;
+    }
+    if (response->min_commit_ts() == 0) co_return response;
+    // A reader has passed the locks. So no request with the old timestamp can succeed any more.
+    const absl::StatusOr<uint64_t> later = co_await services_.cluster.Timestamp();
+    if (!later.ok() || schedule.Remaining(services_.clock.Now()) <= Duration::zero()) {
       co_return response;
     }
-    TKV_CO_RETURN_IF_ERROR(co_await services_.PauseAfter(response.status(), schedule));
+    committed_at_ = commit = *later;
   }
 }
 
 void Committer::StartCommitOfOthers(uint64_t commit) {
+  if (committed_at_ != 0) commit = committed_at_;
   services_.resolver.Remember(start_, commit);
-  if (committed_ == keys_.size()) return;
+  if (committed_.size() == keys_.size()) return;
   services_.background.Start(CommitOthers(shared_from_this(), commit));
 }
 
 asio::awaitable<absl::Status> Committer::CommitOthers(std::shared_ptr<Committer> self,
                                                       uint64_t commit) {
-  const auto first = self->keys_.begin() + static_cast<ptrdiff_t>(self->committed_);
+  Keys others;
+  std::ranges::set_difference(self->keys_, self->committed_, std::back_inserter(others));
   co_return co_await self->ForBatches(
-      Keys(first, self->keys_.end()), [&self, commit](Keys keys) -> asio::awaitable<absl::Status> {
+      std::move(others), [&self, commit](Keys keys) -> asio::awaitable<absl::Status> {
         const KeySpan span(keys);
         kvrpcpb::CommitRequest request;
         request.set_start_version(self->start_);
@@ -147,8 +160,9 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
   const KeySpan span(keys);
   kvrpcpb::PrewriteRequest request;
   request.set_start_version(start_);
-  request.set_primary_lock(keys_.front());
+  request.set_primary_lock(primary_);
   request.set_lock_ttl(LockTtl());
+  if (is_passable_) request.set_min_commit_ts(start_ + 1);
   if (is_at_once_) request.set_key_count(static_cast<uint32_t>(keys_.size()));
   for (std::string& key : keys) {
     const BufferedWrite& write = writes_->at(key);
@@ -156,6 +170,7 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
     mutation.set_op(write.op);
     mutation.set_key(std::move(key));
     mutation.set_value(write.value);
+    if (held_ != nullptr) held_->Mark(mutation);
   }
   while (!has_failed_) {
     TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::PrewriteResponse response,
@@ -206,7 +221,7 @@ void Committer::StartTimer() {
 }
 
 asio::awaitable<absl::Status> Committer::HeartBeat(std::shared_ptr<Committer> self) {
-  const std::string& primary = self->keys_.front();
+  const std::string& primary = self->primary_;
   kvrpcpb::TxnHeartBeatRequest request;
   request.set_primary_lock(primary);
   request.set_start_version(self->start_);

@@ -112,18 +112,22 @@ class Committer : public std::enable_shared_from_this<Committer> {
   const uint64_t start_;
   const Duration began_;
   const std::shared_ptr<const WriteBuffer> writes_;
-  const Keys keys_;  // all keys; the first one is the primary
+  const Keys keys_;
+  const HeldLocks* const held_;  // null without pessimistic locks; only for the prewrite
+  const std::string primary_;
   const LockResolver::Live live_{services_.resolver, start_};
   Duration prewrite_began_ = {};
   std::atomic<bool> has_failed_ = false;    // whether a key can't be locked
   bool is_at_once_ = false;                 // whether stores may commit in one phase
+  bool is_passable_ = false;                // whether readers may pass the locks
   bool is_prewritten_ = false;              // whether Prewrite() has succeeded
   std::atomic<bool> has_conflict_ = false;  // Stores will refuse all prewrites from now on.
-  std::atomic<uint64_t> committed_at_ = 0;  // the timestamp of the one-phase commit, or 0
+  // The commit timestamp if the store or CommitPrimary() has chosen it, or else 0.
+  std::atomic<uint64_t> committed_at_ = 0;
   Mutex mutex_;
   // The store has refused to lock these keys, so they need no rollback.
   std::set<std::string, std::less<>> unlocked_ ABSL_GUARDED_BY(mutex_);
-  size_t committed_ = 0;  // CommitPrimary() has committed this many keys, from the first one on.
+  Keys committed_;  // the keys of CommitPrimary()
 };
 
 }  // namespace tinykv

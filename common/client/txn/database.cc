@@ -67,12 +67,21 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::Begin() 
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn,
                                                            Retries& retries) {
-  TKV_CO_RETURN_IF_ERROR(retries.CheckTurn(*txn.writes()));
+  absl::Status turn = retries.CheckTurn(*txn.writes());
+  // The transaction that has the turn may be waiting for the locks of this one.
+  if (!turn.ok() && txn.locks() == nullptr) co_return turn;
   co_return co_await Commit(txn);
+}
+
+absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
+  const bool is_aborted = txn.locks() != nullptr && txn.locks()->is_aborted();
+  if (is_aborted && absl::IsAborted(result)) return absl::OkStatus();
+  return result;
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn) {
   if (txn.writes()->empty()) co_return txn.timestamp();
+  if (txn.locks() != nullptr) co_return co_await txn.locks()->Commit();
   const auto committer = std::make_shared<Committer>(services_, txn);
   co_return co_await committer->CommitAtOnce();
 }

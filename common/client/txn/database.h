@@ -11,7 +11,8 @@
 // Transactions have snapshot isolation: each one reads a snapshot from its beginning, and of two
 // transactions that write the same key at the same time, only one is committed. But if each of two
 // transactions reads a key that the other one writes, both may be committed (write skew).
-// Transaction::Lock() prevents this.
+// Transaction::Lock() prevents this. If many transactions need the same keys,
+// Transaction::GetForUpdate() lets them wait for each other instead of failing.
 //
 // A transaction that begins after another one has ended sees its writes, also if they belong to
 // different clients.
@@ -126,6 +127,9 @@ class Database {
   // Does the same for a transaction that may be repeated. It lets others go first that have already
   // failed because of a conflict at the same key.
   asio::awaitable<absl::StatusOr<uint64_t>> Commit(const Transaction& txn, Retries& retries);
+  // Returns the result of a body, or OK if GetForUpdate() has aborted `txn`. Commit() reports that.
+  // The course has no pessimistic locks, so the exercise does not need this.
+  static absl::Status OwnError(absl::Status result, const Transaction& txn);
 
   // The cluster and the executor of Open(). Null if the caller provides them.
   struct Owned;

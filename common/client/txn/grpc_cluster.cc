@@ -92,6 +92,15 @@ asio::awaitable<absl::StatusOr<uint64_t>> GrpcCluster::Hold(uint64_t timestamp) 
   co_return updated.new_safe_point();
 }
 
+asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> GrpcCluster::Lock(
+    kvextpb::LockRequest request) {
+  EncodedKeys encoded = KeyBounds(KeySpan(request.key()), request);
+  co_return co_await AwaitCallback<absl::StatusOr<kvextpb::LockResponse>>([&](auto done) {
+    connection_->Start<kvextpb::LockRequest, kvextpb::LockResponse>(
+        &Rpcs::KvLock, std::move(request), std::move(done), std::move(encoded));
+  });
+}
+
 asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::Send(KeySpan keys, TxnRequest request) {
   return std::visit(
       [&](auto typed) { return CallRegion(*connection_, std::move(keys), std::move(typed)); },

@@ -27,6 +27,9 @@ class GrpcCluster final : public Cluster {
   std::vector<Keys> GroupByRegion(Keys keys) override {
     return connection_->GroupByRegion(std::move(keys));
   }
+  bool has_locking() const override { return true; }
+  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> Lock(
+      kvextpb::LockRequest request) override;
 
  protected:
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override;

@@ -10,6 +10,10 @@
 
 namespace tinykv {
 
+#ifndef TINYKV_CLIENT_EXTRAS
+std::unique_ptr<ClientLocking> ClientLocking::Make(Services&) { return nullptr; }
+#endif
+
 Services::Services(Cluster& cluster_used, const Clock& clock_used, Executor& executor_used,
                    const TransactionOptions& options_used)
     : cluster(cluster_used), clock(clock_used), executor(executor_used), options(options_used) {}
@@ -41,6 +45,14 @@ asio::awaitable<absl::Status> Services::PauseAfter(absl::Status result, RetrySch
 asio::awaitable<absl::Status> Services::Settle(kvrpcpb::KeyError error) {
   if (!error.has_locked()) co_return StatusOf(error);
   co_return co_await resolver.ResolveQuickly(std::move(*error.mutable_locked()));
+}
+
+asio::awaitable<absl::Status> Services::SettleOrPass(kvrpcpb::KeyError error, uint64_t timestamp,
+                                                     const RetrySchedule& schedule,
+                                                     kvrpcpb::Context& context) {
+  if (locking == nullptr || !error.has_locked()) return Settle(std::move(error));
+  const Duration waited = options.deadline - schedule.Remaining(clock.Now());
+  return locking->ResolveOrPass(std::move(*error.mutable_locked()), timestamp, waited, context);
 }
 
 }  // namespace tinykv

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 
 #include <asio/awaitable.hpp>
 
@@ -13,6 +14,7 @@
 #include "common/client/txn/background.h"
 #include "common/client/txn/cluster.h"
 #include "common/client/txn/lock_resolver.h"
+#include "common/client/txn/locking.h"
 #include "common/client/txn/transaction_options.h"
 #include "common/client/txn/turns.h"
 #include "common/env/clock.h"
@@ -37,6 +39,11 @@ struct Services {
   // Removes the obstacle that a request has met at a key, if possible. Returns OK if the request
   // can be repeated at once. Errors: kUnavailable if a lock is still in use; otherwise StatusOf().
   asio::awaitable<absl::Status> Settle(kvrpcpb::KeyError error);
+  // Does the same for a read at `timestamp` that follows `schedule`. If the read may pass the lock,
+  // notes this in `context`, which the next attempt must send.
+  asio::awaitable<absl::Status> SettleOrPass(kvrpcpb::KeyError error, uint64_t timestamp,
+                                             const RetrySchedule& schedule,
+                                             kvrpcpb::Context& context);
 
   Cluster& cluster;
   const Clock& clock;
@@ -44,6 +51,7 @@ struct Services {
   const TransactionOptions options;
   LockResolver resolver{cluster};
   Turns turns{executor};
+  const std::unique_ptr<ClientLocking> locking = ClientLocking::Make(*this);  // may be null
   std::atomic<uint64_t> schedules = 0;  // the number of schedules so far
   Background background{executor};      // the last member, because its tasks use the others
 };

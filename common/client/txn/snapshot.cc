@@ -37,7 +37,8 @@ asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::s
     absl::Status result = response.status();
     if (response.ok()) {
       if (response->has_error()) {
-        result = co_await services_->Settle(std::move(*response->mutable_error()));
+        result = co_await services_->SettleOrPass(std::move(*response->mutable_error()), timestamp_,
+                                                  schedule, *request.mutable_context());
       } else if (response->not_found()) {
         co_return std::nullopt;
       } else {
@@ -69,6 +70,7 @@ asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> Snapshot::Ge
 asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     std::vector<std::string> keys) const {
   Page found;
+  kvrpcpb::Context context;
   RetrySchedule schedule = services_->NewSchedule();
   while (!keys.empty()) {
     std::vector<Keys> groups = services_->cluster.GroupByRegion(keys);
@@ -82,6 +84,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
       co_return found;
     }
     kvrpcpb::BatchGetRequest request;
+    if (!context.passed_locks().empty()) *request.mutable_context() = context;
     request.set_version(timestamp_);
     for (const std::string& key : keys) request.add_keys(key);
     auto response = co_await services_->cluster.Call(KeySpan(keys), std::move(request));
@@ -91,7 +94,8 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (pair.has_error()) {
           keys.push_back(pair.error().locked().key());  // Read it again.
-          result.Update(co_await services_->Settle(std::move(*pair.mutable_error())));
+          result.Update(co_await services_->SettleOrPass(std::move(*pair.mutable_error()),
+                                                         timestamp_, schedule, context));
         } else {
           found.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
         }
@@ -141,7 +145,8 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
       Page page;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (pair.has_error()) {
-          result.Update(co_await services_->Settle(std::move(*pair.mutable_error())));
+          result.Update(co_await services_->SettleOrPass(
+              std::move(*pair.mutable_error()), timestamp_, schedule, *request.mutable_context()));
         } else {
           page.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
         }

@@ -61,6 +61,8 @@ class Snapshot {
   Snapshot(Services& services, uint64_t timestamp, std::shared_ptr<const WriteBuffer> writes)
       : services_(&services), timestamp_(timestamp), writes_(std::move(writes)) {}
 
+  Services& services() const { return *services_; }
+
  private:
   using Page = std::vector<KeyValue>;
 

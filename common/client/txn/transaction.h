@@ -4,9 +4,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "common/client/txn/locking.h"
 #include "common/client/txn/snapshot.h"
 #include "common/client/txn/write_buffer.h"
 #include "common/env/clock.h"
@@ -32,8 +34,22 @@ class Transaction : public Snapshot {
   // only read, if what you write is wrong as soon as the key changes.
   void Lock(std::string key) { own_->emplace(std::move(key), BufferedWrite{kvrpcpb::Op::Lock}); }
 
+  // Locks `key` at once (a pessimistic lock), and returns its newest value or this transaction's
+  // own write. The value may be newer than the snapshot, which all other reads still show. Waits
+  // while another transaction has the key; the oldest one gets it next. The lock is held until the
+  // commit or until this object is destroyed, which must happen before its Database is.
+  // REQUIRES: no other call is running.
+  // Errors: kInvalidArgument if `key` is empty; kAborted after a deadlock (IsDeadlock()) or a
+  // conflict, and Database::Run() begins again if its body returns this; kUnavailable after
+  // TransactionOptions::for_update_wait_max; kUnimplemented with old stores and in a hand-out;
+  // those of reads. If a store does not grant the lock, the transaction releases its other locks,
+  // and its commit returns the same error.
+  asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(std::string key);
+
   const std::shared_ptr<WriteBuffer>& writes() const { return own_; }
   Duration began() const { return began_; }
+  // Returns null before the first GetForUpdate().
+  HeldLocks* locks() const { return locks_.get(); }
 
  private:
   Transaction(Services& services, uint64_t start, Duration began,
@@ -42,6 +58,7 @@ class Transaction : public Snapshot {
 
   const Duration began_;
   const std::shared_ptr<WriteBuffer> own_;
+  std::unique_ptr<HeldLocks> locks_;
 };
 
 }  // namespace tinykv

@@ -30,6 +30,13 @@ struct TransactionOptions {
   // A commit may send this many bytes of keys and values to a region in one request, whatever its
   // usual limit is. Large loads set this.
   uint64_t batch_bytes = 0;
+
+  // Transaction::GetForUpdate() waits at most this long while other transactions have the key.
+  Duration for_update_wait_max = std::chrono::seconds(10);
+
+  // A read waits about this long for a transaction that is committing. Then it passes the lock, and
+  // that transaction commits with a later timestamp.
+  Duration read_wait_max = std::chrono::milliseconds(50);
 };
 
 }  // namespace tinykv

@@ -8,6 +8,7 @@ namespace {
 
 constexpr char kUnknownOutcome[] = "type.tinykv/unknown-outcome";
 constexpr char kConflictKey[] = "type.tinykv/conflict-key";
+constexpr char kDeadlock[] = "type.tinykv/deadlock";
 
 }  // namespace
 
@@ -27,6 +28,14 @@ absl::Status Conflict(std::string_view key, std::string_view message) {
   status.SetPayload(kConflictKey, absl::Cord(std::string(key)));
   return status;
 }
+
+absl::Status Deadlock(std::string_view key, std::string_view message) {
+  absl::Status status = Conflict(key, message);
+  status.SetPayload(kDeadlock, absl::Cord());
+  return status;
+}
+
+bool IsDeadlock(const absl::Status& status) { return status.GetPayload(kDeadlock).has_value(); }
 
 std::string ConflictKeyOf(const absl::Status& status) {
   const auto key = status.GetPayload(kConflictKey);

@@ -21,6 +21,12 @@ absl::Status OutcomeUnknown(const absl::Status& reason);
 // Returns a kAborted error: another transaction has changed or locked `key`.
 absl::Status Conflict(std::string_view key, std::string_view message);
 
+// Returns a conflict for which IsDeadlock() is true.
+absl::Status Deadlock(std::string_view key, std::string_view message);
+
+// Returns whether a transaction was aborted because it and others were waiting for each other.
+bool IsDeadlock(const absl::Status& status);
+
 // Returns the key of the conflict, or "" if it is unknown.
 std::string ConflictKeyOf(const absl::Status& status);
 

@@ -1,0 +1,63 @@
+// ClientLocking is what the product adds to the transactions of the course: pessimistic locks, and
+// reads that pass the locks of running transactions.
+//
+// common/client/extras/ implements these interfaces. Hand-outs lack that folder, and no exercise
+// needs them.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include <asio/awaitable.hpp>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "common/env/clock.h"
+#include "proto/kvrpcpb.pb.h"
+
+namespace tinykv {
+
+struct Services;
+class Transaction;
+
+// HeldLocks are the pessimistic locks of one transaction. They stay alive until Commit(), and are
+// released after an error and by the destructor.
+//
+// Thread-safety: compatible.
+class HeldLocks {
+ public:
+  virtual ~HeldLocks() = default;
+
+  // Implement the methods of Transaction and Database with the same names.
+  virtual asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(
+      std::string key) = 0;
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> Commit() = 0;
+
+  // Returns whether GetForUpdate() has failed with kAborted.
+  virtual bool is_aborted() const = 0;
+  // Returns the first key that was locked. All locks name it as their primary key.
+  virtual const std::string& primary() const = 0;
+  // Tells the store if the key of `mutation` is locked already.
+  virtual void Mark(kvrpcpb::Mutation& mutation) const = 0;
+};
+
+// Thread-safety: safe.
+class ClientLocking {
+ public:
+  // Returns null in a hand-out, and unless Cluster::has_locking(). `services` must outlive the
+  // result.
+  static std::unique_ptr<ClientLocking> Make(Services& services);
+  virtual ~ClientLocking() = default;
+
+  // `txn` must outlive all calls of the result.
+  virtual std::unique_ptr<HeldLocks> NewLocks(Transaction& txn) = 0;
+
+  // Implements Services::SettleOrPass() for a read that began `waited` ago.
+  virtual asio::awaitable<absl::Status> ResolveOrPass(kvrpcpb::LockInfo lock, uint64_t timestamp,
+                                                      Duration waited,
+                                                      kvrpcpb::Context& context) = 0;
+};
+
+}  // namespace tinykv
