@@ -26,9 +26,10 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments) {
   AddLimit(*locks, arguments);
   locks->footer(
       "The last column has the state of the transaction, according to its primary key:\n"
-      "  running                    its client is committing it\n"
+      "  running                    its client is committing it, or holds pessimistic locks\n"
       "  expired                    its client has probably died; the next reader rolls it back\n"
-      "  committed at, rolled back  the next reader removes the lock");
+      "  committed at, rolled back  the next reader removes the lock\n"
+      "If transactions wait for these locks, a second table lists them.");
   AddMoment(*locks, "--older", "Show only transactions that began at this time or before",
             arguments);
 

@@ -19,6 +19,9 @@
 #include "tools/ctl/commands.h"
 #include "tools/ctl/table.h"
 #include "tools/ctl/time_text.h"
+#ifdef TINYKV_CTL_EXTRAS
+#include "tools/ctl/extras/lock_waits.h"
+#endif
 
 namespace tinykv::ctl {
 namespace {
@@ -30,6 +33,11 @@ using txn::VersionKey;
 using txn::WriteRecord;
 
 constexpr size_t kValueColumnsMax = 40;
+
+#ifndef TINYKV_CTL_EXTRAS
+// No request waits in the stores of the course.
+std::vector<kvextpb::LockWait> ReadLockWaits(const ClientOptions&, std::ostream&) { return {}; }
+#endif
 
 const char* NameOf(RecordKind kind) {
   switch (kind) {
@@ -43,6 +51,11 @@ const char* NameOf(RecordKind kind) {
       return "lock";
   }
   return "?";
+}
+
+const char* NameOf(const WriteRecord& write) { return NameOf(write.kind); }
+const char* NameOf(const LockRecord& lock) {
+  return lock.is_pessimistic() ? "pessimistic" : NameOf(lock.kind);
 }
 
 // Write is a write record with its timestamp.
@@ -116,7 +129,7 @@ absl::StatusOr<uint64_t> NewTimestamp(const Session& session) {
 
 template <typename Record>
 Json ObjectOf(const Record& record, const std::optional<std::string>& value) {
-  Json object = {{"kind", NameOf(record.kind)}, {"start", Concat(record.start)}};
+  Json object = {{"kind", NameOf(record)}, {"start", Concat(record.start)}};
   if (value) object["value"] = Escape(*value);
   return object;
 }
@@ -127,10 +140,10 @@ std::string ValueText(const std::optional<std::string>& value) {
 
 absl::Status PrintRecords(Session& session, const std::string& key, uint64_t limit) {
   std::vector<TableRow> rows = {{"record", "time", "kind", "value", "transaction"}};
-  TKV_ASSIGN_OR_RETURN(const auto lock, ReadLock(session.client, key));
+  TKV_ASSIGN_OR_RETURN(const auto lock, ReadLock(session.client.Records(), key));
   if (lock) {
-    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client, key, *lock));
-    rows.push_back({"lock", "", NameOf(lock->kind), ValueText(value),
+    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, *lock));
+    rows.push_back({"lock", "", NameOf(*lock), ValueText(value),
                     Concat("began at ", TimeOfDay(lock->start), ", primary key ",
                            ShortText(lock->primary, kValueColumnsMax))});
     Json object = {
@@ -138,9 +151,10 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
     object.update(ObjectOf(*lock, value));
     if (session.json) session.PrintJson(object);
   }
-  TKV_ASSIGN_OR_RETURN(const std::vector<Write> writes, ReadWrites(session.client, key, limit));
+  TKV_ASSIGN_OR_RETURN(const std::vector<Write> writes,
+                       ReadWrites(session.client.Records(), key, limit));
   for (const Write& write : writes) {
-    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client, key, write.record));
+    TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, write.record));
     rows.push_back({"write", TimeOfDay(write.timestamp), NameOf(write.record.kind),
                     ValueText(value), Concat("began at ", TimeOfDay(write.record.start))});
     Json object = {{"record", "write"}, {"timestamp", Concat(write.timestamp)}};
@@ -153,15 +167,18 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
 
 absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   std::vector<TableRow> rows = {{"key", "kind", "began", "ttl", "transaction"}};
+  std::vector<TableRow> wait_rows = {{"key", "waiter began", "waits for the one that began"}};
+  std::optional<std::vector<kvextpb::LockWait>> waits;  // is read only if there are locks
   TKV_ASSIGN_OR_RETURN(const uint64_t now, NewTimestamp(session));
   uint64_t newest = std::numeric_limits<uint64_t>::max();
   if (!arguments.moment.empty()) {
     TKV_ASSIGN_OR_RETURN(newest, ParseMoment(arguments.moment, now));
   }
-  RawScanner scanner(session.client, {.column_family = ColumnFamily::kLock});
+  RawScanner scanner(session.client.Records(), {.column_family = ColumnFamily::kLock});
   while (rows.size() <= arguments.limit || arguments.limit == 0) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
     if (page.empty()) break;
+    if (!waits) waits = ReadLockWaits(session.options, session.err);
     for (const KeyValue& pair : page) {
       if (arguments.limit != 0 && rows.size() > arguments.limit) break;
       std::string_view encoded = pair.key;
@@ -169,19 +186,27 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
       if (!GetEncodedBytes(&encoded, &key)) return DataLoss("a lock has no encoded key");
       TKV_ASSIGN_OR_RETURN(const LockRecord lock, txn::DecodeLock(pair.value));
       if (lock.start > newest) continue;
-      TKV_ASSIGN_OR_RETURN(const std::string state, StateOf(session.client, lock, now));
-      rows.push_back({ShortText(key, kValueColumnsMax), NameOf(lock.kind), TimeOfDay(lock.start),
+      TKV_ASSIGN_OR_RETURN(const std::string state, StateOf(session.client.Records(), lock, now));
+      rows.push_back({ShortText(key, kValueColumnsMax), NameOf(lock), TimeOfDay(lock.start),
                       Concat(lock.ttl_ms, " ms"), state});
-      if (!session.json) continue;
-      session.PrintJson({{"key", Escape(key)},
-                         {"kind", NameOf(lock.kind)},
-                         {"start", Concat(lock.start)},
-                         {"ttl_ms", lock.ttl_ms},
-                         {"primary", Escape(lock.primary)},
-                         {"transaction", state}});
+      Json object = {{"key", Escape(key)},
+                     {"kind", NameOf(lock)},
+                     {"start", Concat(lock.start)},
+                     {"ttl_ms", lock.ttl_ms},
+                     {"primary", Escape(lock.primary)},
+                     {"transaction", state}};
+      for (const kvextpb::LockWait& wait : *waits) {
+        if (wait.key() != key) continue;
+        wait_rows.push_back(
+            {rows.back().front(), TimeOfDay(wait.waiter()), TimeOfDay(wait.owner())});
+        object["waits"].push_back(
+            {{"waiter", Concat(wait.waiter())}, {"owner", Concat(wait.owner())}});
+      }
+      if (session.json) session.PrintJson(object);
     }
   }
   if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no locks\n");
+  if (!session.json && wait_rows.size() > 1) session.out << '\n' << TableText(wait_rows);
   return absl::OkStatus();
 }
 

@@ -54,6 +54,10 @@ const std::vector<TxnSession::Command>& TxnSession::Commands() {
   static const std::vector<Command> kCommands = {
       {"begin", "begin", "Begin a transaction", 0, 0, &TxnSession::Begin},
       {"get", "get KEY", "Print the value of a key", 1, 1, &TxnSession::Get},
+#ifdef TINYKV_CTL_EXTRAS
+      {"get-for-update", "get-for-update KEY",
+       "Wait for a key, lock it, and print its newest value", 1, 1, &TxnSession::GetForUpdate},
+#endif
       {"scan", "scan [START [END]]", "List keys and values", 0, 2, &TxnSession::Scan},
       {"put", "put KEY VALUE", "Set the value of a key", 2, 2, &TxnSession::Put},
       {"delete", "delete KEY", "Remove a key", 1, 1, &TxnSession::Delete},
@@ -145,6 +149,17 @@ absl::Status TxnSession::Get(const Args& args) {
   TKV_ASSIGN_OR_RETURN(const auto value, WaitFor(InlineExecutor(), txn_->Get(std::move(key))));
   session_.out << (value ? session_.Text(*value) : "(none)") << '\n';
   return absl::OkStatus();
+}
+
+absl::Status TxnSession::GetForUpdate(const Args& args) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  TKV_ASSIGN_OR_RETURN(std::string key, KeyToWrite(args[0]));
+  const auto value = WaitFor(InlineExecutor(), txn_->GetForUpdate(std::move(key)));
+  if (value.ok()) session_.out << (*value ? session_.Text(**value) : "(none)") << '\n';
+  if (value.ok() || is_script_) return value.status();
+  txn_.reset();
+  return WithMessage(value.status(),
+                     Concat(MessageOf(value.status()), "; the transaction is rolled back"));
 }
 
 absl::Status TxnSession::Scan(const Args& args) {

@@ -36,6 +36,7 @@ class TxnSession {
 
   absl::Status Begin(const Args& args);
   absl::Status Get(const Args& args);
+  absl::Status GetForUpdate(const Args& args);
   absl::Status Scan(const Args& args);
   absl::Status Put(const Args& args);
   absl::Status Delete(const Args& args);

@@ -8,10 +8,11 @@ tinykv_library(ctl_extras
     directory_commands.cc
     doctor.cc
     dump_sums.cc
+    gc_commands.cc
     operator_arguments.cc
     recover_commands.cc
     stopped_store.cc
-  DEPENDS ctl_backup ctl_cluster stage3_raw stage3_rebuild
+  DEPENDS ctl_backup ctl_cluster stage3_caller stage3_raw stage3_rebuild
   SPEED cold)
 target_link_libraries(common_ctl PUBLIC ctl_extras)
 target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_EXTRAS)
@@ -19,3 +20,7 @@ target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_EXTRAS)
 tinykv_library(ctl_sorted_load SOURCES sorted_load.cc DEPENDS common_txn)
 target_link_libraries(ctl_files PUBLIC ctl_sorted_load)
 target_compile_definitions(ctl_files PRIVATE TINYKV_CTL_EXTRAS)
+
+tinykv_library(ctl_lock_waits SOURCES lock_waits.cc DEPENDS common_client SPEED cold)
+target_link_libraries(ctl_cluster PUBLIC ctl_lock_waits)
+target_compile_definitions(ctl_cluster PRIVATE TINYKV_CTL_EXTRAS)
