@@ -210,7 +210,9 @@ class IsolationChecker {
     std::map<std::string, const TxnStep*> own;
     for (const TxnStep& step : txn.steps) {
       if (step.kind == Kind::kPut || step.kind == Kind::kDelete) own[step.key] = &step;
-      if (step.kind == Kind::kGet) {
+      if (step.is_for_update && !own.contains(step.key)) {
+        if (Finding found = CheckReadForUpdate(txn, step)) return found;
+      } else if (step.kind == Kind::kGet) {
         const auto expected = Expected(step.key, txn.start, own);
         if (expected != step.value) {
           return Broken(3, txn.name, " has read ", TextOfValue(step.value), " at key ",
@@ -230,6 +232,30 @@ class IsolationChecker {
     return std::nullopt;
   }
 
+  Finding CheckReadForUpdate(const RecordedTxn& txn, const TxnStep& step) const {
+    const CommittedTxn* const committed = CommitOf(txn);
+    const uint64_t at = committed != nullptr ? committed->commit - 1 : txn.start;
+    const auto expected = Expected(step.key, at, {});
+    if (expected == step.value) return std::nullopt;
+    if (committed == nullptr && versions_.contains(step.key)) {
+      for (const auto& [commit, version] : versions_.at(step.key)) {
+        if (commit > at && Expected(step.key, commit, {}) == step.value) return std::nullopt;
+      }
+    }
+    return Broken(3, txn.name, " has locked key ", Quote(step.key), " and read ",
+                  TextOfValue(step.value), ", but at ", at, " the key had ", TextOfValue(expected),
+                  WriterOf(step.key, at));
+  }
+
+  // Returns whether the writer of `version` has read the key for update before it wrote it.
+  bool WasLockedFirst(const CommittedVersion& version) const {
+    for (const TxnStep& step : by_start_.at(version.start)->steps) {
+      if (step.key == version.key && (step.is_for_update || !IsRead(step)))
+        return step.is_for_update;
+    }
+    return false;
+  }
+
   // Returns text that says who has written the visible version of a key.
   std::string WriterOf(const std::string& key, uint64_t timestamp) const {
     const auto versions = versions_.find(key);
@@ -243,7 +269,7 @@ class IsolationChecker {
     for (const auto& [key, versions] : versions_) {
       const CommittedVersion* before = nullptr;
       for (const auto& [commit, version] : versions) {
-        if (before != nullptr && version->start < before->commit) {
+        if (before != nullptr && version->start < before->commit && !WasLockedFirst(*version)) {
           return Broken(4, NameOf(before->start), " and ", NameOf(version->start),
                         " have both written key ", Quote(key), ": the second one began at ",
                         version->start, ", before the commit of the first one at ", before->commit);
@@ -342,7 +368,8 @@ std::string ToString(const RecordedTxn& txn) {
   for (const TxnStep& step : txn.steps) {
     switch (step.kind) {
       case Kind::kGet:
-        text += Concat(" get ", Quote(step.key), " -> ", TextOfValue(step.value));
+        text += Concat(step.is_for_update ? " get for update " : " get ", Quote(step.key), " -> ",
+                       TextOfValue(step.value));
         break;
       case Kind::kScan:
         text += Concat(" scan ", Quote(step.key), " -> ", TextOfPairs(step.pairs));

@@ -13,6 +13,10 @@
 //      timestamps of the other one.
 //   6. A transaction commits after its start timestamp, and no timestamp is used twice.
 //
+// A get for update is an exception to rule 3: it returned the last version before the commit, or
+// without a commit, any version from the snapshot on. Rule 4 does not apply to its key, unless the
+// transaction had written that key before.
+//
 // These rules allow write skew, because snapshot isolation does. Without rule 5, it would not be
 // strict: clients could miss what they know from each other.
 #pragma once
@@ -42,6 +46,8 @@ struct TxnStep {
   size_t limit = std::numeric_limits<size_t>::max();
   bool is_reverse = false;
   std::vector<std::pair<std::string, std::string>> pairs = {};  // the result
+
+  bool is_for_update = false;  // The get has taken a pessimistic lock. A step kLock follows it.
 };
 
 // RecordedTxn is a transaction as its client has seen it.

@@ -231,5 +231,19 @@ TEST(SnapshotIsolation, FindsWrongTimestamps) {
   EXPECT_EQ(twice.Check(), 6);
 }
 
+TEST(SnapshotIsolation, AGetForUpdateSeesTheLastVersionBeforeTheCommit) {
+  const auto locked = [](const std::string& value) {
+    return TxnStep{.key = "x", .value = value, .is_for_update = true};
+  };
+  HistoryBuilder base;
+  base.Committed(1, 2, {Write("x", "old")}).Committed(3, 5, {Write("x", "new")});
+  EXPECT_EQ(HistoryBuilder(base).Committed(4, 6, {locked("new"), LockKey("x")}).Check(), 0);
+  EXPECT_EQ(HistoryBuilder(base).Committed(4, 6, {locked("old"), LockKey("x")}).Check(), 3);
+  EXPECT_EQ(HistoryBuilder(base).Committed(4, 6, {Write("x", "own"), locked("own")}).Check(), 4);
+  EXPECT_EQ(HistoryBuilder(base).Failed(4, 6, {locked("old")}).Check(), 0);
+  EXPECT_EQ(HistoryBuilder(base).Failed(4, 6, {locked("new")}).Check(), 0);
+  EXPECT_EQ(HistoryBuilder(base).Failed(6, 7, {locked("old")}).Check(), 3);
+}
+
 }  // namespace
 }  // namespace tinykv::check

@@ -56,7 +56,7 @@ bool RegionClients::HaveAllProgressed() const {
 void RegionClients::ReadAll() {
   for (uint64_t key = 1; key <= plan_.keys; ++key) {
     clients_.push_back({.random = random_.Fork(), .ends = true});
-    Begin(clients_.size() - 1, {.key = RegionKey(key)});
+    Begin(clients_.size() - 1, {.key = KeyOf(key)});
   }
 }
 
@@ -79,7 +79,7 @@ void RegionClients::ScheduleNext(size_t number) {
     Client& next = clients_[number];
     if (is_stopped_ || next.is_busy) return;
     const uint64_t drawn = next.random.Uniform(10);
-    ClientRequest request{.key = RegionKey(next.random.Between(1, plan_.keys))};
+    ClientRequest request{.key = KeyOf(next.random.Between(1, plan_.keys))};
     if (drawn >= 5) {
       request.type = drawn < 9 ? Type::kPut : Type::kDelete;
       if (request.type == Type::kPut) request.value = Concat("v", ++values_);
@@ -107,7 +107,7 @@ void RegionClients::Send(size_t number) {
   const auto again = [this, number, attempt] {
     if (clients_[number].attempt == attempt && clients_[number].is_busy) Send(number);
   };
-  const auto route = client.routes.Find(client.request.key);
+  const auto route = client.routes.Find(PlaceOf(client.request.key));
   if (!route) {
     AskForRegions(client);
     return world_.After(kRetryPause, again);
@@ -139,7 +139,7 @@ void RegionClients::Arrive(size_t number, uint64_t attempt, const RegionRoute& r
   }
   store->requests().Post([this, number, attempt, store, request = clients_[number].request,
                           context = ContextOf(route)] {
-    asio::co_spawn(AsioExecutor(store->requests()), ServeRequest(*store, request, context),
+    asio::co_spawn(AsioExecutor(store->requests()), Serve(*store, request, context),
                    [this, number, attempt](const std::exception_ptr& error, ClientReply reply) {
                      if (error != nullptr) exception_ = error;
                      Answer(number, attempt, reply);

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <exception>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/client/region_routes.h"
@@ -23,7 +24,7 @@
 
 namespace tinykv::grading {
 
-class RegionClients final : public WorldClients {
+class RegionClients : public WorldClients {
  public:
   // MakeClients explains the arguments.
   RegionClients(sim::World& world, const RegionsPlan& plan, FindStore find_store);
@@ -41,9 +42,18 @@ class RegionClients final : public WorldClients {
   std::exception_ptr exception() const override { return exception_; }
   std::string Describe() const override;
   std::string AnyBound(Random& random) const override {
-    return RegionKey(random.Between(1, plan_.keys));
+    return PlaceOf(KeyOf(random.Between(1, plan_.keys)));
   }
   const check::Recorder& recorder() const { return recorder_; }
+
+ protected:  // Stores that also have transactions keep raw keys in another form.
+  virtual std::string KeyOf(uint64_t number) const { return RegionKey(number); }
+  // Returns `key` in the form of the bounds of regions.
+  virtual std::string PlaceOf(const std::string& key) const { return key; }
+  virtual asio::awaitable<ClientReply> Serve(StoreProcess& store, ClientRequest request,
+                                             kvrpcpb::Context context) {
+    return ServeRequest(store, std::move(request), std::move(context));
+  }
 
  private:
   struct Client {

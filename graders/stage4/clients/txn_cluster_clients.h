@@ -27,8 +27,10 @@ namespace tinykv::grading {
 class TxnClusterClients final : public WorldClients {
  public:
   // MakeClients explains the first arguments. By default, the seed of the plan selects a workload.
+  // `extension` may be null, and must outlive the clients.
   TxnClusterClients(sim::World& world, const RegionsPlan& plan, FindStore find_store,
-                    std::optional<TxnWorkload> workload = std::nullopt);
+                    std::optional<TxnWorkload> workload = std::nullopt,
+                    TxnExtension* extension = nullptr);
 
   void Start() override;
   void Stop() override;
@@ -58,7 +60,7 @@ class TxnClusterClients final : public WorldClients {
 
   struct Client {
     Client(std::string client_name, TxnClusterStores& stores, Executor& executor,
-           const Clock& clock, const TxnFaults& faults, Random random);
+           const Clock& clock, const TxnFaults& faults, Random random, TxnExtension* extension);
 
     const std::string name;
     SimTxnLink link;
@@ -82,6 +84,7 @@ class TxnClusterClients final : public WorldClients {
 
   sim::World& world_;
   const RegionsPlan& plan_;
+  TxnExtension* const extension_;
   Random random_;
   const TxnWorkload workload_;
   const TxnFaults faults_;

@@ -47,6 +47,14 @@ asio::awaitable<absl::StatusOr<std::vector<KeyValue>>> TxnSteps::Scan(std::strin
   co_return pairs;
 }
 
+asio::awaitable<absl::StatusOr<std::optional<std::string>>> TxnSteps::GetForUpdate(
+    std::string key) {
+  TKV_CO_ASSIGN_OR_RETURN(auto value, co_await txn_->GetForUpdate(key));
+  recorded_.push_back({.kind = Kind::kGet, .key = key, .value = value, .is_for_update = true});
+  recorded_.push_back({.kind = Kind::kLock, .key = std::move(key)});
+  co_return value;
+}
+
 void TxnSteps::Put(const std::string& key, const std::string& value) {
   // Other checkers recognize a write by its value. The workloads ignore text after a number.
   const std::string written =

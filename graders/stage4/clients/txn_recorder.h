@@ -37,6 +37,7 @@ class TxnSteps {
   asio::awaitable<absl::StatusOr<std::vector<KeyValue>>> Scan(std::string start, std::string end,
                                                               size_t limit = Snapshot::kNoLimit,
                                                               bool is_reverse = false);
+  asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(std::string key);
   void Put(const std::string& key, const std::string& value);
   void Delete(const std::string& key);
   void Lock(const std::string& key);
