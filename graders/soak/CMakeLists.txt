@@ -14,6 +14,9 @@ tinykv_library(soak_parts
     timestamp_checker.cc
     timestamp_probe.cc
   DEPENDS common_client common_txn jepsen_writer nlohmann_json::nlohmann_json)
+if(TARGET stage4_locks)  # Hand-outs lack it.
+  target_compile_definitions(soak_parts PUBLIC TINYKV_PESSIMISTIC_LOCKS)
+endif()
 tinykv_test(soak_parts_test
   SOURCES
     counters_test.cc

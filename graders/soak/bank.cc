@@ -36,6 +36,18 @@ int64_t NumberAt(const std::map<std::string, std::string>& records, const std::s
   return found == records.end() ? otherwise : IntegerOf(found->second);
 }
 
+absl::StatusOr<std::map<std::string, std::string>> ReadRecords(blocking::Transaction& txn,
+                                                               TxnMode mode,
+                                                               std::vector<std::string> keys) {
+  if (mode == TxnMode::kOptimistic) return txn.GetMany(std::move(keys));
+  std::map<std::string, std::string> records;
+  for (const std::string& key : keys) {
+    TKV_ASSIGN_OR_RETURN(const auto value, txn.GetForUpdate(key));
+    if (value) records[key] = *value;
+  }
+  return records;
+}
+
 }  // namespace
 
 Bank::Bank(Database& database, const Options& options, OnViolation on_violation)
@@ -46,7 +58,7 @@ Bank::Bank(Database& database, const Options& options, OnViolation on_violation)
 
 std::string Bank::AccountKey(uint64_t account) { return NumberedKey("account-", account); }
 
-absl::Status Bank::Transfer(uint32_t clerk, Random& random) {
+absl::Status Bank::Transfer(uint32_t clerk, Random& random, TxnMode mode) {
   const uint64_t first = random.Uniform(options_.accounts);
   const std::string from = AccountKey(first);
   const std::string to =
@@ -55,7 +67,7 @@ absl::Status Bank::Transfer(uint32_t clerk, Random& random) {
   const auto amount = static_cast<int64_t>(random.Between(1, 50));
   int64_t transfers = 0;
   const auto result = blocking::Run(database_, [&](blocking::Transaction& txn) -> absl::Status {
-    TKV_ASSIGN_OR_RETURN(const auto records, txn.GetMany({from, to, journal}));
+    TKV_ASSIGN_OR_RETURN(const auto records, ReadRecords(txn, mode, {from, to, journal}));
     transfers = NumberAt(records, journal, 0) + 1;
     txn.Put(from, std::to_string(NumberAt(records, from, kStartBalance) - amount));
     txn.Put(to, std::to_string(NumberAt(records, to, kStartBalance) + amount));

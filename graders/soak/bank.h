@@ -21,6 +21,9 @@
 
 namespace tinykv::soak {
 
+// TxnMode says whether a transaction reads its snapshot, or reads all keys with GetForUpdate().
+enum class TxnMode { kOptimistic, kPessimistic };
+
 class Bank {
  public:
   static constexpr int64_t kStartBalance = 100;
@@ -41,7 +44,7 @@ class Bank {
   static std::string AccountKey(uint64_t account);
 
   // Moves money between two random accounts. Errors: those of Database::Run().
-  absl::Status Transfer(uint32_t clerk, Random& random);
+  absl::Status Transfer(uint32_t clerk, Random& random, TxnMode mode = TxnMode::kOptimistic);
 
   // Reads and checks the whole bank as it is now. Errors: those of snapshots.
   absl::Status Audit();

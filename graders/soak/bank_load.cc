@@ -22,6 +22,17 @@ constexpr int kRecordedWorkers = 8;
 constexpr Duration kRoundInterval = std::chrono::milliseconds(400);
 constexpr Duration kRoundSpread = std::chrono::milliseconds(20);
 
+TxnMode DrawMode([[maybe_unused]] Random& random) {
+#ifdef TINYKV_PESSIMISTIC_LOCKS
+  if (random.OneIn(3)) return TxnMode::kPessimistic;
+#endif
+  return TxnMode::kOptimistic;
+}
+
+std::string CallName(TxnMode mode, const char* name) {
+  return Concat(mode == TxnMode::kPessimistic ? "pessimistic " : "", name);
+}
+
 }  // namespace
 
 BankLoad::BankLoad(const SoakLoadOptions& options, OnViolation on_violation)
@@ -73,7 +84,8 @@ void BankLoad::StartClerk(uint32_t clerk, Random random, Executor& executor) {
                         std::max(options_.calls_per_second, 1U);
   const Duration pause(random.Between(mean / 2, mean + mean / 2));
   executor.PostAfter(pause, [this, clerk, random, &executor]() mutable {
-    counters().Call("transfer", true, bank_->Transfer(clerk, random));
+    const TxnMode mode = DrawMode(random);
+    counters().Call(CallName(mode, "transfer"), true, bank_->Transfer(clerk, random, mode));
     StartClerk(clerk, random, executor);
   });
 }
@@ -92,10 +104,13 @@ void BankLoad::StartRecorded(bool uses_lists, Random random, Executor& executor)
   const Duration until_round = kRoundInterval - SystemClock().Now() % kRoundInterval;
   const Duration pause = until_round + Duration(random.Uniform(kRoundSpread.count()));
   executor.PostAfter(pause, [this, uses_lists, random, &executor]() mutable {
+    const TxnMode mode = DrawMode(random);
     const absl::Status status =
-        uses_lists ? recorded_->UseLists(random) : recorded_->UseRegister(random);
-    // A conflict is a correct answer.
-    if (!absl::IsAborted(status)) counters().Call(uses_lists ? "lists" : "register", false, status);
+        uses_lists ? recorded_->UseLists(random, mode) : recorded_->UseRegister(random, mode);
+    // A conflict and a deadlock are correct answers.
+    if (!absl::IsAborted(status)) {
+      counters().Call(CallName(mode, uses_lists ? "lists" : "register"), false, status);
+    }
     StartRecorded(uses_lists, random, executor);
   });
 }

@@ -2,7 +2,8 @@
 //
 // Each worker is a clerk, and makes one transfer after the other. An auditor checks the bank all
 // the time, as it is now and as it was in the last minutes. If a history is wanted, more workers
-// run RecordedTxns.
+// run RecordedTxns. A third of the transfers and of the recorded transactions are pessimistic,
+// except in a hand-out.
 //
 // Thread-safety: safe.
 #pragma once

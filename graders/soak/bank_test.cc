@@ -96,6 +96,9 @@ TEST_F(BankTest, NoMoneyIsLostWhileARegionSplitsAndAStoreIsKilled) {
     const uint64_t written = counters.written();
     counters.StartPhase();
     return Eventually([&] {
+#ifdef TINYKV_PESSIMISTIC_LOCKS
+      if (counters.ToJson()["calls"].value("pessimistic transfer", 0) == 0) return false;
+#endif
       return (*load)->ReadAll().ok() && counters.written() >= written + 100 &&
              counters.ToJson()["calls"].value("past audit", 0) >= 2;
     });

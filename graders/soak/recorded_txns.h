@@ -4,6 +4,9 @@
 // the order of all earlier appends, so a checker of isolation needs no timestamps. The second kind
 // reads or writes one key, which must behave like a linearizable register.
 //
+// A pessimistic transaction locks all its keys, in random order. It acts as if its snapshot were
+// taken at its commit, so the checkers need not know the mode.
+//
 // Few keys are in use at a time, so transactions often conflict. A failed one is not repeated.
 // After some writes, a new key replaces the old one. This keeps lists and the checkers' searches
 // short. Each key follows a random account of the Bank, so the keys are spread over all regions.
@@ -20,6 +23,7 @@
 #include "common/base/random.h"
 #include "common/client/txn/database.h"
 #include "graders/check/jepsen_writer.h"
+#include "graders/soak/bank.h"
 
 namespace tinykv::soak {
 
@@ -29,8 +33,8 @@ class RecordedTxns {
   RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts);
 
   // Run one random transaction of each kind. Errors: those of Database::Commit().
-  absl::Status UseLists(Random& random);
-  absl::Status UseRegister(Random& random);
+  absl::Status UseLists(Random& random, TxnMode mode = TxnMode::kOptimistic);
+  absl::Status UseRegister(Random& random, TxnMode mode = TxnMode::kOptimistic);
 
  private:
   // Slot holds a key that is in use.
@@ -44,7 +48,7 @@ class RecordedTxns {
   Slot Use(size_t slot, bool writes, Random& random);
 
   // Runs the steps of `call` in one transaction, and writes the outcome.
-  absl::Status Run(check::JepsenWriter::Call call);
+  absl::Status Run(check::JepsenWriter::Call call, TxnMode mode);
 
   Database& database_;
   check::JepsenWriter& history_;
