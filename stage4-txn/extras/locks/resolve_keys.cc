@@ -11,6 +11,7 @@ namespace tinykv::txn {
 namespace {
 
 constexpr int kTxnsPerResolveMax = 4096;
+constexpr uint64_t kLargeTxnKeysMin = 512;
 
 }  // namespace
 
@@ -60,7 +61,11 @@ LockingHandlers::Answer<kvrpcpb::ResolveLockResponse> LockingHandlers::Resolve(
       if (lock && lock->start == start) named.push_back({std::move(key), *std::move(lock)});
     }
     reader.reset();
-    co_return co_await ResolveFound(request, std::move(named), verifies);
+    // A scan of client-go names only the first lock. It would read past each other one with a
+    // request of its own, and leave them all to the next scan.
+    if (named.empty() || named.front().lock.txn_size < kLargeTxnKeysMin) {
+      co_return co_await ResolveFound(request, std::move(named), verifies);
+    }
   }
   KeyRange rest;
   while (true) {

@@ -90,6 +90,12 @@ TEST_F(TikvWrites, RollBackThePrimaryBeforeAnotherKey) {
   EXPECT_EQ(AllLocks(), "");
 }
 
+TEST_F(TikvWrites, ResolveAllLocksOfALargeTransactionIfTheClientNamesOne) {
+  ASSERT_EQ(Put("abc", 10, "txn_size: 5000"), "");
+  EXPECT_EQ(Call(&Handlers::ResolveKeys, "start_version: 10 keys: 'b'"), "");
+  EXPECT_EQ(AllLocks(), "");
+}
+
 TEST_F(TikvWrites, RefuseWhatTheyDoNotHonour) {
   EXPECT_HAS(Put("a", 10, "use_async_commit: true"), "no async commit");
   EXPECT_HAS(Put("a", 10, "skip_constraint_check: true"), "always checks");
