@@ -49,6 +49,12 @@ absl::Status StatusOf(const kvrpcpb::KeyError& error) {
   }
   if (error.has_conflict()) {
     const kvrpcpb::WriteConflict& conflict = error.conflict();
+    if (conflict.conflict_ts() == conflict.start_ts()) {
+      return Conflict(
+          conflict.key(),
+          Concat("transaction ", conflict.start_ts(), " was rolled back at key ",
+                 Quote(conflict.key()), "; another one may hold its lock (see tinykv-ctl locks)"));
+    }
     return Conflict(conflict.key(), Concat("key ", Quote(conflict.key()), " was changed at ",
                                            conflict.conflict_ts(), ", after transaction ",
                                            conflict.start_ts(), " had begun"));

@@ -171,6 +171,15 @@ TEST_F(ClientLocksTest, AWriteWithoutAnEarlierLockStillConflicts) {
   EXPECT_LT(clock_.Now() - began_, milliseconds(200));  // No lock had to expire.
 }
 
+TEST_F(ClientLocksTest, AnOptimisticWriterIsToldAboutTheLock) {
+  const auto owner = Begin({"k"});
+  const auto writer = Begin();
+  writer->Put("k", "1");
+  const absl::Status status = Commit(*writer);
+  EXPECT_TRUE(absl::IsAborted(status));
+  EXPECT_NE(MessageOf(status).find("may hold its lock"), std::string::npos) << status;
+}
+
 TEST_F(ClientLocksTest, TheOldestWaiterGetsTheKeyWhenItsOwnerIsDestroyed) {
   auto owner = Begin({"k"});
   auto older = Begin();
