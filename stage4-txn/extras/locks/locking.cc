@@ -24,6 +24,7 @@ class LockingOfProduct final : public Locking {
       : Locking(std::make_unique<LockingHandlers>(parts.storage, parts.executor, parts.limits,
                                                   parts.scheduler, std::move(environment))),
         server_(parts.server),
+        executor_(parts.executor),
         deadlocks_(std::move(deadlocks)),
         collector_(parts.store.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {
     AddRpc("KvLock", Role::kWrite, &LockingHandlers::KvLock);
@@ -46,7 +47,8 @@ class LockingOfProduct final : public Locking {
     service.Add("KVPessimisticRollback", kWrite, locks_, &LockingHandlers::UnlockKeys);
     const TinyKvHandlers& verified = server_.handlers();
     AddByRole<lockpb::CheckTxnStatusRequest, lockpb::CheckTxnStatusResponse>(
-        service, "KvCheckTxnStatus", Bound(TikvCheckStatus),
+        service, "KvCheckTxnStatus",
+        std::bind_front(TikvCheckStatusPatiently, std::ref(locks_), std::ref(executor_)),
         std::bind_front(TikvCheckStatusForReader, verified.kv_check_txn_status_for_reader));
     AddByRole<tikvpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse>(
         service, "KvResolveLock", std::bind_front(&LockingHandlers::ResolveKeys, &locks_),
@@ -87,6 +89,7 @@ class LockingOfProduct final : public Locking {
   }
 
   Server& server_;
+  Executor& executor_;
   LockingHandlers& locks_ = static_cast<LockingHandlers&>(handlers());
   const std::shared_ptr<DeadlockClient> deadlocks_;  // A timer of the handlers may outlive us.
   const std::unique_ptr<Metrics::Registration> collector_;

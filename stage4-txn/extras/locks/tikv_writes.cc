@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/env/coroutine.h"
+#include "common/storage/timestamp.h"
 #include "stage4-txn/extras/locks/lock_messages.h"
 
 namespace tinykv::txn {
@@ -10,6 +12,11 @@ namespace {
 
 // With this ttl, a transaction whose primary is not locked yet counts as running.
 constexpr uint64_t kEndlessTtl = UINT64_MAX;
+
+// The pauses before a push double from the first to the last.
+constexpr Duration kFirstPushPause = std::chrono::milliseconds(4);
+constexpr Duration kLastPushPause = std::chrono::milliseconds(32);
+constexpr uint64_t kYoungMillisMax = 1000;
 
 absl::Status CheckPrewriteOptions(const lockpb::PrewriteRequest& request) {
   // Such a client would report the transaction as committed, and never send a commit timestamp.
@@ -128,6 +135,24 @@ LockingHandlers::Answer<lockpb::CheckTxnStatusResponse> TikvCheckStatus(
   if (is_missing && !request.rollback_if_not_exist()) co_return TxnNotFound(request);
   if (status.has_error() && request.verify_is_primary()) status.mutable_error()->clear_abort();
   co_return status;
+}
+
+LockingHandlers::Answer<lockpb::CheckTxnStatusResponse> TikvCheckStatusPatiently(
+    LockingHandlers& handlers, Executor& timers, const lockpb::CheckTxnStatusRequest& request) {
+  const uint64_t caller = request.caller_start_ts();
+  if (caller > request.lock_ts() && !request.resolving_pessimistic_lock() &&
+      MillisecondsOf(caller - request.lock_ts()) < kYoungMillisMax) {
+    lockpb::CheckTxnStatusRequest without_push = request;
+    without_push.clear_caller_start_ts();
+    for (Duration pause = kFirstPushPause; pause <= kLastPushPause; pause *= 2) {
+      auto status = co_await TikvCheckStatus(handlers, without_push);
+      if (!status.ok() || !status->has_lock_info()) co_return status;
+      const uint64_t minimum = status->lock_info().min_commit_ts();
+      if (minimum == 0 || minimum > caller) break;
+      co_await SleepFor(timers, pause);
+    }
+  }
+  co_return co_await TikvCheckStatus(handlers, request);
 }
 
 LockingHandlers::Answer<lockpb::CheckTxnStatusResponse> TikvCheckStatusForReader(

@@ -12,7 +12,13 @@ LockingHandlers::Answer<lockpb::PrewriteResponse> TikvPrewrite(
 LockingHandlers::Answer<lockpb::CheckTxnStatusResponse> TikvCheckStatus(
     LockingHandlers& handlers, const lockpb::CheckTxnStatusRequest& request);
 
-// Does the same for a caller that may only read. `check` must not trust its request.
+// Does the same, but gives a young transaction some milliseconds to end before it is pushed. A push
+// costs a write and a second commit, and many readers could delay that commit again and again.
+LockingHandlers::Answer<lockpb::CheckTxnStatusResponse> TikvCheckStatusPatiently(
+    LockingHandlers& handlers, Executor& timers, const lockpb::CheckTxnStatusRequest& request);
+
+// Does what TikvCheckStatus() does, for a caller that may only read. `check` must not trust its
+// request.
 LockingHandlers::Answer<lockpb::CheckTxnStatusResponse> TikvCheckStatusForReader(
     const Handler<kvrpcpb::CheckTxnStatusRequest, kvrpcpb::CheckTxnStatusResponse>& check,
     const lockpb::CheckTxnStatusRequest& request);

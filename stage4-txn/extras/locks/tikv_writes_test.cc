@@ -19,6 +19,25 @@ TEST_F(TikvWrites, RollBackAMissingPrimaryWhateverTheTimeIs) {
   EXPECT_HAS(Put("a", 10), "SelfRolledBack");
 }
 
+TEST_F(TikvWrites, PushOnlyATransactionThatDoesNotEndSoon) {
+  const auto ask = [&](uint64_t caller) {
+    return Start<lockpb::CheckTxnStatusRequest, lockpb::CheckTxnStatusResponse>(
+        std::bind_front(TikvCheckStatusPatiently, std::ref(*store_), std::ref(executor_)),
+        Concat("primary_key: 'a' lock_ts: 10 caller_start_ts: ", caller));
+  };
+  ASSERT_EQ(Put("a", 10, "min_commit_ts: 11"), "");
+  const Reply first = ask(20);
+  EXPECT_EQ(*first, "waits");
+  Pass(70);
+  EXPECT_HAS(*first, "MinCommitTSPushed");
+  EXPECT_HAS(*ask(15), "MinCommitTSPushed");
+
+  const Reply second = ask(40);
+  EXPECT_EQ(CommitAt("a", 10, 30), "");
+  Pass(5);
+  EXPECT_EQ(*second, "commit_version: 30");
+}
+
 TEST_F(TikvWrites, CommitInOnePhaseOnlyWithinTheBoundsOfTheClient) {
   EXPECT_EQ(Put("a", 10, Concat(kOnePhase, "max_commit_ts: 101")), "one_pc_commit_ts: 101");
   Lock("b", 20);
