@@ -37,7 +37,8 @@ func contend(client *txnkv.Client, kind string, clients, accounts, seconds int) 
 		group.Go(func() {
 			random := rand.New(rand.NewSource(int64(i)))
 			for failures[i] == nil {
-				begin, chosen := time.Now(), random.Perm(accounts)[:2]
+				begin, first := time.Now(), random.Intn(accounts)
+				chosen := []int{first, (first + 1 + random.Intn(accounts-1)) % accounts}
 				slices.Sort(chosen) // Locks in a fixed order cause no deadlock.
 				keys := [][]byte{b.accounts[chosen[0]], b.accounts[chosen[1]]}
 				failures[i] = untilNoConflict(func() error { return b.transfer(keys) })

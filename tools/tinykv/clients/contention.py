@@ -36,7 +36,7 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     )
     for flag, default, low, high, text in (
         ("--clients", 64, 1, 256, "transactions in flight"),
-        ("--accounts", 8, 2, 1000, "number of accounts"),
+        ("--accounts", 8, 2, 100_000, "number of accounts"),
         ("--seconds", 4, 1, 30, "duration of each kind in a round"),
         ("--rounds", 3, 1, 100, "number of rounds"),
     ):
