@@ -35,15 +35,15 @@ class Verdicts(ScratchTest):
         status, lines = self.run_with("dial tcp: no such host", downloads=True)
         self.assertEqual(status, 0)
         self.assertIn("skipped fake: a registry cannot be reached: dial tcp: no such host", lines)
-        self.assertEqual(lines[-1], "0 passed, 0 failed, 2 skipped")
+        self.assertEqual(lines[-1], "0 passed, 0 failed, 3 skipped")
 
     def test_a_missing_package_is_a_failure(self) -> None:
         status, lines = self.run_with("404 Not Found", downloads=True)
-        self.assertEqual((status, lines[-1]), (1, "0 passed, 2 failed, 0 skipped"))
+        self.assertEqual((status, lines[-1]), (1, "0 passed, 3 failed, 0 skipped"))
 
     def test_an_error_of_the_compiler_is_always_a_failure(self) -> None:
         status, lines = self.run_with("main.go:1: unused text: no such host", downloads=False)
-        self.assertEqual((status, lines[-1]), (1, "0 passed, 2 failed, 0 skipped"))
+        self.assertEqual((status, lines[-1]), (1, "0 passed, 3 failed, 0 skipped"))
         self.assertIn("main.go:1: unused text: no such host", lines)
 
     def test_invalid_flags_are_explained(self) -> None:
