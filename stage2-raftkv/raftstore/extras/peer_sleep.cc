@@ -107,8 +107,8 @@ void Store::WatchStores(Touched& touched) {
       if (peer->OnSilence(silent)) touched[region] = peer.get();
     }
   }
-  // Such a peer asks the watched stores whether it was removed. If all regions are busy, there are
-  // none yet.
+  // A peer without data and without a leader asks the watched stores whether it was removed. If all
+  // regions are busy, no store is watched yet.
   const auto is_orphan = [](const auto& entry) {
     return !entry.second->HasRegion() && !entry.second->core().HasLeader();
   };

@@ -52,7 +52,7 @@ class Prewriter {
         TKV_RETURN_IF_ERROR(Check(key, rule, old).status());
       }
     }
-    // What exists means little if the transaction has a conflict, so those errors come first.
+    // Report locks and conflicts first, then keys that already exist, then a failed assertion.
     if (response_.errors().empty()) response_ = std::move(existing_);
     if (response_.errors().empty() && assertion_) *response_.add_errors() = *assertion_;
     if (response_.errors().empty()) return locks;
