@@ -13,6 +13,7 @@ from pathlib import Path
 
 from tinykv.ports import HOST, free_ports
 
+from ..dead_client import DeadClient
 from ..helpers import ScratchTest
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -168,22 +169,17 @@ class ClusterTest(ScratchTest):
         self.addCleanup(child.kill)
         return child
 
-    def leave_locks(self):
-        """Kills a client that commits "a" and "z", which must be in two regions of one store."""
-        self.stores[0].fault("sync", 500)
+    def leave_locks(self, *keys, commits_primary=False):
+        """Leaves a transaction that puts "2" at the keys. The cluster must have one region."""
+        if not shutil.which("curl"):
+            self.skipTest("curl is not installed: apt-get install curl")
+        client = DeadClient(self.stores[0].address, self.timestamp(), list(map(str.encode, keys)))
+        client.prewrite(b"2", ttl_ms=3000)
+        if commits_primary:
+            client.commit_primary(self.timestamp())
 
-        def leaves_locks():
-            client = self.start_ctl("txn")
-            client.stdin.write(b"begin\nput a 2\nput z 2\ncommit\n")
-            client.stdin.close()
-            # The command locks would wait for the slow disk, too.
-            records = ["raw", "scan", "--records", "--cf", "lock"]
-            self.wait_until(lambda: self.objects(*records) or client.poll() is not None)
-            client.kill()
-            return self.objects("locks")
-
-        self.wait_until(leaves_locks)
-        self.stores[0].fault("sync", 0)
+    def locked_keys(self):
+        return [lock["key"] for lock in self.objects("locks")]
 
     def wait_until(self, holds):
         deadline = time.monotonic() + SECONDS_MAX
@@ -212,9 +208,12 @@ class ClusterTest(ScratchTest):
         for key in keys:
             self.wait_until(lambda key=key: is_bound(key))
 
+    def timestamp(self):
+        return int(self.objects("tso")[0]["timestamp"])
+
     def seconds(self):
         """Returns the time of a new timestamp."""
-        return (int(self.objects("tso")[0]["timestamp"]) >> 18) / 1000
+        return (self.timestamp() >> 18) / 1000
 
     def wait_for_check_ins(self):
         """Waits until the stores and the scheduler know each other's present state."""

@@ -48,14 +48,13 @@ class HealthTest(ClusterTest):
 
     def test_a_lock_expires_after_a_clock_is_corrected(self):
         self.begin(stores=1)
-        self.split("m")
         self.scheduler.shift_clock(86_400)
         self.insist("put", "z", "1")
         self.scheduler.shift_clock(0)
         self.insist("put", "z", "1")
-        self.leave_locks()
-        self.assertEqual(self.insist("get", "a"), self.insist("get", "z"))
-        self.assertEqual(self.objects("locks"), [])
+        self.leave_locks("a", "z")
+        self.assertEqual(self.insist("dump"), "a\t1\nz\t1\n")
+        self.assertEqual(self.locked_keys(), [])
 
     def test_metrics_show_conflicts_and_free_space(self):
         self.begin(stores=1)

@@ -8,12 +8,12 @@ from __future__ import annotations
 
 import json
 import shutil
-import subprocess
 import sys
 import tarfile
 import tempfile
 from pathlib import Path
 
+from ..dead_client import DeadClient
 from .servers import Servers
 
 COMMANDS = [
@@ -27,36 +27,14 @@ COMMANDS = [
 ]
 
 
-def field(number: int, value: int | bytes) -> bytes:
-    """Encodes one field of a protobuf message."""
-    rest = value if isinstance(value, int) else len(value)
-    encoded = bytearray([number << 3 | (0 if isinstance(value, int) else 2)])
-    while rest > 127:
-        encoded.append(rest & 127 | 128)
-        rest >>= 7
-    return bytes([*encoded, rest]) + (b"" if isinstance(value, int) else value)
-
-
-def call(servers: Servers, name: str, message: bytes) -> None:
-    """Makes a call of gRPC, whose response must be empty."""
-    words = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-"]
-    words += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
-    words.append(f"http://{servers.store}/tinykvpb.TinyKv/{name}")
-    frame = b"\0" + len(message).to_bytes(4, "big") + message
-    answer = subprocess.run(words, input=frame, capture_output=True, check=True).stdout
-    assert answer == bytes(5), answer
-
-
 def leave_locks(servers: Servers) -> None:
     """Leaves a transaction that has committed only its primary key, and one that has not."""
     for name in (b"committed", b"abandoned"):
         start = int(servers.ctl("tso")[1].split()[1])
-        keys = [name + b"/1", name + b"/2"]
-        mutations = b"".join(field(2, field(2, key) + field(3, b"yes")) for key in keys)
-        call(servers, "KvPrewrite", mutations + field(3, keys[0]) + field(4, start) + field(5, 1))
+        client = DeadClient(servers.store, start, [name + b"/1", name + b"/2"])
+        client.prewrite(b"yes", ttl_ms=1)
         if name == b"committed":
-            commit = int(servers.ctl("tso")[1].split()[1])
-            call(servers, "KvCommit", field(2, start) + field(3, keys[0]) + field(4, commit))
+            client.commit_primary(int(servers.ctl("tso")[1].split()[1]))
 
 
 def write(servers: Servers, stage: int) -> None:
