@@ -8,7 +8,7 @@ add_library(fuzz_inputs STATIC ${generated})
 tinykv_speed(fuzz_inputs cold)
 add_dependencies(fuzz_inputs fuzz_headers)
 target_include_directories(fuzz_inputs SYSTEM PUBLIC ${gen})
-target_link_libraries(fuzz_inputs PUBLIC cluster_proto)
+target_link_libraries(fuzz_inputs PUBLIC lock_proto)
 
 # Each fuzzer links only the code that it tests, because libFuzzer reads all coverage counters after each input.
 tinykv_library(fuzz_files SOURCES engine_files.cc DEPENDS fuzz_inputs lsm_format SPEED cold)
@@ -18,7 +18,7 @@ tinykv_library(fuzz_config SOURCES config_fuzzer.cc DEPENDS fuzz_files common_se
 tinykv_library(fuzz_raft SOURCES raft_fuzzer.cc DEPENDS fuzz_inputs stage2_raft_wire stage3_raft SPEED cold)
 tinykv_library(fuzz_requests
   SOURCES client_handlers.cc requests_fuzzer.cc txn_oracle.cc
-  DEPENDS fuzz_inputs model_storage stage4_coprocessor stage4_tikv stage4_verified
+  DEPENDS fuzz_inputs model_storage stage4_coprocessor stage4_locks stage4_tikv stage4_verified tinykv_raw_key_space
   SPEED cold)
 tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs model_storage stage3_scheduler_service SPEED cold)
 tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage2_program stage3_region_changes SPEED cold)

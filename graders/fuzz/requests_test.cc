@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <iostream>
 #include <string>
+#include <string_view>
 
 #include "common/base/log.h"
 #include "common/base/random.h"
@@ -22,6 +23,9 @@ using google::protobuf::Message;
 
 constexpr uint64_t kSeeds = 10'000;
 constexpr int kRequestsPerInput = 24;
+// With one of these fields, a request would be refused at once.
+constexpr std::string_view kUnsetFields[] = {"context", "force", "skip_constraint_check",
+                                             "txn_file_chunks"};
 
 class RandomRequests {
  public:
@@ -32,6 +36,7 @@ class RandomRequests {
     input.add_rows()->set_key("a");
     while (input.requests_size() < kRequestsPerInput) {
       if (random_.OneIn(3)) AddUnfinishedTransaction(input);
+      if (random_.OneIn(4)) AddPessimisticTransaction(input);
       AddAnyRequest(input);
     }
     return input;
@@ -44,6 +49,7 @@ class RandomRequests {
     prewrite.set_start_version(++last_);
     prewrite.set_primary_lock(Key());
     prewrite.set_lock_ttl(random_.OneIn(2) ? 1 : 60'000);
+    if (random_.OneIn(2)) prewrite.set_min_commit_ts(last_ + 1);
     for (const std::string& key : {prewrite.primary_lock(), Key()}) {
       if (random_.OneIn(8)) continue;
       kvrpcpb::Mutation& mutation = *prewrite.add_mutations();
@@ -51,11 +57,48 @@ class RandomRequests {
       mutation.set_key(key);
       mutation.set_value(Concat(last_, std::string(random_.OneIn(2) ? 0 : 260, '.')));
     }
+    if (random_.OneIn(4)) {  // A reader tries to pass the locks.
+      kvrpcpb::CheckTxnStatusRequest& push = *input.add_requests()->mutable_check_status();
+      push.set_primary_key(prewrite.primary_lock());
+      push.set_lock_ts(last_);
+      push.set_caller_start_ts(last_ + random_.Uniform(3));
+    }
     if (random_.OneIn(3)) return;
     kvrpcpb::CommitRequest& commit = *input.add_requests()->mutable_commit();
     commit.set_start_version(last_);
     commit.set_commit_version(++last_);
     commit.add_keys(prewrite.primary_lock());
+  }
+
+  // Takes up to two pessimistic locks, and prewrites some keys. Any request may come in between.
+  void AddPessimisticTransaction(RequestsInput& input) {
+    const uint64_t start = ++last_;
+    lockpb::PrewriteRequest prewrite;
+    prewrite.set_start_version(start);
+    prewrite.set_for_update_ts(start);
+    prewrite.set_primary_lock(Key());
+    prewrite.set_lock_ttl(random_.OneIn(2) ? 1 : 60'000);
+    prewrite.set_try_one_pc(random_.OneIn(4));
+    for (const std::string& key : {prewrite.primary_lock(), Key()}) {
+      const bool is_locked = !random_.OneIn(4);
+      if (is_locked) {
+        ClientRequest& request = *input.add_requests();
+        request.set_overlaps_next(random_.OneIn(3));
+        kvextpb::LockRequest& lock = *request.mutable_lock();
+        lock.set_key(key);
+        lock.set_start_version(start);
+        lock.set_primary_lock(random_.OneIn(8) ? Key() : prewrite.primary_lock());
+        lock.set_lock_ttl(prewrite.lock_ttl());
+      }
+      if (random_.OneIn(2)) AddAnyRequest(input);
+      if (random_.OneIn(4)) continue;
+      tikvpb::Mutation& mutation = *prewrite.add_mutations();
+      mutation.set_key(key);
+      mutation.set_value(Concat(start, std::string(random_.OneIn(2) ? 0 : 260, '.')));
+      prewrite.add_pessimistic_actions(is_locked ? lockpb::PrewriteRequest::NeedLock
+                                                 : lockpb::PrewriteRequest::SkipCheck);
+    }
+    *input.add_requests()->mutable_tikv_prewrite() = prewrite;
   }
 
   void AddAnyRequest(RequestsInput& input) {
@@ -66,6 +109,12 @@ class RandomRequests {
       kind = kinds->field(static_cast<int>(random_.Uniform(kinds->field_count())));
     }
     Fill(*ClientRequest::GetReflection()->MutableMessage(&request, kind));
+    if (request.has_tikv_lock()) {
+      for (tikvpb::Mutation& mutation : *request.mutable_tikv_lock()->mutable_mutations()) {
+        mutation.set_op(tikvpb::PessimisticLock);
+      }
+    }
+    if (random_.OneIn(4)) Fill(*request.mutable_additions());
     request.set_overlaps_next(random_.OneIn(6));
     request.set_is_reader(random_.OneIn(2));
     if (request.has_gc()) request.set_safe_point(std::min(request.gc().safe_point(), last_));
@@ -75,7 +124,8 @@ class RandomRequests {
   void Fill(Message& message) {
     for (int i = 0; i < message.GetDescriptor()->field_count(); ++i) {
       const FieldDescriptor* field = message.GetDescriptor()->field(i);
-      if (field->name() == "context" || field->name() == "for_update_ts") continue;
+      if (std::ranges::count(kUnsetFields, field->name()) != 0) continue;
+      if (field->name() == "for_update_ts" && random_.OneIn(2)) continue;
       const uint64_t count = field->is_repeated() ? random_.Uniform(3) : random_.Uniform(5) > 0;
       for (uint64_t added = 0; added < count; ++added) AddValue(message, field);
     }
@@ -98,8 +148,13 @@ class RandomRequests {
         return access.SetUInt32(&message, field, static_cast<uint32_t>(random_.Uniform(3)));
       case FieldDescriptor::CPPTYPE_BOOL:
         return access.SetBool(&message, field, random_.OneIn(2));
-      case FieldDescriptor::CPPTYPE_ENUM:
-        return access.SetEnumValue(&message, field, static_cast<int>(random_.Uniform(7)));
+      case FieldDescriptor::CPPTYPE_INT64:
+        return access.SetInt64(&message, field, static_cast<int64_t>(random_.Uniform(3)) - 1);
+      case FieldDescriptor::CPPTYPE_ENUM: {
+        const auto value = static_cast<int>(random_.Uniform(field->enum_type()->value_count() + 2));
+        return is_list ? access.AddEnumValue(&message, field, value)
+                       : access.SetEnumValue(&message, field, value);
+      }
       default:
         ADD_FAILURE() << "the test has no values for " << field->full_name();
     }

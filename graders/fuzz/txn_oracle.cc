@@ -92,6 +92,38 @@ absl::Status CheckWritable(const std::string& name, const Key& key, uint64_t now
   return Internal("key ", Quote(name), " has timestamp ", newest, ", which is in the future");
 }
 
+// Returns `lock` without what heartbeats and readers may raise.
+LockRecord WithoutTimes(LockRecord lock) {
+  lock.ttl_ms = 0;
+  lock.min_commit_ts = 0;
+  return lock;
+}
+
+// Checks what has become of the lock `old`.
+absl::Status CheckLock(const std::string& name, const LockRecord& old, const Key& key) {
+  const std::string what = Concat("the lock of transaction ", old.start, " at key ", Quote(name));
+  if (key.lock && key.lock->start == old.start) {
+    if (key.lock->min_commit_ts < old.min_commit_ts) return Internal(what, " has a lower minimum");
+    const bool is_kept = old.is_pessimistic() || WithoutTimes(old) == WithoutTimes(*key.lock);
+    return is_kept ? absl::OkStatus() : Internal(what, " has changed");
+  }
+  for (const auto& [timestamp, record] : key.records) {
+    if (record.start != old.start || record.kind == RecordKind::kRollback) continue;
+    const bool is_early = old.primary == name && timestamp < old.min_commit_ts;
+    return is_early ? Internal(what, " was committed below its minimum") : absl::OkStatus();
+  }
+  const bool has_ended = old.is_pessimistic() || key.records.contains(old.start);
+  return has_ended ? absl::OkStatus() : Internal(what, " has left no record");
+}
+
+// Returns whether a reader may turn `old` into `lock`.
+bool MayPush(std::optional<LockRecord> old, const LockRecord& lock, uint64_t now) {
+  if (old && old->min_commit_ts != 0 && lock.min_commit_ts <= now + 1) {
+    old->min_commit_ts = lock.min_commit_ts;
+  }
+  return old == lock;
+}
+
 // Returns how a reader who meets `lock` may end its transaction: with a commit timestamp, with 0
 // for a rollback, or not at all.
 std::optional<uint64_t> EndOf(const LockRecord& lock, const Keys& keys, uint64_t now) {
@@ -126,7 +158,9 @@ bool MayEnd(const Keys& keys, const std::string& name, uint64_t start, uint64_t 
 absl::Status CheckReader(const Keys& before, const Keys& after, uint64_t now) {
   for (const auto& [name, key] : after) {
     const Key& old = At(before, name);
-    if (key.lock && key.lock != old.lock) return Internal("a reader has locked ", Quote(name));
+    if (key.lock && !MayPush(old.lock, *key.lock, now)) {
+      return Internal("a reader has locked ", Quote(name));
+    }
     for (const auto& [timestamp, record] : key.records) {
       const uint64_t end = record.kind == RecordKind::kRollback ? 0 : timestamp;
       if (HasRecord(old, timestamp, record) || MayEnd(before, name, record.start, end, now)) {
@@ -147,6 +181,9 @@ TxnOracle::TxnOracle(const grading::Content& content, size_t key_bytes_max)
 absl::Status TxnOracle::Check(const grading::Content& content, const Moment& moment) {
   const Keys before = std::exchange(keys_, ParseKeys(content));
   TKV_RETURN_IF_ERROR(CheckVersions(before, keys_, moment.safe_point));
+  for (const auto& [name, old] : before) {
+    if (old.lock) TKV_RETURN_IF_ERROR(CheckLock(name, *old.lock, At(keys_, name)));
+  }
   for (const auto& [name, key] : keys_) {
     TKV_RETURN_IF_ERROR(CheckWritable(name, key, moment.now, key_bytes_max_));
   }

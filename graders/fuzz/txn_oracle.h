@@ -5,7 +5,9 @@
 //   2. No lock and no record has a timestamp that is far in the future, and each lock names a
 //      valid primary key. Otherwise a key could not be written any more.
 //   3. A reader changes no outcome. It only completes what the primary key says, or rolls back a
-//      transaction that has expired or cannot go on.
+//      transaction that has expired or cannot go on. It may delay a commit until the present.
+//   4. A prewritten lock keeps its value until a record ends it. No lock lowers its min_commit_ts,
+//      and no primary commits below it.
 //
 // It looks only at the records, and knows nothing about the requests.
 //
