@@ -37,6 +37,11 @@ class Verdicts(ScratchTest):
         self.assertIn("skipped fake: a registry cannot be reached: dial tcp: no such host", lines)
         self.assertEqual(lines[-1], "0 passed, 0 failed, 3 skipped")
 
+    def test_a_handout_is_not_asked_for_a_raw_port(self) -> None:
+        with mock.patch.object(type(self.workspace), "is_handout", True):
+            _, lines = self.run_with("dial tcp: no such host", downloads=True)
+        self.assertEqual(lines[-1], "0 passed, 0 failed, 2 skipped")
+
     def test_a_missing_package_is_a_failure(self) -> None:
         status, lines = self.run_with("404 Not Found", downloads=True)
         self.assertEqual((status, lines[-1]), (1, "0 passed, 3 failed, 0 skipped"))

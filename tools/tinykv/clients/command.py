@@ -82,6 +82,11 @@ def library(
     return Test(f"{mode} tls" if tls else mode, mode, Library(left_out, has_reliable_scans), tls)
 
 
+def at_raw_port(test: Test) -> Test:
+    """Returns a raw test for the default cluster."""
+    return replace(test, name=test.name.replace("raw", "raw port"), raw_port=True)
+
+
 def workloads(mode: str) -> Test:
     """Returns a test of go-ycsb."""
     return Test(mode, mode, lambda _workspace, arena, program: ycsb.test(arena, program))
@@ -98,6 +103,7 @@ CLIENTS = {
         partial(install.go, name="go"),
         [
             library("raw"),
+            library("raw", tls=True),
             library("txn", calls.scans_of_keys),
             library("txn", calls.scans_of_keys, tls=True),
             example("hello.go"),
@@ -198,10 +204,11 @@ def known(name: str) -> str:
 def test_client(workspace: Workspace, programs: Path, name: str) -> list[str]:
     """Installs a client and runs its tests. Prints and returns their verdicts."""
     client = CLIENTS[name]
-    raw_tests = [test for test in client.tests if test.mode == "raw"]
-    tests = [*client.tests, *(replace(test, name="raw port", raw_port=True) for test in raw_tests)]
-    if workspace.is_handout:  # Its README has no examples.
+    tests = list(client.tests)
+    if workspace.is_handout:  # Its README has no examples, and its scheduler has no raw port.
         tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != "README.md"]
+    else:
+        tests += [at_raw_port(test) for test in tests if test.mode == "raw"]
     try:
         with Step(f"installing {name}"):
             program = client.install(workspace)
