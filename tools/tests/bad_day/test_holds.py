@@ -35,7 +35,7 @@ class HoldsTest(ClusterTest):
         self.begin(stores=1)
         self.restart_store("--txn.keep-versions", "10s", "--txn.manual-gc", "true")
         before = self.state()
-        first = self.objects("tso")[0]["timestamp"]
+        first = self.timestamp()
         self.insist("put", "a", "2")
         end = self.seconds() + 15
         self.wait_until(lambda: self.seconds() > end)

@@ -36,7 +36,7 @@ class LargeDataTest(ClusterTest):
         expected = {"a": "1"}
         self.load_and_compare(1, expected)
         self.assertGreater(self.total("tinykv_txn_ingested_total"), 0)
-        first, moment = dict(expected), self.objects("tso")[0]["timestamp"]
+        first, moment = dict(expected), self.timestamp()
         self.stores[0].kill()
         self.load_and_compare(2, expected)
         self.compare(first, "--at", moment)

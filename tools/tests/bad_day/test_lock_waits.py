@@ -12,7 +12,7 @@ class Session:
     def __init__(self, test):
         self.process = test.enterContext(
             subprocess.Popen(
-                [BIN / "tinykv-ctl", "--address", test.addresses(), "txn"],
+                [BIN / "tinykv-ctl", "--address", test.addresses(), "--deadline=2m", "txn"],
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT,

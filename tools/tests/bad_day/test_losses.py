@@ -6,6 +6,7 @@ import shutil
 from .cluster import ClusterTest
 
 PAIRS = "a\t1\n" + "".join(f"{key}\t{key * 300}\n" for key in "bcmnxyz")
+RAW_PAIRS = "a\traw\nz\traw\n"
 
 
 class LossTest(ClusterTest):
@@ -13,6 +14,7 @@ class LossTest(ClusterTest):
         self.split("m")
         self.insist("load", "-", typed=PAIRS + "gone\t1\n")
         self.insist("delete", "gone")
+        self.insist("load", "-", "--cf", "lock", typed=RAW_PAIRS)
         self.wait_until(
             lambda: all(
                 peer["lag"] == 0 for one in self.objects("region", "list") for peer in one["peers"]
@@ -43,6 +45,7 @@ class LossTest(ClusterTest):
         )
         self.assertGreater(self.seconds(), before)
         self.assertEqual(self.insist("--address", self.scheduler.address, "dump"), PAIRS)
+        self.assertEqual(self.insist("dump", "--cf", "lock"), RAW_PAIRS)
         self.split("c")
         _, new, old = (region["region"] for region in self.objects("region", "list"))
         self.assertGreater(new, old)
@@ -77,6 +80,7 @@ class LossTest(ClusterTest):
         self.insist("doctor")
         self.stores[2].kill()
         self.assertEqual(self.insist("dump"), PAIRS)
+        self.assertEqual(self.insist("dump", "--cf", "lock"), RAW_PAIRS)
 
     def test_keys_without_any_copy_continue_empty(self):
         self.begin(stores=1, stage=3)
