@@ -56,6 +56,15 @@ class TikvService {
     Add(name, role, Handler<Request, Response>(std::bind_front(method, &object)));
   }
 
+  // Adds a call that has another handler for the callers that may only read.
+  template <typename Request, typename Response>
+  void AddByRole(const std::string& name, Handler<Request, Response> for_writer,
+                 Handler<Request, Response> for_reader) {
+    Add(name, Role::kRead,
+        ByRole(Role::kWrite, Serve(name, std::move(for_writer)),
+               Serve(name, std::move(for_reader))));
+  }
+
   // Returns an rpc that runs `handler`, unless the client uses a layout of keys that TinyKV lacks,
   // or the wrong port of the scheduler.
   template <typename Request, typename Response>

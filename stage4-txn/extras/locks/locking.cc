@@ -46,27 +46,18 @@ class LockingOfProduct final : public Locking {
     service.Add("KvPessimisticLock", kWrite, locks_, &LockingHandlers::LockKeys);
     service.Add("KVPessimisticRollback", kWrite, locks_, &LockingHandlers::UnlockKeys);
     const TinyKvHandlers& verified = server_.handlers();
-    AddByRole<lockpb::CheckTxnStatusRequest, lockpb::CheckTxnStatusResponse>(
-        service, "KvCheckTxnStatus",
+    service.AddByRole<lockpb::CheckTxnStatusRequest, lockpb::CheckTxnStatusResponse>(
+        "KvCheckTxnStatus",
         std::bind_front(TikvCheckStatusPatiently, std::ref(locks_), std::ref(executor_)),
         std::bind_front(TikvCheckStatusForReader, verified.kv_check_txn_status_for_reader));
-    AddByRole<tikvpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse>(
-        service, "KvResolveLock", std::bind_front(&LockingHandlers::ResolveKeys, &locks_),
+    service.AddByRole<tikvpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse>(
+        "KvResolveLock", std::bind_front(&LockingHandlers::ResolveKeys, &locks_),
         std::bind_front(
             &TikvTxnCalls::ResolveLockForReader,
             std::make_shared<TikvTxnCalls>(locks_, verified.kv_resolve_lock_for_reader)));
   }
 
  private:
-  template <typename Request, typename Response>
-  static void AddByRole(TikvService& service, const std::string& name,
-                        Handler<Request, Response> for_writer,
-                        Handler<Request, Response> for_reader) {
-    service.Add(name, Role::kRead,
-                ByRole(Role::kWrite, service.Serve(name, std::move(for_writer)),
-                       service.Serve(name, std::move(for_reader))));
-  }
-
   template <typename Request, typename Response>
   Handler<Request, Response> Bound(LockingHandlers::Answer<Response> (*call)(LockingHandlers&,
                                                                              const Request&)) {

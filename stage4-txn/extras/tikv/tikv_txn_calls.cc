@@ -327,10 +327,8 @@ void InstallTikvTxn(Server& server, TikvTxnCalls& calls, const MoreTikvCalls& mo
   const auto by_role = [&]<typename Request, typename Response>(const char* name,
                                                                 Method<Request, Response> trusted,
                                                                 Method<Request, Response> other) {
-    const auto serve = [&](Method<Request, Response> method) {
-      return service.Serve<Request, Response>(name, std::bind_front(method, &calls));
-    };
-    service.Add(name, kRead, ByRole(kWrite, serve(trusted), serve(other)));
+    service.AddByRole<Request, Response>(name, std::bind_front(trusted, &calls),
+                                         std::bind_front(other, &calls));
   };
   by_role("KvCheckTxnStatus", &TikvTxnCalls::CheckTxnStatus,
           &TikvTxnCalls::CheckTxnStatusForReader);
