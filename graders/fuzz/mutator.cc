@@ -81,6 +81,8 @@ void AddEmpty(Message& owner, const FieldDescriptor* field) {
       return reflection.AddUInt32(&owner, field, 0);
     case FieldDescriptor::CPPTYPE_UINT64:
       return reflection.AddUInt64(&owner, field, 0);
+    case FieldDescriptor::CPPTYPE_ENUM:
+      return reflection.AddEnumValue(&owner, field, 0);
     default:
       reflection.AddMessage(&owner, field);
   }

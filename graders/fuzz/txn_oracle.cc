@@ -155,13 +155,16 @@ bool MayEnd(const Keys& keys, const std::string& name, uint64_t start, uint64_t 
   });
 }
 
-absl::Status CheckReader(const Keys& before, const Keys& after, uint64_t now) {
+absl::Status CheckReader(const Keys& before, const Keys& after,
+                         const TxnOracle::Primaries& primaries, uint64_t now) {
   for (const auto& [name, key] : after) {
     const Key& old = At(before, name);
     if (key.lock && !MayPush(old.lock, *key.lock, now)) {
       return Internal("a reader has locked ", Quote(name));
     }
     for (const auto& [timestamp, record] : key.records) {
+      const auto named = primaries.find(record.start);
+      if (named != primaries.end() && named->second.size() > 1) continue;
       const uint64_t end = record.kind == RecordKind::kRollback ? 0 : timestamp;
       if (HasRecord(old, timestamp, record) || MayEnd(before, name, record.start, end, now)) {
         continue;
@@ -182,12 +185,15 @@ absl::Status TxnOracle::Check(const grading::Content& content, const Moment& mom
   const Keys before = std::exchange(keys_, ParseKeys(content));
   TKV_RETURN_IF_ERROR(CheckVersions(before, keys_, moment.safe_point));
   for (const auto& [name, old] : before) {
-    if (old.lock) TKV_RETURN_IF_ERROR(CheckLock(name, *old.lock, At(keys_, name)));
+    if (!old.lock) continue;
+    if (!old.lock->is_pessimistic()) primaries_[old.lock->start].insert(old.lock->primary);
+    TKV_RETURN_IF_ERROR(CheckLock(name, *old.lock, At(keys_, name)));
   }
   for (const auto& [name, key] : keys_) {
     TKV_RETURN_IF_ERROR(CheckWritable(name, key, moment.now, key_bytes_max_));
   }
-  return moment.has_only_readers ? CheckReader(before, keys_, moment.now) : absl::OkStatus();
+  return moment.has_only_readers ? CheckReader(before, keys_, primaries_, moment.now)
+                                 : absl::OkStatus();
 }
 
 }  // namespace tinykv::fuzz

@@ -6,6 +6,7 @@
 //      valid primary key. Otherwise a key could not be written any more.
 //   3. A reader changes no outcome. It only completes what the primary key says, or rolls back a
 //      transaction that has expired or cannot go on. It may delay a commit until the present.
+//      A transaction that has prewritten with two different primaries has no outcome to protect.
 //   4. A prewritten lock keeps its value until a record ends it. No lock lowers its min_commit_ts,
 //      and no primary commits below it.
 //
@@ -18,6 +19,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -40,6 +42,8 @@ class TxnOracle {
     std::map<uint64_t, txn::WriteRecord> records = {};
   };
   using Keys = std::map<std::string, Key>;
+  // The primary keys that prewritten locks have named so far, for each start timestamp.
+  using Primaries = std::map<uint64_t, std::set<std::string>>;
 
   TxnOracle(const grading::Content& content, size_t key_bytes_max);
 
@@ -50,6 +54,7 @@ class TxnOracle {
  private:
   const size_t key_bytes_max_;
   Keys keys_;
+  Primaries primaries_;
 };
 
 }  // namespace tinykv::fuzz
