@@ -161,10 +161,7 @@ class ClusterTest(ScratchTest):
 
     def start_ctl(self, *words):
         command = [BIN / "tinykv-ctl", "--address", self.addresses(), *words]
-        child = subprocess.Popen(
-            command, cwd=self.root, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL
-        )
-        self.addCleanup(child.stdin.close)
+        child = subprocess.Popen(command, cwd=self.root, stdout=subprocess.DEVNULL)
         self.addCleanup(child.wait)
         self.addCleanup(child.kill)
         return child

@@ -185,14 +185,18 @@ class BackupTest(ClusterTest):
 
     def test_a_backup_settles_the_locks_of_a_dead_client(self):
         self.begin(stores=1)
+        others = random_pairs(100, 2)
+        self.must("load", "-", typed="z\t1\n" + others)
         self.leave_locks("a", "y")
         self.leave_locks("b", "z", commits_primary=True)
         self.split("m")
         self.assertEqual(self.locked_keys(), ["a", "y", "z"])
-        self.must("backup", "--to", "b")
+        made = json.loads(self.must("--json", "backup", "--to", "b"))
+        before = self.must("dump", "--at", made["timestamp"])
+        self.assertEqual(before.splitlines(), sorted(f"a\t1\nb\t2\nz\t2\n{others}".splitlines()))
         self.replace_cluster(1)
         self.must("restore", "b")
-        self.assertEqual(self.must("dump"), "a\t1\nb\t2\nz\t2\n")
+        self.assertTrue(self.must("dump") == before)
 
     def test_raw_keys_keep_their_column_families_and_times_to_live(self):
         self.begin(stores=1, stage=3)

@@ -53,6 +53,8 @@ class HealthTest(ClusterTest):
         self.scheduler.shift_clock(0)
         self.insist("put", "z", "1")
         self.leave_locks("a", "z")
+        self.split("m")
+        self.assertEqual(self.insist("get", "a"), self.insist("get", "z"))
         self.assertEqual(self.insist("dump"), "a\t1\nz\t1\n")
         self.assertEqual(self.locked_keys(), [])
 
