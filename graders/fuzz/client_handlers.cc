@@ -54,8 +54,8 @@ std::unique_ptr<txn::TxnHandlers> ClientHandlers::NewTxnHandlers(Storage& storag
 }
 
 template <typename Request>
-const Request& ClientHandlers::Received(const google::protobuf::Message& sent,
-                                        const lockpb::ContextAdditions& additions) {
+Request& ClientHandlers::Received(const google::protobuf::Message& sent,
+                                  const lockpb::ContextAdditions& additions) {
   Request& request = *Request::default_instance().New(&received_);
   request.ParseFromString(sent.SerializeAsString());
   request.mutable_context()->MergeFromString(additions.SerializeAsString());
@@ -195,7 +195,7 @@ void ClientHandlers::StartLocking(const ClientRequest& request, Calls& calls) {
 }
 
 const coprocessor::Request& ClientHandlers::RequestOf(const Query& query) {
-  coprocessor::Request& request = queries_.emplace_back(query.request());
+  auto& request = Received<coprocessor::Request>(query.request());
   if (query.has_plan()) request.set_data(query.plan().SerializeAsString());
   if (query.has_analysis()) request.set_data(query.analysis().SerializeAsString());
   return request;

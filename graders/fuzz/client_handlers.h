@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -63,8 +62,8 @@ class ClientHandlers final : private Cluster {
   // Returns what a server would decode from `sent` and its additions. It lives as long as this
   // object.
   template <typename Request>
-  const Request& Received(const google::protobuf::Message& sent,
-                          const lockpb::ContextAdditions& additions = {});
+  Request& Received(const google::protobuf::Message& sent,
+                    const lockpb::ContextAdditions& additions = {});
 
   const Edition edition_;
   const Clock& clock_;
@@ -82,7 +81,6 @@ class ClientHandlers final : private Cluster {
   const Handler<kvrpcpb::CheckTxnStatusRequest, kvrpcpb::CheckTxnStatusResponse> check_for_reader_;
   txn::TikvTxnCalls tikv_;
   sql::Coprocessor coprocessor_;
-  std::deque<coprocessor::Request> queries_;
   google::protobuf::Arena received_;
 };
 

@@ -130,7 +130,7 @@ class RunningStore {
                                raftstore::RegionExtensions()));
     RaftStorage storage(*store, *kv_, clock_);
     RegionChanges changes(*store, engines, StoreAddressesOfCluster);
-    ClientHandlers handlers(storage, clock_, actor_, /*safe_point=*/0, Edition::kProduct);
+    ClientHandlers handlers(storage, clock_, actor_, /*safe_point=*/0);
     raftstore::Backups backups(*kv_, EngineOptions(raftstore::KvColumnFamilies()), "backups");
     BackupHandler backup(storage, *store, backups, actor_);
     RegionReportHandler reports(*store, 1, StoreAddressesOfCluster, /*has_transactions=*/true);
