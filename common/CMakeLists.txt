@@ -14,6 +14,7 @@ tinykv_library(common_base
     env/prepare_threads.cc
     env/thread_executor.cc
     base/log.cc
+    base/monitor.cc
     base/random.cc
     base/status.cc
     base/strings.cc

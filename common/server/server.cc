@@ -230,6 +230,8 @@ const std::shared_ptr<const Credentials>& Server::credentials() const {
   return state_->guard->own_credentials();
 }
 
+Monitor& Server::monitor() const { return *state_->options.monitor; }
+
 absl::Status Server::Start() {
   State& state = *state_;
   TKV_CHECK(state.address.empty() && "a server is started once");

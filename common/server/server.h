@@ -23,6 +23,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/base/metrics.h"
+#include "common/base/monitor.h"
 #include "common/env/clock.h"
 #include "common/transport/stream_handlers.h"
 #include "proto/coprocessor.pb.h"
@@ -106,6 +107,8 @@ struct ServerOptions {
   // packets every 30 s.
   std::chrono::milliseconds keepalive_interval{30'000};
   std::chrono::milliseconds keepalive_timeout{20'000};
+
+  Monitor* monitor = &Monitor::None();  // never null; it must outlive all that reports to it
 };
 
 class Server {
@@ -131,6 +134,9 @@ class Server {
 
   // Returns the credentials with which this server calls other servers. They may be null.
   const std::shared_ptr<const Credentials>& credentials() const;
+
+  // Returns the monitor to which the background jobs of this server report. Thread-safety: safe.
+  Monitor& monitor() const;
 
   // Starts to serve requests. Errors: kUnavailable if the address is taken or does not belong to
   // this machine; kInvalidArgument if it is malformed.

@@ -62,6 +62,24 @@ bool NeedsOperator(const absl::Status& health) {
   return absl::IsDataLoss(health) || absl::IsFailedPrecondition(health);
 }
 
+void CollectJobs(const Monitor& monitor, MetricSink& sink) {
+  for (const Monitor::JobState& job : monitor.Jobs()) {
+    const MetricSink::Labels labels = {{"name", std::string(job.name)}};
+    sink.Counter("tinykv_job_failures_total", "Runs of a background job that have failed.",
+                 static_cast<double>(job.failures), labels);
+    sink.Gauge("tinykv_job_failing", "1 while a background job keeps failing; /status says why.",
+               job.keeps_failing ? 1 : 0, labels);
+  }
+}
+
+nlohmann::json FindingsOf(const Monitor& monitor) {
+  nlohmann::json findings = nlohmann::json::array();
+  for (const auto& [problem, remedy, is_note] : monitor.Findings()) {
+    findings.push_back({{is_note ? "note" : "problem", problem}, {"remedy", remedy}});
+  }
+  return findings;
+}
+
 // Process holds all parts of a running server. Open() starts them, and Stop() ends them in the
 // opposite order.
 class Process final : public RunningServer {
@@ -79,7 +97,8 @@ class Process final : public RunningServer {
                  .requests_in_flight_max = config.limits.requests_in_flight,
                  .buffer_bytes_max = config.limits.buffer_bytes,
                  .connections_max = config.limits.connections,
-                 .idle_timeout = config.limits.idle_time},
+                 .idle_timeout = config.limits.idle_time,
+                 .monitor = &monitor_},
                 metrics_, clock_),
         status_server_([this] { return Status(); }, metrics_, guard) {}
 
@@ -166,6 +185,7 @@ class Process final : public RunningServer {
     const absl::Status health = parts_->Health();
     status["serving"] = !refuses_connections && health.ok();
     status["error"] = MessageOf(health);
+    status["findings"] = FindingsOf(monitor_);
     status.update(parts_->Status());
     return status;
   }
@@ -178,6 +198,9 @@ class Process final : public RunningServer {
   uint64_t descriptor_limit_ = 0;
   std::atomic<bool> serving_{false};
   Metrics metrics_;
+  Monitor monitor_{clock_};
+  const std::unique_ptr<Metrics::Registration> job_metrics_ =
+      metrics_.AddCollector([this](MetricSink& sink) { CollectJobs(monitor_, sink); });
   std::unique_ptr<FileLock> data_lock_;
   std::unique_ptr<StageParts> parts_;
   Server server_;

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "common/base/monitor.h"
 #include "common/env/inbox.h"
 #include "stage2-raftkv/raftstore/admin_handlers.h"
 #include "stage2-raftkv/raftstore/engines.h"
@@ -102,6 +103,7 @@ class Applier {
   struct Listener {
     std::function<void(std::vector<Applied>)> applied;
     std::function<void(absl::Status)> failed;
+    Monitor* monitor = &Monitor::None();  // gets the outcomes of repairs; never null
   };
   // All arguments must outlive the applier. It calls the listener on `executor`.
   Applier(lsm::DB& kv, const AdminHandlers& handlers, Executor& executor, Listener listener);

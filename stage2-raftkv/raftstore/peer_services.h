@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "common/base/log_limit.h"
+#include "common/base/monitor.h"
 #include "common/env/clock.h"
 #include "common/env/transport.h"
 #include "proto/raft_serverpb.pb.h"
@@ -79,6 +80,7 @@ struct PeerServices {
   // SnapshotSender::OnTransferEnded().
   std::function<void(RegionId, raft::PeerId self, raft::PeerId to, absl::Status)> transfer_ended;
   MakeTutor make_tutor = {};
+  Monitor& monitor = Monitor::None();
 };
 
 }  // namespace tinykv::raftstore

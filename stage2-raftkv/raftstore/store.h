@@ -65,6 +65,7 @@ struct StoreEnvironment {
   Executor& apply;
   Executor& snapshot;
   DiskSpace::Options disk_space = {};
+  Monitor& monitor = Monitor::None();
 };
 
 // Extensions contains what later stages add to a store.

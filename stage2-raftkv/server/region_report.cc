@@ -29,7 +29,8 @@ RegionReport ReportOf(const raftstore::Peer& peer) {
           .applied = peer.applied().index,
           .waiting_commands = peer.waiting_commands(),
           .waiting_reads = peer.waiting_reads(),
-          .rejoining = peer.rejoin() == nullptr ? "" : peer.rejoin()->Describe()};
+          .rejoining = peer.rejoin() == nullptr ? "" : peer.rejoin()->Describe(),
+          .last_term = core.log().last().term};
 }
 
 // Returns a report on each peer. `peers` comes from Store::Inspect(). A stopped store reports
@@ -64,6 +65,7 @@ kvrpcpb::PeerStatus ToProto(const RegionReport& report) {
   status.set_leader_store_id(report.leader_store);
   status.set_first_index(report.first_index);
   status.set_last_index(report.last_index);
+  status.set_last_term(report.last_term);
   status.set_committed(report.committed);
   status.set_applied(report.applied);
   return status;
@@ -197,6 +199,12 @@ asio::awaitable<absl::StatusOr<kvrpcpb::StoreStatusResponse>> RegionReportHandle
     store->set_address(address);
   }
   for (const RegionReport& report : reports) *response.add_peers() = ToProto(report);
+  for (const Monitor::Finding& found : monitor_.Findings()) {
+    kvrpcpb::Finding& finding = *response.add_findings();
+    finding.set_problem(found.problem);
+    finding.set_remedy(found.remedy);
+    finding.set_is_note(found.is_note);
+  }
   const absl::Status health = store_.status();
   if (!health.ok()) {
     response.set_stopped(

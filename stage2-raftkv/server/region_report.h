@@ -35,6 +35,7 @@ struct RegionReport {
   uint64_t waiting_commands = 0;
   uint64_t waiting_reads = 0;
   std::string rejoining = {};  // what a rejoining peer waits for, else empty (rejoin.h)
+  raft::Term last_term = 0;    // of the entry at last_index
 };
 
 // Asks the store's actor for reports, and blocks until it answers. Returns nothing after `timeout`,
@@ -60,10 +61,11 @@ nlohmann::json RegionStatus(const std::vector<RegionReport>& reports);
 // Thread-safety: safe.
 class RegionReportHandler {
  public:
-  // `store` must outlive the handler.
+  // `store` and `monitor` must outlive the handler.
   RegionReportHandler(raftstore::Store& store, uint64_t cluster_id, StoreAddresses addresses,
-                      bool has_transactions)
+                      bool has_transactions, const Monitor& monitor = Monitor::None())
       : store_(store),
+        monitor_(monitor),
         cluster_id_(cluster_id),
         addresses_(std::move(addresses)),
         has_transactions_(has_transactions) {}
@@ -77,6 +79,7 @@ class RegionReportHandler {
 
  private:
   raftstore::Store& store_;
+  const Monitor& monitor_;
   const uint64_t cluster_id_;
   const StoreAddresses addresses_;
   const bool has_transactions_;

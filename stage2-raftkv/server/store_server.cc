@@ -155,7 +155,8 @@ absl::Status StoreServer::Open(Server& server, Metrics& metrics) {
   transport_ = std::make_unique<GrpcTransport>(
       TransportOptions(config_, server, stores, options_.stores_are_fixed), *bulk_, SystemClock(),
       metrics);
-  TKV_RETURN_IF_ERROR(WithAdvice(Annotate(OpenStore(), Concat("data directory ", config_.data))));
+  TKV_RETURN_IF_ERROR(
+      WithAdvice(Annotate(OpenStore(server.monitor()), Concat("data directory ", config_.data))));
   if (options_.stores_are_fixed) TKV_RETURN_IF_ERROR(WithAdvice(CheckMembers(stores)));
   InstallHandlers(server);
   collector_ = metrics.AddCollector([this](MetricSink& sink) { Collect(sink); });
@@ -186,7 +187,7 @@ void StoreServer::InstallHandlers(Server& server) {
   handlers_ = std::make_unique<RawHandlers>(*addressing_, RawLimitsOf(config_.limits));
   if (options_.serves_raw_requests) InstallRaw(server, *handlers_);
   reporter_ = std::make_unique<RegionReportHandler>(*store_, config_.cluster.id, addresses,
-                                                    options_.has_transactions);
+                                                    options_.has_transactions, server.monitor());
   InstallStoreStatus(server, *reporter_);
   backup_handler_ =
       std::make_unique<BackupHandler>(*addressing_, *store_, *backups_, *snapshot_actor_);
@@ -401,7 +402,7 @@ absl::Status StoreServer::CheckRestored() const {
   return absl::OkStatus();
 }
 
-absl::Status StoreServer::OpenStore() {
+absl::Status StoreServer::OpenStore(Monitor& monitor) {
   const raftstore::StoreEnvironment environment = {
       .engines = engines(),
       .clock = SystemClock(),
@@ -412,7 +413,8 @@ absl::Status StoreServer::OpenStore() {
       .snapshot = *snapshot_actor_,
       .disk_space = {.directory = config_.data,
                      .reserve_bytes = config_.raft.disk_reserve,
-                     .free_bytes = [config = config_] { return FreeBytesOf(config); }}};
+                     .free_bytes = [config = config_] { return FreeBytesOf(config); }},
+      .monitor = monitor};
   TKV_ASSIGN_OR_RETURN(
       store_,
       raftstore::Store::Open(OptionsOf(config_, /*has_many_regions=*/!options_.stores_are_fixed),

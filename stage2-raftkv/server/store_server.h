@@ -99,7 +99,7 @@ class StoreServer : public StageParts {
   // Returns an error if the engines have data from a backup but the configuration names no backup,
   // or if the configuration names a backup but the engines have no data from one.
   absl::Status CheckRestored() const;
-  absl::Status OpenStore();
+  absl::Status OpenStore(Monitor& monitor);
   // Returns OK if the configured stores are the members of the region. A member without an address
   // would never receive anything, and a store that is not a member would wait forever.
   absl::Status CheckMembers(const Stores& stores) const;
