@@ -4,6 +4,7 @@
 #include <asio/execution_context.hpp>
 #include <concepts>
 #include <variant>
+#include <vector>
 
 namespace tinykv {
 namespace {
@@ -15,11 +16,41 @@ asio::execution_context& EmptyContext() {
   return context;
 }
 
+// At this depth of inline tasks, AwaitCallback() nests no further.
+constexpr int kInlineDepthMax = 32;
+
+// An InlineTask marks the time in which a thread runs a task of InlineExecutor().
+class InlineTask {
+ public:
+  InlineTask() : outer_(std::exchange(innermost, this)) {}
+  ~InlineTask() { innermost = outer_; }
+  InlineTask(const InlineTask&) = delete;
+  InlineTask& operator=(const InlineTask&) = delete;
+
+  static bool IsDeep() { return innermost != nullptr && innermost->depth_ >= kInlineDepthMax; }
+  static void Defer(Task task) { innermost->deferred_.push_back(std::move(task)); }
+
+  // Runs the deferred tasks, and those that they defer, without nesting them.
+  void RunDeferred() {
+    while (!deferred_.empty()) {
+      for (Task& task : std::exchange(deferred_, {})) task();
+    }
+  }
+
+ private:
+  static inline thread_local InlineTask* innermost = nullptr;
+  InlineTask* const outer_;
+  const int depth_ = outer_ == nullptr ? 1 : outer_->depth_ + 1;
+  std::vector<Task> deferred_;
+};
+
 class RunInline {
  public:
   template <typename Function>
   void execute(Function&& function) const {
+    InlineTask task;
     std::forward<Function>(function)();
+    task.RunDeferred();
   }
 
   asio::execution_context& query(asio::execution::context_t) const { return EmptyContext(); }
@@ -57,6 +88,12 @@ class RunOnExecutor {
 asio::any_io_executor InlineExecutor() { return RunInline(); }
 
 asio::any_io_executor AsioExecutor(Executor& executor) { return RunOnExecutor(executor); }
+
+bool internal::IsNestedDeeply(const asio::any_io_executor& executor) {
+  return InlineTask::IsDeep() && executor == InlineExecutor();
+}
+
+void internal::RunAfterInlineTask(Task task) { InlineTask::Defer(std::move(task)); }
 
 asio::awaitable<void> SwitchTo(Executor& executor) {
   co_await AwaitCallback<std::monostate>(

@@ -30,6 +30,35 @@ asio::any_io_executor InlineExecutor();
 // tasks.
 asio::any_io_executor AsioExecutor(Executor& executor);
 
+namespace internal {
+
+// Returns whether `executor` is InlineExecutor(), and this thread is deep in its tasks.
+bool IsNestedDeeply(const asio::any_io_executor& executor);
+// Runs `task` as soon as this thread's innermost inline task has ended. REQUIRES: there is one.
+void RunAfterInlineTask(Task task);
+
+// Implements AwaitCallback(). This template is compiled for each T, and not for each caller.
+template <typename T>
+asio::awaitable<T> AwaitAnyCallback(absl::AnyInvocable<void(absl::AnyInvocable<void(T)>)> start) {
+  // Captured objects are part of the coroutine's frame. Another thread may call back and free the
+  // frame before `start` has returned, so move `start` to the stack.
+  auto initiation = [start = std::move(start)](auto handler) mutable {
+    auto running = std::move(start);
+    auto executor = asio::get_associated_executor(handler);
+    running([executor = std::move(executor), handler = std::move(handler)](T value) mutable {
+      auto resume = [handler = std::move(handler), value = std::move(value)]() mutable {
+        std::move(handler)(std::move(value));
+      };
+      if (IsNestedDeeply(executor)) return RunAfterInlineTask(std::move(resume));
+      asio::dispatch(executor, std::move(resume));
+    });
+  };
+  return asio::async_initiate<const asio::use_awaitable_t<>, void(T)>(std::move(initiation),
+                                                                      asio::use_awaitable);
+}
+
+}  // namespace internal
+
 // Lets a coroutine wait for the answer of an actor:
 //
 //   absl::Status status = co_await AwaitCallback<absl::Status>([&](auto done) {
@@ -38,26 +67,15 @@ asio::any_io_executor AsioExecutor(Executor& executor);
 //
 // Calls `start` with a callback of type absl::AnyInvocable<void(T)>, suspends until the callback is
 // called on any thread, and returns the argument of that call. The coroutine continues on its own
-// executor. On InlineExecutor(), it continues inside the call of the callback.
+// executor. On InlineExecutor(), it continues inside the call of the callback. If many such calls
+// are nested, it continues when the calling coroutine suspends or ends. So neither a loop with
+// immediate answers nor a chain of coroutines that resume each other can overflow the stack.
 // REQUIRES: the callback is called exactly once, during `start` or later. If the callback is
 // destroyed without a call, the suspended coroutine and all coroutines that wait for it are
 // destroyed.
 template <typename T, typename Start>
 asio::awaitable<T> AwaitCallback(Start start) {
-  // Captured objects are part of the coroutine's frame. Another thread may call back and free the
-  // frame before `start` has returned, so move `start` to the stack.
-  auto initiation = [start = std::move(start)](auto handler) mutable {
-    Start running = std::move(start);
-    auto executor = asio::get_associated_executor(handler);
-    running(absl::AnyInvocable<void(T)>([executor = std::move(executor),
-                                         handler = std::move(handler)](T value) mutable {
-      asio::dispatch(executor, [handler = std::move(handler), value = std::move(value)]() mutable {
-        std::move(handler)(std::move(value));
-      });
-    }));
-  };
-  return asio::async_initiate<const asio::use_awaitable_t<>, void(T)>(std::move(initiation),
-                                                                      asio::use_awaitable);
+  return internal::AwaitAnyCallback<T>(std::move(start));
 }
 
 // Continues the coroutine in a new task of `executor`. So other tasks can run in between.
