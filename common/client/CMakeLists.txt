@@ -28,6 +28,7 @@ tinykv_library(common_client
     region_report_stream.cc
     retry_schedule.cc
     scheduler_connection.cc
+    scheduler_members.cc
     store_routes.cc
     ${client_extras}
   DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto)

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/client/client_channel.h"
+#include "common/client/scheduler_members.h"
 #include "common/client/store_routes.h"
 
 namespace tinykv {
@@ -39,7 +40,8 @@ SchedulerConnection::SchedulerConnection(const ClientOptions& options,
       own_executor_(options.executor == nullptr
                         ? MakeThreadExecutor({.threads = 1, .name = "client-timers"})
                         : nullptr),
-      executor_(options.executor != nullptr ? *options.executor : *own_executor_) {
+      executor_(options.executor != nullptr ? *options.executor : *own_executor_),
+      shared_(SchedulerMembers::Find(options.address)) {
   MutexLock lock(mutex_);
   for (const std::string& address : addresses) FindOrAdd(address);
 }

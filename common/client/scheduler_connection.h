@@ -6,6 +6,7 @@
 // to time it asks the leader for the members, because there may be new ones.
 //
 // Stores also say who the members are. So the address of a store is enough to reach the scheduler.
+// The connections of a store share the members that they learn (scheduler_members.h).
 //
 // Thread-safety: safe.
 #pragma once
@@ -32,6 +33,8 @@
 #include "proto/schedulerpb.grpc.pb.h"
 
 namespace tinykv {
+
+class SchedulerMembers;
 
 class SchedulerConnection {
  public:
@@ -92,8 +95,9 @@ class SchedulerConnection {
 
   const ClientOptions options_;
   const Clock& clock_;
-  const std::unique_ptr<Executor> own_executor_;  // null if the options provide one
-  Executor& executor_;                            // for pauses
+  const std::unique_ptr<Executor> own_executor_;    // null if the options provide one
+  Executor& executor_;                              // for pauses
+  const std::shared_ptr<SchedulerMembers> shared_;  // null outside a store
 
   mutable Mutex mutex_;
   // Members are never removed, because running calls refer to them.

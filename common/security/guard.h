@@ -24,6 +24,8 @@ class ServerCredentials;
 
 namespace tinykv {
 
+class TlsCopy;
+
 class Guard {
  public:
   // Creates a guard without TLS that admits every caller.
@@ -37,7 +39,8 @@ class Guard {
   absl::Status Check(const Caller& caller, Role needed) const;
 
   // Reads the users and the files for TLS again. If a file is invalid, it keeps the last valid
-  // content, and problem() says why. Returns whether tls() has changed.
+  // content, and problem() says why. It also keeps a certificate that others accept, instead of one
+  // that they would refuse. Returns whether tls() has changed.
   bool Reload();
   absl::Status problem() const;
 
@@ -59,6 +62,7 @@ class Guard {
 
   // These members are constant after Open().
   ServerConfig::Security settings_;
+  std::shared_ptr<TlsCopy> copy_;  // has tls() for own_credentials_; may be null
   std::shared_ptr<const Credentials> own_credentials_;
   Role role_of_everyone_ = Role::kStore;
 

@@ -34,6 +34,10 @@ class StageParts {
   // Returns an error if the parts can no longer serve requests.
   virtual absl::Status Health() { return absl::OkStatus(); }
 
+  // Lets other servers take over the work of this one, before an orderly stop. Requests are still
+  // served meanwhile. Returns after `timeout` at the latest, and soon if no server can take over.
+  virtual void HandOver(Duration /*timeout*/) {}
+
   // Closes the parts so that their data is safe. REQUIRES: no request is running.
   virtual absl::Status Close() = 0;
 
@@ -69,9 +73,9 @@ struct ServerProgram {
 };
 
 // Reads the flags and the configuration, locks the data directory, opens the parts, and serves
-// until SIGTERM or SIGINT. Then it closes everything in the opposite order. A second signal ends
-// the process immediately. When the server is ready, it prints HOST:PORT in one line to standard
-// output, because the caller may have selected port 0.
+// until a stop signal arrives (signals.h). Then it hands its work over, and closes everything in
+// the opposite order. When the server is ready, it prints HOST:PORT in one line to standard output,
+// because the caller may have selected port 0.
 //
 // If a full disk stops the parts, RunServer calls program.has_disk_space once a second. As soon as
 // that returns true, it closes everything and opens it again, as a restart of the process would.
@@ -87,15 +91,15 @@ int RunServer(const ServerProgram& program, int argc, char** argv);
 
 // The following are parts of RunServer(), for a process with several servers.
 
-// Prepares threads and signals. REQUIRES: no other thread runs yet.
+// Prepares threads, signals, the log and crash reports. REQUIRES: no other thread runs yet.
 void PrepareProcess();
 
 // Does the same as LoadConfig(), and also prints the help or the version if a flag asks for it.
 absl::StatusOr<ProgramAction> ReadCommandLine(const ProgramDescription& program, int argc,
                                               char** argv, const Config& config);
 
-// Waits up to `timeout` for SIGTERM or SIGINT, and returns whether one has arrived. After that, a
-// second signal ends the process immediately. REQUIRES: PrepareProcess() was called.
+// Waits up to `timeout` for a stop signal (signals.h), and returns whether one has arrived, now or
+// earlier. REQUIRES: PrepareProcess() was called.
 bool WaitForStopSignal(Duration timeout);
 
 // RunningServer is a server with its parts and its status page.

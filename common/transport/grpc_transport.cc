@@ -67,6 +67,11 @@ std::map<StoreId, std::string> GrpcTransport::Addresses() const {
   return addresses;
 }
 
+bool GrpcTransport::IsUnreachable(StoreId store) const {
+  const std::shared_ptr<RaftSender> sender = FindSender(store);
+  return sender == nullptr || sender->IsBroken();
+}
+
 void GrpcTransport::Greet() {
   for (const auto& [store, address] : Addresses()) Send(store, "").IgnoreError();
   Flush();

@@ -62,6 +62,10 @@ class GrpcTransport final : public Transport {
   // Returns the addresses of all other stores that are known.
   std::map<StoreId, std::string> Addresses() const;
 
+  // Returns whether a store is unknown, or has closed or refused the last stream to it. A machine
+  // that has only fallen silent is noticed much later.
+  bool IsUnreachable(StoreId store) const;
+
   // Sends an empty message to all known stores, so that they learn options.own_address. A store
   // with regions does not need this, because it sends messages anyway.
   void Greet();

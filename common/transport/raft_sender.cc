@@ -172,6 +172,11 @@ std::string RaftSender::stream_address() const {
   return stream_address_;
 }
 
+bool RaftSender::IsBroken() const {
+  MutexLock lock(mutex_);
+  return failures_ > 0 && state_ != State::kOpen;
+}
+
 void RaftSender::Close() {
   MutexLock lock(mutex_);
   closed_ = true;

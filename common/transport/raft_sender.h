@@ -58,6 +58,9 @@ class RaftSender : public std::enable_shared_from_this<RaftSender> {
   // Returns the address for streams. It differs from address() if the store has cluster.listen.
   std::string stream_address() const;
 
+  // Returns whether the last stream has broken, and no later one was accepted.
+  bool IsBroken() const;
+
   // Cancels the stream and waits for its end. Later messages are rejected.
   // REQUIRES: the executor is running, and Close() does not run on it.
   void Close();

@@ -98,6 +98,8 @@ class Peer {
   // Gives up the leadership, and tells a follower to take over. Returns false and does nothing if
   // this peer does not lead, or if no follower is healthy and caught up.
   bool Resign();
+  // Does the same with a given follower. REQUIRES: this peer leads.
+  void ResignTo(const metapb::Peer& successor);
   // Starts an election if `leader` has led the current term until now.
   void OnResignation(raft::PeerId leader, raft::Term term);
   // Makes a follower keep compacted entries in memory, up to LogLimits::bytes_max, or ends this.

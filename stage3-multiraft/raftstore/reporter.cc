@@ -95,6 +95,12 @@ bool Reporter::was_removed() const {
   return was_removed_;
 }
 
+std::optional<schedulerpb::StoreStats> Reporter::Stop() {
+  MutexLock lock(mutex_);
+  is_closing_ = true;
+  return reported_;
+}
+
 asio::awaitable<void> Reporter::Run() {
   Duration next_store_report{0};
   while (!IsOver()) {
@@ -138,7 +144,12 @@ asio::awaitable<absl::Status> Reporter::ReportStore() {
     }
   }
   if (!is_registered) TKV_CO_RETURN_IF_ERROR(co_await parts_.scheduler.PutStore(own));
-  co_return co_await parts_.scheduler.ReportStore(Measure());
+  if (IsOver()) co_return absl::OkStatus();  // The owner may have sent a later report.
+  const schedulerpb::StoreStats stats = Measure();
+  TKV_CO_RETURN_IF_ERROR(co_await parts_.scheduler.ReportStore(stats));
+  MutexLock lock(mutex_);
+  reported_ = stats;
+  co_return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> Reporter::ReportRegions() {

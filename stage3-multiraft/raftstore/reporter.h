@@ -11,6 +11,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include <asio/awaitable.hpp>
 
@@ -60,6 +61,9 @@ class Reporter {
   // Returns whether the store was removed from the cluster for good. It reports nothing more then.
   bool was_removed() const;
 
+  // Ends the reports without waiting. Returns the last statistics that the scheduler has got.
+  std::optional<schedulerpb::StoreStats> Stop();
+
  private:
   // KnownStores has the stores whose addresses were learned. Orders may arrive when the reporter is
   // gone, so they share it.
@@ -86,6 +90,7 @@ class Reporter {
   bool is_closing_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_running_ ABSL_GUARDED_BY(mutex_) = true;
   bool was_removed_ ABSL_GUARDED_BY(mutex_) = false;
+  std::optional<schedulerpb::StoreStats> reported_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tinykv::raftstore

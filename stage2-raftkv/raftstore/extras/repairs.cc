@@ -164,14 +164,18 @@ bool Peer::Resign() {
   if (successor == nullptr) return false;
   log::Warning("gives up the leadership because of damaged data",
                {{"region", region_.id()}, {"to_store", successor->store_id()}});
-  raft_serverpb::RaftMessage out = EnvelopeTo(*successor);
+  ResignTo(*successor);
+  return true;
+}
+
+void Peer::ResignTo(const metapb::Peer& successor) {
+  raft_serverpb::RaftMessage out = EnvelopeTo(successor);
   out.mutable_repair()->set_resigned_term(core().term());
   Wake();
   node_.EnterTerm(core().term() + 1);
   PublishView();  // The lease must end before the successor can be elected.
   // If this message is lost, the members elect a leader after their election timeout.
-  services_.transport.Send(successor->store_id(), out.SerializeAsString()).IgnoreError();
-  return true;
+  services_.transport.Send(successor.store_id(), out.SerializeAsString()).IgnoreError();
 }
 
 // The other members vote in this election although they have just heard from a leader. A late
