@@ -47,6 +47,10 @@ class StoreCare {
   // Returns whether the store should get no peers and no leaders.
   virtual bool IsBusy() const { return false; }
   virtual bool HasSlowDisk() const { return false; }
+  // Makes `propose` take the place of Store::Propose() for the tables of a restore.
+  // REQUIRES: the server is not started.
+  using Proposer = std::function<void(raft_cmdpb::RaftCmdRequest, raftstore::CommandDone)>;
+  virtual void IngestWith(const Proposer& /*propose*/) {}
   // Returns the number of requests to ingest tables so far.
   virtual uint64_t ingestions() const { return 0; }
   // See Extensions::is_suspended.

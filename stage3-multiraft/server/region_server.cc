@@ -211,6 +211,7 @@ absl::Status RegionServer::Close() {
 const raftstore::LedRegions& RegionServer::led_regions() const { return observed_->regions; }
 
 const StoreCare& RegionServer::care() const { return *observed_->care; }
+StoreCare& RegionServer::care() { return *observed_->care; }
 
 void RegionServer::AddTikvCalls(TikvService& service) {
   ExtendTikvService(service, {.store = store(),

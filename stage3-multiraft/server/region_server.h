@@ -50,6 +50,7 @@ class RegionServer : public StoreServer {
  protected:
   const raftstore::LedRegions& led_regions() const;
   const StoreCare& care() const;
+  StoreCare& care();
   // See ExtendTikvService(). REQUIRES: Start() has succeeded.
   void AddTikvCalls(TikvService& service);
 

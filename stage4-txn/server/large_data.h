@@ -15,8 +15,9 @@
 #include "stage4-txn/server/verified_calls.h"
 
 namespace tinykv {
+class StoreCare;
 class TikvService;
-}
+}  // namespace tinykv
 
 namespace tinykv::txn {
 
@@ -32,6 +33,7 @@ class LargeData {
     raftstore::Store* store = nullptr;  // is null without a scheduler, like the next members
     std::function<uint32_t()> format_level = nullptr;
     std::function<void(TikvService&)> add_store_calls = nullptr;
+    StoreCare* care = nullptr;
   };
   static std::unique_ptr<LargeData> Make(const Parts& parts);
 

@@ -176,7 +176,8 @@ class ClusterStore final : public RegionServer {
             },
         .store = &store(),
         .format_level = [this] { return care().format_level(); },
-        .add_store_calls = [this](TikvService& service) { AddTikvCalls(service); }};
+        .add_store_calls = [this](TikvService& service) { AddTikvCalls(service); },
+        .care = &care()};
     const RawAccess::Parts raw = {
         .config = config,
         .store = *this,

@@ -142,6 +142,7 @@ class CheckIn final : public StoreCare {
   bool HasSlowDisk() const override {
     return file_.sync_time() > milliseconds(kSyncMillisMax) || StallTime() > kStallMax;
   }
+  void IngestWith(const Proposer& propose) override { ingest_ = propose; }
   uint64_t ingestions() const override { return ingestions_; }
   bool IsSuspended() const override { return check_.is_suspended(); }
   bool TrustsClock() const override { return check_.TrustsClock(); }
@@ -207,6 +208,7 @@ class CheckIn final : public StoreCare {
     };
     absl::StatusOr<raft_cmdpb::RaftCmdRequest> command = CommandOf(call);
     if (!command.ok()) return answer(command.status());
+    if (ingest_ != nullptr) return ingest_(*std::move(command), answer);
     store_->Propose(*std::move(command), answer);
   }
 
@@ -299,6 +301,7 @@ class CheckIn final : public StoreCare {
   // This is 0 if the actor has answered. It may do so when this object is gone.
   const std::shared_ptr<std::atomic<Duration>> actor_asked_at_ =
       std::make_shared<std::atomic<Duration>>(Duration(0));
+  Proposer ingest_;  // may be null
   std::atomic<uint64_t> ingestions_ = 0;
   mutable Mutex mutex_;
   absl::Status verdict_ ABSL_GUARDED_BY(mutex_);
