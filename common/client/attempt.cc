@@ -2,6 +2,7 @@
 
 #include <grpc/support/time.h>
 
+#include "absl/strings/cord.h"
 #include "common/base/status.h"
 #include "common/client/failed_attempts.h"
 #include "common/client/store_routes.h"
@@ -10,6 +11,8 @@
 
 namespace tinykv {
 namespace {
+
+constexpr char kRefusedMark[] = "type.tinykv/refused";
 
 absl::Status StatusOfRegionError(const std::string& address, const errorpb::Error& error) {
   const std::string& leader = error.not_leader().leader_address();
@@ -55,6 +58,18 @@ bool MayHaveArrived(const absl::Status& error) {
     if (MessageOf(error).find(text) != std::string_view::npos) return false;
   }
   return MayTakeEffect(error);
+}
+
+absl::Status WithRefusedMark(absl::Status error) {
+  error.SetPayload(kRefusedMark, absl::Cord());
+  return error;
+}
+
+bool TakeRefusedMark(absl::Status& error) { return error.ErasePayload(kRefusedMark); }
+
+absl::Status NothingWritten(const absl::Status& error) {
+  if (!IsDiskFull(error)) return error;
+  return WithMessage(error, Concat(MessageOf(error), "; nothing was written"));
 }
 
 }  // namespace tinykv

@@ -28,4 +28,13 @@ absl::Status StatusOfAttempt(const Attempt& attempt, const grpc::Status& status,
 // Returns whether a store may apply a write whose attempt has ended with `error`.
 bool MayHaveArrived(const absl::Status& error);
 
+// Marks the error of a call none of whose attempts may have arrived.
+absl::Status WithRefusedMark(absl::Status error);
+// Removes this mark, and returns whether `error` had it.
+bool TakeRefusedMark(absl::Status& error);
+
+// Returns the error of a write that certainly has no effect. If a full disk is the cause, the
+// message then says that nothing was written.
+absl::Status NothingWritten(const absl::Status& error);
+
 }  // namespace tinykv

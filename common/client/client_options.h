@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "common/client/time_limit.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "common/security/credentials.h"
@@ -68,6 +69,10 @@ struct ClientOptions {
   // starts those of a batch one after the other, and their callers continue in the same way. Switch
   // it off if most reads wait for the disk, or if coroutines block their threads.
   bool batches_requests = true;
+
+  // If this is set, it overrides the deadlines of calls and transactions. It must outlive the
+  // client.
+  const TimeLimit* time_limit = nullptr;
 };
 
 }  // namespace tinykv

@@ -10,10 +10,6 @@ namespace {
 
 constexpr Duration kDeadlineMax = std::chrono::hours(24);
 
-// If there are several stores, each attempt gets the deadline divided by this number. So a call has
-// time to try all stores of a usual cluster, which has three.
-constexpr int kAttemptShare = 3;
-
 absl::Status CheckOptions(const ClientOptions& options) {
   if (options.deadline <= Duration::zero() || options.deadline > kDeadlineMax) {
     return InvalidArgument("deadline must be above 0 and at most a day");
@@ -68,7 +64,7 @@ void Connection::FindRegion(const Aim& aim, Duration timeout, Found done) {
 
 Duration Connection::TimeoutOf(Duration remaining) const {
   if (!routes_->has_several_stores()) return remaining;
-  return std::min(remaining, options_.deadline / kAttemptShare);
+  return std::min(remaining, AttemptTimeout(options_));
 }
 
 }  // namespace tinykv

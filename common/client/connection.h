@@ -70,10 +70,11 @@ class Connection {
 
   // Starts a call. `done` runs once, on another thread than the caller's, and must not block.
   // Requests of transactions need `keys`. If these no longer belong to one region, the result is a
-  // region error, and the caller should use GroupByRegion() again.
+  // region error, and the caller should use GroupByRegion() again. The call ends at the time
+  // `until` at the latest. If no time is left, `done` runs before Start() returns.
   template <typename Request, typename Response>
   void Start(Method<Request, Response> method, Request request, Done<Response> done,
-             EncodedKeys keys = {});
+             EncodedKeys keys = {}, std::optional<Duration> until = std::nullopt);
 
   // Same as ClusterRoutes::GroupByRegion().
   std::vector<std::vector<std::string>> GroupByRegion(std::vector<std::string> keys) {
@@ -114,7 +115,7 @@ template <typename Request, typename Response>
 class Connection::Operation {
  public:
   Operation(Connection& connection, Method<Request, Response> method, Request request,
-            Done<Response> done, EncodedKeys keys)
+            Done<Response> done, EncodedKeys keys, std::optional<Duration> until)
       : connection_(connection),
         method_(method),
         request_(std::move(request)),
@@ -122,7 +123,7 @@ class Connection::Operation {
         done_(std::move(done)),
         begin_(connection.Now()),
         schedule_(connection.options_, connection.options_.seed + connection.calls_.fetch_add(1),
-                  begin_) {}
+                  begin_, until) {}
 
   static void Start(std::unique_ptr<Operation> operation) {
     Operation& started = *operation.release();
@@ -216,7 +217,13 @@ class Connection::Operation {
   void GiveUp() { Finish(failed_.Summary(connection_.Now() - begin_)); }
 
   void Finish(absl::StatusOr<Response> result) {
-    if (has_open_attempt_) result = AfterOpenAttempt(std::move(result));
+    if (has_open_attempt_) {
+      result = AfterOpenAttempt(std::move(result));
+    } else if constexpr (kAnswersRawWrite<Response>) {
+      if (!result.ok()) result = NothingWritten(result.status());
+    } else if constexpr (std::is_same_v<Response, kvrpcpb::PrewriteResponse>) {
+      if (!result.ok()) result = WithRefusedMark(result.status());
+    }
     Done<Response> done = std::move(done_);
     // Destroy the operation first, because `done` may allow the owner to destroy the connection.
     std::unique_ptr<Operation>(this).reset();
@@ -241,9 +248,9 @@ class Connection::Operation {
 
 template <typename Request, typename Response>
 void Connection::Start(Method<Request, Response> method, Request request, Done<Response> done,
-                       EncodedKeys keys) {
+                       EncodedKeys keys, std::optional<Duration> until) {
   Operation<Request, Response>::Start(std::make_unique<Operation<Request, Response>>(
-      *this, method, std::move(request), std::move(done), std::move(keys)));
+      *this, method, std::move(request), std::move(done), std::move(keys), until));
 }
 
 template <typename Request, typename Response>

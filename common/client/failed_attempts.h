@@ -18,9 +18,10 @@ class FailedAttempts {
   void Add(const std::string& address, const absl::Status& status);
 
   // Returns the error of a call that took `spent`. It has the code and the payloads of the last
-  // attempt. Its message gives the number of attempts and the last error for each address. If there
-  // was only one attempt, its error is returned unchanged. If there was none, the call was too slow
-  // without an error, and the result is kDeadlineExceeded.
+  // attempt, or of a store with a full disk if the others have only referred to it. Its message
+  // gives the number of attempts and the last error for each address. If there was only one
+  // attempt, its error is returned unchanged. If there was none, the call was too slow without an
+  // error, and the result is kDeadlineExceeded.
   absl::Status Summary(Duration spent) const;
 
  private:

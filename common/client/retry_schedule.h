@@ -3,7 +3,8 @@
 // It retries after kUnavailable, that is, if a store is unreachable or returned a region error such
 // as "server is busy". It gives up after attempts_max attempts, and also if the next pause would
 // last until the deadline or longer. The pauses grow exponentially, with jitter (see
-// ClientOptions).
+// ClientOptions). Once a store has said that its disk is full, no attempt begins in the last fifth
+// of the deadline. Such an attempt could time out, and the result of the write would be unknown.
 //
 // It does not read a clock. The caller passes in the time.
 //
@@ -22,17 +23,28 @@ namespace tinykv {
 // do. If stores redirect a client in a circle, kAtOnceMax enforces pauses.
 enum class Haste { kAfterPause, kAtOnce };
 
+// Returns the time at which a call ends that begins at `now`. The caller may set an earlier time
+// with `until`, which then replaces TimeLimit::end().
+Duration EndOfCall(const ClientOptions& options, Duration now,
+                   std::optional<Duration> until = std::nullopt);
+
+// Returns the timeout of an attempt if there are other servers to ask.
+Duration AttemptTimeout(const ClientOptions& options);
+
 class RetrySchedule {
  public:
   // After this many attempts without a pause, the next one must wait.
   static constexpr int kAtOnceMax = 2;
 
-  // Starts the schedule of a call at `now`.
+  // Starts the schedule of a call at `now`. It ends at EndOfCall().
   // REQUIRES: 0 < options.backoff_min <= options.backoff_max.
-  RetrySchedule(const ClientOptions& options, uint64_t seed, Duration now);
+  RetrySchedule(const ClientOptions& options, uint64_t seed, Duration now,
+                std::optional<Duration> until = std::nullopt);
 
   // Returns the time until the deadline. The result is zero or negative if the deadline has passed.
   Duration Remaining(Duration now) const { return deadline_ - now; }
+  Duration Elapsed(Duration now) const { return now - begin_; }
+  Duration end() const { return deadline_; }
 
   // Records that an attempt ended with `status` at `now`. Returns the pause before the next
   // attempt, which may be zero, or nullopt if the call must not be retried.
@@ -46,7 +58,10 @@ class RetrySchedule {
   int attempts() const { return attempts_; }
 
  private:
+  Duration begin_;
   Duration deadline_;
+  Duration usual_deadline_;  // ClientOptions::deadline
+  Duration pauses_end_;      // No pause lasts until this time.
   Duration backoff_;
   Duration backoff_max_;
   int attempts_max_;

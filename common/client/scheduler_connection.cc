@@ -48,15 +48,15 @@ SchedulerConnection::SchedulerConnection(const ClientOptions& options,
 
 SchedulerConnection::~SchedulerConnection() = default;
 
-asio::awaitable<absl::StatusOr<const SchedulerConnection::Member*>>
-SchedulerConnection::FindLeader() {
+asio::awaitable<absl::StatusOr<const SchedulerConnection::Member*>> SchedulerConnection::FindLeader(
+    std::optional<Duration> until) {
   const Member* known = KnownLeader();
   if (known != nullptr && !IsOutdated()) co_return known;
   const Member& member = known != nullptr ? *known : NextMember();
   ForgetLeader(known);  // until it answers
   TKV_CO_ASSIGN_OR_RETURN(
       const schedulerpb::GetMembersResponse answer,
-      co_await Ask(member, &Rpcs::GetMembers, schedulerpb::GetMembersRequest()));
+      co_await Ask(member, &Rpcs::GetMembers, schedulerpb::GetMembersRequest(), until));
   co_return Learn(member, answer);
 }
 

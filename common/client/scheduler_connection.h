@@ -11,9 +11,11 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -59,7 +61,9 @@ class SchedulerConnection {
   asio::awaitable<absl::StatusOr<Response>> Call(Method<Request, Response> method, Request request);
 
   // Returns the known leader, or asks one member for it. Errors: kUnavailable if there is none.
-  asio::awaitable<absl::StatusOr<const Member*>> FindLeader();
+  // Gives up at the time `until` at the latest.
+  asio::awaitable<absl::StatusOr<const Member*>> FindLeader(
+      std::optional<Duration> until = std::nullopt);
   void ForgetLeader(const Member* leader);
 
   // Returns the last answer to the question who the members are. It is empty before the first
@@ -73,11 +77,12 @@ class SchedulerConnection {
 
   template <typename Request, typename Response>
   asio::awaitable<absl::StatusOr<Response>> AskLeader(Method<Request, Response> method,
-                                                      Request request);
+                                                      Request request, Duration until);
   // Makes one call to one member.
   template <typename Request, typename Response>
   asio::awaitable<absl::StatusOr<Response>> Ask(const Member& member,
-                                                Method<Request, Response> method, Request request);
+                                                Method<Request, Response> method, Request request,
+                                                std::optional<Duration> until = std::nullopt);
 
   // Returns the leader, or null if it is unknown.
   const Member* KnownLeader() const;
@@ -118,7 +123,7 @@ asio::awaitable<absl::StatusOr<Response>> SchedulerConnection::Call(
     Method<Request, Response> method, Request request) {
   RetrySchedule schedule(options_, NextSeed(), clock_.Now());
   while (true) {
-    absl::StatusOr<Response> response = co_await AskLeader(method, request);
+    absl::StatusOr<Response> response = co_await AskLeader(method, request, schedule.end());
     if (response.ok()) co_return response;
     const auto pause = schedule.PauseAfter(response.status(), clock_.Now());
     if (!pause) co_return response;
@@ -128,10 +133,10 @@ asio::awaitable<absl::StatusOr<Response>> SchedulerConnection::Call(
 
 template <typename Request, typename Response>
 asio::awaitable<absl::StatusOr<Response>> SchedulerConnection::AskLeader(
-    Method<Request, Response> method, Request request) {
-  TKV_CO_ASSIGN_OR_RETURN(const Member* leader, co_await FindLeader());
+    Method<Request, Response> method, Request request, Duration until) {
+  TKV_CO_ASSIGN_OR_RETURN(const Member* leader, co_await FindLeader(until));
   request.mutable_header()->set_cluster_id(cluster_id());
-  absl::StatusOr<Response> response = co_await Ask(*leader, method, std::move(request));
+  absl::StatusOr<Response> response = co_await Ask(*leader, method, std::move(request), until);
   if (!response.ok()) ForgetLeader(leader);
   co_return response;
 }
@@ -139,11 +144,12 @@ asio::awaitable<absl::StatusOr<Response>> SchedulerConnection::AskLeader(
 template <typename Request, typename Response>
 asio::awaitable<absl::StatusOr<Response>> SchedulerConnection::Ask(const Member& member,
                                                                    Method<Request, Response> method,
-                                                                   Request request) {
+                                                                   Request request,
+                                                                   std::optional<Duration> until) {
   using Done = absl::AnyInvocable<void(grpc::Status)>;
-  // Each attempt gets this part of the deadline, so that there is time to try another member.
-  constexpr int kAttemptsPerDeadline = 3;
-  const Duration timeout = options_.deadline / kAttemptsPerDeadline;
+  const Duration now = clock_.Now();
+  const Duration timeout =
+      std::clamp(EndOfCall(options_, now, until) - now, Duration::zero(), AttemptTimeout(options_));
   grpc::ClientContext context;
   SetDeadline(context, timeout);
   Response response;

@@ -25,6 +25,19 @@ absl::Status ServerIsBusy(std::string_view reason) {
   return RegionErrorStatus(error);
 }
 
+absl::Status DiskIsFull(std::string_view reason) {
+  errorpb::Error error;
+  error.set_message(Concat("server is busy: the disk is full: ", reason));
+  error.mutable_server_is_busy()->set_reason(std::string(reason));
+  error.mutable_server_is_busy()->set_is_disk_full(true);
+  return RegionErrorStatus(error);
+}
+
+bool IsDiskFull(const absl::Status& status) {
+  const std::optional<errorpb::Error> error = RegionErrorOf(status);
+  return error && error->server_is_busy().is_disk_full();
+}
+
 std::optional<errorpb::Error> RegionErrorOf(const absl::Status& status) {
   const auto payload = status.GetPayload(kPayloadUrl);
   if (!payload.has_value()) return std::nullopt;

@@ -22,6 +22,10 @@ absl::Status RegionErrorStatus(const errorpb::Error& error);
 // done.
 absl::Status ServerIsBusy(std::string_view reason);
 
+// Returns "server is busy" for a request that needs disk space which a store lacks.
+absl::Status DiskIsFull(std::string_view reason);
+bool IsDiskFull(const absl::Status& status);
+
 // Returns the region error that `status` carries, if any.
 std::optional<errorpb::Error> RegionErrorOf(const absl::Status& status);
 

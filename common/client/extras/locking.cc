@@ -22,16 +22,18 @@ class ProductLocking final : public ClientLocking {
     return NewPessimisticLocks(services_, txn);
   }
 
-  asio::awaitable<absl::Status> ResolveOrPass(kvrpcpb::LockInfo lock, uint64_t timestamp,
-                                              Duration waited, kvrpcpb::Context& context) override {
+  asio::awaitable<absl::Status> ResolveOrPass(Services& services, kvrpcpb::LockInfo lock,
+                                              uint64_t timestamp, Duration waited,
+                                              kvrpcpb::Context& context) override {
     const uint64_t start = lock.lock_version();
     if (!IsPushed(start, timestamp)) {
       // Most commits end soon. A push would cost a write, and could make them need another one.
-      absl::Status status = co_await services_.resolver.ResolveQuickly(lock);
-      if (!absl::IsUnavailable(status) || waited < services_.options.read_wait_max) {
+      absl::Status status = co_await services.resolver.ResolveQuickly(lock);
+      if (!absl::IsUnavailable(status) || waited < services.options.read_wait_max) {
         co_return status;
       }
-      TKV_CO_ASSIGN_OR_RETURN(const bool is_pushed, co_await Push(lock, timestamp));
+      TKV_CO_ASSIGN_OR_RETURN(const bool is_pushed,
+                              co_await Push(services.cluster, lock, timestamp));
       if (!is_pushed) co_return status;
       RememberPush(start, timestamp);
     }
@@ -43,10 +45,11 @@ class ProductLocking final : public ClientLocking {
   static constexpr size_t kPushesMax = 1024;
 
   // Returns false if the transaction has ended, or if its client or its store is too old.
-  asio::awaitable<absl::StatusOr<bool>> Push(const kvrpcpb::LockInfo& lock, uint64_t timestamp) {
+  static asio::awaitable<absl::StatusOr<bool>> Push(Cluster& cluster, const kvrpcpb::LockInfo& lock,
+                                                    uint64_t timestamp) {
     if (lock.min_commit_ts() == 0) co_return false;
     // A reader from the future would keep the transaction from committing.
-    TKV_CO_ASSIGN_OR_RETURN(const uint64_t now, co_await services_.cluster.Timestamp());
+    TKV_CO_ASSIGN_OR_RETURN(const uint64_t now, co_await cluster.Timestamp());
     if (timestamp > now) co_return false;
     kvrpcpb::CheckTxnStatusRequest request;
     request.set_primary_key(lock.primary_lock());
@@ -56,7 +59,7 @@ class ProductLocking final : public ClientLocking {
     request.set_caller_start_ts(timestamp);
     const KeySpan primary(lock.primary_lock());
     TKV_CO_ASSIGN_OR_RETURN(const kvrpcpb::CheckTxnStatusResponse response,
-                            co_await services_.cluster.Call(primary, std::move(request)));
+                            co_await cluster.Call(primary, std::move(request)));
     co_return response.is_pushed();
   }
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "common/base/status.h"
-#include "common/client/txn/committer.h"
 #include "common/client/txn/services.h"
+#include "common/client/txn/timed_operation.h"
 #include "common/client/txn/transaction.h"
 #include "common/client/txn/txn_status.h"
 
@@ -56,14 +56,17 @@ class Pulse : public std::enable_shared_from_this<Pulse> {
   void StartBeat() {
     ++*open_;
     request_.set_advise_lock_ttl(TtlFromNow(services_, began_));
-    services_.background.Start(Beat(services_.cluster, open_, request_));
+    services_.background.Start(Beat(services_, open_, request_));
   }
 
-  static asio::awaitable<absl::Status> Beat(Cluster& cluster,
+  static asio::awaitable<absl::Status> Beat(Services& services,
                                             std::shared_ptr<std::atomic<int>> open,
                                             kvrpcpb::TxnHeartBeatRequest request) {
     const KeySpan primary(request.primary_lock());
-    const auto response = co_await cluster.Call(primary, std::move(request));
+    // A beat that takes longer than the lock lives is useless, and ~Database() would wait for it.
+    TimedOperation operation(services, std::min(services.EndFromNow(),
+                                                services.clock.Now() + services.options.lock_ttl));
+    const auto response = co_await operation.Call(primary, std::move(request));
     --*open;
     co_return response.status();
   }
@@ -77,7 +80,10 @@ class Pulse : public std::enable_shared_from_this<Pulse> {
 };
 
 // Removes locks. The rollback records also stop requests for these locks that arrive late.
-asio::awaitable<absl::Status> ReleaseKeys(Services& services, uint64_t start, Keys keys) {
+asio::awaitable<absl::Status> ReleaseKeys(Services& shared, uint64_t start, Keys keys,
+                                          Duration end) {
+  TimedOperation operation(shared, std::max(end, shared.clock.Now()));
+  Services& services = operation.services();
   const KeySpan span(keys);
   kvrpcpb::BatchRollbackRequest request;
   request.set_start_version(start);
@@ -87,7 +93,7 @@ asio::awaitable<absl::Status> ReleaseKeys(Services& services, uint64_t start, Ke
     std::vector<Keys> groups = services.cluster.GroupByRegion(keys);
     if (groups.size() > 1) {
       for (Keys& group : groups) {
-        services.background.Start(ReleaseKeys(services, start, std::move(group)));
+        services.background.Start(ReleaseKeys(shared, start, std::move(group), end));
       }
       co_return absl::OkStatus();
     }
@@ -113,18 +119,19 @@ class PessimisticLocks final : public HeldLocks {
   PessimisticLocks(Services& services, Transaction& txn)
       : services_(services), txn_(txn), start_(txn.timestamp()) {}
   ~PessimisticLocks() override {
-    if (end_.ok()) Release();
+    if (end_.ok()) Release(services_.EndFromNow());
   }
 
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(
       std::string key) override {
     TKV_CO_RETURN_IF_ERROR(end_);
     if (!held_.contains(key)) {
+      const Duration end = services_.EndFromNow();
       end_ = co_await Acquire(key);
       if (!end_.ok()) {
         // This key may be locked, too. If it is invalid, the store refuses its whole request.
-        services_.background.Start(ReleaseKeys(services_, start_, Keys(1, key)));
-        Release();
+        services_.background.Start(ReleaseKeys(services_, start_, Keys(1, key), end));
+        Release(end);
         co_return end_;
       }
     }
@@ -138,10 +145,10 @@ class PessimisticLocks final : public HeldLocks {
     TKV_CO_RETURN_IF_ERROR(end_);
     // From here on, the destructor could roll back a part of a committed transaction.
     end_ = FailedPrecondition("the transaction has ended");
-    const auto committer = std::make_shared<Committer>(services_, txn_);
-    absl::StatusOr<uint64_t> result = co_await committer->CommitAtOnce();
+    const Duration end = services_.EndFromNow();
+    absl::StatusOr<uint64_t> result = co_await CommitUntil(services_, txn_, end);
     pulse_.reset();
-    if (!result.ok() && !MayHaveCommitted(result.status())) Release();
+    if (!result.ok() && !MayHaveCommitted(result.status())) Release(end);
     co_return result;
   }
 
@@ -186,12 +193,14 @@ class PessimisticLocks final : public HeldLocks {
     const TransactionOptions& options = services_.options;
     const Duration until =
         services_.clock.Now() + std::min(options.for_update_wait_max, options.deadline);
-    RetrySchedule schedule = services_.NewSchedule();
+    TimedOperation operation(services_);
+    Services& timed = operation.services();
+    RetrySchedule schedule = timed.NewSchedule();
     while (true) {
       const Duration sent = services_.clock.Now();
       const Duration wait =
           std::min(until - sent, std::min(kWaitInStoreMax, BeatInterval(services_)));
-      auto response = co_await services_.cluster.Lock(RequestFor(key, wait));
+      auto response = co_await timed.cluster.Lock(RequestFor(key, wait));
       absl::Status obstacle = response.status();
       if (absl::IsUnimplemented(obstacle)) {
         co_return Annotate(obstacle, "the store is too old for pessimistic locks");
@@ -199,7 +208,7 @@ class PessimisticLocks final : public HeldLocks {
       if (response.ok()) {
         if (!response->deadlock().empty()) co_return DeadlockOf(key, *response);
         if (response->has_error()) {
-          obstacle = co_await services_.Settle(std::move(*response->mutable_error()));
+          obstacle = co_await timed.Settle(std::move(*response->mutable_error()));
         } else if (response->held_by() != 0) {
           obstacle =
               Unavailable("key ", Quote(key), " is locked by transaction ", response->held_by());
@@ -226,15 +235,16 @@ class PessimisticLocks final : public HeldLocks {
     return request;
   }
 
-  // Starts to remove all locks. REQUIRES: the transaction can't be committed any more.
-  void Release() {
+  // Starts to remove all locks, and tries it until the time `end`. REQUIRES: the transaction can't
+  // be committed any more.
+  void Release(Duration end) {
     pulse_.reset();
     while (!held_.empty()) {
       Keys keys;
       while (!held_.empty() && keys.size() < kReleasedKeysMax) {
         keys.push_back(std::move(held_.extract(held_.begin()).key()));
       }
-      services_.background.Start(ReleaseKeys(services_, start_, std::move(keys)));
+      services_.background.Start(ReleaseKeys(services_, start_, std::move(keys), end));
     }
   }
 

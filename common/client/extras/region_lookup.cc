@@ -16,6 +16,7 @@ constexpr Duration kPauseAfterLookupError = std::chrono::seconds(5);
 RegionLookup::RegionLookup(ClientOptions options, ClusterRoutes& routes, const Clock& clock)
     : options_(std::move(options)), routes_(routes), clock_(clock) {
   options_.deadline = kDeadline;
+  options_.time_limit = nullptr;
   options_.attempts_max = 2;
   options_.clock = &clock;
   options_.executor = nullptr;

@@ -16,6 +16,7 @@ tinykv_library(common_txn
     run.cc
     services.cc
     snapshot.cc
+    timed_operation.cc
     timestamp_client.cc
     timestamp_stream.cc
     transaction.cc

@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/client/txn/services.h"
+#include "common/client/txn/timed_operation.h"
 #include "common/client/txn/txn_status.h"
 #include "common/env/coroutine.h"
 
@@ -79,9 +80,11 @@ asio::awaitable<absl::StatusOr<std::vector<Change>>> ChangeStream::Next() {
 
 asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ChangeStream::ReadPage(
     kvextpb::ChangesRequest request) {
-  RetrySchedule schedule = services_->NewSchedule();
+  TimedOperation operation(*services_);
+  Services& services = operation.services();
+  RetrySchedule schedule = services.NewSchedule();
   while (true) {
-    auto page = co_await services_->cluster.Call(KeySpan(request.start_key()), request);
+    auto page = co_await services.cluster.Call(KeySpan(request.start_key()), request);
     absl::Status obstacle = page.status();
     if (page.ok()) {
       if (page->has_error()) co_return StatusOf(page->error());
@@ -89,11 +92,11 @@ asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ChangeStream::ReadPage
       for (const kvrpcpb::LockInfo& lock : page->locks()) {
         kvrpcpb::KeyError met;
         *met.mutable_locked() = lock;
-        obstacle.Update(co_await services_->SettleOrPass(std::move(met), request.until(), schedule,
-                                                         *request.mutable_context()));
+        obstacle.Update(co_await services.SettleOrPass(std::move(met), request.until(), schedule,
+                                                       *request.mutable_context()));
       }
     }
-    TKV_CO_RETURN_IF_ERROR(co_await services_->PauseAfter(std::move(obstacle), schedule));
+    TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(std::move(obstacle), schedule));
   }
 }
 

@@ -17,6 +17,8 @@
 
 #include "absl/status/statusor.h"
 #include "common/base/status.h"
+#include "common/client/time_limit.h"
+#include "common/env/clock.h"
 #include "proto/kvextpb.pb.h"
 #include "proto/kvrpcpb.pb.h"
 
@@ -108,6 +110,21 @@ class Cluster {
   // Does the same as Call() for a request that takes a pessimistic lock.
   virtual asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> Lock(kvextpb::LockRequest) {
     co_return absl::UnimplementedError("this cluster has no pessimistic locks");
+  }
+
+  // The next three methods do the same as Timestamp(), Lock() and Send(), but give up at the time
+  // `until` at the latest. A cluster that implements them returns the limit of its calls here.
+  virtual const TimeLimit* time_limit() const { return nullptr; }
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> TimestampUntil(Duration /*until*/) {
+    return Timestamp();
+  }
+  virtual asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> LockUntil(
+      kvextpb::LockRequest request, Duration /*until*/) {
+    return Lock(std::move(request));
+  }
+  virtual asio::awaitable<absl::StatusOr<TxnResponse>> SendUntil(KeySpan keys, TxnRequest request,
+                                                                 Duration /*until*/) {
+    return Send(std::move(keys), std::move(request));
   }
 
  protected:

@@ -4,11 +4,19 @@
 
 #include "common/base/status.h"
 #include "common/client/txn/collect_garbage.h"
-#include "common/client/txn/committer.h"
 #include "common/client/txn/grpc_cluster.h"
 #include "common/client/txn/retries.h"
+#include "common/client/txn/timed_operation.h"
 
 namespace tinykv {
+namespace {
+
+asio::awaitable<absl::Status> ResolveInTime(Services& services, kvrpcpb::LockInfo lock) {
+  TimedOperation operation(services);
+  co_return co_await operation.services().resolver.Resolve(std::move(lock));
+}
+
+}  // namespace
 
 struct Database::Owned {
   std::unique_ptr<Executor> executor;  // null if the options provide one
@@ -43,7 +51,8 @@ Database::Database(std::unique_ptr<Owned> owned, const TransactionOptions& optio
 Database::~Database() = default;
 
 asio::awaitable<absl::StatusOr<Snapshot>> Database::Read() {
-  TKV_CO_ASSIGN_OR_RETURN(const uint64_t timestamp, co_await services_.cluster.Timestamp());
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t timestamp,
+                          co_await services_.cluster.TimestampUntil(services_.EndFromNow()));
   co_return ReadAt(timestamp);
 }
 
@@ -61,7 +70,8 @@ asio::awaitable<absl::Status> Database::CollectGarbage(uint64_t oldest, std::sto
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::Begin() {
   const Duration began = services_.clock.Now();
-  TKV_CO_ASSIGN_OR_RETURN(const uint64_t start, co_await services_.cluster.Timestamp());
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t start,
+                          co_await services_.cluster.TimestampUntil(services_.EndFromNow()));
   co_return std::make_unique<Transaction>(services_, start, began);
 }
 
@@ -70,7 +80,8 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
   absl::Status turn = retries.CheckTurn(*txn.writes());
   // The transaction that has the turn may be waiting for the locks of this one.
   if (!turn.ok() && txn.locks() == nullptr) co_return turn;
-  co_return co_await Commit(txn);
+  if (txn.writes()->empty() || txn.locks() != nullptr) co_return co_await Commit(txn);
+  co_return co_await CommitUntil(services_, txn, retries.EndOfCommit());
 }
 
 absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
@@ -82,8 +93,11 @@ absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn) {
   if (txn.writes()->empty()) co_return txn.timestamp();
   if (txn.locks() != nullptr) co_return co_await txn.locks()->Commit();
-  const auto committer = std::make_shared<Committer>(services_, txn);
-  co_return co_await committer->CommitAtOnce();
+  co_return co_await CommitUntil(services_, txn, services_.EndFromNow());
+}
+
+asio::awaitable<absl::Status> Database::Resolve(const kvrpcpb::LockInfo& lock) {
+  return ResolveInTime(services_, lock);
 }
 
 }  // namespace tinykv

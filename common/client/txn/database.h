@@ -62,7 +62,7 @@ class Database {
   // Uses any implementation of a cluster. All arguments must outlive the database.
   Database(Cluster& cluster, const Clock& clock, Executor& executor,
            const TransactionOptions& options);
-  // Waits until the locks of finished transactions are removed, or until this takes too long.
+  // Waits until the locks of finished transactions are removed, or until their deadline.
   ~Database();
 
   Database(const Database&) = delete;
@@ -107,9 +107,7 @@ class Database {
 
   // Removes a lock that another transaction has left. Snapshots do this by themselves.
   // Errors: those of LockResolver::Resolve().
-  asio::awaitable<absl::Status> Resolve(const kvrpcpb::LockInfo& lock) {
-    return services_.resolver.Resolve(lock);
-  }
+  asio::awaitable<absl::Status> Resolve(const kvrpcpb::LockInfo& lock);
 
   // Splits sorted keys into groups that belong to one region each, as far as this is known. A
   // transaction is faster if it writes only one group.

@@ -47,13 +47,13 @@ MethodFor<kvextpb::ChangesRequest> MethodOf(const kvextpb::ChangesRequest&) {
 
 template <typename Request>
 asio::awaitable<absl::StatusOr<TxnResponse>> CallRegion(Connection& connection, KeySpan keys,
-                                                        Request request) {
+                                                        Request request, Duration until) {
   using Result = absl::StatusOr<ResponseTo<Request>>;
   EncodedKeys encoded = KeyBounds(keys, request);
   co_return co_await AwaitCallback<Result>([&](auto done) {
     const MethodFor<Request> method = MethodOf(request);
     connection.Start<Request, ResponseTo<Request>>(method, std::move(request), std::move(done),
-                                                   std::move(encoded));
+                                                   std::move(encoded), until);
   });
 }
 
@@ -63,7 +63,7 @@ absl::StatusOr<std::unique_ptr<GrpcCluster>> GrpcCluster::Open(const ClientOptio
   TKV_ASSIGN_OR_RETURN(auto connection, Connection::Open(options));
   TKV_ASSIGN_OR_RETURN(auto timestamps, TimestampClient::Open(options));
   return std::unique_ptr<GrpcCluster>(
-      new GrpcCluster(std::move(connection), std::move(timestamps)));
+      new GrpcCluster(std::move(connection), std::move(timestamps), options.time_limit));
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> GrpcCluster::SafePoint(uint64_t minimum) {
@@ -94,16 +94,29 @@ asio::awaitable<absl::StatusOr<uint64_t>> GrpcCluster::Hold(uint64_t timestamp) 
 
 asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> GrpcCluster::Lock(
     kvextpb::LockRequest request) {
+  return LockUntil(std::move(request), time_limit()->end());
+}
+
+asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> GrpcCluster::LockUntil(
+    kvextpb::LockRequest request, Duration until) {
   EncodedKeys encoded = KeyBounds(KeySpan(request.key()), request);
   co_return co_await AwaitCallback<absl::StatusOr<kvextpb::LockResponse>>([&](auto done) {
     connection_->Start<kvextpb::LockRequest, kvextpb::LockResponse>(
-        &Rpcs::KvLock, std::move(request), std::move(done), std::move(encoded));
+        &Rpcs::KvLock, std::move(request), std::move(done), std::move(encoded), until);
   });
 }
 
 asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::Send(KeySpan keys, TxnRequest request) {
+  return SendUntil(std::move(keys), std::move(request), time_limit()->end());
+}
+
+asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::SendUntil(KeySpan keys,
+                                                                    TxnRequest request,
+                                                                    Duration until) {
   return std::visit(
-      [&](auto typed) { return CallRegion(*connection_, std::move(keys), std::move(typed)); },
+      [&](auto typed) {
+        return CallRegion(*connection_, std::move(keys), std::move(typed), until);
+      },
       std::move(request));
 }
 

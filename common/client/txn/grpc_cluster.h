@@ -30,16 +30,31 @@ class GrpcCluster final : public Cluster {
   bool has_locking() const override { return true; }
   asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> Lock(
       kvextpb::LockRequest request) override;
+  const TimeLimit* time_limit() const override {
+    return time_limit_ != nullptr ? time_limit_ : &no_limit_;
+  }
+  asio::awaitable<absl::StatusOr<uint64_t>> TimestampUntil(Duration until) override {
+    return timestamps_->Get(until);
+  }
+  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> LockUntil(kvextpb::LockRequest request,
+                                                                   Duration until) override;
+  asio::awaitable<absl::StatusOr<TxnResponse>> SendUntil(KeySpan keys, TxnRequest request,
+                                                         Duration until) override;
 
  protected:
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override;
 
  private:
-  GrpcCluster(std::unique_ptr<Connection> connection, std::unique_ptr<TimestampClient> timestamps)
-      : connection_(std::move(connection)), timestamps_(std::move(timestamps)) {}
+  GrpcCluster(std::unique_ptr<Connection> connection, std::unique_ptr<TimestampClient> timestamps,
+              const TimeLimit* time_limit)
+      : connection_(std::move(connection)),
+        timestamps_(std::move(timestamps)),
+        time_limit_(time_limit) {}
 
   const std::unique_ptr<Connection> connection_;
   const std::unique_ptr<TimestampClient> timestamps_;
+  const TimeLimit* const time_limit_;  // null if the options have none
+  const TimeLimit no_limit_{};
 };
 
 }  // namespace tinykv

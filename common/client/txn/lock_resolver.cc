@@ -42,30 +42,31 @@ asio::awaitable<absl::Status> LockResolver::ResolveOne(const kvrpcpb::LockInfo& 
 }
 
 void LockResolver::Remember(uint64_t start, uint64_t commit) {
-  MutexLock lock(mutex_);
-  if (!ends_.try_emplace(start, End{.commit = commit}).second) return;
-  remembered_.push_back(start);
-  if (remembered_.size() <= kRememberedMax) return;
-  ends_.erase(remembered_.front());
-  remembered_.pop_front();
+  MutexLock lock(memory_.mutex);
+  if (!memory_.ends.try_emplace(start, End{.commit = commit}).second) return;
+  memory_.remembered.push_back(start);
+  if (memory_.remembered.size() <= kRememberedMax) return;
+  memory_.ends.erase(memory_.remembered.front());
+  memory_.remembered.pop_front();
 }
 
 std::optional<uint64_t> LockResolver::Recall(uint64_t start) const {
-  MutexLock lock(mutex_);
-  const auto found = ends_.find(start);
-  if (found == ends_.end()) return std::nullopt;
+  MutexLock lock(memory_.mutex);
+  const auto found = memory_.ends.find(start);
+  if (found == memory_.ends.end()) return std::nullopt;
   return found->second.commit;
 }
 
 bool LockResolver::IsLive(uint64_t start) const {
-  MutexLock lock(mutex_);
-  return !ends_.contains(start) && live_.contains(start);
+  MutexLock lock(memory_.mutex);
+  return !memory_.ends.contains(start) && memory_.live.contains(start);
 }
 
 std::optional<uint64_t> LockResolver::RecallForOne(uint64_t start) {
-  MutexLock lock(mutex_);
-  const auto found = ends_.find(start);
-  if (found == ends_.end() || found->second.single_locks == kSingleLocksMax) return std::nullopt;
+  MutexLock lock(memory_.mutex);
+  const auto found = memory_.ends.find(start);
+  if (found == memory_.ends.end() || found->second.single_locks == kSingleLocksMax)
+    return std::nullopt;
   ++found->second.single_locks;
   return found->second.commit;
 }

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <optional>
 
 #include <asio/awaitable.hpp>
@@ -25,7 +26,11 @@ namespace tinykv {
 class LockResolver {
  public:
   // `cluster` must outlive the resolver.
-  explicit LockResolver(Cluster& cluster) : cluster_(cluster) {}
+  explicit LockResolver(Cluster& cluster)
+      : cluster_(cluster), own_memory_(std::make_unique<Memory>()), memory_(*own_memory_) {}
+  // Creates a resolver that shares its knowledge with `shared`, which must outlive it.
+  LockResolver(Cluster& cluster, LockResolver& shared)
+      : cluster_(cluster), memory_(shared.memory_) {}
 
   LockResolver(const LockResolver&) = delete;
   LockResolver& operator=(const LockResolver&) = delete;
@@ -46,14 +51,14 @@ class LockResolver {
   class Live {
    public:
     Live(LockResolver& resolver, uint64_t start) : resolver_(resolver), start_(start) {
-      MutexLock lock(resolver_.mutex_);
-      resolver_.live_.insert(start_);
+      MutexLock lock(resolver_.memory_.mutex);
+      resolver_.memory_.live.insert(start_);
     }
     Live(const Live&) = delete;
     Live& operator=(const Live&) = delete;
     ~Live() {
-      MutexLock lock(resolver_.mutex_);
-      resolver_.live_.erase(start_);
+      MutexLock lock(resolver_.memory_.mutex);
+      resolver_.memory_.live.erase(start_);
     }
 
    private:
@@ -77,6 +82,13 @@ class LockResolver {
     int single_locks = 0;  // that ResolveQuickly() has resolved
   };
 
+  struct Memory {
+    Mutex mutex;
+    absl::flat_hash_map<uint64_t, End> ends ABSL_GUARDED_BY(mutex);  // by start timestamp
+    absl::flat_hash_set<uint64_t> live ABSL_GUARDED_BY(mutex);       // start timestamps
+    std::deque<uint64_t> remembered ABSL_GUARDED_BY(mutex);  // the keys of `ends`, oldest first
+  };
+
   // Commits or rolls back a single lock. `commit` is the same as in Remember().
   asio::awaitable<absl::Status> ResolveOne(const kvrpcpb::LockInfo& lock, uint64_t commit);
   // Returns how the transaction has ended if ResolveQuickly() should resolve another single lock.
@@ -84,10 +96,8 @@ class LockResolver {
   bool IsLive(uint64_t start) const;
 
   Cluster& cluster_;
-  mutable Mutex mutex_;
-  absl::flat_hash_map<uint64_t, End> ends_ ABSL_GUARDED_BY(mutex_);  // by start timestamp
-  absl::flat_hash_set<uint64_t> live_ ABSL_GUARDED_BY(mutex_);       // start timestamps
-  std::deque<uint64_t> remembered_ ABSL_GUARDED_BY(mutex_);  // the keys of ends_, oldest first
+  const std::unique_ptr<Memory> own_memory_;  // null if another resolver owns it
+  Memory& memory_;
 };
 
 }  // namespace tinykv

@@ -54,9 +54,9 @@ class ClientLocking {
   // `txn` must outlive all calls of the result.
   virtual std::unique_ptr<HeldLocks> NewLocks(Transaction& txn) = 0;
 
-  // Implements Services::SettleOrPass() for a read that began `waited` ago.
-  virtual asio::awaitable<absl::Status> ResolveOrPass(kvrpcpb::LockInfo lock, uint64_t timestamp,
-                                                      Duration waited,
+  // Implements Services::SettleOrPass() for a read that uses `services`, and began `waited` ago.
+  virtual asio::awaitable<absl::Status> ResolveOrPass(Services& services, kvrpcpb::LockInfo lock,
+                                                      uint64_t timestamp, Duration waited,
                                                       kvrpcpb::Context& context) = 0;
 };
 

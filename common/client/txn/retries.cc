@@ -43,6 +43,13 @@ absl::Status Retries::CheckTurn(const WriteBuffer& writes) {
   return key ? Conflict(*key, "other transactions wait for the key") : absl::OkStatus();
 }
 
+Duration Retries::EndOfCommit() const {
+  const Duration now = services_.clock.Now();
+  const Duration usual = services_.EndFromNow();
+  if (now >= schedule_.end() && schedule_.attempts() == 0) return usual;
+  return std::min(usual, std::max(schedule_.end(), now + services_.options.deadline / 4));
+}
+
 bool Retries::HasTurnFor(const std::string& key) const {
   if (!turn_) return false;
   return key.empty() || std::binary_search(turn_->keys().begin(), turn_->keys().end(), key);

@@ -31,6 +31,10 @@ class Retries {
   // has failed before is not overtaken again and again.
   absl::Status CheckTurn(const WriteBuffer& writes);
 
+  // Returns the deadline of a commit that starts now. It is that of all attempts together, but at
+  // least a quarter of the usual time. After a body that has used up all time, it is the usual one.
+  Duration EndOfCommit() const;
+
  private:
   // Returns whether this transaction has its turn for a key, or for any key if `key` is empty.
   bool HasTurnFor(const std::string& key) const;

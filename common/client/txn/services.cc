@@ -7,6 +7,7 @@
 #include "common/base/status.h"
 #include "common/client/txn/txn_status.h"
 #include "common/env/coroutine.h"
+#include "common/storage/region_error.h"
 
 namespace tinykv {
 
@@ -14,17 +15,61 @@ namespace tinykv {
 std::unique_ptr<ClientLocking> ClientLocking::Make(Services&) { return nullptr; }
 #endif
 
+struct Services::Shared {
+  explicit Shared(Services& services)
+      : turns(services.executor),
+        locking(ClientLocking::Make(services)),
+        background(std::in_place, services.executor) {}
+
+  Turns turns;
+  const std::unique_ptr<ClientLocking> locking;
+  std::atomic<uint64_t> schedules = 0;
+  std::optional<Background> background;
+};
+
 Services::Services(Cluster& cluster_used, const Clock& clock_used, Executor& executor_used,
                    const TransactionOptions& options_used)
-    : cluster(cluster_used), clock(clock_used), executor(executor_used), options(options_used) {}
+    : cluster(cluster_used),
+      clock(clock_used),
+      executor(executor_used),
+      options(options_used),
+      resolver(cluster_used),
+      owned_(std::make_unique<Shared>(*this)),
+      turns(owned_->turns),
+      schedules(owned_->schedules),
+      background(*owned_->background),
+      locking(owned_->locking.get()) {}
+
+Services::Services(Services& shared, Cluster& cluster_used, const std::atomic<Duration>* end)
+    : cluster(cluster_used),
+      clock(shared.clock),
+      executor(shared.executor),
+      options(shared.options),
+      resolver(cluster_used, shared.resolver),
+      end_(end),
+      turns(shared.turns),
+      schedules(shared.schedules),
+      background(shared.background),
+      locking(shared.locking) {}
+
+Services::~Services() {
+  // Wait for the background tasks first, because they use all other members.
+  if (owned_ != nullptr) owned_->background.reset();
+}
+
+ClientOptions Services::Limits() const {
+  return {.deadline = options.deadline,
+          .attempts_max = std::numeric_limits<int>::max(),
+          .backoff_min = options.backoff_min,
+          .backoff_max = options.backoff_max,
+          .time_limit = cluster.time_limit()};
+}
+
+Duration Services::EndFromNow() const { return EndOfCall(Limits(), clock.Now()); }
 
 RetrySchedule Services::NewSchedule() {
-  return RetrySchedule({.deadline = options.deadline,
-                        .attempts_max = std::numeric_limits<int>::max(),
-                        .backoff_min = options.backoff_min,
-                        .backoff_max = options.backoff_max},
-                       options.seed + schedules.fetch_add(1, std::memory_order_relaxed),
-                       clock.Now());
+  return RetrySchedule(Limits(), options.seed + schedules.fetch_add(1, std::memory_order_relaxed),
+                       clock.Now(), end_ != nullptr ? std::optional(end_->load()) : std::nullopt);
 }
 
 asio::awaitable<absl::Status> Services::PauseAfter(absl::Status result, RetrySchedule& schedule) {
@@ -36,7 +81,8 @@ asio::awaitable<absl::Status> Services::PauseAfter(absl::Status result, RetrySch
   // The requests of transactions can be repeated even if it is unknown whether a store got them.
   const bool is_worth_it = absl::IsUnavailable(result) || absl::IsDeadlineExceeded(result);
   if (!is_worth_it) co_return result;
-  const std::optional<Duration> pause = schedule.NextPause(now);
+  const std::optional<Duration> pause =
+      IsDiskFull(result) ? schedule.PauseAfter(result, now) : schedule.NextPause(now);
   if (!pause) co_return result;
   co_await SleepFor(executor, *pause);
   co_return absl::OkStatus();
@@ -51,8 +97,9 @@ asio::awaitable<absl::Status> Services::SettleOrPass(kvrpcpb::KeyError error, ui
                                                      const RetrySchedule& schedule,
                                                      kvrpcpb::Context& context) {
   if (locking == nullptr || !error.has_locked()) return Settle(std::move(error));
-  const Duration waited = options.deadline - schedule.Remaining(clock.Now());
-  return locking->ResolveOrPass(std::move(*error.mutable_locked()), timestamp, waited, context);
+  const Duration waited = schedule.Elapsed(clock.Now());
+  return locking->ResolveOrPass(*this, std::move(*error.mutable_locked()), timestamp, waited,
+                                context);
 }
 
 }  // namespace tinykv

@@ -27,6 +27,14 @@ struct Services {
   // timers and background work.
   Services(Cluster& cluster_used, const Clock& clock_used, Executor& executor_used,
            const TransactionOptions& options_used);
+  // Creates the services of one operation (timed_operation.h). They use `cluster_used`, and share
+  // everything else with `shared`. No schedule lasts beyond `*end`, unless `end` is null. All
+  // arguments must outlive the services.
+  Services(Services& shared, Cluster& cluster_used, const std::atomic<Duration>* end);
+  ~Services();
+
+  // Returns the deadline of an operation that starts now.
+  Duration EndFromNow() const;
 
   // Returns a schedule for the attempts of an operation that starts now.
   RetrySchedule NewSchedule();
@@ -49,11 +57,21 @@ struct Services {
   const Clock& clock;
   Executor& executor;
   const TransactionOptions options;
-  LockResolver resolver{cluster};
-  Turns turns{executor};
-  const std::unique_ptr<ClientLocking> locking = ClientLocking::Make(*this);  // may be null
-  std::atomic<uint64_t> schedules = 0;  // the number of schedules so far
-  Background background{executor};      // the last member, because its tasks use the others
+  LockResolver resolver;
+
+ private:
+  // Returns the limits of the attempts of an operation.
+  ClientOptions Limits() const;
+
+  struct Shared;
+  const std::unique_ptr<Shared> owned_;  // null in the services of one operation
+  const std::atomic<Duration>* const end_ = nullptr;
+
+ public:
+  Turns& turns;
+  std::atomic<uint64_t>& schedules;  // the number of schedules so far
+  Background& background;
+  ClientLocking* const locking;  // may be null
 };
 
 }  // namespace tinykv

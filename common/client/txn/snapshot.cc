@@ -6,6 +6,7 @@
 
 #include "common/base/status.h"
 #include "common/client/txn/services.h"
+#include "common/client/txn/timed_operation.h"
 #include "common/env/run_all.h"
 
 namespace tinykv {
@@ -31,21 +32,23 @@ asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::s
   kvrpcpb::GetRequest request;
   request.set_key(key);
   request.set_version(timestamp_);
-  RetrySchedule schedule = services_->NewSchedule();
+  TimedOperation operation(*services_);
+  Services& services = operation.services();
+  RetrySchedule schedule = services.NewSchedule();
   while (true) {
-    auto response = co_await services_->cluster.Call(KeySpan(key), request);
+    auto response = co_await services.cluster.Call(KeySpan(key), request);
     absl::Status result = response.status();
     if (response.ok()) {
       if (response->has_error()) {
-        result = co_await services_->SettleOrPass(std::move(*response->mutable_error()), timestamp_,
-                                                  schedule, *request.mutable_context());
+        result = co_await services.SettleOrPass(std::move(*response->mutable_error()), timestamp_,
+                                                schedule, *request.mutable_context());
       } else if (response->not_found()) {
         co_return std::nullopt;
       } else {
         co_return std::move(*response->mutable_value());
       }
     }
-    TKV_CO_RETURN_IF_ERROR(co_await services_->PauseAfter(std::move(result), schedule));
+    TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(std::move(result), schedule));
   }
 }
 
@@ -71,9 +74,11 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     std::vector<std::string> keys) const {
   Page found;
   kvrpcpb::Context context;
-  RetrySchedule schedule = services_->NewSchedule();
+  TimedOperation operation(*services_);
+  Services& services = operation.services();
+  RetrySchedule schedule = services.NewSchedule();
   while (!keys.empty()) {
-    std::vector<Keys> groups = services_->cluster.GroupByRegion(keys);
+    std::vector<Keys> groups = services.cluster.GroupByRegion(keys);
     if (groups.size() > 1) {
       std::vector<asio::awaitable<absl::StatusOr<Page>>> parts;
       for (Keys& group : groups) parts.push_back(ReadKeys(std::move(group)));
@@ -87,21 +92,21 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     if (!context.passed_locks().empty()) *request.mutable_context() = context;
     request.set_version(timestamp_);
     for (const std::string& key : keys) request.add_keys(key);
-    auto response = co_await services_->cluster.Call(KeySpan(keys), std::move(request));
+    auto response = co_await services.cluster.Call(KeySpan(keys), std::move(request));
     absl::Status result = response.status();
     if (response.ok()) {
       keys.clear();
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (pair.has_error()) {
           keys.push_back(pair.error().locked().key());  // Read it again.
-          result.Update(co_await services_->SettleOrPass(std::move(*pair.mutable_error()),
-                                                         timestamp_, schedule, context));
+          result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp_,
+                                                       schedule, context));
         } else {
           found.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
         }
       }
     }
-    TKV_CO_RETURN_IF_ERROR(co_await services_->PauseAfter(std::move(result), schedule));
+    TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(std::move(result), schedule));
   }
   co_return found;
 }
@@ -136,17 +141,19 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
   request.set_reverse(range.is_reverse);
   request.set_limit(pairs_max);
   request.set_version(timestamp_);
-  RetrySchedule schedule = services_->NewSchedule();
+  TimedOperation operation(*services_);
+  Services& services = operation.services();
+  RetrySchedule schedule = services.NewSchedule();
   while (true) {
-    auto response = co_await services_->cluster.Call(
+    auto response = co_await services.cluster.Call(
         KeySpan(range.is_reverse ? range.end : range.start), request);
     absl::Status result = response.status();
     if (response.ok()) {
       Page page;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (pair.has_error()) {
-          result.Update(co_await services_->SettleOrPass(
-              std::move(*pair.mutable_error()), timestamp_, schedule, *request.mutable_context()));
+          result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp_,
+                                                       schedule, *request.mutable_context()));
         } else {
           page.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
         }
@@ -160,7 +167,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
       request.set_limit(pairs_max);
       continue;
     }
-    TKV_CO_RETURN_IF_ERROR(co_await services_->PauseAfter(std::move(result), schedule));
+    TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(std::move(result), schedule));
   }
 }
 

@@ -20,9 +20,6 @@ namespace {
 // The scheduler has 2^18 timestamps for each millisecond.
 constexpr size_t kCountMax = 10'000;
 
-// A request gets this part of the deadline, so that there is time to ask another scheduler.
-constexpr int kTimeoutShare = 6;
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<TimestampClient>> TimestampClient::Open(
@@ -31,16 +28,17 @@ absl::StatusOr<std::unique_ptr<TimestampClient>> TimestampClient::Open(
   return std::unique_ptr<TimestampClient>(new TimestampClient(options, std::move(connection)));
 }
 
-asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Get() {
+asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Get(std::optional<Duration> until) {
   std::optional<RetrySchedule> schedule;  // Most calls need no retry.
   const Duration began = options_.clock->Now();
-  while (true) {
+  const Duration end = EndOfCall(options_, began, until);
+  for (Duration now = began;; now = options_.clock->Now()) {
     auto timestamp = co_await AwaitCallback<absl::StatusOr<uint64_t>>(
-        [this](auto done) { Join(std::move(done)); });
+        [this, end, now](auto done) { Join({.done = std::move(done), .until = end}, now); });
     if (timestamp.ok()) co_return timestamp;
     if (!schedule) {
       MutexLock lock(mutex_);
-      schedule.emplace(options_, options_.seed + ++calls_, began);
+      schedule.emplace(options_, options_.seed + ++calls_, began, end);
     }
     const auto pause = schedule->NextPause(options_.clock->Now());
     if (!pause) co_return timestamp;
@@ -48,10 +46,25 @@ asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Get() {
   }
 }
 
-void TimestampClient::Join(Done done) {
+void TimestampClient::LimitWait(Caller& caller, Duration now) const {
+  caller.is_taken = std::make_shared<std::atomic<bool>>(false);
+  const auto done = std::make_shared<Done>(std::move(caller.done));
+  caller.done = [done](absl::StatusOr<uint64_t> result) {
+    std::exchange(*done, nullptr)(std::move(result));
+  };
+  options_.executor->PostAfter(std::max(caller.until - now, Duration::zero()),
+                               [done, is_taken = caller.is_taken] {
+                                 if (!is_taken->exchange(true))
+                                   (*done)(Unavailable("the scheduler does not answer"));
+                               });
+}
+
+void TimestampClient::Join(Caller caller, Duration now) {
   {
     MutexLock lock(mutex_);
-    waiting_.push_back(std::move(done));
+    // The running request may take this long: it finds the leader, and then asks it.
+    if (is_serving_ && caller.until - now < 2 * AttemptTimeout(options_)) LimitWait(caller, now);
+    waiting_.push_back(std::move(caller));
     if (std::exchange(is_serving_, true)) return;
   }
   const auto serve = [this] {
@@ -60,27 +73,34 @@ void TimestampClient::Join(Done done) {
   if (!Burst::Defer(serve)) serve();
 }
 
-std::vector<TimestampClient::Done> TimestampClient::TakeWaiting() {
+std::vector<TimestampClient::Caller> TimestampClient::TakeWaiting() {
   MutexLock lock(mutex_);
+  for (Caller& caller : waiting_) {
+    const auto is_taken = std::exchange(caller.is_taken, nullptr);
+    if (is_taken != nullptr && is_taken->exchange(true)) caller.done = nullptr;
+  }
+  std::erase_if(waiting_, [](const Caller& caller) { return caller.done == nullptr; });
   is_serving_ = !waiting_.empty();
   if (waiting_.size() <= kCountMax) return std::exchange(waiting_, {});
   const auto end = waiting_.begin() + kCountMax;
-  std::vector<Done> taken(std::move_iterator(waiting_.begin()), std::move_iterator(end));
+  std::vector<Caller> taken(std::move_iterator(waiting_.begin()), std::move_iterator(end));
   waiting_.erase(waiting_.begin(), end);
   return taken;
 }
 
-asio::awaitable<absl::Status> TimestampClient::Serve(std::vector<Done> callers) {
+asio::awaitable<absl::Status> TimestampClient::Serve(std::vector<Caller> callers) {
   while (!callers.empty()) {
-    const auto highest = co_await Ask(static_cast<uint32_t>(callers.size()));
+    // If the first deadline ends the request, the other callers try again.
+    const Duration until = std::ranges::min_element(callers, {}, &Caller::until)->until;
+    const auto highest = co_await Ask(static_cast<uint32_t>(callers.size()), until);
     // The last caller may destroy this object as soon as it has its answer. So look for others now.
-    std::vector<Done> next = TakeWaiting();
+    std::vector<Caller> next = TakeWaiting();
     const Burst burst;
     for (size_t i = 0; i < callers.size(); ++i) {
       if (highest.ok()) {
-        callers[i](*highest - (callers.size() - 1 - i));
+        callers[i].done(*highest - (callers.size() - 1 - i));
       } else {
-        callers[i](highest.status());
+        callers[i].done(highest.status());
       }
     }
     callers = std::move(next);
@@ -88,17 +108,19 @@ asio::awaitable<absl::Status> TimestampClient::Serve(std::vector<Done> callers) 
   co_return absl::OkStatus();
 }
 
-asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count) {
+asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count, Duration until) {
   if (stream_ == nullptr) {
-    TKV_CO_ASSIGN_OR_RETURN(leader_, co_await connection_->FindLeader());
+    TKV_CO_ASSIGN_OR_RETURN(leader_, co_await connection_->FindLeader(until));
     stream_ = std::make_shared<TimestampStream>(*leader_->stub, *options_.executor,
-                                                options_.deadline / kTimeoutShare);
+                                                AttemptTimeout(options_) / 2);
   }
   schedulerpb::TsoRequest request;
   request.mutable_header()->set_cluster_id(connection_->cluster_id());
   request.set_count(count);
   const auto response = co_await AwaitCallback<absl::StatusOr<schedulerpb::TsoResponse>>(
-      [this, &request](auto done) { stream_->Ask(std::move(request), std::move(done)); });
+      [this, &request, until](auto done) {
+        stream_->Ask(std::move(request), until - options_.clock->Now(), std::move(done));
+      });
   absl::Status status = response.status();
   if (!status.ok()) status = Annotate(status, Concat("the scheduler at ", leader_->address));
   if (status.ok()) status = StatusOfHeader(response->header());

@@ -4,8 +4,10 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -30,32 +32,41 @@ class TimestampClient {
   ~TimestampClient() = default;
 
   // Returns a new timestamp. Tries again until ClientOptions::deadline if no scheduler answers.
-  asio::awaitable<absl::StatusOr<uint64_t>> Get();
+  // Gives up at the time `until` at the latest.
+  asio::awaitable<absl::StatusOr<uint64_t>> Get(std::optional<Duration> until = std::nullopt);
 
   // Other requests may use the same connection to the scheduler.
   SchedulerConnection& connection() { return *connection_; }
 
  private:
   using Done = absl::AnyInvocable<void(absl::StatusOr<uint64_t>)>;
+  struct Caller {
+    Done done;
+    Duration until;
+    // If this is set, a timer may answer the caller. The first one to set the flag answers.
+    std::shared_ptr<std::atomic<bool>> is_taken = nullptr;
+  };
 
   TimestampClient(const ClientOptions& options, std::unique_ptr<SchedulerConnection> connection)
       : options_(options), connection_(std::move(connection)) {}
 
   // Answers `done` with the next request.
-  void Join(Done done);
+  void Join(Caller caller, Duration now);
+  // Makes `caller` fail at its deadline if it is still waiting for its request to start.
+  void LimitWait(Caller& caller, Duration now) const;
   // Returns the callers that get the next timestamps.
-  std::vector<Done> TakeWaiting();
+  std::vector<Caller> TakeWaiting();
   // Answers `callers`, and then those that have arrived meanwhile.
-  asio::awaitable<absl::Status> Serve(std::vector<Done> callers);
+  asio::awaitable<absl::Status> Serve(std::vector<Caller> callers);
   // Returns the highest of `count` new timestamps.
-  asio::awaitable<absl::StatusOr<uint64_t>> Ask(uint32_t count);
+  asio::awaitable<absl::StatusOr<uint64_t>> Ask(uint32_t count, Duration until);
   void DropStream();
 
   const ClientOptions options_;
   const std::unique_ptr<SchedulerConnection> connection_;
 
   Mutex mutex_;
-  std::vector<Done> waiting_ ABSL_GUARDED_BY(mutex_);
+  std::vector<Caller> waiting_ ABSL_GUARDED_BY(mutex_);
   bool is_serving_ ABSL_GUARDED_BY(mutex_) = false;
   uint64_t calls_ ABSL_GUARDED_BY(mutex_) = 0;
 

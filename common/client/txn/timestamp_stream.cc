@@ -1,5 +1,6 @@
 #include "common/client/txn/timestamp_stream.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/status.h"
@@ -21,7 +22,7 @@ TimestampStream::~TimestampStream() {
   while (!has_ended_) ended_.Wait(mutex_);
 }
 
-void TimestampStream::Ask(schedulerpb::TsoRequest request, Done done) {
+void TimestampStream::Ask(schedulerpb::TsoRequest request, Duration remaining, Done done) {
   uint64_t number = 0;
   bool needs_timer = false;
   {
@@ -30,6 +31,14 @@ void TimestampStream::Ask(schedulerpb::TsoRequest request, Done done) {
     needs_timer = !std::exchange(has_timer_, true);
   }
   if (needs_timer) StartTimer(number);
+  if (remaining < 2 * timeout_) {
+    executor_.PostAfter(std::max(remaining, Duration::zero()), [weak = weak_from_this(), number] {
+      const auto stream = weak.lock();
+      if (stream == nullptr) return;
+      MutexLock lock(stream->mutex_);
+      if (stream->answered_ < number) stream->context_.TryCancel();
+    });
+  }
   request_ = std::move(request);
   done_ = std::move(done);
   StartWrite(&request_);

@@ -31,9 +31,10 @@ class TimestampStream final
   // Cancels the call and waits for its end. REQUIRES: not called on a thread of gRPC.
   ~TimestampStream() override;
 
-  // Sends `request`, and calls `done` with the response, on a thread of gRPC.
-  // Errors: kUnavailable if the call has ended. All later requests then get the same error.
-  void Ask(schedulerpb::TsoRequest request, Done done);
+  // Sends `request`, and calls `done` with the response, on a thread of gRPC. The call ends if
+  // there is no response after `remaining`. Errors: kUnavailable if the call has ended. All later
+  // requests then get the same error.
+  void Ask(schedulerpb::TsoRequest request, Duration remaining, Done done);
 
  private:
   void OnWriteDone(bool ok) override;

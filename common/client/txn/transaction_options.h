@@ -9,7 +9,9 @@
 namespace tinykv {
 
 struct TransactionOptions {
-  // A read, each phase of a commit, and a whole Database::Run() take at most this long.
+  // A read, a commit with its clean-up, and the attempts of Database::Run() give up after this
+  // time, and return at most half a second later. The time begins again with each page of a scan,
+  // and with each part of a commit that a store has accepted.
   Duration deadline = std::chrono::seconds(20);
 
   // If a client dies while it commits, others may remove its locks after this time. Until then,

@@ -1,0 +1,115 @@
+#include "common/client/txn/timed_operation.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "common/client/attempt.h"
+#include "common/client/txn/committer.h"
+#include "common/client/txn/txn_status.h"
+
+namespace tinykv {
+namespace {
+
+constexpr Duration kGraceMax = std::chrono::milliseconds(500);
+constexpr int kGraceShare = 5;  // The grace period is at most this part of the deadline.
+
+// TimedCommit also knows whether a store may have a trace of the transaction. If none has, the
+// transaction needs no rollback, and its outcome is known even if the stores refuse all writes.
+class TimedCommit final : public TimedOperation {
+ public:
+  TimedCommit(Services& shared, const Transaction& txn, Duration end)
+      : TimedOperation(shared, end),
+        start_(txn.timestamp()),
+        traces_(txn.locks() != nullptr ? 1 : 0) {}
+
+ protected:
+  asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override {
+    if (traces_ == 0) {
+      std::optional<TxnResponse> known = AnswerToRollback(request);
+      if (known) co_return *std::move(known);
+    }
+    if (std::holds_alternative<kvrpcpb::PrewriteRequest>(request)) ++traces_;
+    absl::StatusOr<TxnResponse> response =
+        co_await TimedOperation::Send(std::move(keys), std::move(request));
+    if (response.ok()) {
+      if (IsProgress(*response)) Renew();
+      co_return response;
+    }
+    absl::Status error = response.status();
+    if (TakeRefusedMark(error)) --traces_;
+    co_return error;
+  }
+
+ private:
+  // Returns the answer of a successful rollback, if `request` is one of this transaction.
+  std::optional<TxnResponse> AnswerToRollback(const TxnRequest& request) const {
+    const auto* check = std::get_if<kvrpcpb::CheckTxnStatusRequest>(&request);
+    if (check != nullptr && check->lock_ts() == start_) return kvrpcpb::CheckTxnStatusResponse();
+    const auto* rollback = std::get_if<kvrpcpb::BatchRollbackRequest>(&request);
+    if (rollback == nullptr || rollback->start_version() != start_) return std::nullopt;
+    return kvrpcpb::BatchRollbackResponse();
+  }
+
+  static bool IsProgress(const TxnResponse& response) {
+    if (const auto* prewrite = std::get_if<kvrpcpb::PrewriteResponse>(&response)) {
+      return prewrite->errors().empty();
+    }
+    const auto* commit = std::get_if<kvrpcpb::CommitResponse>(&response);
+    return commit != nullptr && !commit->has_error() && commit->min_commit_ts() == 0;
+  }
+
+  const uint64_t start_;
+  // Counts the requests that may have locked or committed keys, or may still do so.
+  std::atomic<int64_t> traces_;
+};
+
+// Returns a committer that keeps its operation alive, because it continues in the background.
+std::shared_ptr<Committer> NewTimedCommitter(Services& services, const Transaction& txn,
+                                             Duration end) {
+  const auto operation = std::make_shared<TimedCommit>(services, txn, end);
+  return {std::make_unique<Committer>(operation->services(), txn).release(),
+          [operation](Committer* committer) { std::default_delete<Committer>()(committer); }};
+}
+
+}  // namespace
+
+TimedOperation::TimedOperation(Services& shared, Duration end)
+    : shared_(shared),
+      end_(end),
+      services_(shared, *this, shared.cluster.time_limit() != nullptr ? &end_ : nullptr) {}
+
+Duration TimedOperation::EndOfRequests() const {
+  return end_.load() + std::min(shared_.options.deadline / kGraceShare, kGraceMax);
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> TimedOperation::Timestamp() {
+  return shared_.cluster.TimestampUntil(EndOfRequests());
+}
+
+std::vector<Keys> TimedOperation::GroupByRegion(Keys keys) {
+  return shared_.cluster.GroupByRegion(std::move(keys));
+}
+
+asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> TimedOperation::Lock(
+    kvextpb::LockRequest request) {
+  return shared_.cluster.LockUntil(std::move(request), EndOfRequests());
+}
+
+asio::awaitable<absl::StatusOr<TxnResponse>> TimedOperation::Send(KeySpan keys,
+                                                                  TxnRequest request) {
+  return shared_.cluster.SendUntil(std::move(keys), std::move(request), EndOfRequests());
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> CommitUntil(Services& services, const Transaction& txn,
+                                                      Duration end) {
+  const std::shared_ptr<Committer> committer = NewTimedCommitter(services, txn, end);
+  absl::StatusOr<uint64_t> result = co_await committer->CommitAtOnce();
+  if (result.ok() || MayHaveCommitted(result.status())) co_return result;
+  co_return NothingWritten(result.status());
+}
+
+}  // namespace tinykv

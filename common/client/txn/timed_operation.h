@@ -1,0 +1,66 @@
+// TimedOperation gives all requests of one read or commit a common deadline.
+//
+// Each request has its own deadline, too. Without this class, the last attempt could begin shortly
+// before the operation's deadline, and the clean-up would then wait again. The code of the
+// operation only has to use services(), so this also holds for the code of students.
+//
+// No attempt begins after the deadline. A request may take up to half a second more, so that a
+// store that works can still say how a transaction has ended. If the cluster has no time limit, as
+// in simulations, this class only passes the requests on.
+//
+// Thread-safety: safe.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+#include <asio/awaitable.hpp>
+
+#include "absl/status/statusor.h"
+#include "common/client/txn/cluster.h"
+#include "common/client/txn/services.h"
+#include "common/env/clock.h"
+
+namespace tinykv {
+
+class Transaction;
+
+class TimedOperation : public Cluster {
+ public:
+  // Begins an operation that ends at the time `end`, or after the usual deadline. `shared` must
+  // outlive it.
+  TimedOperation(Services& shared, Duration end);
+  explicit TimedOperation(Services& shared) : TimedOperation(shared, shared.EndFromNow()) {}
+
+  Services& services() { return services_; }
+
+  // These methods implement Cluster.
+  asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() override;
+  std::vector<Keys> GroupByRegion(Keys keys) override;
+  bool has_locking() const override { return shared_.cluster.has_locking(); }
+  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> Lock(
+      kvextpb::LockRequest request) override;
+  const TimeLimit* time_limit() const override { return shared_.cluster.time_limit(); }
+
+ protected:
+  asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override;
+
+  // Counts the deadline from now.
+  void Renew() { end_.store(shared_.EndFromNow()); }
+
+ private:
+  Duration EndOfRequests() const;
+
+  Services& shared_;
+  std::atomic<Duration> end_;
+  Services services_;
+};
+
+// Commits `txn` with a Committer, and gives up at the time `end`. The deadline begins again
+// whenever a store has accepted a part of the transaction, so a large one may take longer.
+// REQUIRES: `txn` has writes. Errors: those of Committer::Commit().
+asio::awaitable<absl::StatusOr<uint64_t>> CommitUntil(Services& services, const Transaction& txn,
+                                                      Duration end);
+
+}  // namespace tinykv
