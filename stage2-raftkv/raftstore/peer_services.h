@@ -58,6 +58,9 @@ struct Incoming {
   std::shared_ptr<const raft_serverpb::Repair> repair = {};
   // Set in the messages for a Merger (extras/merger.h).
   std::shared_ptr<const raft_serverpb::MergeNote> merge = {};
+  // These say what the sender's disk allows (extras/disk_space.h).
+  bool lacks_disk_space = false;
+  bool refuses_writes = false;
 };
 
 // PeerServices contains what all peers of a store share.

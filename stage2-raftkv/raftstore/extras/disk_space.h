@@ -3,15 +3,22 @@
 //
 //   free disk space         what is refused
 //   at least the reserve    nothing
-//   below the reserve       writes of clients ("server is busy": clients retry), and building
-//                           snapshots for lagging members (Raft asks for them again)
-//   below half the reserve  also entries and snapshots from a leader, as if the network lost them
+//   below the reserve       writes of clients ("server is busy": clients retry), except for those
+//                           that delete data or end transactions
+//   below half the reserve  also snapshots, and entries of a leader that accepts ordinary writes,
+//                           as if the network lost them
+//   below the floor         all writes of clients, and all entries
 //
-// A snapshot is also refused if less than half the reserve would remain free after it has arrived.
+// The floor is an eighth of the reserve, and at most 16 MiB. A snapshot is also refused if less
+// than half the reserve would remain free after it has arrived.
 //
-// The reserve is for work that frees space: deleting log entries, flushing memtables and compacting
-// tables. This work continues, and so do reads, votes and heartbeats. When enough space is free
-// again, everything is accepted again.
+// A store below half the reserve says so in its messages. If a leader has no majority without such
+// stores, it refuses ordinary writes, too. They then take its entries again, so the region can
+// still delete data and move to other stores.
+//
+// The reserve is for work that frees space: deletions, flushing memtables and compacting tables.
+// Reads, votes and heartbeats always continue. When enough space is free again, everything is
+// accepted again.
 //
 // Thread-safety: safe.
 #pragma once
@@ -20,6 +27,7 @@
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -27,6 +35,7 @@
 #include "absl/status/statusor.h"
 #include "common/base/mutex.h"
 #include "common/env/clock.h"
+#include "proto/metapb.pb.h"
 
 namespace tinykv::raftstore {
 
@@ -55,26 +64,49 @@ class DiskSpace {
   explicit DiskSpace(Options options) : options_(std::move(options)) {}
 
   // Measures the free disk space, unless it did so within the last second. REQUIRES: only one
-  // thread at a time calls this.
+  // thread at a time calls this and the next two methods.
   void Check(Duration now);
+  // Counts bytes for the log. Measures again before they can use up much of the reserve.
+  void Spend(uint64_t bytes);
+  // Records a message of another store, and whether that store lacks disk space.
+  void Hear(uint64_t store, bool lacks_disk_space);
 
   // Returns OK if writes of clients are accepted. Errors: server is busy.
   absl::Status MayPropose() const;
+  // Returns OK unless `region`, which the store `self` leads, has no majority without the stores
+  // that lack disk space. Errors: server is busy.
+  absl::Status MayReplicate(const metapb::Region& region, uint64_t self) const;
+  // Returns OK if writes that free space are accepted. Errors: server is busy.
+  absl::Status MayUseReserve() const;
   bool MayFollow() const { return free_bytes_.load() >= options_.reserve_bytes / 2; }
   // Measures the free disk space, and returns OK if the snapshot fits. Errors: server is busy.
   absl::Status MayReceive(const SnapshotSize& size);
+  // Measures the free disk space, and returns how much of it would be beyond the reserve after
+  // `bytes` are written. Returns 0 if they use the reserve, and nullopt if less than half remains.
+  std::optional<uint64_t> SpareAfter(uint64_t bytes) const;
   // Returns the last refused snapshot, unless one of its region was accepted since.
   std::optional<RefusedSnapshot> refused_snapshot() const;
   // Returns the result of the last measurement.
   uint64_t free_bytes() const { return free_bytes_.load(); }
 
  private:
+  struct Heard {
+    Duration at = {};
+    bool lacks_disk_space = false;
+  };
+
+  void Measure();
+
   const Options options_;
   std::optional<Duration> checked_at_;
+  uint64_t spent_bytes_ = 0;  // since the last measurement
+  std::atomic<bool> knows_full_stores_ = false;
   // Before the first measurement, assume that there is enough space.
   std::atomic<uint64_t> free_bytes_{std::numeric_limits<uint64_t>::max()};
   mutable Mutex mutex_;
   std::optional<RefusedSnapshot> refused_ ABSL_GUARDED_BY(mutex_);
+  // The stores that were heard recently. It is empty unless one of them lacks disk space.
+  std::map<uint64_t, Heard> others_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tinykv::raftstore

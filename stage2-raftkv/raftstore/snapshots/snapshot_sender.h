@@ -61,7 +61,8 @@ class SnapshotSender {
   uint64_t tick_ = 0;
 
   std::optional<BuiltSnapshot> built_;
-  uint64_t built_at_tick_ = 0;  // the tick at which built_ was built or last sent
+  uint64_t built_at_tick_ = 0;    // the tick at which built_ was built or last sent
+  uint64_t next_build_tick_ = 0;  // after an error
   bool building_ = false;
   raft::Index useful_from_ = 0;
   std::map<raft::PeerId, int> transfers_;       // transfers in progress to each peer

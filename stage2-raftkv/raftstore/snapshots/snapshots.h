@@ -18,6 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/base/mutex.h"
 #include "common/env/file_system.h"
 #include "common/env/transport.h"
 #include "proto/raft_serverpb.pb.h"
@@ -41,6 +42,7 @@ class SnapshotFiles {
 
   void Add(lsm::Ingestion::File file) { files_.push_back(std::move(file)); }
   const std::vector<lsm::Ingestion::File>& files() const { return files_; }
+  FileSystem& file_system() const { return file_system_; }
 
  private:
   FileSystem& file_system_;
@@ -75,6 +77,13 @@ class Snapshots {
   absl::StatusOr<BuiltSnapshot> Build(const AppliedRegion& region, const lsm::Snapshot& moment,
                                       std::optional<lsm::ColumnFamilyId> only = std::nullopt);
 
+  // Does the same as Build(), but keeps the files in memory if they would use the reserve of the
+  // disk. Errors: also kResourceExhausted if the files fit nowhere at the moment.
+  absl::StatusOr<BuiltSnapshot> BuildWithin(const DiskSpace& disk_space,
+                                            const AppliedRegion& region,
+                                            const lsm::Snapshot& moment,
+                                            std::optional<lsm::ColumnFamilyId> only = std::nullopt);
+
   // Returns a source of chunks: first `message`, which contains the snapshot `built`, then its
   // files.
   std::unique_ptr<ChunkSource> Send(raft_serverpb::RaftMessage message, BuiltSnapshot built) const;
@@ -89,6 +98,7 @@ class Snapshots {
  private:
   class Source;
   class Sink;
+  struct InMemory;
 
   absl::StatusOr<raft_serverpb::SnapshotCFFile> WriteFile(lsm::ColumnFamilyId family,
                                                           const metapb::Region& region,
@@ -110,6 +120,8 @@ class Snapshots {
   // Counts the bytes that all sinks have admitted and not written yet.
   const std::shared_ptr<std::atomic<uint64_t>> awaited_bytes_ =
       std::make_shared<std::atomic<uint64_t>>(0);
+  Mutex mutex_;
+  std::shared_ptr<InMemory> in_memory_ ABSL_GUARDED_BY(mutex_);  // null until it is needed
 };
 
 // Returns the region in a snapshot. REQUIRES: Snapshots::Receive() has checked the snapshot.
