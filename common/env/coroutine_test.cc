@@ -9,10 +9,13 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/base/status.h"
+#include "common/env/run_all.h"
+#include "common/env/wait_for.h"
 
 namespace tinykv {
 namespace {
@@ -82,6 +85,65 @@ TEST(AwaitCallback, SuspendsUntilTheAnswerCame) {
   EXPECT_FALSE(result.has_value());
   answer(std::make_unique<int>(7));
   EXPECT_EQ(result, 7);
+}
+
+// If each round took 100 bytes of the stack, these would need more than a thread has.
+constexpr int kManyRounds = 100'000;
+
+asio::awaitable<int> AnswerAtOnce(int answer) {
+  return AwaitCallback<int>([answer](auto done) { done(answer); });
+}
+
+TEST(AwaitCallback, NeedsNoStackForALoopWithImmediateAnswers) {
+  const auto loop = []() -> asio::awaitable<int> {
+    int sum = 0;
+    for (int i = 0; i < kManyRounds; ++i) sum += co_await AnswerAtOnce(1);
+    co_return sum;
+  };
+  std::optional<int> result;
+  SpawnInline(loop(), result);
+  EXPECT_EQ(result, kManyRounds);
+}
+
+TEST(AwaitCallback, NeedsNoStackForALoopAroundRunAll) {
+  const auto loop = []() -> asio::awaitable<int> {
+    int sum = 0;
+    for (int i = 0; i < kManyRounds / 4; ++i) {
+      std::vector<asio::awaitable<int>> one;
+      one.push_back(AnswerAtOnce(4));
+      const std::vector<int> answers = co_await RunAll(std::move(one));
+      sum += answers.at(0);
+    }
+    co_return sum;
+  };
+  EXPECT_EQ(WaitFor(InlineExecutor(), loop()), kManyRounds);
+}
+
+TEST(AwaitCallback, NeedsNoStackForCoroutinesThatResumeEachOther) {
+  constexpr int kLinks = kManyRounds / 4;
+  std::vector<absl::AnyInvocable<void(int)>> waiting(kLinks + 1);
+  int last = 0;
+  waiting.back() = [&last](int count) { last = count; };
+  const auto link = [&](int place) -> asio::awaitable<void> {
+    const int count =
+        co_await AwaitCallback<int>([&](auto done) { waiting[place] = std::move(done); });
+    waiting[place + 1](count + 1);
+  };
+  for (int i = 0; i < kLinks; ++i) asio::co_spawn(InlineExecutor(), link(i), asio::detached);
+  waiting.front()(0);
+  EXPECT_EQ(last, kLinks);
+}
+
+TEST(AwaitCallback, LetsADeeplyNestedCoroutineBlockForAnother) {
+  const auto loop = []() -> asio::awaitable<int> {
+    int sum = 0;
+    for (int i = 0; i < 100; ++i) {
+      sum += co_await AnswerAtOnce(1);
+      sum += WaitFor(InlineExecutor(), AnswerAtOnce(1));
+    }
+    co_return sum;
+  };
+  EXPECT_EQ(WaitFor(InlineExecutor(), loop()), 200);
 }
 
 TEST(AwaitCallback, FreesACoroutineThatIsNeverAnswered) {

@@ -20,7 +20,8 @@ PendingCommits::Commits PendingCommits::Find(const std::string& start, const std
   for (auto at = commits_.lower_bound(start); at != commits_.end(); ++at) {
     if (!end.empty() && at->first >= end) break;
     // A transaction commits after it began, so this reader does not see a later one.
-    if (at->second->start <= timestamp) found.push_back(at->second);
+    const bool is_repeated = !found.empty() && found.back() == at->second;
+    if (at->second->start <= timestamp && !is_repeated) found.push_back(at->second);
   }
   return found;
 }
