@@ -30,6 +30,7 @@ tinykv_test(common_base_test
     base/coding_test.cc
     base/key_codec_test.cc
     base/log_test.cc
+    base/monitor_test.cc
     base/random_test.cc
     base/status_test.cc
     base/strings_test.cc

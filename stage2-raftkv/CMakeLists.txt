@@ -129,7 +129,7 @@ tinykv_test(raftstore_test
 # stage2-server is the server program.
 tinykv_library(stage2_program
   SOURCES server/backup_handler.cc server/check_handler.cc server/leader_address.cc server/region_report.cc
-    server/stage2_program.cc server/store_server.cc
+    server/stage2_program.cc server/store_server.cc server/watched_disk.cc
   DEPENDS stage2_raftstore stage1_raw stage1_engine common_server)
 
 tinykv_test(region_report_test

@@ -4,7 +4,7 @@
 // A job reports the outcome of each run. Single failures are normal, for example during an
 // election, so only a job that keeps failing becomes a finding:
 //
-//   constexpr Job kSplitJob = {.name = "split", .trouble = "cannot split a region", .remedy = "…"};
+//   constexpr Monitor::Job kSplitJob = {.name = "split", .trouble = "cannot split", .remedy = "…"};
 //   monitor.Report(kSplitJob, status, region.id());
 //
 // Thread-safety: safe.
@@ -24,22 +24,23 @@
 
 namespace tinykv {
 
-// Job describes one kind of background work. Its texts must be constants.
-struct Job {
-  std::string_view name;  // the label of its metrics
-  std::string_view
-      trouble;  // follows the name of the server, as in "store 4 cannot split a region"
-  std::string_view remedy;
-  // The job keeps failing if at least three runs have failed, and none has succeeded for this long.
-  Duration tolerance = std::chrono::seconds(10);
-  // A failure is forgotten if no run follows within this time, for example because a region has
-  // moved. This must be longer than the pause between two runs.
-  Duration expiry = std::chrono::seconds(30);
-  bool is_note = false;  // See Monitor::Finding.
-};
-
 class Monitor {
  public:
+  // Job describes one kind of background work. Its texts must be constants.
+  struct Job {
+    std::string_view name;  // the label of its metrics
+    std::string_view
+        trouble;  // follows the name of the server, as in "store 4 cannot split a region"
+    std::string_view remedy;
+    // The job keeps failing if at least three runs have failed, and none has succeeded for this
+    // long.
+    Duration tolerance = std::chrono::seconds(10);
+    // A failure is forgotten if no run follows within this time, for example because a region has
+    // moved. This must be longer than the pause between two runs.
+    Duration expiry = std::chrono::seconds(30);
+    bool is_note = false;  // See Finding.
+  };
+
   struct Finding {
     std::string problem;  // follows the name of the server, like Job::trouble
     std::string remedy;

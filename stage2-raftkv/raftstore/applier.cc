@@ -13,6 +13,11 @@
 namespace tinykv::raftstore {
 namespace {
 
+constexpr Monitor::Job kRepairJob = {.name = "repair",
+                                     .trouble = "cannot repair damaged data",
+                                     .remedy = "check its disk, and run: tinykv-ctl check",
+                                     .expiry = std::chrono::minutes(5)};
+
 // Returns a number that grows with every change of the region.
 uint64_t EpochSum(const metapb::Region& region) {
   const metapb::RegionEpoch& epoch = region.region_epoch();
@@ -83,6 +88,7 @@ void Applier::Handle(std::vector<Message> messages) {
       const absl::Status status =
           restore != nullptr ? Restore(*restore) : Clear(std::get<ClearKeys>(message));
       // The store tries again. If the engine has stopped, the next write reports this.
+      listener_.monitor->Report(kRepairJob, status);
       if (!status.ok()) log::Warning("an attempt to repair data has failed", {{"error", status}});
     }
   }

@@ -18,6 +18,12 @@ namespace {
 // A peer remembers the addresses of at most this many senders that are not members.
 constexpr size_t kStrangersMax = 100;
 
+constexpr Monitor::Job kCompactLogJob = {
+    .name = "compact_log",
+    .trouble = "cannot compact a Raft log",
+    .remedy = "start all stores of the region, and check their disks",
+    .tolerance = std::chrono::seconds(30)};
+
 raft::RaftOptions OptionsOf(const StoreOptions& options, const metapb::Peer& self) {
   raft::RaftOptions raft = options.raft;
   raft.id = self.id();
@@ -419,7 +425,9 @@ void Peer::MaybeCompactLog(uint64_t log_bytes) {
   Command command;
   *command.request.mutable_admin_request() = CompactLogRequest(*wanted);
   command.data = command.request.SerializeAsString();
-  command.done = [](const absl::Status&) {};
+  command.done = [&monitor = services_.monitor, region = region_.id()](const absl::Status& status) {
+    monitor.Report(kCompactLogJob, status, region);
+  };
   Propose(std::move(command));
 }
 

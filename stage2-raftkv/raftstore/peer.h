@@ -73,6 +73,7 @@ class Peer {
   void AskToRead(Read read);
   void OnApplied(const Applied& applied);
   SnapshotSender& snapshot_sender() { return snapshot_sender_; }
+  Monitor& monitor() const { return services_.monitor; }
   // Starts an election without waiting for a timeout.
   void Campaign() { node_.StartElection(); }
 

@@ -26,6 +26,7 @@
 #include "stage2-raftkv/server/backup_handler.h"
 #include "stage2-raftkv/server/leader_address.h"
 #include "stage2-raftkv/server/region_report.h"
+#include "stage2-raftkv/server/watched_disk.h"
 
 namespace tinykv {
 namespace {
@@ -146,6 +147,7 @@ StoreServer::StoreServer(const ServerConfig& config, StoreServerOptions options)
       rate_(config.raft.snapshot_bytes_per_second, SystemClock()) {}
 
 absl::Status StoreServer::Open(Server& server, Metrics& metrics) {
+  disk_ = WatchRemovals(FileSystemOf(config_), server.monitor());
   TKV_RETURN_IF_ERROR(MaybeRestore());
   TKV_RETURN_IF_ERROR(OpenEngines());
   TKV_ASSIGN_OR_RETURN(const Stores stores, Begin());
@@ -159,6 +161,7 @@ absl::Status StoreServer::Open(Server& server, Metrics& metrics) {
       WithAdvice(Annotate(OpenStore(server.monitor()), Concat("data directory ", config_.data))));
   if (options_.stores_are_fixed) TKV_RETURN_IF_ERROR(WithAdvice(CheckMembers(stores)));
   InstallHandlers(server);
+  server.monitor().AddCheck([this] { return Examine(); });
   collector_ = metrics.AddCollector([this](MetricSink& sink) { Collect(sink); });
   return absl::OkStatus();
 }
@@ -246,7 +249,7 @@ nlohmann::json StoreServer::Status() {
 
 lsm::Options StoreServer::KvOptions() const {
   lsm::Options kv = EngineOptions(config_.engine, *background_);
-  kv.file_system = &FileSystemOf(config_);
+  kv.file_system = disk_.get();
   kv.write_back_log = true;  // All writes wait while the applier syncs for a split or a compaction.
   kv.column_families = kv_names_.column_families;
   kv.repairable_column_families.assign(kColumnFamilyNames.begin(), kColumnFamilyNames.end());
@@ -281,7 +284,7 @@ absl::Status StoreServer::MaybeRestore() const {
 
 absl::Status StoreServer::OpenEngines() {
   lsm::Options raft = EngineOptions(config_.engine, *background_);
-  raft.file_system = &FileSystemOf(config_);
+  raft.file_system = disk_.get();
   raft.column_families = raft_names_.column_families;
   raft.block_cache_bytes = std::min(raft.block_cache_bytes, kRaftBlockCacheBytesMax);
   raft.memtable_bytes = std::min(raft.memtable_bytes, config_.shares.raft_memtable_bytes);
@@ -441,6 +444,22 @@ absl::Status StoreServer::CheckMembers(const Stores& stores) const {
 
 bool StoreServer::WaitsForDiskSpace() const {
   return absl::IsResourceExhausted(store_->status()) && config_.raft.disk_reserve > 0;
+}
+
+std::vector<Monitor::Finding> StoreServer::Examine() const {
+  std::vector<Monitor::Finding> findings;
+  if (!store_->status().ok()) return findings;  // This error is reported already.
+  for (lsm::DB* engine : {raft_.get(), kv_.get()}) {
+    if (const absl::Status error = engine->GetStatistics().write_error; !error.ok()) {
+      findings.push_back({Concat("cannot flush or compact: ", MessageOf(error)),
+                          "check its disk; then restart the server"});
+    }
+    if (!engine->FindDamage().empty()) {
+      findings.push_back({"has a damaged table that is not repaired yet",
+                          "wait. If this lasts, start all stores, and run: tinykv-ctl check"});
+    }
+  }
+  return findings;
 }
 
 void StoreServer::Collect(MetricSink& sink) {

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -16,6 +17,7 @@
 #include "common/base/metrics.h"
 #include "common/config/server_config.h"
 #include "common/env/executor.h"
+#include "common/env/file_system.h"
 #include "common/server/server_main.h"
 #include "common/transport/grpc_transport.h"
 #include "lsm/db.h"
@@ -105,6 +107,8 @@ class StoreServer : public StageParts {
   absl::Status CheckMembers(const Stores& stores) const;
   void InstallHandlers(Server& server);
   bool WaitsForDiskSpace() const;
+  // Returns the troubles of the engines and the disk that no request may have met yet.
+  std::vector<Monitor::Finding> Examine() const;
   void Collect(MetricSink& sink);
 
   // Each member uses only earlier ones, which outlive it.
@@ -119,6 +123,7 @@ class StoreServer : public StageParts {
   const EngineNames kv_names_;
   raftstore::RateLimit rate_;
   std::string own_address_;
+  std::unique_ptr<FileSystem> disk_;
   std::unique_ptr<lsm::DB> raft_;
   std::unique_ptr<lsm::DB> kv_;
   std::unique_ptr<raftstore::Snapshots> snapshots_;

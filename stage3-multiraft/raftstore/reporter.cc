@@ -23,12 +23,25 @@ constexpr Duration kLookInterval = std::chrono::milliseconds(50);
 // After an error, the reporter waits for this time.
 constexpr Duration kErrorPause = std::chrono::seconds(1);
 
-void Execute(Store& store, const SchedulerClient::Order& order) {
+constexpr Monitor::Job kReportJob = {.name = "report",
+                                     .trouble = "cannot report to the scheduler",
+                                     .remedy = "start the scheduler, or correct cluster.scheduler"};
+// The scheduler repeats an order after each report of its region.
+constexpr Monitor::Job kOrderJob = {
+    .name = "order",
+    .trouble = "cannot execute an order of the scheduler",
+    .remedy = "look at the region with: tinykv-ctl region show REGION",
+    .tolerance = std::chrono::minutes(1)};
+
+void Execute(Store& store, Monitor& monitor, const SchedulerClient::Order& order) {
+  const RegionId region = order.region_id();
   absl::StatusOr<raft_cmdpb::RaftCmdRequest> command = CommandFor(order);
   if (!command.ok()) {
+    monitor.Report(kOrderJob, command.status(), region);
     return log::Warning("the scheduler sent a wrong order", {{"error", command.status()}});
   }
-  store.Propose(*std::move(command), [region = order.region_id()](const absl::Status& status) {
+  store.Propose(*std::move(command), [&monitor, region](const absl::Status& status) {
+    monitor.Report(kOrderJob, Annotate(status, Concat("region ", region)), region);
     if (status.ok()) return log::Info("executed an order of the scheduler", {{"region", region}});
     log::Debug("refused an order of the scheduler", {{"region", region}, {"error", status}});
   });
@@ -65,10 +78,10 @@ class Reporter::KnownStores {
 
 Reporter::Reporter(Parts parts)
     : parts_(std::move(parts)), known_(std::make_shared<KnownStores>()) {
-  parts_.scheduler.SetReceiver(
-      [&store = parts_.store, known = known_](const SchedulerClient::Order& order) {
-        if (known->Allow(order)) Execute(store, order);
-      });
+  parts_.scheduler.SetReceiver([&store = parts_.store, &monitor = *parts_.monitor,
+                                known = known_](const SchedulerClient::Order& order) {
+    if (known->Allow(order)) Execute(store, monitor, order);
+  });
   asio::co_spawn(AsioExecutor(parts_.executor), Run(), [this](const std::exception_ptr& error) {
     if (error != nullptr) std::rethrow_exception(error);
     MutexLock lock(mutex_);
@@ -116,6 +129,7 @@ asio::awaitable<void> Reporter::Run() {
     }
     if (status.ok()) status = co_await ReportRegions();
     LogChange(status);
+    parts_.monitor->Report(kReportJob, status);
     co_await SleepFor(parts_.executor, status.ok() ? kLookInterval : kErrorPause);
   }
 }

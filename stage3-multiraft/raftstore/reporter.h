@@ -2,9 +2,10 @@
 // regions that it leads, and gives the scheduler's orders to the store.
 //
 // The scheduler repeats an order as long as it is necessary. So the store tries each order once,
-// and ignores errors. It also ignores an order to add a peer on a store whose address it does not
-// know: a region with a single peer would get a second one that it cannot reach, and would lose its
-// leader. In this case, it asks the scheduler for all stores, and then reports its regions again.
+// and only tells its monitor of errors. It ignores an order to add a peer on a store whose address
+// it does not know: a region with a single peer would get a second one that it cannot reach, and
+// would lose its leader. In this case, it asks the scheduler for all stores, and then reports its
+// regions again.
 //
 // Thread-safety: safe.
 #pragma once
@@ -16,6 +17,7 @@
 #include <asio/awaitable.hpp>
 
 #include "absl/status/status.h"
+#include "common/base/monitor.h"
 #include "common/base/mutex.h"
 #include "common/client/scheduler_client.h"
 #include "common/env/clock.h"
@@ -48,6 +50,7 @@ class Reporter {
     // Returns whether the store should get no peers and no leaders, for another reason than a full
     // disk. It may be empty. A change is reported at once.
     std::function<bool()> is_busy = {};
+    Monitor* monitor = &Monitor::None();  // never null; it must outlive the store, too
   };
 
   // Starts to report. Orders are executed until the store is closed, or `scheduler` is destroyed.

@@ -8,12 +8,29 @@
 #include "common/env/coroutine.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/raftstore/region_commands.h"
-#include "stage3-multiraft/raftstore/region_size.h"
 
 namespace tinykv {
 namespace {
 
 using Request = kvrpcpb::ChangeRegionRequest;
+
+constexpr char kSplitRemedy[] = "remove this cause, or run: tinykv-ctl region split REGION KEY";
+constexpr Monitor::Job kSizeSplitJob = {
+    .name = "split_large", .trouble = "cannot split a large region", .remedy = kSplitRemedy};
+constexpr Monitor::Job kLoadSplitJob = {
+    .name = "split_hot", .trouble = "cannot split a busy region", .remedy = kSplitRemedy};
+// These two watch the result, whatever its cause is.
+constexpr Monitor::Job kRegionSizeJob = {
+    .name = "region_size",
+    .trouble = "has a region that stays too large",
+    .remedy = "read the log of the store, or run: tinykv-ctl region split REGION KEY",
+    .tolerance = std::chrono::minutes(1),
+    .expiry = std::chrono::seconds(20)};
+constexpr Monitor::Job kLargeKeyJob = {
+    .name = "large_key",
+    .trouble = "has a large region with at most one key, which cannot be split",
+    .remedy = "delete old versions with tinykv-ctl gc run, and then run: tinykv-ctl compact",
+    .is_note = true};
 
 raft_cmdpb::RaftCmdRequest CommandOf(const metapb::Region& region,
                                      raft_cmdpb::AdminRequest request) {
@@ -66,7 +83,7 @@ RegionChanges::Command RegionChanges::CommandFor(const Request& request,
 
 RegionChanges::Command RegionChanges::SplitAt(std::string key, const metapb::Region& region) {
   if (key.empty()) {
-    TKV_CO_ASSIGN_OR_RETURN(key, raftstore::MiddleOf(kv_, region));
+    TKV_CO_ASSIGN_OR_RETURN(key, raftstore::MiddleOf(kv_, region, split_key_));
   }
   TKV_CO_ASSIGN_OR_RETURN(key, split_key_(key));
   raft_cmdpb::AdminRequest command;
@@ -113,35 +130,67 @@ asio::awaitable<absl::StatusOr<uint64_t>> RegionChanges::NewId() {
 
 asio::awaitable<absl::Status> RegionChanges::SplitLargeRegions(const raftstore::LedRegions& regions,
                                                                uint64_t bytes_max) {
+  absl::Status first_error;
   for (auto region = regions.After(0); region; region = regions.After(region->id())) {
-    TKV_CO_ASSIGN_OR_RETURN(const uint64_t bytes, raftstore::SizeOf(kv_, *region));
-    if (bytes <= bytes_max) continue;
-    absl::StatusOr<raft_cmdpb::AdminRequest> split = co_await SplitAt("", *region);
-    if (split.ok()) Propose(*region, *std::move(split), Concat(bytes, " bytes"));
+    first_error.Update(co_await SplitIfLarge(*region, bytes_max));
   }
-  co_return absl::OkStatus();
+  co_return first_error;
+}
+
+asio::awaitable<absl::Status> RegionChanges::SplitIfLarge(const metapb::Region& region,
+                                                          uint64_t bytes_max) {
+  const uint64_t id = region.id();
+  const absl::StatusOr<uint64_t> bytes = raftstore::SizeOf(kv_, region);
+  if (!bytes.ok() || *bytes <= bytes_max) {
+    monitor_.Report(kSizeSplitJob, bytes.status(), id);
+    for (const Monitor::Job* job : {&kRegionSizeJob, &kLargeKeyJob}) monitor_.Report(*job, {}, id);
+    co_return bytes.status();
+  }
+  const absl::Status excess = absl::OutOfRangeError(Concat(
+      raftstore::NameOf(id), " has ", *bytes, " bytes, and cluster.region_bytes is ", bytes_max));
+  absl::StatusOr<std::string> middle = raftstore::MiddleOf(kv_, region, split_key_);
+  const bool has_one_key = absl::IsFailedPrecondition(middle.status());
+  monitor_.Report(has_one_key ? kLargeKeyJob : kRegionSizeJob, excess, id);
+  if (has_one_key) co_return absl::OkStatus();
+  if (!middle.ok()) {
+    monitor_.Report(kSizeSplitJob, Annotate(middle.status(), raftstore::NameOf(id)), id);
+    co_return middle.status();
+  }
+  std::string reason = Concat(*bytes, " bytes");
+  co_return co_await BeginSplit(kSizeSplitJob, region, *std::move(middle), std::move(reason));
 }
 
 asio::awaitable<absl::Status> RegionChanges::SplitHotRegions(const raftstore::LedRegions& regions,
                                                              raftstore::RequestSample& requests,
                                                              uint64_t rate_max) {
+  absl::Status first_error;
+  const std::string reason = Concat("over ", rate_max, " requests/s");
   for (auto region = regions.After(0); region; region = regions.After(region->id())) {
     std::optional<std::string> key = requests.FindSplitKey(*region, rate_max);
     if (!key) continue;
-    TKV_CO_ASSIGN_OR_RETURN(raft_cmdpb::AdminRequest split,
-                            co_await SplitAt(*std::move(key), *region));
-    Propose(*region, std::move(split), Concat("over ", rate_max, " requests/s"));
+    first_error.Update(co_await BeginSplit(kLoadSplitJob, *region, *std::move(key), reason));
   }
-  co_return absl::OkStatus();
+  co_return first_error;
 }
 
-void RegionChanges::Propose(const metapb::Region& region, raft_cmdpb::AdminRequest split,
-                            std::string reason) {
-  store_.Propose(CommandOf(region, std::move(split)),
-                 [id = region.id(), reason = std::move(reason)](const absl::Status& status) {
-                   if (!status.ok()) return;  // The next check tries again.
-                   log::Info("split a region", {{"region", id}, {"reason", reason}});
-                 });
+asio::awaitable<absl::Status> RegionChanges::BeginSplit(const Monitor::Job& job,
+                                                        const metapb::Region& region,
+                                                        std::string key, std::string reason) {
+  const auto report = [&job, &monitor = monitor_, id = region.id(),
+                       reason = std::move(reason)](const absl::Status& status) {
+    monitor.Report(job, Annotate(status, raftstore::NameOf(id)), id);
+    if (!status.ok()) return;
+    // A region that grows as fast as it splits is no problem.
+    monitor.Report(kRegionSizeJob, status, id);
+    log::Info("split a region", {{"region", id}, {"reason", reason}});
+  };
+  absl::StatusOr<raft_cmdpb::AdminRequest> split = co_await SplitAt(std::move(key), region);
+  if (!split.ok()) {
+    report(split.status());
+    co_return split.status();
+  }
+  store_.Propose(CommandOf(region, *std::move(split)), report);
+  co_return absl::OkStatus();
 }
 
 }  // namespace tinykv

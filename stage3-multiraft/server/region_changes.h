@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/base/monitor.h"
 #include "common/client/scheduler_client.h"
 #include "common/server/server.h"
 #include "proto/kvrpcpb.pb.h"
@@ -20,30 +21,27 @@
 #include "stage2-raftkv/raftstore/store.h"
 #include "stage2-raftkv/server/leader_address.h"
 #include "stage3-multiraft/raftstore/led_regions.h"
+#include "stage3-multiraft/raftstore/region_size.h"
 #include "stage3-multiraft/raftstore/request_sample.h"
 #include "stage3-multiraft/server/id_source.h"
 
 namespace tinykv {
 
-// Returns the key at which a region can be split, close to `key`, which is any key of the storage.
-// Errors: kInvalidArgument if there is none.
-using SplitKeyRule = absl::StatusOr<std::string> (*)(std::string_view key);
-
-// Allows all split keys.
-inline absl::StatusOr<std::string> AnySplitKey(std::string_view key) { return std::string(key); }
-
 class RegionChanges {
  public:
   // All arguments must outlive this object. The ids of new regions and peers come from `scheduler`,
-  // or from the store itself if `scheduler` is null.
+  // or from the store itself if `scheduler` is null. `monitor` gets the outcome of each split that
+  // no client has asked for.
   RegionChanges(raftstore::Store& store, raftstore::Engines engines, StoreAddresses addresses,
-                SchedulerClient* scheduler = nullptr, SplitKeyRule split_key = AnySplitKey)
+                SchedulerClient* scheduler = nullptr, SplitKeyRule split_key = AnySplitKey,
+                Monitor& monitor = Monitor::None())
       : store_(store),
         kv_(engines.kv),
         addresses_(std::move(addresses)),
         ids_(engines.raft, store.id()),
         scheduler_(scheduler),
-        split_key_(split_key) {}
+        split_key_(split_key),
+        monitor_(monitor) {}
 
   // Handles the rpc ChangeRegion, and answers when the change is applied on this store. A transfer
   // is answered when it has begun. Errors: region errors; those of the admin commands, which say
@@ -51,11 +49,13 @@ class RegionChanges {
   asio::awaitable<absl::StatusOr<kvrpcpb::ChangeRegionResponse>> ChangeRegion(
       const kvrpcpb::ChangeRegionRequest& request);
 
-  // Splits each of `regions` that is larger than `bytes_max`. Errors: those of the kv engine.
+  // Splits each of `regions` that is larger than `bytes_max`, unless it has only one key. An error
+  // does not keep the other regions from splitting. Errors: the first one of the kv engine or the
+  // scheduler.
   asio::awaitable<absl::Status> SplitLargeRegions(const raftstore::LedRegions& regions,
                                                   uint64_t bytes_max);
   // Splits each of `regions` that gets more than `rate_max` requests per second, if that divides
-  // its requests (RequestSample::FindSplitKey()). Errors: those of the scheduler.
+  // its requests (RequestSample::FindSplitKey()). Errors: same as SplitLargeRegions().
   asio::awaitable<absl::Status> SplitHotRegions(const raftstore::LedRegions& regions,
                                                 raftstore::RequestSample& requests,
                                                 uint64_t rate_max);
@@ -68,8 +68,11 @@ class RegionChanges {
   // Returns the command for a request. Errors: kInvalidArgument if it makes no sense.
   Command CommandFor(const kvrpcpb::ChangeRegionRequest& request, const metapb::Region& region);
   Command AddPeerOn(StoreId store);
-  // Begins to split the region. `reason` is for the log.
-  void Propose(const metapb::Region& region, raft_cmdpb::AdminRequest split, std::string reason);
+  asio::awaitable<absl::Status> SplitIfLarge(const metapb::Region& region, uint64_t bytes_max);
+  // Begins to split the region at `key`, and reports the outcome as that of `job`. `reason` is for
+  // the log.
+  asio::awaitable<absl::Status> BeginSplit(const Monitor::Job& job, const metapb::Region& region,
+                                           std::string key, std::string reason);
   asio::awaitable<absl::StatusOr<uint64_t>> NewId();
 
   raftstore::Store& store_;
@@ -78,6 +81,7 @@ class RegionChanges {
   IdSource ids_;
   SchedulerClient* const scheduler_;
   const SplitKeyRule split_key_;
+  Monitor& monitor_;
 };
 
 }  // namespace tinykv

@@ -24,6 +24,12 @@ namespace {
 // so that they learn the address of a store without regions.
 constexpr Duration kUpkeepInterval = std::chrono::seconds(5);
 
+constexpr Monitor::Job kMergeJob = {.name = "merge",
+                                    .trouble = "cannot finish a merge",
+                                    .remedy = "start all stores that have this region",
+                                    .tolerance = std::chrono::seconds(30),
+                                    .expiry = 3 * kUpkeepInterval};
+
 // RequestRate measures how many requests a server answers per second.
 class RequestRate {
  public:
@@ -142,8 +148,8 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
   result.extensions.observe = [observed](const raftstore::Peer& peer) {
     observed->regions.Update(peer);
   };
-  result.wrap_storage = [observed](Storage& storage) {
-    return WithSample(storage, observed->requests);
+  result.wrap_storage = [observed, rule = options.split_key](Storage& storage) {
+    return WithSample(storage, observed->requests, rule);
   };
   if (scheduler == nullptr) return result;
   ExtendStore(result.extensions, config, [observed] { return observed->care->format_level(); });
@@ -172,16 +178,18 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   TKV_RETURN_IF_ERROR(Open(server, metrics));
   observed_->care->Start(store(), server, metrics);
   changes_.emplace(
-      store(), engines(), [this] { return Addresses(); }, scheduler_.get(), split_key_);
+      store(), engines(), [this] { return Addresses(); }, scheduler_.get(), split_key_,
+      server.monitor());
   server.handlers().change_region = [this](const kvrpcpb::ChangeRegionRequest& request) {
     return changes_->ChangeRegion(request);
   };
   if (scheduler_ != nullptr) {
-    StartReporter(metrics);
+    StartReporter(metrics, server.monitor());
     server.AddRpc(SchedulerFinder(scheduler_->connection()));
   }
   upkeep_ = MakeThreadExecutor({.threads = 1, .name = "upkeep"});
-  upkeep_->Post([this, &upkeep = *upkeep_] { DoUpkeep(upkeep); });
+  upkeep_->Post(
+      [this, &upkeep = *upkeep_, &monitor = server.monitor()] { DoUpkeep(upkeep, monitor); });
   return absl::OkStatus();
 }
 
@@ -223,7 +231,7 @@ void RegionServer::AddTikvCalls(TikvService& service) {
                               .has_transactions = has_transactions_});
 }
 
-void RegionServer::StartReporter(const Metrics& metrics) {
+void RegionServer::StartReporter(const Metrics& metrics, Monitor& monitor) {
   metapb::Store record = RecordOf(config_);
   record.set_id(store().id());
   record.set_format_level_max(care().format_level_max());
@@ -251,22 +259,29 @@ void RegionServer::StartReporter(const Metrics& metrics) {
                                      [this](const metapb::Store& other) {
                                        transport().SetAddress(other.id(), other.address());
                                      },
-                                 .is_busy = [this] { return care().IsBusy(); }});
+                                 .is_busy = [this] { return care().IsBusy(); },
+                                 .monitor = &monitor});
 }
 
-void RegionServer::DoUpkeep(Executor& upkeep) {
+void RegionServer::DoUpkeep(Executor& upkeep, Monitor& monitor) {
   transport().Greet();
   const raftstore::LedRegions& regions = observed_->regions;
   raftstore::RequestSample& requests = observed_->requests;
   const ServerConfig::Cluster& limits = config_.cluster;
-  // After an error, the next check tries again.
+  // The monitor knows the errors already, and the next check tries again.
   WaitFor(InlineExecutor(), changes_->SplitLargeRegions(regions, limits.region_bytes))
       .IgnoreError();
   if (limits.region_requests > 0) {
     WaitFor(InlineExecutor(), changes_->SplitHotRegions(regions, requests, limits.region_requests))
         .IgnoreError();
   }
-  upkeep.PostAfter(kUpkeepInterval, [this, &upkeep] { DoUpkeep(upkeep); });
+  for (auto region = regions.After(0); region; region = regions.After(region->id())) {
+    const uint64_t id = region->id();
+    monitor.Report(
+        kMergeJob,
+        region->has_merge() ? Unavailable("region ", id, " is frozen") : absl::OkStatus(), id);
+  }
+  upkeep.PostAfter(kUpkeepInterval, [this, &upkeep, &monitor] { DoUpkeep(upkeep, monitor); });
 }
 
 }  // namespace tinykv

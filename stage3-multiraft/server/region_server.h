@@ -66,9 +66,9 @@ class RegionServer : public StoreServer {
                                        SchedulerClient* scheduler,
                                        const std::shared_ptr<Observations>& observed);
 
-  void StartReporter(const Metrics& metrics);
+  void StartReporter(const Metrics& metrics, Monitor& monitor);
   // Runs on `upkeep`. Does not use upkeep_, because Close() clears it before this has ended.
-  void DoUpkeep(Executor& upkeep);
+  void DoUpkeep(Executor& upkeep, Monitor& monitor);
 
   const ServerConfig& config_;
   const SplitKeyRule split_key_;

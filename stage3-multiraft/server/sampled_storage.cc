@@ -11,19 +11,31 @@ namespace {
 
 using raftstore::RequestSample;
 
+// Sampler notes the split key of a request.
+struct Sampler {
+  RequestSample& sample;
+  SplitKeyRule rule;
+
+  // A scan may start at bytes that the rule does not know. The request still counts.
+  void Note(std::string_view key) const {
+    const absl::StatusOr<std::string> split_key = rule(key);
+    sample.Note(split_key.ok() ? *split_key : key);
+  }
+};
+
 // FirstKey notes only the first key that it gets.
 //
 // Thread-safety: safe.
 class FirstKey {
  public:
-  explicit FirstKey(RequestSample& sample) : sample_(sample) {}
+  explicit FirstKey(Sampler sampler) : sampler_(sampler) {}
 
   void Note(std::string_view key) {
-    if (!is_noted_.exchange(true)) sample_.Note(key);
+    if (!is_noted_.exchange(true)) sampler_.Note(key);
   }
 
  private:
-  RequestSample& sample_;
+  const Sampler sampler_;
   std::atomic<bool> is_noted_ = false;
 };
 
@@ -56,8 +68,8 @@ class SampledIterator final : public StorageIterator {
 
 class SampledReader final : public StorageReader {
  public:
-  SampledReader(std::unique_ptr<StorageReader> reader, RequestSample& sample)
-      : reader_(std::move(reader)), first_key_(sample) {}
+  SampledReader(std::unique_ptr<StorageReader> reader, Sampler sampler)
+      : reader_(std::move(reader)), first_key_(sampler) {}
 
   kvrpcpb::Context context() const override { return reader_->context(); }
   absl::Status Covers(std::string_view key) const override { return reader_->Covers(key); }
@@ -81,39 +93,41 @@ class SampledReader final : public StorageReader {
 
 class SampledStorage final : public Storage {
  public:
-  SampledStorage(Storage& storage, RequestSample& sample) : storage_(storage), sample_(sample) {}
+  SampledStorage(Storage& storage, Sampler sampler) : storage_(storage), sampler_(sampler) {}
 
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet writes) override {
-    if (!sample_.PicksNext() || writes.empty()) return storage_.Write(context, std::move(writes));
+    if (!sampler_.sample.PicksNext() || writes.empty())
+      return storage_.Write(context, std::move(writes));
     return WriteAndNote(context, std::move(writes));
   }
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> Reader(
       const kvrpcpb::Context& context) override {
-    return sample_.PicksNext() ? NotingReader(context) : storage_.Reader(context);
+    return sampler_.sample.PicksNext() ? NotingReader(context) : storage_.Reader(context);
   }
 
  private:
   asio::awaitable<absl::Status> WriteAndNote(const kvrpcpb::Context& context, WriteSet writes) {
     const std::string key = writes.modifies().front().key;
     absl::Status status = co_await storage_.Write(context, std::move(writes));
-    if (status.ok()) sample_.Note(key);
+    if (status.ok()) sampler_.Note(key);
     co_return status;
   }
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> NotingReader(
       const kvrpcpb::Context& context) {
     TKV_CO_ASSIGN_OR_RETURN(std::unique_ptr<StorageReader> reader,
                             co_await storage_.Reader(context));
-    co_return std::make_unique<SampledReader>(std::move(reader), sample_);
+    co_return std::make_unique<SampledReader>(std::move(reader), sampler_);
   }
 
   Storage& storage_;
-  RequestSample& sample_;
+  const Sampler sampler_;
 };
 
 }  // namespace
 
-std::unique_ptr<Storage> WithSample(Storage& storage, raftstore::RequestSample& sample) {
-  return std::make_unique<SampledStorage>(storage, sample);
+std::unique_ptr<Storage> WithSample(Storage& storage, raftstore::RequestSample& sample,
+                                    SplitKeyRule rule) {
+  return std::make_unique<SampledStorage>(storage, Sampler{sample, rule});
 }
 
 }  // namespace tinykv

@@ -76,7 +76,8 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
       scheduler::Scheduler::Environment{.storage = group_.storage(),
                                         .views = group_.store().views(),
                                         .clock = SystemClock(),
-                                        .actor = *actor_});
+                                        .actor = *actor_,
+                                        .monitor = server.monitor()});
   InstallScheduler(server, *scheduler_, group_.storage(), runner_);
   if (serves_pd_) InstallPd(server, *scheduler_, runner_, *actor_);
   care_->Start({.scheduler = *scheduler_,

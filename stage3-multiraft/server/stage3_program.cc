@@ -30,7 +30,8 @@ class RawStore final : public RegionServer {
       InstallTikvRaw(server, *commands_, [this](TikvService& service) { AddTikvCalls(service); });
     }
     sweeper_ = std::make_unique<ExpirySweeper>(
-        *raw_, engines().kv, std::bind_front(&raftstore::LedRegions::After, &led_regions()));
+        *raw_, engines().kv, std::bind_front(&raftstore::LedRegions::After, &led_regions()),
+        /*has_transactions=*/false, server.monitor());
     sweeping_->Post([this, &sweeping = *sweeping_] { Sweep(sweeping); });
     return absl::OkStatus();
   }

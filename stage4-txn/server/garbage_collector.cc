@@ -10,13 +10,23 @@
 #include "common/storage/timestamp.h"
 
 namespace tinykv {
+namespace {
+
+constexpr Monitor::Job kGarbageJob = {
+    .name = "gc",
+    .trouble = "cannot delete old versions",
+    .remedy = "remove this cause; the store tries again within a minute",
+    .expiry = std::chrono::hours(24)};
+
+}  // namespace
 
 GarbageCollector::GarbageCollector(Database& database, const txn::VerifiedCalls& calls,
-                                   Duration keep, uint64_t seed, bool is_manual)
+                                   Duration keep, uint64_t seed, bool is_manual, Monitor& monitor)
     : database_(database),
       calls_(calls),
       keep_(keep),
       is_manual_(is_manual),
+      monitor_(monitor),
       random_(seed),
       thread_(MakeThreadExecutor({.threads = 1, .name = "garbage"})) {
   thread_->Post([this, &thread = *thread_] { Work(thread); });
@@ -32,6 +42,7 @@ void GarbageCollector::Work(Executor& thread) {
   if (!status.ok() && !stop_.stop_requested()) {
     log::Warning("could not delete old versions; this will be tried again", {{"error", status}});
   }
+  if (!stop_.stop_requested()) monitor_.Report(kGarbageJob, status);
   // The stores look at different moments, so that usually only one of them begins.
   const Duration longest = std::min<Duration>(keep_ / 10, std::chrono::minutes(1));
   const auto pause = Duration(random_.Between(longest.count() / 2, longest.count()));

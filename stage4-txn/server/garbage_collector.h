@@ -16,6 +16,7 @@
 #include <stop_token>
 
 #include "absl/status/status.h"
+#include "common/base/monitor.h"
 #include "common/base/random.h"
 #include "common/client/txn/database.h"
 #include "common/env/clock.h"
@@ -26,11 +27,11 @@ namespace tinykv {
 
 class GarbageCollector {
  public:
-  // Every version can be read for at least the time `keep`. `database` and `calls` must outlive
-  // this object. Each store should have another `seed`. A manual collector never raises the safe
-  // point.
+  // Every version can be read for at least the time `keep`. `database`, `calls` and `monitor` must
+  // outlive this object. Each store should have another `seed`. A manual collector never raises the
+  // safe point.
   GarbageCollector(Database& database, const txn::VerifiedCalls& calls, Duration keep,
-                   uint64_t seed, bool is_manual = false);
+                   uint64_t seed, bool is_manual = false, Monitor& monitor = Monitor::None());
   // Waits until the current request has ended.
   ~GarbageCollector();
 
@@ -47,6 +48,7 @@ class GarbageCollector {
   const txn::VerifiedCalls& calls_;
   const Duration keep_;
   const bool is_manual_;
+  Monitor& monitor_;
   Random random_;
   bool is_unfinished_ = false;  // The last round has failed, so the next one does not wait.
   // The safe point of the last round of this store, or the one that it found at its start.

@@ -43,6 +43,7 @@ class RawAccess {
     // See ExpirySweeper::RegionAfter.
     std::function<std::optional<metapb::Region>(uint64_t region)> region_to_sweep;
     std::function<bool()> trusts_clock = [] { return true; };
+    Monitor& monitor = Monitor::None();
   };
   static std::unique_ptr<RawAccess> Make(const Parts& parts);
 

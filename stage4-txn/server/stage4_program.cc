@@ -98,7 +98,7 @@ class TxnParts {
         coprocessor_(handlers_, *queries_),
         garbage_(std::make_unique<GarbageCollector>(database_, verified_, config.txn.keep_versions,
                                                     std::hash<std::string>()(AddressOf(config)),
-                                                    config.txn.manual_gc)) {
+                                                    config.txn.manual_gc, server.monitor())) {
     txn::InstallTxn(server, handlers_);
     server.handlers().coprocessor = [this](const coprocessor::Request& request) {
       return coprocessor_.Handle(request);
@@ -184,7 +184,8 @@ class ClusterStore final : public RegionServer {
         .check_level =
             [this](uint32_t level) { return care().CheckFormatLevel(level, "a raw key"); },
         .region_to_sweep = [this](uint64_t after) { return led_regions().After(after); },
-        .trusts_clock = [this] { return care().TrustsClock(); }};
+        .trusts_clock = [this] { return care().TrustsClock(); },
+        .monitor = server.monitor()};
     TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, server));
     txn_->AddMetrics(metrics);
     return absl::OkStatus();
@@ -229,7 +230,8 @@ class Standalone final : public SchedulerServer {
               const auto view = group().store().views().Find(0);
               return view != nullptr && after == 0 ? std::optional(view->description)
                                                    : std::nullopt;
-            }};
+            },
+        .monitor = server.monitor()};
     TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, server));
     txn_->AddMetrics(metrics);
     return absl::OkStatus();

@@ -7,6 +7,15 @@
 #include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv::raftstore {
+namespace {
+
+constexpr Monitor::Job kCopyJob = {
+    .name = "copy_keys",
+    .trouble = "cannot send keys that another store needs for a repair",
+    .remedy = "check the network, and run: tinykv-ctl check",
+    .expiry = std::chrono::minutes(5)};
+
+}  // namespace
 
 Copier::Copier(const PeerServices& services, Executor& executor)
     : services_(services),
@@ -40,6 +49,7 @@ void Copier::BuildAndSend(Job job) const {
   auto built = services_.snapshots.Build(part, *job.moment, job.family);
   job.moment.reset();
   if (!built.ok()) {
+    services_.monitor.Report(kCopyJob, built.status(), message.region_id());
     return log::Warning("could not copy keys for another store",
                         {{"region", message.region_id()}, {"error", built.status()}});
   }
@@ -50,7 +60,8 @@ void Copier::BuildAndSend(Job job) const {
   const StoreId store = message.to_peer().store_id();
   services_.transport.Transfer(
       store, services_.snapshots.Send(std::move(message), *std::move(built)),
-      [envelope = job.envelope](const absl::Status& status) {
+      [envelope = job.envelope, &monitor = services_.monitor](const absl::Status& status) {
+        monitor.Report(kCopyJob, status, envelope->region_id());
         if (status.ok()) return;
         log::Warning("a copy of keys did not arrive",
                      {{"region", envelope->region_id()}, {"error", status}});

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/status.h"
 #include "stage2-raftkv/raftstore/peer_services.h"
 
 namespace tinykv::raftstore {
@@ -12,6 +13,14 @@ namespace {
 constexpr uint64_t kRetryTicks = 5;
 constexpr uint64_t kInstallTicks = 20;
 constexpr uint64_t kKeptTicks = 20;
+
+constexpr Monitor::Job kBuildJob = {.name = "build_snapshot",
+                                    .trouble = "cannot build a snapshot",
+                                    .remedy = "check its disk, and run: tinykv-ctl check"};
+constexpr Monitor::Job kSendJob = {.name = "send_snapshot",
+                                   .trouble = "cannot send a snapshot",
+                                   .remedy = "check the network, and the disk of the other store",
+                                   .tolerance = std::chrono::seconds(30)};
 
 }  // namespace
 
@@ -32,6 +41,7 @@ const raft::Snapshot* SnapshotSender::Get() {
 
 void SnapshotSender::OnBuilt(absl::StatusOr<BuiltSnapshot> built) {
   building_ = false;
+  services_.monitor.Report(kBuildJob, built.status(), region_);
   if (!built.ok()) {
     log::Error("could not build a snapshot", {{"region", region_}, {"error", built.status()}});
     return;  // the next Ready asks again
@@ -58,6 +68,7 @@ void SnapshotSender::Send(raft_serverpb::RaftMessage message) {
 
 void SnapshotSender::OnTransferEnded(raft::PeerId to, const absl::Status& status) {
   if (--transfers_[to] == 0) transfers_.erase(to);
+  services_.monitor.Report(kSendJob, Annotate(status, Concat("region ", region_)), to);
   if (status.ok()) {
     // The peer reports when it has installed the snapshot. If no report comes, Raft asks the peer.
     ask_again_[to] = tick_ + kInstallTicks;

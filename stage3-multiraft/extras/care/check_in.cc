@@ -73,6 +73,15 @@ absl::StatusOr<carepb::CompactResponse> CompactStore(raftstore::Store& store,
   return response;
 }
 
+constexpr Monitor::Job kCheckInJob = {
+    .name = "check_in",
+    .trouble = "cannot check in with the scheduler",
+    .remedy = "start the scheduler, or correct cluster.scheduler"};
+constexpr Monitor::Job kSaveCheckInJob = {
+    .name = "save_check_in",
+    .trouble = "cannot write its file CHECK-IN",
+    .remedy = "check the disk and the permissions of the file"};
+
 class CheckIn final : public StoreCare {
  public:
   CheckIn(const ServerConfig& config, ClientOptions options, const Clock& clock,
@@ -92,12 +101,13 @@ class CheckIn final : public StoreCare {
     }
     TKV_RETURN_IF_ERROR(verdict());
     // From the next check-in on, every copy from before this start is too old.
-    file_.Save().IgnoreError();
+    file_.Save().IgnoreError();  // Probe() repeats this, and reports its errors.
     return absl::OkStatus();
   }
 
   void Start(raftstore::Store& store, Server& server, Metrics& metrics) override {
     store_ = &store;
+    monitor_ = &server.monitor();
     server.AddRpc({"/carepb.Care/Greet", Role::kStore, Serving(&CheckIn::CheckIdentity)});
     server.AddRpc({"/carepb.Care/Rebuild", Role::kAdmin, Serving(&CheckIn::TakeOrder)});
     server.AddRpc({"/carepb.Care/Ingest", Role::kAdmin, [this](UnaryCall& call) { Ingest(call); }});
@@ -236,7 +246,7 @@ class CheckIn final : public StoreCare {
       *actor_asked_at_ = clock_.Now();
       store_->Inspect([asked = actor_asked_at_](const raftstore::Peers&) { *asked = Duration(0); });
     }
-    file_.Save().IgnoreError();  // The engines report a full or broken disk.
+    monitor_->Report(kSaveCheckInJob, file_.Save());
     return kCheckInInterval;
   }
 
@@ -248,6 +258,7 @@ class CheckIn final : public StoreCare {
                    {{"sync_ms", std::max(file_.sync_time(), StallTime()) / milliseconds(1)}});
     }
     const auto answer = Ask();
+    monitor_->Report(kCheckInJob, answer.status());
     if (!answer.ok()) return kHurriedInterval;
     const auto other = check_.NextToGreet(*answer);
     if (!other) return check_.Pause();
@@ -292,6 +303,7 @@ class CheckIn final : public StoreCare {
   std::optional<raftstore::Engines> engines_;
   carepb::Identity self_;
   raftstore::Store* store_ = nullptr;
+  Monitor* monitor_ = nullptr;
 
   // After Start(), only asking_ uses these.
   std::unique_ptr<SchedulerConnection> scheduler_;

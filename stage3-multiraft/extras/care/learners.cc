@@ -14,6 +14,11 @@
 namespace tinykv::care {
 namespace {
 
+constexpr Monitor::Job kPromotionJob = {.name = "promote",
+                                        .trouble = "cannot let a new peer vote",
+                                        .remedy = "start all stores of the region",
+                                        .tolerance = std::chrono::seconds(30)};
+
 bool HasLearner(const metapb::Region& region, raft::PeerId id) {
   const metapb::Peer* peer = raftstore::FindPeer(region, id);
   return peer != nullptr && peer->is_learner();
@@ -138,7 +143,9 @@ class LearnerTutor final : public raftstore::Tutor {
     *command.request.mutable_admin_request() =
         raftstore::ChangePeerCommand(eraftpb::AddNode, voter);
     command.data = command.request.SerializeAsString();
-    command.done = [region = leader_.region_id(), store = voter.store_id()](const auto& status) {
+    command.done = [&monitor = leader_.monitor(), region = leader_.region_id(),
+                    store = voter.store_id()](const auto& status) {
+      monitor.Report(kPromotionJob, Annotate(status, raftstore::NameOf(region)), region);
       if (status.ok()) log::Info("a learner votes now", {{"region", region}, {"store", store}});
     };
     leader_.Accept(std::move(command));

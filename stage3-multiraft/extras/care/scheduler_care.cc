@@ -19,6 +19,11 @@ namespace {
 
 constexpr Duration kMemberInterval = std::chrono::milliseconds(500);
 
+constexpr Monitor::Job kRaiseLevelJob = {
+    .name = "raise_level",
+    .trouble = "cannot raise the format level of its directory",
+    .remedy = "check the disk and the permissions of the directory"};
+
 class ServedRegistrar final : public SchedulerCare {
  public:
   ServedRegistrar(const ServerConfig& config, Executor& actor, const Clock& clock,
@@ -56,6 +61,7 @@ class ServedRegistrar final : public SchedulerCare {
     self_.set_format_level_max(kFormatLevelMax);
     options_ = {.credentials = server.credentials(), .deadline = kMemberInterval};
     scheduler_ = &parts.scheduler;
+    monitor_ = &server.monitor();
     members_ = std::move(parts.members);
     registrar_.Start(parts.scheduler);
     asking_->Post([this, &asking = *asking_] { AskMembers(asking); });
@@ -108,7 +114,10 @@ class ServedRegistrar final : public SchedulerCare {
     const uint32_t level = std::min(meant.announced_level(), kFormatLevelMax);
     MutexLock lock(mutex_);
     if (level <= closed_level_) return absl::OkStatus();
-    TKV_RETURN_IF_ERROR(RaiseDataFormat(PosixFileSystem(), config_.data, static_cast<int>(level)));
+    const absl::Status raised =
+        RaiseDataFormat(PosixFileSystem(), config_.data, static_cast<int>(level));
+    monitor_->Report(kRaiseLevelJob, raised);
+    TKV_RETURN_IF_ERROR(raised);
     closed_level_ = level;
     return absl::OkStatus();
   }
@@ -149,6 +158,7 @@ class ServedRegistrar final : public SchedulerCare {
   carepb::Identity self_;
   ClientOptions options_;
   scheduler::Scheduler* scheduler_ = nullptr;
+  Monitor* monitor_ = nullptr;
   std::function<std::map<StoreId, std::string>()> members_;
 
   Mutex mutex_;

@@ -26,6 +26,12 @@ constexpr int64_t kIdleRoundIntervalMillis = int64_t{10} * 60 * 1000;
 // A round also reads the long values of transactions, so it is rare if there is nothing else.
 constexpr int64_t kUnusedRoundIntervalMillis = int64_t{6} * 3600 * 1000;
 
+constexpr Monitor::Job kExpiryJob = {
+    .name = "expiry",
+    .trouble = "cannot delete expired keys",
+    .remedy = "remove this cause. Readers do not see these keys meanwhile",
+    .expiry = std::chrono::hours(24)};
+
 }  // namespace
 
 asio::awaitable<Duration> ExpirySweeper::Step() {
@@ -37,6 +43,8 @@ asio::awaitable<Duration> ExpirySweeper::Step() {
   for (int64_t budget = kSweepBytes; budget > 0;) {
     const std::optional<metapb::Region> region = region_after_(finished_region_);
     if (!region) {
+      if (!error_.ok()) has_seen_ttl_ = true;  // The next round must not wait.
+      monitor_.Report(kExpiryJob, std::exchange(error_, {}));
       // A store that has just started leads nothing yet, so this round says nothing about the data.
       const bool is_idle = !std::exchange(has_seen_ttl_, false) && finished_region_ != 0;
       const int64_t pause_ms = has_transactions_ && !has_seen_key_ ? kUnusedRoundIntervalMillis
@@ -50,9 +58,11 @@ asio::awaitable<Duration> ExpirySweeper::Step() {
       key_.clear();
     }
     const std::vector<RawKey> expired = FindExpired(*region, budget);
+    absl::Status deleted;
+    if (!expired.empty()) deleted = co_await Delete(*region, expired);
+    error_.Update(Annotate(deleted, raftstore::NameOf(region_)));
     if (expired.empty()) continue;
     // End the step here, because the coroutine may now run on an actor of the store.
-    const absl::Status deleted = co_await Delete(*region, expired);
     if (!deleted.ok()) break;
     if (expired.size() == kExpiredKeysMax) co_return kBusySweepInterval;
     co_return std::max(kBusySweepInterval, kSweepInterval * (kSweepBytes - budget) / kSweepBytes);
@@ -83,6 +93,7 @@ std::vector<RawKey> ExpirySweeper::FindExpired(const metapb::Region& region, int
     expired.push_back(has_transactions_ ? *DecodeRawRecordKey(at->key())
                                         : RawKey{column_family, std::string(at->key())});
   }
+  error_.Update(at->status());
   key_.clear();
   if (!has_transactions_) column_family_ = (column_family_ + 1) % kColumnFamilyNames.size();
   if (column_family_ == 0) finished_region_ = region.id();

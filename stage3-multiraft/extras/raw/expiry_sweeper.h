@@ -16,6 +16,7 @@
 
 #include <asio/awaitable.hpp>
 
+#include "common/base/monitor.h"
 #include "common/env/clock.h"
 #include "common/storage/raw_records.h"
 #include "lsm/db.h"
@@ -29,17 +30,18 @@ class ExpirySweeper {
   // Returns the region with the lowest id above `region` that the store leads, or nothing.
   using RegionAfter = std::function<std::optional<metapb::Region>(uint64_t region)>;
 
-  // `kv` has the data of `storage`, as raw records if `has_transactions`. Both must outlive the
-  // sweeper.
+  // `kv` has the data of `storage`, as raw records if `has_transactions`. Both, and `monitor`, must
+  // outlive the sweeper.
   ExpirySweeper(RawStorage& storage, lsm::DB& kv, RegionAfter region_after,
-                bool has_transactions = false)
+                bool has_transactions = false, Monitor& monitor = Monitor::None())
       : storage_(storage),
         kv_(kv),
         region_after_(std::move(region_after)),
-        has_transactions_(has_transactions) {}
+        has_transactions_(has_transactions),
+        monitor_(monitor) {}
 
   // Searches the next few megabytes, and deletes what has expired. Returns the pause before the
-  // next call. After an error, the next round finds the values again.
+  // next call. An error goes to the monitor, and the next round finds the values again.
   asio::awaitable<Duration> Step();
 
  private:
@@ -53,12 +55,14 @@ class ExpirySweeper {
   lsm::DB& kv_;
   const RegionAfter region_after_;
   const bool has_transactions_;
+  Monitor& monitor_;
 
   uint64_t finished_region_ = 0;  // the last one in this round
   // The search continues at this position, if the store still leads the region.
   uint64_t region_ = 0;
   size_t column_family_ = 0;
   std::string key_;
+  absl::Status error_;  // the first one in this round
 
   bool has_seen_key_ = false;  // since the start
   bool has_seen_ttl_ = false;  // in this round

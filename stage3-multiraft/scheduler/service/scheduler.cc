@@ -19,6 +19,10 @@ constexpr Duration kWorkInterval = std::chrono::milliseconds(50);
 constexpr Duration kTsoTimeout = std::chrono::seconds(2);
 constexpr Duration kTsoRetryInterval = std::chrono::milliseconds(10);
 
+constexpr Monitor::Job kLeadJob = {.name = "lead",
+                                   .trouble = "cannot take the lead",
+                                   .remedy = "start the other members, and check the disk"};
+
 schedulerpb::Member MemberOf(StoreId id, const std::string& url) {
   schedulerpb::Member member;
   member.set_name(Concat("scheduler-", id));
@@ -63,6 +67,9 @@ asio::awaitable<void> Scheduler::TryToLead() {
                                                .actor = &environment_.actor};
   absl::StatusOr<std::shared_ptr<Leadership>> leadership =
       co_await Leadership::Begin(environment, options_.core, view->term);
+  const std::optional<errorpb::Error> error = RegionErrorOf(leadership.status());
+  const bool follows = error && error->has_not_leader();
+  environment_.monitor.Report(kLeadJob, follows ? absl::OkStatus() : leadership.status());
   if (leadership.ok()) {
     leadership_ = *std::move(leadership);
     log::Info("the scheduler leads", {{"term", leadership_->term()}});

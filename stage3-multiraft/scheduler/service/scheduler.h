@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "common/base/monitor.h"
 #include "common/env/executor.h"
 #include "stage2-raftkv/raftstore/region_view.h"
 #include "stage3-multiraft/scheduler/service/calls.h"
@@ -34,6 +35,7 @@ class Scheduler {
     const raftstore::RegionViews& views;  // of the same group
     Clock& clock;
     Executor& actor;
+    Monitor& monitor = Monitor::None();
   };
 
   Scheduler(Options options, const Environment& environment);

@@ -35,7 +35,8 @@ class RawKeyAccess final : public RawAccess {
         limits_(RawLimitsOf(parts.config.limits)),
         check_level_(std::bind_front(parts.check_level, care::kLevelOfRawKeys)),
         trusts_clock_(parts.trusts_clock),
-        sweeper_(raw_, parts.store.engines().kv, parts.region_to_sweep, /*has_transactions=*/true) {
+        sweeper_(raw_, parts.store.engines().kv, parts.region_to_sweep, /*has_transactions=*/true,
+                 parts.monitor) {
     sweeping_->Post([this, &sweeping = *sweeping_] { Sweep(sweeping); });
   }
 

@@ -40,6 +40,8 @@ class Examination {
     ExamineScheduler();
     ExamineStores();
     ExamineRegions();
+    ExamineZones();
+    AddOwnFindings(cluster_, "store ");
     std::ranges::stable_partition(findings_, &Finding::is_outage);
     return std::move(findings_);
   }
@@ -62,7 +64,11 @@ class Examination {
     has_scheduler_ = true;
     replicas_ = static_cast<int>(config->cluster().max_peer_count());
     for (const metapb::Store& store : all->stores()) {
-      if (store.state() == metapb::Tombstone) explained_.insert(store.id());
+      if (store.state() == metapb::Tombstone) {
+        explained_.insert(store.id());
+      } else if (!store.location().empty()) {
+        zones_[store.id()] = store.location().substr(0, store.location().find('/'));
+      }
     }
     ExamineMembers();
     const auto known =
@@ -97,6 +103,8 @@ class Examination {
     const auto group = ReadClusterStatus(options);
     if (!group.ok() || group->regions.empty()) return;
     const RegionLeader& region = group->regions.front();
+    // The members of a standalone server are its stores.
+    if (!group->HasTransactions()) AddOwnFindings(*group, "scheduler ");
     const auto add = [&](StoreId id, const char* problem, const char* advice) {
       findings_.push_back({Concat("member ", id, " of the scheduler ", problem),
                            Concat(advice, ", run: tinykv-ctl --address ", options.address,
@@ -122,6 +130,41 @@ class Examination {
       if (TroubleOf(store).empty() || has_no_regions || is_explained) continue;
       findings_.push_back({Concat("the store at ", store.address, " ", TroubleOf(store)),
                            "start it, or read its log"});
+    }
+  }
+
+  // Adds what the servers know about themselves, such as jobs that keep failing.
+  void AddOwnFindings(const ClusterStatus& servers, std::string_view kind) {
+    for (const StoreCondition& server : servers.stores) {
+      for (const kvrpcpb::Finding& found : server.status.findings()) {
+        findings_.push_back({.problem = Concat(kind, server.store_id, " ", found.problem()),
+                             .remedy = found.remedy(),
+                             .is_note = found.is_note()});
+      }
+    }
+  }
+
+  // Names the zones whose loss would stop regions. With one zone, the operator knows this.
+  void ExamineZones() {
+    std::set<std::string> all;
+    for (const auto& [store, zone] : zones_) all.insert(zone);
+    if (all.size() < 2) return;
+    for (const std::string& zone : all) {
+      const auto is_there = [&](const metapb::Peer& peer) {
+        const auto found = zones_.find(peer.store_id());
+        return !peer.is_learner() && found != zones_.end() && found->second == zone;
+      };
+      const auto stopped = std::ranges::count_if(cluster_.regions, [&](const RegionLeader& led) {
+        const auto voters = raftstore::VotersIn(led.region);
+        return voters > 1 && 2 * std::ranges::count_if(led.region.peers(), is_there) >= voters;
+      });
+      if (stopped == 0) continue;
+      findings_.push_back({.problem = Concat("the loss of zone ", Quote(zone), " would stop ",
+                                             Counted(static_cast<uint64_t>(stopped), "region")),
+                           .remedy = all.size() < 3
+                                         ? "add a store in a third zone"
+                                         : "wait while the scheduler moves peers, or add zones",
+                           .is_note = true});
     }
   }
 
@@ -210,7 +253,8 @@ class Examination {
   std::vector<Finding> findings_;
   bool has_scheduler_ = false;
   int replicas_ = 0;
-  uint64_t unavailable_ = 0;     // regions, according to the scheduler
+  uint64_t unavailable_ = 0;  // regions, according to the scheduler
+  std::map<StoreId, std::string> zones_;
   std::set<StoreId> explained_;  // These stores were removed, or have a finding.
 };
 
