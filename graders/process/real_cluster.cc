@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "common/base/key_codec.h"
@@ -21,6 +22,9 @@ using std::chrono::milliseconds;
 constexpr Duration kStepDeadline = std::chrono::seconds(90);
 constexpr int kFirstStores = 3;
 constexpr size_t kLogBytesShown = 1500;
+// Grow() writes so many values. They fill twelve memtables, or three regions.
+constexpr int kGrowthValues = 192;
+constexpr size_t kGrowthValueBytes = 4096;
 
 bool HasEnded(const ChildProcess& process) {
   siginfo_t info = {};
@@ -85,6 +89,8 @@ RealCluster::Server& RealCluster::AddServer(const std::string& name, const std::
 void RealCluster::AddScheduledStore() {
   Server& store = AddServer(Concat("store ", servers_.size()), Concat("stage", stage_, "-server"));
   store.command.push_back("--cluster.scheduler=" + servers_.front().address);
+  store.command.insert(store.command.end(),
+                       {"--engine.memtable-bytes=64KiB", "--cluster.region-bytes=256KiB"});
   store.is_new = false;  // The scheduler creates the cluster.
   stores_ += Concat(stores_.empty() ? "" : ",", store.address);
 }
@@ -210,6 +216,43 @@ Result RealCluster::AddStore() {
                                  [](const auto& peer) { return !peer.region().peers().empty(); });
     });
   });
+}
+
+Result RealCluster::Grow(const Access& access, uint64_t seed) {
+  Random random(seed);
+  std::map<std::string, std::string> pairs;
+  for (int i = 0; i < kGrowthValues; ++i) {
+    std::string& value = pairs[Concat('~', random.Next(), "/profile")];
+    while (value.size() < kGrowthValueBytes) value += static_cast<char>(random.Uniform(256));
+  }
+  auto next = pairs.begin();
+  const auto write = [&] {
+    while (next != pairs.end() && access.put(next->first, next->second).ok()) ++next;
+    return next == pairs.end();
+  };
+  if (Result finding = Await("a client has filled several tables", write)) return finding;
+  const auto has_split = [](const ClusterStatus& status) {
+    return std::ranges::count_if(status.regions, [](const RegionLeader& led) {
+             return led.region.start_key().starts_with('~');
+           }) >= 2;
+  };
+  if (Result finding = AwaitStatus("the large region has split twice by itself", has_split)) {
+    return finding;
+  }
+  next = pairs.begin();
+  Result wrong;
+  const auto read = [&] {
+    for (; next != pairs.end() && !wrong; ++next) {
+      const auto value = access.get(next->first);
+      if (!value.ok()) return false;
+      if (*value == next->second) continue;
+      wrong = Wrong(Concat("after the splits, key ", Quote(next->first), " has ",
+                           value->has_value() ? "another value" : "no value"));
+    }
+    return true;
+  };
+  if (Result finding = Await("the client has read this data again", read)) return finding;
+  return wrong;
 }
 
 Result RealCluster::Trouble() {

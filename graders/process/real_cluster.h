@@ -10,11 +10,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
 #include "common/base/mutex.h"
 #include "common/base/random.h"
 #include "common/client/cluster_status.h"
@@ -30,6 +32,12 @@ class RealCluster {
 
   // Makes one request of a client, and checks it. Sets `has_succeeded` if it has worked.
   using ClientStep = std::function<Result(size_t client, Random& random, bool& has_succeeded)>;
+
+  // Access reads and writes single keys, as the clients of the stage do.
+  struct Access {
+    std::function<absl::Status(const std::string& key, const std::string& value)> put;
+    std::function<absl::StatusOr<std::optional<std::string>>(const std::string& key)> get;
+  };
 
   explicit RealCluster(int stage);
   ~RealCluster();
@@ -57,6 +65,9 @@ class RealCluster {
   Result KillAll();
   // Starts a fourth store, and waits until it has the data of a region.
   Result AddStore();
+  // Writes much more than a memtable and a region may have. Waits until the stores have split this
+  // data by themselves, and reads it. The keys begin with "~".
+  Result Grow(const Access& access, uint64_t seed);
 
  private:
   struct Server {

@@ -27,6 +27,14 @@ Result RunScheduled(uint64_t seed) {
   });
 }
 
+Result GrowRawKeys(RealCluster& cluster, uint64_t seed) {
+  const auto client = RawClient::Open(cluster.options(seed)).value();
+  return cluster.Grow(
+      {.put = [&](const auto& key, const auto& value) { return client->Put(key, value); },
+       .get = [&](const auto& key) { return client->Get(key); }},
+      seed);
+}
+
 Result RunServers(uint64_t seed) {
   RealCluster cluster(/*stage=*/3);
   RawLoad load(cluster);
@@ -36,7 +44,8 @@ Result RunServers(uint64_t seed) {
     steps.emplace_back([&cluster, key] { return cluster.Split(key); });
   }
   steps.insert(steps.end(),
-               {[&] { return cluster.KillLeaderOf("m"); }, [&] { return cluster.AddStore(); },
+               {[&] { return GrowRawKeys(cluster, seed); },
+                [&] { return cluster.KillLeaderOf("m"); }, [&] { return cluster.AddStore(); },
                 [&] { return cluster.KillAll(); }, [&] { return load.Finish(); }});
   return cluster.Run(steps);
 }

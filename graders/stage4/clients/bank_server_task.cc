@@ -123,15 +123,31 @@ class Bank {
   std::array<Client, RealCluster::kClients> clients_;
 };
 
+Result Grow(RealCluster& cluster, uint64_t seed) {
+  const auto database = Database::Open(cluster.options(seed), {.seed = seed}).value();
+  const auto put = [&](const std::string& key, const std::string& value) {
+    const auto body = [&](blocking::Transaction& txn) {
+      txn.Put(key, value);
+      return absl::OkStatus();
+    };
+    return blocking::Run(*database, body).status();
+  };
+  const auto get = [&](const std::string& key) -> absl::StatusOr<std::optional<std::string>> {
+    TKV_ASSIGN_OR_RETURN(const auto snapshot, blocking::Read(*database));
+    return snapshot.Get(key);
+  };
+  return cluster.Grow({.put = put, .get = get}, seed);
+}
+
 Result Run(uint64_t seed) {
   RealCluster cluster(/*stage=*/4);
   Bank bank(cluster);
-  return cluster.Run({[&] { return cluster.Start(); }, [&] { return bank.Start(seed); },
-                      [&] { return cluster.Split(AccountOf(5)); },
-                      [&] { return cluster.Split(CounterOf(0)); },
-                      [&] { return cluster.KillLeaderOf(AccountOf(0)); },
-                      [&] { return cluster.Start(); }, [&] { return cluster.Split(AccountOf(2)); },
-                      [&] { return cluster.KillAll(); }, [&] { return bank.Finish(); }});
+  return cluster.Run(
+      {[&] { return cluster.Start(); }, [&] { return bank.Start(seed); },
+       [&] { return cluster.Split(AccountOf(5)); }, [&] { return cluster.Split(CounterOf(0)); },
+       [&] { return Grow(cluster, seed); }, [&] { return cluster.KillLeaderOf(AccountOf(0)); },
+       [&] { return cluster.Start(); }, [&] { return cluster.Split(AccountOf(2)); },
+       [&] { return cluster.KillAll(); }, [&] { return bank.Finish(); }});
 }
 
 }  // namespace bank_server
