@@ -36,6 +36,14 @@ groups:
           summary: "{{ $value }} servers are silent, cut off or slow, or have a wrong clock."
           description: Run `tinykv-ctl doctor`.
 
+      - alert: TinyKVJobFails
+        expr: tinykv_job_failing{name!="large_key"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The background job {{ $labels.name }} keeps failing on {{ $labels.instance }}."
+          description: "`tinykv-ctl doctor` names the cause."
+
       - alert: TinyKVDiskFillsUp
         expr: tinykv_store_free_bytes < 2147483648
         for: 5m

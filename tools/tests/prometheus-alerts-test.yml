@@ -17,6 +17,18 @@ tests:
         eval_time: 1m
         exp_samples: [{labels: '{alertname="TinyKVServerDown",instance="a",job="tinykv-store",severity="warning"}', value: 1}]
 
+  - name: JobFails
+    interval: 1m
+    input_series:
+      - {series: 'tinykv_job_failing{instance="a",name="gc"}', values: 1x30}
+      - {series: 'tinykv_job_failing{instance="b",name="gc"}', values: 0x30}
+      - {series: 'tinykv_job_failing{instance="b",name="large_key"}', values: 1x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m, exp_samples: []}
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="TinyKVJobFails",instance="a",name="gc",severity="warning"}', value: 1}]
+
   - name: NoLeadingScheduler
     interval: 1m
     input_series:
