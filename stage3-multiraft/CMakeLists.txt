@@ -76,6 +76,7 @@ tinykv_test(stage3_scheduler_service_test
 tinykv_test(stage3_raftstore_test
   SOURCES
     raftstore/begin_store_test.cc
+    raftstore/region_size_test.cc
     raftstore/reporter_test.cc
     raftstore/request_sample_test.cc
   DEPENDS stage3_raftstore stage3_scheduler sim

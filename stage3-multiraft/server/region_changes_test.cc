@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/random.h"
+#include "common/base/status.h"
 #include "common/storage/write_set.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/raftstore/write_command.h"
@@ -70,6 +71,34 @@ TEST(RegionChanges, SplitsALargeRegionAmongManyOthers) {
   ASSERT_TRUE(done->done());
   EXPECT_TRUE(done->Take().ok());
   EXPECT_EQ(CountRegions(cluster.regions(id)), 152u);
+}
+
+absl::StatusOr<std::string> NoSplitKey(std::string_view) { return InvalidArgument("no such key"); }
+
+TEST(RegionChanges, ReportsAFailingSplitAndThenTheLargeRegion) {
+  raftstore::ScheduledCluster cluster({});
+  const StoreId id = cluster.AddStore();
+  Monitor monitor(cluster.clock());
+  RegionChanges changes(
+      cluster.store(id), cluster.engines(id), [] { return std::map<StoreId, std::string>(); },
+      &cluster.client(id), NoSplitKey, monitor);
+  ASSERT_TRUE(cluster.RunUntil([&] { return CountRegions(cluster.regions(id)) == 1; }));
+  lsm::WriteBatch batch;
+  batch.Put(0, "key", std::string(2000, 'x'));
+  ASSERT_TRUE(cluster.engines(id).kv.Write({}, batch).ok());
+  const auto problems_after = [&](int checks) {
+    for (int i = 0; i < checks; ++i) {
+      const auto done =
+          sim::Spawn(cluster.executor(), changes.SplitLargeRegions(cluster.regions(id), 1000));
+      cluster.RunFor(seconds(5));
+      EXPECT_EQ(MessageOf(done->Take()), "no such key");
+    }
+    std::string text;
+    for (const Monitor::Finding& finding : monitor.Findings()) text += finding.problem + "\n";
+    return text;
+  };
+  EXPECT_EQ(problems_after(3), "cannot split a large region: region 1: no such key\n");
+  EXPECT_TRUE(problems_after(10).starts_with("has a region that stays too large: region 1 has "));
 }
 
 // ClientsAndStores has three stores with one region. Clients read random keys between "000" and

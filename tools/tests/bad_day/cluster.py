@@ -116,6 +116,14 @@ class ClusterTest(ScratchTest):
     programs = BIN  # of the servers that are added
 
     def begin(self, stores=3, stage=4, schedulers=1, flags=()):
+        self.begin_scheduler(schedulers, flags)
+        for _ in range(stores):
+            self.add_store(stage=stage)
+        self.insist("put", "a", "1")
+        if stores >= 3:
+            self.insist("doctor")
+
+    def begin_scheduler(self, schedulers=1, flags=()):
         compiler = ["c++", "-w", "-shared", "-fPIC", "-xc++", "-", "-o", self.root / "faults.so"]
         subprocess.run(compiler, input=FAULTS, text=True, check=True)
         self.stores = []
@@ -130,11 +138,6 @@ class ClusterTest(ScratchTest):
             member.start()
         if self.programs != BIN:  # Older stores do not wait for the scheduler.
             self.insist("--address", self.scheduler.address, "tso")
-        for _ in range(stores):
-            self.add_store(stage=stage)
-        self.insist("put", "a", "1")
-        if stores >= 3:
-            self.insist("doctor")
 
     def add_store(self, *flags, stage=4):
         store = Server(self, f"store-{len(self.stores)}", f"stage{stage}-server")
