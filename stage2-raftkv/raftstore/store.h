@@ -86,9 +86,9 @@ struct Extensions {
   // While this returns true, the peers get no messages and no ticks.
   std::function<bool()> is_suspended = {};
   MakeMerger make_merger = {};
-  // Returns whether a command with puts may use the reserve of the disk (disk_space.h). It is
-  // called on any thread, with the kv engine.
-  std::function<bool(const raft_cmdpb::RaftCmdRequest&, lsm::DB&)> may_use_reserve = {};
+  // Returns the purpose of a put (disk_space.h), and may read the kv engine for this. It is called
+  // on the store's actor while a disk is full. If this is empty, all puts add data.
+  std::function<Purpose(const raft_cmdpb::PutRequest&, lsm::DB&)> purpose_of = {};
 };
 
 class Store {
@@ -183,8 +183,8 @@ class Store {
   void Handle(std::vector<Message> messages);
   void HandleOne(Message& message, Touched& touched);
   void OnCommand(Command& command, Touched& touched);
-  // Returns `full`, unless the command may use the reserve of the disk and enough of it is left.
-  absl::Status UnlessExempt(const raft_cmdpb::RaftCmdRequest& request, absl::Status full) const;
+  // Returns OK if the disks of the region have enough space for the command.
+  absl::Status CheckDiskSpace(const Peer& peer, const raft_cmdpb::RaftCmdRequest& request) const;
   bool IsSuspended() const { return extensions_.is_suspended && extensions_.is_suspended(); }
   void TickAll(Touched& touched);
   // Returns the peer and adds it to `touched`, or returns null if there is no such peer.

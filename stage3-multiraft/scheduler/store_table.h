@@ -31,9 +31,11 @@ struct StoreLimits {
 // StoreHealth is what the owner knows about a store besides its reports. Placement need not read
 // it.
 struct StoreHealth {
-  std::string trouble = {};  // for people; empty if there is none
-  bool is_stalled = false;   // Its peers do not work at the moment.
-  bool is_lost = false;      // It will not come back, so it counts as dead.
+  std::string trouble = {};    // for people; empty if there is none
+  bool is_stalled = false;     // Its peers do not work at the moment.
+  bool is_lost = false;        // It will not come back, so it counts as dead.
+  bool is_full = false;        // It refuses ordinary writes, so its regions should move.
+  uint64_t reserve_bytes = 0;  // It is full with less free disk space than this.
 };
 
 struct StoreInfo {

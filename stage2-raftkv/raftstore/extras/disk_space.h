@@ -7,7 +7,8 @@
 //                           that delete data or end transactions
 //   below half the reserve  also snapshots, and entries of a leader that accepts ordinary writes,
 //                           as if the network lost them
-//   below the floor         all writes of clients, and all entries
+//   below the floor         also new deletions in transactions, which first need more space
+//   below half the floor    all writes of clients, and all entries
 //
 // The floor is an eighth of the reserve, and at most 16 MiB. A snapshot is also refused if less
 // than half the reserve would remain free after it has arrived.
@@ -53,6 +54,13 @@ struct RefusedSnapshot {
   uint64_t reserved_bytes = 0;  // half the reserve, and the space for other snapshots
 };
 
+// Purpose says how much of the reserve a command may use. Later values may use more.
+enum class Purpose {
+  kAddsData,
+  kDeletes,   // writes records that let a later command free space
+  kCleansUp,  // removes keys, ends a transaction or keeps it alive, or saves a server's own records
+};
+
 class DiskSpace {
  public:
   struct Options {
@@ -76,8 +84,10 @@ class DiskSpace {
   // Returns OK unless `region`, which the store `self` leads, has no majority without the stores
   // that lack disk space. Errors: server is busy.
   absl::Status MayReplicate(const metapb::Region& region, uint64_t self) const;
-  // Returns OK if writes that free space are accepted. Errors: server is busy.
-  absl::Status MayUseReserve() const;
+  // Returns OK if enough of the reserve is left for `purpose`, which is not kAddsData.
+  // Errors: server is busy.
+  absl::Status MayUseReserve(Purpose purpose) const;
+  uint64_t reserve_bytes() const { return options_.reserve_bytes; }
   bool MayFollow() const { return free_bytes_.load() >= options_.reserve_bytes / 2; }
   // Measures the free disk space, and returns OK if the snapshot fits. Errors: server is busy.
   absl::Status MayReceive(const SnapshotSize& size);
@@ -105,7 +115,7 @@ class DiskSpace {
   std::atomic<uint64_t> free_bytes_{std::numeric_limits<uint64_t>::max()};
   mutable Mutex mutex_;
   std::optional<RefusedSnapshot> refused_ ABSL_GUARDED_BY(mutex_);
-  // The stores that were heard recently. It is empty unless one of them lacks disk space.
+  // The stores that were heard recently.
   std::map<uint64_t, Heard> others_ ABSL_GUARDED_BY(mutex_);
 };
 
