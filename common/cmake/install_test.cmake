@@ -28,11 +28,13 @@ endfunction()
 
 extract(cpp ${folder}/program/main.cc)
 extract(cmake ${folder}/program/CMakeLists.txt)
-set(released ${SOURCE}/tools/tests/released/program.cpp)
-if(EXISTS ${released})  # A hand-out lacks it.
-  file(APPEND ${folder}/program/CMakeLists.txt
-       "add_executable(released \"${released}\")\ntarget_link_libraries(released TinyKV::tinykv)\n")
-endif()
+foreach(release 30b629e 7bcb23e7)
+  set(released ${SOURCE}/tools/tests/released/${release}.cpp)
+  if(EXISTS ${SOURCE}/tools/tests/released)  # A hand-out lacks it.
+    file(APPEND ${folder}/program/CMakeLists.txt
+         "add_executable(of-${release} \"${released}\")\ntarget_link_libraries(of-${release} TinyKV::tinykv)\n")
+  endif()
+endforeach()
 run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${folder}/installed)
 run(${CMAKE_COMMAND} -G Ninja -S ${folder}/program -B ${folder}/build -DCMAKE_PREFIX_PATH=${folder}/installed)
 run(${CMAKE_COMMAND} --build ${folder}/build)

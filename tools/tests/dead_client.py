@@ -27,11 +27,11 @@ class DeadClient:
     def commit_primary(self, timestamp):
         self.call("KvCommit", field(2, self.start) + field(3, self.keys[0]) + field(4, timestamp))
 
-    def call(self, name, message):
+    def call(self, name, message, service="tinykvpb.TinyKv"):
         """Makes a call of gRPC, whose response must be empty."""
         words = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-"]
         words += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
-        words.append(f"http://{self.address}/tinykvpb.TinyKv/{name}")
+        words.append(f"http://{self.address}/{service}/{name}")
         frame = b"\0" + len(message).to_bytes(4, "big") + message
         answer = subprocess.run(words, input=frame, capture_output=True, check=True).stdout
         assert answer == bytes(5), answer

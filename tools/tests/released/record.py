@@ -1,74 +1,266 @@
-"""Records the data and the output of a release, for test_released.py. It needs curl.
+"""Records the data and the output of a release, for test_released.py. It needs curl and bubblewrap.
 
-Run it in the folder tools:
-    python3 -m tests.released.record FOLDER_OF_PROGRAMS tests/released/COMMIT.tar.xz
+Build a checkout of the release. Then run this in the folder tools:
+    python3 -m tests.released.record CHECKOUT tests/released/COMMIT.tar.xz
+
+Stage 4 needs format level 3, so the archive of 30b629e is from an earlier version of this file.
 """
 
 from __future__ import annotations
 
 import json
 import shutil
+import signal
+import subprocess
 import sys
 import tarfile
 import tempfile
 from pathlib import Path
 
-from ..dead_client import DeadClient
-from .servers import Servers
+from tinykv.classroom.autograde import ASSEMBLE
 
+from ..dead_client import DeadClient, field
+from ..grade_class.test_command import HALF, RELEASE, RIGHT
+from .servers import SECONDS_MAX, Servers
+
+Commands = list[list[str]]
+
+# The tests expect the dump at the end.
 COMMANDS = [
     ["get", "key/007"],
     ["get", "key/008"],
     ["--json", "get", "key/009"],
     ["scan", "key/005", "--limit", "6"],
     ["--json", "scan", "key/", "--end", "key/003"],
+    ["scan", "key/01", "--prefix", "--keys-only"],
+    ["--json", "scan", "key/", "--prefix", "--count"],
     ["get"],
     ["dump"],
 ]
+RAW_COMMANDS = [
+    ["raw", "get", "key/007"],
+    ["--utf8", "raw", "get", "city"],
+    ["--json", "raw", "scan", "lease"],
+    ["raw", "put", "lease", "bob", "--if-missing"],
+    ["ttl", "city"],
+    *(["dump", "--cf", family] for family in ("default", "lock", "write")),
+]
+OFFLINE_COMMANDS = [
+    ["directory", "show", "store"],
+    ["--json", "directory", "show", "store"],
+    ["directory", "verify", "store"],
+    ["directory", "dump", "store", "-"],
+    *(["--json", "verify-backup", name] for name in ("monday", "tuesday")),
+]
+
+# These keys get pessimistic locks, one in each region.
+RESERVED = ["key/050", "key/150"]
+FOREVER = ["--ttl", "30000d"]
+
+# A merge syncs the log of the kv engine after it has frozen both regions, and before its decision.
+# With this library, a store kills itself there. The two bytes begin the field `merge` of a region.
+KILLER = r"""
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <sys/syscall.h>
+#include <unistd.h>
+static int Sync(int call, int file) {
+  const std::string path = std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file));
+  if (path.find("/store/kv/") != path.npos && path.ends_with(".log")) {
+    std::ifstream in(path);
+    const std::string log(std::istreambuf_iterator<char>(in), {});
+    if (log.find("\xa2\x06") != log.rfind("\xa2\x06")) raise(SIGKILL);
+  }
+  return syscall(call, file);
+}
+extern "C" int fsync(int file) { return Sync(SYS_fsync, file); }
+extern "C" int fdatasync(int file) { return Sync(SYS_fdatasync, file); }
+"""
+
+COURSE = """\
+level = "open"
+guided = ["2a"]
+tracks = ["engine"]
+through = "3"
+solved = ["2c"]
+
+[weights]
+2 = 1.5
+3b = 0
+"""
+
+
+def run(servers: Servers, *commands: list[str]) -> None:
+    """Runs commands that must succeed."""
+    for words in commands:
+        assert servers.ctl(*words)[0] == 0, words
+
+
+def note(servers: Servers, commands: Commands, file: Path) -> None:
+    """Writes commands with their exit status and their output to a file."""
+    file.write_text(json.dumps([[words, *servers.ctl(*words)] for words in commands]))
+
+
+def timestamp(servers: Servers) -> int:
+    """Returns a new timestamp."""
+    return int(servers.ctl("tso")[1].split()[1])
 
 
 def leave_locks(servers: Servers) -> None:
     """Leaves a transaction that has committed only its primary key, and one that has not."""
     for name in (b"committed", b"abandoned"):
-        start = int(servers.ctl("tso")[1].split()[1])
-        client = DeadClient(servers.store, start, [name + b"/1", name + b"/2"])
+        client = DeadClient(servers.store, timestamp(servers), [name + b"/1", name + b"/2"])
         client.prewrite(b"yes", ttl_ms=1)
         if name == b"committed":
-            client.commit_primary(int(servers.ctl("tso")[1].split()[1]))
+            client.commit_primary(timestamp(servers))
+
+
+def leave_pessimistic_locks(servers: Servers) -> None:
+    """Kills a session that has locks. They expire here, so that no later clock matters."""
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen(servers.ctl_command("txn"), text=True, **pipes) as session:
+        for line in ("begin", *(f"get-for-update {key}" for key in RESERVED)):
+            print(line, file=session.stdin, flush=True)
+            assert session.stdout.readline()
+        session.kill()
+    servers.wait_for(lambda: "running" not in servers.ctl("locks")[1])
+
+
+def write_raw_keys_and_backups(servers: Servers) -> None:
+    """Leaves the backup `tuesday`, which changes, adds and deletes keys of its base `monday`."""
+    run(
+        servers,
+        ["raw", "put", "lease", "ann", *FOREVER],
+        ["raw", "put", "key/007", "raw"],
+        ["raw", "put", "gone", "1"],
+        *(["put", "family", family, "--cf", family] for family in ("lock", "write")),
+        ["backup", "--to", "monday"],
+        ["raw", "put", "city", "杭州"],
+        ["raw", "delete", "gone"],
+        ["put", "key/010", "long " * 100],
+        ["put", "key/200", ""],
+        ["delete", "key/011"],
+        ["backup", "--to", "tuesday", "--base", "monday"],
+    )
+    note(servers, [*RAW_COMMANDS, *COMMANDS], servers.folder / "restored.json")
 
 
 def write(servers: Servers, stage: int) -> None:
-    """Fills a new store."""
+    """Writes the keys that each stage has."""
     rows = "".join(f"key/{i:03}\tvalue \\x00\\xff {i}\n" for i in range(200))
-    (servers.folder / "rows").write_text(rows)
-    steps = [["load", "rows"], ["delete", "key/008"], ["put", "key/009", "new"]]
-    more = {2: [["backup", "old"]], 3: [["put", "lease", "ann", "--ttl", "30000d"]]}
-    steps += more.get(stage, [])
-    for words in steps:
-        assert servers.ctl(*words)[0] == 0, words
-    if stage == 4:
-        leave_locks(servers)
-    if stage >= 3:
-        assert servers.ctl("region", "split", "1", "key/100")[0] == 0
+    assert servers.ctl("load", "-", typed=rows)[0] == 0
+    more = {
+        2: [["backup", "old"]],
+        3: [["put", "lease", "ann", *FOREVER], ["region", "split", "1", "key/100"]],
+    }
+    run(servers, ["delete", "key/008"], ["put", "key/009", "new"], *more.get(stage, []))
 
 
-def main(programs: Path, archive: Path) -> None:
-    """Writes a folder for each stage, with the data after kill -9 and the answers after that."""
+def write_default_cluster(servers: Servers) -> Commands:
+    """Uses the features of format level 3. Returns the commands that show them."""
+    servers.wait_for_highest_level()
+    # Without the hold, the stores would collect the old versions and locks right after a start.
+    run(servers, ["gc", "hold", "audit", *FOREVER], ["put", "key", "old"])
+    before = str(timestamp(servers))
+    write(servers, 4)
+    run(servers, ["put", "key", "value"], ["dump", "dump.tsv"], ["compact"])
+    write_raw_keys_and_backups(servers)
+    keys = field(2, b"key/020") + field(3, b"key/030")
+    DeadClient(servers.store, 0, []).call("UnsafeDestroyRange", keys, service="tikvpb.Tikv")
+    leave_locks(servers)
+    run(servers, ["region", "split", "1", "key/100"])
+    leave_pessimistic_locks(servers)
+    history = [["--json", "mvcc", "key/009"], ["get", "key", "--at", before]]
+    kill_during_merge(servers)
+    return [["--json", "locks"], *history, *RAW_COMMANDS]
+
+
+def kill_during_merge(servers: Servers) -> None:
+    """Lets the scheduler order a merge, during which KILLER ends the store."""
+    scheduler = servers.children.pop(0)
+    scheduler.kill()
+    scheduler.wait()
+    servers.start_scheduler("--scheduler.merge-delay", "1s")
+    assert servers.children[0].wait(SECONDS_MAX) == -signal.SIGKILL
+    assert "merged two regions" not in (servers.folder / "log").read_text()
+
+
+def record_stage(programs: Path, stage: int, folder: Path) -> None:
+    """Writes a folder with the data after kill -9, and with the answers after that."""
+    folder.mkdir()
+    commands = COMMANDS
+    with Servers(programs, folder) as servers:
+        if stage == 4:
+            killer = servers.environment["LD_PRELOAD"] = str(folder.with_name("killer.so"))
+            compiler = ["c++", "-std=c++20", "-shared", "-fPIC", "-xc++", "-", "-o", killer]
+            subprocess.run(compiler, input=KILLER, text=True, check=True)
+        servers.start_stage(stage, "--cluster.new", "true")
+        if stage == 4:
+            commands = write_default_cluster(servers) + commands
+        else:
+            write(servers, stage)
+    (folder / "log").unlink()
+    with Servers(programs, shutil.copytree(folder, folder.with_suffix(".copy"))) as servers:
+        if stage == 4:
+            note(servers, OFFLINE_COMMANDS, folder / "offline.json")
+        servers.start_stage(stage)
+        if stage == 4:
+            servers.wait_for_log("merged two regions")
+        note(servers, commands, folder / "answers.json")
+
+
+def tinykv(checkout: Path, *words: str | Path) -> int:
+    """Runs ./tinykv of a checkout, and returns its exit status."""
+    command = [sys.executable, "-B", checkout / "tools/main.py", *words]
+    return subprocess.run(command, stdout=subprocess.DEVNULL, check=False).returncode
+
+
+def grade_class(checkout: Path, folder: Path) -> None:
+    """Grades the folder `class` in `folder`, and writes `marks`."""
+    (folder / "marks/grades.csv").unlink(missing_ok=True)
+    places = ["--release", folder / "release", "--out", folder / "marks"]
+    assert tinykv(checkout, "grade-class", folder / "class", *places) == 1  # One has no files.
+
+
+def record_course(checkout: Path, folder: Path) -> None:
+    """Writes the settings of a real hand-out, and grades a class that needs no compiler."""
+    settings, hand_out = folder.with_suffix(".toml"), folder.with_suffix(".hand-out")
+    settings.write_text(COURSE)
+    assert tinykv(checkout, "handout", hand_out, "--course", settings) == 0
+    course = (hand_out / "course.toml").read_text()
+    release = {**RELEASE, "course.toml": course, ASSEMBLE: (hand_out / ASSEMBLE).read_text()}
+    files = {"course.toml": course, "class/nothing/notes.txt": ""}
+    for place, own in (
+        ("release", {}),
+        ("class/ann", {"stage1/answer.cc": RIGHT}),
+        ("class/bo", {"stage1/answer.cc": HALF, "stage1/given.h": "int Changed();\n"}),
+    ):
+        files |= {f"{place}/{name}": text for name, text in (release | own).items()}
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    grade_class(checkout, folder)
+    for name in ("release/build", "marks/results"):  # So the test grades again.
+        shutil.rmtree(folder / name)
+
+
+def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+    """Removes the recording user from an entry of the archive."""
+    entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
+    return entry
+
+
+def main(checkout: Path, archive: Path) -> None:
+    """Writes a folder for each stage whose server is built, and one for the course."""
+    programs = checkout / "build/release/bin"
     with tempfile.TemporaryDirectory() as root, tarfile.open(archive, "w:xz") as tar:
         for stage in (1, 2, 3, 4):
-            folder, copy = Path(root, f"stage{stage}"), Path(root, f"copy{stage}")
-            folder.mkdir()
-            with Servers(programs, folder) as servers:
-                servers.start_stage(stage, "--cluster.new", "true")
-                write(servers, stage)
-            for name in ("log", "rows"):
-                (folder / name).unlink()
-            shutil.copytree(folder, copy)
-            with Servers(programs, copy) as servers:
-                servers.start_stage(stage)
-                answers = [[words, *servers.ctl(*words)] for words in COMMANDS]
-            (folder / "answers.json").write_text(json.dumps(answers))
-            tar.add(folder, folder.name)
+            if (programs / f"stage{stage}-server").exists():
+                record_stage(programs, stage, Path(root, f"stage{stage}"))
+                tar.add(Path(root, f"stage{stage}"), f"stage{stage}", filter=without_owner)
+        record_course(checkout, Path(root, "course"))
+        tar.add(Path(root, "course"), "course", filter=without_owner)
 
 
 if __name__ == "__main__":

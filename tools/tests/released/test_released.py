@@ -1,55 +1,73 @@
 """Runs today's programs on the data and the command lines of releases and of the original."""
 
+import csv
 import json
 import subprocess
 import tarfile
-import time
+import tomllib
 import unittest
+from collections import OrderedDict
 from pathlib import Path
 
-from tinykv import cli
+from tinykv import cli, course
+from tinykv.classroom import sandbox
+from tinykv.console import Failure
+from tinykv.grade import points
 from tinykv.ports import free_ports
 from tinykv.workspace import here
 
 from ..helpers import ScratchTest
-from .servers import SECONDS_MAX, Servers
+from .record import RESERVED, grade_class
+from .servers import Servers
 
 PROGRAMS = here().build("release") / "bin"
 NAMES = [*(f"stage{n}-server" for n in (1, 2, 3, 4)), "tinyscheduler-server", "tinykv-ctl"]
-needs_build = unittest.skipUnless(
-    all((PROGRAMS / name).exists() for name in NAMES), "needs ./tinykv build"
-)
 
 
-@needs_build
-class ReleasedDataTest(ScratchTest):
-    def unpack(self, stage):
-        with tarfile.open(Path(__file__).with_name("30b629e.tar.xz")) as tar:
+def needs(names):
+    is_built = all((PROGRAMS / name).exists() for name in names)
+    return unittest.skipUnless(is_built, "needs ./tinykv build")
+
+
+class ReleaseTest(ScratchTest):
+    release = "7bcb23e7"
+
+    def setUp(self):
+        super().setUp()
+        with tarfile.open(Path(__file__).with_name(f"{self.release}.tar.xz")) as tar:
             tar.extractall(self.root)
-        folder = self.root / f"stage{stage}"
-        return folder, json.loads((folder / "answers.json").read_text())
+
+    def answers(self, stage, name="answers"):
+        return json.loads((self.root / f"stage{stage}/{name}.json").read_text())
+
+    def compare(self, servers, answers):
+        for words, status, output in answers:
+            self.assertEqual(servers.ctl(*words), (status, output), words)
+
+
+@needs(NAMES)
+class ReleasedDataTest(ReleaseTest):
+    release = "30b629e"
 
     def test_each_stage_opens_its_data_and_gives_the_same_answers(self):
         for stage in (1, 2, 3, 4):
-            folder, answers = self.unpack(stage)
+            folder = self.root / f"stage{stage}"
             with self.subTest(stage=stage), Servers(PROGRAMS, folder) as servers:
                 servers.start_stage(stage)
-                for words, status, output in answers:
-                    self.assertEqual(servers.ctl(*words), (status, output), words)
+                self.compare(servers, self.answers(stage))
                 self.assertEqual(servers.ctl("put", "key/007", "changed")[0], 0)
                 if stage == 4:
                     self.assertEqual(servers.ctl("get", "committed/2"), (0, "yes\n"))
                     self.assertEqual(servers.ctl("get", "abandoned/2")[0], 1)
 
     def test_a_backup_is_restored(self):
-        folder, answers = self.unpack(2)
         with Servers(PROGRAMS, self.root) as servers:
-            backup = str(folder / "store/backups/old")
+            backup = str(self.root / "stage2/store/backups/old")
             servers.start_stage(2, "--cluster.new", "true", "--cluster.restore", backup)
-            self.assertEqual(servers.ctl("dump"), (0, answers[-1][2]))
+            self.assertEqual(servers.ctl("dump"), (0, self.answers(2)[-1][2]))
 
     def test_a_dump_is_loaded(self):
-        dump = self.unpack(4)[1][-1][2]
+        dump = self.answers(4)[-1][2]
         self.file("dump.tsv", dump)
         with Servers(PROGRAMS, self.root) as servers:
             servers.start_stage(4, "--cluster.new", "true")
@@ -57,7 +75,85 @@ class ReleasedDataTest(ScratchTest):
             self.assertEqual(servers.ctl("dump"), (0, dump))
 
 
-@needs_build
+@needs(NAMES[3:])
+class LevelThreeDataTest(ReleaseTest):
+    def test_the_stopped_store_and_the_backups_are_described_as_before(self):
+        for server in ("store", "scheduler"):
+            self.assertIn("\nformat 3\n", (self.root / f"stage4/{server}/IDENTITY").read_text())
+        self.compare(Servers(PROGRAMS, self.root / "stage4"), self.answers(4, "offline"))
+
+    def test_the_merge_ends_and_the_cluster_gives_the_same_answers(self):
+        with Servers(PROGRAMS, self.root / "stage4") as servers:
+            servers.start_stage(4)
+            # This is the recorded merge, because a new one would begin only after ten minutes.
+            servers.wait_for_log("merged two regions|gave up a merge")
+            self.compare(servers, self.answers(4))
+            self.assertIn("audit", servers.ctl("gc", "show")[1])
+            self.check_lease(servers)
+
+    def test_the_locks_are_resolved(self):
+        with Servers(PROGRAMS, self.root / "stage4") as servers:
+            servers.start_stage(4)
+            self.assertEqual(servers.ctl("locks")[1].count("pessimistic"), len(RESERVED))
+            self.assertEqual(servers.ctl("put", RESERVED[0], "new")[0], 0)
+            script = f"begin\nget-for-update {RESERVED[1]}\nput {RESERVED[1]} new\ncommit\n"
+            self.assertEqual(servers.ctl("txn", typed=script)[0], 0)
+            for key in RESERVED:
+                self.assertEqual(servers.ctl("get", key), (0, "new\n"))
+            left = servers.ctl("scan", "a", "--end", "d")
+            self.assertEqual(left, (0, "committed/1\tyes\ncommitted/2\tyes\n"))
+            servers.wait_for(lambda: servers.ctl("locks") == (0, "no locks\n"))
+
+    def test_a_backup_is_restored_with_its_increment(self):
+        with Servers(PROGRAMS, self.root) as servers:
+            servers.start_stage(4, "--cluster.new", "true")
+            servers.wait_for_highest_level()
+            self.assertEqual(servers.ctl("restore", "stage4/tuesday")[0], 0)
+            self.compare(servers, self.answers(4, "restored"))
+            self.check_lease(servers)
+
+    def check_lease(self, servers):
+        left = json.loads(servers.ctl("--json", "ttl", "lease")[1])["ttl_seconds"]
+        self.assertGreater(left, 365 * 86_400)
+
+    def test_a_dump_keeps_a_first_record_that_looks_like_titles(self):
+        dump = (self.root / "stage4/dump.tsv").read_text()
+        self.assertTrue(dump.startswith("key\tvalue\n"))
+        with Servers(PROGRAMS, self.root) as servers:
+            servers.start_stage(4, "--cluster.new", "true")
+            for file in ("stage4/dump.tsv", "-"):  # Only the file has a sum.
+                self.assertEqual(servers.ctl("load", file, typed=dump)[0], 0)
+                self.assertEqual(servers.ctl("dump"), (0, dump))
+                self.assertEqual(servers.ctl("delete", "key")[0], 0)
+
+
+class ReleasedCourseTest(ReleaseTest):
+    def test_the_settings_are_valid_and_are_written_again(self):
+        file = self.root / "course/course.toml"
+        settings = course.read(file)
+        settings.check([part.id for part in points.load(here()).parts])
+        old, new = tomllib.loads(file.read_text()), tomllib.loads(settings.text())
+        self.assertEqual({key: new[key] for key in old}, old)
+
+    def test_the_class_gets_the_same_gradebook(self):
+        try:
+            sandbox.check()
+        except Failure as failure:
+            self.skipTest(str(failure))
+        folder = self.root / "course"
+        old = gradebook(folder / "marks/grades.csv")
+        self.assertEqual([row["points"] for row in old], ["25", "10", ""])
+        grade_class(here().root, folder)
+        self.assertEqual(gradebook(folder / "marks/grades.csv"), old)
+
+
+def gradebook(file):
+    """Returns the rows of a grades.csv, without the times."""
+    text = file.read_text(encoding="utf-8")  # The byte order mark stays in the first title.
+    return [OrderedDict(row, processor_seconds="") for row in csv.DictReader(text.splitlines())]
+
+
+@needs(NAMES)
 class CommandLinesTest(ScratchTest):
     def test_the_flags_of_the_original_work_in_any_order_and_after_a_restart(self):
         first = free_ports(24)
@@ -66,16 +162,10 @@ class CommandLinesTest(ScratchTest):
             with Servers(PROGRAMS, self.root) as servers:
                 flags = ["-path=data", "-addr", store, f"-scheduler={scheduler}", "-loglevel=warn"]
                 servers.start("stage4-server", *flags)
-                self.wait_for_log("waits for the scheduler")
+                servers.wait_for_log("waits for the scheduler")
                 flags = ["-data-dir=pd", f"--client-urls=http://{scheduler}", "-L", "fatal"]
                 servers.start("tinyscheduler-server", *flags)
                 servers.wait_until("--address", store, *words)
-
-    def wait_for_log(self, text):
-        deadline = time.monotonic() + SECONDS_MAX
-        while text not in (log := (self.root / "log").read_text()):
-            self.assertLess(time.monotonic(), deadline, log)
-            time.sleep(0.1)
 
     def test_three_stores_without_a_cluster_id_elect_a_leader_despite_a_proxy(self):
         first = free_ports(3)
