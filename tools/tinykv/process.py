@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import re
 import shutil
@@ -13,14 +14,20 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import cache
 from pathlib import Path
 
+from . import cgroup
 from .console import Failure
 
 
 def cores() -> int:
     """Returns how many programs to run at a time: one per core, at most one per 2 GiB."""
-    usable = len(os.sched_getaffinity(0))
-    memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-    return max(1, min(usable, round(memory / (2 << 30))))
+    if chosen := os.environ.get("TINYKV_JOBS"):
+        if not re.fullmatch(r"[1-9][0-9]{0,3}", chosen):
+            raise Failure(f"TINYKV_JOBS must be a number from 1 to 9999, and not '{chosen}'")
+        return int(chosen)
+    limits = cgroup.limits()
+    usable = min(len(os.sched_getaffinity(0)), limits.cores)
+    memory = min(os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"), limits.memory_bytes)
+    return max(1, min(math.ceil(usable), round(memory / (2 << 30))))
 
 
 @contextlib.contextmanager

@@ -23,7 +23,7 @@ from typing import IO
 from .. import packages, setup
 from ..console import Failure
 from ..grade.task_process import Interrupted
-from ..process import capture
+from ..process import capture, cores
 from .kit import USED, Kit
 
 OUTPUT_BYTES_MAX = 8 << 20
@@ -121,6 +121,7 @@ def run(kit: Kit, files: Path, words: Sequence[str], limits: Limits, stop: threa
     flags += ["--ro-bind", str(kit.root), "/kit", "--ro-bind", str(files), "/student"]
     flags += ["--chdir", str(kit.root), "--setenv", "HOME", "/tmp", "--setenv", "LANG", "C.UTF-8"]
     flags += ["--setenv", "CCACHE_DISABLE", "1"]
+    flags += ["--setenv", "TINYKV_JOBS", str(cores())]  # The sandbox hides a container's limits.
     command = [*isolated(*flags), *limited(limits), f"--nproc={limits.processes}"]
     python = os.path.realpath(sys.executable)
     return watched([*command, "sh", "-c", SCRIPT, "sh", python, *words], kit.root, limits, stop)
