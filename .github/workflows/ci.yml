@@ -47,6 +47,8 @@ jobs:
           path: /tmp/ccache
           key: ccache-${{ matrix.name }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.name }}-
+      - name: Allow the sandbox, without which the tests of grade-class are skipped
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: ./tinykv setup
       - run: ./tinykv ${{ matrix.command }}
       - if: failure()

@@ -46,6 +46,8 @@ jobs:
           path: /tmp/ccache
           key: ccache-nightly-${{ matrix.name }}-${{ github.sha }}
           restore-keys: ccache-nightly-${{ matrix.name }}-
+      - name: Allow the sandbox, without which the tests of grade-class are skipped
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: |
           export SEED=$((GITHUB_RUN_NUMBER * 1000000 + 1))
           export RC_PARAMS="seed=$SEED" TINYKV_TEST_SCALE="${{ matrix.scale || 1 }}"

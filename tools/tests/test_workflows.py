@@ -18,3 +18,9 @@ class WorkflowsTest(unittest.TestCase):
         self.assertTrue(uses)
         old = [(name, major) for name, major in uses if int(major) < FIRST_ON_NODE_24[name]]
         self.assertEqual(old, [])
+
+    def test_jobs_that_run_all_tests_allow_the_sandbox_first(self):
+        for name in ("ci", "nightly"):
+            text = (here().root / f".github/workflows/{name}.yml").read_text(encoding="utf-8")
+            before = text[: text.index("./tinykv ${{ matrix.command }}")]
+            self.assertIn("apparmor_restrict_unprivileged_userns=0", before, name)
