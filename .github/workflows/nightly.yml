@@ -1,5 +1,5 @@
 # Searches for rare bugs: runs the simulations and property tests with seeds that no run has used
-# before, the fuzzers, the generated mutants, all of TiKV's clients, and a long soak test. A failure
+# before, the fuzzers, the generated mutants, all of TiKV's clients, and the soak tests. A failure
 # prints the command that repeats it.
 name: nightly
 
@@ -31,6 +31,7 @@ jobs:
           - {name: clients, command: clients --all}
           - {name: soak, command: soak --minutes 60 --seed "$SEED" --json report.json}
           - {name: soak with raw keys, command: soak --stage 3 --minutes 60 --seed "$SEED" --json report.json}
+          - {name: large soak, command: soak --large --seed "$SEED" --json report.json}
     env:
       CCACHE_DIR: /tmp/ccache
       CCACHE_MAXSIZE: 2G
@@ -63,6 +64,9 @@ jobs:
             build/traces
             .tinykv/clients/*/*.log
             .tinykv/soak
+            .tinykv/soak-large/**/store-*.log
+            .tinykv/soak-large/**/scheduler-*.log
+            .tinykv/soak-large/*/commands.log
             .tinykv/fuzz/*.log
             .tinykv/fuzz/*-*
           include-hidden-files: true

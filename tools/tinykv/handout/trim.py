@@ -47,6 +47,7 @@ FOR_THE_PRODUCT = (
     "tools/tinykv/clients/",
     "tools/tinykv/debs.py",
     "tools/tinykv/lint/new_files.py",
+    "tools/tinykv/soak/large/",
 )
 # These come with the last stage.
 FOR_THE_END = (

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 import math
 from collections.abc import Sequence
 from pathlib import Path
@@ -93,7 +94,18 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         metavar="FILE",
         help="write what the clients have seen, for ./tinykv check-history",
     )
+    if workspace.is_handout:
+        return run_with_faults(workspace, parser.parse(words))
+    from .large import command as large  # Hand-outs lack this package.
+
+    large.add_flags(parser)
     read = parser.parse(words)
+    large.check_flags(parser, read)
+    return large.command(workspace, read) if read.large else run_with_faults(workspace, read)
+
+
+def run_with_faults(workspace: Workspace, read: argparse.Namespace) -> int:
+    """Runs ./tinykv soak without --large."""
     network = read.network or best_network()
     stage = read.stage or newest(workspace, network)
     check(workspace, stage, network, read.only)

@@ -11,6 +11,7 @@ import time
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
+from typing import Any
 
 from ..cluster import group
 from ..cluster.plans import TRANSACTIONS
@@ -378,9 +379,7 @@ def final_verdicts(arena: Arena, options: Options) -> list[Verdict]:
 
 def show(outcome: Outcome) -> None:
     """Prints the result of a run."""
-    for verdict in outcome.verdicts:
-        word = colour("yes", GREEN) if verdict.passed else colour("NO ", RED)
-        say(f"  {word}  {verdict.name}: {verdict.figures}")
+    show_verdicts(outcome.verdicts)
     if not outcome.failure:
         changes = sum(outcome.region_changes.values())
         say(
@@ -391,7 +390,14 @@ def show(outcome: Outcome) -> None:
     say(colour("passed", GREEN) if outcome.passed else colour("FAILED", RED))
 
 
-def write_json(outcome: Outcome, file: Path) -> None:
-    """Writes the result as JSON."""
+def show_verdicts(found: Iterable[Verdict]) -> None:
+    """Prints a line for each verdict."""
+    for verdict in found:
+        word = colour("yes", GREEN) if verdict.passed else colour("NO ", RED)
+        say(f"  {word}  {verdict.name}: {verdict.figures}")
+
+
+def write_json(outcome: Any, file: Path) -> None:
+    """Writes the result as JSON. `outcome` is a dataclass with the property `passed`."""
     content = {"passed": outcome.passed, **asdict(outcome), "written_at": int(time.time())}
     file.write_text(json.dumps(content, indent=2) + "\n", encoding="utf-8")
