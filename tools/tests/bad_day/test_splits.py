@@ -60,9 +60,10 @@ class SplitsTest(ClusterTest):
         self.begin_alone("--cluster.region-requests", "10")
         keys = [SHAPES["sparse"](n) for n in range(300)]
         self.load(keys)
+        script = "".join(["begin\n", *(f"get {key}\n" for key in keys), "commit\n"])
 
         def read_all():
-            self.insist("txn", typed="".join(f"get {key}\n" for key in keys))
+            self.insist("txn", typed=script)
             return len(self.regions()) > 1
 
         self.wait_until(read_all)
