@@ -104,11 +104,23 @@ absl::Status LoadTable(const toml::table& table, const std::string& prefix, cons
   return absl::OkStatus();
 }
 
+// toml++ limits the depth of values, but each dot of a key costs it one more level of recursion.
+absl::Status CheckDots(std::string_view content, const std::string& path) {
+  constexpr size_t kDotsMax = 1000;
+  size_t dots = 0;
+  for (const char c : content) {
+    dots = c == '\n' ? 0 : dots + (c == '.' ? 1 : 0);
+    if (dots > kDotsMax) return InvalidArgument(path, ": a line has more than ", kDotsMax, " dots");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status LoadConfigFile(FileSystem& file_system, const std::string& path,
                             const Config& config) {
   TKV_ASSIGN_OR_RETURN(const std::string content, ReadSmallFile(file_system, path));
+  TKV_RETURN_IF_ERROR(CheckDots(content, path));
   toml::table table;
   try {
     table = toml::parse(content, path);

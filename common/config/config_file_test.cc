@@ -105,6 +105,12 @@ TEST_F(ConfigFileTest, NamesThePlaceWhereItIsNotToml) {
   EXPECT_TRUE(StartsWith(Load("\xff\xfe"), "a.toml:1: "));
 }
 
+TEST_F(ConfigFileTest, RefusesAKeyThatWouldOverflowTheStack) {
+  std::string key;
+  for (int i = 0; i < 200'000; ++i) key += "a.";
+  EXPECT_EQ(Load(key + "a = 1"), "a.toml: a line has more than 1000 dots");
+}
+
 TEST_F(ConfigFileTest, NamesAFileThatIsNotThere) {
   const absl::Status status = LoadConfigFile(PosixFileSystem(), "/none/a.toml", config_);
   EXPECT_EQ(MessageOf(status), "/none/a.toml: open: No such file or directory");

@@ -34,7 +34,7 @@ absl::StatusOr<std::vector<nlohmann::json>> ReadDefinitions(KeyAccess& keys, std
 
 // Returns the value of a column in rows that are older than the column.
 sql::Value DefaultOf(const nlohmann::json& value, sql::Kind kind) {
-  if (value.is_null()) return {};
+  if (value.is_null() || value.is_structured()) return {};
   std::string text = value.is_string() ? value.get<std::string>() : value.dump();
   if (kind == sql::Kind::kText) return text;
   if (kind == sql::Kind::kReal) return std::strtod(text.c_str(), nullptr);
