@@ -88,7 +88,7 @@ void Applier::Handle(std::vector<Message> messages) {
       const absl::Status status =
           restore != nullptr ? Restore(*restore) : Clear(std::get<ClearKeys>(message));
       // The store tries again. If the engine has stopped, the next write reports this.
-      listener_.monitor->Report(kRepairJob, status);
+      listener_.monitor->Report(kRepairJob, status, restore != nullptr ? restore->part.id() : 0);
       if (!status.ok()) log::Warning("an attempt to repair data has failed", {{"error", status}});
     }
   }

@@ -114,6 +114,7 @@ class StoreServer : public StageParts {
   // Each member uses only earlier ones, which outlive it.
   ServerConfig config_;
   const StoreServerOptions options_;
+  std::unique_ptr<FileSystem> disk_;
   const std::unique_ptr<Executor> background_;
   const std::unique_ptr<Executor> raft_actor_;
   const std::unique_ptr<Executor> apply_actor_;
@@ -123,7 +124,6 @@ class StoreServer : public StageParts {
   const EngineNames kv_names_;
   raftstore::RateLimit rate_;
   std::string own_address_;
-  std::unique_ptr<FileSystem> disk_;
   std::unique_ptr<lsm::DB> raft_;
   std::unique_ptr<lsm::DB> kv_;
   std::unique_ptr<raftstore::Snapshots> snapshots_;

@@ -21,7 +21,8 @@ class WatchedDisk final : public FileSystem {
 
   absl::Status Remove(const std::string& path) override {
     absl::Status status = disk_.Remove(path);
-    if (absl::IsNotFound(status)) return status;
+    // RemoveTree() tries this call on folders, too.
+    if (absl::IsNotFound(status) || (!status.ok() && disk_.List(path).ok())) return status;
     const std::string_view folder = std::string_view(path).substr(0, path.rfind('/'));
     monitor_.Report(kRemovalJob, status, std::hash<std::string_view>()(folder));
     return status;

@@ -24,8 +24,7 @@ constexpr Monitor::Job kRegionSizeJob = {
     .name = "region_size",
     .trouble = "has a region that stays too large",
     .remedy = "read the log of the store, or run: tinykv-ctl region split REGION KEY",
-    .tolerance = std::chrono::minutes(1),
-    .expiry = std::chrono::seconds(20)};
+    .tolerance = std::chrono::minutes(1)};
 constexpr Monitor::Job kLargeKeyJob = {
     .name = "large_key",
     .trouble = "has a large region with at most one key, which cannot be split",
@@ -131,14 +130,15 @@ asio::awaitable<absl::StatusOr<uint64_t>> RegionChanges::NewId() {
 asio::awaitable<absl::Status> RegionChanges::SplitLargeRegions(const raftstore::LedRegions& regions,
                                                                uint64_t bytes_max) {
   absl::Status first_error;
+  Round round;
   for (auto region = regions.After(0); region; region = regions.After(region->id())) {
-    first_error.Update(co_await SplitIfLarge(*region, bytes_max));
+    first_error.Update(co_await SplitIfLarge(*region, bytes_max, round));
   }
   co_return first_error;
 }
 
 asio::awaitable<absl::Status> RegionChanges::SplitIfLarge(const metapb::Region& region,
-                                                          uint64_t bytes_max) {
+                                                          uint64_t bytes_max, Round& round) {
   const uint64_t id = region.id();
   const absl::StatusOr<uint64_t> bytes = raftstore::SizeOf(kv_, region);
   if (!bytes.ok() || *bytes <= bytes_max) {
@@ -157,25 +157,28 @@ asio::awaitable<absl::Status> RegionChanges::SplitIfLarge(const metapb::Region& 
     co_return middle.status();
   }
   std::string reason = Concat(*bytes, " bytes");
-  co_return co_await BeginSplit(kSizeSplitJob, region, *std::move(middle), std::move(reason));
+  co_return co_await BeginSplit(kSizeSplitJob, region, *std::move(middle), std::move(reason),
+                                round);
 }
 
 asio::awaitable<absl::Status> RegionChanges::SplitHotRegions(const raftstore::LedRegions& regions,
                                                              raftstore::RequestSample& requests,
                                                              uint64_t rate_max) {
   absl::Status first_error;
+  Round round;
   const std::string reason = Concat("over ", rate_max, " requests/s");
   for (auto region = regions.After(0); region; region = regions.After(region->id())) {
     std::optional<std::string> key = requests.FindSplitKey(*region, rate_max);
     if (!key) continue;
-    first_error.Update(co_await BeginSplit(kLoadSplitJob, *region, *std::move(key), reason));
+    first_error.Update(co_await BeginSplit(kLoadSplitJob, *region, *std::move(key), reason, round));
   }
   co_return first_error;
 }
 
 asio::awaitable<absl::Status> RegionChanges::BeginSplit(const Monitor::Job& job,
                                                         const metapb::Region& region,
-                                                        std::string key, std::string reason) {
+                                                        std::string key, std::string reason,
+                                                        Round& round) {
   const auto report = [&job, &monitor = monitor_, id = region.id(),
                        reason = std::move(reason)](const absl::Status& status) {
     monitor.Report(job, Annotate(status, raftstore::NameOf(id)), id);
@@ -184,8 +187,15 @@ asio::awaitable<absl::Status> RegionChanges::BeginSplit(const Monitor::Job& job,
     monitor.Report(kRegionSizeJob, status, id);
     log::Info("split a region", {{"region", id}, {"reason", reason}});
   };
+  if (!round.outage.ok()) {
+    report(round.outage);
+    co_return round.outage;
+  }
   absl::StatusOr<raft_cmdpb::AdminRequest> split = co_await SplitAt(std::move(key), region);
   if (!split.ok()) {
+    if (absl::IsUnavailable(split.status()) || absl::IsDeadlineExceeded(split.status())) {
+      round.outage = split.status();
+    }
     report(split.status());
     co_return split.status();
   }

@@ -68,11 +68,17 @@ class RegionChanges {
   // Returns the command for a request. Errors: kInvalidArgument if it makes no sense.
   Command CommandFor(const kvrpcpb::ChangeRegionRequest& request, const metapb::Region& region);
   Command AddPeerOn(StoreId store);
-  asio::awaitable<absl::Status> SplitIfLarge(const metapb::Region& region, uint64_t bytes_max);
+  // A Round is one pass over the regions. Its splits ask no further for ids after one has waited
+  // for the scheduler in vain.
+  struct Round {
+    absl::Status outage;
+  };
+  asio::awaitable<absl::Status> SplitIfLarge(const metapb::Region& region, uint64_t bytes_max,
+                                             Round& round);
   // Begins to split the region at `key`, and reports the outcome as that of `job`. `reason` is for
   // the log.
   asio::awaitable<absl::Status> BeginSplit(const Monitor::Job& job, const metapb::Region& region,
-                                           std::string key, std::string reason);
+                                           std::string key, std::string reason, Round& round);
   asio::awaitable<absl::StatusOr<uint64_t>> NewId();
 
   raftstore::Store& store_;

@@ -27,8 +27,7 @@ constexpr Duration kUpkeepInterval = std::chrono::seconds(5);
 constexpr Monitor::Job kMergeJob = {.name = "merge",
                                     .trouble = "cannot finish a merge",
                                     .remedy = "start all stores that have this region",
-                                    .tolerance = std::chrono::seconds(30),
-                                    .expiry = 3 * kUpkeepInterval};
+                                    .tolerance = std::chrono::seconds(30)};
 
 // RequestRate measures how many requests a server answers per second.
 class RequestRate {

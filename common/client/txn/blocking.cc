@@ -31,7 +31,9 @@ class CallingThread {
       while (!next_) changed_.Wait(mutex_);
       task = std::exchange(next_, nullptr);
     }
-    task();
+    // This thread may be deep in inline tasks, which cannot end while it waits. In a task of its
+    // own, a deferred resumption does not wait for them (coroutine.h).
+    asio::dispatch(InlineExecutor(), std::move(task));
   }
 
  private:

@@ -13,7 +13,7 @@ constexpr Monitor::Job kCopyJob = {
     .name = "copy_keys",
     .trouble = "cannot send keys that another store needs for a repair",
     .remedy = "check the network, and run: tinykv-ctl check",
-    .expiry = std::chrono::minutes(5)};
+    .expiry = std::chrono::minutes(1)};
 
 }  // namespace
 

@@ -22,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "common/base/monitor.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "common/storage/storage.h"
@@ -44,6 +45,7 @@ class Leadership {
     std::function<absl::Status(Leadership&, bool for_ids)> check_records = {};
     // If this is set, a request for an id waits a moment for check_records.
     Executor* actor = nullptr;
+    Monitor& monitor = Monitor::None();
   };
 
   // Makes this member the active scheduler in `term`. REQUIRES: its last leadership is over.
@@ -81,6 +83,7 @@ class Leadership {
   Storage& storage() { return environment_.storage; }
   TimestampOracle& timestamps() { return environment_.timestamps; }
   Duration now() const { return environment_.clock.Now(); }
+  Monitor& monitor() const { return environment_.monitor; }
 
  private:
   Leadership(const Environment& environment, const SchedulerOptions& options, raft::Term term,

@@ -12,6 +12,12 @@ namespace {
 
 constexpr int kPeersMax = 100;
 
+constexpr Monitor::Job kRegionReportJob = {
+    .name = "accept_report",
+    .trouble = "ignores the reports of a region",
+    .remedy = "compare tinykv-ctl region list with tinykv-ctl cluster; a store may be an old copy",
+    .tolerance = std::chrono::minutes(1)};
+
 // `region` is null if the region is unknown. The response is then empty, and the client asks again.
 schedulerpb::GetRegionResponse Describe(const RegionReport* region) {
   schedulerpb::GetRegionResponse response;
@@ -74,6 +80,7 @@ Answer<schedulerpb::ScanRegionsResponse> ScanRegions(
 Answer<std::optional<Order>> RegionHeartbeat(Leadership& leadership, const RegionReport& report) {
   absl::StatusOr<std::optional<Order>> order =
       leadership.core().OnRegionReport(report, leadership.now());
+  leadership.monitor().Report(kRegionReportJob, order.status(), report.region().id());
   if (!order.ok()) {
     // The other reports of this store still count, so this is no error of the stream.
     log::Debug("ignored the report of a region",

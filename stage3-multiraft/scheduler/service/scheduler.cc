@@ -64,7 +64,8 @@ asio::awaitable<void> Scheduler::TryToLead() {
                                                .timestamps = timestamps_,
                                                .clock = environment_.clock,
                                                .check_records = options_.check_records,
-                                               .actor = &environment_.actor};
+                                               .actor = &environment_.actor,
+                                               .monitor = environment_.monitor};
   absl::StatusOr<std::shared_ptr<Leadership>> leadership =
       co_await Leadership::Begin(environment, options_.core, view->term);
   const std::optional<errorpb::Error> error = RegionErrorOf(leadership.status());

@@ -87,11 +87,9 @@ class SplitsTest(ClusterTest):
         (self.root / "pairs").write_text("".join(f"k{n:06}\tv\n" for n in range(90_000)))
         load = self.start_ctl("load", "pairs")
         scan = [BIN / "tinykv-ctl", "--address", self.addresses(), "--deadline=1m", "scan", "k"]
+        quiet = dict.fromkeys(("stdout", "stderr"), subprocess.DEVNULL)
         while load.poll() is None:
-            scans = [
-                subprocess.Popen([*scan, "--limit", "1"], stdout=subprocess.DEVNULL)
-                for _ in range(3)
-            ]
+            scans = [subprocess.Popen([*scan, "--limit", "1"], **quiet) for _ in range(3)]
             self.assertEqual([one.wait() for one in scans], [0, 0, 0])
         self.assertEqual((load.returncode, self.stores[0].process.poll()), (0, None))
 
