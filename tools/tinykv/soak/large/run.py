@@ -16,6 +16,7 @@ from ...console import Failure, say
 from ...workspace import Workspace, shown
 from .. import ctl, leftovers
 from ..leftovers import Record
+from ..load import Violation
 from ..run import tell_failure
 from ..verdicts import MIB, Verdict
 from . import placement, schedule
@@ -308,7 +309,11 @@ class Soak:
         def restore() -> None:
             self._commands.objects(cluster.address, "restore", str(backup.folder))
             scan = Scan(b"", b"", backup.timestamp, backup.timestamp)
-            found.append(self._scan_all(scan, cluster))
+            try:
+                found.append(self._scan_all(scan, cluster))
+            except Violation as wrong:
+                name = backup.folder.name
+                raise Violation(f"{name} has succeeded, but after its restore, {wrong}") from wrong
 
         is_last = backup is self._backups.chain[-1]
         self._join([self._tasks.start(RESTORES if is_last else READERS_FAIL, restore)])
