@@ -23,6 +23,7 @@ target_link_libraries(stage4_program PUBLIC stage4_locking)
 target_compile_definitions(stage4_program PRIVATE TINYKV_LOCKING)
 
 tinykv_test(stage4_locks_test
-  SOURCES lock_keys_test.cc lock_waits_test.cc locking_handlers_test.cc tikv_reads_test.cc tikv_writes_test.cc
+  SOURCES lock_keys_test.cc lock_outcomes_test.cc lock_waits_test.cc locking_handlers_test.cc tikv_reads_test.cc
+    tikv_writes_test.cc
   DEPENDS stage4_locks stage4_verified model_storage sim
   LABELS stage4)

@@ -57,18 +57,24 @@ class Locker {
 
   // Returns the locks to write. Returns none if the request has failed, or has got a ticket.
   absl::StatusOr<WriteSet> Attempt(bool may_wait) {
-    TKV_ASSIGN_OR_RETURN(const bool is_blocked, MeetOthers(may_wait));
+    TKV_ASSIGN_OR_RETURN(const int free, CountFreeKeys(may_wait));
+    const bool is_blocked = free < request_.mutations_size();
     WriteSet writes;
-    if (is_blocked) return writes;
-    for (const tikvpb::Mutation& mutation : request_.mutations()) {
-      TKV_ASSIGN_OR_RETURN(auto error, LockKey(mutation, writes));
+    for (int i = 0; i < free; ++i) {
+      TKV_ASSIGN_OR_RETURN(auto error, LockKey(request_.mutations(i), writes));
       if (!error) continue;
-      is_expected_again_ = error->conflict().reason() == lockpb::WriteConflict::PessimisticRetry;
+      // The wait ends with a conflict anyway, and until then the request keeps its turns.
+      if (is_blocked && error->has_conflict()) break;
+      is_expected_again_ = error->has_conflict();
       if (is_expected_again_) waits_.ExpectAgain(keys_, start_);
       Fail(*std::move(error));
       return WriteSet();
     }
-    return writes;
+    if (!is_blocked) return writes;
+    response_.Clear();
+    bytes_ = 0;
+    TKV_RETURN_IF_ERROR(MeetOther(keys_[free], may_wait));
+    return WriteSet();
   }
 
   void Fail(lockpb::KeyError error) {
@@ -86,27 +92,48 @@ class Locker {
   const std::vector<std::string>& keys() const { return keys_; }
 
  private:
-  // Returns whether another transaction has the lock or the turn at one of the keys.
-  absl::StatusOr<bool> MeetOthers(bool may_wait) {
+  // Returns the number of keys before the first one at which another transaction has the lock or
+  // the turn.
+  absl::StatusOr<int> CountFreeKeys(bool may_wait) {
+    int free = 0;
     for (const std::string& key : keys_) {
       TKV_ASSIGN_OR_RETURN(const auto lock, storage_.LockOf(key));
-      if (lock ? lock->start == start_ : !may_wait || !waits_.MustYield(key, start_)) continue;
-      if (!may_wait) {
-        Fail(LockedBy(key, *lock));
-        return true;
-      }
-      if (lock) awaited_ = key;
-      LockWaits::Wish wish = {
-          .key = key,
-          .start = start_,
-          .owner = lock ? lock->start : 0,
-          .is_first_lock = request_.is_first_lock(),
-          .tag = AdditionsOf(request_.context()).resource_group_tag().substr(0, kTagBytesMax),
-          .since = since_};
-      TKV_ASSIGN_OR_RETURN(ticket_, waits_.Join(std::move(wish), keys_));
-      return true;
+      if (lock ? lock->start != start_ : may_wait && waits_.MustYield(key, start_)) break;
+      ++free;
     }
-    return false;
+    return free;
+  }
+
+  // Joins the queue of a key that is not free, or fails the request.
+  absl::Status MeetOther(const std::string& key, bool may_wait) {
+    TKV_ASSIGN_OR_RETURN(const auto lock, storage_.LockOf(key));
+    if (!may_wait) {
+      Fail(LockedBy(key, *lock));
+      return absl::OkStatus();
+    }
+    if (lock) awaited_ = key;
+    LockWaits::Wish wish = {
+        .key = key,
+        .start = start_,
+        .owner = lock ? lock->start : 0,
+        .is_first_lock = request_.is_first_lock(),
+        .tag = AdditionsOf(request_.context()).resource_group_tag().substr(0, kTagBytesMax),
+        .since = since_};
+    TKV_ASSIGN_OR_RETURN(ticket_, waits_.Join(std::move(wish), keys_));
+    return absl::OkStatus();
+  }
+
+  // Returns the error for a key that the transaction has prewritten or left. It is no conflict,
+  // because clients answer a conflict with another request.
+  lockpb::KeyError TooLate(const std::string& key, const History& history) const {
+    const std::string subject = Concat("transaction ", start_);
+    if (history.own && history.own->kind == RecordKind::kRollback) {
+      return AbortOf(Concat(subject, " was rolled back at key ", Quote(key)),
+                     "PessimisticLockRolledBack");
+    }
+    if (history.own)
+      return AbortOf(Concat(subject, " has committed key ", Quote(key)), "Committed");
+    return AbortOf(Concat(subject, " has prewritten key ", Quote(key)), "LockTypeNotMatch");
   }
 
   // REQUIRES: no other transaction has locked the key.
@@ -114,35 +141,34 @@ class Locker {
                                                           WriteSet& writes) {
     const std::string& key = mutation.key();
     const MvccReader reader(storage_.reader());
-    const auto conflict = [&](const Committed& winner, lockpb::WriteConflict::Reason reason) {
-      return ErrorOf({key, request_.primary_lock(), start_, winner, reason});
-    };
     TKV_ASSIGN_OR_RETURN(const auto own, storage_.LockOf(key));
     TKV_ASSIGN_OR_RETURN(const History history, reader.GetHistory(key, start_));
-    // A late request must not lock a key again that its transaction has prewritten or left.
-    if (history.own || (own && !own->is_pessimistic())) {
-      return conflict({start_, start_}, lockpb::WriteConflict::SelfRolledBack);
-    }
+    if (history.own || (own && !own->is_pessimistic())) return TooLate(key, history);
     TKV_ASSIGN_OR_RETURN(const Committed last, LastCommit(storage_.reader(), key));
+    const auto conflict = [&] {
+      return ErrorOf(
+          {key, request_.primary_lock(), start_, last, lockpb::WriteConflict::PessimisticRetry});
+    };
     const bool is_newer = last.commit > request_.for_update_ts();
     // TiKV's clients expect the conflict even if the awaited transaction was rolled back.
-    if (!is_forced_ && (is_newer || (key == awaited_ && !own))) {
-      return conflict(last, lockpb::WriteConflict::PessimisticRetry);
-    }
+    if (!is_forced_ && (is_newer || (key == awaited_ && !own))) return conflict();
+    // The client must learn a newer for_update_ts of the lock, because its prewrite names it.
+    const uint64_t newest = std::max(last.commit, own ? own->for_update_ts : 0);
+    const uint64_t forced_to = is_forced_ && newest > request_.for_update_ts() ? newest : 0;
     const bool must_be_new = mutation.assertion() == tikvpb::NotExist;
     std::optional<std::string> value;
-    if (is_newer || must_be_new || request_.return_values() || request_.check_existence()) {
+    if (forced_to != 0 || must_be_new || request_.return_values() || request_.check_existence()) {
       TKV_ASSIGN_OR_RETURN(value, reader.GetValue(key, kNewest));
     }
-    const bool is_unwanted = value ? must_be_new : request_.lock_only_if_exists();
-    if (is_unwanted && is_newer) return conflict(last, lockpb::WriteConflict::PessimisticRetry);
+    const bool is_unwanted = value ? must_be_new : request_.lock_only_if_exists() && !own;
+    if (is_unwanted && is_newer) return conflict();
     if (is_unwanted && value) {
       lockpb::KeyError error;
       error.mutable_already_exist()->set_key(key);
       return error;
     }
     if (!is_unwanted) PutLock(key, own.value_or(LockRecord()), last.commit, writes);
-    TKV_RETURN_IF_ERROR(AddResult(std::move(value), is_newer ? last.commit : 0));
+    TKV_RETURN_IF_ERROR(AddResult(std::move(value), forced_to));
     return std::nullopt;
   }
 

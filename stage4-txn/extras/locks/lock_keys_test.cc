@@ -34,6 +34,19 @@ TEST_F(PessimisticLock, IsForcedAfterANewerCommitAndCanBeRepeated) {
   EXPECT_HAS(AllLocks(), "lock_type: PessimisticLock lock_for_update_ts: 21");
 }
 
+TEST_F(PessimisticLock, DoesNotWaitIfAnEarlierKeyEndsTheRequest) {
+  Write("a", 5);
+  Lock("b", 20);
+  const std::string insert = "mutations { op: PessimisticLock key: 'a' assertion: NotExist }";
+  EXPECT_HAS(*Lock("b", 10, insert), "already_exist");
+
+  const Reply both = Lock("ab", 10, "return_values: true");
+  EXPECT_EQ(*both, "waits");
+  Pass(1000);
+  EXPECT_TRUE(both->starts_with("errors { locked")) << *both;
+  EXPECT_FALSE(Contains(*both, "values"));
+}
+
 TEST_F(PessimisticLock, IsRefusedToALateRequest) {
   Write("a", 10);
   ASSERT_EQ(Call(&Handlers::KvBatchRollback, "start_version: 10 keys: 'b'"), "");
@@ -86,8 +99,8 @@ TEST_F(PessimisticLock, EndsWithAOnePhaseCommit) {
 TEST_F(PessimisticLock, IsMissedByThePrewriteEvenIfALateRequestHasTakenItAgain) {
   Lock("a", 10, kForce);
   Unlock(10);
-  EXPECT_HAS(PutLocked("a", 10), "pessimistic lock not found");
   Write("a", 20);
+  EXPECT_HAS(PutLocked("a", 10), "pessimistic lock not found");
   Lock("a", 10, kForce);
   EXPECT_HAS(PutLocked("a", 10, "for_update_ts_constraints { expected_for_update_ts: 10 }"),
              "pessimistic lock not found");
@@ -118,7 +131,7 @@ TEST_F(PessimisticLock, IsRolledBackForGoodIfAPrewrittenLockNamesIt) {
   Lock("ab", 10);
   ASSERT_EQ(PutLocked("b", 10, "primary_lock: 'a'"), "");
   EXPECT_EQ(State("current_ts: ", kAfterTheTtl), "action: TTLExpireRollback");
-  EXPECT_HAS(*Lock("a", 10), "SelfRolledBack");
+  EXPECT_HAS(*Lock("a", 10), "PessimisticLockRolledBack");
 }
 
 TEST_F(PessimisticLock, WaitsForTheFormatLevel) {

@@ -81,6 +81,12 @@ lockpb::KeyError ErrorOf(const Conflict& conflict) {
   return error;
 }
 
+lockpb::KeyError AbortOf(const std::string& message, const char* name) {
+  lockpb::KeyError error;
+  error.set_abort(Concat(message, " (", name, ")"));
+  return error;
+}
+
 kvrpcpb::KeyError TinyKvErrorOf(const lockpb::KeyError& error) {
   TKV_CHECK(!IsPessimisticLock(error));
   if (error.has_locked()) {

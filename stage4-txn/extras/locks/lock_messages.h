@@ -38,6 +38,10 @@ struct Conflict {
 };
 lockpb::KeyError ErrorOf(const Conflict& conflict);
 
+// Returns an error that tells the client to give up. The message ends with TiKV's `name` for the
+// error, because programs search for it.
+lockpb::KeyError AbortOf(const std::string& message, const char* name);
+
 inline bool IsPessimisticLock(const lockpb::KeyError& error) {
   return error.locked().lock_type() == tikvpb::PessimisticLock;
 }

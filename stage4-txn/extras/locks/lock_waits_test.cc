@@ -86,7 +86,7 @@ TEST_F(Waiting, GoesOnIfTheWokenTransactionHasEndedOrIsRepeated) {
   const Reply repeated = Lock("a", 30, kForce);
   Call(&Handlers::KvBatchRollback, "start_version: 20 keys: 'a'");
   Unlock(10);
-  EXPECT_HAS(*ended, "SelfRolledBack");
+  EXPECT_HAS(*ended, "PessimisticLockRolledBack");
   EXPECT_EQ(*next, kGranted);
   EXPECT_EQ(*repeated, kGranted);
 }

@@ -42,7 +42,7 @@ class LockingOfProduct final : public Locking {
     service.Add("KvScan", kRead, Bound(TikvScan));
     service.Add("KvScanLock", kRead, Bound(TikvScanLock));
     service.Add("KvPrewrite", kWrite, Bound(TikvPrewrite));
-    service.Add("KvCommit", kWrite, locks_, &LockingHandlers::CommitKeys);
+    service.Add("KvCommit", kWrite, Bound(TikvCommit));
     service.Add("KvPessimisticLock", kWrite, locks_, &LockingHandlers::LockKeys);
     service.Add("KVPessimisticRollback", kWrite, locks_, &LockingHandlers::UnlockKeys);
     const TinyKvHandlers& verified = server_.handlers();

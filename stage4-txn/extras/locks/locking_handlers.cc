@@ -92,6 +92,11 @@ LockingHandlers::Answer<kvextpb::LockResponse> LockingHandlers::KvLock(
     *response.mutable_deadlock() = error.deadlock().wait_chain();
   } else if (IsPessimisticLock(error)) {
     response.set_held_by(error.locked().lock_version());
+  } else if (!error.abort().empty()) {
+    // The transaction has ended at this key. After a conflict, the library begins a new one.
+    const uint64_t start = request.start_version();
+    *response.mutable_error() =
+        TinyKvErrorOf(ErrorOf({request.key(), request.primary_lock(), start, {start, start}}));
   } else {
     *response.mutable_error() = TinyKvErrorOf(error);
   }

@@ -6,7 +6,7 @@
 //
 // Invariants:
 //   1. A pessimistic lock never becomes a version. Removing one is always safe, because the
-//      prewrite of its key then fails.
+//      prewrite of its key then fails if another transaction has used the key.
 //   2. A transaction may change its primary key until it prewrites. So the primary in a pessimistic
 //      lock never decides a transaction, and TinyKV's protocol never shows such a lock.
 //   3. No primary commits below its min_commit_ts.
@@ -43,7 +43,7 @@ struct LockEnvironment {
 // KeyRule is what a prewrite demands of one key.
 struct KeyRule {
   uint64_t conflicts_after = 0;  // Later commits are conflicts. 0 means the start timestamp.
-  bool needs_lock = false;       // The transaction must have a pessimistic lock.
+  bool needs_lock = false;       // The transaction has taken a pessimistic lock.
   uint64_t for_update_ts = 0;    // If it is not 0, that lock must have this value.
   bool must_be_new = false;
   tikvpb::Assertion assertion = tikvpb::None;
@@ -61,6 +61,17 @@ struct PrewriteRules {
   // of the request can succeed after that.
   bool ends_if_lock_is_lost = false;
   bool ends_at_pessimistic_lock = false;
+  uint64_t for_update_ts = UINT64_MAX;  // The transaction has taken its locks up to this time.
+  bool is_optimistic = false;           // It is an error if the transaction has a pessimistic lock.
+  bool asserts_always = true;  // Otherwise, only keys with a check for conflicts are asserted.
+};
+
+// StatusProtocol says whose rules a status check follows. With TiKV's rules, a transaction whose
+// primary is not locked yet runs until met_lock_ttl has passed, whatever has happened to that key.
+enum class StatusProtocol {
+  kTinyKv,
+  kTikv,
+  kOlderTikv,  // The client does not know the error primary_mismatch.
 };
 
 class LockingHandlers : public TxnHandlers {
@@ -94,8 +105,9 @@ class LockingHandlers : public TxnHandlers {
   Answer<kvrpcpb::ResolveLockResponse> ResolveKeys(const tikvpb::ResolveLockRequest& request);
   // A running transaction whose primary is not locked yet has a ttl, but no lock_info. Unless the
   // caller `has_met_lock`, an unknown transaction from before the safe point is an error.
-  Answer<lockpb::CheckTxnStatusResponse> CheckPrimary(const kvrpcpb::CheckTxnStatusRequest& request,
-                                                      bool has_met_lock);
+  Answer<lockpb::CheckTxnStatusResponse> CheckPrimary(
+      const kvrpcpb::CheckTxnStatusRequest& request, bool has_met_lock,
+      StatusProtocol protocol = StatusProtocol::kTinyKv);
   // Returns the first `request.limit()` locks, including pessimistic ones.
   Answer<std::vector<LockedKey>> FindLocks(const tikvpb::ScanLockRequest& request);
   // Does what ReaderAt() does, for single keys. Also checks the keys.

@@ -75,7 +75,8 @@ TEST_F(OwnProtocol, KeepsEachConflictFinal) {
   Lock("a", 10, kForce);
   EXPECT_HAS(Call(&Handlers::KvPrewrite, Fields("a", 10, "for_update_ts: 10", "key_count: 1")),
              "conflict");
-  EXPECT_HAS(*Lock("a", 10, kForce), "SelfRolledBack");
+  EXPECT_EQ(Call(&Handlers::KvLock, "key: 'a' primary_lock: 'a' start_version: 10"),
+            R"(error { conflict { start_ts: 10 conflict_ts: 10 key: "a" primary: "a" } })");
   EXPECT_EQ(Read("a"), R"(value: "v30")");
   EXPECT_EQ(AllLocks(), "");
 }
@@ -88,6 +89,37 @@ TEST_F(OwnProtocol, RemovesALockOnlyAfterTheHeartbeatsHaveEnded) {
   EXPECT_EQ(Call(&Handlers::KvLock, lock), "held_by: 10");
   timestamp_ = 2 * kAfterTheTtl;
   EXPECT_EQ(Call(&Handlers::KvLock, lock), "");
+}
+
+TEST_F(OwnProtocol, LetsNoPrewriteWaitForATransactionThatWaitsForIt) {
+  Lock("a", 10);
+  Lock("b", 20);
+  const Reply waiting = Lock("a", 20, Concat(kForce, "primary_lock: 'b'"));
+  EXPECT_HAS(
+      Call(&Handlers::KvPrewrite,
+           Fields("b", 10, "", "primary_lock: 'a' mutations { key: 'a' for_update_ts: 10 }")),
+      "conflict");
+  ASSERT_EQ(Call(&Handlers::KvBatchRollback, "start_version: 10 keys: 'a'"), "");
+  EXPECT_EQ(*waiting, "results { }");
+}
+
+TEST_F(OwnProtocol, KeepsALockWhoseTransactionStillWaitsForItsPrimary) {
+  const std::string lock = "key: 'b' primary_lock: 'b' start_version: 30 wait_timeout: -1";
+  ASSERT_EQ(Put("a", 20), "");
+  Lock("b", 10, "primary_lock: 'a'");
+  EXPECT_EQ(Call(&Handlers::KvLock, lock), "held_by: 10");
+  ASSERT_EQ(CommitAt("a", 20, 25), "");
+  EXPECT_EQ(Call(&Handlers::KvLock, lock), "held_by: 10");
+  timestamp_ = kAfterTheTtl;
+  EXPECT_EQ(Call(&Handlers::KvLock, lock), "");
+}
+
+// Clients of this protocol rely on the rule to end a deadlock of two prewrites.
+TEST_F(OwnProtocol, RollsBackAWriterWhosePrimaryAnotherTransactionHasLocked) {
+  const std::string question = "primary_key: 'a' lock_ts: 10 met_lock_ttl: 50";
+  EXPECT_EQ(Call(&Handlers::KvCheckTxnStatus, question), "lock_ttl: 50");
+  ASSERT_EQ(Put("a", 20), "");
+  EXPECT_EQ(Call(&Handlers::KvCheckTxnStatus, question), "action: LockNotExistRollback");
 }
 
 TEST_F(OwnProtocol, RemovesALockWithAnOldPrimaryWithoutEndingItsTransaction) {
@@ -122,6 +154,7 @@ TEST_F(OwnProtocol, LetsAReaderWithoutTheWriteRolePassButNotDecide) {
   EXPECT_HAS(Call(check, "primary_key: 'a' lock_ts: 10 caller_start_ts: 100"), "Pushed");
   EXPECT_FALSE(
       Contains(Call(check, "primary_key: 'a' lock_ts: 10 caller_start_ts: 101"), "Pushed"));
+  EXPECT_HAS(Call(check, "primary_key: 'a' lock_ts: 20 caller_start_ts: 100"), "txn_not_found");
   EXPECT_EQ(CommitAt("a", 10, 101), "");
 
   Lock("b", 10, "min_commit_ts: 11");

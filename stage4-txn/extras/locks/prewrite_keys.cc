@@ -52,9 +52,6 @@ class Prewriter {
         TKV_RETURN_IF_ERROR(Check(key, rule, old).status());
       }
     }
-    // Report locks and conflicts first, then keys that already exist, then a failed assertion.
-    if (response_.errors().empty()) response_ = std::move(existing_);
-    if (response_.errors().empty() && assertion_) *response_.add_errors() = *assertion_;
     if (response_.errors().empty()) return locks;
     return std::move(rollbacks_).Take();
   }
@@ -78,11 +75,19 @@ class Prewriter {
                              const std::optional<LockRecord>& lock) {
     const bool is_own = lock && lock->start == start_;
     if (is_own && !lock->is_pessimistic()) return false;
+    if (is_own && rules_.is_optimistic) {
+      *response_.add_errors() =
+          AbortOf(Concat("transaction ", start_, " has a pessimistic lock of key ", Quote(key),
+                         ", but its prewrite has no for_update_ts"),
+                  "LockTypeNotMatch");
+      return false;
+    }
     const bool is_optimistic = !is_own && !rule.needs_lock && rule.conflicts_after == 0;
     TKV_ASSIGN_OR_RETURN(const bool is_open, is_optimistic ? CheckOptimistic(key, lock)
                                                            : CheckPessimistic(key, rule, lock));
-    if (is_open) TKV_RETURN_IF_ERROR(CheckExistence(key, rule));
-    return is_open;
+    if (!is_open) return false;
+    const bool is_protected = (is_own && rule.needs_lock) || rule.conflicts_after == kNewest;
+    return CheckExistence(key, rule, /*asserts=*/rules_.asserts_always || !is_protected);
   }
 
   absl::StatusOr<bool> CheckOptimistic(const std::string& key,
@@ -108,38 +113,46 @@ class Prewriter {
     if (history.own && history.own->kind != RecordKind::kRollback) return false;
     if (rule.needs_lock && rules_.ends_if_lock_is_lost)
       return End(key, is_own ? lock : std::nullopt);
-    if (rule.needs_lock) {
-      // Programs look for the first words.
-      response_.add_errors()->set_abort(Concat("pessimistic lock not found: transaction ", start_,
-                                               " has lost its lock of key ", Quote(key)));
-      return false;
-    }
+    // If no other transaction has used the key meanwhile, the loss of the lock has done no harm.
+    if (rule.needs_lock && !lock && !history.own && history.conflict == 0) return true;
+    if (rule.needs_lock || (is_own && !is_expected)) return MissLock(key);
     if (history.own) return MeetRecord(key, start_, rules_.reason);
     if (history.conflict > rule.conflicts_after) {
-      return MeetRecord(
-          key, history.conflict,
-          rule.conflicts_after == 0 ? rules_.reason : lockpb::WriteConflict::PessimisticRetry);
+      if (rule.conflicts_after != 0) return MissLock(key);
+      return MeetRecord(key, history.conflict, rules_.reason);
     }
     return is_own || !lock || MeetLock(key, *lock);
   }
 
-  absl::Status CheckExistence(const std::string& key, const KeyRule& rule) {
-    if (!rule.must_be_new && rule.assertion == tikvpb::None) return absl::OkStatus();
+  absl::StatusOr<bool> CheckExistence(const std::string& key, const KeyRule& rule, bool asserts) {
+    const tikvpb::Assertion assertion = asserts ? rule.assertion : tikvpb::None;
+    if (!rule.must_be_new && assertion == tikvpb::None) return true;
     TKV_ASSIGN_OR_RETURN(const Committed last, LastChange(storage_.reader(), key, kNewest));
-    if (rule.must_be_new && last.exists)
-      existing_.add_errors()->mutable_already_exist()->set_key(key);
-    if (!assertion_ && rule.assertion == (last.exists ? tikvpb::NotExist : tikvpb::Exist)) {
-      tikvpb::AssertionFailed& failed = *assertion_.emplace().mutable_assertion_failed();
-      failed.set_start_ts(start_);
-      failed.set_key(key);
-      failed.set_assertion(rule.assertion);
-      failed.set_existing_start_ts(last.start);
-      failed.set_existing_commit_ts(last.commit);
+    if (rule.must_be_new && last.exists) {
+      response_.add_errors()->mutable_already_exist()->set_key(key);
+      return false;
     }
-    return absl::OkStatus();
+    if (assertion != (last.exists ? tikvpb::NotExist : tikvpb::Exist)) return true;
+    // A failed assertion would mean damaged data, but here another transaction has changed the key.
+    if (last.commit > rules_.for_update_ts) return MissLock(key);
+    tikvpb::AssertionFailed& failed = *response_.add_errors()->mutable_assertion_failed();
+    failed.set_start_ts(start_);
+    failed.set_key(key);
+    failed.set_assertion(assertion);
+    failed.set_existing_start_ts(last.start);
+    failed.set_existing_commit_ts(last.commit);
+    return false;
   }
 
-  // The next three methods add an error, and return the result for Check().
+  // The next four methods add an error, and return the result for Check().
+  bool MissLock(const std::string& key) {
+    // Programs also look for the first words.
+    *response_.add_errors() = AbortOf(Concat("pessimistic lock not found: transaction ", start_,
+                                             " has lost its lock of key ", Quote(key)),
+                                      "PessimisticLockNotFound");
+    return false;
+  }
+
   bool MeetLock(const std::string& key, const LockRecord& lock) {
     if (lock.is_pessimistic() && rules_.ends_at_pessimistic_lock) return End(key, std::nullopt);
     *response_.add_errors() = LockedBy(key, lock);
@@ -208,8 +221,6 @@ class Prewriter {
   bool commits_ = false;
 
   lockpb::PrewriteResponse response_;
-  lockpb::PrewriteResponse existing_;
-  std::optional<lockpb::KeyError> assertion_;
   MvccWriter rollbacks_;
 };
 

@@ -1,5 +1,6 @@
 #include "stage4-txn/extras/locks/tikv_writes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/status.h"
@@ -70,6 +71,23 @@ absl::StatusOr<kvrpcpb::Op> PrewrittenOpOf(const tikvpb::Mutation& mutation) {
       " is not Put, Del, Lock, Insert or CheckNotExists; TinyKV has no shared locks");
 }
 
+// Keeps only the error that ends the prewrite, if there is one. Otherwise the client could wait for
+// the owners of locks in vain, or even roll them back.
+void KeepDecisiveError(lockpb::PrewriteResponse& response) {
+  const auto rank = [](const lockpb::KeyError& error) {
+    if (error.has_locked()) return 2;
+    return error.has_assertion_failed() ? 1 : 0;
+  };
+  auto& errors = *response.mutable_errors();
+  const auto first =
+      std::min_element(errors.begin(), errors.end(),
+                       [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+  if (first == errors.end() || first->has_locked()) return;
+  lockpb::KeyError decisive = std::move(*first);
+  errors.Clear();
+  *errors.Add() = std::move(decisive);
+}
+
 kvrpcpb::CheckTxnStatusRequest QuestionOf(const lockpb::CheckTxnStatusRequest& request) {
   kvrpcpb::CheckTxnStatusRequest question;
   *question.mutable_context() = request.context();
@@ -101,8 +119,12 @@ LockingHandlers::Answer<lockpb::PrewriteResponse> TikvPrewrite(
   prewrite.set_start_version(request.start_version());
   prewrite.set_lock_ttl(request.lock_ttl());
   prewrite.set_min_commit_ts(request.min_commit_ts());
-  PrewriteRules rules;
-  if (request.for_update_ts() != 0) rules.reason = lockpb::WriteConflict::LazyUniquenessCheck;
+  PrewriteRules rules = {.is_optimistic = request.for_update_ts() == 0,
+                         .asserts_always = request.assertion_level() == tikvpb::Strict};
+  if (!rules.is_optimistic) {
+    rules.reason = lockpb::WriteConflict::LazyUniquenessCheck;
+    rules.for_update_ts = request.for_update_ts();
+  }
   rules.txn_size = request.txn_size();
   if (request.max_commit_ts() != 0) rules.max_commit_ts = request.max_commit_ts();
   // Only the clients that limit the commit timestamp expect that a one-phase commit may not happen.
@@ -121,18 +143,35 @@ LockingHandlers::Answer<lockpb::PrewriteResponse> TikvPrewrite(
     rules.mutations.push_back(key_rules[i]);
   }
   if (request.try_one_pc()) prewrite.set_key_count(prewrite.mutations_size());
-  co_return co_await handlers.PrewriteKeys(prewrite, rules);
+  TKV_CO_ASSIGN_OR_RETURN(auto response, co_await handlers.PrewriteKeys(prewrite, rules));
+  KeepDecisiveError(response);
+  // The owner of a lock may be waiting for this transaction, and the deadlock detector knows no
+  // prewrites. The ttl 0 tells the client to end the owner instead of waiting.
+  for (lockpb::KeyError& error : *response.mutable_errors()) {
+    if (error.has_locked() && !rules.is_optimistic) error.mutable_locked()->set_lock_ttl(0);
+  }
+  co_return response;
+}
+
+LockingHandlers::Answer<lockpb::CommitResponse> TikvCommit(LockingHandlers& handlers,
+                                                           const kvrpcpb::CommitRequest& request) {
+  TKV_CO_ASSIGN_OR_RETURN(auto response, co_await handlers.CommitKeys(request));
+  // Programs repeat their transaction only if they find TiKV's name for this error.
+  if (!response.error().retryable().empty()) {
+    response.mutable_error()->mutable_retryable()->append(" (TxnLockNotFound)");
+  }
+  co_return response;
 }
 
 LockingHandlers::Answer<lockpb::CheckTxnStatusResponse> TikvCheckStatus(
     LockingHandlers& handlers, const lockpb::CheckTxnStatusRequest& request) {
   kvrpcpb::CheckTxnStatusRequest question = QuestionOf(request);
   question.set_met_pessimistic_lock(request.resolving_pessimistic_lock());
-  TKV_CO_ASSIGN_OR_RETURN(auto status,
-                          co_await handlers.CheckPrimary(question, /*has_met_lock=*/true));
-  const bool is_missing = (status.lock_ttl() != 0 && !status.has_lock_info()) ||
-                          status.action() == lockpb::LockNotExistDoNothing;
-  if (is_missing && !request.rollback_if_not_exist()) co_return TxnNotFound(request);
+  const StatusProtocol protocol =
+      request.verify_is_primary() ? StatusProtocol::kTikv : StatusProtocol::kOlderTikv;
+  TKV_CO_ASSIGN_OR_RETURN(
+      auto status, co_await handlers.CheckPrimary(question, /*has_met_lock=*/true, protocol));
+  if (status.lock_ttl() != 0 && !status.has_lock_info()) co_return TxnNotFound(request);
   if (status.has_error() && request.verify_is_primary()) status.mutable_error()->clear_abort();
   co_return status;
 }

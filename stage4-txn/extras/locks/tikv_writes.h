@@ -1,4 +1,5 @@
-// These functions translate the prewrites and status checks of TiKV's clients for LockingHandlers.
+// These functions translate the prewrites, commits and status checks of TiKV's clients for
+// LockingHandlers.
 #pragma once
 
 #include "proto/lockpb.pb.h"
@@ -8,6 +9,9 @@ namespace tinykv::txn {
 
 LockingHandlers::Answer<lockpb::PrewriteResponse> TikvPrewrite(
     LockingHandlers& handlers, const lockpb::PrewriteRequest& request);
+
+LockingHandlers::Answer<lockpb::CommitResponse> TikvCommit(LockingHandlers& handlers,
+                                                           const kvrpcpb::CommitRequest& request);
 
 LockingHandlers::Answer<lockpb::CheckTxnStatusResponse> TikvCheckStatus(
     LockingHandlers& handlers, const lockpb::CheckTxnStatusRequest& request);

@@ -61,7 +61,88 @@ TEST_F(TikvWrites, CheckAKeyWithoutALockAsItsActionSays) {
   EXPECT_HAS(Put("a", 10, "for_update_ts: 25 pessimistic_actions: CheckConflict"), "Lazy");
   EXPECT_EQ(Put("a", 10, skip), "");
   context_ = "is_retry_request: true";
-  EXPECT_HAS(Put("b", 10, skip), "conflict");
+  EXPECT_HAS(Put("b", 10, skip), "PessimisticLockNotFound");
+}
+
+// The requests are those of client-go.
+TEST_F(TikvWrites, EndADeadlockBetweenAPrewriteAndALockRequest) {
+  Lock("a", 10);
+  Lock("b", 20);
+  const Reply waiting = Lock("a", 20, "primary_lock: 'b'");
+  const std::string actions = "for_update_ts: 10 pessimistic_actions: [NeedLock, SkipCheck]";
+  EXPECT_EQ(Put("ab", 10, actions),
+            R"(errors { locked { primary_lock: "b" lock_version: 20 key: "b" )"
+            "lock_type: PessimisticLock lock_for_update_ts: 20 } }");
+  EXPECT_EQ(
+      Call(TikvCheckStatus, "primary_key: 'b' lock_ts: 20 caller_start_ts: 10 ",
+           "resolving_pessimistic_lock: true verify_is_primary: true current_ts: ", UINT64_MAX),
+      "action: TTLExpirePessimisticRollback");
+  ASSERT_EQ(Put("ab", 10, actions), "");
+  for (const char* key : {"a", "b"}) EXPECT_EQ(CommitAt(key, 10, 30), "");
+  EXPECT_HAS(*waiting, "PessimisticRetry");
+  EXPECT_HAS(PutLocked("b", 20), "PessimisticLockNotFound");
+}
+
+TEST_F(TikvWrites, LetAWriterWaitForItsPrimaryAlthoughAReaderAsks) {
+  ASSERT_EQ(Put("a", 5), "");
+  ASSERT_EQ(Put("b", 10, "primary_lock: 'a'"), "");
+  EXPECT_HAS(Put("a", 10), "locked");
+  EXPECT_HAS(State("caller_start_ts: 20 current_ts: 20"), "txn_not_found");
+  ASSERT_EQ(Call(&Handlers::KvBatchRollback, "start_version: 5 keys: 'a'"), "");
+  EXPECT_EQ(Put("a", 10), "");
+  EXPECT_EQ(CommitAt("a", 10, 30), "");
+}
+
+TEST_F(TikvWrites, CommitAKeyThatWasNotUsedSinceItsLockWasLost) {
+  Lock("ab", 10);
+  Unlock(10);
+  EXPECT_EQ(PutLocked("ab", 10, kOnePhase), "one_pc_commit_ts: 101");
+  EXPECT_EQ(Read("b"), R"(value: "v10")");
+  EXPECT_EQ(AllLocks(), "");
+}
+
+TEST_F(TikvWrites, ReportLocksOnlyIfNoOtherKeyEndsThePrewrite) {
+  Lock("ab", 5);
+  Write("c", 5);
+  Write("d", 20);
+  const auto with = [&](const std::string& mutations) {
+    return Put("ab", 10, "assertion_level: Fast " + mutations);
+  };
+  const std::string asserted = "mutations { key: 'c' assertion: NotExist } ";
+  EXPECT_HAS(with(""), R"(} } errors { locked { primary_lock: "a" lock_version: 5 key: "b")");
+  EXPECT_EQ(with("mutations { key: 'c' op: Insert }"), R"(errors { already_exist { key: "c" } })");
+  EXPECT_TRUE(with(asserted).starts_with("errors { assertion_failed"));
+  const std::string all = with(asserted + "mutations { key: 'd' }");
+  EXPECT_TRUE(all.starts_with("errors { conflict") && !Contains(all, "} errors")) << all;
+}
+
+TEST_F(TikvWrites, AssertAProtectedKeyOnlyAtTheStrictLevel) {
+  Write("abc", 5);
+  Write("d", 20);
+  const auto prewrite = [&](const char* key, const char* action, const char* level) {
+    const std::string more =
+        Concat("for_update_ts: 10 pessimistic_actions: ", action, " assertion_level: ", level);
+    return Call(TikvPrewrite, Fields(key, 10, "assertion: NotExist", more));
+  };
+  EXPECT_HAS(prewrite("a", "NeedLock", "Fast"), "assertion_failed");  // The lock is missing.
+  Lock("a", 10);
+  EXPECT_HAS(prewrite("a", "NeedLock", "Strict"), "assertion_failed");
+  EXPECT_EQ(prewrite("a", "NeedLock", "Fast"), "");
+  EXPECT_HAS(prewrite("b", "SkipCheck", "Strict"), "assertion_failed");
+  EXPECT_EQ(prewrite("b", "SkipCheck", "Fast"), "");
+  EXPECT_HAS(prewrite("c", "CheckConflict", "Fast"), "assertion_failed");
+  EXPECT_HAS(prewrite("d", "SkipCheck", "Strict"), "PessimisticLockNotFound");
+}
+
+TEST_F(TikvWrites, NameTheErrorOfACommitAfterARollback) {
+  const std::string commit = "keys: 'a' start_version: 10 commit_version: 20";
+  ASSERT_EQ(Put("a", 10), "");
+  ASSERT_EQ(State("current_ts: ", kAfterTheTtl), "action: TTLExpireRollback");
+  const std::string answer = Call(TikvCommit, commit);
+  EXPECT_TRUE(answer.starts_with("error { retryable")) << answer;
+  EXPECT_HAS(answer, "TxnLockNotFound");
+  ASSERT_EQ(Put("b", 30), "");
+  EXPECT_EQ(Call(TikvCommit, "keys: 'b' start_version: 30 commit_version: 40"), "");
 }
 
 TEST_F(TikvWrites, TellACommittedTransactionOfNoConflict) {
@@ -83,7 +164,8 @@ TEST_F(TikvWrites, CheckExistenceAfterConflictsAndAtTheNewestVersion) {
     EXPECT_HAS(Call(TikvPrewrite, Fields("a", 30, op, "")), "already_exist");
   }
   Lock("a", 10, kForce);
-  const std::string more = "for_update_ts: 21 pessimistic_actions: NeedLock assertion_level: Fast";
+  const std::string more =
+      "for_update_ts: 21 pessimistic_actions: NeedLock assertion_level: Strict";
   EXPECT_HAS(Call(TikvPrewrite, Fields("a", 10, "assertion: NotExist", more)),
              "existing_start_ts: 20 existing_commit_ts: 21");
   EXPECT_EQ(Call(TikvPrewrite, Fields("a", 10, "assertion: Exist", more)), "");

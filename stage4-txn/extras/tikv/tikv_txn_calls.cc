@@ -4,7 +4,9 @@
 #include <functional>
 #include <limits>
 
+#include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/storage/timestamp.h"
 #include "stage3-multiraft/extras/tikv/tikv_service.h"
 
 namespace tinykv::txn {
@@ -125,6 +127,34 @@ kvrpcpb::CheckTxnStatusRequest StatusQuestion(const kvrpcpb::Context& context,
   return question;
 }
 
+// Returns `now`, or the time at which the met lock of StatusQuestion() expires if that is later.
+uint64_t AfterMetLock(uint64_t start, uint64_t now) {
+  return std::max(now, start + (uint64_t{1} << kLogicalBits));
+}
+
+tikvpb::CheckTxnStatusResponse MissingTxn(const tikvpb::CheckTxnStatusRequest& request) {
+  tikvpb::CheckTxnStatusResponse response;
+  tikvpb::TxnNotFound& missing = *response.mutable_error()->mutable_txn_not_found();
+  missing.set_start_ts(request.lock_ts());
+  missing.set_primary_key(request.primary_key());
+  return response;
+}
+
+// Returns whether the transaction has a lock or a record at its primary key.
+TikvTxnCalls::Answer<bool> HasReachedPrimary(TxnHandlers& handlers,
+                                             const tikvpb::CheckTxnStatusRequest& request) {
+  const std::string& key = request.primary_key();
+  KeyRange only = {.start = key, .end = key + '\0'};
+  TKV_CO_ASSIGN_OR_RETURN(const auto opened,
+                          co_await handlers.ReaderAt(request.context(), std::move(only), kForever));
+  TKV_CO_RETURN_IF_ERROR(opened->Covers(EncodeBytes(key)));
+  const MvccReader reader(*opened);
+  TKV_CO_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(key));
+  if (lock && lock->start == request.lock_ts()) co_return true;
+  TKV_CO_ASSIGN_OR_RETURN(const History history, reader.GetHistory(key, request.lock_ts()));
+  co_return history.own.has_value();
+}
+
 kvrpcpb::LockInfo PrimaryLockOf(const kvrpcpb::CheckTxnStatusRequest& question, uint64_t ttl_ms) {
   kvrpcpb::LockInfo lock;
   lock.set_key(question.primary_key());
@@ -137,17 +167,18 @@ kvrpcpb::LockInfo PrimaryLockOf(const kvrpcpb::CheckTxnStatusRequest& question, 
 TikvTxnCalls::Answer<tikvpb::CheckTxnStatusResponse> CheckWith(
     const tikvpb::CheckTxnStatusRequest& request, TikvTxnCalls::Checker check) {
   auto question = StatusQuestion(request.context(), request.primary_key(), request.lock_ts());
-  question.set_current_ts(request.current_ts());
-  // With this ttl, a transaction whose primary is not locked yet counts as running.
-  if (!request.rollback_if_not_exist()) question.set_met_lock_ttl(kForever);
-  TKV_CO_ASSIGN_OR_RETURN(const auto status, co_await check(question));
-  tikvpb::CheckTxnStatusResponse response;
-  if (status.lock_ttl() == kForever && !request.rollback_if_not_exist()) {
-    tikvpb::TxnNotFound& missing = *response.mutable_error()->mutable_txn_not_found();
-    missing.set_start_ts(request.lock_ts());
-    missing.set_primary_key(request.primary_key());
-    co_return response;
+  if (request.rollback_if_not_exist()) {
+    question.set_current_ts(AfterMetLock(request.lock_ts(), request.current_ts()));
+  } else {
+    question.set_current_ts(request.current_ts());
+    // With this ttl, a transaction whose primary is not locked yet counts as running.
+    question.set_met_lock_ttl(kForever);
   }
+  TKV_CO_ASSIGN_OR_RETURN(const auto status, co_await check(question));
+  if (status.lock_ttl() == kForever && !request.rollback_if_not_exist()) {
+    co_return MissingTxn(request);
+  }
+  tikvpb::CheckTxnStatusResponse response;
   response.set_lock_ttl(status.lock_ttl());
   response.set_commit_version(status.commit_version());
   response.set_action(status.action());
@@ -159,7 +190,9 @@ TikvTxnCalls::Answer<tikvpb::CheckTxnStatusResponse> CheckWith(
 TikvTxnCalls::Answer<tikvpb::CleanupResponse> CleanUpWith(const tikvpb::CleanupRequest& request,
                                                           TikvTxnCalls::Checker check) {
   auto question = StatusQuestion(request.context(), request.key(), request.start_version());
-  question.set_current_ts(request.current_ts() == 0 ? kForever : request.current_ts());
+  question.set_current_ts(request.current_ts() == 0
+                              ? kForever
+                              : AfterMetLock(request.start_version(), request.current_ts()));
   TKV_CO_ASSIGN_OR_RETURN(const auto status, co_await check(question));
   tikvpb::CleanupResponse response;
   response.set_commit_version(status.commit_version());
@@ -245,7 +278,14 @@ TikvTxnCalls::Answer<tikvpb::PrewriteResponse> TikvTxnCalls::Prewrite(
 
 TikvTxnCalls::Answer<tikvpb::CheckTxnStatusResponse> TikvTxnCalls::CheckTxnStatus(
     const tikvpb::CheckTxnStatusRequest& request) {
-  return CheckWith(request, std::bind_front(&TxnHandlers::KvCheckTxnStatus, &handlers_));
+  // The handler would roll the transaction back if another one has locked or committed the primary.
+  // It also has the error for an empty key.
+  if (!request.rollback_if_not_exist() && !request.primary_key().empty()) {
+    TKV_CO_ASSIGN_OR_RETURN(const bool is_known, co_await HasReachedPrimary(handlers_, request));
+    if (!is_known) co_return MissingTxn(request);
+  }
+  Checker check = std::bind_front(&TxnHandlers::KvCheckTxnStatus, &handlers_);
+  co_return co_await CheckWith(request, std::move(check));
 }
 
 TikvTxnCalls::Answer<tikvpb::CheckTxnStatusResponse> TikvTxnCalls::CheckTxnStatusForReader(

@@ -160,6 +160,20 @@ TEST_F(TikvTxn, RollsBackAMissingPrimaryOnlyIfTheClientAsks) {
   EXPECT_TRUE(Contains(Prewrite("Put", "a", 10), "conflict"));
 }
 
+TEST_F(TikvTxn, SparesAWriterWhosePrimaryAnotherTransactionHasUsed) {
+  ASSERT_EQ(Prewrite("Put", "a", 20), "");
+  EXPECT_TRUE(Contains(Status("current_ts: 30"), "txn_not_found"));
+  ASSERT_EQ(Resolve("start_version: 20 commit_version: 25"), "");
+  EXPECT_TRUE(Contains(Status("current_ts: 30"), "txn_not_found"));
+  EXPECT_EQ(Status("current_ts: 30 rollback_if_not_exist: true"), "action: LockNotExistRollback");
+}
+
+TEST_F(TikvTxn, RollsBackAMissingPrimaryWhateverTheTimeIs) {
+  EXPECT_EQ(Status("current_ts: 5 rollback_if_not_exist: true"), "action: LockNotExistRollback");
+  EXPECT_EQ(Call(calls_, &TikvTxnCalls::Cleanup, "key: 'b' start_version: 10 current_ts: 20"), "");
+  EXPECT_TRUE(Contains(Prewrite("Put", "b", 10), "conflict"));
+}
+
 TEST_F(TikvTxn, TellsTheStateOfATransactionInBothWays) {
   const auto cleanup = [&](const std::string& text) {
     return Call(calls_, &TikvTxnCalls::Cleanup, text);
