@@ -1,5 +1,6 @@
 #include "common/client/txn/database.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/status.h"
@@ -37,7 +38,12 @@ absl::StatusOr<std::unique_ptr<Database>> Database::Open(const ClientOptions& cl
   TKV_ASSIGN_OR_RETURN(auto cluster, GrpcCluster::Open(used));
   std::unique_ptr<Owned> owned(
       new Owned{std::move(executor), std::move(cluster), *used.clock, *used.executor});
-  return std::unique_ptr<Database>(new Database(std::move(owned), options));  // private constructor
+  // A program that has only raised the deadline of its calls expects them to take that long.
+  TransactionOptions limits = options;
+  if (limits.deadline == TransactionOptions().deadline) {
+    limits.deadline = std::max(limits.deadline, client.deadline);
+  }
+  return std::unique_ptr<Database>(new Database(std::move(owned), limits));  // private constructor
 }
 
 Database::Database(Cluster& cluster, const Clock& clock, Executor& executor,

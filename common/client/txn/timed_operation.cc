@@ -101,7 +101,10 @@ asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> TimedOperation::Lock(
 
 asio::awaitable<absl::StatusOr<TxnResponse>> TimedOperation::Send(KeySpan keys,
                                                                   TxnRequest request) {
-  return shared_.cluster.SendUntil(std::move(keys), std::move(request), EndOfRequests());
+  // A prewrite leaves the grace period to the rollback that follows its failure.
+  const bool is_prewrite = std::holds_alternative<kvrpcpb::PrewriteRequest>(request);
+  const Duration end = is_prewrite ? end_.load() : EndOfRequests();
+  return shared_.cluster.SendUntil(std::move(keys), std::move(request), end);
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> CommitUntil(Services& services, const Transaction& txn,
