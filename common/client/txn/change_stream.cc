@@ -5,6 +5,7 @@
 #include <map>
 
 #include "common/base/status.h"
+#include "common/client/txn/lock_quota.h"
 #include "common/client/txn/services.h"
 #include "common/client/txn/timed_operation.h"
 #include "common/client/txn/txn_status.h"
@@ -89,9 +90,11 @@ asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> ChangeStream::ReadPage
     if (page.ok()) {
       if (page->has_error()) co_return StatusOf(page->error());
       if (page->locks().empty()) co_return page;
+      LockQuota quota;
       for (const kvrpcpb::LockInfo& lock : page->locks()) {
         kvrpcpb::KeyError met;
         *met.mutable_locked() = lock;
+        if (!quota.Admits(met)) continue;
         obstacle.Update(co_await services.SettleOrPass(std::move(met), request.until(), schedule,
                                                        *request.mutable_context()));
       }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/txn/lock_quota.h"
 #include "common/client/txn/txn_status.h"
 #include "common/env/run_all.h"
 
@@ -195,7 +196,9 @@ asio::awaitable<absl::Status> Committer::SettleAll(Errors errors) {
     if (error.has_conflict()) has_conflict_ = true;
     co_return StatusOf(error);
   }
+  LockQuota quota;
   for (kvrpcpb::KeyError& error : errors) {
+    if (!quota.Admits(error)) continue;
     const kvrpcpb::LockInfo lock = error.locked();
     absl::Status result = co_await services_.Settle(std::move(error));
     if (result.ok()) continue;

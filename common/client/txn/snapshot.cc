@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/client/txn/lock_quota.h"
 #include "common/client/txn/services.h"
 #include "common/client/txn/timed_operation.h"
 #include "common/env/run_all.h"
@@ -96,9 +97,11 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     absl::Status result = response.status();
     if (response.ok()) {
       keys.clear();
+      LockQuota quota;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (pair.has_error()) {
           keys.push_back(pair.error().locked().key());  // Read it again.
+          if (!quota.Admits(pair.error())) continue;
           result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp_,
                                                        schedule, context));
         } else {
@@ -150,8 +153,10 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
     absl::Status result = response.status();
     if (response.ok()) {
       Page page;
+      LockQuota quota;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (pair.has_error()) {
+          if (!quota.Admits(pair.error())) continue;
           result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp_,
                                                        schedule, *request.mutable_context()));
         } else {

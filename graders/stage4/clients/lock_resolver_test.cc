@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/client/txn/database.h"
 #include "graders/sim/coroutines.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
@@ -65,6 +66,58 @@ TEST_F(LockResolverTest, AsksNoStoreAboutItsOwnTransactions) {
   }
   EXPECT_TRUE(Resolve().ok());
   EXPECT_EQ(cluster_.Events().size(), 3);  // a timestamp, the question, and the answer for the lock
+}
+
+// A LockedRegion has many locks of a committed transaction, until it is asked to resolve them.
+class LockedRegion final : public Cluster {
+ public:
+  static constexpr int kKeys = 200;
+
+  asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() override { co_return 30; }
+  std::vector<Keys> GroupByRegion(Keys keys) override { return {std::move(keys)}; }
+  int requests() const { return requests_; }
+
+ private:
+  asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan /*keys*/, TxnRequest request) override {
+    ++requests_;
+    co_return Answer(request);
+  }
+
+  TxnResponse Answer(const TxnRequest& request) {
+    if (std::holds_alternative<kvrpcpb::CommitRequest>(request)) return kvrpcpb::CommitResponse();
+    if (std::holds_alternative<kvrpcpb::CheckTxnStatusRequest>(request)) {
+      kvrpcpb::CheckTxnStatusResponse committed;
+      committed.set_commit_version(20);
+      return committed;
+    }
+    if (std::holds_alternative<kvrpcpb::ResolveLockRequest>(request)) {
+      is_locked_ = false;
+      return kvrpcpb::ResolveLockResponse();
+    }
+    kvrpcpb::ScanResponse page;
+    for (int i = 0; i < kKeys; ++i) {
+      kvrpcpb::KvPair& pair = *page.add_pairs();
+      pair.set_key(std::to_string(1000 + i));
+      if (!is_locked_) continue;
+      pair.mutable_error()->mutable_locked()->set_key(pair.key());
+      pair.mutable_error()->mutable_locked()->set_lock_version(kStart);
+    }
+    return page;
+  }
+
+  int requests_ = 0;
+  bool is_locked_ = true;
+};
+
+TEST_F(LockResolverTest, NeedsFewRequestsForAScanThatMeetsManyLocks) {
+  LockedRegion region;
+  Database database(region, clock_, executor_, {});
+  const Snapshot snapshot = database.ReadAt(30);
+  const auto pairs = sim::Spawn(executor_, snapshot.Scan("", "", LockedRegion::kKeys));
+  while (executor_.RunOne()) {
+  }
+  EXPECT_EQ(pairs->Take().value().size(), LockedRegion::kKeys);
+  EXPECT_LE(region.requests(), 20);
 }
 
 }  // namespace
