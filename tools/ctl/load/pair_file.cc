@@ -38,12 +38,22 @@ absl::Status PairFile::Open() {
 
 absl::Status PairFile::Read(KeyAccess::PairSink sink, bool is_last) {
   text_.Rewind(is_last);
+  bool has_records = false;
+  bool has_values = false;
   TKV_RETURN_IF_ERROR(read_([&](const KeyValue& pair) {
+    has_records = true;
+    has_values = has_values || !pair.value.empty();
     if (pair.key.empty()) return text_.Error("the key is empty");
     if (pair.key.size() + pair.value.size() <= kValueBytesMax) return sink(pair);
     return text_.Error("the record is larger than the limit of a request, 16 MiB");
   }));
-  return text_.status();
+  TKV_RETURN_IF_ERROR(text_.status());
+  // The exports of etcd leave out empty fields, so an export without values looks like this, too.
+  if (has_records && !has_values && options_.format != "dump") {
+    text_.NoteAboutFile(
+        "no record has a value, so all keys get an empty one; was the file made with --keys-only?");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace tinykv::ctl

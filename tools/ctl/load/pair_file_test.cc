@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <sstream>
 
 #include "absl/strings/str_replace.h"
@@ -60,6 +61,8 @@ TEST(PairFile, GivesTheSamePairsHoweverTheyWereSaved) {
   for (const std::string text :
        {"a\t1\nb\tx, y\n", "\na\t1\n\t\n  \nb\tx, y", "key,value\na,1\nb,\"x, y\"\n",
         "a,1\nb,\"x, y\"\n", "Our users;;\n;;\nValue;Key;Note\n1;a;\nx, y;b;new\n",
+        "key\tvalue\na\t1\nb\tx, y\n", "Key\tValue\na\t1\n\nb\t\"x, y\"\n",
+        "value\tkey\n1\ta\nx, y\tb\n", "Our users\t\nkey\tvalue\na\t1\nb\tx, y\n",
         "sep=;\na;1\nb;x, y\n", "key, value\na, 1\nb, \"x, y\"\n",
         "Export\nkey\tvalue\n\"a\"\t\"1\"\nb\t\"x, y\"\n", "a|1|\nb|x, y|\n",
         "{\"key\":\"a\",\t\"value\":1}\n\n{\"value\":\"x, y\",\"more\":[{}],\"key\":\"b\"}\n",
@@ -89,18 +92,52 @@ TEST(PairFile, ReadsEveryDumpAndEveryCsvFileUnchanged) {
     const auto quoted = [](const std::string& cell) {
       return '"' + absl::StrReplaceAll(cell, {{"\"", "\"\""}}) + '"';
     };
-    std::string dump;
+    std::map<std::string, std::string> stored;
     std::string csv = "key,value\r\n";
     std::string dump_of_csv;
     for (uint64_t i = random.Between(1, 4); i > 0; --i) {
       const KeyValue pair = {draw(1).substr(0, 4096), draw(0)};
-      dump += TsvLine(pair);
+      stored[pair.key] = pair.value;
       csv += Concat(quoted("k" + pair.key), ",", quoted(pair.value), "\r\n");
       dump_of_csv += "k" + TsvLine(pair);
     }
+    if (random.OneIn(2)) stored["key"] = "value";
+    std::string dump;
+    for (const auto& [key, value] : stored) dump += TsvLine({key, value});
     ASSERT_EQ(LoadText(dump).result, dump) << "seed " << seed;
     ASSERT_EQ(LoadText(csv).result, dump_of_csv) << "seed " << seed;
   }
+}
+
+TEST(PairFile, LeavesOutTitlesUnlessDumpCanHaveWrittenTheFile) {
+  const std::string titles = "key\tvalue\n";
+  const std::string sorted = Concat("user:1\t", std::string(200'000, 'x'), "\nuser:2\t\\xff\n");
+  const Loaded dump = LoadText(titles + sorted);
+  EXPECT_EQ(dump.result, titles + sorted);
+  EXPECT_TRUE(Contains(dump.notes, "f:1: note: this row looks like titles, but is loaded"));
+  EXPECT_EQ(LoadText(titles + sorted, {.has_header = true}).result, sorted);
+  for (const std::string rest : {"user:10\tAnn\n", "user:2\tAnn\n", "user:3\tZoë\n", "\n",
+                                 "user:3\tAnn", "user:3\ta\\tb\n", "user:3\tAnn\r\n"}) {
+    const std::string rows = sorted + rest;
+    const Loaded table = LoadText(titles + rows);
+    EXPECT_EQ(table.result, LoadText(rows).result) << rest;
+    EXPECT_TRUE(Contains(table.notes, "f:1: note: this row is left out as titles"));
+    EXPECT_EQ(LoadText(titles + rows, {.has_header = false}).result, titles + table.result);
+  }
+  EXPECT_EQ(LoadText(titles + "a\t1\n", {.format = "dump"}).result, titles + "a\t1\n");
+  EXPECT_EQ(LoadText("z\t1\n" + titles).result, "z\t1\n" + titles);
+}
+
+TEST(PairFile, WarnsIfAnExportHasNoValues) {
+  const std::string etcd = R"({"header":{"revision":3},)";
+  for (const std::string& text : {etcd + R"("kvs":[{"key":"YQ=="},{"key":"Yg=="}],"count":2})",
+                                  std::string("key,value\na,\nb,\n")}) {
+    const Loaded loaded = LoadText(text);
+    EXPECT_EQ(loaded.result, "a\t\nb\t\n");
+    EXPECT_TRUE(Contains(loaded.notes, "f: note: no record has a value"));
+  }
+  EXPECT_EQ(LoadText(etcd + R"("kvs":[{"key":"YQ==","value":"MQ=="},{"key":"Yg=="}]})").notes, "");
+  EXPECT_EQ(LoadText(R"({"header":{"revision":3}})").notes, "");
 }
 
 TEST(PairFile, NamesTheLineAndTheCause) {

@@ -125,6 +125,39 @@ bool FindTitles(const TextFile& text, const FileOptions& options, Layout& layout
   return false;
 }
 
+// Returns whether the first row is above the titles, and has a key and a value.
+bool BeginsWithRecord(const TextFile& text, const Layout& layout) {
+  const auto rows = FirstRows(text, {.separator = layout.separator});
+  return !rows.empty() && rows.begin()->first < layout.first_line &&
+         WidthOf(rows.begin()->second) == 2;
+}
+
+// Returns whether `dump` can have written the file, byte for byte. The dumps of all releases have
+// ascending keys, one spelling for each byte, and no empty line.
+bool IsUnchangedDump(TextFile& text) {
+  std::string line;
+  std::string last_key;
+  KeyValue pair;
+  bool is_dump = true;
+  for (text.BeginRecord(); is_dump && text.ReadLine(line); text.BeginRecord()) {
+    const size_t tab = line.find('\t');
+    is_dump = tab != std::string::npos && Unescape(line.substr(0, tab), &pair.key) &&
+              Unescape(line.substr(tab + 1), &pair.value) && pair.key > last_key &&
+              !text.is_cut() && TsvLine(pair) == line + '\n';
+    last_key = pair.key;
+  }
+  text.Rewind();
+  return is_dump;
+}
+
+// Returns whether a file that begins like a dump is a table with titles. A dump may have the key
+// "key" with the value "value", so the titles alone do not decide this.
+bool IsTableWithTitles(TextFile& text, const FileOptions& options) {
+  Layout table;
+  return options.has_header != false && FindTitles(text, options, table) &&
+         !BeginsWithRecord(text, table) && !IsUnchangedDump(text);
+}
+
 // Chooses the separator that occurs in most of the first rows.
 absl::Status FindSeparator(const TextFile& text, const std::string& candidates, Layout& layout) {
   std::multimap<size_t, char, std::greater<>> scores;
@@ -161,12 +194,14 @@ absl::Status FindColumns(TextFile& text, const FileOptions& options, Layout& lay
   for (const char separator : candidates) {
     layout.separator = separator;
     if (options.has_header == false || !FindTitles(text, options, layout)) continue;
-    const auto above = FirstRows(text, {.separator = separator});
-    const bool follows_record = !above.empty() && above.begin()->first < layout.first_line &&
-                                WidthOf(above.begin()->second) == 2;
-    if (separator == '\t' && layout.is_guessed && !options.has_header && follows_record) {
+    const bool is_in_doubt = separator == '\t' && layout.is_guessed && !options.has_header;
+    if (is_in_doubt && BeginsWithRecord(text, layout)) {
       return text.Error("line ", layout.first_line,
                         " may have titles or a record; choose with --header or --no-header");
+    }
+    if (is_in_doubt && layout.first_line == 1 && layout.titles.size() == 2 &&
+        options.key_column == "key" && options.value_column == "value") {
+      text.Note("this row is left out as titles; if it is a record, use --no-header");
     }
     if (layout.first_line > 1)
       text.Note(Concat("line ", layout.first_line,
@@ -259,6 +294,11 @@ absl::Status CheckWidth(const TextFile& text, const Layout& layout, const Cells&
                     ", and --key-column and --value-column choose among titles");
 }
 
+bool LooksLikeTitles(const KeyValue& pair) {
+  return (IsSameTitle(pair.key, "key") && IsSameTitle(pair.value, "value")) ||
+         (IsSameTitle(pair.key, "value") && IsSameTitle(pair.value, "key"));
+}
+
 absl::Status ReadRows(TextFile& text, const Layout& layout, KeyAccess::PairSink sink) {
   return ForEachRow(text, layout, [&](Cells& cells) {
     if (!layout.titles.empty() && text.record_line() == layout.first_line) return absl::OkStatus();
@@ -266,10 +306,10 @@ absl::Status ReadRows(TextFile& text, const Layout& layout, KeyAccess::PairSink 
     KeyValue pair = {cells[layout.key], std::move(cells[layout.value])};
     TKV_RETURN_IF_ERROR(Decode(text, layout, pair.key));
     TKV_RETURN_IF_ERROR(Decode(text, layout, pair.value));
-    if (layout.is_guessed && IsSameTitle(pair.key, "key") && IsSameTitle(pair.value, "value")) {
+    if (layout.is_guessed && LooksLikeTitles(pair)) {
       text.Note(
-          "this row looks like titles, but is loaded as a record; --header leaves out the first "
-          "such row");
+          "this row looks like titles, but is loaded, because a dump can have such a record; "
+          "--header leaves out the first such row");
     }
     if (text.is_cut() && layout.has_escapes) {
       if (!layout.is_guessed)
@@ -293,7 +333,7 @@ absl::StatusOr<PairReader> OpenTable(TextFile& text, const FileOptions& options)
       dump.is_guessed ? !text.is_foreign() && (rows.empty() || rows.begin()->second.size() == 2)
                       : options.format == "dump";
   Layout layout = dump;
-  if (names_columns || !may_be_dump) {
+  if (names_columns || !may_be_dump || (dump.is_guessed && IsTableWithTitles(text, options))) {
     layout.has_quotes = true;
     TKV_RETURN_IF_ERROR(FindColumns(text, options, layout));
     layout.has_quotes = layout.separator != '\t' || !(dump.is_guessed || may_be_dump);

@@ -110,6 +110,10 @@ void TextFile::Note(const std::string& text) {
     notes_ << "tinykv-ctl: " << name_ << ':' << record_line_ << ": note: " << text << '\n';
 }
 
+void TextFile::NoteAboutFile(const std::string& text) {
+  if (noted_.insert(text).second) notes_ << "tinykv-ctl: " << name_ << ": note: " << text << '\n';
+}
+
 bool TextFile::Fill() {
   next_ = 0;
   text_.clear();

@@ -54,6 +54,8 @@ class TextFile {
   }
   // Tells the user about the current record, unless the same was told before.
   void Note(const std::string& text);
+  // Does the same, but names no line.
+  void NoteAboutFile(const std::string& text);
 
   // Returns the first 64 KiB.
   const std::string& head() const { return head_; }
