@@ -128,6 +128,19 @@ TEST(PairFile, LeavesOutTitlesUnlessDumpCanHaveWrittenTheFile) {
   EXPECT_EQ(LoadText("z\t1\n" + titles).result, "z\t1\n" + titles);
 }
 
+TEST(PairFile, ReadsTabsAndLineBreaksInQuotesWithEverySeparator) {
+  for (const std::string value : {"1\t2", "1\n2", "\n1\n\n2"}) {
+    for (const char separator : {'\t', ',', ';'}) {
+      for (const char* end : {"\n", "\r\n"}) {
+        const std::string text = Concat("key", separator, "value", end, "a", separator, '"', value,
+                                        '"', end, "b", separator, "3", end);
+        EXPECT_EQ(LoadText(text).result, TsvLine({"a", value}) + "b\t3\n") << Escape(text);
+      }
+    }
+  }
+  EXPECT_EQ(LoadText("key\tvalue\na\t\"1\nb\t2\"\n").result, "a\t\"1\nb\t2\"\n");
+}
+
 TEST(PairFile, WarnsIfAnExportHasNoValues) {
   const std::string etcd = R"({"header":{"revision":3},)";
   for (const std::string& text : {etcd + R"("kvs":[{"key":"YQ=="},{"key":"Yg=="}],"count":2})",
@@ -167,6 +180,7 @@ TEST(PairFile, WarnsIfADumpMayBeSomethingElse) {
   EXPECT_EQ(LoadText("a\t\\x00\\\\\n").notes, "");
   EXPECT_TRUE(Contains(LoadText("a\t\"\"\"1\"\"\"\n").notes, "--format tsv"));
   EXPECT_TRUE(Contains(LoadText("a\tC:\\new\n").notes, "--raw"));
+  EXPECT_TRUE(Contains(LoadText("key\tvalue\na\t\\\\host\n").notes, "--raw"));
   EXPECT_TRUE(Contains(LoadText("key\tvalue\n").notes, "--header"));
   EXPECT_TRUE(Contains(LoadText("Our users\t\na\t1\n").notes, "heading"));
   EXPECT_TRUE(Contains(LoadText("a\t1\nb\t10").notes, "f:2: note: the last line has no end"));

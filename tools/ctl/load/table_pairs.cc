@@ -233,15 +233,35 @@ bool IsInQuotes(const std::string& cell) {
                             '"');
 }
 
+absl::Status CheckWidth(const TextFile& text, const Layout& layout, const Cells& cells) {
+  const std::string separator =
+      layout.separator == '\t' ? "tab" : Concat("'", layout.separator, "'");
+  if (cells.size() <= std::max(layout.key, layout.value)) {
+    return text.Error(
+        "no ", separator, " between key and value: ", Quote(cells.back()),
+        text.record_line() == 1 ? "; a file must begin with titles, a record, or JSON" : "");
+  }
+  const size_t columns = std::max<size_t>(2, WidthOf(layout.titles));
+  if (WidthOf(cells) <= columns) return absl::OkStatus();
+  return text.Error("the row has ", WidthOf(cells), " columns instead of ", columns, "; a ",
+                    separator,
+                    layout.has_quotes ? " in a value needs quotes" : " in a value is written \\t",
+                    ", and --key-column and --value-column choose among titles");
+}
+
 // Decides whether a file with tabs is a dump that was saved again, or comes from a spreadsheet.
 absl::Status FindQuoting(TextFile& text, Layout& layout) {
   bool has_quotes = false;
   bool has_backslashes = false;
+  bool has_open_quote = false;
   TKV_RETURN_IF_ERROR(ForEachRow(text, layout, [&](Cells& cells) {
     for (const std::string& cell : cells) {
       has_quotes = has_quotes || IsInQuotes(cell);
+      has_open_quote = has_open_quote || (cell.starts_with('"') && !IsInQuotes(cell));
       has_backslashes = has_backslashes || (layout.has_escapes && absl::StrContains(cell, '\\'));
     }
+    // A tab or a line break between quotes makes a row seem too wide or too narrow.
+    has_quotes = has_quotes || (has_open_quote && !CheckWidth(text, layout, cells).ok());
     if (has_quotes && has_backslashes) {
       return text.Error(
           "the file has quotes and backslashes; --format tsv reads the quotes, and --format dump "
@@ -272,26 +292,10 @@ absl::Status Decode(TextFile& text, const Layout& layout, std::string& cell) {
   auto bytes = BytesOfText(cell, TextForm::kEscaped);
   if (!bytes.ok())
     return text.Error(MessageOf(bytes.status()), "; --raw keeps backslashes as they are");
-  if (layout.is_guessed && Escape(*bytes) != cell)
+  if (layout.is_guessed && (!layout.titles.empty() || Escape(*bytes) != cell))
     text.Note("backslashes are read as escapes; --raw keeps them");
   cell = *std::move(bytes);
   return absl::OkStatus();
-}
-
-absl::Status CheckWidth(const TextFile& text, const Layout& layout, const Cells& cells) {
-  const std::string separator =
-      layout.separator == '\t' ? "tab" : Concat("'", layout.separator, "'");
-  if (cells.size() <= std::max(layout.key, layout.value)) {
-    return text.Error(
-        "no ", separator, " between key and value: ", Quote(cells.back()),
-        text.record_line() == 1 ? "; a file must begin with titles, a record, or JSON" : "");
-  }
-  const size_t columns = std::max<size_t>(2, WidthOf(layout.titles));
-  if (WidthOf(cells) <= columns) return absl::OkStatus();
-  return text.Error("the row has ", WidthOf(cells), " columns instead of ", columns, "; a ",
-                    separator,
-                    layout.has_quotes ? " in a value needs quotes" : " in a value is written \\t",
-                    ", and --key-column and --value-column choose among titles");
 }
 
 bool LooksLikeTitles(const KeyValue& pair) {
