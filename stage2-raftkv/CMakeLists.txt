@@ -73,6 +73,7 @@ tinykv_library(stage2_raftstore
     raftstore/compact_log_command.cc
     raftstore/extras/disk_space.cc
     raftstore/engines.cc
+    raftstore/extras/handover.cc
     raftstore/new_peers.cc
     raftstore/peer.cc
     raftstore/peer_proposals.cc
@@ -108,6 +109,7 @@ tinykv_test(raftstore_test
     raftstore/compact_log_test.cc
     raftstore/extras/disk_space_test.cc
     raftstore/engines_test.cc
+    raftstore/extras/handover_test.cc
     raftstore/peer_storage_test.cc
     raftstore/proposals_test.cc
     raftstore/snapshots/rate_limit_test.cc
@@ -129,7 +131,7 @@ tinykv_test(raftstore_test
 # stage2-server is the server program.
 tinykv_library(stage2_program
   SOURCES server/backup_handler.cc server/check_handler.cc server/leader_address.cc server/region_report.cc
-    server/stage2_program.cc server/store_server.cc server/watched_disk.cc
+    server/stage2_program.cc server/store_handover.cc server/store_server.cc server/watched_disk.cc
   DEPENDS stage2_raftstore stage1_raw stage1_engine common_server)
 
 tinykv_test(region_report_test

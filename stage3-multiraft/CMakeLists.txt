@@ -117,6 +117,8 @@ endif()
 # stage3-server is the server program.
 tinykv_library(stage3_program
   SOURCES
+    server/members_file.cc
+    server/region_handover.cc
     server/region_server.cc
     server/sampled_storage.cc
     server/stage3_program.cc

@@ -13,11 +13,24 @@ constexpr size_t kMembersMax = 64;
 
 // The connection asks for the members again after this time.
 constexpr Duration kAnswerAgeMax = std::chrono::seconds(10);
+// A store asks sooner, because the members that it knows may be replaced at any time.
+constexpr Duration kAnswerAgeMaxInStore = std::chrono::seconds(2);
 
 bool IsListed(const schedulerpb::GetMembersResponse& answer, const std::string& address) {
   return std::any_of(answer.members().begin(), answer.members().end(), [&](const auto& member) {
     return member.client_urls_size() > 0 && AddressInUrl(member.client_urls(0)) == address;
   });
+}
+
+// Returns an error if `address` is only remembered, and now belongs to another cluster. A
+// connection stays with the first cluster that it meets.
+absl::Status CheckRemembered(const SchedulerMembers& shared, const std::string& configured,
+                             const std::string& address, uint64_t cluster) {
+  const uint64_t own = shared.list().cluster_id;
+  if (own == 0 || cluster == 0 || cluster == own) return absl::OkStatus();
+  TKV_ASSIGN_OR_RETURN(const auto addresses, ParseStoreAddresses(configured));
+  if (std::ranges::count(addresses, address) > 0) return absl::OkStatus();
+  return Unavailable(address, ": this is now the scheduler of cluster ", cluster);
 }
 
 }  // namespace
@@ -92,11 +105,21 @@ const SchedulerConnection::Member* SchedulerConnection::KnownLeader() const {
 
 bool SchedulerConnection::IsOutdated() const {
   MutexLock lock(mutex_);
-  return clock_.Now() - answered_at_ > kAnswerAgeMax;
+  return clock_.Now() - answered_at_ > (shared_ != nullptr ? kAnswerAgeMaxInStore : kAnswerAgeMax);
 }
 
 const SchedulerConnection::Member& SchedulerConnection::NextMember() {
+  const std::vector<std::string> current =
+      shared_ != nullptr ? shared_->list().addresses : std::vector<std::string>();
   MutexLock lock(mutex_);
+  const size_t known = members_.size();
+  members_asked_ %= known;
+  for (const std::string& address : current) FindOrAdd(address);
+  // An address that is no member any more may be silent, so try new members before it.
+  if (members_.size() > known &&
+      std::ranges::count(current, members_[members_asked_]->address) == 0) {
+    members_asked_ = known;
+  }
   return *members_[members_asked_++ % members_.size()];
 }
 
@@ -110,8 +133,14 @@ absl::StatusOr<const SchedulerConnection::Member*> SchedulerConnection::Learn(
     return FailedPrecondition(asked.address, ": this is the scheduler of cluster ", cluster,
                               ", and not of cluster ", cluster_id_);
   }
+  if (shared_ != nullptr && cluster_id_ == 0) {
+    TKV_RETURN_IF_ERROR(CheckRemembered(*shared_, options_.address, asked.address, cluster));
+  }
+  SchedulerMembers::List list = {.cluster_id = cluster};
   for (const schedulerpb::Member& member : answer.members()) {
-    if (member.client_urls_size() > 0) FindOrAdd(AddressInUrl(member.client_urls(0)));
+    if (member.client_urls_size() == 0) continue;
+    const Member* added = FindOrAdd(AddressInUrl(member.client_urls(0)));
+    if (added != nullptr) list.addresses.push_back(added->address);
   }
   if (answer.members_size() > 0) last_answer_ = answer;
   if (answer.leader().client_urls_size() == 0) {
@@ -123,6 +152,8 @@ absl::StatusOr<const SchedulerConnection::Member*> SchedulerConnection::Learn(
     return Unavailable(asked.address, ": the leader of the scheduler has the address ",
                        Quote(address), ", which cannot be used");
   }
+  // A member that was removed or cut off may have an old list.
+  if (shared_ != nullptr && leader == &asked) shared_->Learn(std::move(list));
   cluster_id_ = cluster;
   leader_ = leader;
   answered_at_ = clock_.Now();

@@ -62,6 +62,7 @@ class StoreServer : public StageParts {
   absl::Status Open(Server& server, Metrics& metrics);
 
   absl::Status Health() override { return store_->status(); }
+  void HandOver(Duration timeout) override;
   absl::Status Close() override;
   nlohmann::json Status() override;
 

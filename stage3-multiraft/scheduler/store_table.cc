@@ -58,6 +58,7 @@ const StoreInfo& StoreTable::Get(StoreId store) const {
 }
 
 bool StoreTable::IsConnected(const StoreInfo& store) const {
+  if (store.stats.is_stopping()) return false;
   return store.record.state() != metapb::Tombstone && !store.health.is_lost &&
          now_ - store.last_report <= limits_.silence_max;
 }

@@ -30,6 +30,17 @@ TEST(StoreTable, JudgesStoresByTheTimeSinceTheirLastReport) {
   }
 }
 
+TEST(StoreTable, AStoppingStoreIsSilentAtOnceButNotDead) {
+  StoreTable stores = StoresAt({""});
+  schedulerpb::StoreStats last = StatsOf(1);
+  last.set_is_stopping(true);
+  stores.SetStats(last);
+  EXPECT_FALSE(stores.IsConnected(stores.Get(1)));
+  EXPECT_FALSE(stores.IsDead(stores.Get(1)));
+  stores.SetStats(StatsOf(1));
+  EXPECT_TRUE(stores.IsConnected(stores.Get(1)));
+}
+
 TEST(StoreTable, OnlyASuitableStoreTakesPeers) {
   StoreTable stores = StoresAt({""});
   EXPECT_TRUE(stores.CanTake(stores.Get(1), 900 * kMiB));

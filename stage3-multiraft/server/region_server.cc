@@ -113,6 +113,8 @@ struct RegionServer::Observations {
 absl::StatusOr<std::unique_ptr<GrpcSchedulerClient>> RegionServer::ConnectScheduler(
     const ServerConfig& config, const Server& server) {
   if (!config.cluster.scheduler.empty()) {
+    // The connection keeps this alive, and all later ones of this store find it.
+    const auto members = SchedulerMembers::Share(config.cluster.scheduler);
     return GrpcSchedulerClient::Open(
         {.address = config.cluster.scheduler, .credentials = server.credentials()});
   }
@@ -174,7 +176,10 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   if (scheduler_ != nullptr && config_.memory == nullptr) {
     observed_->care = MakeStoreCare(config_, server, SystemClock(), has_transactions_);
   }
+  credentials_ = server.credentials();
+  if (scheduler_ != nullptr) members_file_.emplace(config_);
   TKV_RETURN_IF_ERROR(Open(server, metrics));
+  if (members_file_) members_file_->Start(cluster_id(), server.monitor());
   observed_->care->Start(store(), server, metrics);
   changes_.emplace(
       store(), engines(), [this] { return Addresses(); }, scheduler_.get(), split_key_,
@@ -210,6 +215,7 @@ nlohmann::json RegionServer::Status() {
 absl::Status RegionServer::Close() {
   upkeep_.reset();
   reporter_.reset();
+  members_file_.reset();
   scheduler_.reset();  // The store gets no more orders.
   observed_->care->Close();
   return StoreServer::Close();

@@ -17,6 +17,7 @@
 #include "stage2-raftkv/server/store_server.h"
 #include "stage3-multiraft/raftstore/reporter.h"
 #include "stage3-multiraft/server/care.h"
+#include "stage3-multiraft/server/members_file.h"
 #include "stage3-multiraft/server/region_changes.h"
 
 namespace tinykv {
@@ -45,6 +46,7 @@ class RegionServer : public StoreServer {
 
   absl::Status Health() override;
   nlohmann::json Status() override;
+  void HandOver(Duration timeout) override;
   absl::Status Close() override;
 
  protected:
@@ -75,6 +77,8 @@ class RegionServer : public StoreServer {
   const bool has_transactions_;
   const std::shared_ptr<Observations> observed_;
   std::unique_ptr<GrpcSchedulerClient> scheduler_;  // null if the cluster has none
+  std::shared_ptr<const Credentials> credentials_;
+  std::optional<MembersFile> members_file_;
   std::optional<RegionChanges> changes_;
   std::unique_ptr<Executor> reporting_;
   std::unique_ptr<raftstore::Reporter> reporter_;

@@ -45,6 +45,7 @@ class SchedulerServer : public StageParts {
   absl::Status Health() override { return group_.Health(); }
   nlohmann::json Status() override;
   std::vector<StatusPage> Pages() override { return dashboard_->Pages(); }
+  void HandOver(Duration timeout) override { group_.HandOver(timeout); }
   absl::Status Close() override;
 
   // Returns the storage of the group, for the requests of clients.

@@ -1,0 +1,42 @@
+// HandOverLeaderships() lets a store that is about to stop give its regions to other stores, so
+// that their clients need not wait for an election timeout.
+//
+// For each region that it leads, the store first proposes a command without content. A follower
+// that stores this command works at this moment, even if the region was asleep. The leader then
+// resigns in its favour (Peer::ResignTo()), and stays until it hears the new leader. This needs
+// nothing of stage 3, so it also works where leader transfers are missing.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include <asio/awaitable.hpp>
+
+#include "common/env/clock.h"
+#include "common/env/executor.h"
+#include "stage2-raftkv/raftstore/store.h"
+
+namespace tinykv::raftstore {
+
+struct HandoverParts {
+  Store& store;
+  const Clock& clock;
+  Executor& timers;
+  // Returns whether a store is known to be gone. It is called on the actor, while the store is
+  // open.
+  std::function<bool(StoreId)> is_unreachable;
+  Duration timeout;
+  // The handover also ends if no region has made progress for this time.
+  Duration idle_timeout;
+};
+
+struct HandoverResult {
+  uint64_t handed_over = 0;  // regions that have a new leader
+  uint64_t kept = 0;         // regions that lack one when this store stops
+};
+
+// Returns when no region can make further progress. It does not wait for regions that lack a
+// majority without this store.
+asio::awaitable<HandoverResult> HandOverLeaderships(HandoverParts parts);
+
+}  // namespace tinykv::raftstore
