@@ -53,7 +53,7 @@ if(TINYKV_WITH_GRPC)
     DEPENDS common_base tinykv_proto
     SPEED hot)
   tinykv_library(common_credentials
-    SOURCES security/credentials.cc security/key_files.cc
+    SOURCES security/certificates.cc security/credentials.cc security/key_files.cc
     DEPENDS common_base tinykv_grpc PkgConfig::CRYPTO)
   add_subdirectory(client)
 endif()
@@ -103,10 +103,18 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/open_connections.cc
       server/rpc.cc
       server/channelz.cc
+      security/certificate_watch.cc
+      security/tls_copy.cc
+      server/crash_report.cc
+      server/output_queue.cc
+      server/process_output.cc
+      server/signals.cc
       ${server_extras}
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto
     SPEED hot)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
+  # The static libraries of gRPC include the symbolizer.
+  target_link_libraries(common_server INTERFACE ${CMAKE_DL_LIBS} "$<${no_archives}:absl::symbolize>")
   if(server_extras)
     target_compile_definitions(common_server PRIVATE TINYKV_SERVER_EXTRAS)
     pkg_check_modules(GZIP REQUIRED IMPORTED_TARGET zlib)

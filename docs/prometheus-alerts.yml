@@ -132,6 +132,30 @@ groups:
           summary: "A changed certificate, key or file of users is invalid on {{ $labels.instance }}."
           description: Its page /status names the file. Correct it before the next restart.
 
+      - alert: TinyKVCertificateExpires
+        expr: tinykv_certificate_expiry_seconds < 28 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The file security.{{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+          description: Renew it as security.md says. No restart is needed.
+
+      - alert: TinyKVCertificateExpiresToday
+        expr: tinykv_certificate_expiry_seconds < 86400
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The file security.{{ $labels.file }} of {{ $labels.instance }} expires within a day."
+          description: Renew it now. Afterwards all new connections fail, also those of Prometheus.
+
+      - alert: TinyKVLogDropsLines
+        expr: increase(tinykv_log_dropped_lines_total[15m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops lines of its log."
+          description: Check the program or the disk that takes its standard error.
+
       - alert: TinyKVWritesStalled
         expr: tinykv_engine_writes_stalled > 0
         for: 5m

@@ -1,15 +1,18 @@
 #include "common/base/log.h"
 
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/pattern_formatter.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
 #include <array>
 #include <atomic>
+#include <cstdio>
 #include <cstdlib>
 #include <memory>
+#include <mutex>
 #include <string>
 
+#include "common/base/log_output.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
 
@@ -32,18 +35,19 @@ constexpr std::array kLevelNames = {
 
 std::atomic<Level> lowest_level = Level::kInfo;
 
-// Returns the spdlog logger, which adds the time and the level to each line and writes whole lines
-// under a lock.
-spdlog::logger& Logger() {
-  static const std::shared_ptr<spdlog::logger> logger = [] {
-    auto made = std::make_shared<spdlog::logger>("tinykv",
-                                                 std::make_shared<spdlog::sinks::stderr_sink_mt>());
-    made->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l %v", spdlog::pattern_time_type::utc);
-    made->set_level(spdlog::level::trace);  // Enabled() is the only filter.
-    return made;
-  }();
-  return *logger;
+void WriteAtOnce(std::string line) {
+  std::fwrite(line.data(), 1, line.size(), stderr);
+  std::fflush(stderr);
 }
+
+std::atomic<void (*)(std::string)> line_output = WriteAtOnce;
+
+// LineFormat adds the time and the level to each line.
+struct LineFormat {
+  std::mutex mutex;  // With a Mutex, each line would be a sync point in the tests of threads.
+  spdlog::pattern_formatter formatter{"%Y-%m-%dT%H:%M:%S.%eZ %l %v",
+                                      spdlog::pattern_time_type::utc};
+};
 
 bool NeedsQuotes(std::string_view value) {
   const auto odd = [](char c) {
@@ -87,11 +91,23 @@ void AppendField(std::string* out, const Field& field) {
 Field::Field(std::string_view key, const absl::Status& value)
     : key_(key), value_(value.ok() ? std::string_view("OK") : MessageOf(value)) {}
 
+std::string Line(Level level, std::string_view event, Fields fields) {
+  std::string text(event);
+  for (const Field& field : fields) AppendField(&text, field);
+  const spdlog::details::log_msg message("", kLevelNames[static_cast<size_t>(level)].spdlog_level,
+                                         text);
+  // This is never destroyed, because other threads may log while the process exits.
+  static LineFormat* const format = std::make_unique<LineFormat>().release();
+  spdlog::memory_buf_t line;
+  const std::lock_guard lock(format->mutex);
+  format->formatter.format(message, line);
+  return {line.data(), line.size()};
+}
+
+void SetOutput(void (*output)(std::string line)) { line_output = output; }
+
 void Write(Level level, std::string_view event, Fields fields) {
-  if (!Enabled(level)) return;
-  std::string line(event);
-  for (const Field& field : fields) AppendField(&line, field);
-  Logger().log(kLevelNames[static_cast<size_t>(level)].spdlog_level, spdlog::string_view_t(line));
+  if (Enabled(level)) line_output.load()(Line(level, event, fields));
 }
 
 bool Enabled(Level level) { return level >= lowest_level.load(std::memory_order_relaxed); }

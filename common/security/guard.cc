@@ -16,6 +16,8 @@
 #include "common/base/status.h"
 #include "common/env/file_system.h"
 #include "common/env/small_file.h"
+#include "common/security/certificates.h"
+#include "common/security/tls_copy.h"
 
 namespace tinykv {
 namespace {
@@ -78,6 +80,27 @@ bool FilesContain(const TlsFiles& paths, const TlsFiles& contents) {
   return TlsFiles{read(paths.ca), read(paths.certificate), read(paths.key)} == contents;
 }
 
+// Returns an error if others accept the certificate in `current`, but would refuse that in `next`.
+absl::Status CheckRenewal(const TlsFiles& current, const TlsFiles& next, const std::string& path) {
+  const int64_t date = SystemClock().UnixMillis() / 1000;
+  for (const TlsSide side : {TlsSide::kServer, TlsSide::kClient}) {
+    const absl::Status verdict = VerifyCertificate(next, side, date);
+    if (verdict.ok() || !VerifyCertificate(current, side, date).ok()) continue;
+    return InvalidArgument("the certificate in ", path, " ", MessageOf(verdict),
+                           "; the earlier files stay in use");
+  }
+  return absl::OkStatus();
+}
+
+// Returns null if the system allows no copy. Outgoing connections then use the files themselves.
+std::shared_ptr<TlsCopy> CopyOf(const TlsFiles& contents) {
+  auto copy = TlsCopy::Create(contents);
+  if (copy.ok()) return *std::move(copy);
+  log::Warning("connections to other servers will use new certificates without a check",
+               {{"error", copy.status()}});
+  return nullptr;
+}
+
 // Parses names that are separated by commas.
 AccessPolicy::Names ParseNames(const std::string& text) {
   AccessPolicy::Names names;
@@ -125,8 +148,9 @@ absl::StatusOr<std::shared_ptr<Guard>> Guard::Open(const ServerConfig::Security&
   TKV_RETURN_IF_ERROR(guard->ReadTls());
   TKV_RETURN_IF_ERROR(guard->ReadUsers());
   guard->role_of_everyone_ = guard->policy()->RoleOfEveryone();
-  TKV_ASSIGN_OR_RETURN(guard->own_credentials_,
-                       Credentials::Load(guard->TlsPaths(), settings.secret_file));
+  if (const std::optional<TlsFiles> contents = guard->tls()) guard->copy_ = CopyOf(*contents);
+  const TlsFiles paths = guard->copy_ != nullptr ? guard->copy_->paths() : guard->TlsPaths();
+  TKV_ASSIGN_OR_RETURN(guard->own_credentials_, Credentials::Load(paths, settings.secret_file));
   return guard;
 }
 
@@ -178,6 +202,11 @@ absl::Status Guard::ReadTls() {
   if (now < next_expiry_check_ && FilesContain(TlsPaths(), tls().value())) return absl::OkStatus();
   auto contents = ReadTlsFiles(TlsPaths());
   if (!contents.ok()) return Annotate(contents.status(), "[security]");
+  if (const std::optional<TlsFiles> current = tls(); current && *current != *contents) {
+    TKV_RETURN_IF_ERROR(
+        Annotate(CheckRenewal(*current, *contents, settings_.certificate), "[security]"));
+    if (copy_ != nullptr) TKV_RETURN_IF_ERROR(copy_->Replace(*contents));
+  }
   next_expiry_check_ = now + kExpiryCheckInterval;
   MutexLock lock(mutex_);
   tls_ = *std::move(contents);

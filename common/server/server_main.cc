@@ -2,10 +2,10 @@
 
 #include <atomic>
 #include <cerrno>
-#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
 #include <utility>
 
 #include <sys/stat.h>
@@ -21,28 +21,18 @@
 #include "common/env/clock.h"
 #include "common/env/file_system.h"
 #include "common/env/prepare_threads.h"
+#include "common/security/certificate_watch.h"
 #include "common/security/guard.h"
+#include "common/server/crash_report.h"
 #include "common/server/data_directory.h"
 #include "common/server/descriptor_limit.h"
+#include "common/server/library_logs.h"
+#include "common/server/output_queue.h"
+#include "common/server/process_output.h"
+#include "common/server/signals.h"
 
 namespace tinykv {
 namespace {
-
-sigset_t StopSignals() {
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGTERM);
-  sigaddset(&signals, SIGINT);
-  return signals;
-}
-
-// Blocks the stop signals. Threads that are started later inherit this, so only WaitForStopSignal()
-// receives the signals. REQUIRES: no other thread runs yet.
-void PrepareSignals() {
-  const sigset_t signals = StopSignals();
-  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  std::signal(SIGPIPE, SIG_IGN);  // A closed connection then causes an error and not a signal.
-}
 
 // The server checks its parts, and the free space of a full disk, at this interval.
 constexpr Duration kLookInterval = std::chrono::seconds(1);
@@ -80,6 +70,27 @@ nlohmann::json FindingsOf(const Monitor& monitor) {
   return findings;
 }
 
+void CollectLog(MetricSink& sink) {
+  const OutputQueue* queue = LogQueue();
+  sink.Counter("tinykv_log_dropped_lines_total",
+               "Lines of the log that standard error has refused, or has not taken in time.",
+               queue == nullptr ? 0 : static_cast<double>(queue->dropped_lines()));
+}
+
+std::vector<Monitor::Finding> CheckLogAndFiles(const Guard& guard) {
+  std::vector<Monitor::Finding> findings;
+  if (const OutputQueue* queue = LogQueue(); queue != nullptr && queue->IsStuck()) {
+    findings.push_back({.problem = "cannot write its log",
+                        .remedy = "check the program or the disk that takes its standard error",
+                        .is_note = true});
+  }
+  if (const absl::Status problem = guard.problem(); !problem.ok()) {
+    findings.push_back({.problem = Concat("cannot use a file: ", MessageOf(problem)),
+                        .remedy = "correct it before the next restart"});
+  }
+  return findings;
+}
+
 // Process holds all parts of a running server. Open() starts them, and Stop() ends them in the
 // opposite order.
 class Process final : public RunningServer {
@@ -100,7 +111,10 @@ class Process final : public RunningServer {
                  .idle_timeout = config.limits.idle_time,
                  .monitor = &monitor_},
                 metrics_, clock_),
-        status_server_([this] { return Status(); }, metrics_, guard) {}
+        status_server_([this] { return Status(); }, metrics_, guard) {
+    monitor_.AddCheck([this] { return CheckLogAndFiles(guard_); });
+    monitor_.AddCheck([this] { return certificates_.Findings(); });
+  }
 
   // Starts all parts. The caller must call Stop() even after an error.
   absl::Status Open() {
@@ -112,6 +126,7 @@ class Process final : public RunningServer {
       log::Warning("other users may be able to read the data",
                    {{"error", ErrnoStatus("chmod", config_.data, errno)}});
     }
+    LookAtCertificates();
     TKV_ASSIGN_OR_RETURN(parts_, program_.open(config_, server_, metrics_));
     status_server_.AddPages(parts_->Pages());
     // Start the status server before the gRPC server. If the port of the status server is taken,
@@ -123,6 +138,9 @@ class Process final : public RunningServer {
   }
 
   absl::Status Health() override { return parts_->Health(); }
+
+  // Running requests need time too, so this takes only half of shutdown_patience.
+  void HandOver() { parts_->HandOver(config_.shutdown_patience / 2); }
 
   absl::Status Stop() {
     serving_.store(false);
@@ -136,6 +154,7 @@ class Process final : public RunningServer {
   absl::Status Serve() {
     while (!WaitForStopSignal(kLookInterval)) {
       if (guard_.Reload()) TKV_RETURN_IF_ERROR(status_server_.Restart());
+      LookAtCertificates();
       absl::Status health = parts_->Health();
       server_.SetServing(health.ok());
       if (health.ok() || NeedsOperator(health)) continue;
@@ -164,6 +183,10 @@ class Process final : public RunningServer {
   }
 
  private:
+  void LookAtCertificates() {
+    if (const std::optional<TlsFiles> files = guard_.tls()) certificates_.Look(*files);
+  }
+
   nlohmann::json Status() {
     const std::chrono::duration<double> uptime = clock_.Now() - started_;
     nlohmann::json status = {{"serving", serving_.load()},
@@ -198,6 +221,12 @@ class Process final : public RunningServer {
   uint64_t descriptor_limit_ = 0;
   std::atomic<bool> serving_{false};
   Metrics metrics_;
+  CertificateWatch certificates_{clock_};
+  const std::unique_ptr<Metrics::Registration> own_metrics_ =
+      metrics_.AddCollector([this](MetricSink& sink) {
+        CollectLog(sink);
+        certificates_.Collect(sink);
+      });
   Monitor monitor_{clock_};
   const std::unique_ptr<Metrics::Registration> job_metrics_ =
       metrics_.AddCollector([this](MetricSink& sink) { CollectJobs(monitor_, sink); });
@@ -209,7 +238,7 @@ class Process final : public RunningServer {
 
 // Prints why the program ends, and returns `exit_status`.
 int Fail(const ServerProgram& program, const absl::Status& status, int exit_status) {
-  std::fprintf(stderr, "%s: %s\n", program.name.c_str(), std::string(MessageOf(status)).c_str());
+  PrintErrorLine(Concat(program.name, ": ", MessageOf(status)));
   return exit_status;
 }
 
@@ -248,8 +277,7 @@ absl::StatusOr<ProgramAction> ReadConfig(const ServerProgram& program, int argc,
 // Prints the address for the process that started this one. Also stores it in `config`, so that the
 // server uses the same port when it opens again.
 void Announce(const Process& process, ServerConfig& config) {
-  std::printf("%s\n", process.address().c_str());
-  std::fflush(stdout);
+  PrintLine(process.address());
   config.listen = process.address();
   config.cluster.listen = process.cluster_address();
   config.status_listen = process.status_address();
@@ -272,15 +300,14 @@ End RunOnce(const ServerProgram& program, ServerConfig& config, const std::share
     status = process.Serve();
   }
   const bool was_told = has_started && status.ok();
+  if (was_told) process.HandOver();
   const absl::Status stopped = process.Stop();
   // Report the first error.
   return {.status = status.ok() ? stopped : status, .was_told = was_told};
 }
 
-}  // namespace
-
-int RunServer(const ServerProgram& program, int argc, char** argv) {
-  PrepareProcess();
+// Returns the exit status.
+int RunUntilStopped(const ServerProgram& program, int argc, char** argv) {
   umask(S_IRWXG | S_IRWXO);  // Other users must not read the data.
   ServerConfig config = program.defaults;
   const auto action = ReadConfig(program, argc, argv, &config);
@@ -311,8 +338,21 @@ int RunServer(const ServerProgram& program, int argc, char** argv) {
   return 0;
 }
 
+}  // namespace
+
+int RunServer(const ServerProgram& program, int argc, char** argv) {
+  PrepareProcess();
+  const int exit_status = RunUntilStopped(program, argc, argv);
+  FlushOutput();
+  return exit_status;
+}
+
 void PrepareProcess() {
-  PrepareSignals();
+  BlockSignals();
+  InstallCrashReport();
+  StartOutputQueues();
+  StartSignalThread();
+  ForwardLibraryLogs();
   PrepareThreads();
 }
 
@@ -325,17 +365,6 @@ absl::StatusOr<ProgramAction> ReadCommandLine(const ProgramDescription& program,
     std::printf("%s\n", VersionLine(program.name).c_str());
   }
   return action;
-}
-
-bool WaitForStopSignal(Duration timeout) {
-  const sigset_t signals = StopSignals();
-  const auto seconds = std::chrono::floor<std::chrono::seconds>(timeout);
-  const timespec time = {.tv_sec = seconds.count(), .tv_nsec = (timeout - seconds).count()};
-  const int number = sigtimedwait(&signals, nullptr, &time);
-  if (number < 0) return false;
-  pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
-  log::Info("stopping", {{"signal", number == SIGINT ? "SIGINT" : "SIGTERM"}});
-  return true;
 }
 
 absl::StatusOr<RunningServer*> RunningServer::Start(const ServerProgram& program,

@@ -17,10 +17,12 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include "common/base/check.h"
+#include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/base/text_test_util.h"
 #include "common/env/file_system.h"
@@ -109,6 +111,31 @@ ServerProgram ToyOnADisk() {
   };
   program.has_disk_space = HasDiskSpace;
   return program;
+}
+
+// Returns a server that calls `function` on another thread while it opens, after a line of the log.
+ServerProgram ToyThatCalls(void (*function)()) {
+  ServerProgram program = Toy<ToyParts>();
+  program.open = [function](const ServerConfig&, Server&, Metrics&) {
+    const rlimit no_core = {};
+    setrlimit(RLIMIT_CORE, &no_core);
+    log::Info("last line");
+    std::thread(function).join();
+    return std::make_unique<ToyParts>();
+  };
+  return program;
+}
+
+[[gnu::noinline]] int Descend(int depth) {
+  const volatile int here = depth;
+  return here < 0 ? 0 : Descend(here + 1) + here;
+}
+
+void FailCheck() { TKV_CHECK(getpid() == 0); }
+
+// Fills the pipe of standard error, and the queue before it.
+void FloodLog() {
+  for (int i = 0; i < 3000; ++i) log::Info("flood", {{"text", std::string(1000, 'x')}});
 }
 
 // Child is a process that runs a server.
@@ -231,7 +258,7 @@ std::string FieldOf(const std::string& line, const std::string& key) {
 }
 
 TEST_F(ServerMainTest, ServesUntilASignalAndClosesItsParts) {
-  for (const int signal : {SIGTERM, SIGINT}) {
+  for (const int signal : {SIGTERM, SIGINT, SIGQUIT}) {
     Child child(Toy<ToyParts>(), Flags());
     const std::string address = child.OutputLine();
     EXPECT_TRUE(StartsWith(address, "127.0.0.1:"));
@@ -321,13 +348,57 @@ TEST_F(ServerMainTest, HidesItsDataFromOtherUsers) {
             fs::perms::owner_read | fs::perms::owner_write);
 }
 
-TEST_F(ServerMainTest, EndsAtOnceOnASecondSignal) {
+TEST_F(ServerMainTest, EndsAfterASecondSignalIfItsStopHangs) {
   Child child(Toy<StuckParts>(), Flags());
   child.OutputLine();
   child.Signal(SIGTERM);
   while (child.ErrorLine().find("stopping") == std::string::npos) continue;
   child.Signal(SIGTERM);
   EXPECT_EQ(child.Wait(), -SIGTERM);
+}
+
+TEST_F(ServerMainTest, ReportsAStackOverflowOfAnyThread) {
+  Child child(ToyThatCalls([] { Descend(0); }), Flags());
+  const std::string errors = child.Errors();
+  EXPECT_NE(child.Wait(), 0);
+  EXPECT_TRUE(Contains(errors, "last line"));
+  EXPECT_TRUE(Contains(errors, "Descend"));
+#ifndef ABSL_HAVE_ADDRESS_SANITIZER
+  EXPECT_TRUE(Contains(errors, "crashed with SIGSEGV"));
+#endif
+}
+
+TEST_F(ServerMainTest, ReportsTheStackOfAFailedCheck) {
+  Child child(ToyThatCalls(FailCheck), Flags());
+  const std::string errors = child.Errors();
+  EXPECT_EQ(child.Wait(), -SIGABRT);
+  EXPECT_TRUE(Contains(errors, "check failed: getpid() == 0\n*** crashed with SIGABRT"));
+  EXPECT_TRUE(Contains(errors, "FailCheck"));
+}
+
+TEST_F(ServerMainTest, EndsAfterACrashAlthoughItsLogIsBlocked) {
+  const auto crash = [] {
+    FloodLog();
+    FailCheck();
+  };
+  EXPECT_EQ(Child(ToyThatCalls(crash), Flags()).Wait(), -SIGABRT);
+}
+
+TEST_F(ServerMainTest, DropsTheOldestLinesOfABlockedLogAndCountsThem) {
+  Child child(ToyThatCalls(FloodLog), Flags());
+  ASSERT_NE(child.OutputLine(), "");
+  int lines = 0;
+  int dropped = 0;
+  for (std::string line; (line = child.ErrorLine()).find(" serving ") == std::string::npos;) {
+    ASSERT_NE(line, "");
+    if (line.find("dropped lines") == std::string::npos) {
+      ++lines;
+    } else {
+      dropped += std::stoi(FieldOf(line, "lines"));
+    }
+  }
+  EXPECT_GT(dropped, 1000);
+  EXPECT_EQ(lines + dropped, 3001);
 }
 
 TEST_F(ServerMainTest, RefusesAWrongConfigurationWithStatus2) {

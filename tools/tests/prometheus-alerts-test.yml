@@ -161,6 +161,39 @@ tests:
         eval_time: 5m
         exp_samples: [{labels: '{alertname="TinyKVSecurityFilesInvalid",instance="a",severity="warning"}', value: 1}]
 
+  - name: CertificateExpires
+    interval: 1m
+    input_series:
+      - {series: 'tinykv_certificate_expiry_seconds{instance="a",file="ca"}', values: 2000000-60x30}
+      - {series: 'tinykv_certificate_expiry_seconds{instance="a",file="certificate"}', values: 2500000-60x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m, exp_samples: []}
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="TinyKVCertificateExpires",file="ca",instance="a",severity="warning"}', value: 1}]
+
+  - name: CertificateExpiresToday
+    interval: 1m
+    input_series:
+      - {series: 'tinykv_certificate_expiry_seconds{instance="a",file="ca"}', values: 80000-60x30}
+      - {series: 'tinykv_certificate_expiry_seconds{instance="b",file="ca"}', values: 90000-60x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 0m, exp_samples: []}
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: [{labels: '{alertname="TinyKVCertificateExpiresToday",file="ca",instance="a",severity="critical"}', value: 1}]
+
+  - name: LogDropsLines
+    interval: 1m
+    input_series:
+      - {series: 'tinykv_log_dropped_lines_total{instance="a"}', values: 0 0 0 7x30}
+      - {series: 'tinykv_log_dropped_lines_total{instance="b"}', values: 7x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 3m, exp_samples: []}
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{labels: '{alertname="TinyKVLogDropsLines",instance="a",severity="warning"}', value: 1}]
+
   - name: WritesStalled
     interval: 1m
     input_series:

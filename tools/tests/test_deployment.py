@@ -178,6 +178,7 @@ class ComposeTest(ServersTest):
 
         self.wait_until_none(self.problems_of_health_check)
         wanted = {*panel_queries(), *selectors(panel_queries() + alert_queries())}
+        wanted.remove("tinykv_certificate_expiry_seconds")  # Only servers with TLS have it.
         self.assertGreater(len(wanted), 80)
         self.wait_until_none(lambda: self.problems_of_queries(wanted))
         # Errors of the start remain in the rates for minutes, so check only the other alerts.

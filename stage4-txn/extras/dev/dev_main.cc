@@ -1,6 +1,5 @@
 // tinykv-dev runs a whole cluster in memory, for the tests of applications (docs/operating.md).
 #include <chrono>
-#include <cstdio>
 #include <cstdlib>
 #include <string>
 
@@ -8,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/config/config.h"
+#include "common/server/process_output.h"
 #include "stage4-txn/extras/dev/dev_cluster.h"
 
 namespace tinykv {
@@ -38,18 +38,18 @@ void AddDevKeys(Config& config, DevOptions* options) {
 absl::Status ServeDevCluster(DevCluster& cluster) {
   const absl::Status started = cluster.Start();
   if (!started.ok()) return absl::IsCancelled(started) ? absl::OkStatus() : started;
-  std::printf(R"({"address":"%s","scheduler":"%s","dashboard":"http://%s","raw_scheduler":"%s"})"
-              "\n",
-              cluster.StoreAddresses().c_str(), cluster.scheduler_address().c_str(),
-              cluster.dashboard_address().c_str(), cluster.raw_scheduler_address().c_str());
-  std::fflush(stdout);
+  PrintLine(Concat(R"({"address":")", cluster.StoreAddresses(), R"(","scheduler":")",
+                   cluster.scheduler_address(), R"(","dashboard":"http://)",
+                   cluster.dashboard_address(), R"(","raw_scheduler":")",
+                   cluster.raw_scheduler_address(), R"("})"));
   while (!WaitForStopSignal(kHealthInterval)) TKV_RETURN_IF_ERROR(cluster.Health());
   return absl::OkStatus();
 }
 
 // Prints why the program ends, and returns `exit_status`.
 int FailDev(const absl::Status& status, int exit_status) {
-  std::fprintf(stderr, "%s: %s\n", kDevName, std::string(MessageOf(status)).c_str());
+  PrintErrorLine(Concat(kDevName, ": ", MessageOf(status)));
+  FlushOutput();
   return exit_status;
 }
 
@@ -73,6 +73,7 @@ int RunDev(int argc, char** argv) {
 
   DevCluster cluster(options);
   const absl::Status status = ServeDevCluster(cluster);
+  if (status.ok()) FlushOutput();
   // The data ends with the process anyway. Closing the servers would only make the caller wait.
   std::_Exit(status.ok() ? 0 : FailDev(status, 1));
 }

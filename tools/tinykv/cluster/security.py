@@ -19,7 +19,7 @@ STORE = "store"
 # Each user has a certificate with its name. tinykv-ctl uses that of admin by default.
 USERS = {"admin": "admin", "writer": "write", "reader": "read"}
 
-VALID_DAYS = 30
+VALID_DAYS = 90  # Servers warn in the last four weeks.
 
 
 def folder_of(workspace: Workspace) -> Path:

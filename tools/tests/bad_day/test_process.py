@@ -1,0 +1,198 @@
+"""Treats servers as process managers do: with signals, rotated logs and logs that block."""
+
+import contextlib
+import fcntl
+import json
+import os
+import signal
+import subprocess
+import unittest
+
+from .cluster import BIN, SECONDS_MAX, ClusterTest, Server
+
+
+def stop(server, *signals):
+    for number in signals or [signal.SIGTERM]:
+        server.process.send_signal(number)
+    return server.process.wait(SECONDS_MAX)
+
+
+def block(pipe):
+    fcntl.fcntl(pipe, fcntl.F_SETPIPE_SZ, 4096)
+    with contextlib.suppress(BlockingIOError):
+        while True:
+            os.write(pipe, b"\n")
+
+
+class SignalTest(ClusterTest):
+    def test_a_renamed_log_is_opened_again(self):
+        self.begin(stores=1)
+        for server, number in ((self.scheduler, signal.SIGHUP), (self.stores[0], signal.SIGUSR1)):
+            log = server.data.with_suffix(".log")
+            log.rename(log.with_suffix(".1"))
+            log.touch()
+            server.process.send_signal(number)
+            self.wait_until(lambda one=server: one.log() or one.process.poll() is not None)
+            server.process.send_signal(signal.SIGUSR2)
+        self.assertEqual([self.scheduler.process.poll(), self.stores[0].process.poll()], [None] * 2)
+        self.insist("put", "a", "2")
+        self.assertEqual(stop(self.stores[0], signal.SIGQUIT), 0)
+        self.assertIn("stopped", self.stores[0].log())
+
+    def test_a_truncated_log_has_no_gap(self):
+        server = Server(self, "alone", "stage4-server")
+        words = [*server.words[1:], "--status-listen", server.status, "--cluster.new", "true"]
+        words += ["--cluster.store-id", "1", "--cluster.stores", f"1={server.address}"]
+        with server.data.with_suffix(".log").open("w") as log:  # as the shell opens it for 2>
+            server.process = subprocess.Popen(
+                [BIN / "stage4-server", *words], stdout=subprocess.PIPE, stderr=log
+            )
+            with server.process.stdout:
+                server.process.stdout.readline()
+            log.truncate(0)
+        self.assertEqual(stop(server), 0)
+        self.assertRegex(server.log(), r"(?s)\A\d{4}-.* stopped\n\Z")
+
+    def test_a_signal_that_arrives_twice_stops_in_order(self):
+        self.begin(stores=1)
+        store = self.stores[0]
+        # The server gets both signals when it continues.
+        signals = signal.SIGSTOP, signal.SIGINT, signal.SIGTERM, signal.SIGCONT
+        self.assertEqual(stop(store, *signals), 0)
+        self.assertIn("stopped", store.log())
+
+    def test_a_crash_is_reported(self):
+        self.begin(stores=1)
+        self.assertEqual(stop(self.stores[0], signal.SIGSEGV), -signal.SIGSEGV)
+        self.assertRegex(self.stores[0].log(), r"(?s)crashed with SIGSEGV.* tinykv::\w+")
+
+    @unittest.skipUnless((BIN / "tinykv-dev").exists(), "needs tinykv-dev")
+    def test_the_cluster_in_memory_survives_a_hangup(self):
+        with subprocess.Popen([BIN / "tinykv-dev"], stdout=subprocess.PIPE) as dev:
+            self.addCleanup(dev.kill)
+            json.loads(dev.stdout.readline())
+            for number in (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2, signal.SIGTERM):
+                dev.send_signal(number)
+            self.assertEqual(dev.wait(SECONDS_MAX), 0)
+
+
+class BlockedLogTest(ClusterTest):
+    def test_a_store_serves_and_stops_while_its_output_is_blocked(self):
+        self.begin(stores=1)
+        store = self.stores[0]
+        store.kill()
+        os.mkfifo(self.root / "pipe")
+        pipe = os.open(self.root / "pipe", os.O_RDWR | os.O_NONBLOCK)
+        self.addCleanup(os.close, pipe)
+        block(pipe)
+        command = [BIN / store.words[0], *store.words[1:], "--status-listen", store.status]
+        with (self.root / "pipe").open("w") as output:
+            store.process = subprocess.Popen(command, stdout=output, stderr=output)
+        self.split("m")
+        self.insist("put", "a", "2")
+        self.wait_until(lambda: "cannot write its log" in self.ctl("doctor").stdout)
+        self.assertEqual(stop(store), 0)
+
+    def test_lines_without_a_reader_are_counted(self):
+        self.begin(stores=1)
+        store = self.stores[0]
+        store.kill()
+        command = [BIN / store.words[0], *store.words[1:], "--status-listen", store.status]
+        with open("/dev/full", "w") as full:
+            store.process = subprocess.Popen(command, stdout=full, stderr=full)
+        self.insist("put", "a", "2")
+        self.assertRegex(store.page("/metrics"), r"(?m)^tinykv_log_dropped_lines_total [1-9]")
+
+
+class HandoverTest(ClusterTest):
+    PATIENT = ("--shutdown-patience", "100s")
+
+    def leaders(self):
+        return [region["leader"] for region in self.objects("region", "list")]
+
+    def test_a_store_hands_over_its_regions(self):
+        self.begin()
+        self.split("c", "e", "g", "i", "k")
+        first = self.stores[0]
+        first.kill()
+        first.words += self.PATIENT
+        first.start()
+        number = first.id()
+        regions = [region["region"] for region in self.objects("region", "list")]
+
+        def leads_a_region():
+            self.ctl("region", "transfer", regions[0], number)
+            return self.leaders()[0] == number
+
+        self.wait_until(leads_a_region)
+        self.assertEqual(stop(first), 0)
+        self.assertRegex(
+            first.log(), r"handed over leaderships regions=[1-9]\d* without_successor=0"
+        )
+        for key in "acegik":
+            self.insist("put", key, "2")
+        for server in [*self.stores, self.scheduler]:
+            server.process.terminate()
+        for server in [*self.stores, self.scheduler]:
+            self.assertEqual(server.process.wait(SECONDS_MAX), 0)
+
+    def test_the_scheduler_learns_of_a_stop(self):
+        self.begin(stores=1)
+        self.wait_until(lambda: self.states() == ["up"])
+        self.assertEqual(stop(self.stores[0]), 0)
+        self.assertEqual(self.states(), ["silent"])
+
+    def states(self):
+        cluster = json.loads(self.scheduler.page("/cluster"))["cluster"]
+        return [store["state"] for store in cluster["stores"]]
+
+    def test_the_leading_scheduler_hands_over(self):
+        self.begin(stores=1, schedulers=3, flags=self.PATIENT)
+        leads = []
+
+        def has_leader():
+            pages = [json.loads(one.page("/status")) for one in self.schedulers]
+            leads[:] = [page["scheduler"]["leads"] for page in pages]
+            return leads.count(True) == 1
+
+        self.wait_until(has_leader)
+        leader = self.schedulers[leads.index(True)]
+        self.assertEqual(stop(leader), 0)
+        self.assertIn("handed over leaderships regions=1 without_successor=0", leader.log())
+        self.insist("put", "a", "2")
+
+
+class MembersTest(ClusterTest):
+    def test_a_store_outlives_its_configured_scheduler(self):
+        self.begin(stores=1)
+        first, store = self.scheduler, self.stores[0]
+        cluster = json.loads(first.page("/status"))["scheduler"]["cluster_id"]
+        members = f"1={first.address}"
+        self.wait_until(lambda: "format level has risen" in first.log())
+        for number in (2, 3):
+            added = Server(self, f"scheduler-{number}", "tinyscheduler-server")
+            members += f",{number}={added.address}"
+            added.words += ["--cluster.store-id", str(number), "--cluster.stores", members]
+            added.words += ["--cluster.join", "true", "--cluster.id", str(cluster)]
+            added.start()
+            self.insist("--address", first.address, "region", "add-peer", 1, number)
+        self.wait_until(lambda: first.log().count("votes now") == 2)
+        saved = store.data / "SCHEDULERS"
+        self.wait_until(lambda: saved.exists() and added.address in saved.read_text())
+        first.kill()
+        self.insist("put", "a", "2")
+        store.kill()
+        store.start()
+        self.insist("put", "a", "3")
+
+    def test_a_damaged_file_is_replaced(self):
+        self.begin(stores=1)
+        store = self.stores[0]
+        saved = store.data / "SCHEDULERS"
+        self.wait_until(saved.exists)
+        store.kill()
+        text = saved.read_text()
+        saved.write_text(text[:-3])
+        store.start()
+        self.assertIn("SCHEDULERS is damaged", store.log())
+        self.wait_until(lambda: saved.read_text() == text)
