@@ -21,6 +21,7 @@ kvrpcpb::PeerStatus StatusOf(const raftstore::Peer& peer) {
   status.set_role(raft::ToString(peer.core().role()));
   status.set_term(peer.core().term());
   status.set_last_index(peer.core().log().last_index());
+  status.set_last_term(peer.core().log().last().term);
   status.set_committed(peer.core().log().committed());
   return status;
 }

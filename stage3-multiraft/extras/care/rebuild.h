@@ -27,6 +27,9 @@ using Survivors = std::map<StoreId, std::vector<kvrpcpb::PeerStatus>>;
 // The lost stores may have split a region without telling any other server, but not this often.
 inline constexpr uint64_t kVersionMargin = 1000;
 
+// A recovery names this many ranges to the scheduler at most. If it has more, it names none.
+inline constexpr int kRebuiltRangesMax = 256;
+
 // No leader has such an epoch. So a tombstone with it ends a region for good.
 inline constexpr uint64_t kLastConfVersion = uint64_t{1} << 62;
 
@@ -41,7 +44,8 @@ struct RebuildPlan {
 };
 
 // Returns a plan after which each key has exactly one region that can elect a leader. Errors:
-// kUnavailable if a working region is catching up; kFailedPrecondition if no store is left.
+// kUnavailable if a working region is catching up; kFailedPrecondition if no store is left, or if
+// an older store reports too little to find the latest copy.
 absl::StatusOr<RebuildPlan> PlanRebuild(const Survivors& survivors);
 
 // Returns the orders for each store, without its identity. `ids` has two new ids for each piece,

@@ -100,6 +100,86 @@ TEST(PlanRebuild, TakesTheLongestLogOfAMinority) {
   EXPECT_EQ(plan.ended.size(), 2u);
 }
 
+struct Log {
+  uint64_t last_term = 0;
+  uint64_t last_index = 0;
+  uint64_t committed = 0;
+};
+
+// Returns a copy of a region with seven voters. All copies know the same current term.
+kvrpcpb::PeerStatus CopyWith(const Log& log) {
+  kvrpcpb::PeerStatus peer;
+  peer.mutable_region()->set_id(9);
+  for (StoreId store = 1; store <= 7; ++store)
+    peer.mutable_region()->add_peers()->set_store_id(store);
+  peer.set_term(20);
+  peer.set_last_term(log.last_term);
+  peer.set_last_index(log.last_index);
+  peer.set_committed(log.committed);
+  return peer;
+}
+
+// Expects that the recovery continues with `better`, on whichever store it is.
+void ExpectChoice(const kvrpcpb::PeerStatus& better, const kvrpcpb::PeerStatus& worse) {
+  for (const StoreId store : {1, 2}) {
+    const RebuildPlan plan = PlanRebuild({{store, {better}}, {3 - store, {worse}}}).value();
+    ASSERT_EQ(plan.pieces.size(), 1U);
+    EXPECT_EQ(plan.pieces[0].store, store);
+  }
+}
+
+TEST(PlanRebuild, PrefersALaterLastTermToTheLongerLogOfADeposedLeader) {
+  const kvrpcpb::PeerStatus better = CopyWith({.last_term = 7, .last_index = 12, .committed = 10});
+  kvrpcpb::PeerStatus deposed = CopyWith({.last_term = 6, .last_index = 22, .committed = 10});
+  ExpectChoice(better, deposed);
+  deposed.set_term(21);
+  ExpectChoice(better, deposed);
+}
+
+TEST(PlanRebuild, NeverTakesALogThatEndsBeforeACommittedEntry) {
+  ExpectChoice(CopyWith({.last_term = 6, .last_index = 15, .committed = 15}),
+               CopyWith({.last_term = 7, .last_index = 11, .committed = 10}));
+}
+
+TEST(PlanRebuild, PrefersTheBetterLogToALaterMembership) {
+  kvrpcpb::PeerStatus applied = CopyWith({.last_term = 6, .last_index = 11, .committed = 11});
+  applied.mutable_region()->mutable_region_epoch()->set_conf_ver(1);
+  ExpectChoice(CopyWith({.last_term = 6, .last_index = 15, .committed = 10}), applied);
+}
+
+TEST(PlanRebuild, TakesALearnerWithTheBetterLog) {
+  Survivors survivors = {{1, {CopyWith({.last_term = 6, .last_index = 22, .committed = 10})}},
+                         {2, {CopyWith({.last_term = 7, .last_index = 12, .committed = 12})}}};
+  for (auto& [store, peers] : survivors)
+    peers[0].mutable_region()->mutable_peers(1)->set_is_learner(true);
+  survivors[2][0].set_term(7);
+  EXPECT_EQ(PlanRebuild(survivors).value().pieces.at(0).store, 2U);
+}
+
+TEST(PlanRebuild, ChoosesForEachHalfOfASplitThatOneCopyHasNotApplied) {
+  kvrpcpb::PeerStatus left = CopyWith({.last_term = 6, .last_index = 11, .committed = 11});
+  left.mutable_region()->mutable_region_epoch()->set_version(1);
+  kvrpcpb::PeerStatus right = left;
+  left.mutable_region()->set_end_key("m");
+  right.mutable_region()->set_start_key("m");
+  right.mutable_region()->set_id(10);
+  const kvrpcpb::PeerStatus whole = CopyWith({.last_term = 6, .last_index = 15, .committed = 10});
+  const RebuildPlan plan = PlanRebuild({{1, {left, right}}, {2, {whole}}}).value();
+  ASSERT_EQ(plan.pieces.size(), 2U);
+  EXPECT_EQ(plan.pieces[0].store, 2U);
+  EXPECT_EQ(plan.pieces[1].store, 1U);
+}
+
+TEST(PlanRebuild, ChoosesAmongOlderStoresOnlyIfTheIndexesDecide) {
+  const kvrpcpb::PeerStatus older = CopyWith({.last_index = 22, .committed = 10});
+  ExpectChoice(older, CopyWith({.last_index = 10, .committed = 10}));
+  ExpectChoice(older, CopyWith({.last_term = 6, .last_index = 9, .committed = 9}));
+  for (const uint64_t last_term : {0, 7}) {
+    const auto other = CopyWith({.last_term = last_term, .last_index = 12, .committed = 12});
+    EXPECT_TRUE(absl::IsFailedPrecondition(PlanRebuild({{1, {older}}, {2, {other}}}).status()));
+  }
+}
+
 TEST(RebuildPlan, ALearnerMakesNoMajorityButHasACopy) {
   kvrpcpb::PeerStatus peer;
   peer.mutable_region()->set_id(1);
