@@ -5,7 +5,7 @@ tinykv_library(stage3_rebuild
   SPEED cold)
 tinykv_library(stage3_checks
   SOURCES learners.cc merge_policy.cc merges.cc record_file.cc registrar.cc roster.cc store_check.cc
-  DEPENDS stage3_rebuild stage3_scheduler_service common_server)
+  DEPENDS stage3_history stage3_rebuild stage3_scheduler_service common_server)
 tinykv_library(stage3_deadlocks SOURCES deadlock_service.cc wait_graph.cc DEPENDS common_server lock_proto)
 tinykv_library(stage3_care
   SOURCES check_in.cc raw_port.cc scheduler_care.cc

@@ -8,6 +8,9 @@
 
 #include "common/base/log.h"
 #include "common/env/coroutine.h"
+#include "common/storage/timestamp.h"
+#include "stage3-multiraft/extras/care/rebuild.h"
+#include "stage3-multiraft/extras/ranges/deleted_ranges.h"
 #include "stage3-multiraft/scheduler/cluster_summary.h"
 
 namespace tinykv::care {
@@ -65,6 +68,26 @@ void RemoveStore(Leadership& leadership, StoreId store, WriteSet& writes) {
   scheduler::SaveStore(record, writes);
 }
 
+// Records a break in the history of `keys`, or of all keys if there are none. The caller must save
+// `writes`.
+void BreakHistory(Leadership& leadership,
+                  const google::protobuf::RepeatedPtrField<metapb::Region>& keys,
+                  rangepb::DeletedRange::Cause cause, uint64_t timestamp, WriteSet& writes) {
+  scheduler::Records& records = leadership.records();
+  const auto known = ranges::ParseDeletions(records.deleted_ranges);
+  rangepb::DeletedRanges all = known.value_or(rangepb::DeletedRanges());
+  const auto add = [&](rangepb::DeletedRange range) {
+    range.set_cause(cause);
+    range.set_timestamp(timestamp);
+    ranges::AddDeletion(all, range, records.safe_point);
+  };
+  // A break of all keys also replaces a damaged record.
+  if (keys.empty() || !known.ok()) add(ranges::RangeOf("", ""));
+  for (const metapb::Region& one : keys) add(ranges::RangeOf(one.start_key(), one.end_key()));
+  records.deleted_ranges = all.SerializeAsString();
+  writes.Put(ColumnFamily::kDefault, scheduler::kDeletedRangesKey, records.deleted_ranges);
+}
+
 // Raises the records above what a store knows, saves them with `writes`, and ends the leadership.
 asio::awaitable<absl::Status> RaiseRecords(Leadership& leadership,
                                            const carepb::CheckInRequest& request, WriteSet writes) {
@@ -75,6 +98,9 @@ asio::awaitable<absl::Status> RaiseRecords(Leadership& leadership,
                                               memento.timestamp_bound_ms() + kTimestampMarginMs);
   scheduler::SaveNumber(scheduler::kIdBoundKey, ids, writes);
   scheduler::SaveNumber(scheduler::kTimestampBoundKey, unix_ms, writes);
+  // The stores do not remember the breaks, and the lost records may have had any.
+  BreakHistory(leadership, {}, rangepb::DeletedRange::SchedulerLoss, unix_ms << kLogicalBits,
+               writes);
   leadership.End();  // So no later write of it lowers the records again.
   kvrpcpb::Context context;
   context.set_term(leadership.term());
@@ -185,9 +211,10 @@ Answer<carepb::ExamineResponse> Registrar::Examine(const carepb::ExamineRequest&
 Answer<carepb::RecoverResponse> Registrar::Recover(const carepb::RecoverRequest& request) {
   TKV_CO_ASSIGN_OR_RETURN(const auto held, LeadershipFor(request.header()));
   Leadership& leadership = *held;
-  if (request.ids() > kNewIdsMax || std::cmp_greater(request.lost_stores_size(), kStoresMax)) {
-    co_return InvalidArgument("a recovery can have at most ", kNewIdsMax, " ids and ", kStoresMax,
-                              " stores");
+  if (request.ids() > kNewIdsMax || std::cmp_greater(request.lost_stores_size(), kStoresMax) ||
+      request.rebuilt_size() > kRebuiltRangesMax) {
+    co_return InvalidArgument("a recovery can have at most ", kNewIdsMax, " ids, ", kStoresMax,
+                              " stores and ", kRebuiltRangesMax, " ranges");
   }
   for (const carepb::CheckInRequest* present : RosterOf(leadership).Present(clock_.Now())) {
     if (std::ranges::count(request.lost_stores(), present->store_id()) == 0) continue;
@@ -209,6 +236,13 @@ Answer<carepb::RecoverResponse> Registrar::Recover(const carepb::RecoverRequest&
     TKV_CO_ASSIGN_OR_RETURN(const uint64_t id, co_await leadership.NewId());
     response.add_ids(id);
   }
+  if (request.ids() == 0) co_return response;
+  // The new regions cannot begin without the ids, so their leaders will learn of this break.
+  TKV_CO_ASSIGN_OR_RETURN(const auto now, co_await leadership.timestamps().Take(1));
+  WriteSet breaks;
+  BreakHistory(leadership, request.rebuilt(), rangepb::DeletedRange::Recovery, ToNumber(now),
+               breaks);
+  TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(breaks)));
   co_return response;
 }
 

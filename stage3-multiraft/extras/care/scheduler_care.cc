@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/server/handler_runner.h"
+#include "common/storage/timestamp.h"
 #include "stage3-multiraft/extras/care/care_client.h"
 #include "stage3-multiraft/extras/care/deadlock_service.h"
 #include "stage3-multiraft/extras/care/merge_policy.h"
@@ -97,13 +98,19 @@ class ServedRegistrar final : public SchedulerCare {
                                   .credentials = parts.server.credentials(),
                                   .deadline = std::chrono::seconds(10)},
                     std::bind_front(&HandlerRunner::CheckOpen, &parts.server.runner()));
+    ranges::SchedulerParts::Copy copy;
+    if (!config_.cluster.restore.empty()) {
+      copy = {.cluster_id = parts.group_id,
+              .started_at = static_cast<uint64_t>(SystemClock().UnixMillis()) << kLogicalBits};
+    }
     const ranges::SchedulerParts all = {.server = parts.server,
                                         .scheduler = parts.scheduler,
                                         .runner = parts.runner,
                                         .actor = actor_,
                                         .care = *this,
                                         .caller = *caller_,
-                                        .blocking = *splitting_};
+                                        .blocking = *splitting_,
+                                        .copy = copy};
     ranges::InstallHistory(all, parts.serves_pd);
     if (parts.serves_pd) ranges::InstallPlacement(all);
   }

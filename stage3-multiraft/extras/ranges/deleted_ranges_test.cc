@@ -40,5 +40,36 @@ TEST(DeletedRanges, StaySmallAndMissNothing) {
   EXPECT_EQ(LastDeletion(all, nth(95)), 95u);
 }
 
+TEST(DeletedRanges, ADeletionOfManyRegionsSparesTheOtherKeys) {
+  const auto bound = [](uint64_t i) { return Concat("x", 100 + i, std::string(1000, 'k')); };
+  rangepb::DeletedRanges all;
+  AddDeletion(all, Span("a", "b", 1), 0);
+  for (uint64_t i = 2; i < 100; ++i) AddDeletion(all, Span(bound(i), bound(i + 1), i), 0);
+  EXPECT_LE(all.ByteSizeLong(), kDeletedRangesBytesMax);
+  EXPECT_EQ(LastDeletion(all, Span("a", "x")), 1u);
+}
+
+TEST(DeletedRanges, MayArriveInAnyOrderAndMoreThanOnce) {
+  rangepb::DeletedRanges all;
+  for (const uint64_t at : {7, 5, 7}) AddDeletion(all, Span("b", "d", at), 0);
+  AddDeletion(all, Span("x", "", 3), 0);
+  ASSERT_EQ(all.ranges_size(), 2);
+  EXPECT_EQ(all.ranges(0).timestamp(), 3u);
+  EXPECT_TRUE(CheckUnbroken(all, Span("c", "e"), 7).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckUnbroken(all, Span("c", "e"), 6)));
+}
+
+TEST(DeletedRanges, KnowWhatARestoreHasChangedAndRememberItsTime) {
+  rangepb::DeletedRanges all;
+  rangepb::DeletedRange restored = Span("b", "d", 5);
+  restored.set_cause(rangepb::DeletedRange::Restore);
+  restored.set_since(3);
+  AddDeletion(all, restored, 0);
+  EXPECT_TRUE(CheckUnbroken(all, Span("", ""), 2).ok());
+  EXPECT_FALSE(CheckUnbroken(all, Span("", ""), 3).ok());
+  AddDeletion(all, Span("x", "", 9), 8);
+  EXPECT_EQ(all.restored_at(), 5u);
+}
+
 }  // namespace
 }  // namespace tinykv::ranges

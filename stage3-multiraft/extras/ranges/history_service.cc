@@ -1,8 +1,12 @@
 // This file connects holds.h and deleted_ranges.h to the network and to the scheduler's storage.
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
 #include <utility>
+
+#include <asio/co_spawn.hpp>
+#include <asio/detached.hpp>
 
 #include "absl/strings/numbers.h"
 #include "common/storage/timestamp.h"
@@ -24,8 +28,7 @@ using scheduler::Leadership;
 constexpr int kLevelAttempts = 100;
 constexpr Duration kLevelInterval = std::chrono::milliseconds(25);
 
-// A new timestamp takes less time than this.
-constexpr uint64_t kTimestampMillisMax = 10'000;
+constexpr Duration kMarkInterval = std::chrono::milliseconds(200);
 
 // Makes a change with a function of holds.h.
 template <typename Request, typename Response, auto Change>
@@ -53,42 +56,81 @@ Answer<rangepb::GetGCStateResponse> ReadGCState(Leadership& leadership,
   co_return GetGCState(saved, leadership.timestamps().NowMillis(), request);
 }
 
-absl::StatusOr<rangepb::DeletedRanges> DeletionsOf(const scheduler::Records& records) {
-  rangepb::DeletedRanges all;
-  if (all.ParseFromString(records.deleted_ranges)) return all;
-  return DataLoss("the scheduler's record of deleted ranges is damaged");
-}
-
-absl::Status Remember(scheduler::Records& records, rangepb::DeletedRange range,
-                      uint64_t timestamp) {
-  TKV_ASSIGN_OR_RETURN(rangepb::DeletedRanges all, DeletionsOf(records));
-  range.set_timestamp(timestamp);
-  AddDeletion(all, range, records.safe_point);
-  records.deleted_ranges = all.SerializeAsString();
-  return absl::OkStatus();
+asio::awaitable<absl::Status> SaveBreaks(Leadership& leadership,
+                                         const rangepb::DeletedRanges& all) {
+  leadership.records().deleted_ranges = all.SerializeAsString();
+  WriteSet writes;
+  writes.Put(ColumnFamily::kDefault, scheduler::kDeletedRangesKey,
+             leadership.records().deleted_ranges);
+  return leadership.Save(std::move(writes));
 }
 
 Answer<DeletionResponse> NoteDeletion(Leadership& leadership, const DeletionRequest& request) {
-  scheduler::Records& records = leadership.records();
-  // No stream may pass the timestamp before the entry exists. So begin with a later one.
-  const uint64_t later_ms = leadership.timestamps().NowMillis() + kTimestampMillisMax;
-  TKV_CO_RETURN_IF_ERROR(Remember(records, request.range(), later_ms << kLogicalBits));
   TKV_CO_ASSIGN_OR_RETURN(const auto now, co_await leadership.timestamps().Take(1));
-  TKV_CO_RETURN_IF_ERROR(Remember(records, request.range(), ToNumber(now)));
-  WriteSet writes;
-  writes.Put(ColumnFamily::kDefault, scheduler::kDeletedRangesKey, records.deleted_ranges);
-  TKV_CO_RETURN_IF_ERROR(co_await leadership.Save(std::move(writes)));
+  TKV_CO_ASSIGN_OR_RETURN(auto all, ParseDeletions(leadership.records().deleted_ranges));
+  rangepb::DeletedRange range = request.range();
+  range.set_timestamp(ToNumber(now));
+  AddDeletion(all, range, leadership.records().safe_point);
+  TKV_CO_RETURN_IF_ERROR(co_await SaveBreaks(leadership, all));
   DeletionResponse response;
-  response.set_timestamp(ToNumber(now));
+  response.set_timestamp(range.timestamp());
+  co_return response;
+}
+
+Answer<DeletionResponse> NoteRestore(Leadership& leadership, const DeletionRequest& /*request*/) {
+  TKV_CO_ASSIGN_OR_RETURN(const auto now, co_await leadership.timestamps().Take(1));
+  TKV_CO_ASSIGN_OR_RETURN(auto all, ParseDeletions(leadership.records().deleted_ranges));
+  all.set_restored_at(std::max(all.restored_at(), ToNumber(now)));
+  TKV_CO_RETURN_IF_ERROR(co_await SaveBreaks(leadership, all));
+  DeletionResponse response;
+  response.set_timestamp(all.restored_at());
+  co_return response;
+}
+
+Answer<DeletionResponse> ListDeletions(Leadership& leadership, const DeletionRequest& /*request*/) {
+  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await ConfirmedReader(leadership));
+  DeletionResponse response;
+  TKV_CO_ASSIGN_OR_RETURN(*response.mutable_all(),
+                          ParseDeletions(leadership.records().deleted_ranges));
   co_return response;
 }
 
 Answer<DeletionResponse> FindDeletion(Leadership& leadership, const DeletionRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await ConfirmedReader(leadership));
-  TKV_CO_ASSIGN_OR_RETURN(const auto all, DeletionsOf(leadership.records()));
+  TKV_CO_ASSIGN_OR_RETURN(const auto listed, co_await ListDeletions(leadership, request));
+  const rangepb::DeletedRange* last = LastBreak(listed.all(), request.range());
+  const bool is_later = last != nullptr && last->timestamp() > listed.all().restored_at();
   DeletionResponse response;
-  response.set_timestamp(LastDeletion(all, request.range()));
+  response.set_timestamp(is_later ? last->timestamp() : listed.all().restored_at());
+  response.set_cause(is_later ? last->cause() : rangepb::DeletedRange::Restore);
   co_return response;
+}
+
+// Records that the cluster has started from a copy of the files, unless this is done or not so.
+// Errors: kUnavailable if this member does not lead.
+asio::awaitable<absl::Status> MarkCopy(SchedulerParts parts) {
+  if (parts.copy.cluster_id == 0) co_return absl::OkStatus();
+  const std::shared_ptr<Leadership> leadership = parts.scheduler.leadership();
+  if (leadership == nullptr) co_return Unavailable("this scheduler is not the leader");
+  TKV_CO_ASSIGN_OR_RETURN(auto all, ParseDeletions(leadership->records().deleted_ranges));
+  if (all.restored_cluster() == parts.copy.cluster_id) co_return absl::OkStatus();
+  all.set_restored_cluster(parts.copy.cluster_id);
+  all.set_restored_at(std::max(all.restored_at(), parts.copy.started_at));
+  co_return co_await SaveBreaks(*leadership, all);
+}
+
+// The next start may lack the flag that names the copy, so this must not wait for a stream.
+asio::awaitable<void> MarkCopySoon(SchedulerParts parts) {
+  while (true) {
+    // Streams get the same error, because each of their requests tries again.
+    const absl::Status marked = co_await MarkCopy(parts);
+    if (marked.ok()) co_return;
+    co_await SleepFor(parts.actor, kMarkInterval);
+  }
+}
+
+Answer<DeletionResponse> FindForStream(SchedulerParts parts, const DeletionRequest& request) {
+  TKV_CO_RETURN_IF_ERROR(co_await MarkCopy(parts));
+  co_return co_await parts.scheduler.Serve(FindDeletion, request);
 }
 
 // Older clients raise the safe point in etcd. They send this call to any member.
@@ -131,6 +173,14 @@ Rpc::Unary AtLevel(const SchedulerParts& parts, const char* feature,
       [=](const Request& request) { return ServeAtLevel(parts, feature, serve, request); });
 }
 
+// Only a deletion needs a format level, because older programs ignore the record of breaks.
+Answer<DeletionResponse> NoteBreak(const SchedulerParts& parts, const DeletionRequest& request) {
+  if (request.range().cause() != rangepb::DeletedRange::Deletion) {
+    return parts.scheduler.Serve(NoteDeletion, request);
+  }
+  return ServeAtLevel(parts, "deleting a range", NoteDeletion, request);
+}
+
 }  // namespace
 
 void InstallHistory(const SchedulerParts& parts, bool serves_pd) {
@@ -150,8 +200,16 @@ void InstallHistory(const SchedulerParts& parts, bool serves_pd) {
     pd(name, role, serve);
   };
   const char* const hold = "a hold with a name";
-  own("NoteDeletion", kStore, AtLevel(parts, "deleting a range", NoteDeletion));
-  own("FindDeletion", kStore, at_leader(FindDeletion));
+  const auto with_parts = [&](auto serve) {
+    return parts.runner.Unary<DeletionRequest, DeletionResponse>(std::bind_front(serve, parts));
+  };
+  own("NoteDeletion", kStore, with_parts(NoteBreak));
+  own("NoteRestore", kAdmin, at_leader(NoteRestore));
+  own("FindDeletion", kRead, with_parts(FindForStream));
+  own("ListDeletions", kRead, at_leader(ListDeletions));
+  if (parts.copy.cluster_id != 0) {
+    asio::co_spawn(AsioExecutor(parts.actor), MarkCopySoon(parts), asio::detached);
+  }
   both("GetGCState", kRead, at_leader(ReadGCState));
   both("SetGCBarrier", kAdmin,
        AtLevel(parts, hold, &ChangeAndSave<BarrierRequest, BarrierResponse, SetGCBarrier>));

@@ -16,6 +16,13 @@ struct SchedulerParts {
   const SchedulerCare& care;
   ClusterCaller& caller;
   Executor& blocking;  // a thread that may wait for stores
+
+  // Copy describes a cluster that has started from the files of another one (cluster.restore).
+  struct Copy {
+    uint64_t cluster_id = 0;  // 0 if this is no such cluster
+    uint64_t started_at = 0;  // a timestamp before all those that this process gives out
+  };
+  Copy copy = {};
 };
 
 // Adds rangepb.History. With `serves_pd`, also adds PD's and etcd's calls for the safe point.

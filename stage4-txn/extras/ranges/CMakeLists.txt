@@ -1,7 +1,7 @@
-# This folder deletes ranges of transactional keys. Hand-outs lack it.
+# This folder deletes ranges of transactional keys, and guards readers against all changes of old versions. Hand-outs lack it.
 tinykv_library(stage4_ranges
-  SOURCES erase_versions.cc range_deleter.cc
-  DEPENDS stage3_ranges stage4_verified)
+  SOURCES erase_versions.cc guarded_reads.cc history_calls.cc history_guard.cc range_deleter.cc
+  DEPENDS lock_proto stage3_ranges stage4_verified)
 
 tinykv_test(stage4_ranges_test
   SOURCES range_calls_test.cc

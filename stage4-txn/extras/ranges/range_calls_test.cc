@@ -187,7 +187,16 @@ TEST_F(RangeCalls, OneStoreDestroysARangeInAllRegionsWithItsHistory) {
   EXPECT_TRUE(Contains(Destroy("f", "b"), "before its start"));
   EXPECT_EQ(Destroy("a", "a"), "");
   EXPECT_EQ(Destroy("b", "f"), "");
-  EXPECT_EQ(KeysAt(first), (Keys{"a", "f"}));
+  EXPECT_EQ(KeysAt(Now()), (Keys{"a", "f"}));
+  const blocking::Snapshot old(database_->ReadAt(first));
+  EXPECT_EQ(old.Get("f").value(), "v");
+  EXPECT_EQ(old.Scan("", "", 1).value().size(), 1u);
+  EXPECT_EQ(old.ScanReverse("", "", 1).value().size(), 1u);
+  for (const absl::Status& refusal :
+       {old.Get("b").status(), old.GetMany({"a", "e"}).status(), old.Scan("", "").status(),
+        old.ScanReverse("", "", 2).status()}) {
+    EXPECT_TRUE(Contains(MessageOf(refusal), "was deleted with its history"));
+  }
   EXPECT_EQ(KeysAt(Put({"c"})), (Keys{"a", "c", "f"}));
   EXPECT_EQ(Destroy("", ""), "");
   EXPECT_EQ(KeysAt(Now()), Keys());
@@ -388,7 +397,7 @@ TEST_F(RangeCalls, AWriterIsToldWhichRoleItLacks) {
         "/pdpb.PD/AdvanceTxnSafePoint", "/pdpb.PD/AdvanceGCSafePoint", "/pdpb.PD/SplitRegions",
         "/pdpb.PD/SplitAndScatterRegions", "/pdpb.PD/ScatterRegion", "/etcdserverpb.KV/Put",
         "/rangepb.History/SetGCBarrier", "/rangepb.History/DeleteGCBarrier",
-        "/rangepb.History/NoteDeletion"}) {
+        "/rangepb.History/NoteDeletion", "/rangepb.History/NoteRestore"}) {
     EXPECT_TRUE(absl::IsPermissionDenied(Send(address, path, empty, response))) << path;
   }
   for (const char* name : {"SplitRegion", "KvDeleteRange", "UnsafeDestroyRange"}) {

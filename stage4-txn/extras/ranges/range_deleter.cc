@@ -1,5 +1,7 @@
 #include "stage4-txn/extras/ranges/range_deleter.h"
 
+#include <algorithm>
+#include <functional>
 #include <set>
 #include <string>
 #include <utility>
@@ -7,7 +9,9 @@
 #include "common/client/key_at_bound.h"
 #include "common/client/txn/txn_status.h"
 #include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/extras/ranges/deleted_ranges.h"
 #include "stage3-multiraft/extras/ranges/store_calls.h"
+#include "stage4-txn/extras/ranges/history_calls.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
 
 namespace tinykv::txn {
@@ -23,19 +27,6 @@ Result Await(asio::awaitable<Result> coroutine) {
   return WaitFor(InlineExecutor(), std::move(coroutine));
 }
 
-rangepb::DeletionRequest DeletionOf(const auto& request) {
-  rangepb::DeletionRequest deletion;
-  deletion.mutable_range()->set_start_key(request.start_key());
-  deletion.mutable_range()->set_end_key(request.end_key());
-  return deletion;
-}
-
-// Makes the client try again if another server was not available.
-absl::Status BusyIfUnavailable(const absl::Status& status) {
-  const bool may_pass = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
-  return may_pass ? ServerIsBusy(MessageOf(status)) : status;
-}
-
 absl::Status CheckDeletedRange(const rangepb::DeleteRangeRequest& request, uint64_t key_bytes_max) {
   // The bound after the longest key has one more byte.
   if (std::max(request.start_key().size(), request.end_key().size()) > key_bytes_max + 1) {
@@ -47,52 +38,88 @@ absl::Status CheckDeletedRange(const rangepb::DeleteRangeRequest& request, uint6
   return InvalidArgument("the range ends at ", Quote(request.end_key()), ", before its start");
 }
 
+asio::awaitable<absl::StatusOr<PlainResponse>> CheckAndDelete(
+    const std::function<asio::awaitable<absl::Status>(const rangepb::DeleteRangeRequest&)>& run,
+    uint64_t key_bytes_max, const rangepb::DeleteRangeRequest& request) {
+  TKV_CO_RETURN_IF_ERROR(CheckDeletedRange(request, key_bytes_max));
+  const bool is_empty = !request.end_key().empty() && request.start_key() == request.end_key();
+  if (!is_empty) TKV_CO_RETURN_IF_ERROR(co_await run(request));
+  co_return PlainResponse();
+}
+
 }  // namespace
 
-RangeDeleter::RangeDeleter(const Parts& parts, TinyKvHandlers& handlers)
-    : parts_(parts), handlers_(handlers) {
-  handlers.kv_changes = std::bind_front(&RangeDeleter::ReadChanges, this);
-}
-
 void RangeDeleter::AddTo(TikvService& service) {
-  using Method = absl::Status (RangeDeleter::*)(const Request&);
-  const auto serve = [&](const char* name, Executor* thread, Method method) {
-    const auto run = [this, method](const Request& request) -> absl::StatusOr<PlainResponse> {
-      TKV_RETURN_IF_ERROR(CheckDeletedRange(request, parts_.key_bytes_max));
-      const bool is_empty = !request.end_key().empty() && request.start_key() == request.end_key();
-      if (!is_empty) TKV_RETURN_IF_ERROR((this->*method)(request));
-      return PlainResponse();
-    };
+  using Method = asio::awaitable<absl::Status> (RangeDeleter::*)(const Request&);
+  const auto serve = [&](const char* name, Method method) {
+    const std::function<asio::awaitable<absl::Status>(const Request&)> run =
+        std::bind_front(method, this);
     return ranges::ForAdmins(
-        service.Serve<Request, PlainResponse>(name, [thread, run](const Request& request) {
-          return ranges::RunOn(*thread, [run, &request] { return run(request); });
+        service.Serve<Request, PlainResponse>(name, [this, run](const Request& request) {
+          return CheckAndDelete(run, parts_.key_bytes_max, request);
         }));
   };
-  service.Add("KvDeleteRange", Role::kRead,
-              serve("KvDeleteRange", deleting_.get(), &RangeDeleter::DeleteInRegion));
-  service.AddUnlisted(
-      "UnsafeDestroyRange", 0,
-      serve("UnsafeDestroyRange", destroying_.get(), &RangeDeleter::DeleteEverywhere));
+  service.Add("KvDeleteRange", Role::kRead, serve("KvDeleteRange", &RangeDeleter::Delete));
+  service.AddUnlisted("UnsafeDestroyRange", 0, serve("UnsafeDestroyRange", &RangeDeleter::Destroy));
 }
 
-asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> RangeDeleter::ReadChanges(
-    const kvextpb::ChangesRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(auto response, co_await handlers_.kv_changes(request));
-  // Ask after the read, so that the scheduler knows each deletion that the read has seen.
-  rangepb::DeletionRequest question = DeletionOf(request);
-  rangepb::DeletionResponse last;
-  const char* const path = "/rangepb.History/FindDeletion";
-  const absl::Status asked = co_await caller_.AskScheduler(path, question, last);
-  // An older scheduler allows no deletions.
-  if (!asked.ok() && !absl::IsUnimplemented(asked)) co_return BusyIfUnavailable(asked);
-  if (last.timestamp() <= request.after()) co_return response;
-  co_return FailedPrecondition("a range of the watched keys was deleted with its history at ",
-                               last.timestamp(), "; read the keys again, and watch from then on");
+asio::awaitable<absl::Status> RangeDeleter::Delete(const Request& request) {
+  return ranges::RunOn(*deleting_, [this, &request] { return DeleteInRegion(request); });
 }
 
-// The client asks all stores. Each of them covers all regions, because leaders may move meanwhile.
+asio::awaitable<absl::Status> RangeDeleter::Destroy(const Request& request) {
+  Request forwarded = request;
+  if (request.forwarded_by() == 0) {
+    forwarded.set_forwarded_by(parts_.store.id());
+    ranges::ClusterCaller::Leader first;
+    const auto find = [&] {
+      return caller_.AtLeaderOf(EncodeBytes(request.start_key()), [&](const auto& leader) {
+        first = leader;
+        return absl::OkStatus();
+      });
+    };
+    TKV_CO_RETURN_IF_ERROR(co_await ranges::RunOn(*finding_, find));
+    if (first.context.peer().store_id() != parts_.store.id()) {
+      PlainResponse response;
+      const std::string path = "/tikvpb.Tikv/UnsafeDestroyRange";
+      const absl::Status sent =
+          co_await caller_.Send(first.address, path, forwarded, response, kDestroyTimeout);
+      if (sent.ok() && !response.error().empty()) co_return FailedPrecondition(response.error());
+      if (sent.ok() && !response.has_region_error()) co_return absl::OkStatus();
+      // That store is down or busy, so this one makes the pass.
+    }
+  }
+  const auto join = [&](Done done) { JoinPass(forwarded, std::move(done)); };
+  co_return co_await AwaitCallback<absl::Status>(join);
+}
+
+void RangeDeleter::JoinPass(const Request& request, Done done) {
+  const auto range = std::pair(request.start_key(), request.end_key());
+  MutexLock lock(mutex_);
+  std::shared_ptr<Pass>& pass = passes_[range];
+  // A second call to the same store is another deletion, which must also erase the later commits.
+  const bool joins = pass != nullptr && !pass->stores.contains(request.forwarded_by());
+  if (!joins) pass = std::make_shared<Pass>();
+  pass->stores.insert(request.forwarded_by());
+  pass->waiting.push_back(std::move(done));
+  if (joins) return;
+  destroying_->Post([this, request, range, own = pass] {
+    const absl::Status status = DeleteEverywhere(request);
+    std::vector<Done> waiting;
+    {
+      MutexLock ending(mutex_);
+      const auto last = passes_.find(range);
+      if (last != passes_.end() && last->second == own) passes_.erase(last);
+      waiting = std::move(own->waiting);
+    }
+    for (Done& one : waiting) one(status);
+  });
+}
+
 absl::Status RangeDeleter::DeleteEverywhere(const Request& request) {
+  TKV_ASSIGN_OR_RETURN(const uint64_t until, Await(parts_.cluster.Timestamp()));
   Request part;
+  part.set_until(until);
   part.set_start_key(request.start_key());
   const auto delete_part = [&](const ranges::ClusterCaller::Leader& leader) -> absl::Status {
     TKV_ASSIGN_OR_RETURN(const std::string end, KeyAtBound(leader.region.end_key()));
@@ -119,11 +146,12 @@ absl::Status RangeDeleter::DeleteInRegion(const Request& request) {
   if (request.notify_only()) return absl::OkStatus();
   Erasure erasure = {.bounds = BoundsOf({.start = request.start_key(), .end = request.end_key()}),
                      .collected = parts_.verified.collected()};
-  TKV_ASSIGN_OR_RETURN(erasure.until, TellScheduler(request));
+  const rangepb::DeletedRange keys = ranges::RangeOf(request.start_key(), request.end_key());
+  const HistoryGuard::Change change(parts_.guard, keys);
+  TKV_ASSIGN_OR_RETURN(erasure.until, Await(RecordBreak(caller_, parts_.guard, keys)));
+  if (request.until() != 0) erasure.until = std::min(erasure.until, request.until());
   TKV_RETURN_IF_ERROR(ResolveLocks(leader, request, erasure));
-  absl::Status status = Erase(leader, std::move(erasure));
-  status.Update(TellScheduler(request).status());
-  return status;
+  return Erase(leader, std::move(erasure));
 }
 
 absl::StatusOr<kvrpcpb::Context> RangeDeleter::CheckRegion(const Request& request) {
@@ -137,14 +165,6 @@ absl::StatusOr<kvrpcpb::Context> RangeDeleter::CheckRegion(const Request& reques
     return raftstore::CheckKey(end, view->description);
   }
   return leader;
-}
-
-absl::StatusOr<uint64_t> RangeDeleter::TellScheduler(const Request& request) {
-  rangepb::DeletionRequest note = DeletionOf(request);
-  rangepb::DeletionResponse noted;
-  TKV_RETURN_IF_ERROR(
-      BusyIfUnavailable(Await(caller_.AskScheduler("/rangepb.History/NoteDeletion", note, noted))));
-  return noted.timestamp();
 }
 
 absl::Status RangeDeleter::ResolveLocks(const kvrpcpb::Context& leader, const Request& request,

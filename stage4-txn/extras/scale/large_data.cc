@@ -1,11 +1,16 @@
 #include "stage4-txn/server/large_data.h"
 
+#include <exception>
+#include <optional>
 #include <utility>
 
 #include <asio/co_spawn.hpp>
 
 #include "common/env/coroutine.h"
 #include "stage3-multiraft/extras/care/format_level.h"
+#include "stage3-multiraft/server/care.h"
+#include "stage4-txn/extras/ranges/guarded_reads.h"
+#include "stage4-txn/extras/ranges/history_calls.h"
 #include "stage4-txn/extras/ranges/range_deleter.h"
 #include "stage4-txn/extras/scale/ingesting_storage.h"
 #include "stage4-txn/extras/scale/unchanged_regions.h"
@@ -34,22 +39,21 @@ class LargeDataOfProduct final : public LargeData {
                    parts.config.txn.manual_gc ? Duration(0) : parts.config.txn.keep_versions),
         collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {}
 
-  Storage& storage() override { return unchanged_; }
+  // Without a scheduler, nothing changes old versions.
+  Storage& storage() override {
+    if (parts_.store == nullptr) return unchanged_;
+    return guard_;
+  }
 
   void Install(Server& server, VerifiedCalls& calls, Cluster& cluster) override {
-    if (parts_.store != nullptr) {
-      const ClientOptions scheduler = {.address = parts_.config.cluster.scheduler,
-                                       .credentials = server.credentials(),
-                                       .deadline = std::chrono::seconds(20)};
-      deleter_.emplace(RangeDeleter::Parts{.scheduler = scheduler,
-                                           .key_bytes_max = parts_.config.limits.key_bytes,
-                                           .storage = unchanged_,
-                                           .store = *parts_.store,
-                                           .cluster = cluster,
-                                           .verified = calls,
-                                           .runner = server.runner()},
-                       server.handlers());
-    }
+    const ServerConfig& config = parts_.config;
+    caller_.emplace(ClientOptions{.address = parts_.store != nullptr ? config.cluster.scheduler
+                                                                     : AddressOf(config),
+                                  .credentials = server.credentials(),
+                                  .deadline = std::chrono::seconds(20)},
+                    std::bind_front(&HandlerRunner::CheckOpen, &server.runner()));
+    GuardStreams(*caller_, server.handlers());
+    if (parts_.store != nullptr) InstallBreaks(server, calls, cluster);
     calls.delete_versions() =
         std::bind_front(&UnchangedRegions::Collect, &unchanged_, calls.delete_versions());
     auto& prewrite = server.handlers().kv_prewrite;
@@ -65,9 +69,32 @@ class LargeDataOfProduct final : public LargeData {
   void AddTikvCalls(TikvService& service) override {
     parts_.add_store_calls(service);
     deleter_->AddTo(service);
+    GuardReads({guard_, parts_.store->views()}, service);
   }
 
  private:
+  void InstallBreaks(Server& server, VerifiedCalls& calls, Cluster& cluster) {
+    GuardReads({guard_, parts_.store->views()}, server.handlers());
+    deleter_.emplace(RangeDeleter::Parts{.caller = *caller_,
+                                         .guard = guard_,
+                                         .key_bytes_max = parts_.config.limits.key_bytes,
+                                         .storage = unchanged_,
+                                         .store = *parts_.store,
+                                         .cluster = cluster,
+                                         .verified = calls,
+                                         .runner = server.runner()},
+                     server.handlers());
+    parts_.care->IngestWith(
+        [this](raft_cmdpb::RaftCmdRequest command, raftstore::CommandDone done) {
+          asio::co_spawn(InlineExecutor(),
+                         IngestAsBreak(*caller_, guard_, *parts_.store, std::move(command)),
+                         [done = std::move(done)](const std::exception_ptr& error,
+                                                  const absl::Status& status) mutable {
+                           done(error == nullptr ? status : Internal("the ingestion has failed"));
+                         });
+        });
+  }
+
   void Collect(MetricSink& sink) const {
     sink.Counter("tinykv_txn_ingested_total", "Transactions that were written as sorted tables.",
                  ingesting_ != nullptr ? static_cast<double>(ingesting_->ingested()) : 0);
@@ -78,6 +105,8 @@ class LargeDataOfProduct final : public LargeData {
   const Parts parts_;
   const std::unique_ptr<IngestingStorage> ingesting_;  // may be null
   UnchangedRegions unchanged_;
+  std::optional<ranges::ClusterCaller> caller_;  // Install() sets it.
+  HistoryGuard guard_{unchanged_, [this] { return ListBreaks(*caller_); }};
   std::optional<RangeDeleter> deleter_;
   const std::unique_ptr<Metrics::Registration> collector_;
   const std::unique_ptr<Executor> loads_ = MakeThreadExecutor({.threads = 2, .name = "loads"});

@@ -94,6 +94,7 @@ absl::StatusOr<bool> RecoverScheduler(Session& session, const Arguments& argumen
                 << ". Others may start later.\n"
                 << "No key is lost. It forgets which stores were going offline, and running dumps "
                    "may fail.\n"
+                << "Change streams fail, and so may reads at earlier timestamps.\n"
                 << "The old scheduler must never run again.\n";
   }
   TKV_ASSIGN_OR_RETURN(const bool is_wanted, Confirm(session, arguments));
@@ -172,7 +173,9 @@ std::string LossText(const care::RebuildPlan& plan) {
   }
   return text.empty() ? "Each region still has a majority, so no write is lost.\n"
                       : Concat("These keys have lost most of their copies:\n", text,
-                               "Transactions that wrote there may be left in part.\n");
+                               "Transactions that wrote there may be left in part.\n"
+                               "Their older versions can no longer be read, and change streams "
+                               "over them fail.\n");
 }
 
 absl::Status SendOrders(const Session& session, const Recovery& recovery,
@@ -227,6 +230,9 @@ absl::StatusOr<bool> RecoverStores(Session& session, const Arguments& arguments)
   carepb::RecoverRequest request;
   request.mutable_lost_stores()->Add(lost.begin(), lost.end());
   request.set_ids(static_cast<uint32_t>(2 * recovery.plan.pieces.size()));
+  if (std::cmp_less_equal(recovery.plan.pieces.size(), care::kRebuiltRangesMax)) {
+    for (const auto& piece : recovery.plan.pieces) *request.add_rebuilt() = piece.keys;
+  }
   TKV_ASSIGN_OR_RETURN(const auto numbers, AskRegistrar(session, &Stub::Recover, request));
   if (std::cmp_not_equal(numbers.ids_size(), request.ids()))
     return Internal("the scheduler has sent too few ids");

@@ -10,7 +10,7 @@ tinykv_library(ctl_backup
     remote_cluster.cc
     restore.cc
     write_backup.cc
-  DEPENDS care_proto ctl_files lsm_format stage3_raw)
+  DEPENDS care_proto ctl_files lsm_format stage3_caller stage3_history stage3_raw)
 tinykv_test(ctl_backup_test
   SOURCES manifest_test.cc transfer_test.cc
   DEPENDS ctl_backup sim

@@ -27,6 +27,13 @@ class ClusterAccess {
   // Returns whether the data of `timestamp` can still be read, and then keeps it for some time.
   virtual absl::StatusOr<bool> Keep(uint64_t timestamp) = 0;
 
+  // Errors: kFailedPrecondition if a range has lost the data of `timestamp` in a break.
+  // Read() would fail when it gets there.
+  virtual absl::Status CheckHistory(uint64_t /*timestamp*/) { return absl::OkStatus(); }
+
+  // Ends all change streams. Errors: kUnimplemented if the cluster cannot do so.
+  virtual absl::Status AnnounceRestore() { return absl::OkStatus(); }
+
   // Returns the records from `start` on. Only transactions are read at `timestamp`. This object
   // must outlive the source.
   virtual RecordSource Read(Position start, uint64_t timestamp) = 0;

@@ -13,6 +13,8 @@
 #include "common/client/txn/grpc_cluster.h"
 #include "common/storage/timestamp.h"
 #include "common/storage/txn_records.h"
+#include "stage3-multiraft/extras/ranges/cluster_caller.h"
+#include "stage3-multiraft/extras/ranges/deleted_ranges.h"
 #include "stage3-multiraft/extras/raw/stored_value.h"
 #include "tools/ctl/extras/backup/ingester.h"
 
@@ -81,6 +83,10 @@ class RemoteCluster final : public ClusterAccess {
   bool has_transactions() const override { return database_ != nullptr; }
   absl::StatusOr<uint64_t> Now() override;
   absl::StatusOr<bool> Keep(uint64_t timestamp) override;
+  absl::Status CheckHistory(uint64_t timestamp) override;
+  absl::Status AnnounceRestore() override {
+    return AskHistory("/rangepb.History/NoteRestore").status();
+  }
   RecordSource Read(Position start, uint64_t timestamp) override;
   absl::StatusOr<bool> HasVersionsAfter(const std::string& start, uint64_t timestamp) override;
   absl::Status CheckRawKeys() override { return raw_->GetTtl("any").status(); }
@@ -90,6 +96,8 @@ class RemoteCluster final : public ClusterAccess {
   absl::Status Write(const Chunk& chunk) override;
 
  private:
+  absl::StatusOr<rangepb::DeletionResponse> AskHistory(const char* path);
+
   // Reads a page with at most `pairs_max` pairs, and adapts this number for the next page.
   absl::StatusOr<Page> ReadPage(const Position& start, uint64_t timestamp, uint32_t& pairs_max);
   absl::StatusOr<Page> ReadVersions(const std::string& start, uint64_t timestamp, uint32_t limit);
@@ -163,6 +171,13 @@ absl::StatusOr<bool> RemoteCluster::Keep(uint64_t timestamp) {
   return *oldest <= timestamp;
 }
 
+absl::Status RemoteCluster::CheckHistory(uint64_t timestamp) {
+  const auto listed = AskHistory("/rangepb.History/ListDeletions");
+  if (absl::IsUnimplemented(listed.status())) return absl::OkStatus();
+  TKV_RETURN_IF_ERROR(listed.status());
+  return ranges::CheckUnbroken(listed->all(), ranges::RangeOf("", ""), timestamp);
+}
+
 RecordSource RemoteCluster::Read(Position start, uint64_t timestamp) {
   return [this, timestamp, page = Page{.next = std::move(start)}, taken = size_t{0},
           pairs_max = uint32_t{1}]() mutable -> absl::StatusOr<std::optional<Record>> {
@@ -208,6 +223,15 @@ absl::Status RemoteCluster::Write(const Chunk& chunk) {
     TKV_RETURN_IF_ERROR(has_transactions() && chunk.family() != kRawRecords ? PutInTransaction(step)
                                                                             : PutRawKeys(step));
   }
+}
+
+absl::StatusOr<rangepb::DeletionResponse> RemoteCluster::AskHistory(const char* path) {
+  if (!has_transactions()) return Unimplemented("raw keys have no history");
+  ranges::ClusterCaller caller(options_);
+  rangepb::DeletionRequest request;
+  rangepb::DeletionResponse response;
+  TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), caller.AskScheduler(path, request, response)));
+  return response;
 }
 
 absl::StatusOr<Page> RemoteCluster::ReadPage(const Position& start, uint64_t timestamp,

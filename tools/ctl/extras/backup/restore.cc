@@ -67,8 +67,10 @@ absl::StatusOr<RestorePlan> PlanRestore(const Transfer& transfer, const Chain& c
   }
   if (!plan.start || !cluster.has_transactions() || plan.start->family == kRawRecords) return plan;
   // Versions must not be in the future, and deletions from an earlier use must not hide them.
+  // Nor may they replace a record with the same timestamp, which a collector may be about to
+  // delete.
   TKV_ASSIGN_OR_RETURN(const bool has_newer,
-                       cluster.HasVersionsAfter(plan.start->key, plan.encoding.timestamp));
+                       cluster.HasVersionsAfter(plan.start->key, plan.encoding.timestamp - 1));
   if (has_newer || plan.encoding.timestamp > now) plan.encoding.timestamp = now;
   return plan;
 }
@@ -132,6 +134,18 @@ absl::StatusOr<Totals> SendMerged(const Transfer& transfer, const Chain& chain,
   return sent;
 }
 
+// The consumer of a stream may know keys that are in no table of the backup.
+absl::Status EndChangeStreams(const Transfer& transfer) {
+  absl::Status status = transfer.cluster.AnnounceRestore();
+  // A server without a scheduler takes a restore from any user who may write.
+  if (absl::IsPermissionDenied(status)) {
+    transfer.on_note("only an admin can tell change streams of a restore");
+  } else if (!absl::IsUnimplemented(status)) {
+    return status;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status WithRemark(const absl::Status& error, std::string_view remark) {
   return WithMessage(error, Concat(MessageOf(error), "; ", remark));
 }
@@ -142,6 +156,9 @@ absl::StatusOr<Totals> Restore(const Transfer& transfer, const Chain& chain, boo
   const absl::StatusOr<RestorePlan> plan = PlanRestore(transfer, chain, resumes);
   if (!plan.ok()) return WithRemark(plan.status(), "nothing was written");
   if (!plan->start) return Totals();
+  if (const absl::Status ended = EndChangeStreams(transfer); !ended.ok()) {
+    return WithRemark(ended, "nothing was written");
+  }
   transfer.cluster.Split(RegionBounds(chain, transfer.region_bytes));
   const bool keeps_tables =
       chain.size() == 1 && plan->encoding.timestamp == chain.front().manifest.encoding.timestamp;

@@ -40,8 +40,8 @@ struct BackupRequest {
 
 // Makes a backup, or continues the unfinished one in the folder. Returns its manifest.
 // Errors: kFailedPrecondition if the folder has other content, the base does not fit the cluster,
-// or the moment is too long ago; kDataLoss if the base is damaged; those of the cluster and the
-// disk.
+// or the moment can no longer be read; kDataLoss if the base is damaged; those of the cluster and
+// the disk.
 absl::StatusOr<Manifest> WriteBackup(const Transfer& transfer, const BackupRequest& request);
 
 // Verifies the chain, and then writes its data into the empty cluster. If `resumes`, the cluster

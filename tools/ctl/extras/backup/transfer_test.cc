@@ -26,6 +26,9 @@ class ClusterInMemory final : public ClusterAccess {
   bool has_transactions() const override { return has_transactions_; }
   absl::StatusOr<uint64_t> Now() override { return ++now; }
   absl::StatusOr<bool> Keep(uint64_t timestamp) override { return timestamp >= oldest; }
+  absl::Status CheckHistory(uint64_t timestamp) override {
+    return timestamp >= broken_at ? absl::OkStatus() : FailedPrecondition("a range was deleted");
+  }
   RecordSource Read(Position start, uint64_t timestamp) override {
     return [this, data = At(timestamp), start]() mutable -> absl::StatusOr<std::optional<Record>> {
       if (reads++ == fails_at_read) return Unavailable("no leader");
@@ -83,6 +86,7 @@ class ClusterInMemory final : public ClusterAccess {
   uint64_t cluster_id = 1;
   uint64_t now = 1000;
   uint64_t oldest = 0;
+  uint64_t broken_at = 0;
   int reads = 0;
   int writes = 0;
   int fails_at_read = -1;
@@ -262,6 +266,16 @@ TEST_P(Backups, BeginAgainIfTheirTimestampIsTooOld) {
   EXPECT_NE(notes_.find("too old"), std::string::npos);
   EXPECT_EQ(*disk_->List("b"), std::vector<std::string>{kManifestName});
   EXPECT_EQ(Restored({"b"}), Data());
+}
+
+TEST_P(Backups, BeginAgainAfterABreakInTheHistory) {
+  source_.fails_at_read = 20;
+  ASSERT_FALSE(BackUp("b").ok());
+  source_.Change(random_, 40);
+  source_.broken_at = source_.now;
+  ASSERT_TRUE(BackUp("b").ok());
+  EXPECT_NE(notes_.find("begins again, because a range was deleted"), std::string::npos);
+  EXPECT_EQ(Restored({"b"}), source_.Current());
 }
 
 TEST_P(Backups, LeaveOtherFoldersAndBackupsAlone) {

@@ -71,6 +71,13 @@ absl::StatusOr<Manifest> Resume(const Transfer& transfer, const std::string& fol
                             " is too old to be continued, so it begins again"));
     return wanted;
   }
+  const absl::Status history = transfer.cluster.CheckHistory(begun.encoding.timestamp);
+  if (absl::IsFailedPrecondition(history)) {
+    transfer.on_note(
+        Concat("the unfinished backup of ", date, " begins again, because ", MessageOf(history)));
+    return wanted;
+  }
+  TKV_RETURN_IF_ERROR(history);
   transfer.on_note(Concat("continuing the backup of ", date, " after ",
                           WithThousands(begun.totals().records), " records"));
   begun.base_path = wanted.base_path;
@@ -121,15 +128,23 @@ absl::StatusOr<Manifest> WriteBackup(const Transfer& transfer, const BackupReque
   TKV_RETURN_IF_ERROR(CheckBase(transfer, request.base));
   TKV_ASSIGN_OR_RETURN(Manifest manifest, NewManifest(transfer.cluster, request));
   TKV_RETURN_IF_ERROR(CheckKept(transfer.cluster, manifest.encoding.timestamp));
+  if (!request.moment.empty()) {
+    TKV_RETURN_IF_ERROR(transfer.cluster.CheckHistory(manifest.encoding.timestamp));
+  }
   TKV_ASSIGN_OR_RETURN(std::optional<Manifest> begun, folder.Open());
   if (begun) {
     TKV_ASSIGN_OR_RETURN(manifest, Resume(transfer, request.folder, *std::move(begun), manifest));
   }
   absl::StatusOr<Manifest> complete = WriteChunks(transfer, request.base, manifest, folder);
   if (complete.ok()) return complete;
-  return WithMessage(complete.status(),
-                     Concat(MessageOf(complete.status()),
-                            "; the backup is unfinished, and the same command continues it"));
+  const bool is_outage =
+      absl::IsUnavailable(complete.status()) || absl::IsDeadlineExceeded(complete.status());
+  const bool is_broken =
+      !is_outage &&
+      absl::IsFailedPrecondition(transfer.cluster.CheckHistory(manifest.encoding.timestamp));
+  return WithMessage(complete.status(), Concat(MessageOf(complete.status()),
+                                               "; the backup is unfinished, and the same command ",
+                                               is_broken ? "begins it again" : "continues it"));
 }
 
 }  // namespace tinykv::ctl::backup
