@@ -23,15 +23,10 @@ bool PutsRecord(const Modify& modify) {
   return modify.type == Modify::Type::kPut && modify.column_family != ColumnFamily::kDefault;
 }
 
-// Returns the start of the transaction for which `writes` lock keys, or commit them in one phase.
+// Returns the start of the transaction for which `writes` lock or commit keys.
 std::optional<uint64_t> StartOfWriter(const WriteSet& writes) {
-  const auto unlocks = [](const Modify& modify) {
-    return modify.type == Modify::Type::kDelete && modify.column_family == ColumnFamily::kLock;
-  };
   const auto first = std::ranges::find_if(writes.modifies(), PutsRecord);
-  if (first == writes.modifies().end() || std::ranges::any_of(writes.modifies(), unlocks)) {
-    return std::nullopt;
-  }
+  if (first == writes.modifies().end()) return std::nullopt;
   if (first->column_family == ColumnFamily::kLock) {
     const absl::StatusOr<LockRecord> lock = DecodeLock(first->value);
     return lock.ok() ? std::optional(lock->start) : std::nullopt;
@@ -51,7 +46,7 @@ absl::Status CheckNewRecord(StorageReader& reader, const rangepb::DeletedRanges&
   for (const DeletedRange& one : breaks.ranges()) {
     if (one.timestamp() <= start || !StopsTransactions(one) || !ranges::Overlap(one, only))
       continue;
-    // Heartbeats and readers change the locks that exist.
+    // A lock that exists may be committed, and heartbeats and readers may change it.
     TKV_ASSIGN_OR_RETURN(const auto lock, reader.Get(ColumnFamily::kLock, EncodeBytes(key)));
     if (lock) return absl::OkStatus();
     return FailedPrecondition("transaction ", start, " must begin again: a range with the key ",
@@ -130,7 +125,8 @@ void HistoryGuard::Learn(const rangepb::DeletedRanges& breaks) {
 }
 
 std::shared_ptr<const HistoryGuard::View> HistoryGuard::ViewFor(uint64_t timestamp) const {
-  if (timestamp >= reads_from_) return nullptr;
+  // A read of the newest data has the largest timestamp, and must wait for a change, too.
+  if (std::min(timestamp, UINT64_MAX - 1) >= reads_from_) return nullptr;
   MutexLock lock(mutex_);
   return view_;
 }

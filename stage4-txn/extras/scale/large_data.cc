@@ -47,11 +47,14 @@ class LargeDataOfProduct final : public LargeData {
 
   void Install(Server& server, VerifiedCalls& calls, Cluster& cluster) override {
     const ServerConfig& config = parts_.config;
-    caller_.emplace(ClientOptions{.address = parts_.store != nullptr ? config.cluster.scheduler
-                                                                     : AddressOf(config),
-                                  .credentials = server.credentials(),
-                                  .deadline = std::chrono::seconds(20)},
-                    std::bind_front(&HandlerRunner::CheckOpen, &server.runner()));
+    ClientOptions scheduler = {
+        .address = parts_.store != nullptr ? config.cluster.scheduler : AddressOf(config),
+        .credentials = server.credentials(),
+        .deadline = std::chrono::seconds(20)};
+    caller_.emplace(scheduler, std::bind_front(&HandlerRunner::CheckOpen, &server.runner()));
+    // Requests of clients wait for the list of breaks, so that call must give up early.
+    scheduler.deadline = std::chrono::seconds(2);
+    if (parts_.store != nullptr) lister_.emplace(scheduler);
     GuardStreams(*caller_, server.handlers());
     if (parts_.store != nullptr) InstallBreaks(server, calls, cluster);
     calls.delete_versions() =
@@ -105,8 +108,9 @@ class LargeDataOfProduct final : public LargeData {
   const Parts parts_;
   const std::unique_ptr<IngestingStorage> ingesting_;  // may be null
   UnchangedRegions unchanged_;
-  std::optional<ranges::ClusterCaller> caller_;  // Install() sets it.
-  HistoryGuard guard_{unchanged_, [this] { return ListBreaks(*caller_); }};
+  std::optional<ranges::ClusterCaller> caller_;  // Install() sets both.
+  std::optional<ranges::ClusterCaller> lister_;
+  HistoryGuard guard_{unchanged_, [this] { return ListBreaks(*lister_); }};
   std::optional<RangeDeleter> deleter_;
   const std::unique_ptr<Metrics::Registration> collector_;
   const std::unique_ptr<Executor> loads_ = MakeThreadExecutor({.threads = 2, .name = "loads"});

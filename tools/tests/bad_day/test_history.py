@@ -4,6 +4,8 @@ import json
 import os
 import shutil
 import subprocess
+import threading
+import time
 
 from ..dead_client import field
 from .cluster import BIN, SECONDS_MAX, ClusterTest, Server
@@ -35,9 +37,10 @@ class Readers:
 
         self.pause = test.file(f"{name}.sync", "1000000")
         slow = ["env", f"LD_PRELOAD={test.root}/faults.so", f"FAULTS={test.root}/{name}"]
+        mark = test.timestamp()
         self.backup = test.spawn("backup", "--to", f"{name}-running", prefix=slow)
         # It holds its timestamp before its first sync.
-        test.wait_until(lambda: test.newest_hold() > self.at)
+        test.wait_until(lambda: test.newest_hold() > mark)
         # This backup ends when it writes its first table.
         small = ["sh", "-c", 'ulimit -c 0 && ulimit -f 8 && exec "$@"', "sh"]
         test.assertNotEqual(
@@ -116,7 +119,7 @@ class HistoryCase(ClusterTest):
         return child
 
     def spawn(self, *words, prefix=()):
-        address = ["--address", self.addresses(), "--deadline", "30s"]
+        address = ["--address", self.addresses(), "--deadline", f"{SECONDS_MAX}s"]
         return self.start([*prefix, BIN / "tinykv-ctl", *address, *map(str, words)], text=True)
 
     def finish(self, child, typed=""):
@@ -124,21 +127,30 @@ class HistoryCase(ClusterTest):
         output, errors = child.communicate(typed, SECONDS_MAX)
         return child.returncode, output + errors
 
+    def next_line(self, child):
+        timeout = threading.Timer(SECONDS_MAX, child.kill)
+        timeout.start()
+        try:
+            line = child.stdout.readline()
+        finally:
+            timeout.cancel()
+        self.assertTrue(line, line or child.stderr.read())
+        return line
+
     def begin_transaction(self):
         session = self.spawn("txn")
         print("begin", file=session.stdin, flush=True)
-        self.assertIn("began", session.stdout.readline())
+        self.assertIn("began", self.next_line(session))
         return session
 
     def watch(self, *words, start=""):
         return self.spawn("--json", "watch", start, *words)
 
     def keys_until(self, last, stream):
-        keys = set()
+        keys, deadline = set(), time.monotonic() + SECONDS_MAX
         while last not in keys:
-            line = stream.stdout.readline()
-            self.assertTrue(line, line or stream.stderr.read())
-            keys.add(json.loads(line).get("key"))
+            self.assertLess(time.monotonic(), deadline, keys)
+            keys.add(json.loads(self.next_line(stream)).get("key"))
         return keys - {None}
 
     def expect_end(self, child, cause):
@@ -216,7 +228,7 @@ class CellsTest(HistoryCase):
         self.insist("put", "z", "changed")
         safe_point = self.timestamp()
         # A stream that keeps up is beyond the safe point.
-        while int(json.loads(readers.stream.stdout.readline()).get("complete", 0)) < safe_point:
+        while int(json.loads(self.next_line(readers.stream)).get("complete", 0)) < safe_point:
             pass
         self.wait_until(lambda: self.collects_up_to(safe_point))
         readers.expect_failures(COLLECTED, spares_running_stream=True)
