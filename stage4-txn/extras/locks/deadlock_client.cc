@@ -4,6 +4,14 @@
 #include "common/env/wait_for.h"
 
 namespace tinykv::txn {
+namespace {
+
+constexpr Monitor::Job kDetectJob = {
+    .name = "detect_deadlocks",
+    .trouble = "cannot detect deadlocks, so they last until a timeout",
+    .remedy = "start the scheduler, or upgrade it"};
+
+}  // namespace
 
 asio::awaitable<absl::StatusOr<lockpb::DetectResponse>> DeadlockClient::Detect(
     const lockpb::DetectRequest& request) {
@@ -11,8 +19,11 @@ asio::awaitable<absl::StatusOr<lockpb::DetectResponse>> DeadlockClient::Detect(
     {
       MutexLock lock(mutex_);
       if (thread_ != nullptr) {
-        return thread_->Post(
-            [this, &request, done = std::move(done)]() mutable { done(Ask(request)); });
+        return thread_->Post([this, &request, done = std::move(done)]() mutable {
+          auto response = Ask(request);
+          monitor_.Report(kDetectJob, response.status());
+          done(std::move(response));
+        });
       }
     }
     done(Unavailable("the store is shutting down"));

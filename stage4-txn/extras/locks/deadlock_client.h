@@ -8,6 +8,7 @@
 
 #include <asio/awaitable.hpp>
 
+#include "common/base/monitor.h"
 #include "common/base/mutex.h"
 #include "common/client/scheduler_connection.h"
 #include "proto/lockpb.grpc.pb.h"
@@ -16,7 +17,9 @@ namespace tinykv::txn {
 
 class DeadlockClient {
  public:
-  explicit DeadlockClient(ClientOptions options) : options_(std::move(options)) {}
+  // `monitor` gets the outcome of each call until Close().
+  explicit DeadlockClient(ClientOptions options, Monitor& monitor = Monitor::None())
+      : options_(std::move(options)), monitor_(monitor) {}
 
   asio::awaitable<absl::StatusOr<lockpb::DetectResponse>> Detect(
       const lockpb::DetectRequest& request);
@@ -27,6 +30,7 @@ class DeadlockClient {
   absl::StatusOr<lockpb::DetectResponse> Ask(const lockpb::DetectRequest& request);
 
   const ClientOptions options_;
+  Monitor& monitor_;
   // Only thread_ uses these.
   std::unique_ptr<SchedulerConnection> scheduler_;
   const SchedulerConnection::Member* connected_ = nullptr;  // null before a call and after an error

@@ -104,7 +104,8 @@ std::unique_ptr<Locking> Locking::Make(const Parts& parts) {
     deadlocks =
         std::make_shared<DeadlockClient>(ClientOptions{.address = config.cluster.scheduler,
                                                        .credentials = parts.server.credentials(),
-                                                       .deadline = std::chrono::seconds(1)});
+                                                       .deadline = std::chrono::seconds(1)},
+                                         parts.server.monitor());
     environment.detect = std::bind_front(&DeadlockClient::Detect, deadlocks);
   }
   return std::make_unique<LockingOfProduct>(parts, std::move(environment), std::move(deadlocks));

@@ -107,6 +107,8 @@ asio::awaitable<absl::Status> IngestAsBreak(ranges::ClusterCaller& scheduler, Hi
   command.mutable_header()->set_term(reader->context().term());
   reader.reset();
 
+  // A refused ingestion should break nothing.
+  TKV_CO_RETURN_IF_ERROR(store.disk_space().MayPropose());
   const rangepb::DeletedRange keys = KeysIngestedBy(ingest);
   const HistoryGuard::Change change(guard, keys);
   const absl::Status recorded = (co_await RecordBreak(scheduler, guard, keys)).status();
