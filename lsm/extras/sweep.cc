@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "lsm/extras/output_size.h"
 #include "lsm/extras/tiered_picker.h"
 
 namespace tinykv::lsm {
@@ -107,9 +108,13 @@ struct SweepStep {
   }
 };
 
-// A full disk would stop all writes. The estimate of the garbage is too rough to rely on here.
-bool FitsOnDisk(const Tree& tree, const Compaction& compaction) {
-  return TotalBytes(InputsOf(compaction)) <= tree.free_bytes / 4 * 3;
+// Only the sweeps that are meant to free space may read their input twice. The others come often.
+bool FitsOnDisk(const Tree& tree, const Compaction& compaction, Sweep::Goal goal,
+                SequenceNumber oldest_snapshot) {
+  if (goal != Sweep::Goal::kEverything && goal != Sweep::Goal::kDropGarbage) {
+    return InputFits(tree, compaction);
+  }
+  return OutputFits(tree, compaction, {oldest_snapshot});
 }
 
 }  // namespace
@@ -122,7 +127,8 @@ PlannedCompaction NextOfSweep(const Tree& tree, SequenceNumber oldest_snapshot, 
       const std::string& largest = tables[i]->meta().largest;
       if (!sweep.cursor.empty() && CompareLargest(largest, sweep.cursor) <= 0) continue;
       PlannedCompaction plan = SweepStep{tree, sweep, oldest_snapshot, i}.Plan();
-      if (!plan.compaction || !FitsOnDisk(tree, *plan.compaction)) continue;
+      if (!plan.compaction || !FitsOnDisk(tree, *plan.compaction, sweep.goal, oldest_snapshot))
+        continue;
       if (!plan.cuts.empty()) return plan;  // The sweep continues with the parts of this seed.
       if (sweep.level == 0) {
         sweep.level = 1;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lsm/db/lost_keys.h"
+#include "lsm/extras/output_size.h"
 #include "lsm/extras/tiered_picker.h"
 
 namespace tinykv::lsm {
@@ -13,6 +14,11 @@ namespace {
 constexpr uint64_t kQuietTicksPerMemtable = 1024;
 // A period is this many times the idle time. A busy database sweeps once in each.
 constexpr uint64_t kIdleTimesPerPeriod = 3;
+
+// The log of a memtable may take this part of the free disk space. A flush then still fits, and it
+// frees the log, which is larger than the table.
+constexpr uint64_t kLogShareOfFreeSpace = 8;
+constexpr uint64_t kEarlyFlushBytesMin = 1 << 20;
 
 // Returns whether a flush would free a noticeable log, or let compactions drop something.
 bool IsWorthAFlush(const MemTable& memtable, const Options& options) {
@@ -51,7 +57,8 @@ TieredPlanner::TieredPlanner(PlannerHost host, Environment environment)
       environment_(std::move(environment)),
       watches_(options_.column_families.size()),
       scans_before_(watches_.size()),
-      sweeps_(watches_.size()) {
+      sweeps_(watches_.size()),
+      lacks_space_(watches_.size()) {
   if (!environment_.free_bytes) environment_.free_bytes = std::numeric_limits<uint64_t>::max;
 }
 
@@ -60,6 +67,7 @@ void TieredPlanner::Tick() {
   period_bytes_ += written;
   quiet_ticks_ = written > options_.memtable_bytes / kQuietTicksPerMemtable ? 0 : quiet_ticks_ + 1;
   if (++ticks_ % (kIdleTimesPerPeriod * environment_.idle_ticks) == 0) EndPeriod();
+  WatchDiskSpace();
   BeginReclaim();
   ClearScannedRanges();
   if (quiet_ticks_ < environment_.idle_ticks) return;
@@ -67,6 +75,20 @@ void TieredPlanner::Tick() {
   const bool flushes = IsWorthAFlush(*host_.state.Load()->memtable, options_);
   if (flushes) Flush();
   Settle();
+}
+
+void TieredPlanner::WatchDiskSpace() {
+  const uint64_t bytes = host_.state.Load()->memtable->memory_bytes();
+  if (bytes > kEarlyFlushBytesMin && bytes > environment_.free_bytes() / kLogShareOfFreeSpace) {
+    Flush();
+  }
+  if (ticks_ % environment_.idle_ticks != 0) return;
+  {
+    MutexLock lock(mutex_);
+    if (std::ranges::count(lacks_space_, true) == 0) return;
+    lacks_space_.assign(lacks_space_.size(), false);
+  }
+  host_.wake();
 }
 
 void TieredPlanner::Settle() {
@@ -86,8 +108,9 @@ void TieredPlanner::Start() {
 }
 
 double TieredPlanner::Score(ColumnFamilyId column_family, const Levels& levels) {
-  const double score = TieredScore({options_, levels});
+  const double tiered = TieredScore({options_, levels});
   MutexLock lock(mutex_);
+  const double score = lacks_space_[column_family] && MayWait(levels) ? 0 : tiered;
   return sweeps_[column_family].empty() ? score : std::max(score, 1.0);
 }
 
@@ -95,7 +118,11 @@ PlannedCompaction TieredPlanner::Pick(ColumnFamilyId column_family, const Levels
   const Tree tree = {options_, levels, environment_.free_bytes()};
   const std::vector<SequenceNumber> snapshots = host_.snapshots.Sequences();
   PlannedCompaction plan = PickTiered(tree);
+  const bool lacks_space =
+      plan.compaction && MayWait(levels) && !OutputFits(tree, *plan.compaction, snapshots);
+  if (lacks_space) plan = {};
   MutexLock lock(mutex_);
+  lacks_space_[column_family] = lacks_space;
   auto& sweeps = sweeps_[column_family];
   // A compaction that needs a damaged block would fail again and again.
   if (!DamagedTables(levels).empty()) sweeps.clear();
@@ -109,6 +136,10 @@ PlannedCompaction TieredPlanner::Pick(ColumnFamilyId column_family, const Levels
     if (!plan.compaction) sweeps.erase(first);
   }
   return plan;
+}
+
+bool TieredPlanner::MayWait(const Levels& levels) const {
+  return std::cmp_less(LoadOfLevel0(levels), options_.l0_slowdown_tables);
 }
 
 uint64_t TieredPlanner::PendingBytes(const Levels& levels) const {
@@ -141,9 +172,10 @@ uint64_t TieredPlanner::TakeWrittenBytes() {
 }
 
 void TieredPlanner::Flush() {
-  const uint64_t bytes = host_.state.Load()->memtable->memory_bytes();
+  const bool fits = FlushFits(*host_.state.Load()->memtable, host_.snapshots.Sequences(),
+                              environment_.free_bytes());
   // An error stops all writes, which then report it.
-  if (bytes + options_.table_bytes <= environment_.free_bytes()) host_.db.Flush().IgnoreError();
+  if (fits) host_.db.Flush().IgnoreError();
 }
 
 void TieredPlanner::BeginReclaim() {
@@ -193,11 +225,10 @@ void UseTieredPlanner(Options& options, std::function<void(TieredPlanner&)> crea
   options.l0_stop_tables = 56;
   options.new_planner = [created = std::move(created)](const PlannerHost& host) {
     TieredPlanner::Environment environment = {.timer = MakeThreadExecutor({.name = "planner"})};
-    if (&host.context.file_system() == &PosixFileSystem()) {
-      environment.free_bytes = [directory = host.context.directory] {
-        return FreeBytes(directory).value_or(std::numeric_limits<uint64_t>::max());
-      };
-    }
+    // A directory that exists only in memory has no limit here.
+    environment.free_bytes = [directory = host.context.directory] {
+      return FreeBytes(directory).value_or(std::numeric_limits<uint64_t>::max());
+    };
     auto planner = std::make_unique<TieredPlanner>(host, std::move(environment));
     if (created) created(*planner);
     return planner;

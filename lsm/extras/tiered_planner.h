@@ -60,8 +60,12 @@ class TieredPlanner final : public Planner {
   void TickLater(Executor& timer);
   // Returns the bytes that were written or ingested since the last call.
   uint64_t TakeWrittenBytes();
-  // Flushes the memtable, unless the disk is nearly full.
+  // Flushes the memtable, unless its table may not fit on the disk.
   void Flush();
+  // Flushes early if the disk is nearly full, and retries compactions that have lacked space.
+  void WatchDiskSpace();
+  // Returns whether a compaction can be put off without stalling the writers.
+  bool MayWait(const Levels& levels) const;
   void BeginReclaim();
   void ClearScannedRanges();
   void EndPeriod();
@@ -85,6 +89,8 @@ class TieredPlanner final : public Planner {
   // Each column family runs its sweeps in the order of their goals. Only Pick() changes or removes
   // a sweep.
   std::vector<std::map<Sweep::Goal, Sweep>> sweeps_ ABSL_GUARDED_BY(mutex_);
+  // Says for each column family whether a compaction is due, but has not fitted on the disk.
+  std::vector<bool> lacks_space_ ABSL_GUARDED_BY(mutex_);
 };
 
 // Makes `options` use a TieredPlanner with a thread of its own, and the limits for level 0 that

@@ -230,6 +230,18 @@ TEST_F(TieredPlannerTest, DoesNotFillTheDisk) {
   EXPECT_EQ(disk_.changes(), changes);
 }
 
+TEST_F(TieredPlannerTest, DropsDeletedDataWithoutSpaceForACopyOfIt) {
+  Fill(10'000);
+  CompactAll();
+  const uint64_t before = Size();
+  DeleteRange(0, 9990);
+  free_bytes_ = 100 << 10;
+  ASSERT_GT(before, 2 * free_bytes_);
+  db_->Reclaim();
+  Tick(1);
+  EXPECT_LT(Size(), before / 10);
+}
+
 using ServerOptionsTest = TieredPlannerTest;
 
 TEST_F(ServerOptionsTest, AnUncompressedFamilyKeepsItsSize) {
