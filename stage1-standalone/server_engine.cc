@@ -187,7 +187,7 @@ bool HasDiskReserve(const ServerConfig& config) {
   std::string directory = config.data;
   while (!PosixFileSystem().Exists(directory)) directory = DirectoryOf(directory);
   const auto free_bytes = FreeBytes(directory);
-  if (!free_bytes.ok() || *free_bytes < config.raft.disk_reserve) return false;
+  if (!free_bytes.ok() || *free_bytes < config.raft.disk_reserve / 2) return false;
   // The free space says nothing about the user's quota. So try to get some of it.
   const int probe = open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
   if (probe < 0) return errno != EDQUOT;

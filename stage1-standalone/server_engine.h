@@ -37,7 +37,7 @@ void CollectEngineMetrics(const lsm::Statistics& statistics, MetricSink& sink,
 // seconds, and their names say so. write_error is empty while writes work.
 nlohmann::json EngineStatus(const lsm::Statistics& statistics, const EngineNames& names = {});
 
-// Returns whether the reserve of the disk is free again, so that the store can be opened again
+// Returns whether half the reserve of the disk is free again, so that the store can be opened again
 // (ServerProgram::has_disk_space).
 bool HasDiskReserve(const ServerConfig& config);
 

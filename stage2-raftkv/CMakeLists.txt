@@ -72,6 +72,7 @@ tinykv_library(stage2_raftstore
     raftstore/compact_log.cc
     raftstore/compact_log_command.cc
     raftstore/extras/disk_space.cc
+    raftstore/extras/record_purpose.cc
     raftstore/engines.cc
     raftstore/extras/handover.cc
     raftstore/new_peers.cc

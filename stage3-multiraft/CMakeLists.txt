@@ -26,6 +26,7 @@ tinykv_library(stage3_scheduler
     scheduler/balance_region.cc
     scheduler/check_report.cc
     scheduler/cluster_summary.cc
+    scheduler/full_stores.cc
     scheduler/id_range.cc
     scheduler/next_step.cc
     scheduler/operator.cc

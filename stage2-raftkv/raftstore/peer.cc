@@ -325,6 +325,10 @@ raft_serverpb::RaftMessage Peer::EnvelopeTo(const metapb::Peer& to) const {
   *out.mutable_from_peer() = self_;
   *out.mutable_to_peer() = to;
   *out.mutable_region_epoch() = region_.region_epoch();
+  const DiskSpace& disk_space = services_.disk_space;
+  out.set_lacks_disk_space(!disk_space.MayFollow());
+  out.set_refuses_writes(IsLeader() && (!disk_space.MayPropose().ok() ||
+                                        !disk_space.MayReplicate(region_, self_.store_id()).ok()));
   return out;
 }
 

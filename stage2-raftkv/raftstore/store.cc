@@ -60,6 +60,8 @@ absl::StatusOr<std::unique_ptr<Incoming>> Decode(const raft_serverpb::RaftMessag
   if (!message.end_key().empty()) incoming->known.set_end_key(message.end_key());
   incoming->is_tombstone = message.is_tombstone();
   incoming->running_since = message.running_since();
+  incoming->lacks_disk_space = message.lacks_disk_space();
+  incoming->refuses_writes = message.refuses_writes();
   if (message.has_asking_peer()) incoming->asking = message.asking_peer();
   if (message.has_repair()) {
     incoming->repair = std::make_shared<const raft_serverpb::Repair>(message.repair());
@@ -182,10 +184,6 @@ void Store::Propose(raft_cmdpb::RaftCmdRequest request, CommandDone done) {
     return done(InvalidArgument("the command has ", bytes, " bytes; the limit is ",
                                 options_.command_bytes_max));
   }
-  // Accept admin commands on a full disk, because they can move leaders and peers to other stores.
-  const bool is_admin = request.has_admin_request();
-  const absl::Status full = is_admin ? absl::OkStatus() : disk_space_->MayPropose();
-  if (!full.ok()) return done(full);
   batcher_.Add({.request = std::move(request), .data = std::move(data), .done = std::move(done)});
 }
 
@@ -268,8 +266,33 @@ void Store::HandleOne(Message& message, Touched& touched) {
 
 void Store::OnCommand(Command& command, Touched& touched) {
   const RegionId region = command.request.header().region_id();
-  if (Peer* peer = Touch(region, touched)) return peer->Accept(std::move(command));
-  command.done(RegionNotFound(region, id()));
+  Peer* peer = Touch(region, touched);
+  if (peer == nullptr) return command.done(RegionNotFound(region, id()));
+  if (absl::Status full = CheckDiskSpace(*peer, command.request); !full.ok()) {
+    return command.done(std::move(full));
+  }
+  disk_space_->Spend(command.data.size());
+  peer->Accept(std::move(command));
+}
+
+absl::Status Store::CheckDiskSpace(const Peer& peer,
+                                   const raft_cmdpb::RaftCmdRequest& request) const {
+  absl::Status full = disk_space_->MayPropose();
+  if (full.ok()) full = disk_space_->MayReplicate(peer.region(), id());
+  // A follower names the leader, whose disk may have space.
+  if (full.ok() || peer.core().role() != raft::Role::kLeader) return absl::OkStatus();
+  // Admin commands can move leaders and peers to other stores, and shorten the log.
+  if (request.has_admin_request()) {
+    return request.admin_request().has_ingest() ? full : absl::OkStatus();
+  }
+  Purpose purpose = Purpose::kCleansUp;
+  for (const raft_cmdpb::Request& one : request.requests()) {
+    if (one.cmd_type() != raft_cmdpb::Put) continue;
+    if (!extensions_.purpose_of) return full;
+    purpose = std::min(purpose, extensions_.purpose_of(one.put(), environment_.engines.kv));
+    if (purpose == Purpose::kAddsData) return full;
+  }
+  return disk_space_->MayUseReserve(purpose);
 }
 
 void Store::TickAll(Touched& touched) {
@@ -357,7 +380,7 @@ void Store::BuildSnapshot(RegionId region, raft::PeerId peer) {
 
 void Store::Build(std::vector<Capture> captures) {
   for (Capture& capture : captures) {
-    auto built = environment_.snapshots.Build(capture.region, *capture.moment);
+    auto built = environment_.snapshots.BuildWithin(*disk_space_, capture.region, *capture.moment);
     capture.moment.reset();
     Post(Built{capture.region.region.id(), capture.peer, std::move(built)});
   }

@@ -11,10 +11,17 @@
 namespace tinykv::raftstore {
 namespace {
 
-// Returns whether handling the message would write much to the disk.
-bool NeedsDiskSpace(const raft::Message& message) {
-  const auto* append = std::get_if<raft::Append>(&message.body);
-  return raft::Is<raft::Snapshot>(message) || (append != nullptr && !append->entries.empty());
+// Returns whether the disk has space for the entries or the snapshot in a message, and counts them.
+bool FitsOnDisk(const Incoming& incoming, DiskSpace& disk_space) {
+  if (raft::Is<raft::Snapshot>(incoming.message)) return disk_space.MayFollow();
+  const auto* append = std::get_if<raft::Append>(&incoming.message.body);
+  if (append == nullptr || append->entries.empty()) return true;
+  if (!disk_space.MayFollow() &&
+      !(incoming.refuses_writes && disk_space.MayUseReserve(Purpose::kCleansUp).ok())) {
+    return false;
+  }
+  for (const raft::Entry& entry : append->entries) disk_space.Spend(entry.data.size());
+  return true;
 }
 
 }  // namespace
@@ -56,8 +63,11 @@ LifeServices Store::ServicesForLife() {
 // ---- messages ----
 
 void Store::OnIncoming(Incoming& incoming, Touched& touched) {
+  if (incoming.running_since > 0 || incoming.message.term > 0) {
+    disk_space_->Hear(incoming.from.store_id(), incoming.lacks_disk_space);
+  }
   if (incoming.running_since > 0) return OnStoreHeartbeat(incoming, touched);
-  if (NeedsDiskSpace(incoming.message) && !disk_space_->MayFollow()) return;
+  if (!FitsOnDisk(incoming, *disk_space_)) return;
   Peer* peer = Touch(incoming.region, touched);
   if (incoming.repair != nullptr) {
     if (peer != nullptr) OnRepair(*peer, std::move(incoming));

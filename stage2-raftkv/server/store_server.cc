@@ -21,6 +21,7 @@
 #include "stage1-standalone/server_engine.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/extras/backup.h"
+#include "stage2-raftkv/raftstore/extras/record_purpose.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/server/backup_handler.h"
@@ -100,6 +101,21 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   options.apply_backlog_bytes_max = std::min(options.apply_backlog_bytes_max, shares.queue_bytes);
   options.waiting_bytes_max = std::min(options.waiting_bytes_max, shares.queue_bytes);
   return options;
+}
+
+std::vector<Monitor::Finding> FindFullDisk(const raftstore::DiskSpace& disk_space,
+                                           const StoreServerOptions& options) {
+  if (disk_space.MayPropose().ok()) return {};
+  const std::string problem =
+      Concat("has a full disk: ", disk_space.free_bytes(), " bytes are free, and the reserve is ",
+             disk_space.reserve_bytes());
+  const std::string_view own_data = options.has_transactions
+                                        ? "delete keys, and run: tinykv-ctl gc run --before 1s. Or "
+                                        : (options.serves_raw_requests ? "delete keys. Or " : "");
+  return {{.problem = problem,
+           .remedy = Concat(own_data,
+                            "free other space on its disk, or restart it with a lower "
+                            "--raft.disk-reserve")}};
 }
 
 absl::StatusOr<uint64_t> FreeBytesOf(const ServerConfig& config) {
@@ -418,10 +434,16 @@ absl::Status StoreServer::OpenStore(Monitor& monitor) {
                      .reserve_bytes = config_.raft.disk_reserve,
                      .free_bytes = [config = config_] { return FreeBytesOf(config); }},
       .monitor = monitor};
+  raftstore::Extensions extensions = options_.extensions;
+  if (options_.has_transactions) extensions.purpose_of = raftstore::PurposeOfRecord;
   TKV_ASSIGN_OR_RETURN(
       store_,
       raftstore::Store::Open(OptionsOf(config_, /*has_many_regions=*/!options_.stores_are_fixed),
-                             environment, options_.extensions));
+                             environment, std::move(extensions)));
+  // The scheduler reports the full disks of its stores.
+  if (config_.cluster.scheduler.empty()) {
+    monitor.AddCheck([this] { return FindFullDisk(store_->disk_space(), options_); });
+  }
   return absl::OkStatus();
 }
 

@@ -118,7 +118,8 @@ asio::awaitable<void> Reporter::Run() {
   Duration next_store_report{0};
   while (!IsOver()) {
     absl::Status status;
-    const bool was_busy = std::exchange(is_busy_, parts_.is_busy && parts_.is_busy());
+    const bool is_full = !parts_.store.disk_space().MayPropose().ok();
+    const bool was_busy = std::exchange(is_busy_, is_full || (parts_.is_busy && parts_.is_busy()));
     if (known_->TakeLack() || is_busy_ != was_busy) {
       next_store_report = Duration(0);
       parts_.regions.ReportAll();  // The scheduler then repeats the order.
@@ -188,7 +189,7 @@ schedulerpb::StoreStats Reporter::Measure() const {
   schedulerpb::StoreStats stats = parts_.measure_disk();
   stats.set_store_id(store.id());
   stats.set_region_count(static_cast<uint32_t>(store.views().size()));
-  stats.set_is_busy(is_busy_ || !store.status().ok() || !store.disk_space().MayPropose().ok());
+  stats.set_is_busy(is_busy_ || !store.status().ok());
   stats.set_used_size(SizeOf(parts_.kv, /*region=*/{}).value_or(0));
   return stats;
 }

@@ -7,6 +7,7 @@
 #include "stage3-multiraft/scheduler/balance_leader.h"
 #include "stage3-multiraft/scheduler/balance_region.h"
 #include "stage3-multiraft/scheduler/check_report.h"
+#include "stage3-multiraft/scheduler/full_stores.h"
 #include "stage3-multiraft/scheduler/next_step.h"
 #include "stage3-multiraft/scheduler/repair_region.h"
 #include "stage3-multiraft/scheduler/scatter_region.h"
@@ -130,13 +131,18 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
   if (!plan && IsHealthy(region, stores_)) {
     operators_max /= 2;
     plan = ContinueToMove(region);
+    if (!plan) plan = LeaveFullStore(region, stores_);
     if (!plan) plan = ContinueToScatter(region);
     if (!plan && options_.merge_policy) {
       const std::optional<MergeAdvice> advice = options_.merge_policy(*this, region, ids_, now);
       if (advice && !advice->move) return advice->order;
       if (advice) plan = advice->move;
     }
-    if (!plan) plan = BalanceRegion(region, stores_);
+    if (!plan) {
+      plan = BalanceRegion(region, stores_);
+      // The region would have to leave that store again.
+      if (plan && WouldBecomeFull(stores_.Get(plan->add.store_id()), region)) plan.reset();
+    }
     if (!plan) plan = BalanceLeader(region, stores_);
   }
   if (!plan || !HasCapacity(region, *plan, operators_max)) return std::nullopt;

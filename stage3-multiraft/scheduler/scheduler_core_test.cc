@@ -63,6 +63,16 @@ TEST_F(SchedulerCoreTest, RepeatsAnOrderUntilItIsExecuted) {
   EXPECT_EQ(core_.FindOperator(1), nullptr);
 }
 
+TEST_F(SchedulerCoreTest, MovesARegionFromAFullStoreToOneThatStaysAboveItsReserve) {
+  ReportStores({1, 2, 3, 4});
+  core_.SetHealth(2, {.is_full = true});
+  core_.SetHealth(4, {.reserve_bytes = StatsOf(4).available() + 1});
+  EXPECT_EQ(OrderFor({.stores = {1, 2, 3}}), "");
+  core_.SetHealth(4, {.reserve_bytes = 1});
+  EXPECT_EQ(OrderFor({.stores = {1, 2, 3}}), "add 4");
+  EXPECT_EQ(core_.FindOperator(1)->remove.store_id(), 2u);
+}
+
 TEST_F(SchedulerCoreTest, RefusesARegionWithoutKeys) {
   for (const char* end : {"a", "g"}) {
     const auto order = core_.OnRegionReport(ReportOf({.start = "g", .end = end}), now_);

@@ -33,6 +33,10 @@ raftstore::Extensions GroupExtensions(const ServerConfig& config,
                                       std::function<uint32_t()> format_level) {
   raftstore::Extensions extensions = raftstore::RegionExtensions();
   extensions.handlers.erase(raft_cmdpb::Split);
+  // The records are small, and a cluster cannot even read without new timestamps.
+  extensions.purpose_of = [](const raft_cmdpb::PutRequest&, lsm::DB&) {
+    return raftstore::Purpose::kCleansUp;
+  };
   ExtendStore(extensions, config, std::move(format_level));
   return extensions;
 }

@@ -27,7 +27,6 @@ void Copier::Send(const Peer& peer, const metapb::Peer& to,
                   const raft_serverpb::Repair::Keys& wanted) {
   const auto family = ParseColumnFamily(wanted.cf());
   if (!family.ok() || wanted.start_key() >= wanted.end_key()) return;
-  if (!services_.disk_space.MayPropose().ok()) return;
   std::erase_if(copies_, [](const auto& copy) { return copy.second.expired(); });
   auto envelope = std::make_shared<raft_serverpb::RaftMessage>(peer.EnvelopeTo(to));
   *envelope->mutable_repair()->mutable_copied() = wanted;
@@ -46,7 +45,7 @@ void Copier::BuildAndSend(Job job) const {
   part.region.set_start_key(message.repair().copied().start_key());
   part.region.set_end_key(message.repair().copied().end_key());
   if (!HasKeysOf(job.region.region, part.region)) return;  // The region was split.
-  auto built = services_.snapshots.Build(part, *job.moment, job.family);
+  auto built = services_.snapshots.BuildWithin(services_.disk_space, part, *job.moment, job.family);
   job.moment.reset();
   if (!built.ok()) {
     services_.monitor.Report(kCopyJob, built.status(), message.region_id());

@@ -10,7 +10,7 @@
 //   below the floor         also new deletions in transactions, which first need more space
 //   below half the floor    all writes of clients, and all entries
 //
-// The floor is an eighth of the reserve, and at most 16 MiB. A snapshot is also refused if less
+// The floor is a quarter of the reserve, and at most 32 MiB. A snapshot is also refused if less
 // than half the reserve would remain free after it has arrived.
 //
 // A store below half the reserve says so in its messages. If a leader has no majority without such

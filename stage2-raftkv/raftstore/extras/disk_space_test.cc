@@ -48,6 +48,41 @@ TEST_F(DiskSpaceTest, NamesTheDirectoryTheFreeSpaceAndTheReserve) {
             "the disk of /data has 7 bytes free, and the store keeps 100 of them in reserve");
 }
 
+TEST_F(DiskSpaceTest, KeepsTheEndOfTheReserveForCleaningUp) {
+  TakesWith(25);
+  EXPECT_TRUE(disk_space_.MayUseReserve(Purpose::kDeletes).ok());
+  TakesWith(24);
+  EXPECT_TRUE(IsDiskFull(disk_space_.MayUseReserve(Purpose::kDeletes)));
+  EXPECT_TRUE(disk_space_.MayUseReserve(Purpose::kCleansUp).ok());
+  TakesWith(11);
+  EXPECT_TRUE(IsDiskFull(disk_space_.MayUseReserve(Purpose::kCleansUp)));
+}
+
+TEST_F(DiskSpaceTest, RefusesWritesThatNeedAFullStoreForAMajority) {
+  metapb::Region region;
+  for (const uint64_t store : {1, 2, 3}) region.add_peers()->set_store_id(store);
+  TakesWith(1000);
+  disk_space_.Hear(2, /*lacks_disk_space=*/false);
+  disk_space_.Hear(3, /*lacks_disk_space=*/true);
+  EXPECT_TRUE(disk_space_.MayReplicate(region, 1).ok());
+  for (int second = 0; second < 4; ++second) {  // Store 2 is silent.
+    TakesWith(1000);
+    disk_space_.Hear(3, /*lacks_disk_space=*/true);
+  }
+  EXPECT_TRUE(IsDiskFull(disk_space_.MayReplicate(region, 1)));
+  disk_space_.Hear(3, /*lacks_disk_space=*/false);
+  EXPECT_TRUE(disk_space_.MayReplicate(region, 1).ok());
+}
+
+TEST_F(DiskSpaceTest, MeasuresEarlierAfterLargeWrites) {
+  TakesWith(1000);
+  free_bytes_ = 99;
+  disk_space_.Spend(6);
+  EXPECT_TRUE(disk_space_.MayPropose().ok());
+  disk_space_.Spend(1);
+  EXPECT_FALSE(disk_space_.MayPropose().ok());
+}
+
 TEST_F(DiskSpaceTest, MeasuresOnceASecond) {
   TakesWith(7);
   free_bytes_ = 1000;

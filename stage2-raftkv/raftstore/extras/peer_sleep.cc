@@ -138,6 +138,7 @@ void Store::SendHeartbeats() {
     heartbeat.mutable_from_peer()->set_store_id(id());
     heartbeat.mutable_to_peer()->set_store_id(store);
     heartbeat.set_running_since(started_at_);
+    heartbeat.set_lacks_disk_space(!disk_space_->MayFollow());
     environment_.transport.Send(store, heartbeat.SerializeAsString()).IgnoreError();
   }
 }

@@ -32,7 +32,7 @@ const raft::Snapshot* SnapshotSender::Get() {
   // An earlier snapshot is still useful if the log has all entries after it.
   const raft::Index first = std::max(useful_from_, node_.core().log().last_included().index);
   if (built_ && built_->snapshot.last.index >= first) return &built_->snapshot;
-  if (!building_ && services_.disk_space.MayPropose().ok()) {  // otherwise Raft asks again
+  if (!building_ && tick_ >= next_build_tick_) {  // otherwise Raft asks again
     building_ = true;
     services_.build_snapshot(region_, node_.core().id());
   }
@@ -44,7 +44,8 @@ void SnapshotSender::OnBuilt(absl::StatusOr<BuiltSnapshot> built) {
   services_.monitor.Report(kBuildJob, built.status(), region_);
   if (!built.ok()) {
     log::Error("could not build a snapshot", {{"region", region_}, {"error", built.status()}});
-    return;  // the next Ready asks again
+    next_build_tick_ = tick_ + kRetryTicks;
+    return;  // a later Ready asks again
   }
   if (built->snapshot.last.index < useful_from_) return;
   built_ = *std::move(built);

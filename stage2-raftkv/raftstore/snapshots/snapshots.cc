@@ -9,6 +9,7 @@
 
 #include "common/base/check.h"
 #include "common/base/status.h"
+#include "common/env/memory_file_system.h"
 #include "common/storage/column_family.h"
 #include "lsm/db/ingest_job.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -93,6 +94,22 @@ SnapshotFiles::~SnapshotFiles() {
 }
 
 // ---- sending ----
+
+// InMemory builds the snapshots of a store whose disk is nearly full.
+struct Snapshots::InMemory {
+  static constexpr uint64_t kBytesMax = 512 << 20;  // of all snapshots together
+
+  explicit InMemory(const Snapshots& on_disk)
+      : snapshots(on_disk.kv_, In(memory, on_disk.table_options_), "snapshots", on_disk.rate_) {}
+
+  static lsm::Options In(FileSystem& file_system, lsm::Options options) {
+    options.file_system = &file_system;
+    return options;
+  }
+
+  MemoryFileSystem memory{kBytesMax};
+  Snapshots snapshots;
+};
 
 class Snapshots::Source final : public ChunkSource {
  public:
@@ -309,6 +326,39 @@ absl::StatusOr<BuiltSnapshot> Snapshots::Build(const AppliedRegion& region,
       .files = std::move(files)};
 }
 
+absl::StatusOr<BuiltSnapshot> Snapshots::BuildWithin(const DiskSpace& disk_space,
+                                                     const AppliedRegion& region,
+                                                     const lsm::Snapshot& moment,
+                                                     std::optional<lsm::ColumnFamilyId> only) {
+  const auto end = EndOf(region.region);
+  uint64_t bytes = 0;
+  for (lsm::ColumnFamilyId family = 0; family < kColumnFamilyNames.size(); ++family) {
+    if (only && family != *only) continue;
+    TKV_ASSIGN_OR_RETURN(const uint64_t part,
+                         kv_.ApproximateSize(family, {region.region.start_key(), end}));
+    bytes += part;
+  }
+  const std::optional<uint64_t> spare = disk_space.SpareAfter(bytes);
+  if (spare.value_or(0) > 0) return Build(region, moment, only);
+  std::shared_ptr<InMemory> in_memory;
+  {
+    MutexLock lock(mutex_);
+    if (in_memory_ == nullptr) in_memory_ = std::make_shared<InMemory>(*this);
+    in_memory = in_memory_;
+  }
+  if (bytes > in_memory->memory.free_bytes()) {
+    if (spare) return Build(region, moment, only);
+    return ResourceExhausted("about ", bytes, " bytes fit neither on the disk nor in memory");
+  }
+  TKV_RETURN_IF_ERROR(in_memory->memory.CreateDirectories(in_memory->snapshots.directory_));
+  TKV_ASSIGN_OR_RETURN(BuiltSnapshot built, in_memory->snapshots.Build(region, moment, only));
+  // A transfer may outlive this object, so the files keep their file system alive.
+  const auto owner = std::make_shared<std::pair<std::shared_ptr<InMemory>, BuiltSnapshot>>(
+      std::move(in_memory), built);
+  built.files = {owner, owner->second.files.get()};
+  return built;
+}
+
 absl::StatusOr<raft_serverpb::SnapshotCFFile> Snapshots::WriteFile(lsm::ColumnFamilyId family,
                                                                    const metapb::Region& region,
                                                                    const lsm::Snapshot& moment,
@@ -326,7 +376,8 @@ absl::StatusOr<raft_serverpb::SnapshotCFFile> Snapshots::WriteFile(lsm::ColumnFa
 
 std::unique_ptr<ChunkSource> Snapshots::Send(raft_serverpb::RaftMessage message,
                                              BuiltSnapshot built) const {
-  return std::make_unique<Source>(file_system_, rate_, chunk_bytes_, std::move(message),
+  FileSystem& file_system = built.files->file_system();
+  return std::make_unique<Source>(file_system, rate_, chunk_bytes_, std::move(message),
                                   std::move(built));
 }
 

@@ -21,15 +21,12 @@ class StoreSnapshot : public WholeStoreTest {
   Members network_{/*lagging=*/2};
 };
 
-TEST_F(StoreSnapshot, NoneIsBuiltUntilTheDiskHasSpace) {
+TEST_F(StoreSnapshot, IsSentFromMemoryWhileTheDiskIsFull) {
   free_bytes_ = 999;
   Start({1, 2});
   actor_.RunFor(seconds(20));
   EXPECT_EQ(core().role(), raft::Role::kLeader);
   EXPECT_EQ(machine_.disk().List("snap").value(), std::vector<std::string>{});
-  EXPECT_EQ(network_.transfers(), 0);
-  free_bytes_ = 1000;
-  actor_.RunFor(seconds(5));
   EXPECT_EQ(network_.transfers(), 1);
 }
 

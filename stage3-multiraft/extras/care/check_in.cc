@@ -203,7 +203,6 @@ class CheckIn final : public StoreCare {
       return FailedPrecondition("tables can be ingested from format level ", kLevelOfIngestion,
                                 " on; tinykv-ctl doctor says what the level waits for");
     }
-    TKV_RETURN_IF_ERROR(store_->disk_space().MayPropose());
     return IngestCommand(std::move(request));
   }
 

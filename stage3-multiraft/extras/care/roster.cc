@@ -117,7 +117,10 @@ Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
             "start it with its current directory. If that is lost, " + ReplacementOf(id)};
   }
   if (now - last_at <= kStallMax) {
-    return entry == entries_.end() ? Judgement() : JudgePresent(entry->second, now);
+    if (entry == entries_.end()) return {};
+    Judgement judgement = JudgePresent(entry->second, now);
+    judgement.health.reserve_bytes = entry->second.last.reserve_bytes();
+    return judgement;
   }
   if (store.last_report > last_at + kStallMax) return {};  // It runs an older version now.
   return {{.trouble = "does not check in with the scheduler",
@@ -191,8 +194,10 @@ Judgement Roster::JudgePresent(const Entry& store, Duration now) const {
             "the firewall"};
   }
   if (!last.refuses_writes().empty()) {
-    return {{.trouble = "refuses writes: " + last.refuses_writes(), .is_stalled = true},
-            "free space on its disk"};
+    return {{.trouble = "refuses writes: " + last.refuses_writes(), .is_full = true},
+            "delete keys, then run: tinykv-ctl gc run --before 1s (for transactions), and: "
+            "tinykv-ctl compact. Or add stores; regions move there by themselves. Or free other "
+            "space on its disk, or restart it with a lower --raft.disk-reserve"};
   }
   if (last.sync_ms() > kSyncMillisMax) {
     return {{.trouble = Concat("has a slow disk: each sync takes ", last.sync_ms(), " ms")}, drain};

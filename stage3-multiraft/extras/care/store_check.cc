@@ -55,6 +55,7 @@ void StoreCheck::Describe(const raftstore::Store& store, Duration stall) {
   request_.set_stall_ms(stall / milliseconds(1));
   // Users who may only read see these texts, so they must not have the path of the data.
   request_.set_stopped(absl::StrReplaceAll(SafeText(store.status()), {{directory_, "DATA"}}));
+  request_.set_reserve_bytes(store.disk_space().reserve_bytes());
   request_.set_refuses_writes(
       absl::StrReplaceAll(SafeText(store.disk_space().MayPropose()), {{directory_, "DATA"}}));
 }

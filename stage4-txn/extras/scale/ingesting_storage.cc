@@ -7,6 +7,7 @@
 
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
+#include "common/storage/txn_records.h"
 #include "lsm/format/internal_key.h"
 #include "lsm/string_file.h"
 #include "lsm/table/table_builder.h"
@@ -39,6 +40,15 @@ bool IsWorthTables(const WriteSet& writes) {
   return bytes - largest >= kIngestedBytesMin;
 }
 
+// Returns whether `writes` put a value. Only ordinary writes may use the reserve of a full disk.
+bool HasValues(const WriteSet& writes) {
+  return std::ranges::any_of(writes.modifies(), [](const Modify& modify) {
+    if (modify.column_family != ColumnFamily::kWrite) return true;
+    const absl::StatusOr<WriteRecord> record = DecodeWrite(modify.value);
+    return !record.ok() || record->kind == RecordKind::kPut;
+  });
+}
+
 // Adds a table with the writes to `family`, if there are any.
 absl::Status AddTable(const lsm::Options& options, const WriteSet& writes, ColumnFamily family,
                       raft_cmdpb::IngestRequest& ingest) {
@@ -62,14 +72,14 @@ absl::Status AddTable(const lsm::Options& options, const WriteSet& writes, Colum
 
 asio::awaitable<absl::Status> IngestingStorage::Write(const kvrpcpb::Context& context,
                                                       WriteSet writes) {
-  if (IsWorthTables(writes) && is_allowed_()) return Ingest(context, std::move(writes));
+  if (IsWorthTables(writes) && HasValues(writes) && is_allowed_())
+    return Ingest(context, std::move(writes));
   return storage_.Write(context, std::move(writes));
 }
 
 asio::awaitable<absl::Status> IngestingStorage::Ingest(const kvrpcpb::Context& context,
                                                        WriteSet writes) {
   TKV_CO_RETURN_IF_ERROR(CheckKeySizes(writes));
-  TKV_CO_RETURN_IF_ERROR(store_.disk_space().MayPropose());
   raft_cmdpb::RaftCmdRequest command;
   raft_cmdpb::RaftRequestHeader& header = *command.mutable_header();
   header.set_region_id(context.region_id());
