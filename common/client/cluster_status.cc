@@ -73,10 +73,11 @@ class Survey {
   absl::Status Run(std::vector<std::string> addresses) {
     while (!addresses.empty()) {
       std::vector<Question> questions;
+      const ClientOptions options = OptionsOfRound(asked_.empty() && addresses.size() == 1);
       for (const std::string& address : addresses) {
         asked_.push_back(address);
         // Only wrong options cause an error here, and then the first question fails already.
-        TKV_ASSIGN_OR_RETURN(Question question, Ask(options_, address));
+        TKV_ASSIGN_OR_RETURN(Question question, Ask(options, address));
         questions.push_back(std::move(question));
       }
       // Wait for all answers even after an error, because a connection must outlive its call.
@@ -100,6 +101,19 @@ class Survey {
   }
 
  private:
+  // If the caller has a time limit, a silent store must leave time for the next calls. There are
+  // none if it is the only known store.
+  ClientOptions OptionsOfRound(bool is_only_store) const {
+    ClientOptions options = options_;
+    const TimeLimit* const limit = std::exchange(options.time_limit, nullptr);
+    if (limit == nullptr) return options;
+    const Duration left = limit->end() - (options.clock ? *options.clock : SystemClock()).Now();
+    const Duration share =
+        std::max<Duration>(is_only_store ? left : left / 2, std::chrono::milliseconds(1));
+    options.deadline = std::min(options.deadline, share);
+    return options;
+  }
+
   absl::Status Add(StoreCondition condition) {
     if (condition.error.ok()) {
       for (const StoreCondition& other : stores_) {

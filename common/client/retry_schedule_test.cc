@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/storage/region_error.h"
 
 namespace tinykv {
 namespace {
@@ -28,6 +29,30 @@ std::vector<Duration> Pauses(const ClientOptions& options, uint64_t seed) {
     now += *pause;
   }
   return pauses;
+}
+
+TEST(RetrySchedule, FollowsATimeLimitUnlessTheCallerNamesAnEnd) {
+  TimeLimit limit;
+  ClientOptions options = Options();
+  options.time_limit = &limit;
+  limit.set_end(milliseconds(300));
+  EXPECT_EQ(EndOfCall(options, milliseconds(100)), milliseconds(300));
+  EXPECT_EQ(EndOfCall(options, milliseconds(100), milliseconds(400)), milliseconds(400));
+  limit.set_end(Duration::max());
+  limit.set_deadline_min(milliseconds(9000));
+  EXPECT_EQ(EndOfCall(options, milliseconds(100)), milliseconds(9100));
+}
+
+TEST(RetrySchedule, LeavesTimeForTheLastAttemptAtAFullDiskEvenInALongJob) {
+  TimeLimit limit;
+  limit.set_deadline_min(milliseconds(9000));
+  ClientOptions options = Options();
+  options.time_limit = &limit;
+  Duration now = {};
+  RetrySchedule schedule(options, /*seed=*/1, now);
+  while (const auto pause = schedule.PauseAfter(DiskIsFull("no space"), now)) now += *pause;
+  EXPECT_GE(now, milliseconds(720));
+  EXPECT_LT(now, milliseconds(800));
 }
 
 TEST(RetrySchedule, DoublesItsPausesUpToTheLongest) {

@@ -9,6 +9,7 @@ tinykv_library(ctl_records SOURCES key_access.cc text_format.cc DEPENDS common_c
 tinykv_library(common_ctl
   SOURCES
     arguments.cc
+    command_deadline.cc
     key_commands.cc
     line_editor.cc
     program.cc

@@ -5,6 +5,8 @@
 
 #include <CLI/CLI.hpp>
 
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "common/base/status.h"
 #include "common/config/config.h"
 #include "tools/ctl/commands.h"
@@ -22,6 +24,14 @@ CLI::Option* AddExpectedValue(CLI::App& command, Arguments& arguments) {
       .add_option("--if-value", arguments.expected_value,
                   "Only if the key has this value; otherwise the exit status is 1")
       ->type_name("VALUE");
+}
+
+// Reorders a list of addresses. Otherwise, each client of a command would wait for the same server.
+std::string WithSilentLast(const std::string& addresses, const std::vector<std::string>& silent) {
+  std::vector<std::string> all = absl::StrSplit(addresses, ',');
+  std::ranges::stable_partition(
+      all, [&](const std::string& address) { return std::ranges::count(silent, address) == 0; });
+  return absl::StrJoin(all, ",");
 }
 
 }  // namespace
@@ -182,15 +192,20 @@ void AddAllCommands(CLI::App& app, Arguments& arguments) {
 }
 
 ExitCode RunCommand(Session& session, const Arguments& arguments) {
+  session.deadline.Begin();
   session.explain = arguments.uses_data ? arguments.explain : nullptr;
   const bool may_redirect = arguments.uses_data && arguments.find_stores != nullptr;
   const std::string stores = may_redirect ? arguments.find_stores(session) : "";
-  if (stores.empty()) return arguments.run(session, arguments);
+  const absl::Status error = std::exchange(session.first_error, {});
+  if (!error.ok() && session.deadline.IsOver()) return session.Fail(error);
+  const std::vector<std::string> silent = std::exchange(session.silent_addresses, {});
+  if (stores.empty() && silent.empty()) return arguments.run(session, arguments);
   ClientOptions options = session.options;
-  options.address = stores;
+  options.address = WithSilentLast(stores.empty() ? options.address : stores, silent);
   const auto client = RawClient::Open(options);
   if (!client.ok()) return session.Fail(client.status());
   Session redirected = session.With(**client, options);
+  if (stores.empty()) redirected.has_transactions = session.has_transactions;
   return arguments.run(redirected, arguments);
 }
 

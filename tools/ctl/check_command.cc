@@ -17,14 +17,27 @@ namespace {
 // StoreCheck is the check of one store.
 struct StoreCheck {
   const StoreCondition& store;
-  std::unique_ptr<Connection> connection;
   absl::StatusOr<kvrpcpb::CheckResponse> answer;
+  std::unique_ptr<Connection> connection = nullptr;
 
-  void Ask(bool begin) {
+  void Ask(const Session& session, bool begin) {
+    session.deadline.RepeatWhileSilent([&] {
+      answer = AskOnce(session.options, begin);
+      return answer.status();
+    });
+    if (answer.ok() && !answer->error().empty()) answer = Internal(answer->error());
+  }
+
+  absl::StatusOr<kvrpcpb::CheckResponse> AskOnce(ClientOptions options, bool begin) {
+    options.address = store.address;
+    options.attempts_max = 1;  // Another attempt could go to another store.
+    options.time_limit = nullptr;
+    if (connection == nullptr || !answer.ok()) {
+      TKV_ASSIGN_OR_RETURN(connection, Connection::Open(options));
+    }
     kvrpcpb::CheckRequest request;
     request.set_begin(begin);
-    answer = connection->Call(&Connection::Rpcs::Check, std::move(request));
-    if (answer.ok() && !answer->error().empty()) answer = Internal(answer->error());
+    return connection->Call(&Connection::Rpcs::Check, std::move(request));
   }
 };
 
@@ -67,20 +80,20 @@ void PrintCheckAsText(Session& session, const StoreCheck& check) {
 ExitCode RunCheck(Session& session, const Arguments& /*arguments*/) {
   const auto cluster = ReadClusterStatus(session.options);
   if (!cluster.ok()) return session.Fail(cluster.status());
+  session.deadline.BeginJob();
   std::vector<StoreCheck> checks;
   for (const StoreCondition& store : cluster->stores) {
-    ClientOptions options = session.options;
-    options.address = store.address;
-    options.attempts_max = 1;  // Another attempt could go to another store.
-    auto connection = Connection::Open(options);
-    if (!connection.ok()) return session.Fail(connection.status());
-    checks.push_back({store, *std::move(connection), absl::StatusOr<kvrpcpb::CheckResponse>()});
-    checks.back().Ask(/*begin=*/true);
+    checks.push_back({store, absl::StatusOr<kvrpcpb::CheckResponse>()});
+    if (absl::IsDeadlineExceeded(store.error) || absl::IsUnavailable(store.error)) {
+      checks.back().answer = store.error;  // Do not wait for it again.
+    } else {
+      checks.back().Ask(session, /*begin=*/true);
+    }
   }
   bool is_intact = true;
   for (StoreCheck& check : checks) {
     // The store delays its answer while the check runs, so this loop does not spin.
-    while (check.answer.ok() && check.answer->is_running()) check.Ask(/*begin=*/false);
+    while (check.answer.ok() && check.answer->is_running()) check.Ask(session, /*begin=*/false);
     is_intact = is_intact && check.answer.ok() && check.answer->damaged().empty();
     (session.json ? PrintCheckAsJson : PrintCheckAsText)(session, check);
   }

@@ -135,7 +135,7 @@ void AddClusterCommands(CLI::App& app, Arguments& arguments) {
       "The backup has all writes that were acknowledged before. It is on the leader's machine, in\n"
       "backups/NAME in the data directory. Copy it to another place, and delete it when you no\n"
       "longer need it. To restore it, start the stores of a new cluster with --cluster.restore.\n"
-      "It may take up to 3 minutes, or --deadline if that is more.");
+      "It may take up to 3 minutes, unless you set --deadline.");
 }
 
 void AddRegionCommands(CLI::App& app, Arguments& arguments) {

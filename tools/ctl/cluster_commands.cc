@@ -128,6 +128,7 @@ ExitCode RunCluster(Session& session, const Arguments& /*arguments*/) {
 }
 
 ExitCode RunBackup(Session& session, const Arguments& arguments) {
+  if (!session.deadline.is_chosen()) session.deadline.ForEachCall();
   const auto backup = MakeBackup(session.options, arguments.backup_name);
   if (!backup.ok()) return session.Fail(backup.status());
   if (session.json) {

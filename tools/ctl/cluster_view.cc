@@ -34,11 +34,19 @@ std::string FindStoresOfScheduler(Session& session) {
   ClientOptions options = session.options;
   options.attempts_max = 3;
   options.deadline = std::min<Duration>(options.deadline, std::chrono::milliseconds(1500));
+  options.on_attempt = [&session](const std::string& address, const absl::Status& status) {
+    session.deadline.NoteAttempt(status);
+    if (absl::IsUnavailable(status)) session.silent_addresses.push_back(address);
+  };
   const auto connection = Connection::Open(options);
   if (!connection.ok()) return "";
   const auto status =
       (*connection)->Call(&Connection::Rpcs::StoreStatus, kvrpcpb::StoreStatusRequest());
   if (absl::IsUnimplemented(status.status())) session.has_transactions = false;
+  if (!status.ok()) session.silent_addresses.clear();  // No address is better than the others.
+  if (absl::IsUnavailable(status.status()) || absl::IsDeadlineExceeded(status.status())) {
+    session.first_error = status.status();
+  }
   if (!RawStatusOf(status).ok()) return "";
   if (!IsScheduler(*status)) {
     session.has_transactions = status->has_transactions();

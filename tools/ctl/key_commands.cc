@@ -207,6 +207,7 @@ absl::Status ScanKeys(Session& session, const Arguments& arguments) {
   while (true) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, next());
     if (page.empty() || !PrintPage(session, arguments, page, left)) return absl::OkStatus();
+    session.deadline.BeginJob();
   }
 }
 
@@ -219,6 +220,7 @@ absl::Status VisitRange(Session& session, const Arguments& arguments, bool delet
   if (deletes && !range.end.empty() && range.end < range.start)
     return InvalidArgument("--end is before the first key");
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  session.deadline.BeginJob();
   TKV_ASSIGN_OR_RETURN(KeyAccess::PageSource next,
                        keys->Scan(range.start, range.end, kRangePagePairs));
   while (true) {
@@ -249,6 +251,7 @@ ExitCode RunGet(Session& session, const Arguments& arguments) {
 
 ExitCode RunPut(Session& session, const Arguments& arguments) {
   const auto value = ValueToPut(session, arguments);
+  session.deadline.SkipLocalWork();
   return CodeOf(session, value.ok() ? WriteKey(session, arguments, *value) : value.status());
 }
 

@@ -92,7 +92,7 @@ constexpr char kFooter[] =
 
 struct GlobalOptions {
   std::optional<std::string> address;
-  double deadline_seconds = 5;
+  std::optional<double> deadline_seconds;
   bool json = false;
   bool utf8 = false;
   TlsFiles tls;
@@ -110,7 +110,8 @@ void AddGlobalOptions(CLI::App& app, GlobalOptions& options) {
       units, CLI::AsNumberWithUnit::Options(CLI::AsNumberWithUnit::UNIT_REQUIRED));
   with_unit.description("");  // The help text below explains the units.
   app.add_option("--deadline", options.deadline_seconds,
-                 "Time limit for a call with its retries, such as 500ms, 5s or 1m [5s]")
+                 "Time limit for a command, or for each step of a long job such as load; for "
+                 "example 500ms or 1m [5s; 2m for a step]")
       ->transform(with_unit)
       ->type_name("TIME");
   const auto add_file = [&](const char* flag, const char* variable, std::string& path,
@@ -192,7 +193,7 @@ absl::StatusOr<ClientOptions> ClientOptionsOf(GlobalOptions options) {
     if (options.address->ends_with('/')) options.address->pop_back();
   }
   TKV_ASSIGN_OR_RETURN(auto credentials, Credentials::Load(options.tls, options.token_file));
-  const std::chrono::duration<double> deadline(options.deadline_seconds);
+  const std::chrono::duration<double> deadline(options.deadline_seconds.value_or(5));
   return ClientOptions{.address = options.address.value_or(ClientOptions().address),
                        .credentials = std::move(credentials),
                        .deadline = std::chrono::duration_cast<Duration>(deadline),
@@ -228,7 +229,15 @@ ExitCode RunSession(Session& session) {
 }
 
 ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
-  const auto client_options = ClientOptionsOf(options);
+  auto client_options = ClientOptionsOf(options);
+  CommandDeadline deadline(SystemClock(), client_options.value_or(ClientOptions()).deadline,
+                           options.deadline_seconds.has_value(), std::cerr);
+  if (client_options.ok()) {
+    client_options->time_limit = &deadline.limit();
+    client_options->on_attempt = [&deadline](const std::string&, const absl::Status& status) {
+      deadline.NoteAttempt(status);
+    };
+  }
   const auto client =
       client_options.ok() ? RawClient::Open(*client_options) : client_options.status();
   if (!client.ok()) {
@@ -238,6 +247,7 @@ ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
   Session session{.client = **client,
                   .options = *client_options,
                   .clock = SystemClock(),
+                  .deadline = deadline,
                   .out = std::cout,
                   .err = std::cerr,
                   .json = options.json,

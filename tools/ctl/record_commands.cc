@@ -153,6 +153,7 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
   }
   TKV_ASSIGN_OR_RETURN(const std::vector<Write> writes,
                        ReadWrites(session.client.Records(), key, limit));
+  session.deadline.ForEachCall();  // Each long value needs another call.
   for (const Write& write : writes) {
     TKV_ASSIGN_OR_RETURN(const auto value, ValueOf(session.client.Records(), key, write.record));
     rows.push_back({"write", TimeOfDay(write.timestamp), NameOf(write.record.kind),
@@ -178,6 +179,7 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   while (rows.size() <= arguments.limit || arguments.limit == 0) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
     if (page.empty()) break;
+    session.deadline.ForEachCall();  // Each lock needs further calls.
     if (!waits) waits = ReadLockWaits(session.options, session.err);
     for (const KeyValue& pair : page) {
       if (arguments.limit != 0 && rows.size() > arguments.limit) break;

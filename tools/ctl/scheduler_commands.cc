@@ -109,7 +109,9 @@ absl::StatusOr<uint64_t> TakeTimestamp(const Session& session) {
   TKV_ASSIGN_OR_RETURN(const SchedulerConnection::Member* leader,
                        WaitFor(InlineExecutor(), scheduler->FindLeader()));
   grpc::ClientContext context;
-  SetDeadline(context, session.options.deadline);
+  const Duration now = session.clock.Now();
+  const Duration timeout = EndOfCall(session.options, now) - now;
+  SetDeadline(context, timeout);
   const auto stream = leader->stub->Tso(&context);
   schedulerpb::TsoRequest request;
   request.mutable_header()->set_cluster_id(scheduler->cluster_id());
@@ -117,7 +119,7 @@ absl::StatusOr<uint64_t> TakeTimestamp(const Session& session) {
   schedulerpb::TsoResponse response;
   const bool has_answer = stream->Write(request) && stream->Read(&response);
   stream->WritesDone();
-  const Attempt attempt = {.address = leader->address, .timeout = session.options.deadline};
+  const Attempt attempt = {.address = leader->address, .timeout = timeout};
   TKV_RETURN_IF_ERROR(StatusOfAttempt(attempt, stream->Finish(), nullptr));
   if (!has_answer) return Unavailable(leader->address, ": the scheduler has returned no timestamp");
   return ToNumber(response.timestamp());

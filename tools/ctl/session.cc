@@ -8,10 +8,25 @@
 #include "common/base/status.h"
 #include "common/client/connection.h"
 #include "common/client/raw_status.h"
+#include "common/storage/region_error.h"
 
 namespace tinykv::ctl {
 
 using Json = nlohmann::ordered_json;
+
+namespace {
+
+// Returns the state of the cluster that has led to `error`, or "".
+std::string CauseOf(Session& session, const absl::Status& error) {
+  if (session.explain == nullptr) return "";
+  if (IsDiskFull(error)) return "a disk is full; tinykv-ctl doctor says what to do";
+  if (!absl::IsUnavailable(error) && !absl::IsDeadlineExceeded(error)) return "";
+  std::string cause;
+  session.deadline.RunFor(std::chrono::seconds(1), [&] { cause = session.explain(session); });
+  return cause;
+}
+
+}  // namespace
 
 absl::StatusOr<bool> Session::HasTransactions() {
   if (has_transactions) return *has_transactions;
@@ -47,8 +62,7 @@ ExitCode Session::Fail(const absl::Status& status, Json details) {
     details["code"] = absl::StatusCodeToString(status.code());
     PrintJson(details);
   } else {
-    const bool is_silent = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
-    const std::string cause = is_silent && explain != nullptr ? explain(*this) : "";
+    const std::string cause = CauseOf(*this, status);
     if (!cause.empty()) err << "tinykv-ctl: " << cause << '\n';
     err << "tinykv-ctl: " << MessageOf(status) << '\n';
   }

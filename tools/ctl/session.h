@@ -5,7 +5,9 @@
 #include <istream>
 #include <optional>
 #include <ostream>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -13,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "common/client/raw_client.h"
 #include "common/env/clock.h"
+#include "tools/ctl/command_deadline.h"
 #include "tools/ctl/text_format.h"
 
 namespace tinykv::ctl {
@@ -26,6 +29,7 @@ struct Session {
   RawClient& client;
   const ClientOptions& options;  // the options of `client`
   const Clock& clock;
+  CommandDeadline& deadline;  // `options` refer to it
 
   // Results go to `out`. With `json`, they are JSON objects, one per line, and errors go there too.
   // Without `json`, results are text, and errors go to `err`.
@@ -49,9 +53,13 @@ struct Session {
   // Returns why the cluster does not answer, or "". Fail() prints this first. It may be null.
   std::string (*explain)(const Session&) = nullptr;
 
+  // These describe the first call of a command, which finds out what kind of server answers.
+  std::vector<std::string> silent_addresses = {};
+  absl::Status first_error = {};
+
   // Returns the same session with other servers.
   Session With(RawClient& other, const ClientOptions& other_options) const {
-    return {other, other_options, clock, out,         err,    json,
+    return {other, other_options, clock, deadline,    out,    err, json,
             in,    show_progress, {},    prints_utf8, explain};
   }
 

@@ -130,6 +130,7 @@ absl::Status PrintRows(Session& session, KeyAccess& keys, const KeySet& set,
     has_more = arguments.limit != 0 && count + page.size() > arguments.limit;
     if (has_more) page.resize(arguments.limit - count);
     if (page.empty()) break;
+    session.deadline.BeginJob();
     count += page.size();
     TKV_RETURN_IF_ERROR(PrintRowPage(session, set, !arguments.index.empty(), page));
   }

@@ -77,6 +77,7 @@ absl::StatusOr<std::vector<Largest>> CheckFile(PairFile& file) {
 absl::Status Load(Session& session, const Arguments& arguments, std::istream& in, Sums* sums) {
   const std::string name = arguments.file == "-" ? "standard input" : arguments.file;
   TKV_ASSIGN_OR_RETURN(const auto keys, OpenKeys(session, arguments));
+  session.deadline.BeginJob();
   PairFile file(in, name, arguments.file_options, session.err);
   absl::Status status;
   if (arguments.verify_dump != nullptr && arguments.checks_first && arguments.file != "-")
@@ -190,6 +191,7 @@ ExitCode RunLoad(Session& session, const Arguments& arguments) {
   } else if (session.in == nullptr) {
     return session.Fail(InvalidArgument("standard input has the commands; load needs a FILE here"));
   }
+  session.deadline.SkipLocalWork();
   Sums sums;
   const absl::Status status =
       Load(session, arguments, arguments.file == "-" ? *session.in : file, &sums);
@@ -200,7 +202,11 @@ ExitCode RunLoad(Session& session, const Arguments& arguments) {
                           : Concat("; ", sums.records,
                                    " records were acknowledged before the load stopped, and to "
                                    "load them again does no harm");
-    return session.Fail(MakeStatus(status.code(), Concat(MessageOf(status), rest)), SumsJson(sums));
+    // Such a remark is only about the last request.
+    std::string_view message = MessageOf(status);
+    constexpr std::string_view kRemark = "; nothing was written";
+    if (message.ends_with(kRemark)) message.remove_suffix(kRemark.size());
+    return session.Fail(WithMessage(status, Concat(message, rest)), SumsJson(sums));
   }
   if (session.json) {
     session.PrintJson(SumsJson(sums));
@@ -214,7 +220,9 @@ ExitCode RunDump(Session& session, const Arguments& arguments) {
   std::unique_ptr<KeyAccess> keys;
   std::string left_out = "older versions, and raw keys (--cf)";
   const auto scan = [&](const KeySpan& range) -> absl::StatusOr<KeyAccess::PageSource> {
+    session.deadline.SkipLocalWork();  // A named pipe may have had no reader yet.
     TKV_ASSIGN_OR_RETURN(keys, OpenKeys(session, arguments));
+    session.deadline.BeginJob();
     if (keys->column_family()) left_out = "times to live, and the other column families (--cf)";
     return keys->Scan(range.start, range.end, kDumpPagePairs);
   };

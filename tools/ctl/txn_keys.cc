@@ -53,7 +53,7 @@ class TxnKeys final : public KeyAccess {
     return PageSource([this, snapshot = std::move(snapshot), next = start, end, page_pairs,
                        is_done = false]() mutable -> absl::StatusOr<std::vector<KeyValue>> {
       if (is_done) return std::vector<KeyValue>();
-      Keep(snapshot.timestamp());
+      TKV_RETURN_IF_ERROR(Keep(snapshot.timestamp()));
       TKV_ASSIGN_OR_RETURN(std::vector<KeyValue> page, snapshot.Scan(next, end, page_pairs));
       is_done = page.size() < page_pairs;
       if (!page.empty()) next = page.back().key + '\0';
@@ -86,12 +86,14 @@ class TxnKeys final : public KeyAccess {
     return blocking::Snapshot(database_->ReadAt(*timestamp_));
   }
 
-  // Keeps the versions of a long scan from being deleted. After an error, the previous hold still
-  // counts, and the stores refuse the scan if it has ended.
-  void Keep(uint64_t timestamp) {
-    if (clock_.Now() < next_hold_) return;
-    WaitFor(InlineExecutor(), database_->Keep(timestamp)).IgnoreError();
+  // Keeps the versions of a long scan from being deleted. Fails only if the deadline has passed.
+  // After a refusal, the previous hold still counts, and the stores refuse the scan if it has
+  // ended.
+  absl::Status Keep(uint64_t timestamp) {
+    if (clock_.Now() < next_hold_) return absl::OkStatus();
+    const absl::Status status = WaitFor(InlineExecutor(), database_->Keep(timestamp));
     next_hold_ = clock_.Now() + kHoldInterval;
+    return absl::IsUnavailable(status) ? status : absl::OkStatus();
   }
 
   static constexpr Duration kHoldInterval = std::chrono::seconds(2);

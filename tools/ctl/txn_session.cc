@@ -100,7 +100,10 @@ ExitCode RunTxnSession(Session& session, const Arguments& /*arguments*/) {
     return session.Fail(FailedPrecondition(
         "this session has no transactions; run tinykv-ctl txn, or use txn get, put, delete, scan"));
   }
-  const auto database = Database::Open(session.options);
+  session.deadline.ForEachCall();
+  TransactionOptions options;
+  if (session.deadline.is_chosen()) options.deadline = session.options.deadline;
+  const auto database = Database::Open(session.options, options);
   if (!database.ok()) return session.Fail(database.status());
   const bool is_script = session.in != &std::cin || isatty(STDIN_FILENO) == 0;
   TxnSession txn(session, **database, is_script);

@@ -65,6 +65,8 @@ absl::Status WatchRange(Session& session, const Arguments& arguments) {
   if (!arguments.moment.empty()) {
     TKV_ASSIGN_OR_RETURN(after, ParseMoment(arguments.moment, present.timestamp()));
   }
+  // A stream that follows the changes reports each outage, and tries again.
+  arguments.follows ? session.deadline.ForEachCall() : session.deadline.BeginJob();
   return PrintChanges(session, arguments, database->Watch(range.start, range.end, after),
                       present.timestamp());
 }

@@ -81,8 +81,13 @@ asio::awaitable<absl::Status> Services::PauseAfter(absl::Status result, RetrySch
   // The requests of transactions can be repeated even if it is unknown whether a store got them.
   const bool is_worth_it = absl::IsUnavailable(result) || absl::IsDeadlineExceeded(result);
   if (!is_worth_it) co_return result;
+  // A call tries a full store for most of its deadline. A short repetition would add nothing.
+  if (IsDiskFull(result) && schedule.Remaining(now) < options.deadline / 2) co_return result;
   const std::optional<Duration> pause =
       IsDiskFull(result) ? schedule.PauseAfter(result, now) : schedule.NextPause(now);
+  if (!pause && MessageOf(result) == "the keys belong to several regions") {
+    co_return Unavailable("the deadline has passed while the region of the keys was being split");
+  }
   if (!pause) co_return result;
   co_await SleepFor(executor, *pause);
   co_return absl::OkStatus();

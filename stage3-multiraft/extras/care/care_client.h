@@ -3,6 +3,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -32,12 +33,14 @@ class CareClient {
       address_ = address;
     }
     grpc::ClientContext context;
-    SetDeadline(context, options_.deadline);
+    const Duration now = SystemClock().Now();
+    const Duration timeout = std::min(options_.deadline, EndOfCall(options_, now) - now);
+    SetDeadline(context, timeout);
     Response response;
     const grpc::Status status = (*stub_.*method)(&context, request, &response);
     if (status.ok()) return response;
     stub_.reset();  // A channel that has failed would pause before it connects again.
-    return StatusOfAttempt({.address = address, .timeout = options_.deadline}, status, nullptr);
+    return StatusOfAttempt({.address = address, .timeout = timeout}, status, nullptr);
   }
 
   // Asks the leading scheduler. If `request` names no cluster, it is for that of the scheduler.

@@ -37,6 +37,8 @@ asio::awaitable<absl::Status> ClusterCaller::Send(std::string address, std::stri
   TKV_CO_RETURN_IF_ERROR(CheckStoreAddress(address));
   grpc::TemplatedGenericStub<Message, Message> stub(ChannelTo(address));
   grpc::ClientContext context;
+  const Duration now = SystemClock().Now();
+  timeout = std::min(timeout, EndOfCall(options_, now) - now);
   SetDeadline(context, timeout);
   const grpc::Status status = co_await AwaitCallback<grpc::Status>([&](Done done) {
     // gRPC needs a function that can be copied.

@@ -24,12 +24,14 @@ class TransferRun {
   // This object must outlive the result.
   absl::StatusOr<backup::Transfer> Open(uint64_t bytes_total = 0) {
     bar_.SetBytesTotal(bytes_total);
+    session_.deadline.SkipLocalWork();
     ClientOptions options = session_.options;
     options.clock = &session_.clock;
     TKV_ASSIGN_OR_RETURN(cluster_, backup::OpenCluster(options, [this](std::string_view reason) {
                            Note(Concat("the cluster cannot ingest tables (", reason,
                                        "), so the restore uses ordinary writes, which are slower"));
                          }));
+    session_.deadline.BeginJob();
     return backup::Transfer{.cluster = *cluster_,
                             .disk = PosixFileSystem(),
                             .workers = *workers_,
@@ -158,7 +160,8 @@ void ExplainRegionCopy(Session& session, const Arguments& arguments, bool is_mad
 ExitCode RunAnyBackup(Session& session, const Arguments& arguments) {
   if (arguments.directory.empty()) {
     const ExitCode code = RunBackup(session, arguments);
-    ExplainRegionCopy(session, arguments, code == ExitCode::kOk);
+    session.deadline.RunFor(std::chrono::seconds(1),
+                            [&] { ExplainRegionCopy(session, arguments, code == ExitCode::kOk); });
     return code;
   }
   const Duration start = session.clock.Now();

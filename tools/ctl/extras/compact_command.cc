@@ -18,9 +18,12 @@ struct StoreCompaction {
   absl::StatusOr<carepb::CompactResponse> answer = carepb::CompactResponse();
   uint64_t bytes_before = 0;
 
-  void Ask(const carepb::CompactRequest& request) {
+  void Ask(const Session& session, const carepb::CompactRequest& request) {
     if (!answer.ok()) return;
-    answer = client.Ask(store.address, &care::CareClient::Stub::Compact, request);
+    session.deadline.RepeatWhileSilent([&] {
+      answer = client.Ask(store.address, &care::CareClient::Stub::Compact, request);
+      return answer.status();
+    });
     if (!absl::IsUnimplemented(answer.status())) return;
     answer = absl::UnimplementedError("the server is too old, or is not a store with a scheduler");
   }
@@ -50,6 +53,7 @@ void PrintCompaction(Session& session, const StoreCompaction& compaction) {
 ExitCode RunCompact(Session& session, const Arguments& /*arguments*/) {
   const auto cluster = ReadClusterStatus(session.options);
   if (!cluster.ok()) return session.Fail(cluster.status());
+  session.deadline.BeginJob();
   const auto timers = MakeThreadExecutor({.name = "compact"});
   const auto pause = [&timers](Duration time) {
     asio::co_spawn(InlineExecutor(), SleepFor(*timers, time), asio::use_future).get();
@@ -60,18 +64,24 @@ ExitCode RunCompact(Session& session, const Arguments& /*arguments*/) {
   for (const StoreCondition& store : cluster->stores) {
     compactions.push_back({store, care::CareClient(session.options)});
     StoreCompaction& compaction = compactions.back();
-    compaction.Ask(logs);
+    if (absl::IsDeadlineExceeded(store.error) || absl::IsUnavailable(store.error)) {
+      compaction.answer = store.error;  // Do not wait for it again.
+    }
+    compaction.Ask(session, logs);
     if (compaction.answer.ok()) compaction.bytes_before = compaction.answer->bytes();
   }
-  pause(std::chrono::seconds(1));  // Followers delete their entries after the next heartbeat.
+  // Followers delete their entries after the next heartbeat.
+  if (std::ranges::any_of(compactions, [](const auto& one) { return one.answer.ok(); })) {
+    pause(std::chrono::seconds(1));
+  }
   carepb::CompactRequest tables;
   tables.set_begins_tables(true);
-  for (StoreCompaction& compaction : compactions) compaction.Ask(tables);
+  for (StoreCompaction& compaction : compactions) compaction.Ask(session, tables);
   bool is_complete = true;
   for (StoreCompaction& compaction : compactions) {
     while (compaction.answer.ok() && compaction.answer->is_running()) {
       pause(std::chrono::milliseconds(200));
-      compaction.Ask({});
+      compaction.Ask(session, {});
     }
     is_complete = is_complete && compaction.answer.ok();
     PrintCompaction(session, compaction);

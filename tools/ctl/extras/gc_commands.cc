@@ -123,7 +123,8 @@ ExitCode RunGcRelease(Session& session, const Arguments& arguments) {
 }
 
 ExitCode RunGcRun(Session& session, const Arguments& arguments) {
-  return ChangeAtMoment(session, arguments, [](Database& database, uint64_t timestamp) {
+  return ChangeAtMoment(session, arguments, [&](Database& database, uint64_t timestamp) {
+    session.deadline.BeginJob();
     return WaitFor(InlineExecutor(), database.CollectGarbage(timestamp));
   });
 }

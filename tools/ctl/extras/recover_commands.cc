@@ -244,10 +244,12 @@ absl::StatusOr<bool> RecoverStores(Session& session, const Arguments& arguments)
 }  // namespace
 
 ExitCode RunRecoverScheduler(Session& session, const Arguments& arguments) {
+  session.deadline.ForEachCall();  // The command waits for the user and for the servers.
   return Conclude(session, arguments, RecoverScheduler(session, arguments));
 }
 
 ExitCode RunRecoverStores(Session& session, const Arguments& arguments) {
+  session.deadline.ForEachCall();  // The command waits for the user and for the servers.
   return Conclude(session, arguments, RecoverStores(session, arguments));
 }
 

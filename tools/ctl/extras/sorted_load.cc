@@ -24,6 +24,10 @@ using PairSpan = std::span<const KeyValue>;
 
 size_t MemoryOf(const KeyValue& pair) { return sizeof(pair) + pair.key.size() + pair.value.size(); }
 
+bool IsOutage(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
 // Returns how many of the sorted pairs the next transaction gets. It divides the pairs of a region
 // evenly, because a small rest would not be ingested.
 size_t NextTransaction(Database& database, PairSpan pairs) {
@@ -57,9 +61,7 @@ class SortedLoad {
     std::ranges::stable_sort(pairs, {}, &KeyValue::key);  // The last value of a key wins.
     absl::Status status = WriteLarge(pairs);
     // A large transaction may exceed a limit of the stores, or have conflicts all the time.
-    const bool is_outage =
-        absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) || MayHaveCommitted(status);
-    if (!status.ok() && !is_outage) status = WriteSmall(pairs);
+    if (!status.ok() && !IsOutage(status)) status = WriteSmall(pairs);
     if (status.ok()) Report(pairs.size());  // A transaction counts a repeated key only once.
     return status;
   }
@@ -78,16 +80,19 @@ class SortedLoad {
                               .pairs_max = SIZE_MAX,
                               .bytes_max = SIZE_MAX,
                               .on_progress = std::bind_front(&SortedLoad::Report, this)});
+    absl::Status read;
     while (loader.Flush().ok() && !pairs.empty()) {
-      // A read finds the region as it is now. If this fails, the transaction reports why.
-      WaitFor(InlineExecutor(), large_.ReadAt(UINT64_MAX).Get(pairs.front().key)).IgnoreError();
+      // A read finds the region as it is now. After other errors, the transaction reports why.
+      read = WaitFor(InlineExecutor(), large_.ReadAt(UINT64_MAX).Get(pairs.front().key)).status();
+      if (IsOutage(read)) break;
       const size_t count = NextTransaction(large_, pairs);
       for (const KeyValue& pair : pairs.first(count)) {
         TKV_RETURN_IF_ERROR(loader.Put(pair.key, pair.value));
       }
       pairs = pairs.subspan(count);
     }
-    return loader.Finish();
+    TKV_RETURN_IF_ERROR(loader.Finish());
+    return IsOutage(read) ? read : absl::OkStatus();
   }
 
   void Report(uint64_t committed) {

@@ -62,7 +62,7 @@ absl::Status Ingester::ReadRegions(const std::string& bound) {
   std::promise<absl::Status> promise;
   std::future<absl::Status> answer = promise.get_future();
   reader_.Read(
-      AimAt(bound), kPreparationWait,
+      AimAt(bound), std::min(kPreparationWait, 2 * AttemptTimeout(options_)),
       [promise = std::move(promise)](const StoreRoute&, const absl::Status& status) mutable {
         promise.set_value(status);
       });
@@ -71,7 +71,9 @@ absl::Status Ingester::ReadRegions(const std::string& bound) {
 }
 
 absl::Status Ingester::Pause(RetrySchedule& schedule, const absl::Status& error, Haste haste) {
-  const std::optional<Duration> pause = schedule.NextPause(options_.clock->Now(), haste);
+  const std::optional<Duration> pause = IsDiskFull(error)
+                                            ? schedule.PauseAfter(error, options_.clock->Now())
+                                            : schedule.NextPause(options_.clock->Now(), haste);
   if (!pause) return error;
   std::promise<void> promise;
   const std::future<void> over = promise.get_future();
@@ -134,7 +136,7 @@ absl::StatusOr<bool> Ingester::Offer(const Chunk& chunk) {
   const std::string first = chunk.encoding.BoundAt({chunk.family(), chunk.first_key});
   const std::string last = chunk.encoding.BoundAt({chunk.family(), chunk.last_key});
   carepb::IngestRequest request;
-  RetrySchedule schedule = NewSchedule(2 * options_.deadline);
+  RetrySchedule schedule(options_, options_.seed, options_.clock->Now());
   std::optional<RetrySchedule> level_schedule;
   absl::StatusOr<Place> place = Locate(first);
   while (true) {
@@ -148,7 +150,7 @@ absl::StatusOr<bool> Ingester::Offer(const Chunk& chunk) {
         table.set_data(chunk.tables[i].bytes);
       }
       *request.mutable_context() = place->ContextFor(AimAt(first), {});
-      error = Attempt(*place, request);
+      error = Attempt(*place, request, schedule.Remaining(options_.clock->Now()));
       if (error.ok()) return true;
       if (absl::IsUnavailable(error) && !IsBusy(error)) {
         step = routes_->After(AimAt(first), *place, error).value_or(step);
@@ -157,6 +159,7 @@ absl::StatusOr<bool> Ingester::Offer(const Chunk& chunk) {
     if (absl::IsFailedPrecondition(error)) {
       if (!level_schedule) level_schedule = NewSchedule(kFormatLevelWait);
       TKV_RETURN_IF_ERROR(Pause(*level_schedule, Unimplemented(MessageOf(error)), step.haste));
+      schedule = RetrySchedule(options_, options_.seed, options_.clock->Now());
     } else {
       TKV_RETURN_IF_ERROR(absl::IsUnavailable(error) ? Pause(schedule, error, step.haste) : error);
     }
@@ -164,7 +167,8 @@ absl::StatusOr<bool> Ingester::Offer(const Chunk& chunk) {
   }
 }
 
-absl::Status Ingester::Attempt(const Place& place, const carepb::IngestRequest& request) {
+absl::Status Ingester::Attempt(const Place& place, const carepb::IngestRequest& request,
+                               Duration remaining) {
   const std::string& address = place.store->address;
   std::shared_ptr<carepb::Care::Stub> stub;
   {
@@ -173,7 +177,7 @@ absl::Status Ingester::Attempt(const Place& place, const carepb::IngestRequest& 
     if (known == nullptr) known = carepb::Care::NewStub(MakeClientChannel(address, options_));
     stub = known;
   }
-  const Duration timeout = options_.deadline * 2 / 3;
+  const Duration timeout = std::clamp(remaining, Duration::zero(), 2 * AttemptTimeout(options_));
   grpc::ClientContext context;
   SetDeadline(context, timeout);
   carepb::IngestResponse response;

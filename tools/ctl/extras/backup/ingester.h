@@ -51,7 +51,8 @@ class Ingester {
 
   // Ingests a chunk with one request. Returns false if it belongs to several regions.
   absl::StatusOr<bool> Offer(const Chunk& chunk);
-  absl::Status Attempt(const Place& place, const carepb::IngestRequest& request);
+  absl::Status Attempt(const Place& place, const carepb::IngestRequest& request,
+                       Duration remaining);
   absl::Status IngestInParts(const Chunk& chunk);
 
   const ClientOptions options_;

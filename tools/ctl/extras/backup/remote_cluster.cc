@@ -21,7 +21,6 @@
 namespace tinykv::ctl::backup {
 namespace {
 
-constexpr Duration kDeadlineMin = std::chrono::seconds(30);
 constexpr Duration kHoldInterval = std::chrono::seconds(2);
 constexpr int kAddressesMax = 16;
 // Stores can be configured for values of 128 MiB.
@@ -124,7 +123,6 @@ class RemoteCluster final : public ClusterAccess {
 };
 
 absl::Status RemoteCluster::Open() {
-  // The first calls have the user's deadline, so that a wrong address is reported soon.
   TKV_ASSIGN_OR_RETURN(connection_, Connection::Open(options_));
   auto store = connection_->Call(&Connection::Rpcs::StoreStatus, kvrpcpb::StoreStatusRequest());
   if (absl::IsUnimplemented(store.status())) store = kvrpcpb::StoreStatusResponse();  // stage 1
@@ -134,7 +132,6 @@ absl::Status RemoteCluster::Open() {
     TKV_ASSIGN_OR_RETURN(cluster_, GrpcCluster::Open(options_));
     TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), cluster_->Timestamp()).status());
   }
-  options_.deadline = std::max(options_.deadline, kDeadlineMin);
   options_.message_bytes_max = kMessageBytesMax;
   std::map<uint64_t, std::string> addresses;
   for (const metapb::Store& other : store->stores()) {
@@ -166,7 +163,9 @@ absl::StatusOr<bool> RemoteCluster::Keep(uint64_t timestamp) {
   next_hold_ = options_.clock->Now() + kHoldInterval;
   absl::StatusOr<uint64_t> oldest = WaitFor(InlineExecutor(), cluster_->Hold(timestamp));
   // Only an admin may hold versions. Other users must finish before the versions are deleted.
-  if (!oldest.ok()) oldest = WaitFor(InlineExecutor(), database_->OldestTimestamp());
+  if (!oldest.ok() && !absl::IsUnavailable(oldest.status())) {
+    oldest = WaitFor(InlineExecutor(), database_->OldestTimestamp());
+  }
   TKV_RETURN_IF_ERROR(oldest.status());
   return *oldest <= timestamp;
 }
@@ -236,8 +235,11 @@ absl::StatusOr<rangepb::DeletionResponse> RemoteCluster::AskHistory(const char* 
 
 absl::StatusOr<Page> RemoteCluster::ReadPage(const Position& start, uint64_t timestamp,
                                              uint32_t& pairs_max) {
-  // If the hold fails, the previous one still counts. The stores refuse the scan if it has ended.
-  if (options_.clock->Now() >= next_hold_) Keep(timestamp).IgnoreError();
+  // If the hold is refused, the previous one counts. The stores refuse the scan if it has ended.
+  if (options_.clock->Now() >= next_hold_) {
+    const absl::Status held = Keep(timestamp).status();
+    if (absl::IsUnavailable(held)) return held;  // The deadline has passed.
+  }
   const auto read = [&] {
     if (start.family == kRawRecords) return ReadRawRecords(start.key, pairs_max);
     return has_transactions() ? ReadVersions(start.key, timestamp, pairs_max)

@@ -11,8 +11,7 @@
 
 namespace tinykv::ctl::backup {
 
-// Asks a store what the cluster stores. Later calls take up to 30 s, or the deadline if that is
-// more, so that they outlast elections and locks. `options` must have a clock. `on_slow_writes` is
+// Asks a store what the cluster stores. `options` must have a clock. `on_slow_writes` is
 // called once, on any thread, if the cluster cannot ingest tables; it gets the reason.
 // Errors: those of RawClient and of the scheduler.
 absl::StatusOr<std::unique_ptr<ClusterAccess>> OpenCluster(
