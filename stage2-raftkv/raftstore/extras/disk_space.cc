@@ -19,6 +19,8 @@ constexpr uint64_t kFloorBytesMax = 32 << 20;
 constexpr uint64_t kFloorShare = 4;
 // The store measures again when its log has grown by this part of the reserve.
 constexpr uint64_t kMeasuredShare = 16;
+// Below the reserve, it waits for no more than this, because applying the log writes it again.
+constexpr uint64_t kUnmeasuredBytesMax = 1 << 20;
 
 }  // namespace
 
@@ -34,7 +36,11 @@ void DiskSpace::Check(Duration now) {
 
 void DiskSpace::Spend(uint64_t bytes) {
   spent_bytes_ += bytes;
-  if (spent_bytes_ > options_.reserve_bytes / kMeasuredShare) Measure();
+  const bool is_low = free_bytes_.load() < options_.reserve_bytes;
+  if (spent_bytes_ > options_.reserve_bytes / kMeasuredShare ||
+      (is_low && spent_bytes_ > kUnmeasuredBytesMax)) {
+    Measure();
+  }
 }
 
 void DiskSpace::Hear(uint64_t store, bool lacks_disk_space) {
