@@ -22,7 +22,7 @@ std::string CauseOf(Session& session, const absl::Status& error) {
   if (IsDiskFull(error)) return "a disk is full; tinykv-ctl doctor says what to do";
   if (!absl::IsUnavailable(error) && !absl::IsDeadlineExceeded(error)) return "";
   std::string cause;
-  session.deadline.RunFor(std::chrono::seconds(1), [&] { cause = session.explain(session); });
+  session.deadline.RunFor(std::chrono::seconds(2), [&] { cause = session.explain(session); });
   return cause;
 }
 

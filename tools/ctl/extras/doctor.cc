@@ -47,7 +47,14 @@ class Examination {
   }
 
  private:
+  // Silent servers may have used up the time, which says nothing about the scheduler.
+  void NoteLackOfTime() {
+    findings_.push_back({"the time was not enough to examine the scheduler",
+                         "run this command again, with a longer --deadline"});
+  }
+
   void ExamineScheduler() {
+    if (session_.deadline.IsOver()) return NoteLackOfTime();
     if (const absl::Status status = CheckScheduler(session_, cluster_); !status.ok()) {
       has_scheduler_ = true;
       findings_.push_back({std::string(MessageOf(status)),
@@ -60,6 +67,7 @@ class Examination {
                                      schedulerpb::GetClusterConfigRequest());
     const auto all =
         AskScheduler(session_, &SchedulerRpcs::GetAllStores, schedulerpb::GetAllStoresRequest());
+    if (!all.ok() && session_.deadline.IsOver()) return NoteLackOfTime();
     if (!config.ok() || !all.ok() || all->stores().empty()) return;
     has_scheduler_ = true;
     replicas_ = static_cast<int>(config->cluster().max_peer_count());
@@ -73,6 +81,7 @@ class Examination {
     ExamineMembers();
     const auto known =
         AskRegistrar(session_, &care::CareClient::Stub::Examine, carepb::ExamineRequest());
+    if (absl::IsDeadlineExceeded(known.status())) return NoteLackOfTime();
     if (!known.ok()) return;  // An older scheduler knows no more.
     unavailable_ = known->unavailable_regions();
     for (const carepb::Problem& problem : known->problems()) {

@@ -7,9 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 from .cluster import BIN, SECONDS_MAX, ClusterTest
 
-DEADLINE_SECONDS = 6
-# A command may take half a second more, and another second to explain the outage. The rest is for
-# a slow machine. A command that waits twice takes longer than this.
+DEADLINE_SECONDS = 8
+# A command may take half a second more, and two seconds to explain the outage. The rest is for a
+# slow machine. A command that waits twice takes longer than this.
 SECONDS_OF_A_COMMAND_MAX = 2 * DEADLINE_SECONDS - 1
 STALL_SECONDS = 17  # more than three usual deadlines
 
@@ -46,6 +46,8 @@ class DeadlineTest(ClusterTest):
     def test_commands_end_in_time_if_the_stores_hang(self):
         self.begin()
         self.pause(*self.stores[1:])
+        # The first store may still have a lease.
+        self.wait_until(lambda: self.ctl("--deadline", "1s", "get", "a").returncode != 0)
         self.assert_end_in_time(
             *["get a", "put a 2", "delete a", "raw put a 2", "scan", "delete a --prefix", "load -"],
             *["dump", "locks", "gc run --before 1ms", "backup --to all", "backup copy"],
