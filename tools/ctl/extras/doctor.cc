@@ -18,6 +18,7 @@ namespace {
 constexpr size_t kKeyColumns = 24;
 // The scheduler writes about three entries per second.
 constexpr uint64_t kMemberLagMax = 15;
+constexpr Duration kCallTimeMin = std::chrono::milliseconds(100);
 constexpr char kNoStore[] = "no store answers";
 
 struct Finding {
@@ -47,6 +48,9 @@ class Examination {
   }
 
  private:
+  bool HasNoTime() const {
+    return session_.deadline.limit().end() - SystemClock().Now() < kCallTimeMin;
+  }
   // Silent servers may have used up the time, which says nothing about the scheduler.
   void NoteLackOfTime() {
     findings_.push_back({"the time was not enough to examine the scheduler",
@@ -54,7 +58,7 @@ class Examination {
   }
 
   void ExamineScheduler() {
-    if (session_.deadline.IsOver()) return NoteLackOfTime();
+    if (HasNoTime()) return NoteLackOfTime();
     if (const absl::Status status = CheckScheduler(session_, cluster_); !status.ok()) {
       has_scheduler_ = true;
       findings_.push_back({std::string(MessageOf(status)),
@@ -67,7 +71,7 @@ class Examination {
                                      schedulerpb::GetClusterConfigRequest());
     const auto all =
         AskScheduler(session_, &SchedulerRpcs::GetAllStores, schedulerpb::GetAllStoresRequest());
-    if (!all.ok() && session_.deadline.IsOver()) return NoteLackOfTime();
+    if (!all.ok() && HasNoTime()) return NoteLackOfTime();
     if (!config.ok() || !all.ok() || all->stores().empty()) return;
     has_scheduler_ = true;
     replicas_ = static_cast<int>(config->cluster().max_peer_count());
