@@ -138,13 +138,15 @@ class HandoverTest(ClusterTest):
 
     def test_the_scheduler_learns_of_a_stop(self):
         self.begin(stores=1)
-        self.wait_until(lambda: self.states() == ["up"])
+        self.wait_until(lambda: self.first_store().get("disk_bytes"))
         self.assertEqual(stop(self.stores[0]), 0)
-        self.assertEqual(self.states(), ["silent"])
+        self.wait_until(lambda: self.first_store()["state"] == "silent")
+        # Without the last report, this would take 30 s.
+        self.assertLess(self.first_store()["silent_seconds"], 30)
 
-    def states(self):
-        cluster = json.loads(self.scheduler.page("/cluster"))["cluster"]
-        return [store["state"] for store in cluster["stores"]]
+    def first_store(self):
+        cluster = json.loads(self.scheduler.page("/cluster")).get("cluster") or {}
+        return (cluster.get("stores") or [{}])[0]
 
     def test_the_leading_scheduler_hands_over(self):
         self.begin(stores=1, schedulers=3, flags=self.PATIENT)
