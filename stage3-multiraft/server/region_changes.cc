@@ -28,7 +28,7 @@ constexpr Monitor::Job kRegionSizeJob = {
 constexpr Monitor::Job kLargeKeyJob = {
     .name = "large_key",
     .trouble = "has a large region with at most one key, which cannot be split",
-    .remedy = "delete old versions with tinykv-ctl gc run, and then run: tinykv-ctl compact",
+    .remedy = "if the key has old versions, run tinykv-ctl gc run, and then: tinykv-ctl compact",
     .is_note = true};
 
 raft_cmdpb::RaftCmdRequest CommandOf(const metapb::Region& region,
