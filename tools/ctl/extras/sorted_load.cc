@@ -57,11 +57,12 @@ class SortedLoad {
   absl::Status Flush() {
     std::vector<KeyValue> pairs = std::exchange(pairs_, {});
     before_ = acknowledged_;
-    if (std::exchange(bytes_, 0) < kSortedBytesMin) return WriteSmall(pairs);
-    std::ranges::stable_sort(pairs, {}, &KeyValue::key);  // The last value of a key wins.
-    absl::Status status = WriteLarge(pairs);
+    const bool is_large = std::exchange(bytes_, 0) >= kSortedBytesMin;
+    // The last value of a key wins.
+    if (is_large) std::ranges::stable_sort(pairs, {}, &KeyValue::key);
+    absl::Status status = is_large ? WriteLarge(pairs) : WriteSmall(pairs);
     // A large transaction may exceed a limit of the stores, or have conflicts all the time.
-    if (!status.ok() && !IsOutage(status)) status = WriteSmall(pairs);
+    if (is_large && !status.ok() && !IsOutage(status)) status = WriteSmall(pairs);
     if (status.ok()) Report(pairs.size());  // A transaction counts a repeated key only once.
     return status;
   }

@@ -50,6 +50,7 @@ class LargeDataTest(ClusterTest):
         self.begin(stores=1, flags=["--scheduler.format-level-max", "1"])
         self.load_and_compare(1, {"a": "1"})
         self.assertEqual(self.total("tinykv_txn_ingested_total"), 0)
+        self.assertIn('"records":3,', self.insist("--json", "load", "-", typed="k\t1\n" * 3))
 
     def test_a_skipped_region_is_collected_again_after_a_write(self):
         self.begin(stores=1)
