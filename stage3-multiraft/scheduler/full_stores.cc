@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "stage3-multiraft/scheduler/requested_move.h"
 #include "stage3-multiraft/scheduler/targets.h"
 
 namespace tinykv::scheduler {
@@ -12,17 +13,15 @@ bool WouldBecomeFull(const StoreInfo& store, const RegionReport& region) {
 }
 
 std::optional<Operator> LeaveFullStore(const RegionReport& region, const StoreTable& stores) {
-  for (const metapb::Peer& peer : region.region().peers()) {
-    const StoreInfo& from = stores.Get(peer.store_id());
-    if (!from.health.is_full) continue;
-    const uint32_t closeness = Closeness(from, region, peer.store_id(), stores);
+  for (const auto& [from, store] : stores.stores()) {
+    if (!store.health.is_full || FindPeerOn(region, from) == nullptr) continue;
     const StoreInfo* best = nullptr;
     for (const StoreInfo* to : FindTargets(region, stores)) {
-      if (WouldBecomeFull(*to, region)) continue;
-      if (Closeness(*to, region, peer.store_id(), stores) > closeness) continue;
+      if (WouldBecomeFull(*to, region) || !CheckMove({from, to->record.id()}, region, stores).ok())
+        continue;
       if (best == nullptr || FillWith(*to, to->bytes) < FillWith(*best, best->bytes)) best = to;
     }
-    if (best != nullptr) return PlanMove(region, peer, best->record.id());
+    if (best != nullptr) return PlanRequestedMove({from, best->record.id()}, region, stores);
   }
   return std::nullopt;
 }
