@@ -1,4 +1,7 @@
-"""Runs clang-tidy on all cores. Skips unchanged files in which it found nothing the last time."""
+"""Runs clang-tidy on all cores, with several files in each run.
+
+Skips unchanged files in which it found nothing the last time.
+"""
 
 from __future__ import annotations
 
@@ -6,8 +9,9 @@ import hashlib
 import json
 import re
 import subprocess
-from collections.abc import Callable, Iterable
-from concurrent.futures import ThreadPoolExecutor, as_completed
+import tempfile
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, wait
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
@@ -17,15 +21,16 @@ from ..console import Failure
 from ..files import cache_folder, write_atomically
 from ..process import capture, cores
 from ..workspace import Workspace
+from . import batches
+from .batches import Source
 
 CLANG_TIDY = "clang-tidy-16"
 
-# Report findings in the headers of these folders, but not in headers generated from proto/.
-FOLDERS = "(common|lsm|stage[0-9]-[a-z]+|graders)"
-
 # The compile commands are for g++, so clang must ignore warning options that it does not know. Only
 # clang checks the lock annotations. Debian's Asio must be told that clang supports coroutines.
+# After an error, clang omits some warnings.
 EXTRA_ARGUMENTS = [
+    "-Wno-error",
     "-Wno-unknown-warning-option",
     "-Wthread-safety",
     "-DASIO_HAS_CO_AWAIT=1",
@@ -38,6 +43,11 @@ HANDOUT_ARGUMENTS = ["--checks=-misc-unused-parameters", "--extra-arg=-Wno-unuse
 INCLUDE_FOLDER = re.compile(r" -(?:I|isystem )(\S+)")
 
 FINDING = re.compile(r"^(/[^:\n]+):(\d+):\d+: (?:warning|error): ", re.MULTILINE)
+
+# The sources of a batch can cause these findings in each other. They count only for one source.
+CLASH = re.compile(
+    rf"\[clang-diagnostic-(?:error|shadow)|\[bugprone-forward-declaration-|{CLANG_TIDY} failed"
+)
 
 
 @dataclass
@@ -71,30 +81,54 @@ def analyse(
         is_failure = "[clang-diagnostic-error]" in finding or f"{CLANG_TIDY} failed" in finding
         return not only_these or is_failure or finding.partition(":")[0] in names
 
-    outcome = Outcome()
-    todo = []
-    for source in built:
-        if clean.holds(source.relative_to(workspace.root), digests[source]):
-            outcome.unchanged += 1
-        else:
-            todo.append(source)
+    includes = Includes()
+    todo = [
+        Source(path, batches.flags_of(command), frozenset(includes.of(path, command)))
+        for path, command in built.items()
+        if not clean.holds(path.relative_to(workspace.root), digests[path])
+    ]
+    outcome = Outcome(unchanged=len(built) - len(todo))
     found: set[str] = set()  # Report a finding in a header only once.
-    with ThreadPoolExecutor(cores()) as pool:
-        running = {pool.submit(analyse_one, workspace, source): source for source in todo}
-        try:
-            for future in as_completed(running):
-                findings = list(filter(counts, future.result()))
-                found.update(findings)
-                outcome.analysed += 1
-                progress(f"{outcome.analysed}/{len(todo)}")
-                if not findings:
-                    source = running[future]
-                    clean.add(source.relative_to(workspace.root), digests[source])
-        finally:
-            pool.shutdown(cancel_futures=True)
-            clean.save()
+    try:
+        for batch, all_findings in analyse_batches(workspace, batches.plan(todo)):
+            findings = list(filter(counts, all_findings))
+            found.update(findings)
+            outcome.analysed += len(batch)
+            progress(f"{outcome.analysed}/{len(todo)}")
+            for source in set(batch).difference(concerned(workspace, batch, findings)):
+                clean.add(source.path.relative_to(workspace.root), digests[source.path])
+    finally:
+        clean.save()
     outcome.findings = sorted(found)
     return outcome
+
+
+def analyse_batches(
+    workspace: Workspace, planned: Iterable[list[Source]]
+) -> Iterator[tuple[list[Source], list[str]]]:
+    """Returns each batch with its findings. Splits a batch whose sources may clash."""
+    pool = ThreadPoolExecutor(cores())
+    try:
+        running = {pool.submit(analyse_batch, workspace, batch): batch for batch in planned}
+        while running:
+            for future in wait(running, return_when=FIRST_COMPLETED).done:
+                batch, findings = running.pop(future), future.result()
+                clashes = list(filter(CLASH.search, findings))
+                if len(batch) == 1 or not clashes:
+                    yield batch, findings
+                    continue
+                for part in batches.split(batch, concerned(workspace, batch, clashes)):
+                    running[pool.submit(analyse_batch, workspace, part)] = part
+    finally:
+        pool.shutdown(cancel_futures=True)
+
+
+def concerned(workspace: Workspace, batch: list[Source], findings: list[str]) -> list[Source]:
+    """Returns the sources that contain or include a finding. One in another file concerns all."""
+    files = {workspace.root / finding.partition(":")[0] for finding in findings}
+    if files.difference(*(source.closure for source in batch)):
+        return batch
+    return [source for source in batch if files & source.closure]
 
 
 def sources_for(files: list[Path], commands: dict[Path, str]) -> list[Path]:
@@ -102,8 +136,7 @@ def sources_for(files: list[Path], commands: dict[Path, str]) -> list[Path]:
     includes = Includes()
 
     def closure(source: Path) -> set[Path]:
-        folders = INCLUDE_FOLDER.findall(commands[source])
-        return includes.closure(source, [Path(folder) for folder in folders])
+        return includes.of(source, commands[source])
 
     chosen = [file for file in files if file in commands]
     headers = {file for file in files if file.suffix == ".h"}.difference(*map(closure, chosen))
@@ -114,23 +147,39 @@ def sources_for(files: list[Path], commands: dict[Path, str]) -> list[Path]:
     return chosen
 
 
-def analyse_one(workspace: Workspace, source: Path) -> list[str]:
-    """Returns the findings in one file and in our headers that it includes."""
+def analyse_batch(workspace: Workspace, batch: Sequence[Source]) -> list[str]:
+    """Returns the findings in some sources and in our headers that they include."""
+    first = batch[0]
+    if len(batch) == 1:
+        result = run(workspace, first.path, first.flags)
+        output = result.stdout
+    else:
+        texts = {source.path: source.path.read_bytes() for source in batch}
+        # The file is below the root, so that clang-tidy finds its configuration.
+        with tempfile.TemporaryDirectory(prefix="batch-", dir=workspace.build("lint")) as folder:
+            file = Path(folder) / "batch.cc"
+            batches.write(texts, file)
+            result = run(workspace, file, first.flags)
+        output = batches.located(result.stdout, texts, file)
+    findings = findings_in(output, workspace.root)
+    if result.returncode != 0 and not findings:
+        return [f"{first.path.relative_to(workspace.root)}: {CLANG_TIDY} failed: {result.stderr}"]
+    return findings
+
+
+def run(workspace: Workspace, file: Path, flags: Sequence[str]) -> subprocess.CompletedProcess[str]:
+    """Runs clang-tidy on one file."""
     command = [
         CLANG_TIDY,
         "--quiet",
-        *("-p", workspace.build("lint")),
-        f"--header-filter=^{re.escape(str(workspace.root))}/{FOLDERS}/",
+        # Generated headers count as system headers, whose findings are never reported.
+        f"--header-filter=^{re.escape(str(workspace.root))}/",
         f"--extra-arg=--gcc-install-dir={gcc_folder()}",
         *(f"--extra-arg={argument}" for argument in EXTRA_ARGUMENTS),
         *(HANDOUT_ARGUMENTS if workspace.is_handout else []),
-        source,
+        *(str(file), "--", *flags),
     ]
-    result = subprocess.run(command, capture_output=True, text=True, check=False)
-    findings = findings_in(result.stdout, workspace.root)
-    if result.returncode != 0 and not findings:
-        return [f"{source.relative_to(workspace.root)}: {CLANG_TIDY} failed: {result.stderr}"]
-    return findings
+    return subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
 
 
 def findings_in(output: str, root: Path) -> list[str]:
@@ -192,15 +241,14 @@ def digests_of(workspace: Workspace, commands: dict[Path, str]) -> dict[Path, st
     common = hashlib.sha256()
     common.update(capture(["dpkg-query", "--show", *packages.BUILD, *packages.LINT])[1].encode())
     common.update((workspace.root / ".clang-tidy").read_bytes())
-    common.update(" ".join(EXTRA_ARGUMENTS + [FOLDERS]).encode())
+    common.update(" ".join(EXTRA_ARGUMENTS).encode())
     includes = Includes()
     root = str(workspace.root)
     result = {}
     for source, command in commands.items():
         whole = common.copy()
         whole.update(command.replace(root, "").encode())
-        folders = [Path(folder) for folder in INCLUDE_FOLDER.findall(command)]
-        for file in sorted(includes.closure(source, folders)):
+        for file in sorted(includes.of(source, command)):
             whole.update(str(file).replace(root, "").encode() + b"\0" + includes.digest(file))
         result[source] = whole.hexdigest()
     return result
@@ -212,8 +260,9 @@ class Includes:
     def __init__(self) -> None:
         self._files: dict[Path, tuple[bytes, list[str]]] = {}
 
-    def closure(self, source: Path, folders: list[Path]) -> set[Path]:
-        """Returns `source` and all files that it includes from `folders`, also indirectly."""
+    def of(self, source: Path, command: str) -> set[Path]:
+        """Returns `source` and all files that it includes with this command, also indirectly."""
+        folders = [Path(folder) for folder in INCLUDE_FOLDER.findall(command)]
         found = {source}
         todo = [source]
         while todo:
