@@ -9,7 +9,7 @@ include(common/cmake/tinykv.cmake)
 if(NOT PROJECT_IS_TOP_LEVEL)
   add_subdirectory(proto)
   add_subdirectory(common)
-  include(common/cmake/install.cmake)
+  include(common/cmake/product/install.cmake)
   return()
 endif()
 
@@ -34,6 +34,6 @@ endif()
 add_subdirectory(graders)             # simulation, checkers, tasks, benchmarks
 
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
-  include(common/cmake/install.cmake)
+  include(common/cmake/product/install.cmake)
 endif()
 tinykv_finish_targets()

@@ -74,8 +74,8 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
     DEPENDS common_base PkgConfig::TOMLPLUSPLUS
     SPEED cold)
   set(server_extras "")
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/server/extras)  # Hand-outs lack it.
-    set(server_extras server/extras/batch_calls.cc server/extras/gzip.cc)
+  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/server/product)  # Hand-outs lack it.
+    set(server_extras server/product/batch_calls.cc server/product/gzip.cc)
   endif()
   tinykv_library(common_server
     SOURCES

@@ -32,11 +32,11 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(stage4)  # the tasks of parts 4a to 4d, and 4f
   add_subdirectory(sql)     # the tasks of part 4e, and tests of SQL
 endif()
+add_subdirectory(product)   # tests of what only the product has
 if(TINYKV_WITH_GRPC)
   add_subdirectory(bench)   # load generators and comparisons
 endif()
 if(TINYKV_WITH_GRPC AND NOT EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
-  add_subdirectory(mistakes) # a simulated cluster with learners, and with operators who make mistakes
   add_subdirectory(fuzz)    # the fuzzers of ./tinykv fuzz, and a test with their inputs
 endif()
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)

@@ -114,7 +114,7 @@ if(TINYKV_ENGINE STREQUAL "own")
   return()  # The tests below expect the design of the given engine.
 endif()
 
-add_subdirectory(extras)
+add_subdirectory(product)
 
 tinykv_test(lsm_format_test
   SOURCES

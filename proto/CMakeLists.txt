@@ -9,15 +9,18 @@ file(MAKE_DIRECTORY ${gen}/proto)
 set(generated)
 
 # Generates PACKAGE.SUFFIX.cc and .h from PACKAGE.proto with protoc, and adds them to `generated`.
+# `path` is PACKAGE or FOLDER/PACKAGE; the generated files do not depend on the folder.
 # The depfile names the imports of PACKAGE.proto, so a change regenerates only dependent files.
-function(tinykv_generate package suffix)
+function(tinykv_generate path suffix)
+  set(source ${CMAKE_CURRENT_SOURCE_DIR}/${path}.proto)
+  cmake_path(GET source PARENT_PATH folder)
+  cmake_path(GET source STEM package)
   set(outputs ${gen}/proto/${package}.${suffix}.cc ${gen}/proto/${package}.${suffix}.h)
   add_custom_command(
     OUTPUT ${outputs}
-    COMMAND ${PROTOC_PROGRAM} -I ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN}
-            --dependency_out=${gen}/${package}.${suffix}.d
-            ${CMAKE_CURRENT_SOURCE_DIR}/${package}.proto
-    DEPENDS ${package}.proto ${PROTOC_PROGRAM} ${GRPC_CPP_PLUGIN_PROGRAM}
+    COMMAND ${PROTOC_PROGRAM} -I ${folder} -I ${PROJECT_SOURCE_DIR}/proto ${ARGN}
+            --dependency_out=${gen}/${package}.${suffix}.d ${source}
+    DEPENDS ${source} ${PROTOC_PROGRAM} ${GRPC_CPP_PLUGIN_PROGRAM}
     DEPFILE ${gen}/${package}.${suffix}.d
     COMMENT "Generating proto/${package}.${suffix}.cc"
     VERBATIM)
@@ -25,8 +28,8 @@ function(tinykv_generate package suffix)
 endfunction()
 
 set(care "")
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/carepb.proto)  # Hand-outs lack it.
-  set(care carepb lockpb)
+if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/product)  # Hand-outs lack it.
+  set(care product/carepb product/lockpb)
 endif()
 foreach(package metapb errorpb kvrpcpb coprocessor eraftpb raft_cmdpb raft_serverpb schedulerpb
                 kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb ${care})
@@ -37,7 +40,7 @@ foreach(package schedulerpb tinykvpb etcdserverpb ${care})
     --grpc_out=${gen}/proto --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN_PROGRAM})
 endforeach()
 if(care)
-  tinykv_generate(rangepb pb --cpp_out=${gen}/proto)
+  tinykv_generate(product/rangepb pb --cpp_out=${gen}/proto)
 endif()
 add_custom_target(proto_headers DEPENDS ${generated})
 add_dependencies(generated_headers proto_headers)

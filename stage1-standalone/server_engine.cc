@@ -13,7 +13,7 @@
 #include "common/env/file_system.h"
 
 #ifdef TINYKV_LSM_EXTRAS
-#include "lsm/extras/tiered_planner.h"
+#include "lsm/product/tiered_planner.h"
 #endif
 
 namespace tinykv {

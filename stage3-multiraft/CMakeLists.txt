@@ -107,10 +107,8 @@ tinykv_test(stage3_raw_test
   DEPENDS stage3_tikv model_storage sim
   LABELS stage3)
 
-add_subdirectory(extras/ranges)
-
 # stage3_care lets servers check each other, except in a hand-out.
-add_subdirectory(extras/care)
+add_subdirectory(product)
 if(NOT TARGET stage3_care)
   tinykv_library(stage3_care SOURCES server/care_of_the_course.cc DEPENDS stage2_raftstore common_server)
 endif()

@@ -86,9 +86,9 @@ tinykv_library(stage4_verified SOURCES server/verified_calls.cc DEPENDS common_t
 tinykv_library(stage4_program
   SOURCES server/garbage_collector.cc server/stage4_program.cc
   DEPENDS stage4_verified stage4_coprocessor stage4_tikv stage3_scheduler_program)
-add_subdirectory(extras/locks)
-add_subdirectory(extras/ranges)
-add_subdirectory(extras/scale)
+add_subdirectory(product/locks)
+add_subdirectory(product/ranges)
+add_subdirectory(product/scale)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test
@@ -110,4 +110,4 @@ tinykv_test(tinykv_dev_test
   LABELS server)
 add_dependencies(tinykv_dev_test tinykv-ctl tinykv-dev)
 
-add_subdirectory(extras/raw)
+add_subdirectory(product/raw)

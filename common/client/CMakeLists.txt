@@ -5,9 +5,9 @@ tinykv_library(common_region_routes SOURCES region_routes.cc DEPENDS common_base
 
 set(client_extras "")
 set(txn_extras "")
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/extras)  # Hand-outs lack it.
-  set(client_extras extras/call_stream.cc extras/region_lookup.cc extras/shortcuts.cc)
-  set(txn_extras extras/locking.cc extras/pessimistic_locks.cc)
+if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/product)  # Hand-outs lack it.
+  set(client_extras product/call_stream.cc product/region_lookup.cc product/shortcuts.cc)
+  set(txn_extras product/locking.cc product/pessimistic_locks.cc)
   list(TRANSFORM txn_extras PREPEND ../)
 endif()
 tinykv_library(common_client
@@ -32,7 +32,7 @@ tinykv_library(common_client
     store_routes.cc
     ${client_extras}
   DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto)
-add_subdirectory(extras)
+add_subdirectory(product)
 
 add_subdirectory(txn)  # transactions
 

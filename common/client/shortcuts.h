@@ -1,6 +1,6 @@
 // Shortcuts are faster ways for a Connection to send requests and to find regions.
 //
-// This class has none, which is enough for the course. extras/ has those of the product. Hand-outs
+// This class has none, which is enough for the course. product/ has those of the product. Hand-outs
 // lack that folder, so students need not compile it.
 //
 // Thread-safety: safe.

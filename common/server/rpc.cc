@@ -17,7 +17,7 @@
 #include "common/storage/region_error.h"
 #include "common/transport/wire_bytes.h"
 #ifdef TINYKV_SERVER_EXTRAS
-#include "common/server/extras/gzip.h"
+#include "common/server/product/gzip.h"
 #endif
 
 namespace tinykv {

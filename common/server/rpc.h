@@ -112,7 +112,7 @@ struct Rpc {
 // Returns an rpc that runs `trusted` for callers that have `role`, and `other` for all others.
 Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other);
 
-// Expands `bytes` if they are compressed. See extras/gzip.h; without that file, gRPC refuses them.
+// Expands `bytes` if they are compressed. See product/gzip.h; without that file, gRPC refuses them.
 absl::Status ExpandMessage(grpc::ByteBuffer& bytes, uint64_t bytes_max, MemoryBudget& budget,
                            MemoryBudget::Reservation& memory);
 // Parses `bytes`, which are empty afterwards. Errors: kInvalidArgument, naming the type.

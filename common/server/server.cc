@@ -29,8 +29,8 @@
 #include "common/transport/store_identity.h"
 #include "common/transport/wire_bytes.h"
 #ifdef TINYKV_SERVER_EXTRAS
-#include "common/server/extras/batch_calls.h"
-#include "common/server/extras/unknown_calls.h"
+#include "common/server/product/batch_calls.h"
+#include "common/server/product/unknown_calls.h"
 #endif
 
 namespace tinykv {

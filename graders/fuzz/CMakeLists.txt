@@ -1,7 +1,7 @@
 # Generate the messages of fuzz_inputs.proto, in the same way as proto/CMakeLists.txt.
 set(gen ${CMAKE_CURRENT_BINARY_DIR}/gen)
 file(MAKE_DIRECTORY ${gen}/proto)
-tinykv_generate(fuzz_inputs pb -I ${PROJECT_SOURCE_DIR}/proto --cpp_out=${gen}/proto)
+tinykv_generate(fuzz_inputs pb -I ${PROJECT_SOURCE_DIR}/proto/product --cpp_out=${gen}/proto)
 add_custom_target(fuzz_headers DEPENDS ${generated})
 add_dependencies(generated_headers fuzz_headers)
 add_library(fuzz_inputs STATIC ${generated})

@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "common/storage/timestamp.h"
-#include "stage4-txn/extras/locks/tikv_reads.h"
-#include "stage4-txn/extras/locks/tikv_writes.h"
+#include "stage4-txn/product/locks/tikv_reads.h"
+#include "stage4-txn/product/locks/tikv_writes.h"
 
 namespace tinykv::fuzz {
 namespace {

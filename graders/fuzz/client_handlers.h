@@ -15,9 +15,9 @@
 #include "stage1-standalone/raw_handlers.h"
 #include "stage3-multiraft/extras/raw/raw_commands.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
-#include "stage4-txn/extras/locks/locking_handlers.h"
-#include "stage4-txn/extras/raw/raw_key_space.h"
 #include "stage4-txn/extras/tikv/tikv_txn_calls.h"
+#include "stage4-txn/product/locks/locking_handlers.h"
+#include "stage4-txn/product/raw/raw_key_space.h"
 #include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
 

@@ -21,4 +21,3 @@ tinykv_test(lsm_damage_test SOURCES damage_test.cc DEPENDS lsm_grading LABELS ls
 tinykv_test(lsm_fault_test SOURCES fault_test.cc DEPENDS lsm_grading LABELS lsm)
 tinykv_test(lsm_model_test SOURCES model_test.cc DEPENDS lsm_grading LABELS lsm)
 tinykv_test(lsm_property_test SOURCES property_test.cc DEPENDS lsm_programs LABELS lsm)
-add_subdirectory(extras)

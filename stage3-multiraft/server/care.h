@@ -1,6 +1,6 @@
 // StoreCare and SchedulerCare protect a cluster from operators' mistakes and from failing machines.
 //
-// The classes here do nothing, which is enough for the course. extras/care/ has those of the
+// The classes here do nothing, which is enough for the course. product/ has those of the
 // product. Hand-outs lack that folder, so students need not compile it.
 #pragma once
 

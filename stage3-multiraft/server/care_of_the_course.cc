@@ -1,4 +1,4 @@
-// Hand-outs compile this file instead of extras/care/.
+// Hand-outs compile this file instead of product/.
 #include "stage3-multiraft/server/care.h"
 
 namespace tinykv {

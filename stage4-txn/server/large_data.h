@@ -1,7 +1,7 @@
 // LargeData has what a store needs for gigabytes: fast loads, the deletion of ranges, and a garbage
 // collection that skips regions.
 //
-// This class adds nothing, which is enough for the course. extras/scale/ has that of the product.
+// This class adds nothing, which is enough for the course. product/scale/ has that of the product.
 // Hand-outs lack that folder, so students need not compile it.
 //
 // Thread-safety: none.

@@ -1,6 +1,6 @@
 // Locking creates the handlers of transactions.
 //
-// The course needs only TxnHandlers. extras/locks/ adds pessimistic locks and readers that pass
+// The course needs only TxnHandlers. product/locks/ adds pessimistic locks and readers that pass
 // locks. Hand-outs lack that folder, so students need not compile it.
 //
 // Thread-safety: none.

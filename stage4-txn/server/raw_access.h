@@ -1,7 +1,7 @@
 // RawAccess serves the raw requests of a store with transactions.
 //
 // This class refuses raw writes, and leaves the raw reads that show the stored records. That is
-// enough for the course. extras/raw/ has the class of the product, which also serves raw keys.
+// enough for the course. product/raw/ has the class of the product, which also serves raw keys.
 // Hand-outs lack that folder, so students need not compile it.
 //
 // Thread-safety: none.

@@ -45,12 +45,12 @@ tinykv_library(ctl_cluster
   DEPENDS ctl_files common_sql
   SPEED cold)
 
-# The hand-out of stage 1 lacks ctl_cluster, and no hand-out has extras/.
+# The hand-out of stage 1 lacks ctl_cluster, and no hand-out has product/.
 if(TARGET ctl_cluster)
   target_link_libraries(common_ctl PUBLIC ctl_cluster)
   target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_CLUSTER)
 endif()
-add_subdirectory(extras)
+add_subdirectory(product)
 
 tinykv_program(tinykv-ctl SOURCES main.cc DEPENDS common_ctl SPEED cold)
 

@@ -20,7 +20,7 @@
 #include "tools/ctl/table.h"
 #include "tools/ctl/time_text.h"
 #ifdef TINYKV_CTL_EXTRAS
-#include "tools/ctl/extras/lock_waits.h"
+#include "tools/ctl/product/lock_waits.h"
 #endif
 
 namespace tinykv::ctl {

@@ -8,7 +8,7 @@
 #include "tools/ctl/key_access.h"
 #include "tools/ctl/time_text.h"
 #ifdef TINYKV_CTL_EXTRAS
-#include "tools/ctl/extras/sorted_load.h"
+#include "tools/ctl/product/sorted_load.h"
 #endif
 
 namespace tinykv::ctl {

@@ -7,7 +7,7 @@
 #include "common/env/file_system.h"
 #include "graders/bench/lsm/records.h"
 #include "lsm/db.h"
-#include "lsm/extras/tiered_planner.h"
+#include "lsm/product/tiered_planner.h"
 
 namespace tinykv::bench {
 namespace {

@@ -59,7 +59,7 @@ class ScheduledTest(RunningTest):
         self.assertIsNone(server.ask(self.options.status_listen))
 
     def test_the_product_of_stage_4_gets_a_raw_port(self) -> None:
-        (self.workspace.root / "stage4-txn/extras/raw").mkdir(parents=True)
+        (self.workspace.root / "stage4-txn/product/raw").mkdir(parents=True)
         raw_port = group.nth(self.options.scheduler_listen, 2, "test")
         self.assertIn(f"TiKV's raw clients use {raw_port}\n", self.up(stage=4))
         self.assertEqual(self.flags("scheduler-1")[scheduled.RAW_PORT_FLAG], "1")

@@ -164,7 +164,7 @@ def needs_raw_port(workspace: Workspace, options: Options) -> bool:
     is_set = isinstance(table, dict) and "raw_port_offset" in table
     if is_set or configured.get("tikv_protocol") is False:
         return False
-    return options.stage == 4 and (workspace.root / "stage4-txn/extras/raw").is_dir()
+    return options.stage == 4 and (workspace.root / "stage4-txn/product/raw").is_dir()
 
 
 def store_group(workspace: Workspace, program: Path, options: Options) -> Group:

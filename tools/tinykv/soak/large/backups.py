@@ -133,7 +133,7 @@ class Backups:
             raise Failure(f"verify-backup accepts {folder}, although the backup has failed")
 
     def _destroy(self, batches: list[Batch]) -> None:
-        """Calls UnsafeDestroyRange of proto/rangepb.proto, for which tinykv-ctl has no command."""
+        """Calls UnsafeDestroyRange of rangepb.proto, for which tinykv-ctl has no command."""
         clients, cluster = self._clients, self._clients.cluster
         steps = [clients.model.begin(batch, Method.DESTROY, deletes=True) for batch in batches]
         start, end = bounds_of(batches[0])[0], bounds_of(batches[-1])[1]

@@ -1,0 +1,266 @@
+#include "common/client/product/pessimistic_locks.h"
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "common/base/status.h"
+#include "common/client/txn/services.h"
+#include "common/client/txn/timed_operation.h"
+#include "common/client/txn/transaction.h"
+#include "common/client/txn/txn_status.h"
+
+namespace tinykv {
+namespace {
+
+constexpr Duration kMillisecond = std::chrono::milliseconds(1);
+// One request waits this long in the store, which is well below the timeout of an attempt. Its
+// repetition gets the same place in the queue, because the start timestamp decides.
+constexpr Duration kWaitInStoreMax = std::chrono::milliseconds(500);
+// More unanswered heartbeats would only add to the queue of a slow store.
+constexpr int kOpenBeatsMax = 3;
+constexpr size_t kReleasedKeysMax = 128;  // in one request
+
+// Returns the ttl for a lock of a transaction that began at `began`.
+uint64_t TtlFromNow(const Services& services, Duration began) {
+  return (services.clock.Now() - began + services.options.lock_ttl) / kMillisecond;
+}
+
+Duration BeatInterval(const Services& services) {
+  return std::max(services.options.lock_ttl / 3, kMillisecond);
+}
+
+// Pulse extends the life of a primary key's lock until it is destroyed.
+class Pulse : public std::enable_shared_from_this<Pulse> {
+ public:
+  Pulse(Services& services, const Transaction& txn, const std::string& primary)
+      : running_(services.background), services_(services), began_(txn.began()) {
+    request_.set_primary_lock(primary);
+    request_.set_start_version(txn.timestamp());
+  }
+
+  // The next beat does not wait for the last one, which may hang at a store that has failed.
+  void ScheduleBeat() {
+    services_.executor.PostAfter(BeatInterval(services_), [weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (self == nullptr) return;
+      if (*self->open_ < kOpenBeatsMax) self->StartBeat();
+      self->ScheduleBeat();
+    });
+  }
+
+ private:
+  void StartBeat() {
+    ++*open_;
+    request_.set_advise_lock_ttl(TtlFromNow(services_, began_));
+    services_.background.Start(Beat(services_, open_, request_));
+  }
+
+  static asio::awaitable<absl::Status> Beat(Services& services,
+                                            std::shared_ptr<std::atomic<int>> open,
+                                            kvrpcpb::TxnHeartBeatRequest request) {
+    const KeySpan primary(request.primary_lock());
+    // A beat that takes longer than the lock lives is useless, and ~Database() would wait for it.
+    TimedOperation operation(services, std::min(services.EndFromNow(),
+                                                services.clock.Now() + services.options.lock_ttl));
+    const auto response = co_await operation.Call(primary, std::move(request));
+    --*open;
+    co_return response.status();
+  }
+
+  const Background::Running running_;  // the first member, so that it is destroyed last
+  Services& services_;
+  const Duration began_;
+  kvrpcpb::TxnHeartBeatRequest request_;
+  // Counts the unanswered beats, which may outlive this object.
+  const std::shared_ptr<std::atomic<int>> open_ = std::make_shared<std::atomic<int>>(0);
+};
+
+// Removes locks. The rollback records also stop requests for these locks that arrive late.
+asio::awaitable<absl::Status> ReleaseKeys(Services& shared, uint64_t start, Keys keys,
+                                          Duration end) {
+  TimedOperation operation(shared, std::max(end, shared.clock.Now()));
+  Services& services = operation.services();
+  const KeySpan span(keys);
+  kvrpcpb::BatchRollbackRequest request;
+  request.set_start_version(start);
+  for (const std::string& key : keys) request.add_keys(key);
+  RetrySchedule schedule = services.NewSchedule();
+  while (true) {
+    std::vector<Keys> groups = services.cluster.GroupByRegion(keys);
+    if (groups.size() > 1) {
+      for (Keys& group : groups) {
+        services.background.Start(ReleaseKeys(shared, start, std::move(group), end));
+      }
+      co_return absl::OkStatus();
+    }
+    const auto response = co_await services.cluster.Call(span, request);
+    if (response.ok()) co_return absl::OkStatus();
+    TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(response.status(), schedule));
+  }
+}
+
+absl::Status DeadlockOf(const std::string& key, const kvextpb::LockResponse& response) {
+  std::string cycle;
+  for (const kvextpb::LockWait& wait : response.deadlock()) {
+    cycle += Concat(cycle.empty() ? "" : "; ", "transaction ", wait.waiter(), " waits for ",
+                    wait.owner(), " at key ", Quote(wait.key()));
+  }
+  return Deadlock(key, Concat("deadlock: ", cycle));
+}
+
+// Invariant: the write buffer of the transaction has all locked keys. So its prewrite finds out if
+// a lock was lost, and its commit leaves none behind.
+class PessimisticLocks final : public HeldLocks {
+ public:
+  PessimisticLocks(Services& services, Transaction& txn)
+      : services_(services), txn_(txn), start_(txn.timestamp()) {}
+  ~PessimisticLocks() override {
+    if (end_.ok()) Release(services_.EndFromNow());
+  }
+
+  asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(
+      std::string key) override {
+    TKV_CO_RETURN_IF_ERROR(end_);
+    if (!held_.contains(key)) {
+      const Duration end = services_.EndFromNow();
+      end_ = co_await Acquire(key);
+      if (!end_.ok()) {
+        // This key may be locked, too. If it is invalid, the store refuses its whole request.
+        services_.background.Start(ReleaseKeys(services_, start_, Keys(1, key), end));
+        Release(end);
+        co_return end_;
+      }
+    }
+    const BufferedWrite& own = txn_.writes()->at(key);
+    if (own.op == kvrpcpb::Op::Put) co_return own.value;
+    if (own.op == kvrpcpb::Op::Del) co_return std::nullopt;
+    co_return held_.at(key).value;
+  }
+
+  asio::awaitable<absl::StatusOr<uint64_t>> Commit() override {
+    TKV_CO_RETURN_IF_ERROR(end_);
+    // From here on, the destructor could roll back a part of a committed transaction.
+    end_ = FailedPrecondition("the transaction has ended");
+    const Duration end = services_.EndFromNow();
+    absl::StatusOr<uint64_t> result = co_await CommitUntil(services_, txn_, end);
+    pulse_.reset();
+    if (!result.ok() && !MayHaveCommitted(result.status())) Release(end);
+    co_return result;
+  }
+
+  bool is_aborted() const override { return absl::IsAborted(end_); }
+  const std::string& primary() const override { return primary_; }
+
+  void Mark(kvrpcpb::Mutation& mutation) const override {
+    const auto found = held_.find(mutation.key());
+    if (found != held_.end()) mutation.set_for_update_ts(found->second.timestamp);
+  }
+
+ private:
+  // Newest is the state of a key when it was locked.
+  struct Newest {
+    std::optional<std::string> value = std::nullopt;
+    uint64_t timestamp = 0;  // The key has had no later commit.
+  };
+
+  asio::awaitable<absl::Status> Acquire(const std::string& key) {
+    const bool was_written = txn_.writes()->contains(key);
+    txn_.Lock(key);
+    if (held_.empty()) {
+      primary_ = key;
+      pulse_ = std::make_shared<Pulse>(services_, txn_, primary_);
+      pulse_->ScheduleBeat();
+    }
+    TKV_CO_ASSIGN_OR_RETURN(kvextpb::LockResponse response, co_await WaitForLock(key));
+    // The earlier write may depend on the value in the snapshot.
+    if (was_written && response.commit_version() != 0) {
+      co_return Conflict(
+          key, Concat("key ", Quote(key), " was changed at ", response.commit_version(),
+                      ", and transaction ", start_, " has written it before it took the lock"));
+    }
+    Newest& newest = held_[key];
+    newest.timestamp = std::max(start_, response.commit_version());
+    if (response.has_value()) newest.value = std::move(*response.mutable_value());
+    co_return absl::OkStatus();
+  }
+
+  // Returns the response that has granted the lock.
+  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> WaitForLock(const std::string& key) {
+    const TransactionOptions& options = services_.options;
+    const Duration until =
+        services_.clock.Now() + std::min(options.for_update_wait_max, options.deadline);
+    TimedOperation operation(services_);
+    Services& timed = operation.services();
+    RetrySchedule schedule = timed.NewSchedule();
+    while (true) {
+      const Duration sent = services_.clock.Now();
+      const Duration wait =
+          std::min(until - sent, std::min(kWaitInStoreMax, BeatInterval(services_)));
+      auto response = co_await timed.cluster.Lock(RequestFor(key, wait));
+      absl::Status obstacle = response.status();
+      if (absl::IsUnimplemented(obstacle)) {
+        co_return Annotate(obstacle, "the store is too old for pessimistic locks");
+      }
+      if (response.ok()) {
+        if (!response->deadlock().empty()) co_return DeadlockOf(key, *response);
+        if (response->has_error()) {
+          obstacle = co_await timed.Settle(std::move(*response->mutable_error()));
+        } else if (response->held_by() != 0) {
+          obstacle =
+              Unavailable("key ", Quote(key), " is locked by transaction ", response->held_by());
+        } else {
+          co_return response;
+        }
+        const Duration now = services_.clock.Now();
+        if (!obstacle.ok() && now >= until) co_return obstacle;
+        // Others could overtake during a pause. It is needed only if the store has not waited.
+        if (absl::IsUnavailable(obstacle) && now - sent >= wait / 2) continue;
+      }
+      TKV_CO_RETURN_IF_ERROR(co_await services_.PauseAfter(std::move(obstacle), schedule));
+    }
+  }
+
+  kvextpb::LockRequest RequestFor(const std::string& key, Duration wait) const {
+    kvextpb::LockRequest request;
+    request.set_key(key);
+    request.set_primary_lock(primary_);
+    request.set_start_version(start_);
+    request.set_lock_ttl(TtlFromNow(services_, txn_.began()));
+    request.set_is_first_lock(held_.empty());
+    request.set_wait_timeout(wait < kMillisecond ? -1 : wait / kMillisecond);
+    return request;
+  }
+
+  // Starts to remove all locks, and tries it until the time `end`. REQUIRES: the transaction can't
+  // be committed any more.
+  void Release(Duration end) {
+    pulse_.reset();
+    while (!held_.empty()) {
+      Keys keys;
+      while (!held_.empty() && keys.size() < kReleasedKeysMax) {
+        keys.push_back(std::move(held_.extract(held_.begin()).key()));
+      }
+      services_.background.Start(ReleaseKeys(services_, start_, std::move(keys), end));
+    }
+  }
+
+  Services& services_;
+  Transaction& txn_;
+  const uint64_t start_;
+  std::string primary_;
+  std::map<std::string, Newest> held_;
+  std::shared_ptr<Pulse> pulse_;  // null before the first lock and after the end
+  absl::Status end_;              // the result of all further calls, unless it is OK
+};
+
+}  // namespace
+
+std::unique_ptr<HeldLocks> NewPessimisticLocks(Services& services, Transaction& txn) {
+  return std::make_unique<PessimisticLocks>(services, txn);
+}
+
+}  // namespace tinykv

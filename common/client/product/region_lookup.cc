@@ -1,0 +1,100 @@
+#include "common/client/product/region_lookup.h"
+
+#include <utility>
+
+#include "common/env/wait_for.h"
+
+namespace tinykv {
+namespace {
+
+constexpr int kRegionsPerLookup = 64;
+constexpr size_t kRememberedAnswersMax = 1024;
+constexpr Duration kPauseAfterLookupError = std::chrono::seconds(5);
+
+}  // namespace
+
+RegionLookup::RegionLookup(ClientOptions options, ClusterRoutes& routes, const Clock& clock)
+    : options_(std::move(options)), routes_(routes), clock_(clock) {
+  options_.deadline = kDeadline;
+  options_.time_limit = nullptr;
+  options_.attempts_max = 2;
+  options_.clock = &clock;
+  options_.executor = nullptr;
+}
+
+bool RegionLookup::Find(const Aim& aim) {
+  if (routes_.Find(aim)) return true;  // Many calls share one answer.
+  if (!IsAvailable()) return false;
+  const absl::StatusOr<bool> is_new = Learn(aim);
+  if (is_new.ok()) return *is_new && routes_.Find(aim);
+  const bool has_none = absl::IsUnimplemented(is_new.status());
+  next_attempt_ = has_none ? Duration::max() : clock_.Now() + kPauseAfterLookupError;
+  return false;
+}
+
+template <typename Request, typename Response>
+absl::StatusOr<Response> RegionLookup::Ask(SchedulerConnection::Method<Request, Response> method,
+                                           Request request) {
+  if (scheduler_ == nullptr) {
+    TKV_ASSIGN_OR_RETURN(scheduler_, SchedulerConnection::Open(options_));
+  }
+  TKV_ASSIGN_OR_RETURN(Response response,
+                       WaitFor(InlineExecutor(), scheduler_->Call(method, std::move(request))));
+  TKV_RETURN_IF_ERROR(StatusOfHeader(response.header()));
+  return response;
+}
+
+absl::StatusOr<schedulerpb::ScanRegionsResponse> RegionLookup::AskForRegions(const Aim& aim) {
+  using Scheduler = SchedulerConnection::Rpcs;
+  schedulerpb::ScanRegionsRequest scan;
+  scan.set_start_key(std::string(aim.key));
+  scan.set_limit(kRegionsPerLookup);
+  schedulerpb::GetRegionResponse first;
+  if (aim.kind == Aim::Kind::kRegion) {
+    schedulerpb::GetRegionByIDRequest request;
+    request.set_region_id(aim.region_id);
+    TKV_ASSIGN_OR_RETURN(first, Ask(&Scheduler::GetRegionByID, request));
+  } else if (aim.kind == Aim::Kind::kBefore) {
+    // The wanted region has the key, or is the one before that. No key means the end of all keys.
+    if (aim.key.empty()) scan.set_start_key(std::string(64, '\xff'));
+    schedulerpb::GetRegionRequest request;
+    request.set_region_key(scan.start_key());
+    TKV_ASSIGN_OR_RETURN(first, Ask(&Scheduler::GetPrevRegion, request));
+  }
+  if (first.has_region()) scan.set_start_key(first.region().start_key());
+  return Ask(&Scheduler::ScanRegions, scan);
+}
+
+absl::StatusOr<bool> RegionLookup::Learn(const Aim& aim) {
+  TKV_ASSIGN_OR_RETURN(const schedulerpb::ScanRegionsResponse found, AskForRegions(aim));
+  if (found.regions().empty() || found.regions_size() != found.leaders_size()) return false;
+  // The client asks because its route has failed. If the answer is the same again, the scheduler
+  // may be behind, or a store has another address. The scheduler and the stores then take turns.
+  if (answers_.size() == kRememberedAnswersMax) answers_.clear();
+  const metapb::RegionEpoch& epoch = found.regions(0).region_epoch();
+  const std::string answer =
+      Concat(epoch.version(), " ", epoch.conf_ver(), " ", found.leaders(0).id());
+  const bool is_new = std::exchange(answers_[found.regions(0).id()], answer) != answer;
+  if (!is_new) answers_.erase(found.regions(0).id());
+  bool needs_stores = !is_new;
+  kvrpcpb::StoreStatusResponse known;
+  for (int i = 0; is_new && i < found.regions_size(); ++i) {
+    kvrpcpb::PeerStatus& status = *known.add_peers();
+    *status.mutable_region() = found.regions(i);
+    status.set_leader_store_id(found.leaders(i).store_id());
+    for (const metapb::Peer& peer : found.regions(i).peers()) {
+      needs_stores = needs_stores || !stores_.contains(peer.store_id());
+    }
+  }
+  if (needs_stores) {
+    schedulerpb::GetAllStoresRequest request;
+    request.set_exclude_tombstone_stores(true);
+    TKV_ASSIGN_OR_RETURN(const auto all, Ask(&SchedulerConnection::Rpcs::GetAllStores, request));
+    *known.mutable_stores() = all.stores();
+    for (const metapb::Store& store : all.stores()) stores_.insert(store.id());
+  }
+  routes_.Learn(known);
+  return is_new;
+}
+
+}  // namespace tinykv

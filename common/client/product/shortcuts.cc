@@ -1,0 +1,142 @@
+// This file decides when a connection takes a shortcut.
+#include "common/client/shortcuts.h"
+
+#include <array>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "common/client/product/call_stream.h"
+#include "common/client/product/region_lookup.h"
+
+namespace tinykv {
+namespace {
+
+// A stream does not pay for fewer calls to a store.
+constexpr int kCallsBeforeStream = 16;
+constexpr Duration kStreamRetryInterval = std::chrono::seconds(1);
+// A call in a stream may end this much after its timeout. So those in a hurry get their own rpc.
+constexpr Duration kStreamTick = std::chrono::milliseconds(20);
+constexpr Duration kStreamTimeoutMin = 10 * kStreamTick;
+// A batch of responses needs this much.
+constexpr uint64_t kStreamMessageBytesMin = 2 << 20;
+
+// Only these requests are batched. They take little time, and can be repeated if the stream breaks.
+std::optional<kvextpb::CallBatch::Method> BatchMethodOf(const google::protobuf::Message& request) {
+  using Batch = kvextpb::CallBatch;
+  static const std::pair<const google::protobuf::Descriptor*, Batch::Method> kMethods[] = {
+      {kvrpcpb::GetRequest::descriptor(), Batch::KvGet},
+      {kvrpcpb::PrewriteRequest::descriptor(), Batch::KvPrewrite},
+      {kvrpcpb::CommitRequest::descriptor(), Batch::KvCommit},
+      {kvrpcpb::RawGetRequest::descriptor(), Batch::RawGet},
+      {kvrpcpb::RawPutRequest::descriptor(), Batch::RawPut},
+      {kvrpcpb::RawDeleteRequest::descriptor(), Batch::RawDelete}};
+  const google::protobuf::Descriptor* const wanted = request.GetDescriptor();
+  for (const auto& [type, method] : kMethods) {
+    if (type == wanted) return method;
+  }
+  return std::nullopt;
+}
+
+// LazyThread starts when it is first needed.
+class LazyThread {
+ public:
+  explicit LazyThread(const char* name) : name_(name) {}
+
+  Executor& Get() {
+    std::call_once(once_, [this] { thread_ = MakeThreadExecutor({.threads = 1, .name = name_}); });
+    return *thread_;
+  }
+
+ private:
+  const char* const name_;
+  std::once_flag once_;
+  std::unique_ptr<Executor> thread_;
+};
+
+class AllShortcuts final : public Shortcuts {
+ public:
+  AllShortcuts(const ClientOptions& options, ClusterRoutes& routes, const Clock& clock)
+      : batches_(options.batches_requests && options.message_bytes_max >= kStreamMessageBytesMin),
+        clock_(clock),
+        routes_(routes),
+        lookup_(options, routes, clock) {}
+
+  bool Send(const StoreRoute& store, Call call) override {
+    const auto method = BatchMethodOf(call.request);
+    if (!batches_ || !method || call.timeout < kStreamTimeoutMin) return false;
+    Slot& slot = slots_[store.place];
+    CallStream* stream = nullptr;
+    {
+      MutexLock lock(slot.mutex);
+      stream = slot.stream.get();
+      if (stream == nullptr) {
+        MaybeOpen(store, slot);
+        return false;
+      }
+      const CallStream::Added added = stream->Add(*method, call);
+      if (added != CallStream::Added::kMustWrite) return added == CallStream::Added::kYes;
+    }
+    stream->Write();
+    return true;
+  }
+
+  bool FindRegion(const Aim& aim, Duration timeout, std::function<void(bool)> done) override {
+    // Leave time to ask a store. The first question goes there, because it may have no scheduler.
+    if (timeout < 2 * RegionLookup::kDeadline || !lookup_.IsAvailable() || !routes_.HasRegions()) {
+      return false;
+    }
+    lookups_.Get().Post([this, aim, until = clock_.Now() + timeout / 2, done = std::move(done)] {
+      done(clock_.Now() < until && lookup_.Find(aim));
+    });
+    return true;
+  }
+
+ private:
+  // Slot has the stream to one store.
+  struct Slot {
+    // The last call may be done before Send() has released the lock.
+    ~Slot() { MutexLock lock(mutex); }
+
+    Mutex mutex;
+    std::unique_ptr<CallStream> stream ABSL_GUARDED_BY(mutex);  // may be null
+    int64_t calls ABSL_GUARDED_BY(mutex) = 0;                   // since the last stream
+    Duration next_attempt ABSL_GUARDED_BY(mutex) = {};
+  };
+
+  void MaybeOpen(const StoreRoute& store, Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(slot.mutex) {
+    if (++slot.calls < kCallsBeforeStream || clock_.Now() < slot.next_attempt) return;
+    slot.calls = 0;
+    slot.next_attempt = clock_.Now() + kStreamRetryInterval;
+    slot.stream = std::make_unique<CallStream>(*store.stub, clock_);
+    Watch(timers_.Get(), slot, *slot.stream);
+  }
+
+  // Ticks the stream until it has ended, and then destroys it.
+  static void Watch(Executor& timers, Slot& slot, CallStream& stream) {
+    timers.PostAfter(kStreamTick, [&timers, &slot, &stream] {
+      if (stream.Tick()) return Watch(timers, slot, stream);
+      std::unique_ptr<CallStream> ended;  // is destroyed after the lock is released
+      MutexLock lock(slot.mutex);
+      ended = std::move(slot.stream);
+    });
+  }
+
+  const bool batches_;
+  const Clock& clock_;
+  ClusterRoutes& routes_;
+  RegionLookup lookup_;
+  std::array<Slot, StoreRoutes::kRoutesMax> slots_;
+  // The threads come last, because their tasks use the other members.
+  LazyThread timers_{"client-streams"};
+  LazyThread lookups_{"client-regions"};
+};
+
+}  // namespace
+
+std::unique_ptr<Shortcuts> Shortcuts::Make(const ClientOptions& options, ClusterRoutes& routes) {
+  // The timeouts of gRPC follow this clock, too, whatever the options say.
+  return std::make_unique<AllShortcuts>(options, routes, SystemClock());
+}
+
+}  // namespace tinykv

@@ -1,0 +1,39 @@
+# `cmake --install build/release --prefix DIR` installs the client library with its headers. Other projects use it with
+# find_package(TinyKV).
+#
+# The library is one archive of everything that clients need. So its users need not know our targets.
+set(objects "")
+foreach(part raft_proto tinykv_proto common_base cluster_proto common_credentials common_storage common_region_routes
+             common_client common_txn store_stub_proto cluster_stub_proto)
+  list(APPEND objects $<TARGET_OBJECTS:${part}>)
+endforeach()
+add_library(tinykv STATIC ${objects})
+set_target_properties(tinykv PROPERTIES LINKER_LANGUAGE CXX)
+
+# With FetchContent, the target has what TinyKVConfig.cmake gives to the installed library.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  configure_file(common/client/tinykv.h include/tinykv.h COPYONLY)
+  set(gen ${PROJECT_BINARY_DIR}/proto/gen)
+  target_include_directories(tinykv SYSTEM INTERFACE ${PROJECT_BINARY_DIR}/include ${PROJECT_SOURCE_DIR} ${gen} ${gen}/proto
+    ${PROJECT_BINARY_DIR}/moved)
+  target_compile_features(tinykv INTERFACE cxx_std_20)
+  target_compile_definitions(tinykv INTERFACE $<TARGET_PROPERTY:tinykv_flags,INTERFACE_COMPILE_DEFINITIONS>)
+  target_link_libraries(tinykv INTERFACE tinykv_absl tinykv_grpc PkgConfig::SPDLOG PkgConfig::CRYPTO Threads::Threads)
+  add_library(TinyKV::tinykv ALIAS tinykv)
+  return()
+endif()
+
+install(TARGETS tinykv ARCHIVE DESTINATION lib)
+install(FILES common/client/tinykv.h DESTINATION include/tinykv)
+install(FILES common/security/credentials.h common/security/key_files.h DESTINATION include/tinykv/common/security)
+install(DIRECTORY common/base common/client common/env common/storage DESTINATION include/tinykv/common
+  FILES_MATCHING PATTERN "*.h"
+  PATTERN "*_test_util.h" EXCLUDE)
+install(DIRECTORY ${PROJECT_BINARY_DIR}/moved/common/client DESTINATION include/tinykv/common)  # see moved_headers.txt
+install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/gen/proto DESTINATION include/tinykv FILES_MATCHING PATTERN "*.h")
+install(FILES common/cmake/product/TinyKVConfig.cmake DESTINATION lib/cmake/TinyKV)
+
+add_test(NAME install_test
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
+          -P ${PROJECT_SOURCE_DIR}/common/cmake/product/install_test.cmake)
+set_tests_properties(install_test PROPERTIES TIMEOUT 1200 LABELS common)

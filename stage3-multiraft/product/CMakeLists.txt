@@ -1,0 +1,32 @@
+# This folder implements server/care.h. tinykv-ctl needs only stage3_rebuild, and the simulation stage3_checks.
+add_subdirectory(ranges)
+
+tinykv_library(stage3_rebuild
+  SOURCES ingestion/ingest.cc merges/merge_command.cc recovery/rebuild_plan.cc recovery/rebuild_store.cc
+  DEPENDS care_proto stage3_raftstore
+  SPEED cold)
+tinykv_library(stage3_checks
+  SOURCES
+    learners/learners.cc
+    merges/merge_policy.cc
+    merges/merges.cc
+    checks/record_file.cc
+    checks/registrar.cc
+    checks/roster.cc
+    checks/store_check.cc
+  DEPENDS stage3_history stage3_rebuild stage3_scheduler_service common_server)
+tinykv_library(stage3_deadlocks
+  SOURCES deadlocks/deadlock_service.cc deadlocks/wait_graph.cc
+  DEPENDS common_server lock_proto)
+tinykv_library(stage3_care
+  SOURCES check_in.cc raw_port/raw_port.cc scheduler_care.cc
+  DEPENDS stage3_checks stage3_deadlocks stage3_ranges common_client
+  SPEED cold)
+tinykv_test(stage3_care_test
+  SOURCES
+    merges/merge_policy_test.cc
+    recovery/rebuild_plan_test.cc
+    checks/record_file_test.cc
+    checks/roster_test.cc
+  DEPENDS stage3_checks sim
+  LABELS stage3)

@@ -1,0 +1,355 @@
+// CheckIn is the StoreCare of the product. It connects a StoreCheck to the scheduler and to the
+// other stores. It also takes the requests of `tinykv-ctl recover`, `restore` and `compact`.
+#include <algorithm>
+#include <atomic>
+#include <optional>
+#include <utility>
+
+#include "common/base/log.h"
+#include "common/server/rpc.h"
+#include "common/storage/region_error.h"
+#include "stage2-raftkv/raftstore/compact_log.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/product/checks/care_client.h"
+#include "stage3-multiraft/product/checks/roster.h"
+#include "stage3-multiraft/product/checks/store_check.h"
+#include "stage3-multiraft/product/ingestion/ingest.h"
+#include "stage3-multiraft/product/learners/learners.h"
+#include "stage3-multiraft/product/merges/merges.h"
+#include "stage3-multiraft/product/ranges/store_calls.h"
+#include "stage3-multiraft/product/recovery/rebuild.h"
+#include "stage3-multiraft/product/upgrades/format_level.h"
+#include "stage3-multiraft/server/care.h"
+
+namespace tinykv::care {
+namespace {
+
+using std::chrono::milliseconds;
+
+// Before the start, each of three schedulers gets a chance.
+constexpr int kFirstAttempts = 3;
+
+void CompactLogOf(const raftstore::Peer& peer, raftstore::Store& store) {
+  const raft::RaftCore& core = peer.core();
+  // A compacted log still has one entry. Raft does not know which entries a learner needs.
+  if (core.role() != raft::Role::kLeader || peer.applied().index <= core.log().first_index() ||
+      raftstore::VotersIn(peer.region()) < peer.region().peers_size()) {
+    return;
+  }
+  const auto last =
+      raftstore::ChooseCompaction(core, peer.applied().index, /*is_far_too_long=*/false);
+  if (!last) return;
+  raft_cmdpb::RaftCmdRequest command;
+  command.mutable_header()->set_region_id(peer.region_id());
+  *command.mutable_admin_request() = raftstore::CompactLogRequest(*last);
+  // After an error, the region compacts its log later by itself.
+  store.Propose(std::move(command), [](const absl::Status&) {});
+}
+
+// Starts the requested work, and does not wait for it. Errors: see CompactRequest.
+absl::StatusOr<carepb::CompactResponse> CompactStore(raftstore::Store& store,
+                                                     raftstore::Engines engines,
+                                                     const carepb::CompactRequest& request) {
+  if (request.begins_logs()) {
+    store.Inspect([&store](const raftstore::Peers& peers) {
+      for (const auto& [region, peer] : peers) CompactLogOf(*peer, store);
+    });
+  }
+  carepb::CompactResponse response;
+  for (lsm::DB* engine : {&engines.raft, &engines.kv}) {
+    if (!engine->FindDamage().empty()) {
+      return FailedPrecondition("a table is damaged; see tinykv-ctl check");
+    }
+    if (request.begins_tables()) engine->Reclaim();
+    const lsm::Statistics statistics = engine->GetStatistics();
+    TKV_RETURN_IF_ERROR(statistics.write_error);
+    uint64_t bytes = statistics.memtable_bytes;
+    for (const auto& levels : statistics.levels) {
+      for (const lsm::LevelStatistics& level : levels) bytes += level.bytes;
+    }
+    response.set_bytes(response.bytes() + bytes);
+    if (statistics.is_reclaiming) response.set_is_running(true);
+  }
+  return response;
+}
+
+constexpr Monitor::Job kCheckInJob = {
+    .name = "check_in",
+    .trouble = "cannot check in with the scheduler",
+    .remedy = "start the scheduler, or correct cluster.scheduler"};
+constexpr Monitor::Job kSaveCheckInJob = {
+    .name = "save_check_in",
+    .trouble = "cannot write its file CHECK-IN",
+    .remedy = "check the disk and the permissions of the file"};
+
+class CheckIn final : public StoreCare {
+ public:
+  CheckIn(const ServerConfig& config, ClientOptions options, const Clock& clock,
+          bool has_transactions)
+      : clock_(clock),
+        options_(std::move(options)),
+        check_(PosixFileSystem(), config.data, clock, AddressOf(config), has_transactions) {}
+
+  absl::Status Admit(raftstore::Engines engines, const raft_serverpb::StoreIdent& ident) override {
+    engines_.emplace(engines);
+    self_.set_cluster_id(ident.cluster_id());
+    self_.set_store_id(ident.store_id());
+    self_.set_format_level_max(kFormatLevelMax);
+    TKV_RETURN_IF_ERROR(check_.Load(engines.kv, ident));
+    for (int attempt = 0; attempt < kFirstAttempts; ++attempt) {
+      if (Ask().ok()) break;
+    }
+    TKV_RETURN_IF_ERROR(verdict());
+    // From the next check-in on, every copy from before this start is too old.
+    file_.Save().IgnoreError();  // Probe() repeats this, and reports its errors.
+    return absl::OkStatus();
+  }
+
+  void Start(raftstore::Store& store, Server& server, Metrics& metrics) override {
+    store_ = &store;
+    monitor_ = &server.monitor();
+    server.AddRpc({"/carepb.Care/Greet", Role::kStore, Serving(&CheckIn::CheckIdentity)});
+    server.AddRpc({"/carepb.Care/Rebuild", Role::kAdmin, Serving(&CheckIn::TakeOrder)});
+    server.AddRpc({"/carepb.Care/Ingest", Role::kAdmin, [this](UnaryCall& call) { Ingest(call); }});
+    server.AddRpc(
+        {"/carepb.Care/Compact", Role::kAdmin, [this](UnaryCall& call) { Compact(call); }});
+    collector_ = metrics.AddCollector([this](MetricSink& sink) {
+      sink.Gauge("tinykv_store_sync_seconds",
+                 "The time of a sync, or for how long the disk has not answered.",
+                 std::chrono::duration<double>(std::max(file_.sync_time(), StallTime())).count());
+    });
+    Repeat(*asking_, &CheckIn::Round);
+    Repeat(*saving_, &CheckIn::Probe);
+  }
+
+  void Close() override {
+    collector_.reset();
+    asking_.reset();
+    saving_.reset();
+    MutexLock lock(mutex_);
+    if (!order_) return;
+    store_->Close();
+    if (const absl::Status status = RebuildStore(*engines_, *std::exchange(order_, {}));
+        !status.ok()) {
+      log::Error("the recovery has failed, and has changed nothing here", {{"error", status}});
+    }
+  }
+
+  absl::Status Health() const override {
+    absl::Status status = verdict();
+    if (absl::IsAborted(status)) return status;
+    if (!status.ok()) return Internal(MessageOf(status));  // This code ends the process.
+    if (IsSuspended())
+      return FailedPrecondition("the store waits until the scheduler has checked its data's age");
+    if (StallTime() <= kStallMax) return absl::OkStatus();
+    return FailedPrecondition("the store has waited for its disk for ",
+                              StallTime() / std::chrono::seconds(1), " s");
+  }
+
+  bool IsBusy() const override {
+    return HasSlowDisk() || (!check_.is_reachable() && store_->views().size() == 0);
+  }
+  bool HasSlowDisk() const override {
+    return file_.sync_time() > milliseconds(kSyncMillisMax) || StallTime() > kStallMax;
+  }
+  void IngestWith(const Proposer& propose) override { ingest_ = propose; }
+  uint64_t ingestions() const override { return ingestions_; }
+  bool IsSuspended() const override { return check_.is_suspended(); }
+  bool TrustsClock() const override { return check_.TrustsClock(); }
+  uint32_t format_level() const override { return check_.format_level(); }
+  absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const override {
+    return check_.CheckFormatLevel(level, feature);
+  }
+  uint32_t format_level_max() const override { return kFormatLevelMax; }
+
+ private:
+  // Runs `step` again and again, after the pause that it returns.
+  void Repeat(Executor& thread, Duration (CheckIn::*step)(), Duration pause = {}) {
+    thread.PostAfter(pause, [this, &thread, step] { Repeat(thread, step, (this->*step)()); });
+  }
+
+  template <typename Request>
+  Rpc::Unary Serving(absl::Status (CheckIn::*handle)(const Request&)) {
+    return [this, handle](UnaryCall& call) {
+      Request request;
+      absl::Status status = call.Parse(request);
+      if (status.ok()) status = (this->*handle)(request);
+      call.SetResponse(self_);
+      call.Finish(status);
+    };
+  }
+
+  absl::Status CheckIdentity(const carepb::Identity& meant) {
+    if (meant.cluster_id() == self_.cluster_id() && meant.store_id() == self_.store_id())
+      return absl::OkStatus();
+    return FailedPrecondition("this is store ", self_.store_id(), " of cluster ",
+                              self_.cluster_id());
+  }
+
+  absl::Status TakeOrder(const carepb::RebuildRequest& order) {
+    TKV_RETURN_IF_ERROR(CheckIdentity(order.store()));
+    TKV_RETURN_IF_ERROR(CheckRebuild(engines_->kv, order));
+    MutexLock lock(mutex_);
+    TKV_RETURN_IF_ERROR(verdict_);
+    order_ = order;
+    verdict_ = absl::AbortedError("the store opens again for a recovery");
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<raft_cmdpb::RaftCmdRequest> CommandOf(UnaryCall& call) {
+    carepb::IngestRequest request;
+    TKV_RETURN_IF_ERROR(call.Parse(request));
+    if (format_level() < kLevelOfIngestion) {
+      return FailedPrecondition("tables can be ingested from format level ", kLevelOfIngestion,
+                                " on; tinykv-ctl doctor says what the level waits for");
+    }
+    return IngestCommand(std::move(request));
+  }
+
+  void Ingest(UnaryCall& call) {
+    ++ingestions_;
+    const auto answer = [&call](const absl::Status& status) {
+      carepb::IngestResponse response;
+      const auto error = RegionErrorOf(call.WithoutPaths(status));
+      if (error) *response.mutable_region_error() = *error;
+      call.SetResponse(response);
+      call.Finish(error ? absl::OkStatus() : status);
+    };
+    absl::StatusOr<raft_cmdpb::RaftCmdRequest> command = CommandOf(call);
+    if (!command.ok()) return answer(command.status());
+    if (ingest_ != nullptr) return ingest_(*std::move(command), answer);
+    store_->Propose(*std::move(command), answer);
+  }
+
+  void Compact(UnaryCall& call) {
+    carepb::CompactRequest request;
+    if (const absl::Status status = call.Parse(request); !status.ok()) return call.Finish(status);
+    const auto response = CompactStore(*store_, *engines_, request);
+    if (response.ok()) call.SetResponse(*response);
+    call.Finish(call.WithoutPaths(response.status()));
+  }
+
+  absl::Status verdict() const {
+    MutexLock lock(mutex_);
+    return verdict_;
+  }
+
+  Duration StallTime() const {
+    const Duration asked = actor_asked_at_->load();
+    return std::max(file_.waiting_time(), asked == Duration(0) ? asked : clock_.Now() - asked);
+  }
+
+  // Gives the disk and the store's actor something to do.
+  Duration Probe() {
+    if (actor_asked_at_->load() == Duration(0)) {
+      *actor_asked_at_ = clock_.Now();
+      store_->Inspect([asked = actor_asked_at_](const raftstore::Peers&) { *asked = Duration(0); });
+    }
+    monitor_->Report(kSaveCheckInJob, file_.Save());
+    return kCheckInInterval;
+  }
+
+  Duration Round() {
+    check_.Describe(*store_, StallTime());
+    const bool is_slow = HasSlowDisk();
+    if (!std::exchange(was_slow_, is_slow) && is_slow) {
+      log::Warning("the disk is slow, so the store hands over its leaderships",
+                   {{"sync_ms", std::max(file_.sync_time(), StallTime()) / milliseconds(1)}});
+    }
+    const auto answer = Ask();
+    monitor_->Report(kCheckInJob, answer.status());
+    if (!answer.ok()) return kHurriedInterval;
+    const auto other = check_.NextToGreet(*answer);
+    if (!other) return check_.Pause();
+    carepb::Identity meant = self_;
+    meant.set_store_id(other->first);
+    const absl::Status status =
+        CareClient(options_).Ask(other->second, &CareClient::Stub::Greet, meant).status();
+    check_.OnGreeting(other->first, other->second, status);
+    return status.ok() ? Duration(0) : check_.Pause();
+  }
+
+  // Checks in once, and acts on the answer.
+  absl::StatusOr<carepb::CheckInResponse> Ask() {
+    TKV_RETURN_IF_ERROR(verdict());
+    if (scheduler_ == nullptr) {
+      TKV_ASSIGN_OR_RETURN(scheduler_, SchedulerConnection::Open(options_));
+    }
+    const auto send = [this] {
+      return to_scheduler_.Ask(*scheduler_, &CareClient::Stub::CheckIn, check_.NextRequest());
+    };
+    auto answer = send();
+    if (absl::IsUnimplemented(answer.status())) {
+      check_.OnOldScheduler();
+      return carepb::CheckInResponse();
+    }
+    // The connection stays with the cluster that it has met first, which may be the wrong one.
+    if (absl::IsFailedPrecondition(answer.status())) scheduler_.reset();
+    TKV_RETURN_IF_ERROR(answer.status());
+    const absl::Status why = check_.OnAnswer(*answer);
+    if (why.ok()) return answer;
+    if (absl::IsDataLoss(why)) send().IgnoreError();
+    MutexLock lock(mutex_);
+    verdict_ = why;
+    return why;
+  }
+
+  const Clock& clock_;
+  const ClientOptions options_;
+  StoreCheck check_;  // After Start(), only asking_ changes it.
+  RecordFile& file_ = check_.file();
+  // Admit() and Start() set these.
+  std::optional<raftstore::Engines> engines_;
+  carepb::Identity self_;
+  raftstore::Store* store_ = nullptr;
+  Monitor* monitor_ = nullptr;
+
+  // After Start(), only asking_ uses these.
+  std::unique_ptr<SchedulerConnection> scheduler_;
+  CareClient to_scheduler_{options_};
+  bool was_slow_ = false;
+
+  // This is 0 if the actor has answered. It may do so when this object is gone.
+  const std::shared_ptr<std::atomic<Duration>> actor_asked_at_ =
+      std::make_shared<std::atomic<Duration>>(Duration(0));
+  Proposer ingest_;  // may be null
+  std::atomic<uint64_t> ingestions_ = 0;
+  mutable Mutex mutex_;
+  absl::Status verdict_ ABSL_GUARDED_BY(mutex_);
+  std::optional<carepb::RebuildRequest> order_ ABSL_GUARDED_BY(mutex_);
+
+  std::unique_ptr<Metrics::Registration> collector_;
+  // A disk that hangs must not stop the check-ins, so there are two threads.
+  std::unique_ptr<Executor> saving_ = MakeThreadExecutor({.name = "disk-probe"});
+  std::unique_ptr<Executor> asking_ = MakeThreadExecutor({.name = "check-in"});
+};
+
+}  // namespace
+}  // namespace tinykv::care
+
+namespace tinykv {
+
+void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
+                 std::function<uint32_t()> format_level) {
+  care::AddLearners(
+      extensions, [level = std::move(format_level)] { return level() >= care::kLevelOfLearners; });
+  care::AddMerges(extensions);
+  // Each start empties this folder.
+  extensions.handlers[raft_cmdpb::Ingest] =
+      care::IngestHandler(PosixFileSystem(), JoinPath(config.data, "snapshots"));
+}
+
+void ExtendTikvService(TikvService& service, const TikvStoreParts& parts) {
+  ranges::AddStoreCalls(service, parts);
+}
+
+std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig& config, const Server& server,
+                                         const Clock& clock, bool has_transactions) {
+  const ClientOptions options = {.address = config.cluster.scheduler,
+                                 .credentials = server.credentials(),
+                                 .deadline = std::chrono::milliseconds(1500),
+                                 .backoff_max = care::kHurriedInterval};
+  return std::make_unique<care::CheckIn>(config, options, clock, has_transactions);
+}
+
+}  // namespace tinykv

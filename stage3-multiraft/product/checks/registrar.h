@@ -1,0 +1,102 @@
+// Registrar is the scheduler's part of the check-ins (proto/product/carepb.proto). It answers them
+// with a Roster, raises the format level, and checks the scheduler's own records against the
+// mementos of the stores.
+//
+// Each leadership begins at the bounds that all earlier ones have saved. So if a store remembers a
+// higher bound of another leadership, the records are an old copy, or were lost. The registrar then
+// raises them, and begins a new leadership. A new process waits for the mementos.
+//
+// Thread-safety: the const methods are safe. The scheduler's actor calls all others.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "stage3-multiraft/product/checks/roster.h"
+#include "stage3-multiraft/scheduler/service/scheduler.h"
+
+namespace tinykv::care {
+
+class Registrar {
+ public:
+  struct Options {
+    uint64_t seed = 0;  // must differ from that of all earlier processes
+    uint32_t format_level_max = kFormatLevelMax;
+    bool has_stores = true;  // false if no store can have data of an earlier scheduler
+  };
+
+  // `actor` and `clock` must outlive this object.
+  Registrar(Executor& actor, const Clock& clock, const Options& options)
+      : actor_(actor), clock_(clock), options_(options), source_(options.seed << 32) {}
+
+  // Begins to judge the stores. `scheduler` must live as long as the actor runs.
+  void Start(scheduler::Scheduler& scheduler);
+  // See Leadership::Environment::check_records.
+  absl::Status CheckRecords(scheduler::Leadership& leadership, bool for_ids);
+  // Says how all members of the scheduler are. Until then, the format level does not rise.
+  void SetMembers(ServerLevels members) { members_ = std::move(members); }
+
+  // These answer the calls of the same names. `request` must be valid until the coroutine ends.
+  scheduler::Answer<carepb::CheckInResponse> CheckIn(const carepb::CheckInRequest& request);
+  scheduler::Answer<carepb::ExamineResponse> Examine(const carepb::ExamineRequest& request);
+  scheduler::Answer<carepb::RecoverResponse> Recover(const carepb::RecoverRequest& request);
+
+  // These return what this member has seen while it led.
+  size_t problems() const { return problems_; }
+  uint32_t announced_level() const { return announced_level_; }
+  uint32_t active_level() const { return active_level_; }
+  // Returns the level that should be active in a moment. It is the active one if that is stuck.
+  uint32_t expected_level() const { return std::max<uint32_t>(active_level_, hoped_level_); }
+  // Returns whether the next steps of the level should be taken quickly. REQUIRES: started.
+  bool is_rising() const;
+
+ private:
+  using Leadership = scheduler::Leadership;
+
+  absl::StatusOr<std::shared_ptr<Leadership>> LeadershipFor(
+      const schedulerpb::RequestHeader& header);
+  // The result is valid until the caller waits.
+  Roster& RosterOf(Leadership& leadership);
+  bool NeedsRecovery(Leadership& leadership);
+  bool KnowsMore(const carepb::CheckInRequest& request, Leadership& leadership);
+  // Takes over the settings of a former scheduler, if they are later than those so far. Returns
+  // whether they are. The caller must save `writes`.
+  bool Inherit(Leadership& leadership, const carepb::Memento& memento, WriteSet& writes);
+  carepb::Memento MementoOf(Leadership& leadership);
+  ServerLevels LevelsOf(Leadership& leadership);
+  // Tells the core how the stores are. Returns the problems by store, and logs new ones.
+  std::map<StoreId, carepb::Problem> Judge(Leadership& leadership);
+  // Saves the roster if it has changed, with the next step of the format level.
+  asio::awaitable<void> SaveRoster(Leadership& leadership);
+  void UpdateHope(Leadership& leadership);
+  asio::awaitable<void> Work();
+
+  Executor& actor_;
+  const Clock& clock_;
+  const Options options_;
+  const Duration started_ = clock_.Now();
+  scheduler::Scheduler* scheduler_ = nullptr;  // null before Start()
+  bool has_heard_ = false;                     // whether enough stores have shown their mementos
+  bool knows_counts_ = false;                  // The same, but an empty roster proves nothing.
+  // This is the latest memento of a former scheduler, if the records were behind.
+  std::optional<carepb::Memento> inherited_;
+  StoreId store_with_data_ = 0;  // any that has checked in
+  ServerLevels members_;
+
+  // These belong to the current leadership.
+  std::optional<Roster> roster_;
+  Duration roster_since_{0};
+  uint64_t source_;  // The upper half stands for the process.
+  bool is_saved_ = true;
+
+  std::map<StoreId, carepb::Problem> logged_;
+  std::atomic<size_t> problems_ = 0;
+  std::atomic<uint32_t> announced_level_ = 1;
+  std::atomic<uint32_t> active_level_ = 1;
+  std::atomic<uint32_t> hoped_level_ = std::min(options_.format_level_max, kFormatLevelMax);
+  std::optional<Duration> hopes_since_;
+};
+
+}  // namespace tinykv::care

@@ -1,0 +1,216 @@
+#include "stage3-multiraft/product/checks/roster.h"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "common/base/strings.h"
+
+namespace tinykv::care {
+namespace {
+
+// After this time, the other stores have checked in, too, unless they are of an older version.
+constexpr Duration kPartnerWait = std::chrono::seconds(3);
+// A store that is offline or an old copy is replaced after this silence.
+constexpr Duration kLostAfter = std::chrono::seconds(15);
+
+const char* KindText(bool has_transactions) {
+  return has_transactions ? "transactions (stage4-server)" : "raw keys (stage3-server)";
+}
+
+// Returns null if `from` has not greeted the current address of `to`.
+const carepb::Greeting* FindGreeting(const carepb::CheckInRequest& from,
+                                     const carepb::CheckInRequest& to) {
+  const auto found = from.greetings().find(to.store_id());
+  const bool is_current =
+      found != from.greetings().end() && found->second.address() == to.address();
+  return is_current ? &found->second : nullptr;
+}
+
+std::string ReplacementOf(StoreId store) {
+  return Concat("start it with an empty directory, and run: tinykv-ctl store offline ", store);
+}
+
+}  // namespace
+
+carepb::CheckInResponse Roster::CheckIn(const carepb::CheckInRequest& request, Duration now,
+                                        int64_t unix_ms) {
+  carepb::CheckInResponse response;
+  if (request.has_regions() && !record_.has_has_transactions()) {
+    record_.set_has_transactions(request.has_transactions());
+  }
+  if (!request.has_regions() && record_.has_has_transactions() &&
+      request.has_transactions() != record_.has_transactions()) {
+    response.set_refusal(Concat("the cluster stores ", KindText(record_.has_transactions()),
+                                ", but this program stores ",
+                                KindText(request.has_transactions())));
+    return response;
+  }
+  const carepb::Memento& memento = request.record().memento();
+  RaiseLevel(*record_.mutable_level(), memento.level());
+  const uint32_t level = record_.level().announced();
+  if (level > 1 && request.format_level_max() < level) {
+    response.set_refusal(Concat("the cluster has format level ", level,
+                                ", which this program does not support; upgrade it"));
+    return response;
+  }
+  // This roster may be an old copy itself.
+  for (const auto& [other, known] : memento.counts()) {
+    if (removed_.contains(other)) continue;
+    uint64_t& highest = (*record_.mutable_counts())[other];
+    highest = std::max(highest, known);
+  }
+  const StoreId id = request.store_id();
+  uint64_t& count = (*record_.mutable_counts())[id];
+  count = std::max(count, request.record().count());
+  response.set_count(count);
+  if (request.is_old_copy()) old_copies_.insert(id);
+  if (request.record().count() < count) return response;
+
+  old_copies_.erase(id);
+  Entry& entry = entries_.try_emplace(id, Entry{.first_at = now}).first->second;
+  entry.last = request;
+  entry.last_at = now;
+  entry.lead_ms = request.unix_ms() - unix_ms;
+  for (const carepb::CheckInRequest* other : Present(now)) {
+    if (other->store_id() != id)
+      (*response.mutable_addresses())[other->store_id()] = other->address();
+  }
+  response.set_is_reachable(ReachOf(entry, now).is_proven);
+  response.set_has_wrong_clock(!ClockErrorText(entry.lead_ms - UsualLeadMillis(now)).empty());
+  return response;
+}
+
+void Roster::Remove(StoreId store) {
+  record_.mutable_counts()->erase(store);
+  entries_.erase(store);
+  old_copies_.erase(store);
+  removed_.insert(store);
+}
+
+ServerLevel Roster::LevelOf(StoreId store, Duration now) const {
+  const auto entry = entries_.find(store);
+  if (entry == entries_.end() || now - entry->second.last_at > kStallMax) return {};
+  const carepb::CheckInRequest& last = entry->second.last;
+  return {.supported = last.format_level_max(), .closed = last.closed_level()};
+}
+
+Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
+  const StoreId id = store.record.id();
+  if (!record_.counts().contains(id)) {
+    // It may have registered while the scheduler was an old copy.
+    const uint32_t level = record_.level().active();
+    const bool is_too_old = level > 1 && store.record.format_level_max() < level;
+    if (id == 0 || removed_.contains(id) || !is_too_old) return {};
+    return {{.trouble = Concat("does not support format level ", level),
+             .is_stalled = true,
+             .is_lost = true},
+            "upgrade its program"};
+  }
+  const auto entry = entries_.find(id);
+  const Duration last_at = entry == entries_.end() ? began_ : entry->second.last_at;
+  const bool is_gone = now - std::max(last_at, store.last_report) > kLostAfter;
+  if (old_copies_.contains(id)) {
+    return {{.trouble =
+                 "was started from an old copy of its directory, which lacks acknowledged writes",
+             .is_stalled = true,
+             .is_lost = is_gone},
+            "start it with its current directory. If that is lost, " + ReplacementOf(id)};
+  }
+  if (now - last_at <= kStallMax) {
+    if (entry == entries_.end()) return {};
+    Judgement judgement = JudgePresent(entry->second, now);
+    judgement.health.reserve_bytes = entry->second.last.reserve_bytes();
+    return judgement;
+  }
+  if (store.last_report > last_at + kStallMax) return {};  // It runs an older version now.
+  return {{.trouble = "does not check in with the scheduler",
+           .is_stalled = true,
+           .is_lost = is_gone && store.record.state() == metapb::Offline},
+          "start it, or repair its network. If its data is lost, " + ReplacementOf(id)};
+}
+
+std::vector<const carepb::CheckInRequest*> Roster::Present(Duration now) const {
+  std::vector<const carepb::CheckInRequest*> present;
+  for (const auto& [id, entry] : entries_) {
+    if (now - entry.last_at <= kStallMax) present.push_back(&entry.last);
+  }
+  return present;
+}
+
+bool Roster::HasHeardMost() const {
+  return record_.counts().empty() || 2 * entries_.size() > record_.counts().size();
+}
+
+int64_t Roster::UsualLeadMillis(Duration now) const {
+  std::vector<int64_t> leads = {0};
+  for (const auto* store : Present(now)) leads.push_back(entries_.at(store->store_id()).lead_ms);
+  std::ranges::sort(leads);
+  // If there are two medians, take the one that agrees better with the scheduler.
+  const int64_t lower = leads[(leads.size() - 1) / 2];
+  const int64_t upper = leads[leads.size() / 2];
+  return std::abs(lower) < std::abs(upper) ? lower : upper;
+}
+
+Roster::Reach Roster::ReachOf(const Entry& store, Duration now) const {
+  bool has_partner = false;
+  std::string error;
+  const auto reaches = [&](const carepb::CheckInRequest& from, const carepb::CheckInRequest& to) {
+    const carepb::Greeting* greeting = FindGreeting(from, to);
+    if (greeting == nullptr) return false;
+    if (greeting->error().empty()) return true;
+    error = Concat("store ", from.store_id(), " cannot reach store ", to.store_id(), " at ",
+                   to.address(), " (", greeting->error(), ")");
+    return false;
+  };
+  for (const auto& [id, other] : entries_) {
+    if (&other == &store || !other.last.has_regions()) continue;
+    has_partner = true;
+    const std::string earlier_error = error;
+    const bool is_reached = reaches(other.last, store.last);
+    if (reaches(store.last, other.last) && is_reached) return {.is_proven = true};
+    if (now - other.last_at > kPartnerWait) error = earlier_error;  // The other store has failed.
+  }
+  // A store checks in before it listens, so the first greetings may fail.
+  if (now - store.first_at < kPartnerWait) return {};
+  return {.is_proven = !has_partner, .error = error};
+}
+
+Judgement Roster::JudgePresent(const Entry& store, Duration now) const {
+  const carepb::CheckInRequest& last = store.last;
+  const std::string drain =
+      Concat("repair its disk, or run: tinykv-ctl store offline ", last.store_id());
+  if (!last.stopped().empty()) {
+    return {{.trouble = "has stopped: " + last.stopped(), .is_stalled = true},
+            "read its log. If its data is damaged, " + ReplacementOf(last.store_id())};
+  }
+  if (std::cmp_greater(last.stall_ms(), kStallMax.count())) {
+    return {{.trouble = Concat("has waited for its disk for ", last.stall_ms() / 1000, " s"),
+             .is_stalled = true},
+            drain};
+  }
+  if (const std::string error = ReachOf(store, now).error; !error.empty()) {
+    return {{.trouble = "is cut off: " + error, .is_stalled = true},
+            "restart the store that cannot be reached with the right --cluster.address, or open "
+            "the firewall"};
+  }
+  if (!last.refuses_writes().empty()) {
+    return {{.trouble = "refuses writes: " + last.refuses_writes(), .is_full = true},
+            "delete keys, then run: tinykv-ctl gc run --before 1s (for transactions), and: "
+            "tinykv-ctl compact. Or add stores; regions move there by themselves. Or free other "
+            "space on its disk, or restart it with a lower --raft.disk-reserve"};
+  }
+  if (last.sync_ms() > kSyncMillisMax) {
+    return {{.trouble = Concat("has a slow disk: each sync takes ", last.sync_ms(), " ms")}, drain};
+  }
+  const std::string clock = ClockErrorText(store.lead_ms - UsualLeadMillis(now));
+  if (clock.empty()) return {};
+  return {{.trouble = "has a clock that " + clock}, "run on its machine: timedatectl set-ntp true"};
+}
+
+std::string ClockErrorText(int64_t lead_ms) {
+  if (std::abs(lead_ms) <= kClockErrorMillisMax) return "";
+  return Concat("is ", (std::abs(lead_ms) + 500) / 1000, lead_ms > 0 ? " s ahead of" : " s behind",
+                " the others");
+}
+
+}  // namespace tinykv::care

@@ -1,0 +1,82 @@
+// Roster judges the stores of a cluster by their check-ins (proto/product/carepb.proto): their age,
+// their kind, whether they reach each other, their disks and their clocks.
+//
+// It is pure: the owner passes in the time, and saves record(). Stores of older versions never
+// check in, and the roster has no opinion of them.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "proto/carepb.pb.h"
+#include "stage3-multiraft/product/upgrades/format_level.h"
+#include "stage3-multiraft/scheduler/store_table.h"
+
+namespace tinykv::care {
+
+// A disk is slow if each of the last syncs has taken longer than this.
+inline constexpr uint64_t kSyncMillisMax = 500;
+// A store does not work if it, or its disk, has not answered for this long.
+inline constexpr std::chrono::milliseconds kStallMax = std::chrono::seconds(5);
+// A clock is wrong if it differs from most others by more than this.
+inline constexpr int64_t kClockErrorMillisMax = 30'000;
+
+struct Judgement {
+  scheduler::StoreHealth health = {};
+  std::string remedy = {};  // for health.trouble
+};
+
+class Roster {
+ public:
+  Roster(carepb::RosterRecord record, Duration now) : record_(std::move(record)), began_(now) {}
+
+  // Returns the answer, without the memento. `unix_ms` is the scheduler's date.
+  carepb::CheckInResponse CheckIn(const carepb::CheckInRequest& request, Duration now,
+                                  int64_t unix_ms);
+  // Forgets a store that was removed from the cluster.
+  void Remove(StoreId store);
+  void SetLevel(const carepb::FormatLevel& level) { RaiseLevel(*record_.mutable_level(), level); }
+
+  Judgement Judge(const scheduler::StoreInfo& store, Duration now) const;
+  ServerLevel LevelOf(StoreId store, Duration now) const;
+  // Returns the last check-ins of the stores that are not silent.
+  std::vector<const carepb::CheckInRequest*> Present(Duration now) const;
+  // Returns whether most stores of the record have checked in with this roster.
+  bool HasHeardMost() const;
+  // Returns how far most clocks are ahead of the scheduler's.
+  int64_t UsualLeadMillis(Duration now) const;
+
+  const carepb::RosterRecord& record() const { return record_; }
+
+ private:
+  struct Entry {
+    carepb::CheckInRequest last = {};
+    Duration first_at{0};
+    Duration last_at{0};
+    int64_t lead_ms = 0;  // of its clock over the scheduler's
+  };
+  struct Reach {
+    bool is_proven = false;
+    std::string error = {};  // If neither is set, the greetings are still on their way.
+  };
+
+  Reach ReachOf(const Entry& store, Duration now) const;
+  Judgement JudgePresent(const Entry& store, Duration now) const;
+
+  carepb::RosterRecord record_;
+  Duration began_;
+  std::map<StoreId, Entry> entries_;
+  std::set<StoreId> removed_;
+  std::set<StoreId> old_copies_;  // that were started since the last check-in of the real store
+};
+
+// Returns a text such as "is 90 s ahead of the others", or "" if the difference is small.
+std::string ClockErrorText(int64_t lead_ms);
+
+}  // namespace tinykv::care

@@ -1,0 +1,162 @@
+#include "stage3-multiraft/product/checks/store_check.h"
+
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/str_replace.h"
+#include "common/base/log.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/product/checks/roster.h"
+#include "stage3-multiraft/product/upgrades/format_level.h"
+
+namespace tinykv::care {
+namespace {
+
+// Returns a text that fits into a message, which must have valid UTF-8.
+std::string SafeText(const absl::Status& status) {
+  return Escape(MessageOf(status).substr(0, 300));
+}
+
+}  // namespace
+
+StoreCheck::StoreCheck(FileSystem& disk, std::string directory, const Clock& clock,
+                       std::string address, bool has_transactions)
+    : disk_(disk), directory_(std::move(directory)), clock_(clock), file_(disk, directory_, clock) {
+  request_.set_address(std::move(address));
+  request_.set_has_transactions(has_transactions);
+  request_.set_format_level_max(kFormatLevelMax);
+}
+
+absl::Status StoreCheck::Load(lsm::DB& kv, const raft_serverpb::StoreIdent& ident) {
+  request_.mutable_header()->set_cluster_id(ident.cluster_id());
+  request_.set_store_id(ident.store_id());
+  TKV_RETURN_IF_ERROR(file_.Load());
+  if (!file_.knows_count())
+    log::Warning("the file CHECK-IN is empty or damaged, so the age of the data is not checked");
+  TKV_ASSIGN_OR_RETURN(const auto states, raftstore::ReadRegionStates(kv));
+  uint64_t id_max = ident.store_id();
+  for (const auto& local : states) {
+    if (local.state() != raft_serverpb::Tombstone) request_.set_has_regions(true);
+    id_max = std::max(id_max, local.region().id());
+    for (const auto& peer : local.region().peers())
+      id_max = std::max({id_max, peer.id(), peer.store_id()});
+  }
+  request_.set_id_max(id_max);
+  is_suspended_ = request_.has_transactions() && file_.knows_count();
+  Adopt(file_.record().memento().level());
+  return absl::OkStatus();
+}
+
+void StoreCheck::Describe(const raftstore::Store& store, Duration stall) {
+  using std::chrono::milliseconds;
+  request_.set_has_regions(store.views().size() > 0 ||
+                           (request_.has_regions() && !store.status().ok()));
+  request_.set_sync_ms(file_.sync_time() / milliseconds(1));
+  request_.set_stall_ms(stall / milliseconds(1));
+  // Users who may only read see these texts, so they must not have the path of the data.
+  request_.set_stopped(absl::StrReplaceAll(SafeText(store.status()), {{directory_, "DATA"}}));
+  request_.set_reserve_bytes(store.disk_space().reserve_bytes());
+  request_.set_refuses_writes(
+      absl::StrReplaceAll(SafeText(store.disk_space().MayPropose()), {{directory_, "DATA"}}));
+}
+
+const carepb::CheckInRequest& StoreCheck::NextRequest() {
+  knew_count_ = file_.knows_count();
+  *request_.mutable_record() = file_.record();
+  asked_epoch_ms_ = EpochMillis();
+  request_.set_unix_ms(clock_.UnixMillis());
+  return request_;
+}
+
+absl::Status StoreCheck::OnAnswer(const carepb::CheckInResponse& answer) {
+  if (!answer.refusal().empty()) {
+    is_suspended_ = true;
+    return FailedPrecondition(answer.refusal());
+  }
+  if (knew_count_ && answer.count() > request_.record().count()) {
+    is_suspended_ = true;
+    request_.set_is_old_copy(true);
+    return DataLoss("this is an old copy of store ", request_.store_id(),
+                    ", which has forgotten votes and acknowledged writes. If no better copy "
+                    "is left, see \"Old copies\" in docs/recovery.md");
+  }
+  // An old copy must not count on, or it would reach the count that a better scheduler knows.
+  if (!answer.is_in_doubt()) is_suspended_ = false;
+  if (!is_suspended_) file_.Advance(answer);
+  const carepb::FormatLevel& level = answer.memento().level();
+  Adopt(level);
+  expected_level_ = std::min(answer.expected_level(), kFormatLevelMax);
+  // A new store must get no peer before it has closed its directory.
+  is_reachable_ =
+      answer.is_reachable() && answer.has_memento() && request_.closed_level() >= level.announced();
+  is_in_a_hurry_ = is_suspended_ || level.announced() > std::max(level.active(), 1U) ||
+                   (!is_reachable_ && !request_.has_regions());
+  if (answer.has_wrong_clock() && !had_wrong_clock_) {
+    log::Warning("the clock differs from those of the other servers; correct it");
+  }
+  had_wrong_clock_ = answer.has_wrong_clock();
+  trusted_epoch_ms_ = had_wrong_clock_ ? kNever : asked_epoch_ms_;
+  return absl::OkStatus();
+}
+
+void StoreCheck::OnOldScheduler() {
+  is_suspended_ = false;
+  is_reachable_ = true;
+  is_in_a_hurry_ = false;
+  expected_level_ = 1;
+  trusted_epoch_ms_ = asked_epoch_ms_;
+}
+
+Duration StoreCheck::Pause() const {
+  if (active_level_ < expected_level_) return kRisingInterval;
+  return is_in_a_hurry_ ? kHurriedInterval : kCheckInInterval;
+}
+
+absl::Status StoreCheck::CheckFormatLevel(uint32_t level, std::string_view feature) const {
+  if (level <= active_level_) return absl::OkStatus();
+  return LevelError(level, feature, level <= expected_level_);
+}
+
+void StoreCheck::Adopt(const carepb::FormatLevel& level) {
+  const uint32_t announced = std::min(level.announced(), kFormatLevelMax);
+  // After an error, the next answer tries again. The engines report a full or broken disk.
+  if (announced > request_.closed_level() &&
+      RaiseDataFormat(disk_, directory_, static_cast<int>(announced)).ok()) {
+    request_.set_closed_level(announced);
+  }
+  active_level_ = std::max(active_level_.load(), std::min(level.active(), kFormatLevelMax));
+}
+
+std::optional<std::pair<StoreId, std::string>> StoreCheck::NextToGreet(
+    const carepb::CheckInResponse& answer) {
+  auto& greetings = *request_.mutable_greetings();
+  std::map<StoreId, std::string> due;
+  for (const auto& [id, address] : answer.addresses()) {
+    const auto last = greetings.find(id);
+    if (last == greetings.end() || last->second.address() != address ||
+        !last->second.error().empty())
+      due[id] = address;
+  }
+  for (const StoreId removed : answer.memento().removed_stores()) greetings.erase(removed);
+  if (due.empty()) return std::nullopt;
+  const auto next = due.upper_bound(greeted_last_);
+  const auto& chosen = next == due.end() ? *due.begin() : *next;
+  greeted_last_ = chosen.first;
+  return chosen;
+}
+
+void StoreCheck::OnGreeting(StoreId store, const std::string& address, const absl::Status& status) {
+  carepb::Greeting& greeting = (*request_.mutable_greetings())[store];
+  greeting.set_address(address);
+  greeting.set_error(SafeText(status));
+}
+
+bool StoreCheck::TrustsClock() const {
+  return std::abs(EpochMillis() - trusted_epoch_ms_) <= kClockErrorMillisMax;
+}
+
+int64_t StoreCheck::EpochMillis() const {
+  return clock_.UnixMillis() - clock_.Now() / std::chrono::milliseconds(1);
+}
+
+}  // namespace tinykv::care

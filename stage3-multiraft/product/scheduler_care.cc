@@ -1,0 +1,195 @@
+// ServedRegistrar is the SchedulerCare of the product. It connects a Registrar to the network, and
+// asks the members of the scheduler for their format levels.
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "common/server/handler_runner.h"
+#include "common/storage/timestamp.h"
+#include "stage3-multiraft/product/checks/care_client.h"
+#include "stage3-multiraft/product/checks/registrar.h"
+#include "stage3-multiraft/product/deadlocks/deadlock_service.h"
+#include "stage3-multiraft/product/merges/merge_policy.h"
+#include "stage3-multiraft/product/ranges/scheduler_services.h"
+#include "stage3-multiraft/product/raw_port/raw_port.h"
+#include "stage3-multiraft/server/call_runner.h"
+#include "stage3-multiraft/server/care.h"
+
+namespace tinykv::care {
+namespace {
+
+constexpr Duration kMemberInterval = std::chrono::milliseconds(500);
+
+constexpr Monitor::Job kRaiseLevelJob = {
+    .name = "raise_level",
+    .trouble = "cannot raise the format level of its directory",
+    .remedy = "check the disk and the permissions of the directory"};
+
+class ServedRegistrar final : public SchedulerCare {
+ public:
+  ServedRegistrar(const ServerConfig& config, Executor& actor, const Clock& clock,
+                  const Registrar::Options& options)
+      : config_(config), actor_(actor), registrar_(actor, clock, options) {}
+
+  void Start(Parts parts) override {
+    Server& server = parts.server;
+    server.AddRpc({"/carepb.Care/CheckIn", Role::kStore, Serving(parts, &Registrar::CheckIn)});
+    server.AddRpc({"/carepb.Care/Examine", Role::kRead, Serving(parts, &Registrar::Examine)});
+    server.AddRpc({"/carepb.Care/Recover", Role::kAdmin, Serving(parts, &Registrar::Recover)});
+    server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
+                     carepb::Identity meant;
+                     absl::Status status = call.Parse(meant);
+                     if (status.ok()) status = OnGreeting(meant);
+                     call.SetResponse(self_);
+                     call.Finish(status);
+                   }});
+    ServeDeadlocks(server, SystemClock(), [this] { return scheduler_->IsActive(); });
+    collector_ = parts.metrics.AddCollector([this](MetricSink& sink) {
+      sink.Gauge(
+          "tinykv_scheduler_problems",
+          "Problems of servers that the leading scheduler knows; tinykv-ctl doctor names them.",
+          static_cast<double>(registrar_.problems()));
+      sink.Gauge("tinykv_scheduler_format_level",
+                 "The format level of the cluster, as this member has last seen it while it led.",
+                 registrar_.active_level());
+    });
+    if (const uint64_t offset = config_.scheduler.raw_port_offset; offset != 0 && parts.serves_pd) {
+      AddRawPort(parts, offset);
+    }
+    AddRangeCalls(parts);
+    self_.set_cluster_id(parts.group_id);
+    self_.set_store_id(config_.cluster.store_id);
+    self_.set_format_level_max(kFormatLevelMax);
+    options_ = {.credentials = server.credentials(), .deadline = kMemberInterval};
+    scheduler_ = &parts.scheduler;
+    monitor_ = &server.monitor();
+    members_ = std::move(parts.members);
+    registrar_.Start(parts.scheduler);
+    asking_->Post([this, &asking = *asking_] { AskMembers(asking); });
+  }
+
+  void Close() override { asking_.reset(); }
+
+  absl::Status CheckRecords(scheduler::Leadership& leadership, bool for_ids) override {
+    return registrar_.CheckRecords(leadership, for_ids);
+  }
+  uint32_t format_level() const override { return registrar_.active_level(); }
+  absl::Status CheckFormatLevel(uint32_t level, std::string_view feature) const override {
+    if (level <= format_level() || config_.memory != nullptr) return absl::OkStatus();
+    // Only the leader knows the level. Another member must get as far as naming the leader.
+    if (level <= closed_level_ && !scheduler_->IsActive()) return absl::OkStatus();
+    return LevelError(level, feature, level <= registrar_.expected_level());
+  }
+  scheduler::MergePolicy merge_policy() override {
+    return MakeMergePolicy({.bytes_max = config_.scheduler.merge_region_bytes,
+                            .delay = config_.scheduler.merge_delay,
+                            .is_allowed = [this] { return format_level() >= kLevelOfMerges; }});
+  }
+
+ private:
+  template <typename Request, typename Response>
+  Rpc::Unary Serving(const Parts& parts,
+                     scheduler::Answer<Response> (Registrar::*call)(const Request&)) {
+    return parts.runner.Unary<Request, Response>(std::bind_front(call, &registrar_));
+  }
+
+  void AddRangeCalls(const Parts& parts) {
+    caller_.emplace(ClientOptions{.address = AddressOf(config_),
+                                  .credentials = parts.server.credentials(),
+                                  .deadline = std::chrono::seconds(10)},
+                    std::bind_front(&HandlerRunner::CheckOpen, &parts.server.runner()));
+    ranges::SchedulerParts::Copy copy;
+    if (!config_.cluster.restore.empty()) {
+      copy = {.cluster_id = parts.group_id,
+              .started_at = static_cast<uint64_t>(SystemClock().UnixMillis()) << kLogicalBits};
+    }
+    const ranges::SchedulerParts all = {.server = parts.server,
+                                        .scheduler = parts.scheduler,
+                                        .runner = parts.runner,
+                                        .actor = actor_,
+                                        .care = *this,
+                                        .caller = *caller_,
+                                        .blocking = *splitting_,
+                                        .copy = copy};
+    ranges::InstallHistory(all, parts.serves_pd);
+    if (parts.serves_pd) ranges::InstallPlacement(all);
+  }
+
+  absl::Status OnGreeting(const carepb::Identity& meant) {
+    if (meant.cluster_id() != self_.cluster_id() || meant.store_id() != self_.store_id())
+      return FailedPrecondition("this is member ", self_.store_id(), " of a scheduler");
+    const uint32_t level = std::min(meant.announced_level(), kFormatLevelMax);
+    MutexLock lock(mutex_);
+    if (level <= closed_level_) return absl::OkStatus();
+    const absl::Status raised =
+        RaiseDataFormat(PosixFileSystem(), config_.data, static_cast<int>(level));
+    monitor_->Report(kRaiseLevelJob, raised);
+    TKV_RETURN_IF_ERROR(raised);
+    closed_level_ = level;
+    return absl::OkStatus();
+  }
+
+  ServerLevel Greet(StoreId member, const std::string& address) {
+    carepb::Identity meant = self_;
+    meant.set_store_id(member);
+    meant.set_announced_level(registrar_.announced_level());
+    absl::StatusOr<carepb::Identity> answer = self_;
+    if (member != self_.store_id()) {
+      CareClient& client = clients_.try_emplace(member, options_).first->second;
+      answer = client.Ask(address, &CareClient::Stub::Greet, meant);
+    } else if (!OnGreeting(meant).ok()) {
+      return {};
+    }
+    if (!answer.ok()) return {};
+    return {.supported = answer->format_level_max(),
+            .closed = std::min(answer->format_level_max(), meant.announced_level())};
+  }
+
+  // Does not use asking_, because Close() clears it before this has ended.
+  void AskMembers(Executor& asking) {
+    ServerLevels levels;
+    // In memory, there is no directory to close, so the level stays 1.
+    if (scheduler_->IsActive() && config_.memory == nullptr) {
+      for (const auto& [member, address] : members_())
+        levels[Concat("scheduler ", member)] = Greet(member, address);
+    }
+    actor_.Post([this, levels] { registrar_.SetMembers(levels); });
+    asking.PostAfter(registrar_.is_rising() ? Duration(kRisingInterval) : kMemberInterval,
+                     [this, &asking] { AskMembers(asking); });
+  }
+
+  const ServerConfig& config_;
+  Executor& actor_;
+  Registrar registrar_;
+  // Start() sets these.
+  carepb::Identity self_;
+  ClientOptions options_;
+  scheduler::Scheduler* scheduler_ = nullptr;
+  Monitor* monitor_ = nullptr;
+  std::function<std::map<StoreId, std::string>()> members_;
+
+  Mutex mutex_;
+  std::atomic<uint32_t> closed_level_ = 1;  // changes under the mutex
+  std::map<StoreId, CareClient> clients_;   // Only asking_ uses them.
+  std::unique_ptr<Metrics::Registration> collector_;
+  std::optional<ranges::ClusterCaller> caller_;
+  const std::unique_ptr<Executor> splitting_ = MakeThreadExecutor({.name = "splits"});
+  std::unique_ptr<Executor> asking_ = MakeThreadExecutor({.name = "members"});
+};
+
+}  // namespace
+}  // namespace tinykv::care
+
+namespace tinykv {
+
+std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig& config, Executor& actor,
+                                                 const Clock& clock, uint64_t seed,
+                                                 bool has_stores) {
+  const care::Registrar::Options options = {
+      .seed = seed,
+      .format_level_max = static_cast<uint32_t>(config.scheduler.format_level_max),
+      .has_stores = has_stores && config.memory == nullptr};
+  return std::make_unique<care::ServedRegistrar>(config, actor, clock, options);
+}
+
+}  // namespace tinykv

@@ -1,0 +1,273 @@
+// This file takes pessimistic locks, and waits for them.
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "common/base/key_codec.h"
+#include "common/base/status.h"
+#include "stage4-txn/mvcc/mvcc_scanner.h"
+#include "stage4-txn/product/locks/command_storage.h"
+#include "stage4-txn/product/locks/key_hash.h"
+#include "stage4-txn/product/locks/lock_messages.h"
+#include "stage4-txn/product/locks/locking_handlers.h"
+
+namespace tinykv::txn {
+namespace {
+
+using LockRequest = lockpb::PessimisticLockRequest;
+
+// After this time, the client gets the chance to find out that the owner has died.
+constexpr int64_t kWaitMillisMax = 1000;
+// A waiting request notices within this time that its region has split or has another leader.
+constexpr Duration kRegionCheckInterval = std::chrono::milliseconds(200);
+constexpr size_t kTagBytesMax = 256;
+
+absl::Status CheckLockRequest(const LockRequest& request) {
+  for (const tikvpb::Mutation& mutation : request.mutations()) {
+    if (mutation.op() == tikvpb::PessimisticLock) continue;
+    return InvalidArgument("key ", Quote(mutation.key()), ": operation ", int{mutation.op()},
+                           " is not PessimisticLock; TinyKV has no shared locks");
+  }
+  if (request.for_update_ts() == 0) return InvalidArgument("a lock needs a for_update_ts");
+  if (request.min_commit_ts() == kNewest) return InvalidArgument("min_commit_ts is too large");
+  if (request.force() || !LockRequest::WakeUpMode_IsValid(request.wake_up_mode())) {
+    return InvalidArgument("TinyKV locks keys only in the modes Normal and ForceLock");
+  }
+  if (request.wake_up_mode() == LockRequest::ForceLock && request.mutations_size() != 1) {
+    return InvalidArgument("ForceLock needs one key, not ", request.mutations_size());
+  }
+  if (request.lock_only_if_exists() && !request.return_values()) {
+    return InvalidArgument("lock_only_if_exists needs return_values");
+  }
+  return absl::OkStatus();
+}
+
+Duration WaitTimeOf(const LockRequest& request) {
+  const int64_t wanted = request.wait_timeout() == 0 ? kWaitMillisMax : request.wait_timeout();
+  return std::chrono::milliseconds(std::clamp<int64_t>(wanted, 0, kWaitMillisMax));
+}
+
+// Locker makes the decisions for one request. Each attempt runs under the latches of all keys.
+class Locker {
+ public:
+  Locker(const LockRequest& request, CommandStorage& storage, LockWaits& waits, Duration now)
+      : request_(request), storage_(storage), waits_(waits), since_(now) {
+    for (const tikvpb::Mutation& mutation : request.mutations()) keys_.push_back(mutation.key());
+  }
+
+  // Returns the locks to write. Returns none if the request has failed, or has got a ticket.
+  absl::StatusOr<WriteSet> Attempt(bool may_wait) {
+    TKV_ASSIGN_OR_RETURN(const int free, CountFreeKeys(may_wait));
+    const bool is_blocked = free < request_.mutations_size();
+    WriteSet writes;
+    for (int i = 0; i < free; ++i) {
+      TKV_ASSIGN_OR_RETURN(auto error, LockKey(request_.mutations(i), writes));
+      if (!error) continue;
+      // The wait ends with a conflict anyway, and until then the request keeps its turns.
+      if (is_blocked && error->has_conflict()) break;
+      is_expected_again_ = error->has_conflict();
+      if (is_expected_again_) waits_.ExpectAgain(keys_, start_);
+      Fail(*std::move(error));
+      return WriteSet();
+    }
+    if (!is_blocked) return writes;
+    response_.Clear();
+    bytes_ = 0;
+    TKV_RETURN_IF_ERROR(MeetOther(keys_[free], may_wait));
+    return WriteSet();
+  }
+
+  void Fail(lockpb::KeyError error) {
+    response_.Clear();
+    *response_.add_errors() = std::move(error);
+    if (is_forced_) response_.add_results()->set_type(lockpb::LockResult::Failed);
+  }
+
+  lockpb::PessimisticLockResponse Finish() {
+    if (!is_expected_again_) waits_.EndTurns(keys_, start_);
+    return std::move(response_);
+  }
+
+  std::optional<LockWaits::Ticket> TakeTicket() { return std::exchange(ticket_, std::nullopt); }
+  const std::vector<std::string>& keys() const { return keys_; }
+
+ private:
+  // Returns the number of keys before the first one at which another transaction has the lock or
+  // the turn.
+  absl::StatusOr<int> CountFreeKeys(bool may_wait) {
+    int free = 0;
+    for (const std::string& key : keys_) {
+      TKV_ASSIGN_OR_RETURN(const auto lock, storage_.LockOf(key));
+      if (lock ? lock->start != start_ : may_wait && waits_.MustYield(key, start_)) break;
+      ++free;
+    }
+    return free;
+  }
+
+  // Joins the queue of a key that is not free, or fails the request.
+  absl::Status MeetOther(const std::string& key, bool may_wait) {
+    TKV_ASSIGN_OR_RETURN(const auto lock, storage_.LockOf(key));
+    if (!may_wait) {
+      Fail(LockedBy(key, *lock));
+      return absl::OkStatus();
+    }
+    if (lock) awaited_ = key;
+    LockWaits::Wish wish = {
+        .key = key,
+        .start = start_,
+        .owner = lock ? lock->start : 0,
+        .is_first_lock = request_.is_first_lock(),
+        .tag = AdditionsOf(request_.context()).resource_group_tag().substr(0, kTagBytesMax),
+        .since = since_};
+    TKV_ASSIGN_OR_RETURN(ticket_, waits_.Join(std::move(wish), keys_));
+    return absl::OkStatus();
+  }
+
+  // Returns the error for a key that the transaction has prewritten or left. It is no conflict,
+  // because clients answer a conflict with another request.
+  lockpb::KeyError TooLate(const std::string& key, const History& history) const {
+    const std::string subject = Concat("transaction ", start_);
+    if (history.own && history.own->kind == RecordKind::kRollback) {
+      return AbortOf(Concat(subject, " was rolled back at key ", Quote(key)),
+                     "PessimisticLockRolledBack");
+    }
+    if (history.own)
+      return AbortOf(Concat(subject, " has committed key ", Quote(key)), "Committed");
+    return AbortOf(Concat(subject, " has prewritten key ", Quote(key)), "LockTypeNotMatch");
+  }
+
+  // REQUIRES: no other transaction has locked the key.
+  absl::StatusOr<std::optional<lockpb::KeyError>> LockKey(const tikvpb::Mutation& mutation,
+                                                          WriteSet& writes) {
+    const std::string& key = mutation.key();
+    const MvccReader reader(storage_.reader());
+    TKV_ASSIGN_OR_RETURN(const auto own, storage_.LockOf(key));
+    TKV_ASSIGN_OR_RETURN(const History history, reader.GetHistory(key, start_));
+    if (history.own || (own && !own->is_pessimistic())) return TooLate(key, history);
+    TKV_ASSIGN_OR_RETURN(const Committed last, LastCommit(storage_.reader(), key));
+    const auto conflict = [&] {
+      return ErrorOf(
+          {key, request_.primary_lock(), start_, last, lockpb::WriteConflict::PessimisticRetry});
+    };
+    const bool is_newer = last.commit > request_.for_update_ts();
+    // TiKV's clients expect the conflict even if the awaited transaction was rolled back.
+    if (!is_forced_ && (is_newer || (key == awaited_ && !own))) return conflict();
+    // The client must learn a newer for_update_ts of the lock, because its prewrite names it.
+    const uint64_t newest = std::max(last.commit, own ? own->for_update_ts : 0);
+    const uint64_t forced_to = is_forced_ && newest > request_.for_update_ts() ? newest : 0;
+    const bool must_be_new = mutation.assertion() == tikvpb::NotExist;
+    std::optional<std::string> value;
+    if (forced_to != 0 || must_be_new || request_.return_values() || request_.check_existence()) {
+      TKV_ASSIGN_OR_RETURN(value, reader.GetValue(key, kNewest));
+    }
+    const bool is_unwanted = value ? must_be_new : request_.lock_only_if_exists() && !own;
+    if (is_unwanted && is_newer) return conflict();
+    if (is_unwanted && value) {
+      lockpb::KeyError error;
+      error.mutable_already_exist()->set_key(key);
+      return error;
+    }
+    if (!is_unwanted) PutLock(key, own.value_or(LockRecord()), last.commit, writes);
+    TKV_RETURN_IF_ERROR(AddResult(std::move(value), forced_to));
+    return std::nullopt;
+  }
+
+  void PutLock(const std::string& key, const LockRecord& old, uint64_t last_commit,
+               WriteSet& writes) const {
+    const LockRecord lock = {.kind = RecordKind::kLock,
+                             .start = start_,
+                             .ttl_ms = std::max(old.ttl_ms, request_.lock_ttl()),
+                             .primary = request_.primary_lock(),
+                             .min_commit_ts = std::max(old.min_commit_ts, request_.min_commit_ts()),
+                             .for_update_ts = std::max(last_commit, request_.for_update_ts())};
+    if (lock.for_update_ts <= old.for_update_ts) return;
+    writes.Put(ColumnFamily::kLock, EncodeBytes(key), Encode(lock));
+  }
+
+  absl::Status AddResult(std::optional<std::string> value, uint64_t conflict) {
+    const bool exists = value.has_value();
+    std::string returned;
+    if (exists && (request_.return_values() || conflict != 0)) returned = *std::move(value);
+    bytes_ += returned.size();
+    if (is_forced_) {
+      lockpb::LockResult& result = *response_.add_results();
+      if (conflict != 0) result.set_type(lockpb::LockResult::LockedWithConflict);
+      result.set_locked_with_conflict_ts(conflict);
+      result.set_existence(exists);
+      result.set_value(std::move(returned));
+    } else if (request_.return_values() || request_.check_existence()) {
+      if (request_.return_values()) response_.add_values(std::move(returned));
+      response_.add_not_founds(!exists);
+    }
+    return CheckReadSize(bytes_);
+  }
+
+  const LockRequest& request_;
+  const uint64_t start_ = request_.start_version();
+  const bool is_forced_ = request_.wake_up_mode() == LockRequest::ForceLock;
+  CommandStorage& storage_;
+  LockWaits& waits_;
+  const Duration since_;
+  std::vector<std::string> keys_;
+  std::string awaited_;  // the last key for whose lock the request has waited
+  std::optional<LockWaits::Ticket> ticket_;
+  bool is_expected_again_ = false;
+  size_t bytes_ = 0;
+  lockpb::PessimisticLockResponse response_;
+};
+
+}  // namespace
+
+LockingHandlers::Answer<lockpb::PessimisticLockResponse> LockingHandlers::LockKeys(
+    const LockRequest& request) {
+  const Clock& clock = environment_.clock;
+  const Duration since = clock.Now();
+  const Duration deadline = since + WaitTimeOf(request);
+  CommandStorage storage(storage_, *waits_);
+  Locker locker(request, storage, *waits_, since);
+  TKV_CO_RETURN_IF_ERROR(CheckLockRequest(request));
+  for (const std::string& key : locker.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
+  TKV_CO_RETURN_IF_ERROR(Annotate(CheckKey(request.primary_lock()), "the primary"));
+  const Duration format_deadline = since + std::chrono::milliseconds(kWaitMillisMax);
+  TKV_CO_RETURN_IF_ERROR(co_await AwaitFormat(format_deadline));
+  const uint64_t newest = std::max(request.start_version(), request.for_update_ts());
+  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(newest));
+
+  const auto decide = [&](const MvccReader&) -> absl::StatusOr<WriteSet> {
+    TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
+    return locker.Attempt(/*may_wait=*/clock.Now() < deadline);
+  };
+  CommandRunner runner(storage, latches_);
+  absl::Status status;
+  while (status.ok()) {
+    status = co_await runner.Run(request.context(), locker.keys(), decide);
+    const std::optional<LockWaits::Ticket> ticket = locker.TakeTicket();
+    if (!ticket) break;
+    if (status.ok()) status = co_await AwaitTurn(request.context(), *ticket, deadline);
+    if (std::optional<lockpb::Deadlock> deadlock = waits_->Leave(*ticket)) {
+      deadlock->set_deadlock_key_hash(KeyHash(deadlock->deadlock_key()));
+      lockpb::KeyError error;
+      *error.mutable_deadlock() = *std::move(deadlock);
+      locker.Fail(std::move(error));
+      break;
+    }
+  }
+  lockpb::PessimisticLockResponse response = locker.Finish();
+  TKV_CO_RETURN_IF_ERROR(status);
+  co_return response;
+}
+
+asio::awaitable<absl::Status> LockingHandlers::AwaitTurn(const kvrpcpb::Context& context,
+                                                         LockWaits::Ticket ticket,
+                                                         Duration deadline) {
+  while (true) {
+    const Duration left = deadline - environment_.clock.Now();
+    const Duration timeout = std::clamp(left, Duration(0), kRegionCheckInterval);
+    const bool is_woken = co_await waits_->Wait(ticket, timeout);
+    if (is_woken || left <= timeout) co_return absl::OkStatus();
+    const auto reader = co_await storage_.Reader(context);
+    TKV_CO_RETURN_IF_ERROR(reader.status());
+  }
+}
+
+}  // namespace tinykv::txn

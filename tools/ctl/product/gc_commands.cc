@@ -1,0 +1,141 @@
+// These commands show and move the safe point and its holds.
+#include <algorithm>
+#include <limits>
+
+#include <nlohmann/json.hpp>
+
+#include "common/client/txn/blocking.h"
+#include "stage3-multiraft/product/ranges/cluster_caller.h"
+#include "tools/ctl/product/operator_commands.h"
+#include "tools/ctl/table.h"
+#include "tools/ctl/time_text.h"
+
+namespace tinykv::ctl {
+namespace {
+
+template <typename Response, typename Request>
+absl::StatusOr<Response> AskHistory(const Session& session, const char* name, Request request) {
+  ranges::ClusterCaller caller(session.options);
+  const std::string path = Concat("/rangepb.History/", name);
+  Response response;
+  TKV_RETURN_IF_ERROR(
+      WaitFor(InlineExecutor(), caller.AskScheduler(path.c_str(), request, response)));
+  return response;
+}
+
+// Returns the state with all holds, the oldest one first.
+absl::StatusOr<rangepb::GetGCStateResponse::State> ReadHolds(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(auto response, AskHistory<rangepb::GetGCStateResponse>(
+                                          session, "GetGCState", rangepb::GetGCStateRequest()));
+  auto& holds = *response.mutable_state()->mutable_barriers();
+  for (const uint64_t timestamp : response.unnamed_holds()) holds.Add()->set_timestamp(timestamp);
+  std::stable_sort(holds.begin(), holds.end(),
+                   [](const auto& a, const auto& b) { return a.timestamp() < b.timestamp(); });
+  return response.state();
+}
+
+absl::Status CheckHasVersions(Session& session) {
+  TKV_ASSIGN_OR_RETURN(const bool has_versions, session.HasTransactions());
+  if (has_versions) return absl::OkStatus();
+  return FailedPrecondition("raw keys have no old versions; gc needs a cluster of stage 4");
+}
+
+absl::Status PrintHolds(Session& session) {
+  TKV_ASSIGN_OR_RETURN(const auto state, ReadHolds(session));
+  const uint64_t safe_point = state.txn_safe_point();
+  auto objects = nlohmann::ordered_json::array();
+  std::vector<TableRow> rows = {{"hold", "keeps the data of", "blocks", "expires"}};
+  for (const rangepb::Barrier& hold : state.barriers()) {
+    const bool blocks = hold.timestamp() <= safe_point;
+    TableRow& row = rows.emplace_back(TableRow{
+        session.Text(hold.name()), DateText(hold.timestamp()), blocks ? "yes" : "no", "never"});
+    objects.push_back({{"name", row.front()},
+                       {"timestamp", std::to_string(hold.timestamp())},
+                       {"blocks", blocks},
+                       {"ttl_seconds", nullptr}});
+    if (hold.name().empty()) {
+      row.front() = "(backup or reader)";
+      row.back() = "unless it is renewed";
+    } else if (hold.ttl_seconds() < std::numeric_limits<int64_t>::max()) {
+      row.back() = Concat("in ", hold.ttl_seconds(), " s");
+      objects.back()["ttl_seconds"] = hold.ttl_seconds();
+    }
+  }
+  if (session.json) {
+    session.PrintJson({{"safe_point", std::to_string(safe_point)}, {"holds", objects}});
+  } else {
+    session.out << "safe point: "
+                << (safe_point == 0 ? "none" : Concat(DateText(safe_point), " (", safe_point, ")"))
+                << '\n'
+                << (objects.empty() ? "no holds\n" : TableText(rows));
+  }
+  return absl::OkStatus();
+}
+
+// Calls `change` with the timestamp that the user has named, and shows the result.
+ExitCode ChangeAtMoment(Session& session, const Arguments& arguments,
+                        absl::FunctionRef<absl::Status(Database&, uint64_t)> change) {
+  const absl::Status status = [&]() -> absl::Status {
+    TKV_RETURN_IF_ERROR(CheckHasVersions(session));
+    TKV_ASSIGN_OR_RETURN(const auto database,
+                         Database::Open(session.options, {.deadline = session.options.deadline}));
+    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot present, blocking::Read(*database));
+    uint64_t timestamp = present.timestamp();
+    if (!arguments.moment.empty()) {
+      TKV_ASSIGN_OR_RETURN(timestamp, ParseMoment(arguments.moment, timestamp));
+    }
+    TKV_RETURN_IF_ERROR(change(*database, timestamp));
+    return PrintHolds(session);
+  }();
+  return status.ok() ? ExitCode::kOk : session.Fail(status);
+}
+
+absl::StatusOr<rangepb::BarrierResponse> ChangeHold(const Session& session, const char* call,
+                                                    const Arguments& arguments,
+                                                    uint64_t timestamp) {
+  rangepb::BarrierRequest request;
+  TKV_ASSIGN_OR_RETURN(*request.mutable_name(), BytesOfText(arguments.key, arguments.form()));
+  request.set_timestamp(timestamp);
+  request.set_ttl_seconds(arguments.ttl_seconds);
+  return AskHistory<rangepb::BarrierResponse>(session, call, request);
+}
+
+}  // namespace
+
+ExitCode RunGcShow(Session& session, const Arguments& /*arguments*/) {
+  absl::Status status = CheckHasVersions(session);
+  if (status.ok()) status = PrintHolds(session);
+  return status.ok() ? ExitCode::kOk : session.Fail(status);
+}
+
+ExitCode RunGcHold(Session& session, const Arguments& arguments) {
+  return ChangeAtMoment(session, arguments, [&](Database&, uint64_t timestamp) {
+    return ChangeHold(session, "SetGCBarrier", arguments, timestamp).status();
+  });
+}
+
+ExitCode RunGcRelease(Session& session, const Arguments& arguments) {
+  return ChangeAtMoment(session, arguments, [&](Database&, uint64_t) -> absl::Status {
+    TKV_ASSIGN_OR_RETURN(const auto deleted, ChangeHold(session, "DeleteGCBarrier", arguments, 0));
+    if (deleted.has_barrier()) return absl::OkStatus();
+    return NotFound("there is no hold ", Quote(arguments.key), "; gc show lists all");
+  });
+}
+
+ExitCode RunGcRun(Session& session, const Arguments& arguments) {
+  return ChangeAtMoment(session, arguments, [&](Database& database, uint64_t timestamp) {
+    session.deadline.BeginJob();
+    return WaitFor(InlineExecutor(), database.CollectGarbage(timestamp));
+  });
+}
+
+std::string DescribeBlockingHold(const Session& session) {
+  const auto state = ReadHolds(session);
+  if (!state.ok() || state->barriers().empty()) return "";
+  const rangepb::Barrier& oldest = state->barriers(0);
+  if (oldest.name().empty() || oldest.timestamp() > state->txn_safe_point()) return "";
+  return Concat("the hold ", Quote(oldest.name()), " keeps all versions since ",
+                DateText(oldest.timestamp()));
+}
+
+}  // namespace tinykv::ctl
