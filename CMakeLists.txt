@@ -31,7 +31,13 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(stage4-txn)        # transactions
   add_subdirectory(tools/ctl)         # the program tinykv-ctl
 endif()
-add_subdirectory(graders)             # simulation, checkers, tasks, benchmarks
+add_subdirectory(graders)             # simulation, checkers, tasks
+if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
+  add_subdirectory(tools/soak)        # the load of ./tinykv soak, which checks all answers
+endif()
+if(TINYKV_WITH_GRPC)
+  add_subdirectory(tools/product)     # benchmarks and fuzzers
+endif()
 
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
   include(common/cmake/product/install.cmake)

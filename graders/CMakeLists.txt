@@ -1,4 +1,4 @@
-# Only tests and graders use the code in this folder.
+# Only tests, graders, tools/soak and tools/product use the code in this folder.
 
 # With a sanitizer, the tasks would take a quarter of all compile time. So these targets are
 # compiled only when `./tinykv grade --preset asan` needs them.
@@ -33,12 +33,3 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(sql)     # the tasks of part 4e, and tests of SQL
 endif()
 add_subdirectory(product)   # tests of what only the product has
-if(TINYKV_WITH_GRPC)
-  add_subdirectory(bench)   # load generators and comparisons
-endif()
-if(TINYKV_WITH_GRPC AND NOT EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
-  add_subdirectory(fuzz)    # the fuzzers of ./tinykv fuzz, and a test with their inputs
-endif()
-if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
-  add_subdirectory(soak)    # the load of ./tinykv soak, which checks all answers
-endif()

@@ -33,7 +33,7 @@ class FuzzTest(ScratchTest):
     def setUp(self) -> None:
         super().setUp()
         for name, text in (("log", PASSES), ("table", FAILS)):
-            self.file(f"graders/fuzz/corpus/{name}/input")
+            self.file(f"tools/product/fuzz/corpus/{name}/input")
             self.file(f"build/fuzz/bin/{name}-fuzzer", text).chmod(0o755)
         self.ensure = self.enterContext(mock.patch("tinykv.setup.ensure"))
         self.build = self.enterContext(mock.patch("tinykv.build.build"))
@@ -59,7 +59,7 @@ class FuzzTest(ScratchTest):
     def test_new_inputs_do_not_go_to_the_committed_corpus(self) -> None:
         self.fuzz("log")
         folders = [word for word in self.arguments() if not word.startswith("-")]
-        expected = [self.root / ".tinykv/fuzz/log", self.root / "graders/fuzz/corpus/log"]
+        expected = [self.root / ".tinykv/fuzz/log", self.root / "tools/product/fuzz/corpus/log"]
         self.assertEqual(folders, [str(folder) for folder in expected])
         self.assertIn("-max_total_time=60", self.arguments())
 

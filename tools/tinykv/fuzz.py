@@ -1,4 +1,4 @@
-"""./tinykv fuzz: builds the fuzzers of graders/fuzz, and runs them one after the other."""
+"""./tinykv fuzz: builds the fuzzers of tools/product/fuzz, and runs them one after the other."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
 
 def corpus(workspace: Workspace) -> Path:
     """Returns the folder of the committed inputs. It has a folder for each fuzzer."""
-    return workspace.root / "graders" / "fuzz" / "corpus"
+    return workspace.tools / "product" / "fuzz" / "corpus"
 
 
 def run(workspace: Workspace, name: str, preset: str, limit: str) -> bool:

@@ -1,5 +1,5 @@
-// These tests use a real gRPC server with simple handlers. graders/clients has tests with TiKV's
-// own clients.
+// These tests use a real gRPC server with simple handlers. tools/product/clients has tests with
+// TiKV's own clients.
 #include "stage3-multiraft/extras/tikv/tikv_service.h"
 
 #include <grpcpp/create_channel.h>

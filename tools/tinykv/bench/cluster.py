@@ -195,7 +195,7 @@ def store_plan(
         "--data": str(folder / f"store-{number}"),
         "--listen": str(clients[number - 1]),
         "--status-listen": str(status),
-        "--cluster.id": "1",  # graders/bench/timestamp_bench.cc has the same number.
+        "--cluster.id": "1",  # tools/product/bench/timestamp_bench.cc has the same number.
         "--cluster.store-id": str(number),
         "--cluster.stores": ",".join(f"{n}={client}" for n, client in enumerate(clients, 1)),
         **more,

@@ -1,6 +1,6 @@
 """Talks to a driver: a small program that calls one client library for each line that it reads.
 
-graders/clients/README.md describes the commands.
+tools/product/clients/README.md describes the commands.
 """
 
 from __future__ import annotations

@@ -73,7 +73,7 @@ def run(
 
 def sources(workspace: Workspace, name: str) -> Path:
     """Returns the folder with the source of a driver."""
-    return workspace.root / "graders" / "clients" / name
+    return workspace.tools / "product" / "clients" / name
 
 
 def output(workspace: Workspace) -> Path:

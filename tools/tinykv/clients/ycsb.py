@@ -55,7 +55,7 @@ class Table:
         self._records = records
 
     def load(self) -> dict:
-        """Inserts the rows. Returns the result that graders/clients/ycsb/main.go describes."""
+        """Inserts the rows. Returns the result that tools/product/clients/ycsb/main.go describes."""
         settings = {"dotransactions": "false", "recordcount": self._records}
         return self._run(settings, self._records / ROWS_PER_SECOND_MIN)
 

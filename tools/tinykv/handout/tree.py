@@ -34,7 +34,6 @@ REFERENCE_ONLY = (
     "README.md",  # Students get graders/handout/README.md instead.
     "docs/development.md",
     "docs/instructor.md",
-    "graders/fuzz/",
     "graders/handout/",
     "graders/mutants/",
     "graders/self/",

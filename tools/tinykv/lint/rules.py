@@ -30,6 +30,8 @@ LAYERS = [
     "stage4-txn",
     "tools",
     "graders",
+    "tools/soak",
+    "tools/product",
 ]
 
 # A folder must not include these folders either, although they are lower layers.
@@ -84,8 +86,13 @@ class Source:
 
     @property
     def layer(self) -> str:
-        """The top-level folder. The student's engine belongs to the layer of the given one."""
-        return "lsm" if self.path.parts[0] == "engine-track" else self.path.parts[0]
+        """The layer of the file. The student's engine belongs to the layer of the given one."""
+        return "lsm" if self.path.parts[0] == "engine-track" else layer_of(str(self.path))
+
+    @property
+    def is_grader(self) -> bool:
+        """Whether the file belongs to the graders, or to the tools that may use them."""
+        return self.layer in LAYERS[LAYERS.index("graders") :]
 
     @property
     def is_test(self) -> bool:
@@ -99,6 +106,12 @@ class Rule:
 
     name: str
     check: Callable[[Path, Iterable[Source]], Iterator[str]]
+
+
+def layer_of(path: str) -> str:
+    """Returns the innermost layer that contains a file, or else its top-level folder."""
+    folders = path.split("/")
+    return inner if (inner := "/".join(folders[:2])) in LAYERS else folders[0]
 
 
 def short_functions(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
@@ -141,10 +154,10 @@ def layered_includes(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
 
 def forbidden(source: Source, included: str) -> str | None:
     """Returns the reason why `source` must not include a header, or None if it may."""
-    target = included.split("/")[0]
+    target = layer_of(included)
     if target not in LAYERS:
         return None
-    if included.endswith(TEST_HELPERS) and not source.is_test and source.layer != "graders":
+    if included.endswith(TEST_HELPERS) and not source.is_test and not source.is_grader:
         return "only tests and graders may do this"
     if target == "graders" and source.is_test:
         return None
@@ -212,7 +225,7 @@ def determinism(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
 def no_exceptions(_root: Path, sources: Iterable[Source]) -> Iterator[str]:
     """Reports exceptions outside of THROWER, graders and tests. Other code returns a Status."""
     for source in sources:
-        if source.is_test or source.layer == "graders" or str(source.path) == THROWER:
+        if source.is_test or source.is_grader or str(source.path) == THROWER:
             continue
         for match in re.finditer(r"\bthrow\b(?!\s*;)", source.code):
             line = cpp_text.line_of(source.code, match.start())
