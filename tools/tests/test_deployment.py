@@ -16,7 +16,7 @@ import urllib.request
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from tinykv import debs
+from tinykv.product import debs
 from tinykv.console import Failure
 from tinykv.ports import free_ports
 from tinykv.process import capture

@@ -7,7 +7,8 @@ import io
 import re
 from unittest import mock
 
-from tinykv import fuzz, packages
+from tinykv import packages
+from tinykv.product import fuzz
 from tinykv.console import UsageError
 from tinykv.flags import Parser
 from tinykv.workspace import here

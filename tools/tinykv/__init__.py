@@ -1,8 +1,9 @@
 """Contains the code of ./tinykv. cli.py finds the module or the package of a command.
 
 build, setup, test, update                   modules of the same name
-bench, grade, handout, lint, mutants, soak   packages of the same name; command.py has the flags
+grade, handout, lint, mutants, soak          packages of the same name; command.py has the flags
 grade-class; kit, autograde                  grade_class/; classroom/
+bench, clients, fuzz, package                product/, which hand-outs lack
 start                                        handout/start.py
 up, status, down                             cluster/up.py, cluster/status.py, cluster/down.py
 

@@ -41,7 +41,7 @@ COMMANDS = {
         "up": Command("cluster.up", "build and start a server or a cluster; print its addresses"),
         "status": Command("cluster.status", "show which servers run and whether they are healthy"),
         "down": Command("cluster.down", "stop the servers; their data is kept"),
-        "package": Command("debs", "make Debian packages and an archive of the programs"),
+        "package": Command("product.debs", "make Debian packages and an archive of the programs"),
         "dev": Command("cluster.dev", "run a whole cluster in one process and in memory, for tests"),
     },
     "Work on the project": {
@@ -52,13 +52,15 @@ COMMANDS = {
         "update": Command("update", "merge a newer hand-out into your tree, and keep your work"),
         "test": Command("test", "build, run all tests and checks; ends with 'N passed, N failed'"),
         "lint": Command("lint.command", "check the formatting, the house rules and clang-tidy"),
-        "bench": Command("bench.command", "measure TinyKV next to a baseline"),
+        "bench": Command("product.bench.command", "measure TinyKV next to a baseline"),
         "soak": Command(
             "soak.command", "inject faults into a loaded cluster, and check every answer"
         ),
-        "clients": Command("clients.command", "test a cluster with TiKV's clients, under faults"),
+        "clients": Command(
+            "product.clients.command", "test a cluster with TiKV's clients, under faults"
+        ),
         "check-history": Command("history", "check what clients have seen with adya and Porcupine"),
-        "fuzz": Command("fuzz", "search for invalid inputs that crash TinyKV"),
+        "fuzz": Command("product.fuzz", "search for invalid inputs that crash TinyKV"),
     },
     "Prepare the machine": {
         "setup": Command("setup", "install missing packages (the other commands do this too)"),

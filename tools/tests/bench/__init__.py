@@ -1,1 +1,1 @@
-"""Tests of tinykv/bench."""
+"""Tests of tinykv/product/bench."""

@@ -10,8 +10,8 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from tinykv.bench import cluster, etcd, regions, scheduler
-from tinykv.bench.cluster import Programs
+from tinykv.product.bench import cluster, etcd, regions, scheduler
+from tinykv.product.bench.cluster import Programs
 from tinykv.cluster.address import Address
 from tinykv.cluster.state import birth
 from tinykv.console import Failure

@@ -7,7 +7,7 @@ import io
 from pathlib import Path
 from unittest import mock
 
-from tinykv.bench import idle
+from tinykv.product.bench import idle
 from tinykv.console import Failure
 
 from ..helpers import ScratchTest

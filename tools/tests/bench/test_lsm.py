@@ -9,7 +9,7 @@ import platform
 import zipfile
 from unittest import mock
 
-from tinykv.bench import lsm, rocksdb
+from tinykv.product.bench import lsm, rocksdb
 from tinykv.console import Failure
 
 from ..helpers import ScratchTest

@@ -5,7 +5,7 @@ import io
 import json
 import unittest
 
-from tinykv.bench import scale
+from tinykv.product.bench import scale
 
 from ..bad_day.cluster import BIN
 from ..helpers import ScratchTest

@@ -7,8 +7,8 @@ import io
 from pathlib import Path
 from unittest import mock
 
-from tinykv.bench import postgres, transactions
-from tinykv.bench.cluster import Programs
+from tinykv.product.bench import postgres, transactions
+from tinykv.product.bench.cluster import Programs
 from tinykv.cluster.state import birth
 from tinykv.console import Failure
 

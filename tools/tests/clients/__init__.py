@@ -1,1 +1,1 @@
-"""Tests of tinykv/clients."""
+"""Tests of tinykv/product/clients."""

@@ -4,8 +4,8 @@ import sys
 import threading
 import unittest
 
-from tinykv.clients import calls, loads
-from tinykv.clients.driver import NONE, CallFailed, Driver, flat, paired
+from tinykv.product.clients import calls, loads
+from tinykv.product.clients.driver import NONE, CallFailed, Driver, flat, paired
 from tinykv.console import Failure
 
 from ..helpers import ScratchTest

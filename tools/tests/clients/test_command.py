@@ -6,7 +6,7 @@ import unittest
 from unittest import mock
 
 from tinykv import cli
-from tinykv.clients import arena, command, examples, install
+from tinykv.product.clients import arena, command, examples, install
 from tinykv.console import UsageError
 from tinykv.workspace import here
 

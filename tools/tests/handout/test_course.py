@@ -46,7 +46,7 @@ class ThisCourseTest(ScratchTest):
     def test_the_first_stage_has_no_later_one_and_its_commands_start(self):
         made = tree.released_tree(here(), Course(through="1"))
         tree.write_tree(made, self.root)
-        later = ("stage2", "graders/stage2", "tools/product/bench", "docs/book/stage2", "tools/tests")
+        later = ("stage2", "graders/stage2", "tools/product", "docs/book/stage2", "tools/tests")
         self.assertEqual([name for name in made if name.startswith(later)], [])
         self.assertEqual([part.id for part in points.load(self.workspace).parts], ["1"])
         self.assert_modules_load(made)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from tinykv.lint import clang_tidy, new_files
+from tinykv.lint import clang_tidy
+from tinykv.product import new_files
 
 from ..helpers import ScratchTest, git
 

@@ -4,11 +4,11 @@ import unittest
 import zlib
 
 from tinykv.console import Failure
-from tinykv.soak.large import placement, schedule
-from tinykv.soak.large.changes import ChangeChecker
-from tinykv.soak.large.model import Method, Model, Scan, check_scan
-from tinykv.soak.large.placement import Region
-from tinykv.soak.large.shapes import DATA, end_of, escape, make_shapes, unescape
+from tinykv.product.large_soak import placement, schedule
+from tinykv.product.large_soak.changes import ChangeChecker
+from tinykv.product.large_soak.model import Method, Model, Scan, check_scan
+from tinykv.product.large_soak.placement import Region
+from tinykv.product.large_soak.shapes import DATA, end_of, escape, make_shapes, unescape
 from tinykv.soak.load import Violation
 from tinykv.soak.verdicts import MIB
 

@@ -8,9 +8,9 @@ from unittest import mock
 
 from tinykv import cli
 from tinykv.console import Failure, UsageError
-from tinykv.soak.large.command import PROGRAMS
-from tinykv.soak.large.commands import ATTEMPTS_MAX, Commands
-from tinykv.soak.large.tasks import Tasks
+from tinykv.product.large_soak.command import PROGRAMS
+from tinykv.product.large_soak.commands import ATTEMPTS_MAX, Commands
+from tinykv.product.large_soak.tasks import Tasks
 from tinykv.workspace import HANDOUT
 
 from ..helpers import ScratchTest
@@ -66,7 +66,7 @@ class LargeCommandTest(ScratchTest):
                 raise KeyboardInterrupt
             return "the scheduler does not serve"
 
-        with mock.patch("tinykv.soak.large.cluster.Cluster.silent_server", interrupt):
+        with mock.patch("tinykv.product.large_soak.cluster.Cluster.silent_server", interrupt):
             with self.assertRaises(KeyboardInterrupt):
                 self.soak(script=f"echo $$ > {pid}; exec sleep 100")
         self.assertEqual(self.kept(), [])
@@ -75,7 +75,7 @@ class LargeCommandTest(ScratchTest):
     def test_only_excused_errors_leave_the_verdict_positive(self):
         error = json.dumps({"records": 0, "error": "no answer", "code": "UNAVAILABLE"})
         ctl = self.program("ctl", f"#!/bin/sh\necho '{error}'; exit 2\n")
-        self.enterContext(mock.patch("tinykv.soak.large.commands.RETRY_PAUSE_SECONDS", 0))
+        self.enterContext(mock.patch("tinykv.product.large_soak.commands.RETRY_PAUSE_SECONDS", 0))
         for excused in ("UNAVAILABLE", "ABORTED"):
             commands = Commands(ctl, self.root / "commands.log", Tasks())
             with self.assertRaisesRegex(Failure, "load ended with status 2: no answer"):

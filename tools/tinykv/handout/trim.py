@@ -38,12 +38,7 @@ FOR_THE_PRODUCT = (
     "tools/ctl/product/",
     "tools/packaging/",
     "tools/tests/",
-    "tools/tinykv/archive.py",
-    "tools/tinykv/bench/",
-    "tools/tinykv/clients/",
-    "tools/tinykv/debs.py",
-    "tools/tinykv/lint/new_files.py",
-    "tools/tinykv/soak/large/",
+    "tools/tinykv/product/",
 )
 # These come with the last stage.
 FOR_THE_END = (

@@ -96,7 +96,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     )
     if workspace.is_handout:
         return run_with_faults(workspace, parser.parse(words))
-    from .large import command as large  # Hand-outs lack this package.
+    from ..product.large_soak import command as large  # Hand-outs lack this package.
 
     large.add_flags(parser)
     read = parser.parse(words)

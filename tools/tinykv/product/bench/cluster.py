@@ -1,0 +1,216 @@
+"""./tinykv bench cluster: starts three stores and the servers of other systems for tinykv-bench."""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from ...cluster import group, leader, plans, security, server
+from ...cluster.address import Address
+from ...cluster.server import Plan
+from ...console import Failure, Step
+from ...ports import HOST, free_ports
+from . import etcd
+
+NODES = 3
+
+# With these settings, the stores of stage 3 do not split their regions. Each result is for a certain
+# number of regions, and a region of 96 MiB must move as a whole.
+FIXED_REGIONS = {"--cluster.region-bytes": "1GiB", "--cluster.region-requests": "0"}
+
+
+@dataclass(frozen=True)
+class Programs:
+    """The programs of a measurement."""
+
+    bench: Path  # tinykv-bench, which also serves the empty call (an rpc that does nothing).
+    server: Path
+    etcd: Path | None = None  # If this is None, $PATH decides.
+
+
+@dataclass(frozen=True)
+class Subject:
+    """A running system to measure: the address to call, and the processes that do the work."""
+
+    name: str
+    address: Address
+    pids: Sequence[int]
+    leads: Callable[[], int] = lambda: 1  # Returns the number of the leading server.
+
+    @property
+    def flag(self) -> str:
+        """The value of tinykv-bench's flag --subject."""
+        return ",".join([self.name, str(self.address), *map(str, self.pids)])
+
+
+def values_of(flag: str, words: Sequence[str]) -> list[str]:
+    """Returns the values of a flag in a command line of tinykv-bench."""
+    found: list[str] = []
+    for place, word in enumerate(words):
+        if word == flag:
+            found += words[place + 1 : place + 2]
+        elif word.startswith(f"{flag}="):
+            found.append(word.removeprefix(f"{flag}="))
+    return found
+
+
+def peers_of(words: Sequence[str]) -> list[str]:
+    """Returns the systems that --against names."""
+    return [name for names in values_of("--against", words) for name in names.split(",")]
+
+
+def find_etcd(programs: Programs) -> Path:
+    """Returns the path of etcd, after installing it if necessary."""
+    return Path(programs.etcd or shutil.which("etcd") or etcd.install())
+
+
+def measure(
+    state: Path, programs: Programs, words: Sequence[str], call: Callable[[list], int]
+) -> int:
+    """Starts all servers and passes a command line of tinykv-bench to `call`. Returns its result.
+
+    The data and the logs are in a temporary folder below `state`. The servers and the folder are
+    always removed.
+    """
+    peers = peers_of(words)
+    etcd_program = find_etcd(programs) if "etcd" in peers else None
+    with contextlib.ExitStack() as stack:
+        folder = temporary_folder(state, stack)
+        subjects = [start_echo(programs.bench, folder, stack)]
+        if etcd_program is not None:
+            subjects.append(start_etcd(etcd_program, folder, stack))
+        if "stage3" in peers:
+            program = programs.server.with_name(plans.SERVERS[3])
+            subjects.append(start_tinykv(program, folder, stack, "stage3", FIXED_REGIONS))
+        if "tls" in peers:
+            protection = security.create(folder / "certificates", stage=2)
+            subjects.append(start_tinykv(programs.server, folder, stack, "tls", protection))
+        for earlier in values_of("--earlier", words):
+            subjects.append(start_tinykv(Path(earlier).absolute(), folder, stack, "earlier"))
+        subjects.append(start_tinykv(programs.server, folder, stack))
+        led = [subject.leads() for subject in subjects]
+        flags = [word for subject in subjects for word in ("--subject", subject.flag)]
+        flags += ["--certificates", str(folder / "certificates")] if "tls" in peers else []
+        status = call([programs.bench, "cluster", *words, *flags])
+        for subject, before in zip(subjects, led):
+            if status == 0 and subject.leads() != before:
+                raise Failure(
+                    f"the leader of {subject.name} changed during the measurement; "
+                    "repeat it when the machine is less busy"
+                )
+        return status
+
+
+def temporary_folder(state: Path, stack: contextlib.ExitStack) -> Path:
+    """Creates a folder below `state`, which `stack` removes."""
+    state.mkdir(parents=True, exist_ok=True)
+    return Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-", dir=state)))
+
+
+def end(child: subprocess.Popen) -> None:
+    """Kills a server. It need not shut down cleanly, because its data will be deleted."""
+    child.kill()
+    child.wait()
+
+
+def free_addresses(count: int) -> list[Address]:
+    """Returns addresses that are free at the moment."""
+    first = free_ports(count)
+    return [Address(HOST, port) for port in range(first, first + count)]
+
+
+def launch(
+    wanted: Sequence[Plan], stack: contextlib.ExitStack
+) -> list[tuple[Plan, subprocess.Popen, int]]:
+    """Starts our servers and waits until they serve. `stack` ends them."""
+    started: list[tuple[Plan, subprocess.Popen, int]] = []
+    for plan in wanted:
+        log_begin = server.prepare_log(plan.log)
+        child = server.spawn(plan)
+        stack.callback(end, child)
+        started.append((plan, child, log_begin))
+    for plan, child, log_begin in started:
+        server.wait_until_serving(plan, child, log_begin)
+    return started
+
+
+def start_echo(program: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:
+    """Starts the server of the empty call, an rpc that does as little as possible."""
+    listen, status = free_addresses(2)
+    flags = {
+        "--data": str(folder / "echo"),
+        "--listen": str(listen),
+        "--status-listen": str(status),
+    }
+    plan = Plan(program, ["serve", *group.words(flags)], status, folder / "echo.log")
+    with Step("starting the server of the empty call") as step:
+        [(_, child, _)] = launch([plan], stack)
+        step.result("serves")
+    return Subject("echo", listen, [child.pid])
+
+
+def start_tinykv(
+    program: Path,
+    folder: Path,
+    stack: contextlib.ExitStack,
+    name: str = "tinykv",
+    settings: dict[str, str] | None = None,
+) -> Subject:
+    """Starts three stores with the flags that `./tinykv up --stage 2` uses, and with `settings`."""
+    addresses = free_addresses(2 * NODES)
+    clients = addresses[:NODES]
+    new = {**(settings or {}), "--cluster.new": "true"}
+    wanted = [
+        store_plan(program, folder / name, number, clients, status, new)
+        for number, status in enumerate(addresses[NODES:], 1)
+    ]
+    with Step(f"starting {name}") as step:
+        started = launch(wanted, stack)
+        members = [server.new_member(plan, child) for plan, child, _ in started]
+        leads = leader.wait_for(members, started)
+        step.result(f"store-{leads} leads")
+    return Subject(
+        name,
+        clients[leads - 1],
+        [child.pid for _, child, _ in started],
+        lambda: leader.agreed([server.ask_member(member) for member in members]),
+    )
+
+
+def store_plan(
+    program: Path,
+    folder: Path,
+    number: int,
+    clients: Sequence[Address],
+    status: Address,
+    more: dict[str, str],
+) -> Plan:
+    """Returns the plan for store `number` (from 1). `clients` has the addresses of all stores."""
+    flags = {
+        "--data": str(folder / f"store-{number}"),
+        "--listen": str(clients[number - 1]),
+        "--status-listen": str(status),
+        "--cluster.id": "1",  # tools/product/bench/timestamp_bench.cc has the same number.
+        "--cluster.store-id": str(number),
+        "--cluster.stores": ",".join(f"{n}={client}" for n, client in enumerate(clients, 1)),
+        **more,
+    }
+    log = folder / f"store-{number}.log"
+    return Plan(program, group.words(flags), status, log, number)
+
+
+def start_etcd(program: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:
+    """Starts three servers of etcd."""
+    with Step("starting etcd") as step:
+        nodes = etcd.start(
+            program, folder, free_addresses(2 * NODES), lambda child: stack.callback(end, child)
+        )
+        leads = etcd.wait_for_leader(nodes)
+        step.result(f"etcd-{leads} leads")
+    pids = [node.child.pid for node in nodes]
+    return Subject("etcd", nodes[leads - 1].client, pids, lambda: etcd.leader_of(nodes))

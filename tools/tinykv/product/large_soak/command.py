@@ -1,0 +1,85 @@
+"""Adds the flags of ./tinykv soak --large, and runs it."""
+
+from __future__ import annotations
+
+import argparse
+import os
+from pathlib import Path
+
+from ... import build
+from ...cluster import scheduled
+from ...console import GREEN, RED, UsageError, colour, duration, say
+from ...flags import Parser, whole_number
+from ...workspace import Workspace
+from ...soak import ctl
+from ...soak.run import show_verdicts, write_json
+from ...soak.verdicts import MIB
+from .cluster import STORE_PROGRAM
+from .run import Options, run
+
+PROGRAMS = (ctl.PROGRAM, STORE_PROGRAM, scheduled.PROGRAM)
+DATA_MIB_DEFAULT = 2048
+
+OWN_FLAGS = ("data_mib", "region_mib", "programs")
+SHARED_FLAGS = ("large", "seed", "json")
+
+HELP = """\
+Loads gigabytes in several shapes into a cluster with the default settings. Scans, change streams,
+backups and range deletions run beside the loads, while stores are killed and one is added. All
+results are compared with a model. It needs no root, and of the flags above only --seed and --json.
+"""
+
+
+def add_flags(parser: Parser) -> None:
+    """Adds --large, and the flags that only it has."""
+    parser.epilog = f"Without --large:\n{parser.epilog}"
+    flag = parser.add_argument_group("large amounts of data", HELP).add_argument
+    flag("--large", action="store_true", help="run this test instead")
+    flag(
+        "--data-mib",
+        type=whole_number("--data-mib", 16, 1 << 20),
+        metavar="N",
+        help=f"the amount of data (default: {DATA_MIB_DEFAULT})",
+    )
+    flag(
+        "--region-mib",
+        type=whole_number("--region-mib", 4, 1 << 20),
+        metavar="N",
+        help="set cluster.region_bytes, so that a trial with little data has splits",
+    )
+    flag(
+        "--programs",
+        type=Path,
+        metavar="FOLDER",
+        help="use the servers and tinykv-ctl in this folder, and build nothing",
+    )
+
+
+def check_flags(parser: Parser, read: argparse.Namespace) -> None:
+    """Rejects the flags of the test that was not chosen."""
+    for name, value in vars(read).items():
+        is_foreign = name not in SHARED_FLAGS and (name in OWN_FLAGS) != read.large
+        if is_foreign and value != parser.get_default(name):
+            problem = "does not work with" if read.large else "needs"
+            raise UsageError(f"--{name.replace('_', '-')} {problem} --large")
+
+
+def command(workspace: Workspace, read: argparse.Namespace) -> int:
+    """Runs ./tinykv soak --large."""
+    if read.programs is None:
+        build.build(workspace, "release", PROGRAMS)
+        programs = workspace.program("release", ctl.PROGRAM).parent
+    else:
+        programs = read.programs.absolute()
+        for name in PROGRAMS:
+            if not os.access(programs / name, os.X_OK):
+                raise UsageError(f"--programs {read.programs}: the folder has no program {name}")
+    data_bytes = (read.data_mib or DATA_MIB_DEFAULT) * MIB
+    region_bytes = read.region_mib * MIB if read.region_mib else None
+    outcome = run(workspace, Options(read.seed, data_bytes, region_bytes), programs)
+    show_verdicts(outcome.verdicts)
+    word = colour("passed", GREEN) if outcome.passed else colour("FAILED", RED)
+    say(f"{word} after {duration(outcome.seconds)}")
+    if read.json:
+        write_json(outcome, read.json)
+    return 0 if outcome.passed else 1

@@ -1,0 +1,86 @@
+"""Runs the clients of a run in threads, and hands their failures to the main thread."""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+from ...console import Failure
+from ...soak.arena import POLL_SECONDS, STEP_SECONDS_MAX
+
+
+class Missed(Failure):
+    """A failure, and the goal of the run that it violates."""
+
+    def __init__(self, goal: str, cause: Failure) -> None:
+        super().__init__(str(cause), cause.details)
+        self.goal = goal
+
+
+class Cancelled(Exception):
+    """Ends a thread, because the run has failed or was interrupted."""
+
+
+@contextlib.contextmanager
+def goal(name: str) -> Iterator[None]:
+    """Attributes failures to a goal, unless they have one."""
+    try:
+        yield
+    except Missed:
+        raise
+    except Failure as failure:
+        raise Missed(name, failure) from failure
+
+
+class Tasks:
+    """The threads of a run. It is thread-safe."""
+
+    def __init__(self) -> None:
+        self.cancelled = threading.Event()
+        self._threads: list[threading.Thread] = []
+        self._errors: list[Exception] = []
+
+    def start(self, goal_name: str, work: Callable[[], object]) -> threading.Thread:
+        """Runs `work` in a new thread."""
+
+        def run() -> None:
+            try:
+                with goal(goal_name):
+                    work()
+            except Exception as error:
+                if not self.cancelled.is_set():
+                    self._errors.append(error)
+
+        thread = threading.Thread(target=run, daemon=True)
+        thread.start()
+        self._threads.append(thread)
+        return thread
+
+    def check(self) -> None:
+        """Raises the first error of any thread."""
+        if self._errors:
+            raise self._errors[0]
+
+    def pause(self, seconds: float = POLL_SECONDS) -> None:
+        """Sleeps. Errors: Cancelled."""
+        if self.cancelled.wait(seconds):
+            raise Cancelled
+
+    def join(self) -> None:
+        """Waits for all threads. REQUIRES: they are cancelled, and their programs have ended."""
+        for thread in self._threads:
+            thread.join()
+
+
+def wait_until(missing: Callable[[], str], seconds_max: float, pause: Callable[[], None]) -> None:
+    """Calls `pause` until `missing` returns "". Errors: Failure after `seconds_max`."""
+    waited, before = 0.0, time.monotonic()
+    while why := missing():
+        now = time.monotonic()
+        waited += min(now - before, STEP_SECONDS_MAX)  # The machine may have been asleep.
+        before = now
+        if waited > seconds_max:
+            raise Failure(f"after {seconds_max:.0f} s: {why}")
+        pause()

@@ -1,0 +1,82 @@
+"""Checks the files that were added after the last release: ./tinykv lint --new.
+
+C++ files get clang-tidy. Python files get ruff, and all but tests get mypy. Older files are exempt,
+also after a move.
+"""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+from ..console import Failure
+from ..files import cache_folder, listed
+from ..git import git
+from ..lint.checks import Check, analyse
+from ..process import capture, version_of
+from ..workspace import Workspace
+from .clients import install
+
+RELEASE = "30b629e"
+
+PYTHON_TOOLS = ("ruff==0.17.8", "mypy==2.5.0")
+
+
+def added_since(workspace: Workspace, release: str) -> list[str] | None:
+    """Returns the files that are newer than a commit, or None if git does not know the commit."""
+
+    def words(*command: str) -> list[str]:
+        answer = git(workspace.root, *command)
+        if answer.returncode != 0:
+            raise Failure(f"git {command[0]} failed: {answer.stderr.strip()}")
+        return [word.strip("\n") for word in answer.stdout.split("\0")]
+
+    if git(workspace.root, "merge-base", "--is-ancestor", release, "HEAD").returncode != 0:
+        return None
+    old = set(words("ls-tree", "-r", "-z", "--name-only", release))
+    # Follow the moves commit by commit, because a file may have changed a lot since its move.
+    only_moves = ("-z", "--find-renames", "--diff-filter=R", "--name-status", "-l0")
+    commits = words("log", "--reverse", "--topo-order", "--format=", *only_moves, f"{release}..")
+    moves = [word for word in [*commits, *words("diff", *only_moves, "HEAD")] if word]
+    for source, target in zip(moves[1::3], moves[2::3], strict=True):
+        if source in old:
+            old.remove(source)
+            old.add(target)
+    return [name for name in listed(workspace) if name not in old]
+
+
+def checks_of(workspace: Workspace, files: list[str]) -> list[Check]:
+    """Returns the checks of these files."""
+    cpp = [name for name in files if name.endswith((".h", ".cc"))]
+    python = [name for name in files if name.endswith(".py")]
+    typed = [name for name in python if not name.startswith("tools/tests/")]
+    cache = cache_folder()
+    ruff = ["ruff", "check", "--config=tools/ruff.toml", f"--cache-dir={cache / 'ruff'}"]
+    mypy = ["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={cache / 'mypy'}"]
+    return [
+        Check("clang-tidy", lambda: analyse(workspace, cpp, only_these=True)),
+        Check("ruff", lambda: run_python_tool(workspace, ruff, python)),
+        Check("mypy", lambda: run_python_tool(workspace, [*mypy, "--allow-untyped-calls"], typed)),
+    ]
+
+
+def run_python_tool(workspace: Workspace, command: list[str], files: list[str]) -> list[str]:
+    """Runs one of PYTHON_TOOLS. Returns its output if it has findings."""
+    if not files:
+        return []
+    status, output = capture([python_with_tools(), "-m", *command, *files], cwd=workspace.root)
+    return [output] if status != 0 else []
+
+
+def python_with_tools() -> Path:
+    """Installs PYTHON_TOOLS in a virtual environment, and returns its interpreter."""
+    venv = cache_folder() / "lint-tools"
+    interpreter = venv / "bin" / "python"
+    try:
+        if not version_of(interpreter, "-m", "pip", "--version"):
+            install.python_toolchain("ruff")
+            install.run([sys.executable, "-m", "venv", "--clear", venv], Path.cwd())
+        install.run([interpreter, "-m", "pip", "install", *PYTHON_TOOLS], Path.cwd())
+    except install.Unavailable as error:
+        raise Failure(f"cannot install ruff and mypy: {error}") from error
+    return interpreter
