@@ -9,7 +9,9 @@ include(common/cmake/tinykv.cmake)
 if(NOT PROJECT_IS_TOP_LEVEL)
   add_subdirectory(proto)
   add_subdirectory(common)
-  include(common/cmake/product/install.cmake)
+  if(TINYKV_PRODUCT)
+    include(common/cmake/product/install.cmake)
+  endif()
   return()
 endif()
 
@@ -35,11 +37,11 @@ add_subdirectory(graders)             # simulation, checkers, tasks
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
   add_subdirectory(tools/soak)        # the load of ./tinykv soak, which checks all answers
 endif()
-if(TINYKV_WITH_GRPC)
+if(TINYKV_PRODUCT AND TINYKV_WITH_GRPC)
   add_subdirectory(tools/product)     # benchmarks and fuzzers
 endif()
 
-if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
+if(TINYKV_PRODUCT AND TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
   include(common/cmake/product/install.cmake)
 endif()
 tinykv_finish_targets()

@@ -73,10 +73,6 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
             config/original_flags.cc config/server_config.cc
     DEPENDS common_base PkgConfig::TOMLPLUSPLUS
     SPEED cold)
-  set(server_extras "")
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/server/product)  # Hand-outs lack it.
-    set(server_extras server/product/batch_calls.cc server/product/gzip.cc)
-  endif()
   tinykv_library(common_server
     SOURCES
       server/connection_acceptor.cc
@@ -109,14 +105,13 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/output_queue.cc
       server/process_output.cc
       server/signals.cc
-      ${server_extras}
     DEPENDS common_storage common_credentials common_config common_metrics tinykv_proto
+    WITH_PRODUCT server/product/batch_calls.cc server/product/gzip.cc
     SPEED hot)
   target_link_libraries(common_server PRIVATE PkgConfig::MICROHTTPD PkgConfig::GNUTLS)
   # The static libraries of gRPC include the symbolizer.
   target_link_libraries(common_server INTERFACE ${CMAKE_DL_LIBS} "$<${no_archives}:absl::symbolize>")
-  if(server_extras)
-    target_compile_definitions(common_server PRIVATE TINYKV_SERVER_EXTRAS)
+  if(TINYKV_PRODUCT)
     pkg_check_modules(GZIP REQUIRED IMPORTED_TARGET zlib)
     target_link_libraries(common_server PRIVATE PkgConfig::GZIP)
   endif()

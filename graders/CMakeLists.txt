@@ -32,4 +32,6 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(stage4)  # the tasks of parts 4a to 4d, and 4f
   add_subdirectory(sql)     # the tasks of part 4e, and tests of SQL
 endif()
-add_subdirectory(product)   # tests of what only the product has
+if(TINYKV_PRODUCT)
+  add_subdirectory(product) # tests of what only the product has
+endif()

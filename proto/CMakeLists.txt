@@ -28,7 +28,7 @@ function(tinykv_generate path suffix)
 endfunction()
 
 set(care "")
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/product)  # Hand-outs lack it.
+if(TINYKV_PRODUCT)
   set(care product/carepb product/lockpb)
 endif()
 foreach(package metapb errorpb kvrpcpb coprocessor eraftpb raft_cmdpb raft_serverpb schedulerpb
@@ -39,7 +39,7 @@ foreach(package schedulerpb tinykvpb etcdserverpb ${care})
   tinykv_generate(${package} grpc.pb
     --grpc_out=${gen}/proto --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN_PROGRAM})
 endforeach()
-if(care)
+if(TINYKV_PRODUCT)
   tinykv_generate(product/rangepb pb --cpp_out=${gen}/proto)
 endif()
 add_custom_target(proto_headers DEPENDS ${generated})
@@ -75,7 +75,7 @@ tinykv_messages(cluster_proto warm FILES schedulerpb pdpb etcdserverpb tikvpb ti
 # Only clients and fakes need gRPC's stubs.
 tinykv_messages(store_stub_proto warm FILES tinykvpb.grpc DEPENDS tinykv_proto)
 tinykv_messages(cluster_stub_proto cold FILES schedulerpb.grpc etcdserverpb.grpc DEPENDS cluster_proto store_stub_proto)
-if(care AND PROJECT_IS_TOP_LEVEL)
+if(TINYKV_PRODUCT AND PROJECT_IS_TOP_LEVEL)
   tinykv_messages(range_proto cold FILES rangepb DEPENDS cluster_proto)
   tinykv_messages(lock_proto warm FILES lockpb lockpb.grpc DEPENDS cluster_proto)
   tinykv_messages(care_proto cold FILES carepb carepb.grpc DEPENDS cluster_proto)

@@ -9,11 +9,8 @@ tinykv_library(stage1_raw
 
 tinykv_library(stage1_engine
   SOURCES server_engine.cc
-  DEPENDS common_server common_storage lsm)
-if(TARGET lsm_extras)  # Hand-outs lack it.
-  target_link_libraries(stage1_engine PUBLIC lsm_extras)
-  target_compile_definitions(stage1_engine PRIVATE TINYKV_LSM_EXTRAS)
-endif()
+  DEPENDS common_server common_storage lsm
+  WITH_PRODUCT lsm_product)
 
 tinykv_library(stage1_program
   SOURCES stage1_program.cc

@@ -12,7 +12,7 @@
 #include "common/base/status.h"
 #include "common/env/file_system.h"
 
-#ifdef TINYKV_LSM_EXTRAS
+#ifdef TINYKV_PRODUCT
 #include "lsm/product/tiered_planner.h"
 #endif
 
@@ -94,7 +94,7 @@ lsm::Options EngineOptions(const ServerConfig::Engine& engine, Executor& backgro
                           .manifest_bytes_max = 4 << 20,
                           .log_stamp = uint64_t{random()} << 32 | random(),
                           .cache_includes_indexes = engine.cache_includes_indexes};
-#ifdef TINYKV_LSM_EXTRAS
+#ifdef TINYKV_PRODUCT
   lsm::UseTieredPlanner(options);
 #endif
   return options;

@@ -107,21 +107,21 @@ tinykv_test(stage3_raw_test
   DEPENDS stage3_tikv model_storage sim
   LABELS stage3)
 
-# stage3_care lets servers check each other, except in a hand-out.
-add_subdirectory(product)
-if(NOT TARGET stage3_care)
-  tinykv_library(stage3_care SOURCES server/care_of_the_course.cc DEPENDS stage2_raftstore common_server)
+if(TINYKV_PRODUCT)
+  add_subdirectory(product)
 endif()
 
 # stage3-server is the server program.
 tinykv_library(stage3_program
   SOURCES
+    server/care.cc
     server/members_file.cc
     server/region_handover.cc
     server/region_server.cc
     server/sampled_storage.cc
     server/stage3_program.cc
-  DEPENDS stage3_care stage3_region_changes stage3_tikv stage2_program common_client)
+  DEPENDS stage3_region_changes stage3_tikv stage2_program common_client
+  WITH_PRODUCT stage3_care)
 tinykv_test(region_changes_test
   SOURCES server/region_changes_test.cc
   DEPENDS stage3_program stage3_scheduler sim

@@ -85,10 +85,8 @@ tinykv_library(stage4_verified SOURCES server/verified_calls.cc DEPENDS common_t
 # stage4-server is the server program.
 tinykv_library(stage4_program
   SOURCES server/garbage_collector.cc server/stage4_program.cc
-  DEPENDS stage4_verified stage4_coprocessor stage4_tikv stage3_scheduler_program)
-add_subdirectory(product/locks)
-add_subdirectory(product/ranges)
-add_subdirectory(product/scale)
+  DEPENDS stage4_verified stage4_coprocessor stage4_tikv stage3_scheduler_program
+  WITH_PRODUCT stage4_locking stage4_scale stage4_raw)
 tinykv_server(stage4-server SOURCES server/main.cc DEPENDS stage4_program)
 
 tinykv_test(txn_ctl_test
@@ -102,7 +100,10 @@ target_compile_definitions(txn_ctl_test
 add_dependencies(txn_ctl_test tinykv-ctl stage4-server)
 
 # tinykv-dev is a whole cluster in one process and in memory, for the tests of applications.
-tinykv_server(tinykv-dev SOURCES extras/dev/dev_cluster.cc extras/dev/dev_main.cc DEPENDS stage4_program)
+tinykv_server(tinykv-dev
+  SOURCES extras/dev/dev_cluster.cc extras/dev/dev_main.cc
+  DEPENDS stage4_program
+  WITH_PRODUCT)
 
 tinykv_test(tinykv_dev_test
   SOURCES extras/dev/dev_test.cc
@@ -110,4 +111,6 @@ tinykv_test(tinykv_dev_test
   LABELS server)
 add_dependencies(tinykv_dev_test tinykv-ctl tinykv-dev)
 
-add_subdirectory(product/raw)
+if(TINYKV_PRODUCT)
+  add_subdirectory(product)
+endif()

@@ -3,13 +3,6 @@
 # common_region_routes is apart from common_client, because the simulations use it without gRPC.
 tinykv_library(common_region_routes SOURCES region_routes.cc DEPENDS common_base cluster_proto)
 
-set(client_extras "")
-set(txn_extras "")
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/product)  # Hand-outs lack it.
-  set(client_extras product/call_stream.cc product/region_lookup.cc product/shortcuts.cc)
-  set(txn_extras product/locking.cc product/pessimistic_locks.cc)
-  list(TRANSFORM txn_extras PREPEND ../)
-endif()
 tinykv_library(common_client
   SOURCES
     attempt.cc
@@ -30,10 +23,14 @@ tinykv_library(common_client
     scheduler_connection.cc
     scheduler_members.cc
     store_routes.cc
-    ${client_extras}
-  DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto)
-add_subdirectory(product)
+  DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto
+  WITH_PRODUCT product/call_stream.cc product/region_lookup.cc product/shortcuts.cc)
+if(TINYKV_PRODUCT)
+  add_subdirectory(product)
+endif()
 
+set(txn_product product/locking.cc product/pessimistic_locks.cc)
+list(TRANSFORM txn_product PREPEND ../)
 add_subdirectory(txn)  # transactions
 
 tinykv_test(common_client_test

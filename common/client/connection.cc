@@ -29,7 +29,7 @@ absl::Status CheckOptions(const ClientOptions& options) {
 
 }  // namespace
 
-#ifndef TINYKV_CLIENT_EXTRAS
+#ifndef TINYKV_PRODUCT
 std::unique_ptr<Shortcuts> Shortcuts::Make(const ClientOptions&, ClusterRoutes&) {
   return std::make_unique<Shortcuts>();
 }

@@ -15,6 +15,12 @@ set(TINYKV_SANITIZE "" CACHE STRING "sanitizer to build with: empty, address or 
 # gRPC, so ThreadSanitizer still checks them.
 option(TINYKV_WITH_GRPC "build what needs gRPC: server, client, stages" ON)
 
+# The folders named product/ have what the course does not need. A hand-out lacks them.
+option(TINYKV_PRODUCT "build the folders named product/" ON)
+if(EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
+  set(TINYKV_PRODUCT OFF)
+endif()
+
 include(${CMAKE_CURRENT_LIST_DIR}/dependencies.cmake)
 
 # Compilers have false warnings, so warnings are errors only in CI. It sets the environment variable.
@@ -63,7 +69,8 @@ endif()
 
 include(${CMAKE_CURRENT_LIST_DIR}/build_time.cmake)
 
-# Solutions of students may include headers that have moved. So each old path gets a file that includes the new one.
+# Solutions of students and users of the library may include headers that have moved. So each old path gets a file that
+# includes the new one.
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/moved_headers.txt moves)
 foreach(move ${moves})
   string(REGEX MATCH "(.+) (.+)" move "${move}")
@@ -87,13 +94,33 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/HANDOUT)
   endforeach()
 endif()
 
+# Parses the arguments of a library, a program or a test into ARG_SOURCES, ARG_DEPENDS and so on.
+#
+# The keyword WITH_PRODUCT may be followed by sources and libraries. If TINYKV_PRODUCT is on, the target gets them, and
+# the macro of that name. Other targets do not get the macro, so the course and its hand-outs share a compiler cache.
+macro(tinykv_parse_target default_speed)
+  cmake_parse_arguments(ARG "" "SPEED" "SOURCES;DEPENDS;LABELS;WITH_PRODUCT" SPEED ${default_speed} ${ARGN})
+  set(ARG_DEFINITIONS "")
+  if(TINYKV_PRODUCT AND (ARG_WITH_PRODUCT OR "WITH_PRODUCT" IN_LIST ARG_KEYWORDS_MISSING_VALUES))
+    set(ARG_DEFINITIONS TINYKV_PRODUCT)
+    foreach(item ${ARG_WITH_PRODUCT})
+      if(item MATCHES "[.]cc$")
+        list(APPEND ARG_SOURCES ${item})
+      else()
+        list(APPEND ARG_DEPENDS ${item})
+      endif()
+    endforeach()
+  endif()
+endmacro()
+
 # tinykv_library(NAME SOURCES a.cc b.cc DEPENDS other_targets [SPEED hot]) creates a static library. It is warm by
 # default; see tinykv_speed().
 function(tinykv_library name)
-  cmake_parse_arguments(ARG "" "SPEED" "SOURCES;DEPENDS" SPEED warm ${ARGN})
+  tinykv_parse_target(warm ${ARGN})
   tinykv_batches(${name} "${ARG_SOURCES}" sources)
   add_library(${name} STATIC ${sources})
   tinykv_speed(${name} ${ARG_SPEED})
+  target_compile_definitions(${name} PRIVATE ${ARG_DEFINITIONS})
   if(TINYKV_HOLE_FLAGS AND CMAKE_CURRENT_SOURCE_DIR MATCHES "/stage[0-9]-|/common/client/txn$|/lsm$")
     # Set these flags for the files, so that they come after the warnings of tinykv_flags.
     list(FILTER sources EXCLUDE REGEX "_all\\.cc$")
@@ -146,10 +173,11 @@ add_library(tinykv_commit OBJECT ${PROJECT_BINARY_DIR}/commit.cc)
 
 # tinykv_program(NAME SOURCES main.cc DEPENDS …) creates an executable in <build>/bin.
 function(tinykv_program name)
-  cmake_parse_arguments(ARG "" "SPEED" "SOURCES;DEPENDS" SPEED warm ${ARGN})
+  tinykv_parse_target(warm ${ARGN})
   tinykv_batches(${name} "${ARG_SOURCES}" sources)
   add_executable(${name} ${sources})
   tinykv_speed(${name} ${ARG_SPEED})
+  target_compile_definitions(${name} PRIVATE ${ARG_DEFINITIONS})
   if(NOT name MATCHES "_test$")
     target_link_libraries(${name} PRIVATE tinykv_commit)
   endif()
@@ -171,8 +199,9 @@ function(tinykv_test name)
   if(NOT PROJECT_IS_TOP_LEVEL)
     return()
   endif()
-  cmake_parse_arguments(ARG "" "SPEED" "SOURCES;DEPENDS;LABELS" SPEED cold ${ARGN})
+  tinykv_parse_target(cold ${ARGN})
   tinykv_program(${name} SOURCES ${ARG_SOURCES} SPEED ${ARG_SPEED} DEPENDS ${ARG_DEPENDS} tinykv_testing)
+  target_compile_definitions(${name} PRIVATE ${ARG_DEFINITIONS})
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 1200 LABELS "${ARG_LABELS}")
 endfunction()

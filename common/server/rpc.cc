@@ -16,7 +16,7 @@
 #include "common/security/guard.h"
 #include "common/storage/region_error.h"
 #include "common/transport/wire_bytes.h"
-#ifdef TINYKV_SERVER_EXTRAS
+#ifdef TINYKV_PRODUCT
 #include "common/server/product/gzip.h"
 #endif
 
@@ -201,7 +201,7 @@ Rpc::Unary ByRole(Role role, Rpc::Unary trusted, Rpc::Unary other) {
   };
 }
 
-#ifdef TINYKV_SERVER_EXTRAS
+#ifdef TINYKV_PRODUCT
 absl::Status ExpandMessage(Bytes& bytes, uint64_t bytes_max, MemoryBudget& budget,
                            MemoryBudget::Reservation& memory) {
   return Gunzip(bytes, bytes_max, budget, memory);

@@ -28,7 +28,7 @@
 #include "common/server/tinykv_service.h"
 #include "common/transport/store_identity.h"
 #include "common/transport/wire_bytes.h"
-#ifdef TINYKV_SERVER_EXTRAS
+#ifdef TINYKV_PRODUCT
 #include "common/server/product/batch_calls.h"
 #include "common/server/product/unknown_calls.h"
 #endif
@@ -84,7 +84,7 @@ void Configure(const ServerOptions& options, bool has_batches, grpc::ServerBuild
   // gRPC must not expand requests, because it would check their size only afterwards.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_DEFLATE, false);
-#ifndef TINYKV_SERVER_EXTRAS
+#ifndef TINYKV_PRODUCT
   builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_GZIP, false);
 #endif
 }
@@ -120,7 +120,7 @@ class Port {
         ConnectionType::FROM_FD, rules.guard.MakeServerCredentials());
     services_ = MakeServices(std::move(rpcs), rules);
     for (const auto& service : services_) builder.RegisterService(service.get());
-#ifdef TINYKV_SERVER_EXTRAS
+#ifdef TINYKV_PRODUCT
     builder.RegisterCallbackGenericService(&unknown_calls_);
 #endif
     server_ = builder.BuildAndStart();
@@ -146,7 +146,7 @@ class Port {
  private:
   std::string address_;
   std::vector<std::unique_ptr<grpc::Service>> services_;
-#ifdef TINYKV_SERVER_EXTRAS
+#ifdef TINYKV_PRODUCT
   UnknownCalls unknown_calls_;
 #endif
   std::unique_ptr<grpc::Server> server_;
@@ -260,7 +260,7 @@ absl::Status Server::Start() {
     state.ports.push_back(std::move(stores));
   }
   std::ranges::move(TinyKvRpcs(state.handlers, state.runner), std::back_inserter(rpcs));
-#ifdef TINYKV_SERVER_EXTRAS
+#ifdef TINYKV_PRODUCT
   AddBatchCalls(state.options.message_bytes_max, rpcs);
 #endif
   std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));

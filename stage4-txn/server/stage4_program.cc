@@ -25,11 +25,9 @@
 
 namespace tinykv {
 
-#ifndef TINYKV_RAW_KEYS
+#ifndef TINYKV_PRODUCT
 std::unique_ptr<RawAccess> RawAccess::Make(const Parts&) { return std::make_unique<RawAccess>(); }
-#endif
 
-#ifndef TINYKV_LOCKING
 std::unique_ptr<txn::Locking> txn::Locking::Make(const Parts& parts) {
   const auto refuse = [&](const std::string& name, Role role) {
     parts.server.AddRpc(
@@ -41,9 +39,7 @@ std::unique_ptr<txn::Locking> txn::Locking::Make(const Parts& parts) {
   return std::make_unique<Locking>(
       std::make_unique<TxnHandlers>(parts.storage, parts.executor, parts.limits, parts.scheduler));
 }
-#endif
 
-#ifndef TINYKV_LARGE_DATA
 std::unique_ptr<txn::LargeData> txn::LargeData::Make(const Parts& parts) {
   return std::make_unique<LargeData>(parts.storage);
 }

@@ -17,12 +17,14 @@ tinykv_library(common_ctl
     session.cc
     time_text.cc
   DEPENDS ctl_records common_client common_config nlohmann_json::nlohmann_json PkgConfig::LIBEDIT
+  WITH_PRODUCT ctl_product
   SPEED cold)
 
 tinykv_library(ctl_files
   SOURCES load/json_pairs.cc load/pair_file.cc load/table_pairs.cc load/text_file.cc progress_bar.cc transfer_commands.cc
           txn_keys.cc
-  DEPENDS common_ctl common_txn)
+  DEPENDS common_ctl common_txn
+  WITH_PRODUCT ctl_sorted_load)
 
 tinykv_library(ctl_cluster
   SOURCES
@@ -43,14 +45,17 @@ tinykv_library(ctl_cluster
     txn_session.cc
     watch_command.cc
   DEPENDS ctl_files common_sql
+  WITH_PRODUCT ctl_lock_waits
   SPEED cold)
 
-# The hand-out of stage 1 lacks ctl_cluster, and no hand-out has product/.
+# The hand-out of stage 1 lacks ctl_cluster.
 if(TARGET ctl_cluster)
   target_link_libraries(common_ctl PUBLIC ctl_cluster)
   target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_CLUSTER)
 endif()
-add_subdirectory(product)
+if(TINYKV_PRODUCT)
+  add_subdirectory(product)
+endif()
 
 tinykv_program(tinykv-ctl SOURCES main.cc DEPENDS common_ctl SPEED cold)
 

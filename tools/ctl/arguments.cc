@@ -186,7 +186,7 @@ void AddAllCommands(CLI::App& app, Arguments& arguments) {
   AddSchedulerCommands(app, arguments);
   AddRecordCommands(app, arguments);
 #endif
-#ifdef TINYKV_CTL_EXTRAS
+#ifdef TINYKV_PRODUCT
   AddOperatorCommands(app, arguments);
 #endif
 }

@@ -44,7 +44,7 @@ constexpr char kFooter[] =
     "  tinykv-ctl put photo --value-file photo.jpg\n"
     "  tinykv-ctl dump all.tsv && tinykv-ctl --address 10.0.0.7:20160 load all.tsv\n"
     "  tinykv-ctl cluster\n"
-#ifdef TINYKV_CTL_EXTRAS
+#ifdef TINYKV_PRODUCT
     "  tinykv-ctl backup --to monday && tinykv-ctl --address 10.0.0.7:20161 restore monday\n"
 #else
     "  tinykv-ctl backup monday\n"

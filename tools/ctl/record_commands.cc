@@ -19,7 +19,7 @@
 #include "tools/ctl/commands.h"
 #include "tools/ctl/table.h"
 #include "tools/ctl/time_text.h"
-#ifdef TINYKV_CTL_EXTRAS
+#ifdef TINYKV_PRODUCT
 #include "tools/ctl/product/lock_waits.h"
 #endif
 
@@ -34,7 +34,7 @@ using txn::WriteRecord;
 
 constexpr size_t kValueColumnsMax = 40;
 
-#ifndef TINYKV_CTL_EXTRAS
+#ifndef TINYKV_PRODUCT
 // No request waits in the stores of the course.
 std::vector<kvextpb::LockWait> ReadLockWaits(const ClientOptions&, std::ostream&) { return {}; }
 #endif

@@ -7,7 +7,7 @@
 #include "common/client/txn/txn_loader.h"
 #include "tools/ctl/key_access.h"
 #include "tools/ctl/time_text.h"
-#ifdef TINYKV_CTL_EXTRAS
+#ifdef TINYKV_PRODUCT
 #include "tools/ctl/product/sorted_load.h"
 #endif
 
@@ -68,7 +68,7 @@ class TxnKeys final : public KeyAccess {
     return blocking::Run(*database_, body).status();
   }
   absl::Status Load(PairSource source, const Progress& on_progress) override {
-#ifdef TINYKV_CTL_EXTRAS
+#ifdef TINYKV_PRODUCT
     if (may_read_ahead_) return LoadSorted(*database_, session_.options, source, on_progress);
 #endif
     TxnLoader loader(*database_, {.on_progress = on_progress});

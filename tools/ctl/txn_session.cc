@@ -54,7 +54,7 @@ const std::vector<TxnSession::Command>& TxnSession::Commands() {
   static const std::vector<Command> kCommands = {
       {"begin", "begin", "Begin a transaction", 0, 0, &TxnSession::Begin},
       {"get", "get KEY", "Print the value of a key", 1, 1, &TxnSession::Get},
-#ifdef TINYKV_CTL_EXTRAS
+#ifdef TINYKV_PRODUCT
       {"get-for-update", "get-for-update KEY",
        "Wait for a key, lock it, and print its newest value", 1, 1, &TxnSession::GetForUpdate},
 #endif

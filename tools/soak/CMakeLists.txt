@@ -13,10 +13,8 @@ tinykv_library(soak_parts
     store_probe.cc
     timestamp_checker.cc
     timestamp_probe.cc
-  DEPENDS common_client common_txn jepsen_writer nlohmann_json::nlohmann_json)
-if(TARGET stage4_locks)  # Hand-outs lack it.
-  target_compile_definitions(soak_parts PUBLIC TINYKV_PESSIMISTIC_LOCKS)
-endif()
+  DEPENDS common_client common_txn jepsen_writer nlohmann_json::nlohmann_json
+  WITH_PRODUCT)
 tinykv_test(soak_parts_test
   SOURCES
     counters_test.cc
@@ -33,6 +31,7 @@ tinykv_test(soak_parts_test
 tinykv_test(bank_test
   SOURCES bank_test.cc
   DEPENDS soak_parts child_process PkgConfig::HTTPLIB
+  WITH_PRODUCT
   LABELS server)
 target_compile_definitions(bank_test PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:stage4-server>")
 add_dependencies(bank_test stage4-server tinyscheduler-server)

@@ -23,7 +23,7 @@ constexpr Duration kRoundInterval = std::chrono::milliseconds(400);
 constexpr Duration kRoundSpread = std::chrono::milliseconds(20);
 
 TxnMode DrawMode([[maybe_unused]] Random& random) {
-#ifdef TINYKV_PESSIMISTIC_LOCKS
+#ifdef TINYKV_PRODUCT
   if (random.OneIn(3)) return TxnMode::kPessimistic;
 #endif
   return TxnMode::kOptimistic;

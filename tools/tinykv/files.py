@@ -14,6 +14,11 @@ from .workspace import Workspace
 IGNORED = {".git", ".tinykv", "build", "__pycache__"}
 
 
+def is_of_product(name: str) -> bool:
+    """Returns whether a file is below a folder named product/. Hand-outs lack these."""
+    return "product" in name.split("/")[:-1]
+
+
 def listed(workspace: Workspace, suffixes: Sequence[str] = ()) -> list[str]:
     """Returns the sorted paths of the files with one of these suffixes, by default all files.
 

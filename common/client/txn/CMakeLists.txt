@@ -23,10 +23,7 @@ tinykv_library(common_txn
     turns.cc
     txn_loader.cc
     txn_status.cc
-    ${txn_extras}
-  DEPENDS common_client)
-if(txn_extras)
-  target_compile_definitions(common_txn PRIVATE TINYKV_CLIENT_EXTRAS)
-endif()
+  DEPENDS common_client
+  WITH_PRODUCT ${txn_product})
 
 tinykv_test(common_txn_test SOURCES turns_test.cc DEPENDS common_txn sim LABELS common)

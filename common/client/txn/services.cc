@@ -11,7 +11,7 @@
 
 namespace tinykv {
 
-#ifndef TINYKV_CLIENT_EXTRAS
+#ifndef TINYKV_PRODUCT
 std::unique_ptr<ClientLocking> ClientLocking::Make(Services&) { return nullptr; }
 #endif
 

@@ -30,12 +30,15 @@ extract(cpp ${folder}/program/main.cc)
 extract(cmake ${folder}/program/CMakeLists.txt)
 foreach(release 30b629e 7bcb23e7)
   set(released ${SOURCE}/tools/tests/released/${release}.cpp)
-  if(EXISTS ${SOURCE}/tools/tests/released)  # A hand-out lacks it.
-    file(APPEND ${folder}/program/CMakeLists.txt
-         "add_executable(of-${release} \"${released}\")\ntarget_link_libraries(of-${release} TinyKV::tinykv)\n")
-  endif()
+  file(APPEND ${folder}/program/CMakeLists.txt
+       "add_executable(of-${release} \"${released}\")\ntarget_link_libraries(of-${release} TinyKV::tinykv)\n")
 endforeach()
 run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${folder}/installed)
+foreach(header call_stream.h pessimistic_locks.h region_lookup.h)
+  if(NOT EXISTS ${folder}/installed/include/tinykv/common/client/extras/${header})
+    message(FATAL_ERROR "7bcb23e7 installed common/client/extras/${header}, so programs may include it")
+  endif()
+endforeach()
 run(${CMAKE_COMMAND} -G Ninja -S ${folder}/program -B ${folder}/build -DCMAKE_PREFIX_PATH=${folder}/installed)
 run(${CMAKE_COMMAND} --build ${folder}/build)
 

@@ -1,4 +1,4 @@
-# These simulations test what only the product has. No hand-out has this folder.
+# These simulations test what only the product has.
 tinykv_test(mistakes_test
   SOURCES checked_store.cc learners_test.cc merges_test.cc mistakes_test.cc mistakes_world.cc
           mistakes_world_operator.cc

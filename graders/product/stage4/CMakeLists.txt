@@ -1,4 +1,4 @@
-# These tests run the client library against the locks and raw keys of the product. No hand-out has this folder.
+# These tests run the client library against the locks and raw keys of the product.
 tinykv_test(mixed_clients_test
   SOURCES locking_extension.cc mixed_clients.cc mixed_clients_test.cc
   DEPENDS stage3_checks stage4_locks tinykv_raw_key_space txn_cluster

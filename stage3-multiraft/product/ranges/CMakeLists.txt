@@ -1,4 +1,4 @@
-# This folder serves holds, splits and scattering, and refuses what TinyKV lacks of TiKV. Hand-outs lack it.
+# This folder serves holds, splits and scattering, and refuses what TinyKV lacks of TiKV.
 tinykv_library(stage3_caller SOURCES cluster_caller.cc DEPENDS range_proto common_client SPEED cold)
 tinykv_library(stage3_history
   SOURCES deleted_ranges.cc holds.cc

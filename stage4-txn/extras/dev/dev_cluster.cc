@@ -121,7 +121,7 @@ absl::Status DevCluster::StartScheduler() {
   ShortenElections(config.raft);
   PortReservation raw_reservation;
   raw_scheduler_address_ = address;
-#ifdef TINYKV_RAW_KEYS
+#ifdef TINYKV_PRODUCT
   if (!options_.raw) {
     TKV_ASSIGN_OR_RETURN(raw_scheduler_address_, raw_reservation.Reserve(options_.raw_port));
     if (raw_scheduler_address_ == address)

@@ -1,4 +1,4 @@
-# This folder implements server/locking.h. Hand-outs lack it. stage4_locks needs no network.
+# This folder implements server/locking.h. stage4_locks needs no network.
 tinykv_library(stage4_locks
   SOURCES
     check_primary.cc
@@ -19,8 +19,6 @@ tinykv_library(stage4_locks
 tinykv_library(stage4_locking
   SOURCES deadlock_client.cc locking.cc
   DEPENDS care_proto stage2_raftstore stage4_locks stage4_tikv stage4_verified)
-target_link_libraries(stage4_program PUBLIC stage4_locking)
-target_compile_definitions(stage4_program PRIVATE TINYKV_LOCKING)
 
 tinykv_test(stage4_locks_test
   SOURCES lock_keys_test.cc lock_outcomes_test.cc lock_waits_test.cc locking_handlers_test.cc tikv_reads_test.cc

@@ -1,4 +1,4 @@
-# This folder deletes ranges of transactional keys, and guards readers against all changes of old versions. Hand-outs lack it.
+# This folder deletes ranges of transactional keys, and guards readers against all changes of old versions.
 tinykv_library(stage4_ranges
   SOURCES erase_versions.cc guarded_reads.cc history_calls.cc history_guard.cc range_deleter.cc
   DEPENDS lock_proto stage3_ranges stage4_verified)

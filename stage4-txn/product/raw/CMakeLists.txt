@@ -1,11 +1,8 @@
-# This folder implements server/raw_access.h. Hand-outs lack it. The simulation needs only the first library.
+# This folder implements server/raw_access.h. The simulation needs only the first library.
 tinykv_library(tinykv_raw_key_space SOURCES raw_key_space.cc raw_page.cc DEPENDS stage3_raw)
 tinykv_library(stage4_raw
   SOURCES raw_access.cc raw_port_calls.cc
   DEPENDS care_proto stage2_program stage3_tikv tinykv_raw_key_space)
-target_link_libraries(stage4_program PUBLIC stage4_raw)
-target_compile_definitions(stage4_program PRIVATE TINYKV_RAW_KEYS)
-target_compile_definitions(tinykv-dev PRIVATE TINYKV_RAW_KEYS)
 
 tinykv_test(stage4_raw_test SOURCES raw_key_space_test.cc DEPENDS tinykv_raw_key_space model_storage sim LABELS stage4)
 tinykv_test(raw_port_test SOURCES raw_port_test.cc DEPENDS child_process common_client LABELS server)

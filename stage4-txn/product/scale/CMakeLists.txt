@@ -1,8 +1,6 @@
-# This folder implements server/large_data.h. Hand-outs lack it.
+# This folder implements server/large_data.h.
 tinykv_library(stage4_scale
   SOURCES ingesting_storage.cc large_data.cc unchanged_regions.cc
   DEPENDS care_proto stage2_raftstore stage4_ranges stage4_verified)
-target_link_libraries(stage4_program PUBLIC stage4_scale)
-target_compile_definitions(stage4_program PRIVATE TINYKV_LARGE_DATA)
 
 tinykv_test(stage4_scale_test SOURCES unchanged_regions_test.cc DEPENDS stage4_scale model_storage sim LABELS stage4)

@@ -1,6 +1,6 @@
-# These commands are for operators. Hand-outs lack them.
+# These commands are for operators.
 add_subdirectory(backup)
-tinykv_library(ctl_extras
+tinykv_library(ctl_product
   SOURCES
     backup_commands.cc
     compact_command.cc
@@ -14,13 +14,7 @@ tinykv_library(ctl_extras
     stopped_store.cc
   DEPENDS ctl_backup ctl_cluster stage3_caller stage3_raw stage3_rebuild
   SPEED cold)
-target_link_libraries(common_ctl PUBLIC ctl_extras)
-target_compile_definitions(common_ctl PRIVATE TINYKV_CTL_EXTRAS)
 
 tinykv_library(ctl_sorted_load SOURCES sorted_load.cc DEPENDS common_txn)
-target_link_libraries(ctl_files PUBLIC ctl_sorted_load)
-target_compile_definitions(ctl_files PRIVATE TINYKV_CTL_EXTRAS)
 
 tinykv_library(ctl_lock_waits SOURCES lock_waits.cc DEPENDS common_client SPEED cold)
-target_link_libraries(ctl_cluster PUBLIC ctl_lock_waits)
-target_compile_definitions(ctl_cluster PRIVATE TINYKV_CTL_EXTRAS)

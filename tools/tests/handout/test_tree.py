@@ -183,6 +183,20 @@ class HandoutTest(ScratchTest):
             f"repository: course/db\nref: '{commit}'\n",
         )
 
+    def test_it_lacks_every_product_folder_and_keeps_its_cmake_files(self) -> None:
+        cmake = "if(TINYKV_PRODUCT)\n  add_subdirectory(product)\nendif()\n"
+        self.reference("lsm/CMakeLists.txt", cmake)
+        self.reference("lsm/product/sweep/sweep.cc", "")
+        self.reference("lsm/extras/product.cc", "")
+        self.reference("docs/benchmarks.md", "")
+        self.reference("docs/engine.md", "[a](../lsm/product) [b](benchmarks.md) [c](../lsm)\n")
+        self.make()
+        self.assertFalse((self.target / "lsm/product").exists())
+        self.assertFalse((self.target / "docs/benchmarks.md").exists())
+        self.assertTrue((self.target / "lsm/extras/product.cc").exists())
+        self.assertEqual(self.text("lsm/CMakeLists.txt"), cmake)
+        self.assertEqual(self.text("docs/engine.md"), "a b [c](../lsm)\n")
+
     def test_a_release_is_named_by_its_full_commit(self) -> None:
         for release in ("course/db", "course/db@v1", "course/db@0123abc", "db@" + "1" * 40):
             with self.assertRaisesRegex(UsageError, "OWNER/REPOSITORY@COMMIT"):

@@ -16,14 +16,18 @@ from .. import holes
 from ..console import Failure, UsageError
 from ..course import FILE as COURSE
 from ..course import OPEN, Course
-from ..files import listed
+from ..files import is_of_product, listed
 from ..git import git
 from ..workspace import EDITABLE, HANDOUT, Workspace
 from . import leaks, open_classes, trim
 from .open_classes import OpenClass
 
-# Files whose path begins like this are not in a hand-out.
+# These belong to the manual of the product. In a hand-out, links to them become plain text.
+MANUAL_OF_PRODUCT = ("docs/benchmarks.md", "docs/examples/", "tools/packaging/")
+
+# A hand-out lacks every folder named product/, and the files whose path begins like this.
 REFERENCE_ONLY = (
+    *MANUAL_OF_PRODUCT,
     ".ci/",
     ".github/ISSUE_TEMPLATE/",
     ".github/pull_request_template.md",
@@ -151,14 +155,19 @@ def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course =
     manifests = [tomllib.loads(texts[name]) for name in texts if name.endswith("/points.toml")]
     parts = [part for manifest in manifests for part in manifest.get("part", [])]
     programs = [part["program"] for part in parts if course.is_released(part["id"])]
-    left = trim.trimmed(texts, course, programs)
+    left = trim.trimmed(texts, course, programs, unlinked(reference))
     changed = {name: text for name, text in left.items() if text != texts[name]}
     changed[COURSE] = course.text()
     return with_editable_files(with_texts({name: tree[name] for name in left}, changed))
 
 
+def unlinked(reference: Mapping[str, File]) -> set[str]:
+    """Returns the files to which documents may link, although no hand-out has them."""
+    return {name for name in reference if is_of_product(name) or name.startswith(MANUAL_OF_PRODUCT)}
+
+
 def whole_tree(reference: Mapping[str, File], origin_line: str, course: Course) -> Tree:
-    """Returns the student's tree with all stages and all tools."""
+    """Returns the student's tree with all stages."""
     reference = with_solutions(reference, course)
     if course.level == OPEN:
         reference = with_open_classes(reference, (*course.guided, *course.solved))
@@ -267,6 +276,7 @@ def with_switches(text: str) -> str:
 
 def planned(reference: Mapping[str, File], origin_line: str, edit: Callable[[str], str]) -> Tree:
     """Returns a student's tree in which `edit` has changed the files with holes."""
+    reference = {name: file for name, file in reference.items() if not is_of_product(name)}
     found = holes_of(reference)
     tree = without_files(
         {name: edited(file, edit) if name in found else file for name, file in reference.items()},
@@ -360,11 +370,10 @@ def verify(reference: Mapping[str, File], course: Course) -> None:
             solutions.append(replace(solution, lines_min=max(3, count // 2 + 1)))
     texts = texts_of(tree)
     binary = tree.keys() - texts.keys()  # The hand-out has these files, such as pictures.
-    visible = {name: texts[name] for name in texts if not name.startswith(trim.FOR_THE_PRODUCT)}
     findings = [
         *leaks.marks(texts),
-        *leaks.solutions(visible, solutions),
-        *leaks.dead_links(texts, reference.keys() - binary),
+        *leaks.solutions(texts, solutions),
+        *leaks.dead_links(texts, reference.keys() - binary - unlinked(reference)),
     ]
     if findings:
         raise Failure("the hand-out would be wrong; see above", "\n".join(findings))

@@ -1,4 +1,4 @@
-"""Removes from a hand-out what its students do not need: later stages, and tools for the product.
+"""Removes the later stages from a hand-out, and the links to files that it lacks.
 
 For a release by stage, the CMake targets of the released parts and the includes of their sources
 decide which code stays.
@@ -15,31 +15,6 @@ from .. import cpp_text
 from ..course import Course
 from .leaks import with_folders
 
-# No hand-out has files whose path begins like this.
-FOR_THE_PRODUCT = (
-    "common/client/product/",
-    "common/cmake/product/",
-    "common/server/product/",
-    "common/server/product/call_batch.h",
-    "docs/benchmarks.md",
-    "docs/examples/",
-    "tools/product/",
-    "graders/product/",
-    "lsm/product/",
-    "proto/product/carepb.proto",
-    "proto/product/lockpb.proto",
-    "proto/product/rangepb.proto",
-    "stage3-multiraft/product/",
-    "stage4-txn/product/locks/",
-    "stage3-multiraft/product/ranges/",
-    "stage4-txn/product/ranges/",
-    "stage4-txn/product/raw/",
-    "stage4-txn/product/scale/",
-    "tools/ctl/product/",
-    "tools/packaging/",
-    "tools/tests/",
-    "tools/tinykv/product/",
-)
 # These come with the last stage.
 FOR_THE_END = (
     ".clang-tidy",
@@ -84,12 +59,14 @@ class Command:
         return [path for word in self.words for path in (word, joined(self.folder, word))]
 
 
-def trimmed(texts: Mapping[str, str], course: Course, programs: Collection[str]) -> dict[str, str]:
+def trimmed(
+    texts: Mapping[str, str], course: Course, programs: Collection[str], unlinked: Collection[str]
+) -> dict[str, str]:
     """Returns the files that stay, with their new texts. `programs` grade the released parts.
 
-    A binary file has the empty text.
+    A binary file has the empty text. Documents may link to `unlinked`, which `texts` lacks.
     """
-    left = {name: text for name, text in texts.items() if not name.startswith(FOR_THE_PRODUCT)}
+    left = dict(texts)
     dropped: set[str] = set()
     stage = course.through[:1]
     if stage and stage < LAST_STAGE:
@@ -100,10 +77,11 @@ def trimmed(texts: Mapping[str, str], course: Course, programs: Collection[str])
         kept = needed_code(left, [one for one in commands if one.target not in dropped])
         kept |= needed_documents(left, stage)
         left = {name: text for name, text in left.items() if name in kept or is_always_needed(name)}
-    missing = with_folders(texts) - with_folders(left)
+    later = with_folders(texts) - with_folders(left)
+    missing = with_folders([*texts, *unlinked]) - with_folders(left)
     for name, text in left.items():
         if posixpath.basename(name) == CMAKE:
-            left[name] = without_commands(name, text, dropped - {""}, missing)
+            left[name] = without_commands(name, text, dropped - {""}, later)
         elif name.endswith(".md"):
             left[name] = without_links(name, text, missing)
     return left

@@ -1,8 +1,8 @@
-// Hand-outs compile this file instead of product/.
 #include "stage3-multiraft/server/care.h"
 
 namespace tinykv {
 
+#ifndef TINYKV_PRODUCT
 std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig&, const Server&, const Clock&, bool) {
   return std::make_unique<StoreCare>();
 }
@@ -15,5 +15,6 @@ std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig&, Executor&,
 void ExtendStore(raftstore::Extensions&, const ServerConfig&, std::function<uint32_t()>) {}
 
 void ExtendTikvService(TikvService&, const TikvStoreParts&) {}
+#endif
 
 }  // namespace tinykv
