@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import PurePosixPath
 from unittest import mock
 
-from tinykv.lint import checks, comments, names, rules
+from tinykv.lint import checks, comments, names, rules, switch
 
 from ..helpers import ScratchTest
 
@@ -157,6 +157,36 @@ const char* where = "// Nobody";
         self.assertEqual(self.layers("lsm/a_test_util.h", lsm__a_test_cc=""), [])
         self.assertEqual(self.layers("lsm/a_test_util.h", graders__a_cc=""), [])
         self.assertEqual(len(self.layers("lsm/a_test_util.h", lsm__a_cc="")), 1)
+
+    def test_other_code_includes_the_product_only_under_the_macro(self) -> None:
+        self.file("proto/product/carepb.proto")
+        self.assertEqual(self.switched('#include "proto/metapb.pb.h"\n'), [])
+        for header in ("lsm/product/sweep.h", "proto/carepb.pb.h", "proto/carepb.grpc.pb.h"):
+            include = f'#include "{header}"\n'
+            for before, count in (
+                ("", 1),
+                ("#ifdef OTHER\n", 1),
+                ("#ifndef TINYKV_PRODUCT\n", 1),
+                ("#ifdef TINYKV_PRODUCT\n#else\n", 1),
+                ("#ifdef TINYKV_PRODUCT\n#endif\n", 1),
+                ("#ifdef TINYKV_PRODUCT\n", 0),
+                ("#ifdef TINYKV_PRODUCT\n#if A\n#else\n#endif\n", 0),
+                ("#ifndef TINYKV_PRODUCT\n#else\n", 0),
+            ):
+                self.assertEqual(len(self.switched(before + include)), count, before + include)
+            self.assertEqual(self.findings(switch.switched_product, lsm__product__a_h=include), [])
+
+    def test_a_file_that_tests_the_macro_gets_it(self) -> None:
+        text = "// TINYKV_PRODUCT\n#ifndef TINYKV_PRODUCT\n#endif\n"
+        self.assertEqual(self.switched(text, "x WITH_PRODUCT"), [])
+        (finding,) = self.switched(text, "x")
+        self.assertIn("lsm/a.cc:2: tests TINYKV_PRODUCT; add WITH_PRODUCT", finding)
+        (finding,) = self.findings(switch.switched_product, lsm__a_h=text)
+        self.assertIn("lsm/a.h:2: a header tests", finding)
+
+    def switched(self, text: str, depends: str = "x WITH_PRODUCT y") -> list[str]:
+        self.file("lsm/CMakeLists.txt", f"tinykv_library(t SOURCES a.cc DEPENDS {depends})")
+        return self.findings(switch.switched_product, lsm__a_cc=text)
 
     def test_a_folder_that_is_no_layer_is_named(self) -> None:
         self.assertIn("not a layer", self.layers("lsm/db.h", misc__a_cc="")[0])

@@ -33,17 +33,18 @@ def separate_names(root: Path, sources: Iterable) -> Iterator[str]:
         return
     by_path = {str(source.path): source for source in sources}
     for folder in sorted({parent for source in by_path.values() for parent in source.path.parents}):
-        for names in targets_of(root / folder / "CMakeLists.txt"):
+        for words in arguments_of_targets(root / folder / "CMakeLists.txt"):
+            names = [word for word in words if word.endswith(".cc")]
             paths = [str(folder / name) for name in names if not name.endswith(TASK)]
             yield from repeated([by_path[path] for path in paths if path in by_path])
 
 
-def targets_of(cmake_file: Path) -> Iterator[list[str]]:
-    """Returns the .cc files of each target of a CMakeLists.txt."""
+def arguments_of_targets(cmake_file: Path) -> Iterator[list[str]]:
+    """Returns the arguments after SOURCES for each target of a CMakeLists.txt."""
     if cmake_file.is_file():
         text = re.sub(r"#[^\n]*", "", cmake_file.read_text(encoding="utf-8"))
         for match in TARGET.finditer(text):
-            yield re.findall(r"\S+\.cc\b", match[1])
+            yield match[1].split()
 
 
 def repeated(sources: Iterable) -> Iterator[str]:

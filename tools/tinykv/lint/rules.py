@@ -14,6 +14,7 @@ from pathlib import Path, PurePosixPath
 from .. import cpp_text, holes
 from .comments import plain_comments
 from .names import separate_names
+from .switch import switched_product
 
 FUNCTION_LINES_MAX = 70
 FILE_LINES_MAX = 600
@@ -279,6 +280,7 @@ RULES = [
     Rule("lines are short", short_lines),
     Rule("includes respect the layers", layered_includes),
     Rule("includes start at the root", rooted_includes),
+    Rule("one switch decides about product/", switched_product),
     Rule("every .cc is built", built_files),
     Rule("names in unnamed namespaces differ within a target", separate_names),
     Rule("no test is switched off", running_tests),
