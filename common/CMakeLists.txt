@@ -81,6 +81,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       server/descriptor_limit.cc
       transport/grpc_transport.cc
       transport/raft_sender.cc
+      server/port.cc
       server/server.cc
       server/server_main.cc
       server/status_page.cc

@@ -2,6 +2,8 @@
 
 #include <ctime>
 
+#include "common/base/replaceable.h"
+
 namespace tinykv {
 namespace {
 
@@ -22,7 +24,7 @@ class RealClock final : public Clock {
 
 }  // namespace
 
-Clock& SystemClock() {
+TKV_REPLACEABLE Clock& SystemClock() {
   static RealClock clock;
   return clock;
 }

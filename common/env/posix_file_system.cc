@@ -12,6 +12,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "common/base/replaceable.h"
 #include "common/base/status.h"
 #include "common/env/file_system.h"
 
@@ -316,12 +317,12 @@ class RealFileSystem final : public FileSystem {
 
 }  // namespace
 
-FileSystem& PosixFileSystem() {
+TKV_REPLACEABLE FileSystem& PosixFileSystem() {
   static RealFileSystem file_system;
   return file_system;
 }
 
-absl::StatusOr<uint64_t> FreeBytes(const std::string& directory) {
+TKV_REPLACEABLE absl::StatusOr<uint64_t> FreeBytes(const std::string& directory) {
   struct statvfs found = {};
   if (::statvfs(directory.c_str(), &found) != 0) return ErrnoStatus("statvfs", directory, errno);
   return uint64_t{found.f_bavail} * found.f_frsize;

@@ -14,6 +14,7 @@
 
 #include "common/base/check.h"
 #include "common/base/mutex.h"
+#include "common/base/replaceable.h"
 #include "common/env/executor.h"
 #include "common/env/inbox.h"
 
@@ -109,7 +110,7 @@ class ThreadExecutor final : public Executor {
 
 bool IsExecutorThread() { return is_executor_thread; }
 
-std::unique_ptr<Executor> MakeThreadExecutor(const ThreadExecutorOptions& options) {
+TKV_REPLACEABLE std::unique_ptr<Executor> MakeThreadExecutor(const ThreadExecutorOptions& options) {
   return std::make_unique<ThreadExecutor>(options);
 }
 

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/replaceable.h"
+
 namespace tinykv {
 namespace {
 
@@ -39,7 +41,7 @@ void Disconnect(int socket, const channelz::Ends& ends) {
 ConnectionWatch::ConnectionWatch(const Limits& limits)
     : limits_(limits), executor_(MakeThreadExecutor({.name = "connections"})) {}
 
-void ConnectionWatch::Start() {
+TKV_REPLACEABLE void ConnectionWatch::Start() {
   Repeat(kCallCheckInterval, &ConnectionWatch::LimitCalls);
   Repeat(std::max<Duration>(limits_.idle_timeout / kIdleChecksPerTimeout, kCallCheckInterval),
          &ConnectionWatch::CloseIdleConnections);

@@ -9,6 +9,7 @@
 
 #include "common/base/check.h"
 #include "common/base/log_output.h"
+#include "common/base/replaceable.h"
 #include "common/server/output_queue.h"
 
 namespace tinykv {
@@ -48,19 +49,21 @@ const OutputQueue* LogQueue() {
   return queues == nullptr ? nullptr : &queues->errors;
 }
 
-void PrintLine(const std::string& text) {
+TKV_REPLACEABLE void PrintLine(const std::string& text) {
   standard_queues.load()->errors.Flush(kLogBeforeOutputTimeout);
   standard_queues.load()->output.Add(text + '\n');
 }
 
-void PrintErrorLine(const std::string& text) { standard_queues.load()->errors.Add(text + '\n'); }
+TKV_REPLACEABLE void PrintErrorLine(const std::string& text) {
+  standard_queues.load()->errors.Add(text + '\n');
+}
 
 void ReopenOutputFiles() {
   standard_queues.load()->errors.Reopen();
   standard_queues.load()->output.Reopen();
 }
 
-void FlushOutput() {
+TKV_REPLACEABLE void FlushOutput() {
   const Duration deadline = SystemClock().Now() + kLastLinesTimeout;
   standard_queues.load()->errors.Flush(kLastLinesTimeout);
   standard_queues.load()->output.Flush(deadline - SystemClock().Now());

@@ -13,6 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include "common/base/log.h"
+#include "common/base/replaceable.h"
 #include "common/base/status.h"
 #include "common/base/version.h"
 #include "common/config/config.h"
@@ -347,7 +348,7 @@ int RunServer(const ServerProgram& program, int argc, char** argv) {
   return exit_status;
 }
 
-void PrepareProcess() {
+TKV_REPLACEABLE void PrepareProcess() {
   BlockSignals();
   InstallCrashReport();
   StartOutputQueues();

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "common/base/log.h"
+#include "common/base/replaceable.h"
 #include "common/base/strings.h"
 #include "common/env/clock.h"
 #include "common/server/process_output.h"
@@ -111,7 +112,7 @@ void EndBySignal(int number) {
   _exit(128 + number);  // The first process of a container survives its own signals.
 }
 
-bool WaitForStopSignal(Duration timeout) {
+TKV_REPLACEABLE bool WaitForStopSignal(Duration timeout) {
   StopRequest& request = StopRequestOfProcess();
   std::unique_lock lock(request.mutex);
   return request.made.wait_for(lock, timeout, [&] { return request.is_made; });

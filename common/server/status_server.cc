@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <nlohmann/json.hpp>
 
+#include "common/base/replaceable.h"
 #include "common/base/status.h"
 #include "common/security/guard.h"
 #include "common/server/connection_acceptor.h"
@@ -187,7 +188,7 @@ void StatusServer::AddPages(std::vector<StatusPage> pages) {
   }
 }
 
-absl::Status StatusServer::Start(const std::string& listen) {
+TKV_REPLACEABLE absl::Status StatusServer::Start(const std::string& listen) {
   TKV_ASSIGN_OR_RETURN(Address address, ParseAddress(listen));
   TKV_ASSIGN_OR_RETURN(const auto acceptor, ConnectionAcceptor::Listen(address));
   address.port = acceptor->port();

@@ -1,0 +1,6 @@
+#pragma once
+
+// TKV_REPLACEABLE marks the definition of a function with which a program reaches its machine: a
+// clock, threads, a disk, signals or a socket. The simulation of whole servers links its own
+// definition instead, so it runs the same compiled code as the servers.
+#define TKV_REPLACEABLE [[gnu::weak]]

@@ -1,0 +1,129 @@
+#include "common/server/port.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include <grpcpp/health_check_service_interface.h>
+#include <grpcpp/impl/service_type.h>
+#include <grpcpp/resource_quota.h>
+#include <grpcpp/server.h>
+#include <grpcpp/server_builder.h>
+
+#include "common/base/check.h"
+#include "common/base/replaceable.h"
+#include "common/base/status.h"
+#include "common/security/guard.h"
+#include "common/server/connection_acceptor.h"
+#include "common/server/connection_watch.h"
+#include "common/server/server.h"
+#include "common/transport/wire_bytes.h"
+#ifdef TINYKV_PRODUCT
+#include "common/server/product/unknown_calls.h"
+#endif
+
+namespace tinykv {
+namespace {
+
+// gRPC closes connections whose pings arrive at shorter intervals than this. While a stream or a
+// request is open, other stores ping every 2 s (GrpcTransportOptions), and clients every 10 s
+// (ClientOptions). The limit is lower than 2 s to allow for jitter.
+constexpr int kPingIntervalMillisMin = 1000;
+
+// Clients use this name to check the health of the service TinyKv.
+constexpr char kServiceName[] = "tinykvpb.TinyKv";
+
+int AsGrpcLimit(uint64_t bytes) {
+  return static_cast<int>(std::min<uint64_t>(bytes, std::numeric_limits<int>::max()));
+}
+
+void Configure(const ServerOptions& options, bool has_batches, grpc::ServerBuilder& builder) {
+  const uint64_t arriving_bytes_max =
+      std::max(options.buffer_bytes_max, 2 * options.message_bytes_max);
+  // gRPC has one limit for all rpcs. UnaryCall::Admit() applies the limit for one request.
+  builder.SetMaxReceiveMessageSize(
+      AsGrpcLimit(has_batches ? arriving_bytes_max : options.message_bytes_max));
+  builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS,
+                             kPingIntervalMillisMin);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS,
+                             static_cast<int>(options.keepalive_interval.count()));
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS,
+                             static_cast<int>(options.keepalive_timeout.count()));
+  builder.AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
+                             ToGrpcMillis(options.handshake_timeout));
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kCallsPerConnectionMax);
+  builder.SetResourceQuota(grpc::ResourceQuota().Resize(arriving_bytes_max));
+  // Do not compress responses, because processor time usually limits the throughput.
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_COMPRESSION, 0);
+  // gRPC must not expand requests, because it would check their size only afterwards.
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
+  builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_DEFLATE, false);
+#ifndef TINYKV_PRODUCT
+  builder.SetCompressionAlgorithmSupportStatus(GRPC_COMPRESS_GZIP, false);
+#endif
+}
+
+class GrpcPort final : public Port {
+ public:
+  GrpcPort(std::string address, std::unique_ptr<ConnectionAcceptor> acceptor)
+      : address_(std::move(address)), acceptor_(std::move(acceptor)) {}
+
+  const std::string& address() const override { return address_; }
+
+  void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules,
+             ConnectionWatch& watch) override {
+    grpc::ServerBuilder builder;
+    Configure(options, std::ranges::any_of(rpcs, &Rpc::carries_batches), builder);
+    using ConnectionType = grpc::ServerBuilder::experimental_type::ExternalConnectionType;
+    auto connections = builder.experimental().AddExternalConnectionAcceptor(
+        ConnectionType::FROM_FD, rules.guard.MakeServerCredentials());
+    services_ = MakeServices(std::move(rpcs), rules);
+    for (const auto& service : services_) builder.RegisterService(service.get());
+#ifdef TINYKV_PRODUCT
+    builder.RegisterCallbackGenericService(&unknown_calls_);
+#endif
+    server_ = builder.BuildAndStart();
+    TKV_CHECK(server_ != nullptr);
+    server_->GetHealthCheckService()->SetServingStatus(kServiceName, true);
+    const ConnectionLimits limits = {.connections_max = options.connections_max,
+                                     .send_timeout = options.keepalive_timeout};
+    acceptor_->Start(limits, [&watch, connections = std::move(connections)](int socket) {
+      if (!watch.Admits(socket)) return static_cast<void>(close(socket));
+      grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
+      connection.fd = socket;
+      connection.listener_fd = socket;  // Newer versions of gRPC refuse a connection without one.
+      connections->HandleNewConnection(&connection);
+    });
+  }
+
+  void SetServing(bool serving) override {
+    server_->GetHealthCheckService()->SetServingStatus(serving);
+  }
+  void StopAccepting() override { acceptor_.reset(); }
+  void Shutdown(std::chrono::system_clock::time_point deadline) override {
+    server_->Shutdown(deadline);
+  }
+
+ private:
+  const std::string address_;
+  std::vector<std::unique_ptr<grpc::Service>> services_;
+#ifdef TINYKV_PRODUCT
+  UnknownCalls unknown_calls_;
+#endif
+  std::unique_ptr<grpc::Server> server_;
+  std::unique_ptr<ConnectionAcceptor> acceptor_;
+};
+
+}  // namespace
+
+TKV_REPLACEABLE absl::StatusOr<std::unique_ptr<Port>> OpenPort(const std::string& address) {
+  TKV_ASSIGN_OR_RETURN(Address actual, ParseAddress(address));
+  TKV_ASSIGN_OR_RETURN(auto acceptor, ConnectionAcceptor::Listen(actual));
+  actual.port = acceptor->port();
+  return std::make_unique<GrpcPort>(actual.ToString(), std::move(acceptor));
+}
+
+}  // namespace tinykv
