@@ -1,6 +1,7 @@
 #include "common/client/product/call_stream.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "common/env/burst.h"
@@ -54,28 +55,28 @@ CallStream::Added CallStream::Add(kvextpb::CallBatch::Method method, Shortcuts::
 }
 
 bool CallStream::Tick() {
-  std::vector<Waiting> late;
+  std::map<uint64_t, Waiting> late;
   bool cancels = false;
   {
     MutexLock lock(mutex_);
     if (state_ == State::kEnded) return false;
     const Duration now = clock_.Now();
-    uint64_t late_id_max = 0;
     for (auto at = waiting_.begin(); at != waiting_.end();) {
       const auto call = at++;
       if (call->second.deadline > now) continue;
-      late_id_max = std::max(late_id_max, call->first);
-      late.push_back(std::move(waiting_.extract(call).mapped()));
+      auto found = waiting_.extract(call);
+      late.emplace(found.key(), std::move(found.mapped()));
     }
     if (!late.empty() || now - last_use_ > kUnusedStreamTime) {
       state_ = std::max(state_, State::kClosing);
     }
     // A request must not be sent after its caller has given up. The other calls keep their time.
+    const uint64_t late_id_max = late.empty() ? 0 : late.rbegin()->first;
     const bool has_unsent = late_id_max + next_.ids_size() > last_id_;
     cancels = state_ >= State::kClosing && (waiting_.empty() || has_unsent);
   }
   if (cancels) context_.TryCancel();
-  for (Waiting& call : late) call.done({grpc::DEADLINE_EXCEEDED, ""});
+  for (auto& [id, call] : late) call.done({grpc::DEADLINE_EXCEEDED, ""});
   return true;
 }
 
@@ -89,10 +90,10 @@ void CallStream::OnReadDone(bool ok) {
 }
 
 void CallStream::OnDone(const grpc::Status& status) {
-  absl::flat_hash_map<uint64_t, Waiting> failed;
+  std::map<uint64_t, Waiting> failed;  // The callers continue in the order of their calls.
   {
     MutexLock lock(mutex_);
-    failed.swap(waiting_);
+    for (auto& [id, call] : std::exchange(waiting_, {})) failed.emplace(id, std::move(call));
     state_ = State::kEnded;
     ended_.NotifyAll();
   }
