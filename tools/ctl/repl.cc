@@ -43,7 +43,8 @@ void PrintHelp(Session& session) {
   session.out << "Example: put \"two words\" caf\\xc3\\xa9\n";
 }
 
-// Runs the command in `words`. REQUIRES: !words.empty().
+}  // namespace
+
 ExitCode RunWords(Session& session, std::vector<std::string> words) {
   Line line;
   const std::string& command = words.front();
@@ -66,8 +67,6 @@ ExitCode RunWords(Session& session, std::vector<std::string> words) {
     return session.Fail(InvalidArgument(MissingCommandText(line.app)));
   return RunCommand(session, line.arguments);
 }
-
-}  // namespace
 
 LineSource LinesOf(std::istream& script) {
   return [&script, is_first = true]() mutable -> std::optional<std::string> {

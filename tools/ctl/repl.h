@@ -28,6 +28,9 @@ LineSource LinesOf(std::istream& script);
 // Returns kError if a line failed, and kOk otherwise. A missing key is not a failure.
 ExitCode RunRepl(Session& session, const LineSource& next_line);
 
+// Runs the command in `words`. REQUIRES: !words.empty().
+ExitCode RunWords(Session& session, std::vector<std::string> words);
+
 // Splits a line into words. Errors: kInvalidArgument if a quote is not closed.
 absl::StatusOr<std::vector<std::string>> SplitLine(std::string_view line);
 
