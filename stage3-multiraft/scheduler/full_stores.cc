@@ -16,10 +16,9 @@ std::optional<Operator> LeaveFullStore(const RegionReport& region, const StoreTa
   for (const auto& [from, store] : stores.stores()) {
     if (!store.health.is_full || FindPeerOn(region, from) == nullptr) continue;
     const StoreInfo* best = nullptr;
-    for (const StoreInfo* to : FindTargets(region, stores)) {
-      if (WouldBecomeFull(*to, region) || !CheckMove({from, to->record.id()}, region, stores).ok())
-        continue;
-      if (best == nullptr || FillWith(*to, to->bytes) < FillWith(*best, best->bytes)) best = to;
+    for (const auto& [id, to] : stores.stores()) {
+      if (WouldBecomeFull(to, region) || !CheckMove({from, id}, region, stores).ok()) continue;
+      if (best == nullptr || FillWith(to, to.bytes) < FillWith(*best, best->bytes)) best = &to;
     }
     if (best != nullptr) return PlanRequestedMove({from, best->record.id()}, region, stores);
   }
