@@ -9,7 +9,7 @@ up, status, down                             cluster/up.py, cluster/status.py, c
 
 Several commands share the other modules here: console.py (output), process.py (other programs),
 workspace.py (paths), files.py (the files of the project), flags.py, cpp_text.py (a reader of C++),
-holes.py (the function bodies that students write), gtest_report.py, packages.py and others.
+holes.py (the function bodies that students write), solution.py (the flag --solution) and others.
 
 The code uses only the standard library and needs Python 3.11 or later.
 """

@@ -6,8 +6,8 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-from . import packages, setup
-from .console import Failure, Step, UsageError, did_you_mean
+from . import packages, setup, solution
+from .console import Failure, Step, UsageError, did_you_mean, say
 from .flags import Parser
 from .process import capture, cores, follow
 from .workspace import Workspace, shown
@@ -53,8 +53,16 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     parser.add_argument(
         "--bin", action="store_true", help="put the servers into bin/, with the original TinyKV's names"
     )
+    solution.add_flag(workspace, parser)
     options = parser.parse(words)
-    if options.editor:
+    if options.solution:
+        if options.editor or options.bin:
+            parser.error("--solution works without --editor and --bin")
+        # Some unit tests expect our design, so the default is not to build everything.
+        tree = solution.prepared(workspace, options.solution)
+        build(tree, options.preset, options.target or list(BIN.values()))
+        say(f"the programs are in {shown(tree.build(options.preset) / 'bin')}")
+    elif options.editor:
         prepare_editor(workspace)
     elif options.bin:
         fill_bin(workspace, options.preset)

@@ -406,7 +406,7 @@ class StandaloneTest(ScratchTest):
 
     def flags(self, **changes) -> argparse.Namespace:
         flags = {"stage": None, "stores": None, "schedulers": None, "data": None} | changes
-        return argparse.Namespace(**flags)
+        return argparse.Namespace(solution=None, **flags)
 
     def test_it_is_one_store_without_a_scheduler(self) -> None:
         flags = self.flags()

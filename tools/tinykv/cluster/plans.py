@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ..console import UsageError
+from ..solution import state_of
 from ..workspace import Workspace
 from . import address as addresses, scheduled, security
 from .address import Address
@@ -45,6 +46,7 @@ class Options:
     config: Path | None = None
     tls: bool = False
     insecure: bool = False
+    solution: str | None = None
 
     @property
     def has_scheduler(self) -> bool:
@@ -63,6 +65,8 @@ def check(options: Options) -> None:
     if options.stage not in SERVERS:
         there = ", ".join(str(stage) for stage in SERVERS)
         raise UsageError(f"--stage {options.stage}: unknown stage; this tree has {there}")
+    if options.solution and options.stage < 2:
+        raise UsageError("--solution needs a cluster; for stage 1, run ./tinykv up in the hand-out")
     if options.stores is not None and options.stage < 2:
         raise UsageError(
             f"--stores {options.stores}: stage {options.stage} runs a single server; "
@@ -169,20 +173,31 @@ def needs_raw_port(workspace: Workspace, options: Options) -> bool:
 
 def store_group(workspace: Workspace, program: Path, options: Options) -> Group:
     """Returns where the stores are. The flags and the configuration have the addresses of store 1."""
-    folder = workspace.state / f"stage{options.stage}"
     configured = settings(options.config) if options.config else {}
     check_cluster_settings(options, configured)
     return Group(
         "store",
         program,
         options.config,
-        options.data or Path(str(configured.get("data", folder / "data"))).absolute(),
-        folder,
+        data_of(workspace, options),
+        logs_of(workspace, options),
         options.listen or first_address(configured, "listen", FIRST_STORE_LISTEN_DEFAULT),
         options.status_listen
         or first_address(configured, "status_listen", FIRST_STORE_STATUS_LISTEN_DEFAULT),
         protection=protect(workspace, options),
     )
+
+
+def logs_of(workspace: Workspace, options: Options) -> Path:
+    """Returns the folder for the logs of a cluster."""
+    return state_of(workspace, options.solution or "") / f"stage{options.stage}"
+
+
+def data_of(workspace: Workspace, options: Options) -> Path:
+    """Returns the folder that has the data folders of a cluster."""
+    configured = settings(options.config) if options.config else {}
+    default = logs_of(workspace, options) / "data"
+    return options.data or Path(str(configured.get("data", default))).absolute()
 
 
 def check_cluster_settings(options: Options, configured: dict[str, object]) -> None:

@@ -54,7 +54,7 @@ def start_group(
         new.append((plan, server.spawn(plan), log_begin))
         started.append(new[-1])
         members.append(server.new_member(plan, new[-1][1]))
-        state.save(workspace, Cluster(running.stage, members))
+        state.save(workspace, dataclasses.replace(running, members=members))
     for plan, child, log_begin in new:
         with Step(f"starting {plan.name}") as step:
             answer = server.wait_until_serving(plan, child, log_begin)
@@ -64,7 +64,7 @@ def start_group(
             members[place], address=answer["address"], data=answer["data"]
         )
     members.sort(key=lambda member: member.name)
-    cluster = Cluster(running.stage, members)
+    cluster = dataclasses.replace(running, members=members)
     state.save(workspace, cluster)
     if running.stage >= 2:
         wait_for_leader(cluster, wanted[0].role, new)
@@ -98,7 +98,7 @@ def revive(workspace: Workspace, cluster: Cluster, program: Path) -> Cluster:
         warn(f"{member.name} (pid {member.pid}) had died; starting it again")
         dead.append(member)
     restarts = [plans.revival(program, member) for member in dead]
-    rest = Cluster(cluster.stage, running)
+    rest = dataclasses.replace(cluster, members=running)
     state.save(workspace, rest)
     try:
         return start(workspace, rest, restarts)

@@ -49,6 +49,7 @@ class Cluster:
 
     stage: int
     members: list[Member]
+    solution: str = ""  # See solution.py.
 
     @property
     def schedulers(self) -> list[Member]:
@@ -85,7 +86,8 @@ def load(workspace: Workspace) -> Cluster | None:
     file = path(workspace)
     try:
         content = json.loads(file.read_text(encoding="utf-8"))
-        return Cluster(content["stage"], [Member(**member) for member in content["members"]])
+        members = [Member(**member) for member in content["members"]]
+        return Cluster(content["stage"], members, content.get("solution", ""))
     except FileNotFoundError:
         return None
     except (ValueError, KeyError, TypeError) as error:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from ..console import GREEN, RED, colour, duration, say
 from ..flags import Parser
+from ..solution import LAST_STAGE, text_of
 from ..workspace import Workspace, shown
 from . import address as addresses, leader, server, sql, state
 from .state import Cluster, Member
@@ -22,6 +23,7 @@ Exits 0 if the servers accept requests, else 1.
            failed (runs, but an error has stopped it), crashed or stopped; with several
            servers, the worst of their states
   stage    the stage that is up, or null
+  solution only after up --solution: the path or the name of the solution
   servers  for each server: name (the program, or store-N or scheduler-N), pid, address,
            status_address, data, log, state, and report, its answer to GET /status
            (null if there is none)
@@ -53,7 +55,9 @@ def status(workspace: Workspace, as_json: bool) -> int:
         servers = [
             {**public(member), "state": found, "report": report} for member, found, report in checks
         ]
-        say(json.dumps({"state": verdict, "stage": cluster.stage, "servers": servers}, indent=2))
+        whose = {"solution": cluster.solution} if cluster.solution else {}
+        answer = {"state": verdict, "stage": cluster.stage, **whose, "servers": servers}
+        say(json.dumps(answer, indent=2))
     elif cluster.stage < 2:
         print_server(cluster.stage, *checks[0])
     else:
@@ -119,7 +123,15 @@ def print_cluster(
     if cluster.members[0].data:
         print_folders(cluster)
     if verdict == "crashed":
-        say("restart the dead servers with ./tinykv up; their data is kept")
+        say(f"restart the dead servers with {up_command(cluster)}; their data is kept")
+
+
+def up_command(cluster: Cluster) -> str:
+    """Returns the command that starts a cluster again."""
+    if not cluster.solution:
+        return "./tinykv up"
+    stage = "" if cluster.stage == LAST_STAGE else f" --stage {cluster.stage}"
+    return f"./tinykv up{stage} --solution {text_of(cluster.solution)}"
 
 
 def trouble_text(found: str, report: dict | None) -> str:
@@ -206,5 +218,7 @@ def describe(member: Member) -> None:
 def print_folders(cluster: Cluster) -> None:
     """Prints the data folders and the logs of a cluster."""
     first = cluster.members[0]
+    if cluster.solution:
+        say(f"  solution {text_of(cluster.solution)}")
     say(f"  data     {shown(Path(first.data).parent)}/")
     say(f"  logs     {shown(Path(first.log).parent)}/*.log")

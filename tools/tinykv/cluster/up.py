@@ -7,17 +7,17 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
-from .. import build
+from .. import build, solution as solutions
 from ..console import Failure, UsageError, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import address as addresses, copies, plans, scheduled, security, sql, state
+from . import address as addresses, copies, owner, plans, scheduled, security, sql, state
 from .address import Address
 from .group import STORES_DEFAULT, remember_cluster_id
 from .plans import Options
 from .start import revive, start
 from .state import Cluster
-from .status import describe_all
+from .status import describe_all, up_command
 
 HELP = f"""\
 A flag overrides the configuration file. Without --stage, the command uses the stage that
@@ -102,6 +102,7 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv up with the flags in `words`."""
     add_flags(workspace, parser)
+    solutions.add_flag(workspace, parser)
     arguments = parser.parse(words)
     if not arguments.add_store:
         program = None if arguments.sql is None else Path(os.path.abspath(arguments.sql))
@@ -138,6 +139,7 @@ def options_of(workspace: Workspace, arguments: argparse.Namespace) -> Options:
         config=path(arguments.config),
         tls=arguments.tls,
         insecure=arguments.insecure,
+        solution=arguments.solution,
     )
 
 
@@ -150,7 +152,8 @@ def make_standalone(workspace: Workspace, arguments: argparse.Namespace) -> None
     arguments.stage = plans.TRANSACTIONS
     arguments.stores = 1
     arguments.schedulers = 0
-    arguments.data = arguments.data or str(workspace.state / "standalone")
+    folder = solutions.state_of(workspace, arguments.solution or "")
+    arguments.data = arguments.data or str(folder / "standalone")
 
 
 def up(workspace: Workspace, options: Options, program: Path | None = None) -> int:
@@ -165,16 +168,13 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
             check_same(cluster, options)
             if all(member.alive() for member in cluster.members):
                 return already_up(cluster)
-            program = program or built(workspace, options.stage, bool(cluster.schedulers))
+            program = program or built(workspace, cluster, bool(cluster.schedulers))
             cluster = revive(workspace, cluster, program)
         else:
             if cluster:
-                warn(f"the server of stage {cluster.stage} had died; starting it again")
+                warn(death_of(cluster, options))
                 state.remove(workspace)
-            program = program or built(workspace, options.stage, options.has_scheduler)
-            wanted = plans.all_plans(workspace, program, options)
-            cluster = start(workspace, Cluster(options.stage, []), wanted)
-            remember_cluster_id(wanted[0])
+            cluster = start_all(workspace, options, program)
     if cluster.schedulers:
         copies.wait_for(cluster)
     say(f"stage {options.stage} is up")
@@ -183,6 +183,28 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
         say(f"TiKV's raw clients use {','.join(raw)}")
     suggest(workspace, cluster)
     return 0
+
+
+def death_of(cluster: Cluster, options: Options) -> str:
+    """Returns the warning for a cluster whose servers have all died."""
+    if cluster.solution == (options.solution or ""):
+        return f"the server of stage {cluster.stage} had died; starting it again"
+    return f"the cluster with {solutions.described(cluster.solution)} had died; starting another"
+
+
+def start_all(workspace: Workspace, options: Options, program: Path | None) -> Cluster:
+    """Builds and starts all servers. REQUIRES: no server runs."""
+    empty = Cluster(options.stage, [], options.solution or "")
+    data = plans.data_of(workspace, options) if options.stage >= 2 else None
+    if data:
+        owner.check(data, empty.solution)
+    program = program or built(workspace, empty, options.has_scheduler)
+    wanted = plans.all_plans(workspace, program, options)
+    if data:
+        owner.remember(data, empty.solution)
+    cluster = start(workspace, empty, wanted)
+    remember_cluster_id(wanted[0])
+    return cluster
 
 
 def add_store(workspace: Workspace, program: Path | None = None) -> int:
@@ -196,7 +218,7 @@ def add_store(workspace: Workspace, program: Path | None = None) -> int:
                 f"--add-store: stage {cluster.stage} is up without a scheduler, which would move "
                 "data to the new store"
             )
-        program = program or built(workspace, cluster.stage, with_scheduler=False)
+        program = program or built(workspace, cluster, with_scheduler=False)
         plan = scheduled.addition(program, cluster)
         cluster = start(workspace, cluster, [plan])
     say(f"{plan.name} is up; the scheduler will move regions to it")
@@ -212,14 +234,16 @@ def default_stage(workspace: Workspace) -> int:
     return plans.newest(workspace)
 
 
-def built(workspace: Workspace, stage: int, with_scheduler: bool) -> Path:
-    """Builds the servers of a stage and the client. Returns the path of the store's server."""
+def built(workspace: Workspace, cluster: Cluster, with_scheduler: bool) -> Path:
+    """Builds the servers of a cluster and the client. Returns the path of the store's server."""
+    stage = cluster.stage
     if not (workspace.root / plans.SOURCES[stage]).is_file():
         raise UsageError(f"--stage {stage}: this tree has no server for that stage yet")
     name = plans.SERVERS[stage]
     schedulers = [scheduled.PROGRAM] if with_scheduler else []
-    build.build(workspace, "release", [name, *schedulers, "tinykv-ctl"])
-    return workspace.program("release", name)
+    tree = solutions.prepared(workspace, cluster.solution, stage)
+    build.build(tree, "release", [name, *schedulers, "tinykv-ctl"])
+    return tree.program("release", name)
 
 
 def check_same(cluster: Cluster, options: Options) -> None:
@@ -227,6 +251,11 @@ def check_same(cluster: Cluster, options: Options) -> None:
     if cluster.stage != options.stage:
         raise Failure(
             f"stage {cluster.stage} is up, not stage {options.stage}; first run: ./tinykv down"
+        )
+    if options.solution not in (None, cluster.solution):
+        raise Failure(
+            f"stage {cluster.stage} is up with {solutions.described(cluster.solution)}; "
+            "first run: ./tinykv down"
         )
     for member in cluster.members:
         if member.address == "":
@@ -258,14 +287,14 @@ def check_same(cluster: Cluster, options: Options) -> None:
 def already_up(cluster: Cluster) -> int:
     """Prints what runs. A second `up` changes nothing."""
     say(f"stage {cluster.stage} is up already, with the programs of its start;")
-    say("after a change of the code: ./tinykv down, then ./tinykv up")
+    say(f"after a change of the code: ./tinykv down, then {up_command(cluster)}")
     describe_all(cluster)
     return 0
 
 
 def suggest(workspace: Workspace, cluster: Cluster) -> None:
     """Prints some commands that the user can paste."""
-    client = shown(workspace.program("release", "tinykv-ctl"))
+    client = shown(solutions.tree_of(workspace, cluster.solution).program("release", "tinykv-ctl"))
     tls = security.folder_of(workspace)
     if not client_finds(workspace):
         reachable = [addresses.parse(m.address, "address").reachable for m in cluster.stores]

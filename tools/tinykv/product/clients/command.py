@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from ... import solution
 from ...console import GREEN, RED, Failure, Step, UsageError, colour, did_you_mean, duration, say
 from ...flags import Parser
 from ...workspace import Workspace, shown
@@ -181,11 +182,14 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     parser.add_argument("names", nargs="*", metavar="NAME", type=known, help="see below")
     parser.add_argument("--all", action="store_true", help="test all clients")
     add_programs_flag(parser)
+    solution.add_flag(workspace, parser)
     options = parser.parse(words)
     if options.all and options.names:
         parser.error("use either names or --all")
+    if options.solution and options.programs:
+        parser.error("use either --solution or --programs")
     names = options.names or [n for n, client in CLIENTS.items() if client.by_default or options.all]
-    programs = find_programs(workspace, options.programs)
+    programs = find_programs(solution.prepared(workspace, options.solution), options.programs)
     verdicts = Counter(
         verdict for name in names for verdict in test_client(workspace, programs, name)
     )

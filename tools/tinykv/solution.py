@@ -1,0 +1,101 @@
+"""Handles the flag --solution, which builds the product with other code in place of the holes.
+
+A solution is named by a text: the absolute path of a hand-out or a patch, or names from
+graders/self such as V05+V06. The empty text stands for the code of the checkout itself.
+"""
+
+from __future__ import annotations
+
+import argparse
+import hashlib
+import os
+import re
+import shlex
+from pathlib import Path
+
+from .console import UsageError, did_you_mean
+from .flags import Parser
+from .workspace import Workspace, shown
+
+SECOND_SOLUTIONS = "graders/self"
+LAST_STAGE = 4
+
+
+def add_flag(workspace: Workspace, parser: Parser) -> None:
+    """Adds --solution. In a hand-out, the flag only explains where it works."""
+    about = (
+        "use the files of the student's hand-out in DIR, in a copy of this checkout; "
+        f"also a patch, or names from {SECOND_SOLUTIONS} such as V05+V06"
+    )
+    parser.add_argument(
+        "--solution",
+        type=lambda word: parse(workspace, word),
+        metavar="DIR",
+        help=argparse.SUPPRESS if workspace.is_handout else about,
+    )
+
+
+def parse(workspace: Workspace, word: str) -> str:
+    """Returns the solution that the user means. Errors: UsageError."""
+    if workspace.is_handout:
+        raise UsageError(
+            "--solution works only in a checkout of the course, because a hand-out lacks the "
+            f"product; there, add --solution {shlex.quote(str(workspace.root))}"
+        )
+    known = sorted(file.stem for file in (workspace.root / SECOND_SOLUTIONS).glob("*.patch"))
+    path = Path(os.path.realpath(os.path.expanduser(word)))
+    if word and (path.is_file() or Workspace(path).is_handout):
+        return str(path)
+    if set(word.split("+")) <= set(known):
+        return "+".join(sorted(set(word.split("+"))))
+    if word and path.is_dir():
+        around = [*path.parents, *sorted(file.parent for file in path.glob("*/HANDOUT"))]
+        near = [folder for folder in around if Workspace(folder).is_handout]
+        remedy = f"did you mean {text_of(str(near[0]))}?" if near else "./tinykv start creates one"
+        raise UsageError(f"--solution {shlex.quote(word)}: this folder is no hand-out; {remedy}")
+    raise UsageError(
+        f"--solution {shlex.quote(word)}: no such folder, patch or name in {SECOND_SOLUTIONS}"
+        f"{did_you_mean(word, known)}"
+    )
+
+
+def text_of(solution: str) -> str:
+    """Returns the value of --solution as a user would type it."""
+    return shlex.quote(shown(Path(solution)))
+
+
+def described(solution: str) -> str:
+    """Returns a phrase for a message."""
+    return f"the solution {text_of(solution)}" if solution else "the code of this checkout"
+
+
+def name_of(solution: str) -> str:
+    """Returns a plain name for a folder. Different solutions have different names."""
+    path = Path(solution)
+    name = re.sub(r"\W+", "-", path.stem, flags=re.ASCII).strip("-")[:40] or "solution"
+    digest = hashlib.sha256(os.fsencode(solution)).hexdigest()[:8]
+    return f"{name}-{digest}" if path.is_absolute() else name
+
+
+def state_of(workspace: Workspace, solution: str) -> Path:
+    """Returns the folder for the data and the logs of servers."""
+    return workspace.state / "solutions" / name_of(solution) if solution else workspace.state
+
+
+def tree_of(workspace: Workspace, solution: str) -> Workspace:
+    """Returns the tree in which a solution is built."""
+    return Workspace(workspace.build("solutions") / name_of(solution)) if solution else workspace
+
+
+def prepared(workspace: Workspace, solution: str | None, stage: int = LAST_STAGE) -> Workspace:
+    """Creates or updates the tree of a solution, and returns it. Errors: Failure.
+
+    The solution must be complete up to `stage`.
+    """
+    if not solution:
+        return workspace
+    from .product import solution_tree  # Hand-outs lack this module.
+
+    tree = tree_of(workspace, solution)
+    solution_tree.write(workspace, solution, stage, tree)
+    return tree
