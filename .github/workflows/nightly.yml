@@ -27,8 +27,10 @@ jobs:
           - {name: fuzzers, command: fuzz --seconds 60}
           - {name: generated mutants, command: mutants --generate --jobs 4 --json report.json}
           - {name: equivalent mutants, command: mutants --generate --equivalent --own-part --jobs 4}
+          - {name: holes in the cluster, command: handout --check-cluster}
           - {name: packages, command: package --check}
           - {name: clients, command: clients --all}
+          - {name: clients on second solutions, command: clients --solution V05+V06}
           - {name: soak, command: soak --minutes 60 --seed "$SEED" --json report.json}
           - {name: soak with raw keys, command: soak --stage 3 --minutes 60 --seed "$SEED" --json report.json}
           - {name: large soak, command: soak --large --seed "$SEED" --json report.json}
@@ -38,7 +40,7 @@ jobs:
       TINYKV_WERROR: 1
     steps:
       - uses: actions/checkout@v5
-      - if: matrix.name == 'clients'
+      - if: startsWith(matrix.name, 'clients')
         uses: actions/setup-python@v6
         with:
           python-version: "3.11"  # PyPI's tikv-client has no wheel for later versions.
@@ -62,6 +64,7 @@ jobs:
             report.json
             build/*/Testing/Temporary/LastTest.log
             build/traces
+            build/cluster-check/.tinykv/stage4/*.log
             .tinykv/clients/*/*.log
             .tinykv/soak
             .tinykv/soak-large/**/store-*.log

@@ -13,13 +13,15 @@ from ..console import Failure, UsageError, say
 from ..course import Course
 from ..flags import Parser, seed_count
 from ..grade import points
+from ..product import hole_check
 from ..workspace import EDITABLE, Workspace, shown
 from . import check, repository, tree
 
 USAGE = """\
 ./tinykv handout DIR [COURSE FLAGS] [--release OWNER/REPOSITORY@COMMIT]
        ./tinykv handout --update DIR [COURSE FLAGS]
-       ./tinykv handout --check [--only PROOF] [--seeds N] [--json FILE]"""
+       ./tinykv handout --check [--only PROOF] [--seeds N] [--json FILE]
+       ./tinykv handout --check-cluster"""
 
 ABOUT_THE_COURSE = """\
 --course FILE    reads all these settings, and the weights of the parts; docs/instructor.md has an
@@ -54,7 +56,10 @@ release, they get the new one.
 Exits 0 only if all of this holds.
 
 --json FILE gets {{"holds": …, "findings": […], "runs": [{{"proof", "hole", "open",
-"tasks": [{{"task", "verdict", "expected"}}]}}]}}."""
+"tasks": [{{"task", "verdict", "expected"}}]}}]}}.
+
+--check-cluster proves that the default cluster runs every hole of stages 2 to 4. It builds the
+servers with a marker in each hole, in build/cluster-check, and names each hole that never ran."""
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -79,7 +84,12 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help=f"with --check: seeds per task (default: {check.SEEDS})",
     )
     flag("--json", type=Path, metavar="FILE", help="with --check: write the findings as JSON")
+    flag("--check-cluster", action="store_true", help="see below")
     read = parser.parse(words)
+    if read.check_cluster:
+        if len(words) > 1:
+            parser.error("--check-cluster takes no other arguments")
+        return hole_check.run(workspace)
     if read.check == (read.folder is not None):
         parser.error("either DIR or --check is required")
     if read.check and (read.release or read.update):
