@@ -29,13 +29,13 @@ endfunction()
 
 set(care "")
 if(TINYKV_PRODUCT)
-  set(care product/carepb product/lockpb)
+  set(care product/carepb)
 endif()
 foreach(package metapb errorpb kvrpcpb coprocessor eraftpb raft_cmdpb raft_serverpb schedulerpb
-                kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb ${care})
+                kvextpb tinykvpb etcdserverpb tipb pdpb tikvpb lockpb ${care})
   tinykv_generate(${package} pb --cpp_out=${gen}/proto)
 endforeach()
-foreach(package schedulerpb tinykvpb etcdserverpb ${care})
+foreach(package schedulerpb tinykvpb etcdserverpb lockpb ${care})
   tinykv_generate(${package} grpc.pb
     --grpc_out=${gen}/proto --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN_PROGRAM})
 endforeach()
@@ -75,9 +75,11 @@ tinykv_messages(cluster_proto warm FILES schedulerpb pdpb etcdserverpb tikvpb ti
 # Only clients and fakes need gRPC's stubs.
 tinykv_messages(store_stub_proto warm FILES tinykvpb.grpc DEPENDS tinykv_proto)
 tinykv_messages(cluster_stub_proto cold FILES schedulerpb.grpc etcdserverpb.grpc DEPENDS cluster_proto store_stub_proto)
+# Only the servers of the last stage, and the product, need these messages.
+tinykv_messages(lock_proto warm FILES lockpb lockpb.grpc DEPENDS cluster_proto)
+set_target_properties(lock_proto PROPERTIES EXCLUDE_FROM_ALL ON)
 if(TINYKV_PRODUCT AND PROJECT_IS_TOP_LEVEL)
   tinykv_messages(range_proto cold FILES rangepb DEPENDS cluster_proto)
-  tinykv_messages(lock_proto warm FILES lockpb lockpb.grpc DEPENDS cluster_proto)
   tinykv_messages(care_proto cold FILES carepb carepb.grpc DEPENDS cluster_proto)
 endif()
 # tinykvpb has a service but no messages, so no code refers to its descriptor. Without this option,

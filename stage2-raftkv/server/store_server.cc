@@ -203,8 +203,11 @@ void StoreServer::InstallHandlers(Server& server) {
   storage_ = std::make_unique<RaftStorage>(*store_, *kv_, SystemClock());
   if (options_.wrap_storage) wrapped_storage_ = options_.wrap_storage(*storage_);
   addressing_ = WithLeaderAddresses(wrapped_storage_ ? *wrapped_storage_ : *storage_, addresses);
-  handlers_ = std::make_unique<RawHandlers>(*addressing_, RawLimitsOf(config_.limits));
-  if (options_.serves_raw_requests) InstallRaw(server, *handlers_);
+  // Only stage 2 has fixed stores. The later stages install raw handlers of their own.
+  if (options_.serves_raw_requests && options_.stores_are_fixed) {
+    handlers_ = std::make_unique<RawHandlers>(*addressing_, RawLimitsOf(config_.limits));
+    InstallRaw(server, *handlers_);
+  }
   reporter_ = std::make_unique<RegionReportHandler>(*store_, config_.cluster.id, addresses,
                                                     options_.has_transactions, server.monitor());
   InstallStoreStatus(server, *reporter_);

@@ -5,8 +5,6 @@
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/env/coroutine.h"
-#include "common/env/wait_for.h"
 #include "stage3-multiraft/extras/raw/expiry_sweeper.h"
 #include "stage3-multiraft/extras/raw/raw_commands.h"
 #include "stage3-multiraft/extras/tikv/raw_calls.h"
@@ -32,7 +30,7 @@ class RawStore final : public RegionServer {
     sweeper_ = std::make_unique<ExpirySweeper>(
         *raw_, engines().kv, std::bind_front(&raftstore::LedRegions::After, &led_regions()),
         /*has_transactions=*/false, server.monitor());
-    sweeping_->Post([this, &sweeping = *sweeping_] { Sweep(sweeping); });
+    sweeper_->RunOn(*sweeping_, [this] { return care().TrustsClock(); });
     return absl::OkStatus();
   }
 
@@ -42,13 +40,6 @@ class RawStore final : public RegionServer {
   }
 
  private:
-  // Does not use sweeping_, because Close() clears it before this has ended.
-  void Sweep(Executor& sweeping) {
-    const Duration pause = care().TrustsClock() ? WaitFor(InlineExecutor(), sweeper_->Step())
-                                                : std::chrono::seconds(1);
-    sweeping.PostAfter(pause, [this, &sweeping] { Sweep(sweeping); });
-  }
-
   std::unique_ptr<RawStorage> raw_;
   std::unique_ptr<RawCommands> commands_;
   std::unique_ptr<ExpirySweeper> sweeper_;

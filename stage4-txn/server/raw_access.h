@@ -1,6 +1,6 @@
 // RawAccess serves the raw requests of a store with transactions.
 //
-// This class refuses raw writes, and leaves the raw reads that show the stored records. That is
+// This class refuses raw writes, and its raw reads show the stored records. That is
 // enough for the course. product/raw/ has the class of the product, which also serves raw keys.
 // Hand-outs lack that folder, so students need not compile it.
 //
@@ -14,23 +14,13 @@
 
 #include "common/base/status.h"
 #include "common/server/server.h"
+#include "stage1-standalone/raw_handlers.h"
 #include "stage2-raftkv/server/store_server.h"
+#include "stage4-txn/server/set_once.h"
 
 namespace tinykv {
 
 class TikvService;
-
-// Replaces the handlers for raw writes by ones that refuse all requests.
-inline void RefuseRawWrites(Server& server) {
-  static const absl::Status kRefusal = FailedPrecondition(
-      "this cluster stores transactions, which a raw write could damage; write in a transaction, "
-      "as "
-      "tinykv-ctl put does, or start a cluster of stage 3 for raw keys");
-  server.handlers().raw_put = [](const kvrpcpb::RawPutRequest&)
-      -> asio::awaitable<absl::StatusOr<kvrpcpb::RawPutResponse>> { co_return kRefusal; };
-  server.handlers().raw_delete = [](const kvrpcpb::RawDeleteRequest&)
-      -> asio::awaitable<absl::StatusOr<kvrpcpb::RawDeleteResponse>> { co_return kRefusal; };
-}
 
 class RawAccess {
  public:
@@ -47,13 +37,35 @@ class RawAccess {
   };
   static std::unique_ptr<RawAccess> Make(const Parts& parts);
 
+  explicit RawAccess(const Parts& parts)
+      : records_(parts.store.client_storage(), RawLimitsOf(parts.config.limits)) {}
   virtual ~RawAccess() = default;
 
-  // Replaces or wraps the raw handlers that the store has installed.
-  virtual void Install(Server& server) { RefuseRawWrites(server); }
+  // These two methods add the raw calls to the tables of the protocols (call_table.h).
+  virtual void AddTinyKvCalls(TinyKvHandlers& table) {
+    SetOnce(table.raw_get, std::bind_front(&RawHandlers::RawGet, &records_));
+    SetOnce(table.raw_scan, std::bind_front(&RawHandlers::RawScan, &records_));
+    SetOnce(table.raw_put, [](const auto&) { return RefuseWrite<kvrpcpb::RawPutResponse>(); });
+    SetOnce(table.raw_delete,
+            [](const auto&) { return RefuseWrite<kvrpcpb::RawDeleteResponse>(); });
+  }
   virtual void AddTikvCalls(TikvService&) {}
   // Stops the work in the background. The handlers remain.
   virtual void Close() {}
+
+ protected:
+  // Returns the handlers for the stored records.
+  RawHandlers& records() { return records_; }
+
+ private:
+  template <typename Response>
+  static asio::awaitable<absl::StatusOr<Response>> RefuseWrite() {
+    co_return FailedPrecondition(
+        "this cluster stores transactions, which a raw write could damage; write in a transaction, "
+        "as tinykv-ctl put does, or start a cluster of stage 3 for raw keys");
+  }
+
+  RawHandlers records_;
 };
 
 }  // namespace tinykv

@@ -14,34 +14,25 @@
 #include "stage3-multiraft/server/region_server.h"
 #include "stage3-multiraft/server/scheduler_server.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
-#include "stage4-txn/extras/tikv/tikv_txn_calls.h"
+#include "stage4-txn/server/call_table.h"
 #include "stage4-txn/server/garbage_collector.h"
-#include "stage4-txn/server/large_data.h"
-#include "stage4-txn/server/locking.h"
 #include "stage4-txn/server/raw_access.h"
 #include "stage4-txn/server/split_key.h"
+#include "stage4-txn/server/storage_chain.h"
 #include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
+
+#ifdef TINYKV_PRODUCT
+#include "stage4-txn/product/locks/store_locks.h"
+#include "stage4-txn/product/scale/large_data.h"
+#include "stage4-txn/product/scale/unchanged_regions.h"
+#endif
 
 namespace tinykv {
 
 #ifndef TINYKV_PRODUCT
-std::unique_ptr<RawAccess> RawAccess::Make(const Parts&) { return std::make_unique<RawAccess>(); }
-
-std::unique_ptr<txn::Locking> txn::Locking::Make(const Parts& parts) {
-  const auto refuse = [&](const std::string& name, Role role) {
-    parts.server.AddRpc(
-        {"/tinykvpb.TinyKv/" + name, role,
-         parts.server.runner().Refuse(name, "the course has no pessimistic locks")});
-  };
-  refuse("KvLock", Role::kWrite);
-  refuse("KvLockWaits", Role::kRead);
-  return std::make_unique<Locking>(
-      std::make_unique<TxnHandlers>(parts.storage, parts.executor, parts.limits, parts.scheduler));
-}
-
-std::unique_ptr<txn::LargeData> txn::LargeData::Make(const Parts& parts) {
-  return std::make_unique<LargeData>(parts.storage);
+std::unique_ptr<RawAccess> RawAccess::Make(const Parts& parts) {
+  return std::make_unique<RawAccess>(parts);
 }
 #endif
 
@@ -51,74 +42,55 @@ namespace {
 // it leaves the commit to the client.
 constexpr Duration kTimestampTimeout = std::chrono::milliseconds(150);
 
-// TxnParts are what transactions need in addition to the storage.
+// TxnParts are what a store needs for transactions. storage_chain.h lists their storages, and
+// call_table.cc their calls.
 class TxnParts {
  public:
-  // Creates the parts, and installs the handlers in `server`.
-  static absl::StatusOr<std::unique_ptr<TxnParts>> Open(const txn::LargeData::Parts& parts,
-                                                        const RawAccess::Parts& raw,
-                                                        Server& server) {
+  // Creates the parts, and installs the handlers in the server.
+  static absl::StatusOr<std::unique_ptr<TxnParts>> Open(const txn::StoreParts& parts,
+                                                        const RawAccess::Parts& raw) {
     // The store is a client of its own cluster. It needs this to delete old versions.
     auto timers = MakeThreadExecutor({.threads = 1, .name = "client-timers"});
     TKV_ASSIGN_OR_RETURN(auto cluster, GrpcCluster::Open({.address = AddressOf(parts.config),
-                                                          .credentials = server.credentials(),
+                                                          .credentials = parts.server.credentials(),
                                                           .deadline = kDeadline,
                                                           .clock = &SystemClock(),
                                                           .executor = timers.get()}));
-    return std::make_unique<TxnParts>(parts.config, parts, raw, server, std::move(timers),
-                                      std::move(cluster));
+    return std::make_unique<TxnParts>(parts, raw, std::move(timers), std::move(cluster));
   }
 
-  TxnParts(const ServerConfig& config, const txn::LargeData::Parts& parts,
-           const RawAccess::Parts& raw, Server& server, std::unique_ptr<Executor> timers,
-           std::unique_ptr<Cluster> cluster)
-      : timers_(std::move(timers)),
+  TxnParts(const txn::StoreParts& parts, const RawAccess::Parts& raw,
+           std::unique_ptr<Executor> timers, std::unique_ptr<Cluster> cluster)
+      : parts_(parts),
+        timers_(std::move(timers)),
         cluster_(std::move(cluster)),
         database_(*cluster_, SystemClock(), *timers_, {}),
-        commands_(MakeThreadExecutor({.threads = 1, .name = "commands"})),
-        large_(txn::LargeData::Make(parts)),
-        locking_(txn::Locking::Make(
-            {.store = parts,
-             .server = server,
-             .cluster = *cluster_,
-             .storage = large_->storage(),
-             .executor = *commands_,
-             .limits = {.key_bytes_max = config.limits.key_bytes,
-                        .value_bytes_max = config.limits.value_bytes},
-             .scheduler = {.new_timestamp = parts.new_timestamp,
-                           .safe_point = [this] { return database_.OldestTimestamp(); },
-                           .clock = &SystemClock()}})),
-        verified_(parts.storage, handlers_, *cluster_),
+        storages_(txn::MakeStorageChain(parts)),
+        handlers_(*storages_.top, *commands_,
+                  {.key_bytes_max = config_.limits.key_bytes,
+                   .value_bytes_max = config_.limits.value_bytes},
+                  {.new_timestamp = parts.new_timestamp,
+                   .safe_point = [this] { return database_.OldestTimestamp(); },
+                   .clock = &SystemClock()},
+                  LocksOfProduct()),
+        verified_(parts.storage, handlers_, *cluster_, CollectorOfProduct()),
         raw_(RawAccess::Make(raw)),
-        queries_(MakeThreadExecutor({.threads = kQueryThreads, .name = "coprocessor"})),
         coprocessor_(handlers_, *queries_),
-        garbage_(std::make_unique<GarbageCollector>(database_, verified_, config.txn.keep_versions,
-                                                    std::hash<std::string>()(AddressOf(config)),
-                                                    config.txn.manual_gc, server.monitor())) {
-    txn::InstallTxn(server, handlers_);
-    server.handlers().coprocessor = [this](const coprocessor::Request& request) {
-      return coprocessor_.Handle(request);
-    };
-    txn::InstallVerified(server, verified_);
-    large_->Install(server, verified_, *cluster_);
-    raw_->Install(server);
-    if (config.tikv_protocol && !config.cluster.scheduler.empty()) {
-      tikv_.emplace(handlers_, server.handlers().kv_resolve_lock_for_reader,
-                    server.handlers().kv_check_txn_status_for_reader);
-      txn::InstallTikvTxn(server, *tikv_, [this](TikvService& service) {
-        locking_->AddTikvCalls(service);
-        raw_->AddTikvCalls(service);
-        large_->AddTikvCalls(service);
-      });
-    }
-  }
-
-  void AddMetrics(Metrics& metrics) {
-    collector_ = metrics.AddCollector([this](MetricSink& sink) {
-      sink.Counter("tinykv_txn_conflicts_total",
-                   "Prewrites that have met a lock or a later write of another transaction.",
-                   static_cast<double>(handlers_.conflicts()));
-    });
+        garbage_(std::make_unique<GarbageCollector>(database_, verified_, config_.txn.keep_versions,
+                                                    std::hash<std::string>()(AddressOf(config_)),
+                                                    config_.txn.manual_gc, parts.server.monitor())),
+        collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {
+    txn::CallTargets targets = {.handlers = handlers_,
+                                .verified = verified_,
+                                .coprocessor = coprocessor_,
+                                .raw = *raw_,
+                                .timers = *commands_,
+                                .ask_primary = AskPrimary()};
+#ifdef TINYKV_PRODUCT
+    targets.large = &large_;
+#endif
+    txn::InstallTinyKvCalls(parts.server, targets);
+    if (config_.tikv_protocol && parts.store != nullptr) txn::InstallTikvCalls(parts, targets);
   }
 
   // Stops the work in the background. The handlers remain.
@@ -131,20 +103,54 @@ class TxnParts {
   static constexpr Duration kDeadline = std::chrono::seconds(5);
   static constexpr int kQueryThreads = 2;
 
+  txn::StatusHandler AskPrimary() {
+    return [this](const kvrpcpb::CheckTxnStatusRequest& request) {
+      return cluster_->Call(KeySpan(request.primary_key()), request);
+    };
+  }
+
+#ifdef TINYKV_PRODUCT
+  txn::TxnHandlers::MakeLocks LocksOfProduct() { return locks_.Maker(AskPrimary()); }
+  txn::VerifiedCalls::Collector CollectorOfProduct() {
+    return std::bind_front(&txn::UnchangedRegions::Collect, storages_.unchanged,
+                           std::bind_front(&txn::TxnHandlers::KvGC, &handlers_));
+  }
+#else
+  static txn::TxnHandlers::MakeLocks LocksOfProduct() { return nullptr; }
+  static txn::VerifiedCalls::Collector CollectorOfProduct() { return nullptr; }
+#endif
+
+  void Collect(MetricSink& sink) {
+#ifdef TINYKV_PRODUCT
+    txn::StoreLocks::Collect(handlers_, sink);
+#endif
+    sink.Counter("tinykv_txn_conflicts_total",
+                 "Prewrites that have met a lock or a later write of another transaction.",
+                 static_cast<double>(handlers_.conflicts()));
+  }
+
+  // Each member uses only earlier ones.
+  const txn::StoreParts parts_;
+  const ServerConfig& config_ = parts_.config;
   const std::unique_ptr<Executor> timers_;
   const std::unique_ptr<Cluster> cluster_;
   Database database_;
-  const std::unique_ptr<Executor> commands_;
-  const std::unique_ptr<txn::LargeData> large_;
-  const std::unique_ptr<txn::Locking> locking_;
-  txn::TxnHandlers& handlers_ = locking_->handlers();
+#ifdef TINYKV_PRODUCT
+  txn::StoreLocks locks_{parts_};
+#endif
+  const std::unique_ptr<Executor> commands_ = MakeThreadExecutor({.name = "commands"});
+  const txn::StorageChain storages_;
+  txn::TxnHandlers handlers_;
   txn::VerifiedCalls verified_;
+#ifdef TINYKV_PRODUCT
+  txn::LargeData large_{parts_, storages_, handlers_, verified_, *cluster_};
+#endif
   const std::unique_ptr<RawAccess> raw_;
-  const std::unique_ptr<Executor> queries_;
+  const std::unique_ptr<Executor> queries_ =
+      MakeThreadExecutor({.threads = kQueryThreads, .name = "coprocessor"});
   sql::Coprocessor coprocessor_;
-  std::optional<txn::TikvTxnCalls> tikv_;
   std::unique_ptr<GarbageCollector> garbage_;
-  std::unique_ptr<Metrics::Registration> collector_;
+  const std::unique_ptr<Metrics::Registration> collector_;
 };
 
 // A store of a cluster.
@@ -161,8 +167,9 @@ class ClusterStore final : public RegionServer {
                                                              .deadline = kTimestampTimeout,
                                                              .clock = &SystemClock(),
                                                              .executor = timers_.get()}));
-    const txn::LargeData::Parts parts = {
+    const txn::StoreParts parts = {
         .config = config,
+        .server = server,
         .storage = client_storage(),
         .metrics = metrics,
         .new_timestamp = [this] { return timestamps_->Get(); },
@@ -182,8 +189,7 @@ class ClusterStore final : public RegionServer {
         .region_to_sweep = [this](uint64_t after) { return led_regions().After(after); },
         .trusts_clock = [this] { return care().TrustsClock(); },
         .monitor = server.monitor()};
-    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, server));
-    txn_->AddMetrics(metrics);
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw));
     return absl::OkStatus();
   }
 
@@ -208,14 +214,15 @@ class Standalone final : public SchedulerServer {
 
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(SchedulerServer::Begin(server, metrics));
-    const txn::LargeData::Parts parts = {.config = config,
-                                         .storage = client_storage(),
-                                         .metrics = metrics,
-                                         .new_timestamp = [this] { return NewTimestamp(); },
-                                         .check_level =
-                                             [this](uint32_t level, std::string_view feature) {
-                                               return care().CheckFormatLevel(level, feature);
-                                             }};
+    const txn::StoreParts parts = {.config = config,
+                                   .server = server,
+                                   .storage = client_storage(),
+                                   .metrics = metrics,
+                                   .new_timestamp = [this] { return NewTimestamp(); },
+                                   .check_level =
+                                       [this](uint32_t level, std::string_view feature) {
+                                         return care().CheckFormatLevel(level, feature);
+                                       }};
     const RawAccess::Parts raw = {
         .config = config,
         .store = group(),
@@ -228,8 +235,7 @@ class Standalone final : public SchedulerServer {
                                                    : std::nullopt;
             },
         .monitor = server.monitor()};
-    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw, server));
-    txn_->AddMetrics(metrics);
+    TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw));
     return absl::OkStatus();
   }
 

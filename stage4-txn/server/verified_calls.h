@@ -10,7 +10,9 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <utility>
 
 #include <asio/awaitable.hpp>
 
@@ -26,9 +28,18 @@ namespace tinykv::txn {
 
 class VerifiedCalls {
  public:
-  // All arguments must outlive this object. `storage` is that of `handlers`.
-  VerifiedCalls(Storage& storage, TxnHandlers& handlers, Cluster& cluster)
-      : storage_(storage), handlers_(handlers), cluster_(cluster), resolver_(cluster) {}
+  using Collector = Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse>;
+
+  // All references must outlive this object. `storage` is that of `handlers`. CollectGarbage()
+  // calls `delete_versions` after its checks, or TxnHandlers::KvGC() if that is null.
+  VerifiedCalls(Storage& storage, TxnHandlers& handlers, Cluster& cluster,
+                Collector delete_versions = nullptr)
+      : storage_(storage),
+        handlers_(handlers),
+        cluster_(cluster),
+        delete_versions_(delete_versions ? std::move(delete_versions)
+                                         : std::bind_front(&TxnHandlers::KvGC, &handlers)),
+        resolver_(cluster) {}
 
   // Handles KvCheckTxnStatus, but does not believe that a lock exists or has expired. If no lock in
   // the cluster names the primary key, the transaction counts as running.
@@ -48,10 +59,6 @@ class VerifiedCalls {
   // Returns the highest safe point up to which some caller has begun to delete versions here.
   uint64_t collected() const { return collected_; }
 
-  // Returns the handler that CollectGarbage() calls after its checks. It may be replaced before the
-  // first request.
-  Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse>& delete_versions() { return delete_versions_; }
-
  private:
   enum class Trace { kNone, kPessimisticLock, kLockOrRecord };
   using IsWanted = absl::FunctionRef<bool(const kvrpcpb::LockInfo& lock)>;
@@ -65,13 +72,9 @@ class VerifiedCalls {
   Storage& storage_;
   TxnHandlers& handlers_;
   Cluster& cluster_;
-  Handler<kvrpcpb::GCRequest, kvrpcpb::GCResponse> delete_versions_ =
-      std::bind_front(&TxnHandlers::KvGC, &handlers_);
+  const Collector delete_versions_;
   LockResolver resolver_;
   std::atomic<uint64_t> collected_ = 0;  // The cluster has no locks up to this start timestamp.
 };
-
-// Makes `server` use `calls`, which must outlive it. REQUIRES: InstallTxn() was called.
-void InstallVerified(Server& server, VerifiedCalls& calls);
 
 }  // namespace tinykv::txn

@@ -8,26 +8,30 @@
 #include "common/base/status.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 #include "stage4-txn/txn/extras/heart_beat.h"
+#include "stage4-txn/txn/extras/prewriter.h"
+#include "stage4-txn/txn/extras/read_view.h"
+#include "stage4-txn/txn/extras/write_edits.h"
 #include "stage4-txn/txn/get.h"
+#include "stage4-txn/txn/key_errors.h"
 #include "stage4-txn/txn/scan.h"
 
 namespace tinykv::txn {
 namespace {
 
-bool ChangesLocks(const WriteSet& writes) {
-  return std::ranges::count(writes.modifies(), ColumnFamily::kLock, &Modify::column_family) > 0;
+// Returns the rules of TinyKV's protocol for a store with pessimistic locks.
+PrewriteRules LockingRulesOf(const kvrpcpb::PrewriteRequest& request) {
+  PrewriteRules rules = {.ends_if_lock_is_lost = true};
+  if (request.min_commit_ts() != 0) rules.txn_size = request.mutations_size();
+  for (int i = 0; i < request.mutations_size(); ++i) {
+    const uint64_t locked_at = request.mutations(i).for_update_ts();
+    if (locked_at == 0) continue;
+    rules.mutations.resize(request.mutations_size());
+    rules.mutations[i] = {.needs_lock = true, .for_update_ts = locked_at};
+  }
+  return rules;
 }
 
-// Refuses a status check at another key than the primary. The lock there may have expired although
-// its transaction is committed.
-absl::Status CheckIsPrimary(const MvccReader& reader,
-                            const kvrpcpb::CheckTxnStatusRequest& request) {
-  const std::string& named = request.primary_key();
-  TKV_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(named));
-  if (!lock || lock->start != request.lock_ts() || lock->primary == named) return absl::OkStatus();
-  return InvalidArgument("the primary key of transaction ", lock->start, " is ",
-                         Quote(lock->primary), ", not ", Quote(named));
-}
+bool HasMetPessimisticLock(const KeyRefusal& refusal) { return refusal.lock.is_pessimistic(); }
 
 }  // namespace
 
@@ -36,7 +40,19 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::Rea
   co_await commits_.WaitForRange(keys.start, keys.end, timestamp);
   TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await storage_.Reader(context));
   TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(timestamp));
-  co_return ViewAt(std::move(reader), context, timestamp);
+  co_return WithoutPassedLocks(std::move(reader), context, timestamp);
+}
+
+asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderOf(
+    const kvrpcpb::Context& context, std::vector<const std::string*> keys, uint64_t timestamp) {
+  for (const std::string* key : keys) {
+    TKV_CO_RETURN_IF_ERROR(CheckKey(*key));
+    co_await commits_.WaitFor(*key, timestamp);
+  }
+  TKV_CO_ASSIGN_OR_RETURN(auto opened, co_await storage_.Reader(context));
+  TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(timestamp));
+  for (const std::string* key : keys) TKV_CO_RETURN_IF_ERROR(opened->Covers(EncodeBytes(*key)));
+  co_return WithoutPassedLocks(std::move(opened), context, timestamp);
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> TxnHandlers::KvGet(
@@ -51,17 +67,13 @@ asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> TxnHandlers::KvGet(
 
 asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> TxnHandlers::KvBatchGet(
     const kvrpcpb::BatchGetRequest& request) {
-  for (const std::string& key : request.keys()) {
-    TKV_CO_RETURN_IF_ERROR(CheckKey(key));
-    co_await commits_.WaitFor(key, request.version());
-  }
-  TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await storage_.Reader(request.context()));
-  TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(request.version()));
-  reader = ViewAt(std::move(reader), request.context(), request.version());
+  std::vector<const std::string*> keys;
+  for (const std::string& key : request.keys()) keys.push_back(&key);
+  TKV_CO_ASSIGN_OR_RETURN(const auto reader,
+                          co_await ReaderOf(request.context(), std::move(keys), request.version()));
   kvrpcpb::BatchGetResponse response;
   size_t bytes = 0;
   for (const std::string& key : request.keys()) {
-    TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(key)));
     TKV_CO_ASSIGN_OR_RETURN(auto found, Get(MvccReader(*reader), key, request.version()));
     if (found.not_found()) continue;
     kvrpcpb::KvPair& pair = *response.add_pairs();
@@ -86,9 +98,30 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> TxnHandlers::KvScan(
   co_return Scan(*reader, request);
 }
 
-asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::PrewriteIf(
-    const kvrpcpb::PrewriteRequest& request, PrewriteCondition condition) {
-  for (const std::string& key : condition.keys) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
+asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewrite(
+    const kvrpcpb::PrewriteRequest& request) {
+  PrewriteRules rules;
+  if (locks_ != nullptr) rules = LockingRulesOf(request);
+  TKV_CO_ASSIGN_OR_RETURN(PrewriteResult result, co_await PrewriteKeys(request, rules));
+  if (locks_ != nullptr && std::ranges::any_of(result.refusals, HasMetPessimisticLock)) {
+    TKV_CO_RETURN_IF_ERROR(co_await locks_->UnlockDead(request.context(), result.refusals));
+    // A live owner will most likely commit the key, so waiting would end in a conflict, too.
+    rules.ends_at_pessimistic_lock = true;
+    TKV_CO_ASSIGN_OR_RETURN(result, co_await PrewriteKeys(request, rules));
+  }
+  kvrpcpb::PrewriteResponse response;
+  response.set_commit_version(result.commit_timestamp);
+  for (KeyRefusal& refusal : result.refusals) {
+    // With these rules, all other refusals are conflicts.
+    if (!refusal.error) refusal.error = ConflictError(refusal.key, request, refusal.version.commit);
+    *response.add_errors() = *std::move(refusal.error);
+  }
+  co_return response;
+}
+
+asio::awaitable<absl::StatusOr<PrewriteResult>> TxnHandlers::PrewriteKeys(
+    const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules) {
+  for (const auto& checked : rules.only_checked) TKV_CO_RETURN_IF_ERROR(CheckKey(checked.first));
   for (const kvrpcpb::Mutation& mutation : request.mutations()) {
     TKV_CO_RETURN_IF_ERROR(CheckMutation(mutation));
   }
@@ -96,42 +129,74 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::Prewrite
     // No status check would accept an invalid primary key, so the locks would stay forever.
     TKV_CO_RETURN_IF_ERROR(Annotate(CheckKey(request.primary_lock()), "the primary"));
   }
+  const uint64_t minimum = request.min_commit_ts();
+  if (minimum == kNewest) co_return InvalidArgument("min_commit_ts is too large");
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
-  OnePhaseStorage storage(storage_, commits_, new_timestamp_, request);
+  OnePhaseStorage storage(storage_, locks_.get(), commits_, new_timestamp_, request);
+  storage.plan() = {.must_commit = rules.needs_one_phase,
+                    .commit_min = minimum,
+                    .commit_max = rules.max_commit_ts};
+  if (locks_ != nullptr && (minimum != 0 || rules.txn_size != 0)) {
+    const absl::Status may_tag = co_await locks_->CheckLockFields();
+    // TiKV's Java client sends its start timestamp, but does not repeat a commit.
+    const uint64_t pushable = minimum > request.start_version() ? minimum : 0;
+    if (may_tag.ok()) storage.plan().tags = {.min_commit_ts = pushable, .txn_size = rules.txn_size};
+  }
+  Prewriter prewriter(request, rules, locks_.get(), storage);
   const auto around = [&](const MvccReader& reader,
                           CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
-    TKV_ASSIGN_OR_RETURN(WriteSet locks, decide(reader));
-    TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, locks));
-    const bool is_refused_or_repeated = locks.empty() && !request.mutations().empty();
-    if (condition.holds == nullptr || is_refused_or_repeated) return locks;
-    TKV_ASSIGN_OR_RETURN(const bool holds, condition.holds(reader));
-    return holds ? std::move(locks) : WriteSet();
+    TKV_ASSIGN_OR_RETURN(WriteSet optimistic, decide(reader));
+    TKV_ASSIGN_OR_RETURN(WriteSet writes, prewriter.Complete(reader, std::move(optimistic)));
+    TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, writes));
+    return KeepVersions(reader, std::move(writes));
   };
   CommandRunner runner(storage, latches_);
-  const Command command(runner, request.context(), around, std::move(condition.keys));
-  auto response = co_await HandlePrewrite(request, command);
-  if (response.ok() && response->errors().empty()) {
-    response->set_commit_version(storage.commit_timestamp());
-  } else if (response.ok()) {
-    const kvrpcpb::KeyError& error = response->errors(0);
-    if (error.has_locked() || error.has_conflict())
-      conflicts_.fetch_add(1, std::memory_order_relaxed);
+  const Command command(runner, request.context(), around, prewriter.OtherKeys());
+  kvrpcpb::PrewriteResponse response;
+  if (prewriter.has_optimistic_part()) {
+    TKV_CO_ASSIGN_OR_RETURN(response, co_await HandlePrewrite(prewriter.optimistic(), command));
+  } else {
+    const auto nothing = [](const MvccReader&) -> absl::StatusOr<WriteSet> { return WriteSet(); };
+    TKV_CO_RETURN_IF_ERROR(co_await command.Run(std::vector<std::string>(), nothing));
   }
-  co_return response;
+  PrewriteResult result = prewriter.Finish(std::move(response));
+  if (!result.refusals.empty() && (result.refusals[0].reason == KeyRefusal::Reason::kLocked ||
+                                   result.refusals[0].reason == KeyRefusal::Reason::kConflict)) {
+    conflicts_.fetch_add(1, std::memory_order_relaxed);
+  }
+  co_return result;
 }
 
-asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommit(
-    const kvrpcpb::CommitRequest& request) {
+asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::CommitKeys(
+    const kvrpcpb::CommitRequest& request, std::string* primary) {
   TKV_CO_RETURN_IF_ERROR(CheckCommit(request.start_version(), request.commit_version()));
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
   for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
-  const Command command = CommandFor(request.context());
-  auto response = co_await HandleCommit(request, command);
-  if (response.ok() && response->has_error()) {
-    // The transaction may have been committed, but the record is gone.
-    TKV_CO_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
+  std::optional<LockedKey> forbidding;
+  const auto around = [&](const MvccReader& reader,
+                          CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
+    TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
+    TKV_ASSIGN_OR_RETURN(auto end, SpareUnwrittenKeys(reader, writes));
+    if (!end || !(end->is_too_early || end->locked.lock.is_pessimistic())) return writes;
+    forbidding = std::move(end->locked);
+    return WriteSet();
+  };
+  const Command command(runner_, request.context(), around);
+  TKV_CO_ASSIGN_OR_RETURN(auto response, co_await HandleCommit(request, command));
+  if (forbidding && !forbidding->lock.is_pessimistic()) {
+    *response.mutable_error() = PassedByReaderError(forbidding->lock);
+    response.set_min_commit_ts(forbidding->lock.min_commit_ts);
+    if (primary != nullptr) *primary = forbidding->key;
+    co_return response;
   }
+  if (forbidding) {
+    *response.mutable_error() =
+        RetryableError(Concat("transaction ", request.start_version(),
+                              " has not prewritten its primary key ", Quote(forbidding->key)));
+  }
+  // The transaction may have been committed, but the record is gone.
+  if (response.has_error()) TKV_CO_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
   co_return response;
 }
 
@@ -139,7 +204,12 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvB
     const kvrpcpb::BatchRollbackRequest& request) {
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
   for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
-  const Command command = CommandFor(request.context());
+  const auto around = [](const MvccReader& reader,
+                         CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
+    TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
+    return KeepVersions(reader, std::move(writes));
+  };
+  const Command command(runner_, request.context(), around);
   co_return co_await HandleRollback(request, command);
 }
 
@@ -156,29 +226,14 @@ asio::awaitable<absl::StatusOr<kvrpcpb::TxnHeartBeatResponse>> TxnHandlers::KvTx
   co_return response;
 }
 
-asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> TxnHandlers::KvCheckTxnStatus(
-    const kvrpcpb::CheckTxnStatusRequest& request) {
-  TKV_CO_RETURN_IF_ERROR(CheckKey(request.primary_key()));
-  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.lock_ts()));
-  const auto around = [&](const MvccReader& reader,
-                          CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
-    TKV_RETURN_IF_ERROR(CheckIsPrimary(reader, request));
-    TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
-    // Without a record, an old transaction may have been committed. But if it has left a lock, all
-    // its records are still there.
-    if (!writes.empty() && !ChangesLocks(writes) && request.met_lock_ttl() == 0) {
-      TKV_RETURN_IF_ERROR(CheckLockAt(request.lock_ts()));
-    }
-    return KeepVersions(reader, std::move(writes));
-  };
-  const Command command(runner_, request.context(), around);
-  co_return co_await HandleCheckStatus(request, command);
-}
-
 Command TxnHandlers::CommandFor(const kvrpcpb::Context& context) {
   static constexpr auto kAround = [](const MvccReader& reader,
                                      CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
     TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
+    TKV_ASSIGN_OR_RETURN(const auto end, SpareUnwrittenKeys(reader, writes));
+    if (end && end->is_too_early && !end->locked.lock.is_pessimistic()) {
+      return absl::AbortedError(PassedByReaderError(end->locked.lock).retryable());
+    }
     return KeepVersions(reader, std::move(writes));
   };
   return {runner_, context, kAround};
@@ -216,7 +271,12 @@ absl::StatusOr<WriteSet> TxnHandlers::KeepVersions(const MvccReader& reader, Wri
 asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> TxnHandlers::CheckAndResolveLock(
     const kvrpcpb::ResolveLockRequest& request) {
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
-  co_return co_await KvResolveLock(request);
+  auto response = co_await KvResolveLock(request);
+  if (!absl::IsAborted(response.status())) co_return response;
+  // Only CommandFor() has this code, for a commit that is too early.
+  kvrpcpb::ResolveLockResponse refused;
+  *refused.mutable_error() = RetryableError(std::string(MessageOf(response.status())));
+  co_return refused;
 }
 
 absl::Status TxnHandlers::CheckCommit(uint64_t start, uint64_t commit) {
@@ -241,30 +301,6 @@ absl::Status TxnHandlers::CheckMutation(const kvrpcpb::Mutation& mutation) const
   if (mutation.value().size() <= limits_.value_bytes_max) return absl::OkStatus();
   return InvalidArgument("value of key ", Quote(mutation.key()), " has ", mutation.value().size(),
                          " bytes; the limit is ", limits_.value_bytes_max);
-}
-
-void InstallTxn(Server& server, TxnHandlers& handlers) {
-  TinyKvHandlers& installed = server.handlers();
-  installed.kv_get = [&](const auto& request) { return handlers.KvGet(request); };
-  installed.kv_scan = [&](const auto& request) { return handlers.KvScan(request); };
-  installed.kv_prewrite = [&](const auto& request) { return handlers.KvPrewrite(request); };
-  installed.kv_commit = [&](const auto& request) { return handlers.KvCommit(request); };
-  installed.kv_batch_rollback = [&](const auto& request) {
-    return handlers.KvBatchRollback(request);
-  };
-  installed.kv_check_txn_status = [&](const auto& request) {
-    return handlers.KvCheckTxnStatus(request);
-  };
-  installed.kv_batch_get = [&](const auto& request) { return handlers.KvBatchGet(request); };
-  installed.kv_txn_heart_beat = [&](const auto& request) {
-    return handlers.KvTxnHeartBeat(request);
-  };
-  installed.kv_scan_lock = [&](const auto& request) { return handlers.KvScanLock(request); };
-  installed.kv_gc = [&](const auto& request) { return handlers.KvGC(request); };
-  installed.kv_changes = [&](const auto& request) { return handlers.KvChanges(request); };
-  installed.kv_resolve_lock = [&](const auto& request) {
-    return handlers.CheckAndResolveLock(request);
-  };
 }
 
 }  // namespace tinykv::txn

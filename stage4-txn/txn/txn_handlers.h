@@ -1,5 +1,13 @@
 // TxnHandlers handles the requests of transactions. proto/kvrpcpb.proto says what each request and
-// each field means.
+// each field means. The graders and the servers use this class, for both protocols. Its methods
+// check a request, and run the function of an exercise with the features of the server around it.
+//
+// The product adds pessimistic locks with a LockExtension. These invariants hold for them:
+//   1. A pessimistic lock never becomes a version. Removing one is always safe, because the
+//      prewrite of its key then fails if another transaction has used the key.
+//   2. A transaction may change its primary key until it prewrites. So the primary in a pessimistic
+//      lock never decides a transaction, and TinyKV's protocol never shows such a lock.
+//   3. No primary commits below its min_commit_ts.
 //
 // Thread-safety: safe.
 #pragma once
@@ -23,8 +31,12 @@
 #include "stage4-txn/txn/command_runner.h"
 #include "stage4-txn/txn/commands.h"
 #include "stage4-txn/txn/extras/collected_storage.h"
+#include "stage4-txn/txn/extras/command_storage.h"
+#include "stage4-txn/txn/extras/lock_extension.h"
 #include "stage4-txn/txn/extras/one_phase.h"
 #include "stage4-txn/txn/extras/pending_commits.h"
+#include "stage4-txn/txn/extras/prewrite_rules.h"
+#include "stage4-txn/txn/extras/primary_status.h"
 #include "stage4-txn/txn/extras/recent_commits.h"
 #include "stage4-txn/txn/extras/timestamp_limit.h"
 #include "stage4-txn/txn/key_commands.h"
@@ -45,70 +57,101 @@ struct SchedulerAnswers {
   const Clock* clock = nullptr;
 };
 
-// PrewriteCondition is what a prewrite demands of the data, in addition to the usual rules.
-struct PrewriteCondition {
-  std::vector<std::string> keys = {};  // those that `holds` reads and the prewrite does not lock
-  // Runs under the latches, once all keys can be locked. If it returns false, nothing is written.
-  // It does not run if an earlier copy of the request has locked the keys. It may be null.
-  std::function<absl::StatusOr<bool>(const MvccReader& reader)> holds = nullptr;
-};
-
-class TxnHandlers {
+class TxnHandlers final {
  public:
+  // LockParts are what a LockExtension may use once the handlers are constructed.
+  struct LockParts {
+    TxnHandlers& handlers;
+    Executor& executor;
+    Latches& latches;
+    const TimestampSource& new_timestamp;
+  };
+  using MakeLocks = std::function<std::unique_ptr<LockExtension>(const LockParts& parts)>;
+
   // Commands that had to wait for others continue on `executor`. `storage` and `executor` must
-  // outlive the handlers, and the handlers must outlive all requests.
+  // outlive the handlers, and the handlers must outlive all requests. `make_locks` may be null.
   TxnHandlers(Storage& storage, Executor& executor, const TxnLimits& limits,
-              SchedulerAnswers scheduler = {})
+              SchedulerAnswers scheduler = {}, const MakeLocks& make_locks = nullptr)
       : recent_(storage),
         storage_(recent_, std::move(scheduler.safe_point)),
         executor_(executor),
         limits_(limits),
         new_timestamp_(std::move(scheduler.new_timestamp)),
-        future_(new_timestamp_, scheduler.clock) {}
-  virtual ~TxnHandlers() = default;
+        future_(new_timestamp_, scheduler.clock),
+        locks_(make_locks ? make_locks({*this, executor_, latches_, new_timestamp_}) : nullptr) {}
 
   // Returns a reader that sees everything in `keys` that was committed up to `timestamp`.
   // `context` must be valid until the coroutine ends. Errors: those of the storage; the data of
   // this timestamp may have been deleted.
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderAt(
       const kvrpcpb::Context& context, KeyRange keys, uint64_t timestamp);
+  // Does the same for single keys, and checks them.
+  asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderOf(
+      const kvrpcpb::Context& context, std::vector<const std::string*> keys, uint64_t timestamp);
 
   asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> KvGet(const kvrpcpb::GetRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> KvBatchGet(
       const kvrpcpb::BatchGetRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> KvScan(
       const kvrpcpb::ScanRequest& request);
-  virtual asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> KvPrewrite(
-      const kvrpcpb::PrewriteRequest& request) {
-    return PrewriteIf(request, {});
+  asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> KvPrewrite(
+      const kvrpcpb::PrewriteRequest& request);
+  asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> KvCommit(
+      const kvrpcpb::CommitRequest& request) {
+    return CommitKeys(request, nullptr);
   }
-  asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> PrewriteIf(
-      const kvrpcpb::PrewriteRequest& request, PrewriteCondition condition);
-  virtual asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> KvCommit(
-      const kvrpcpb::CommitRequest& request);
-  virtual asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> KvBatchRollback(
+  asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> KvBatchRollback(
       const kvrpcpb::BatchRollbackRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::TxnHeartBeatResponse>> KvTxnHeartBeat(
       const kvrpcpb::TxnHeartBeatRequest& request);
-  virtual asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> KvCheckTxnStatus(
+  asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> KvCheckTxnStatus(
       const kvrpcpb::CheckTxnStatusRequest& request);
   // Commits or rolls back all locks of the transaction in the region, with the promises of
   // commands.h. A region may have very many of them. So one write changes a limited number of keys,
   // at most 4,096, and other tasks of the executor can run between two writes. Errors: those of
   // CheckCommit(), unless the request rolls the locks back; those of the storage.
-  virtual asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
+  asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
   // Servers call this instead of KvResolveLock(). It refuses a commit timestamp in the future.
   asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> CheckAndResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
-  virtual asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> KvScanLock(
+  // Also removes the pessimistic locks up to the safe point.
+  asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> KvScanLock(
       const kvrpcpb::ScanLockRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> KvGC(const kvrpcpb::GCRequest& request);
   asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> KvChanges(
       const kvextpb::ChangesRequest& request);
 
+  // The next four methods do the work of the handlers above. TiKV's clients need their options, or
+  // their more detailed results. REQUIRES: without a LockExtension, all rules are optimistic.
+  asio::awaitable<absl::StatusOr<PrewriteResult>> PrewriteKeys(
+      const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules);
+  // If the response has a min_commit_ts, sets `*primary` to its key. `primary` may be null.
+  asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> CommitKeys(
+      const kvrpcpb::CommitRequest& request, std::string* primary);
+  asio::awaitable<absl::StatusOr<PrimaryStatus>> CheckPrimary(
+      const kvrpcpb::CheckTxnStatusRequest& request, StatusProtocol protocol);
+  // Returns the first `limit` locks before `end_key`, including pessimistic ones.
+  asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> FindLocks(
+      const kvrpcpb::ScanLockRequest& request, std::string end_key, size_t limit);
+
   // Errors: kInvalidArgument if `safe_point` is above that of the cluster.
   asio::awaitable<absl::Status> CheckSafePoint(uint64_t safe_point);
+  // Errors: those of TimestampLimit::Check().
+  asio::awaitable<absl::Status> CheckTimestamp(uint64_t timestamp) {
+    return future_.Check(timestamp);
+  }
+  // Refuses to lock keys for a transaction whose records may be gone. REQUIRES: the reader is open.
+  absl::Status CheckLockAt(uint64_t start) const;
+  // Returns OK if a transaction that began at `start` can commit at `commit`. Errors:
+  // kInvalidArgument if `commit` is not after `start`.
+  static absl::Status CheckCommit(uint64_t start, uint64_t commit);
+  absl::Status CheckKey(const std::string& key) const;
+
+  // Returns the storage whose readers show all locks.
+  Storage& storage() { return storage_; }
+  // Returns null if there are no pessimistic locks.
+  LockExtension* locks() { return locks_.get(); }
 
   // Returns how many prewrites have met a lock or a later write of another transaction.
   uint64_t conflicts() const { return conflicts_.load(std::memory_order_relaxed); }
@@ -120,23 +163,10 @@ class TxnHandlers {
   asio::awaitable<KeyResult> RunForKeys(const kvrpcpb::Context& context,
                                         std::vector<std::string> keys, KeyCommand change);
 
-  // Refuses to lock keys for a transaction whose records may be gone. REQUIRES: the reader is open.
-  absl::Status CheckLockAt(uint64_t start) const;
   // Returns `writes` without the rollback records that would replace a version.
   // Such a version was committed at the start timestamp, so it also makes a late prewrite fail.
   static absl::StatusOr<WriteSet> KeepVersions(const MvccReader& reader, WriteSet writes);
-  // Returns OK if a transaction that began at `start` can commit at `commit`. Errors:
-  // kInvalidArgument if `commit` is not after `start`.
-  static absl::Status CheckCommit(uint64_t start, uint64_t commit);
-  absl::Status CheckKey(const std::string& key) const;
   absl::Status CheckMutation(const kvrpcpb::Mutation& mutation) const;
-
-  // The product adds pessimistic locks in a subclass, which hides them from reads with this method.
-  friend class LockingHandlers;
-  virtual std::unique_ptr<StorageReader> ViewAt(std::unique_ptr<StorageReader> reader,
-                                                const kvrpcpb::Context&, uint64_t /*timestamp*/) {
-    return reader;
-  }
 
   std::atomic<uint64_t> conflicts_ = 0;
   RecentCommits recent_;
@@ -147,11 +177,9 @@ class TxnHandlers {
   TimestampLimit future_;
   PendingCommits commits_{executor_};
   Latches latches_{executor_};
-  CommandRunner runner_{storage_, latches_};
+  const std::unique_ptr<LockExtension> locks_;  // may be null
+  CommandStorage command_storage_{storage_, locks_.get()};
+  CommandRunner runner_{command_storage_, latches_};
 };
-
-// Makes `server` handle the requests of transactions with `handlers`, which must outlive the
-// server.
-void InstallTxn(Server& server, TxnHandlers& handlers);
 
 }  // namespace tinykv::txn

@@ -12,7 +12,7 @@
 #include "common/server/error_response.h"
 #include "graders/stage1/model_storage.h"
 #include "graders/stage4/clients/sim_txn_server.h"
-#include "stage4-txn/product/locks/locking_handlers.h"
+#include "stage4-txn/product/locks/pessimistic_locks.h"
 
 namespace tinykv::grading {
 namespace {
@@ -37,7 +37,7 @@ class OneStore final : public Cluster {
   asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> Lock(
       kvextpb::LockRequest request) override {
     if (is_old) co_return absl::UnimplementedError("");
-    const auto result = co_await handlers_.KvLock(request);
+    const auto result = co_await txn::PessimisticLocks::Of(handlers_).KvLock(request);
     kvextpb::LockResponse response = result.value_or(kvextpb::LockResponse());
     if (!result.ok()) SetError(response, result.status());
     if (response.has_region_error()) co_return result;
@@ -75,13 +75,15 @@ class OneStore final : public Cluster {
   uint64_t last_ = 0;
   ModelStorage storage_{executor_};
   txn::TxnHandlers old_handlers_{storage_, executor_, {}};
-  txn::LockingHandlers handlers_{storage_,
-                                 executor_,
-                                 {},
-                                 {.new_timestamp = [this] { return Timestamp(); }},
-                                 {.clock = clock_, .ask_primary = [this](const auto& asked) {
-                                    return Call(KeySpan(asked.primary_key()), asked);
-                                  }}};
+  const txn::StatusHandler ask_primary_ = [this](const auto& asked) {
+    return Call(KeySpan(asked.primary_key()), asked);
+  };
+  txn::TxnHandlers handlers_{
+      storage_,
+      executor_,
+      {},
+      {.new_timestamp = [this] { return Timestamp(); }},
+      txn::PessimisticLocks::With({.clock = clock_, .ask_primary = ask_primary_})};
 };
 
 class ClientLocksTest : public testing::Test {

@@ -25,14 +25,6 @@ constexpr Duration kCallTimeout = seconds(5);
 constexpr Duration kLateMax = seconds(10);
 constexpr Duration kCutOffMax = seconds(40);
 
-template <typename Request>
-auto ResponseIn(TxnResponse reply, const Request&) {
-  return std::get<ResponseTo<Request>>(std::move(reply));
-}
-kvextpb::LockResponse ResponseIn(kvextpb::LockResponse reply, const kvextpb::LockRequest&) {
-  return reply;
-}
-
 }  // namespace
 
 TxnFaults DrawTxnFaults(Random& random) {
@@ -77,20 +69,13 @@ asio::awaitable<absl::StatusOr<uint64_t>> SimTxnLink::SafePoint(uint64_t minimum
   co_return safe_point;
 }
 
-asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> SimTxnLink::Lock(
-    kvextpb::LockRequest request) {
-  KeySpan key(request.key());
-  return SendTyped<kvextpb::LockResponse>(std::move(key), std::move(request));
-}
-
 asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::Send(KeySpan keys, TxnRequest request) {
-  return std::visit(
-      [&](auto&& typed) { return SendTyped<TxnResponse>(std::move(keys), std::move(typed)); },
-      std::move(request));
+  return std::visit([&](auto&& typed) { return SendTyped(std::move(keys), std::move(typed)); },
+                    std::move(request));
 }
 
-template <typename Reply, typename Request>
-asio::awaitable<absl::StatusOr<Reply>> SimTxnLink::SendTyped(KeySpan keys, Request request) {
+template <typename Request>
+asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::SendTyped(KeySpan keys, Request request) {
   EncodedKeys encoded = KeyBounds(keys, request);
   const Duration deadline = clock_.Now() + kCallTimeout;
   while (true) {
@@ -107,7 +92,7 @@ asio::awaitable<absl::StatusOr<Reply>> SimTxnLink::SendTyped(KeySpan keys, Reque
     }
     request.mutable_context()->set_region_id(route->region.id());
     *request.mutable_context()->mutable_region_epoch() = route->region.region_epoch();
-    std::optional<Answer> answer = co_await Exchange(route->leader.store_id(), request);
+    std::optional<TxnResponse> answer = co_await Exchange(route->leader.store_id(), request);
     const bool is_late = clock_.Now() >= deadline;
     if (!answer) {
       if (is_late) {
@@ -117,7 +102,7 @@ asio::awaitable<absl::StatusOr<Reply>> SimTxnLink::SendTyped(KeySpan keys, Reque
       routes_.TryNextPeer(*route);
       continue;
     }
-    auto response = ResponseIn(std::get<Reply>(*std::move(answer)), request);
+    auto response = std::get<ResponseTo<Request>>(*std::move(answer));
     if (random_.Percent(faults_.stale)) {
       response.Clear();
       response.mutable_region_error()->mutable_stale_command();
@@ -145,8 +130,8 @@ asio::awaitable<void> SimTxnLink::Step() {
   co_await SwitchTo(executor_);
 }
 
-asio::awaitable<std::optional<SimTxnLink::Answer>> SimTxnLink::Exchange(uint64_t store,
-                                                                        Message request) {
+asio::awaitable<std::optional<TxnResponse>> SimTxnLink::Exchange(uint64_t store,
+                                                                 TxnRequest request) {
   co_await Step();
   if (random_.Percent(faults_.moved)) {
     stores_.ChangeRegion(bounds_[random_.Uniform(bounds_.size())], random_);
@@ -159,23 +144,24 @@ asio::awaitable<std::optional<SimTxnLink::Answer>> SimTxnLink::Exchange(uint64_t
   }
   const bool is_lost = clock_.Now() < cut_off_until_ || random_.Percent(faults_.lost);
   const bool arrives = !is_lost || random_.OneIn(2);
-  std::optional<Answer> answer = co_await AwaitCallback<std::optional<Answer>>([&](auto callback) {
-    const auto done = std::make_shared<typename Done::element_type>(std::move(callback));
-    if (arrives) Deliver(store, std::move(request), delay, is_lost ? nullptr : done);
-    executor_.PostAfter(kAnswerTimeout, [done] {
-      if (*done) std::exchange(*done, nullptr)(std::nullopt);
-    });
-  });
+  std::optional<TxnResponse> answer =
+      co_await AwaitCallback<std::optional<TxnResponse>>([&](auto callback) {
+        const auto done = std::make_shared<typename Done::element_type>(std::move(callback));
+        if (arrives) Deliver(store, std::move(request), delay, is_lost ? nullptr : done);
+        executor_.PostAfter(kAnswerTimeout, [done] {
+          if (*done) std::exchange(*done, nullptr)(std::nullopt);
+        });
+      });
   co_await Step();
   co_return answer;
 }
 
-void SimTxnLink::Deliver(uint64_t store, Message request, Duration delay, Done done) {
+void SimTxnLink::Deliver(uint64_t store, TxnRequest request, Duration delay, Done done) {
   // The client may be dead when the request arrives, so use nothing of this object then.
   auto arrive = [&stores = stores_, &executor = executor_, exception = exception_, store,
                  request = std::move(request), done = std::move(done)]() mutable {
-    asio::co_spawn(AsioExecutor(executor), Handle(stores, store, std::move(request)),
-                   [exception, done](std::exception_ptr error, Answer response) {
+    asio::co_spawn(AsioExecutor(executor), stores.Handle(store, std::move(request)),
+                   [exception, done](std::exception_ptr error, TxnResponse response) {
                      if (error != nullptr) *exception = error;
                      if (error == nullptr && done != nullptr && *done) {
                        std::exchange(*done, nullptr)(std::move(response));
@@ -187,14 +173,6 @@ void SimTxnLink::Deliver(uint64_t store, Message request, Duration delay, Done d
   } else {
     executor_.PostAfter(delay, std::move(arrive));
   }
-}
-
-asio::awaitable<SimTxnLink::Answer> SimTxnLink::Handle(TxnStores& stores, uint64_t store,
-                                                       Message request) {
-  if (auto* lock = std::get_if<kvextpb::LockRequest>(&request)) {
-    co_return co_await stores.HandleLock(store, std::move(*lock));
-  }
-  co_return co_await stores.Handle(store, std::get<TxnRequest>(std::move(request)));
 }
 
 Duration SimTxnLink::RandomDuration(Duration longest) {

@@ -12,7 +12,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "common/base/random.h"
@@ -55,9 +54,6 @@ class SimTxnLink final : public Cluster {
   std::vector<Keys> GroupByRegion(Keys keys) override {
     return tinykv::GroupByRegion(routes_, std::move(keys));
   }
-  bool has_locking() const override { return stores_.has_locking(); }
-  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> Lock(
-      kvextpb::LockRequest request) override;
 
   bool is_dead() const { return is_dead_; }
   // Returns the exception that a handler has thrown, or null.
@@ -67,21 +63,16 @@ class SimTxnLink final : public Cluster {
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override;
 
  private:
-  using Message = std::variant<TxnRequest, kvextpb::LockRequest>;
-  using Answer = std::variant<TxnResponse, kvextpb::LockResponse>;
-
-  // `Reply` is the part of Answer that belongs to the request.
-  template <typename Reply, typename Request>
-  asio::awaitable<absl::StatusOr<Reply>> SendTyped(KeySpan keys, Request request);
+  template <typename Request>
+  asio::awaitable<absl::StatusOr<TxnResponse>> SendTyped(KeySpan keys, Request request);
 
   // Lets other tasks run. Does not return if the client dies now.
   asio::awaitable<void> Step();
   // Sends a request to a store once. Returns nothing if there is no answer in time.
-  asio::awaitable<std::optional<Answer>> Exchange(uint64_t store, Message request);
+  asio::awaitable<std::optional<TxnResponse>> Exchange(uint64_t store, TxnRequest request);
   // Makes `request` arrive after `delay`. Passes the response to `done`, which may be null.
-  using Done = std::shared_ptr<absl::AnyInvocable<void(std::optional<Answer>)>>;
-  void Deliver(uint64_t store, Message request, Duration delay, Done done);
-  static asio::awaitable<Answer> Handle(TxnStores& stores, uint64_t store, Message request);
+  using Done = std::shared_ptr<absl::AnyInvocable<void(std::optional<TxnResponse>)>>;
+  void Deliver(uint64_t store, TxnRequest request, Duration delay, Done done);
 
   Duration RandomDuration(Duration longest);
 

@@ -25,39 +25,29 @@ constexpr Duration kLateMax = std::chrono::seconds(12);
 // The faults of the stores are short, so a short deadline makes more outcomes unknown.
 constexpr Duration kTxnDeadline = std::chrono::seconds(3);
 
-TxnFaults FaultsOf(const RegionsPlan& plan, Random& random, TxnExtension* extension) {
+TxnFaults FaultsOf(const RegionsPlan& plan, Random& random) {
   TxnFaults faults = DrawTxnFaults(random);
   faults.lost = plan.loss_percent;
-  return extension != nullptr ? extension->Vary(faults) : faults;
-}
-
-TransactionOptions ClientOptionsOf(uint64_t seed, TxnExtension* extension) {
-  const TransactionOptions options = {.deadline = kTxnDeadline, .seed = seed};
-  return extension != nullptr ? extension->Vary(options) : options;
+  return faults;
 }
 
 }  // namespace
 
 TxnClusterClients::Client::Client(std::string client_name, TxnClusterStores& stores,
                                   Executor& executor, const Clock& clock, const TxnFaults& faults,
-                                  Random random, TxnExtension* extension)
+                                  Random random)
     : name(std::move(client_name)),
       link(stores, executor, clock, faults, TxnWorkloadBounds(), random.Fork()),
-      database(link, clock, executor, ClientOptionsOf(random.Next(), extension)) {}
+      database(link, clock, executor, {.deadline = kTxnDeadline, .seed = random.Next()}) {}
 
 TxnClusterClients::TxnClusterClients(sim::World& world, const RegionsPlan& plan,
-                                     FindStore find_store, std::optional<TxnWorkload> workload,
-                                     TxnExtension* extension)
+                                     FindStore find_store, std::optional<TxnWorkload> workload)
     : world_(world),
       plan_(plan),
-      extension_(extension),
       random_(plan.seed ^ 0x66),
       workload_(workload.value_or(static_cast<TxnWorkload>(random_.Uniform(kTxnWorkloads)))),
-      faults_(FaultsOf(plan, random_, extension)),
-      stores_({.stores = plan.stores,
-               .held_percent = faults_.held,
-               .seed = random_.Next(),
-               .extension = extension},
+      faults_(FaultsOf(plan, random_)),
+      stores_({.stores = plan.stores, .held_percent = faults_.held, .seed = random_.Next()},
               std::move(find_store)) {}
 
 void TxnClusterClients::Start() {
@@ -67,8 +57,6 @@ void TxnClusterClients::Start() {
   });
   world_.Start(machine_);
   stores_.SetClients(*executor_, world_.machine(machine_).clock());
-  if (extension_ != nullptr)
-    extension_->Connect(stores_, *executor_, world_.machine(machine_).clock());
   for (uint64_t i = 0; i < plan_.clients; ++i) AddRunningClient(faults_);
   ReplaceDeadClients();
 }
@@ -92,7 +80,7 @@ void TxnClusterClients::ReplaceDeadClients() {
 TxnClusterClients::Client& TxnClusterClients::AddClient(const TxnFaults& faults) {
   clients_.push_back(std::make_unique<Client>(Concat("client ", clients_.size() + 1), stores_,
                                               *executor_, world_.machine(machine_).clock(), faults,
-                                              random_.Fork(), extension_));
+                                              random_.Fork()));
   return *clients_.back();
 }
 
@@ -107,11 +95,8 @@ void TxnClusterClients::Spawn(Client& client, asio::awaitable<void> task) {
 asio::awaitable<void> TxnClusterClients::RunTransactions(Client& client, Random random) {
   while (!client.has_ended) {
     co_await SleepFor(*executor_, milliseconds(random.Between(1, std::max(plan_.pause_ms, 2u))));
-    const Random fork = random.Fork();
-    auto txn = extension_ != nullptr
-                   ? extension_->RunTxn(workload_, client.database, recorder_, client.name, fork)
-                   : RunRandomTxn(workload_, client.database, recorder_, client.name, fork);
-    client.last_error = co_await std::move(txn);
+    client.last_error =
+        co_await RunRandomTxn(workload_, client.database, recorder_, client.name, random.Fork());
     if (client.last_error.ok()) ++client.successes;
     if (plan_.seed % 2 == 0 && random.OneIn(20)) {
       const uint64_t age = random.Uniform(1000) << kLogicalBits;

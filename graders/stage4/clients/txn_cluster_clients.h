@@ -27,10 +27,8 @@ namespace tinykv::grading {
 class TxnClusterClients final : public WorldClients {
  public:
   // MakeClients explains the first arguments. By default, the seed of the plan selects a workload.
-  // `extension` may be null, and must outlive the clients.
   TxnClusterClients(sim::World& world, const RegionsPlan& plan, FindStore find_store,
-                    std::optional<TxnWorkload> workload = std::nullopt,
-                    TxnExtension* extension = nullptr);
+                    std::optional<TxnWorkload> workload = std::nullopt);
 
   void Start() override;
   void Stop() override;
@@ -60,7 +58,7 @@ class TxnClusterClients final : public WorldClients {
 
   struct Client {
     Client(std::string client_name, TxnClusterStores& stores, Executor& executor,
-           const Clock& clock, const TxnFaults& faults, Random random, TxnExtension* extension);
+           const Clock& clock, const TxnFaults& faults, Random random);
 
     const std::string name;
     SimTxnLink link;
@@ -84,7 +82,6 @@ class TxnClusterClients final : public WorldClients {
 
   sim::World& world_;
   const RegionsPlan& plan_;
-  TxnExtension* const extension_;
   Random random_;
   const TxnWorkload workload_;
   const TxnFaults faults_;

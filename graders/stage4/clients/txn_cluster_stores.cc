@@ -19,13 +19,7 @@ using std::chrono::milliseconds;
 // handlers, because it holds writes.
 class TxnClusterStores::Service final : public StoreService, public Storage {
  public:
-  Service(TxnClusterStores& owner, StoreProcess& store) : owner_(owner), store_(store) {
-    const txn::SchedulerAnswers scheduler = {.new_timestamp = [this] { return NewTimestamp(); },
-                                             .safe_point = [this] { return SafePoint(); }};
-    handlers_ = owner.has_locking() ? owner.options_.extension->NewHandlers(store, *this, scheduler)
-                                    : std::make_unique<txn::TxnHandlers>(
-                                          *this, store.requests(), txn::TxnLimits(), scheduler);
-  }
+  Service(TxnClusterStores& owner, StoreProcess& store) : owner_(owner), store_(store) {}
 
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet writes) override {
     // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
@@ -49,7 +43,7 @@ class TxnClusterStores::Service final : public StoreService, public Storage {
     return store_.storage().Reader(context);
   }
 
-  txn::TxnHandlers& handlers() { return *handlers_; }
+  txn::TxnHandlers& handlers() { return handlers_; }
 
  private:
   static bool DeletesVersions(const WriteSet& writes) {
@@ -75,7 +69,11 @@ class TxnClusterStores::Service final : public StoreService, public Storage {
 
   TxnClusterStores& owner_;
   StoreProcess& store_;
-  std::unique_ptr<txn::TxnHandlers> handlers_;
+  txn::TxnHandlers handlers_{*this,
+                             store_.requests(),
+                             {},
+                             {.new_timestamp = [this] { return NewTimestamp(); },
+                              .safe_point = [this] { return SafePoint(); }}};
 };
 
 std::unique_ptr<StoreService> TxnClusterStores::NewService(StoreProcess& store) {
@@ -83,30 +81,15 @@ std::unique_ptr<StoreService> TxnClusterStores::NewService(StoreProcess& store) 
 }
 
 asio::awaitable<TxnResponse> TxnClusterStores::Handle(uint64_t number, TxnRequest request) {
-  return Visit<TxnResponse>(number, [request = std::move(request)](txn::TxnHandlers& handlers) {
-    return HandleWith(handlers, request);
-  });
-}
-
-asio::awaitable<kvextpb::LockResponse> TxnClusterStores::HandleLock(uint64_t number,
-                                                                    kvextpb::LockRequest request) {
-  return Visit<kvextpb::LockResponse>(
-      number, [this, request = std::move(request)](txn::TxnHandlers& handlers) {
-        return options_.extension->Lock(handlers, request);
-      });
-}
-
-template <typename Response>
-asio::awaitable<Response> TxnClusterStores::Visit(
-    uint64_t number, std::function<asio::awaitable<Response>(txn::TxnHandlers&)> handle) {
   last_request_ = clock_->Now();
   co_await SleepFor(*executor_, Delay());
-  Response response = co_await AwaitCallback<Response>([&](auto done) {
+  TxnResponse response = co_await AwaitCallback<TxnResponse>([&](auto done) {
     StoreProcess* store = find_store_(number);
     if (store == nullptr) return;  // There is no answer.
     auto& service = static_cast<Service&>(*store->service());
-    asio::co_spawn(AsioExecutor(store->requests()), handle(service.handlers()),
-                   [done = std::move(done)](std::exception_ptr error, Response answer) mutable {
+    asio::co_spawn(AsioExecutor(store->requests()),
+                   HandleWith(service.handlers(), std::move(request)),
+                   [done = std::move(done)](std::exception_ptr error, TxnResponse answer) mutable {
                      if (error != nullptr) std::rethrow_exception(error);
                      done(std::move(answer));
                    });

@@ -20,7 +20,6 @@
 #include "common/env/executor.h"
 #include "graders/cluster/world_clients.h"
 #include "graders/stage4/clients/read_versions.h"
-#include "graders/stage4/clients/txn_extension.h"
 #include "graders/stage4/clients/txn_stores.h"
 
 namespace tinykv::grading {
@@ -31,7 +30,6 @@ class TxnClusterStores final : public TxnStores {
     uint64_t stores = 3;        // Their numbers are 1, 2, …
     uint32_t held_percent = 0;  // share of the writes that are held
     uint64_t seed = 0;
-    TxnExtension* extension = nullptr;  // may be null
   };
   TxnClusterStores(const Options& options, WorldClients::FindStore find_store)
       : options_(options), find_store_(std::move(find_store)), random_(options.seed) {}
@@ -55,9 +53,6 @@ class TxnClusterStores final : public TxnStores {
   asio::awaitable<absl::Status> ReadRegions(Read read);
 
   asio::awaitable<TxnResponse> Handle(uint64_t store, TxnRequest request) override;
-  bool has_locking() const override { return options_.extension != nullptr; }
-  asio::awaitable<kvextpb::LockResponse> HandleLock(uint64_t store,
-                                                    kvextpb::LockRequest request) override;
   uint64_t NewTimestamp() override;
   uint64_t SafePoint(uint64_t minimum) override {
     return safe_point_ = std::max(safe_point_, minimum);
@@ -68,11 +63,6 @@ class TxnClusterStores final : public TxnStores {
 
  private:
   class Service;
-
-  // Runs `handle` on a store, with the delays of a request and its response.
-  template <typename Response>
-  asio::awaitable<Response> Visit(
-      uint64_t store, std::function<asio::awaitable<Response>(txn::TxnHandlers&)> handle);
 
   // Peer is a peer on a store that works.
   struct Peer {

@@ -9,7 +9,6 @@
 
 #include <asio/awaitable.hpp>
 
-#include "common/base/check.h"
 #include "common/base/random.h"
 #include "common/client/aim.h"
 #include "common/client/region_routes.h"
@@ -24,14 +23,6 @@ class TxnStores {
   // Lets a store handle a request. As in a real server, errors are part of the response. If there
   // is no response, the coroutine never continues.
   virtual asio::awaitable<TxnResponse> Handle(uint64_t store, TxnRequest request) = 0;
-
-  // Only the stores of the product have pessimistic locks, and let readers pass locks.
-  virtual bool has_locking() const { return false; }
-  // Does the same as Handle(). REQUIRES: has_locking().
-  virtual asio::awaitable<kvextpb::LockResponse> HandleLock(uint64_t, kvextpb::LockRequest) {
-    TKV_CHECK(has_locking());
-    co_return kvextpb::LockResponse();
-  }
 
   virtual uint64_t NewTimestamp() = 0;
 

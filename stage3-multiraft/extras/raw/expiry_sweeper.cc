@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/env/coroutine.h"
+#include "common/env/wait_for.h"
 #include "stage1-standalone/engine_access.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/extras/raw/stored_value.h"
@@ -68,6 +70,13 @@ asio::awaitable<Duration> ExpirySweeper::Step() {
     co_return std::max(kBusySweepInterval, kSweepInterval * (kSweepBytes - budget) / kSweepBytes);
   }
   co_return kSweepInterval;
+}
+
+void ExpirySweeper::RunOn(Executor& thread, std::function<bool()> trusts_clock, Duration pause) {
+  thread.PostAfter(pause, [this, &thread, trusts = std::move(trusts_clock)]() mutable {
+    const Duration next = trusts() ? WaitFor(InlineExecutor(), Step()) : kSweepInterval;
+    RunOn(thread, std::move(trusts), next);
+  });
 }
 
 std::vector<RawKey> ExpirySweeper::FindExpired(const metapb::Region& region, int64_t& budget) {

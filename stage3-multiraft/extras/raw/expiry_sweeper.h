@@ -18,6 +18,7 @@
 
 #include "common/base/monitor.h"
 #include "common/env/clock.h"
+#include "common/env/executor.h"
 #include "common/storage/raw_records.h"
 #include "lsm/db.h"
 #include "proto/metapb.pb.h"
@@ -43,6 +44,10 @@ class ExpirySweeper {
   // Searches the next few megabytes, and deletes what has expired. Returns the pause before the
   // next call. An error goes to the monitor, and the next round finds the values again.
   asio::awaitable<Duration> Step();
+
+  // Repeats Step() on `thread`, which it blocks, while `trusts_clock` returns true. The sweeper
+  // must outlive the thread.
+  void RunOn(Executor& thread, std::function<bool()> trusts_clock, Duration pause = {});
 
  private:
   // Returns the next expired keys, and moves the position behind them. Subtracts the bytes that it

@@ -61,11 +61,14 @@ void AnswerRefusal(const std::string& name, const std::string& text, UnaryCall& 
 
 void TikvService::Add(const std::string& name, Role role, Rpc::Unary serve) {
   TKV_CHECK(TikvDescriptor().FindMethodByName(name) != nullptr);
+  TKV_CHECK(!calls_.contains(name));
   calls_[name] = {role, std::move(serve)};
 }
 
 void TikvService::AddUnlisted(const std::string& name, int batch_field, const Rpc::Unary& serve) {
   TKV_CHECK(TikvDescriptor().FindMethodByName(name) == nullptr);
+  TKV_CHECK(!calls_.contains(name));
+  TKV_CHECK(!unlisted_.contains(batch_field));
   if (!name.empty()) calls_[name] = {Role::kRead, serve};
   if (batch_field != 0) unlisted_[batch_field] = serve;
 }

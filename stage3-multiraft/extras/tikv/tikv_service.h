@@ -1,10 +1,10 @@
 // TikvService is the service tikvpb.Tikv, which TiKV's clients expect on a store. A stage adds the
-// calls that it supports. Clients can then make each of them alone, or in a stream of batches.
+// calls that it supports, each of them once. Clients can then make them alone, or in a stream of
+// batches.
 //
 // Thread-safety: none.
 #pragma once
 
-#include <any>
 #include <functional>
 #include <map>
 #include <string>
@@ -15,7 +15,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "common/base/check.h"
 #include "common/server/handler_runner.h"
 #include "common/server/rpc.h"
 #include "common/server/server.h"
@@ -48,17 +47,7 @@ class TikvService {
 
   template <typename Request, typename Response>
   void Add(const std::string& name, Role role, Handler<Request, Response> handler) {
-    Add(name, role, Serve(name, handler));
-    calls_[name].handler = std::move(handler);
-  }
-
-  // Returns the handler of the call `name`, so that a new one can wrap it.
-  // REQUIRES: the call was added with one handler of these types.
-  template <typename Request, typename Response>
-  Handler<Request, Response> HandlerOf(const std::string& name) const {
-    const auto* handler = std::any_cast<Handler<Request, Response>>(&calls_.at(name).handler);
-    TKV_CHECK(handler != nullptr);
-    return *handler;
+    Add(name, role, Serve(name, std::move(handler)));
   }
 
   // `object` must outlive the server.
@@ -107,7 +96,6 @@ class TikvService {
   struct Call {
     Role role;
     Rpc::Unary serve;
-    std::any handler = {};
   };
 
   bool AcceptsRawPort(const std::string& name) const {

@@ -67,7 +67,7 @@ absl::Status ClusterCaller::AtLeaderOf(const std::string& key,
 }
 
 asio::awaitable<absl::Status> ClusterCaller::AskWithHeader(const char* path,
-                                                           schedulerpb::RequestHeader& header,
+                                                           schedulerpb::RequestHeader* header,
                                                            const Message& request,
                                                            Message& response) {
   TKV_CO_RETURN_IF_ERROR(scheduler_.status());
@@ -77,7 +77,7 @@ asio::awaitable<absl::Status> ClusterCaller::AskWithHeader(const char* path,
     const auto leader = co_await scheduler.FindLeader();
     absl::Status status = leader.status();
     if (leader.ok()) {
-      header.set_cluster_id(scheduler.cluster_id());
+      if (header != nullptr) header->set_cluster_id(scheduler.cluster_id());
       const Duration timeout =
           is_first ? std::min(options_.deadline, kFirstAttemptTimeout) : options_.deadline;
       status = co_await Send((*leader)->address, name, request, response, timeout);

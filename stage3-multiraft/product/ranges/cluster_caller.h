@@ -40,11 +40,13 @@ class ClusterCaller {
   asio::awaitable<absl::Status> Send(std::string address, std::string path, const Message& request,
                                      Message& response, Duration timeout);
 
-  // Sets the header of `request`, and sends it to the leading scheduler, twice if necessary.
+  // Sends `request` to the leading scheduler, twice if necessary. Sets its header, if it has one.
   template <typename Request>
   asio::awaitable<absl::Status> AskScheduler(const char* path, Request& request,
                                              Message& response) {
-    return AskWithHeader(path, *request.mutable_header(), request, response);
+    schedulerpb::RequestHeader* header = nullptr;
+    if constexpr (requires { request.mutable_header(); }) header = request.mutable_header();
+    return AskWithHeader(path, header, request, response);
   }
 
   // Calls `attempt` with the leader of the region that has the storage key `key`. Repeats this
@@ -53,7 +55,7 @@ class ClusterCaller {
                           absl::FunctionRef<absl::Status(const Leader&)> attempt);
 
  private:
-  asio::awaitable<absl::Status> AskWithHeader(const char* path, schedulerpb::RequestHeader& header,
+  asio::awaitable<absl::Status> AskWithHeader(const char* path, schedulerpb::RequestHeader* header,
                                               const Message& request, Message& response);
   absl::StatusOr<Leader> FindLeaderOf(const std::string& key);
   std::shared_ptr<grpc::Channel> ChannelTo(const std::string& address);

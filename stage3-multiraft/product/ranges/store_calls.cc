@@ -49,9 +49,6 @@ constexpr Lacking kLacking[] = {
     {"RemoveLockObserver", 0, ErrorField::kFirst, kNoObservers},
     {"PhysicalScanLock", 0, ErrorField::kFirst, kNoObservers},
     {"ReadIndex", 0, ErrorField::kRegionError, "TinyKV has no follower reads"},
-    // A store of stage 4 replaces this one.
-    {"UnsafeDestroyRange", 0, ErrorField::kSecond,
-     "this cluster stores raw keys; use RawDeleteRange"},
 };
 
 constexpr int kBroadcastField = 40;
@@ -95,6 +92,12 @@ void AddStoreCalls(TikvService& service, const TikvStoreParts& parts) {
   for (const Lacking& call : kLacking) {
     service.AddUnlisted(call.name, call.batch_field,
                         std::bind_front(RefuseIn, call.error, std::string(call.reason)));
+  }
+  // A store with transactions serves this call.
+  if (!parts.has_transactions) {
+    const std::string reason = "this cluster stores raw keys; use RawDeleteRange";
+    service.AddUnlisted("UnsafeDestroyRange", 0,
+                        std::bind_front(RefuseIn, ErrorField::kSecond, reason));
   }
   for (int field = kBroadcastField + 1; field <= kFutureFieldMax; ++field) {
     service.AddUnlisted("", field,

@@ -6,10 +6,8 @@
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
-#include "stage4-txn/product/locks/command_storage.h"
 #include "stage4-txn/product/locks/key_hash.h"
-#include "stage4-txn/product/locks/lock_messages.h"
-#include "stage4-txn/product/locks/locking_handlers.h"
+#include "stage4-txn/product/locks/pessimistic_locks.h"
 
 namespace tinykv::txn {
 namespace {
@@ -50,13 +48,14 @@ Duration WaitTimeOf(const LockRequest& request) {
 // Locker makes the decisions for one request. Each attempt runs under the latches of all keys.
 class Locker {
  public:
-  Locker(const LockRequest& request, CommandStorage& storage, LockWaits& waits, Duration now)
-      : request_(request), storage_(storage), waits_(waits), since_(now) {
+  Locker(const LockRequest& request, LockWaits& waits, Duration now)
+      : request_(request), waits_(waits), since_(now) {
     for (const tikvpb::Mutation& mutation : request.mutations()) keys_.push_back(mutation.key());
   }
 
   // Returns the locks to write. Returns none if the request has failed, or has got a ticket.
-  absl::StatusOr<WriteSet> Attempt(bool may_wait) {
+  absl::StatusOr<WriteSet> Attempt(StorageReader& reader, bool may_wait) {
+    reader_ = &reader;
     TKV_ASSIGN_OR_RETURN(const int free, CountFreeKeys(may_wait));
     const bool is_blocked = free < request_.mutations_size();
     WriteSet writes;
@@ -97,7 +96,7 @@ class Locker {
   absl::StatusOr<int> CountFreeKeys(bool may_wait) {
     int free = 0;
     for (const std::string& key : keys_) {
-      TKV_ASSIGN_OR_RETURN(const auto lock, storage_.LockOf(key));
+      TKV_ASSIGN_OR_RETURN(const auto lock, MvccReader(*reader_).GetLock(key));
       if (lock ? lock->start != start_ : may_wait && waits_.MustYield(key, start_)) break;
       ++free;
     }
@@ -106,7 +105,7 @@ class Locker {
 
   // Joins the queue of a key that is not free, or fails the request.
   absl::Status MeetOther(const std::string& key, bool may_wait) {
-    TKV_ASSIGN_OR_RETURN(const auto lock, storage_.LockOf(key));
+    TKV_ASSIGN_OR_RETURN(const auto lock, MvccReader(*reader_).GetLock(key));
     if (!may_wait) {
       Fail(LockedBy(key, *lock));
       return absl::OkStatus();
@@ -140,11 +139,11 @@ class Locker {
   absl::StatusOr<std::optional<lockpb::KeyError>> LockKey(const tikvpb::Mutation& mutation,
                                                           WriteSet& writes) {
     const std::string& key = mutation.key();
-    const MvccReader reader(storage_.reader());
-    TKV_ASSIGN_OR_RETURN(const auto own, storage_.LockOf(key));
+    const MvccReader reader(*reader_);
+    TKV_ASSIGN_OR_RETURN(const auto own, reader.GetLock(key));
     TKV_ASSIGN_OR_RETURN(const History history, reader.GetHistory(key, start_));
     if (history.own || (own && !own->is_pessimistic())) return TooLate(key, history);
-    TKV_ASSIGN_OR_RETURN(const Committed last, LastCommit(storage_.reader(), key));
+    TKV_ASSIGN_OR_RETURN(const Committed last, LastCommit(*reader_, key));
     const auto conflict = [&] {
       return ErrorOf(
           {key, request_.primary_lock(), start_, last, lockpb::WriteConflict::PessimisticRetry});
@@ -205,7 +204,7 @@ class Locker {
   const LockRequest& request_;
   const uint64_t start_ = request_.start_version();
   const bool is_forced_ = request_.wake_up_mode() == LockRequest::ForceLock;
-  CommandStorage& storage_;
+  StorageReader* reader_ = nullptr;  // that of the running attempt
   LockWaits& waits_;
   const Duration since_;
   std::vector<std::string> keys_;
@@ -218,26 +217,27 @@ class Locker {
 
 }  // namespace
 
-LockingHandlers::Answer<lockpb::PessimisticLockResponse> LockingHandlers::LockKeys(
+PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::LockKeys(
     const LockRequest& request) {
   const Clock& clock = environment_.clock;
   const Duration since = clock.Now();
   const Duration deadline = since + WaitTimeOf(request);
-  CommandStorage storage(storage_, *waits_);
-  Locker locker(request, storage, *waits_, since);
+  StorageReader* reader = nullptr;
+  CommandStorage storage(handlers_.storage(), this, &reader);
+  Locker locker(request, *waits_, since);
   TKV_CO_RETURN_IF_ERROR(CheckLockRequest(request));
-  for (const std::string& key : locker.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
-  TKV_CO_RETURN_IF_ERROR(Annotate(CheckKey(request.primary_lock()), "the primary"));
+  for (const std::string& key : locker.keys()) TKV_CO_RETURN_IF_ERROR(handlers_.CheckKey(key));
+  TKV_CO_RETURN_IF_ERROR(Annotate(handlers_.CheckKey(request.primary_lock()), "the primary"));
   const Duration format_deadline = since + std::chrono::milliseconds(kWaitMillisMax);
   TKV_CO_RETURN_IF_ERROR(co_await AwaitFormat(format_deadline));
   const uint64_t newest = std::max(request.start_version(), request.for_update_ts());
-  TKV_CO_RETURN_IF_ERROR(co_await future_.Check(newest));
+  TKV_CO_RETURN_IF_ERROR(co_await handlers_.CheckTimestamp(newest));
 
   const auto decide = [&](const MvccReader&) -> absl::StatusOr<WriteSet> {
-    TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
-    return locker.Attempt(/*may_wait=*/clock.Now() < deadline);
+    TKV_RETURN_IF_ERROR(handlers_.CheckLockAt(request.start_version()));
+    return locker.Attempt(*reader, /*may_wait=*/clock.Now() < deadline);
   };
-  CommandRunner runner(storage, latches_);
+  CommandRunner runner(storage, parts_.latches);
   absl::Status status;
   while (status.ok()) {
     status = co_await runner.Run(request.context(), locker.keys(), decide);
@@ -257,15 +257,15 @@ LockingHandlers::Answer<lockpb::PessimisticLockResponse> LockingHandlers::LockKe
   co_return response;
 }
 
-asio::awaitable<absl::Status> LockingHandlers::AwaitTurn(const kvrpcpb::Context& context,
-                                                         LockWaits::Ticket ticket,
-                                                         Duration deadline) {
+asio::awaitable<absl::Status> PessimisticLocks::AwaitTurn(const kvrpcpb::Context& context,
+                                                          LockWaits::Ticket ticket,
+                                                          Duration deadline) {
   while (true) {
     const Duration left = deadline - environment_.clock.Now();
     const Duration timeout = std::clamp(left, Duration(0), kRegionCheckInterval);
     const bool is_woken = co_await waits_->Wait(ticket, timeout);
     if (is_woken || left <= timeout) co_return absl::OkStatus();
-    const auto reader = co_await storage_.Reader(context);
+    const auto reader = co_await handlers_.storage().Reader(context);
     TKV_CO_RETURN_IF_ERROR(reader.status());
   }
 }

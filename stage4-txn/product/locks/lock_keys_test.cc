@@ -59,8 +59,8 @@ TEST_F(PessimisticLock, IsRemovedWithoutARecordUnlessItIsNewerOrPrewritten) {
   Lock("abc", 10);
   Lock("b", 10, "for_update_ts: 15");
   ASSERT_EQ(PutLocked("c", 10), "");
-  EXPECT_EQ(
-      Call(&Handlers::UnlockKeys, "start_version: 10 for_update_ts: 14 keys: ['a', 'b', 'c']"), "");
+  EXPECT_EQ(Call(&Locks::UnlockKeys, "start_version: 10 for_update_ts: 14 keys: ['a', 'b', 'c']"),
+            "");
   EXPECT_TRUE(AllLocks().starts_with(R"(locks { primary_lock: "b")"));
   EXPECT_HAS(Read("c"), "locked");
   EXPECT_EQ(*Lock("a", 10), "");
@@ -73,7 +73,7 @@ TEST_F(PessimisticLock, IsRemovedFromAWholeRegion) {
   Unlock(10);
   EXPECT_EQ(AllLocks(), "");
   ASSERT_EQ(*Lock("a", 10, many), "");
-  EXPECT_EQ(Call(&Handlers::KvResolveLock, "start_version: 10"), "");
+  EXPECT_EQ(Call(&Handlers::CheckAndResolveLock, "start_version: 10"), "");
   EXPECT_EQ(AllLocks(), "");
 }
 
@@ -82,7 +82,7 @@ TEST_F(PessimisticLock, NeverBecomesAVersion) {
   EXPECT_HAS(CommitAt("a", 10, 20), "has not prewritten its primary");
   ASSERT_EQ(PutLocked("a", 10), "");
   EXPECT_EQ(CommitAt("b", 10, 20), "");
-  EXPECT_EQ(Call(&Handlers::KvResolveLock, "start_version: 10 commit_version: 20"), "");
+  EXPECT_EQ(Call(&Handlers::CheckAndResolveLock, "start_version: 10 commit_version: 20"), "");
   EXPECT_EQ(AllLocks(), "");
   EXPECT_EQ(Read("a"), R"(value: "v10")");
   EXPECT_EQ(Put("bc", 15), "");

@@ -76,8 +76,8 @@ class Cell final : public LocksTest {
 
   std::string AskLock(const Column& column) {
     const Reply reply =
-        Start(&Handlers::LockKeys, Fields("a", 10, "op: PessimisticLock " + column.mutation,
-                                          "for_update_ts: 15 " + column.request));
+        Start(&Locks::LockKeys, Fields("a", 10, "op: PessimisticLock " + column.mutation,
+                                       "for_update_ts: 15 " + column.request));
     std::string word = WordFor(*reply);
     Pass(1000);
     if (word == "waits") {

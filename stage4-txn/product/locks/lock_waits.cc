@@ -115,6 +115,11 @@ void LockWaits::EndTurns(const KeyList& keys, uint64_t start) {
   }
 }
 
+void LockWaits::Close() {
+  MutexLock lock(mutex_);
+  is_closed_ = true;
+}
+
 kvextpb::LockWaitsResponse LockWaits::List() const {
   kvextpb::LockWaitsResponse response;
   MutexLock lock(mutex_);
@@ -254,6 +259,7 @@ asio::awaitable<void> LockWaits::Send(std::weak_ptr<LockWaits> weak, DetectDeadl
 
 void LockWaits::OnReported(const lockpb::DetectResponse& response) {
   MutexLock lock(mutex_);
+  if (is_closed_) return;
   for (const lockpb::Deadlock& deadlock : response.deadlocks()) {
     const auto queue = queues_.find(deadlock.lock_key());
     if (queue == queues_.end() || queue->second.owner != deadlock.lock_ts()) continue;

@@ -77,6 +77,9 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   // Gives the turns that `start` has at `keys` to the next transactions.
   void EndTurns(const KeyList& keys, uint64_t start);
 
+  // Ignores later answers of the detector, so that they do not use the executor.
+  void Close();
+
   kvextpb::LockWaitsResponse List() const;
   size_t waiting() const;
   uint64_t deadlocks() const { return deadlocks_; }
@@ -138,6 +141,7 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   std::set<std::string> changed_ ABSL_GUARDED_BY(mutex_);   // the keys for the next report
   std::set<std::string> reported_ ABSL_GUARDED_BY(mutex_);  // those whose last report had waits
   bool is_reporting_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace tinykv::txn

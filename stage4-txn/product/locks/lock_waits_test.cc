@@ -23,7 +23,7 @@ TEST_F(Waiting, EndsAfterItsTimeoutAndAfterASecondAtMost) {
   Pass(1);
   EXPECT_HAS(*usual, "locked");
   EXPECT_HAS(*endless, "locked");
-  EXPECT_TRUE(store_->waits().IsIdle());
+  EXPECT_TRUE(Locks::Of(*store_).waits().IsIdle());
 }
 
 TEST_F(Waiting, HandsTheLockToTheOldestTransaction) {
@@ -31,7 +31,7 @@ TEST_F(Waiting, HandsTheLockToTheOldestTransaction) {
   const Reply younger = Lock("a", 30, kForce);
   Pass(5);
   const Reply older = Lock("a", 20, kForce);
-  EXPECT_EQ(Call(&Handlers::KvLockWaits, ""),
+  EXPECT_EQ(Call(&Locks::KvLockWaits, ""),
             R"(waits { waiter: 20 owner: 10 key: "a" } )"
             R"(waits { waiter: 30 owner: 10 key: "a" waited_ms: 5 })");
   Unlock(10);
@@ -108,7 +108,7 @@ TEST_F(Waiting, EndsWhenTheRegionHasChanged) {
   storage_.Fail(grading::ModelStorage::Call::kReader, RegionErrorStatus(moved));
   Pass(200);
   EXPECT_EQ(*reply, "region error: not the leader");
-  EXPECT_EQ(store_->waits().waiting(), 0);
+  EXPECT_EQ(Locks::Of(*store_).waits().waiting(), 0);
 }
 
 TEST_F(Waiting, FailsTheRequestThatClosesACycleAcrossStores) {

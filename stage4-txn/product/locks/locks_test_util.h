@@ -17,8 +17,10 @@
 #include "graders/sim/coroutines.h"
 #include "graders/stage1/model_storage.h"
 #include "stage3-multiraft/product/deadlocks/wait_graph.h"
-#include "stage4-txn/product/locks/tikv_reads.h"
-#include "stage4-txn/product/locks/tikv_writes.h"
+#include "stage4-txn/extras/tikv/tikv_locks.h"
+#include "stage4-txn/extras/tikv/tikv_reads.h"
+#include "stage4-txn/extras/tikv/tikv_writes.h"
+#include "stage4-txn/product/locks/pessimistic_locks.h"
 
 #define EXPECT_HAS(text, part) EXPECT_PRED_FORMAT2(testing::IsSubstring, std::string(part), text)
 
@@ -27,8 +29,9 @@ namespace tinykv::txn {
 class LocksTest : public testing::Test {
  protected:
   template <typename Response>
-  using Answer = LockingHandlers::Answer<Response>;
-  using Handlers = LockingHandlers;
+  using Answer = TikvAnswer<Response>;
+  using Handlers = TxnHandlers;
+  using Locks = PessimisticLocks;
   // A Reply is "waits" at first, and then the response or the message of the error.
   using Reply = std::shared_ptr<std::string>;
 
@@ -64,9 +67,13 @@ class LocksTest : public testing::Test {
     executor_.RunUntilIdle();
     return reply;
   }
-  template <typename Object, typename Request, typename Response>
-  Reply Start(Answer<Response> (Object::*method)(const Request&), const std::string& text) {
+  template <typename Request, typename Response>
+  Reply Start(Answer<Response> (Handlers::*method)(const Request&), const std::string& text) {
     return Start<Request, Response>(std::bind_front(method, store_.get()), text);
+  }
+  template <typename Request, typename Response>
+  Reply Start(Answer<Response> (Locks::*method)(const Request&), const std::string& text) {
+    return Start<Request, Response>(std::bind_front(method, &Locks::Of(*store_)), text);
   }
   template <typename Request, typename Response>
   Reply Start(Answer<Response> (*call)(Handlers&, const Request&), const std::string& text) {
@@ -85,10 +92,10 @@ class LocksTest : public testing::Test {
   }
   Reply Lock(const std::string& keys, uint64_t start, std::string more = "") {
     if (!Contains(more, "for_update_ts")) more += Concat(" for_update_ts: ", start);
-    return Start(&Handlers::LockKeys, Fields(keys, start, "op: PessimisticLock", more));
+    return Start(&Locks::LockKeys, Fields(keys, start, "op: PessimisticLock", more));
   }
   std::string Unlock(uint64_t start) {
-    return Call(&Handlers::UnlockKeys, "for_update_ts: 999 start_version: ", start);
+    return Call(&Locks::UnlockKeys, "for_update_ts: 999 start_version: ", start);
   }
   std::string Put(const std::string& keys, uint64_t start, const std::string& more = "") {
     return Call(TikvPrewrite, Fields(keys, start, Concat("value: 'v", start, "'"), more));
@@ -98,8 +105,12 @@ class LocksTest : public testing::Test {
     return Put(keys, start, Concat(more, " for_update_ts: ", start));
   }
   std::string CommitAt(const std::string& key, uint64_t start, uint64_t commit) {
-    return Call(&Handlers::CommitKeys, "keys: '", key, "' start_version: ", start,
+    return Call(TikvCommit, "keys: '", key, "' start_version: ", start,
                 " commit_version: ", commit);
+  }
+  std::string Resolve(const std::string& text) {
+    return *Start<tikvpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse>(
+        std::bind_front(TikvResolveLock, std::ref(*store_), AskPrimary()), text);
   }
   // Commits the value "vSTART" at `start` + 1.
   void Write(const std::string& keys, uint64_t start) {
@@ -125,18 +136,19 @@ class LocksTest : public testing::Test {
     if (!has_scheduler_) co_return Unavailable("no scheduler");
     co_return graph_.Update(request, clock_.Now());
   }
+  StatusHandler AskPrimary() {
+    return [this](const auto& request) { return store_->KvCheckTxnStatus(request); };
+  }
   std::unique_ptr<Handlers> NewStore() {
     return std::make_unique<Handlers>(
         storage_, executor_, TxnLimits(),
         SchedulerAnswers{.new_timestamp = [this] { return NewTimestamp(); },
                          .safe_point = [this] { return SafePoint(); }},
-        LockEnvironment{
-            .clock = clock_,
-            .detect = [this](const auto& request) { return Detect(request); },
-            .ask_primary =
-                [this](const auto& request) { return store_->KvCheckTxnStatus(request); },
-            .check_format = [this] { return format_; },
-            .waiters_max = 8});
+        Locks::With({.clock = clock_,
+                     .detect = [this](const auto& request) { return Detect(request); },
+                     .ask_primary = AskPrimary(),
+                     .check_format = [this] { return format_; },
+                     .waiters_max = 8}));
   }
 
   std::string context_;  // the ContextAdditions of all requests

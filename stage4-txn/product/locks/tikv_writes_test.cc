@@ -177,23 +177,23 @@ TEST_F(TikvWrites, LoseNoCommitToAClientThatHasAskedAtAnOldPrimary) {
   ASSERT_EQ(PutLocked("cde", 10), "");
   ASSERT_EQ(CommitAt("c", 10, 20), "");
   ASSERT_EQ(State("current_ts: ", kAfterTheTtl), "action: TTLExpireRollback");
-  EXPECT_EQ(Call(&Handlers::ResolveKeys, "start_version: 10 keys: 'd'"), "");
+  EXPECT_EQ(Resolve("start_version: 10 keys: 'd'"), "");
   EXPECT_HAS(Read("e"), "locked");
-  EXPECT_EQ(Call(&Handlers::ResolveKeys, "txn_infos { txn: 10 }"), "");
+  EXPECT_EQ(Resolve("txn_infos { txn: 10 }"), "");
   for (const char* key : {"d", "e"}) EXPECT_EQ(Read(key), R"(value: "v10")");
   EXPECT_EQ(AllLocks(), "");
 }
 
 TEST_F(TikvWrites, RollBackThePrimaryBeforeAnotherKey) {
   ASSERT_EQ(Put("ab", 10), "");
-  EXPECT_EQ(Call(&Handlers::ResolveKeys, "start_version: 10 keys: 'b'"), "");
+  EXPECT_EQ(Resolve("start_version: 10 keys: 'b'"), "");
   EXPECT_HAS(CommitAt("a", 10, 20), "was rolled back");
   EXPECT_EQ(AllLocks(), "");
 }
 
 TEST_F(TikvWrites, ResolveAllLocksOfALargeTransactionIfTheClientNamesOne) {
   ASSERT_EQ(Put("abc", 10, "txn_size: 5000"), "");
-  EXPECT_EQ(Call(&Handlers::ResolveKeys, "start_version: 10 keys: 'b'"), "");
+  EXPECT_EQ(Resolve("start_version: 10 keys: 'b'"), "");
   EXPECT_EQ(AllLocks(), "");
 }
 

@@ -11,8 +11,6 @@
 namespace tinykv::txn {
 namespace {
 
-using ChangesHandler = Handler<kvextpb::ChangesRequest, kvextpb::ChangesResponse>;
-
 // Returns the keys whose versions `ingest` may have. A bound that is no version limits nothing.
 rangepb::DeletedRange KeysIngestedBy(const raft_cmdpb::IngestRequest& ingest) {
   const absl::StatusOr<VersionKey> first = DecodeVersionKey(ingest.first_key());
@@ -118,8 +116,8 @@ asio::awaitable<absl::Status> IngestAsBreak(ranges::ClusterCaller& scheduler, Hi
   co_return co_await ProposeTo(store, command);
 }
 
-void GuardStreams(ranges::ClusterCaller& scheduler, TinyKvHandlers& handlers) {
-  handlers.kv_changes = [&scheduler, read = handlers.kv_changes](const auto& request) {
+ChangesHandler GuardStream(ranges::ClusterCaller& scheduler, ChangesHandler read) {
+  return [&scheduler, read = std::move(read)](const auto& request) {
     return ReadUnbrokenChanges(scheduler, read, request);
   };
 }

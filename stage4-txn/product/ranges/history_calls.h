@@ -30,8 +30,10 @@ asio::awaitable<absl::Status> IngestAsBreak(ranges::ClusterCaller& scheduler, Hi
                                             raftstore::Store& store,
                                             raft_cmdpb::RaftCmdRequest command);
 
-// Makes each request of a change stream ask for breaks. A stream must also fail after those that
-// no store has made, such as the beginning of a restore.
-void GuardStreams(ranges::ClusterCaller& scheduler, TinyKvHandlers& handlers);
+using ChangesHandler = Handler<kvextpb::ChangesRequest, kvextpb::ChangesResponse>;
+
+// Returns a handler that asks for breaks after each read. A change stream must also fail after
+// those that no store has made, such as the beginning of a restore.
+ChangesHandler GuardStream(ranges::ClusterCaller& scheduler, ChangesHandler read);
 
 }  // namespace tinykv::txn

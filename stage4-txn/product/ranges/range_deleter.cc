@@ -179,7 +179,7 @@ absl::Status RangeDeleter::ResolveLocks(const kvrpcpb::Context& leader, const Re
   };
   std::set<uint64_t> seen;
   do {
-    TKV_ASSIGN_OR_RETURN(const auto page, Await(handlers_.kv_scan_lock(scan)));
+    TKV_ASSIGN_OR_RETURN(const auto page, Await(parts_.handlers.KvScanLock(scan)));
     for (const kvrpcpb::LockInfo& lock : page.locks()) {
       if (is_beyond(lock.key()) || !seen.insert(lock.lock_version()).second) continue;
       TKV_RETURN_IF_ERROR(Resolve(leader, lock, erasure));
@@ -208,7 +208,7 @@ absl::Status RangeDeleter::Resolve(const kvrpcpb::Context& leader, const kvrpcpb
   *resolve.mutable_context() = leader;
   resolve.set_start_version(lock.lock_version());
   resolve.set_commit_version(answer->commit_version());
-  TKV_ASSIGN_OR_RETURN(const auto resolved, Await(handlers_.kv_resolve_lock(resolve)));
+  TKV_ASSIGN_OR_RETURN(const auto resolved, Await(parts_.handlers.CheckAndResolveLock(resolve)));
   return resolved.has_error() ? StatusOf(resolved.error()) : absl::OkStatus();
 }
 

@@ -36,13 +36,12 @@ class RangeDeleter {
     Storage& storage;
     raftstore::Store& store;
     Cluster& cluster;
+    TxnHandlers& handlers;
     const VerifiedCalls& verified;
     const HandlerRunner& runner;
   };
 
-  // Uses the handlers of transactions.
-  RangeDeleter(const Parts& parts, TinyKvHandlers handlers)
-      : parts_(parts), handlers_(std::move(handlers)) {}
+  explicit RangeDeleter(const Parts& parts) : parts_(parts) {}
 
   void AddTo(TikvService& service);
 
@@ -75,7 +74,6 @@ class RangeDeleter {
   absl::Status Erase(const kvrpcpb::Context& leader, Erasure erasure);
 
   const Parts parts_;
-  const TinyKvHandlers handlers_;
   ranges::ClusterCaller& caller_ = parts_.caller;
   Mutex mutex_;  // also guards the passes
   // By start and end, the last pass over each range, until it ends.

@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/env/coroutine.h"
-#include "common/env/wait_for.h"
 #include "common/storage/raw_records.h"
 #include "stage3-multiraft/extras/raw/expiry_sweeper.h"
 #include "stage3-multiraft/product/upgrades/format_level.h"
@@ -31,13 +29,13 @@ RawCommands::Answer<Response> RefuseRaw(absl::Status error) {
 class RawKeyAccess final : public RawAccess {
  public:
   explicit RawKeyAccess(const Parts& parts)
-      : shared_(parts.store.client_storage()),
+      : RawAccess(parts),
+        shared_(parts.store.client_storage()),
         limits_(RawLimitsOf(parts.config.limits)),
         check_level_(std::bind_front(parts.check_level, care::kLevelOfRawKeys)),
-        trusts_clock_(parts.trusts_clock),
         sweeper_(raw_, parts.store.engines().kv, parts.region_to_sweep, /*has_transactions=*/true,
                  parts.monitor) {
-    sweeping_->Post([this, &sweeping = *sweeping_] { Sweep(sweeping); });
+    sweeper_.RunOn(*sweeping_, parts.trusts_clock);
   }
 
   // The threads end before the members that their tasks use.
@@ -47,22 +45,20 @@ class RawKeyAccess final : public RawAccess {
     waiting_.reset();
   }
 
-  void Install(Server& server) override {
-    TinyKvHandlers& installed = server.handlers();
-    get_record_ = installed.raw_get;
-    const auto scan_records = [this,
-                               scan = installed.raw_scan](const kvrpcpb::RawScanRequest& request) {
-      return request.cf() == kRawRecordsName ? Scan(request) : scan(request);
+  void AddTinyKvCalls(TinyKvHandlers& table) override {
+    const auto scan_records = [this](const kvrpcpb::RawScanRequest& request) {
+      return request.cf() == kRawRecordsName ? Scan(request) : records().RawScan(request);
     };
-    InstallRawCommands(server, commands_);
-    installed.raw_scan = std::bind_front(&RawKeyAccess::Scan, this);
-    FollowMode(installed.raw_scan, scan_records);
-    FollowMode(installed.raw_get, std::bind_front(&RawKeyAccess::GetRecord, this));
-    FollowMode(installed.raw_put);
-    FollowMode(installed.raw_delete);
-    FollowMode(installed.raw_put_with_ttl);
-    FollowMode(installed.raw_get_key_ttl);
-    FollowMode(installed.raw_compare_and_swap);
+    RawHandlers* const keys = &commands_.handlers();
+    AddByMode(table.raw_get, std::bind_front(&RawHandlers::RawGet, keys),
+              std::bind_front(&RawKeyAccess::GetRecord, this));
+    AddByMode(table.raw_scan, std::bind_front(&RawKeyAccess::Scan, this), scan_records);
+    AddByMode(table.raw_put, std::bind_front(&RawHandlers::RawPut, keys));
+    AddByMode(table.raw_delete, std::bind_front(&RawHandlers::RawDelete, keys));
+    AddByMode(table.raw_put_with_ttl, std::bind_front(&RawCommands::Put, &commands_));
+    AddByMode(table.raw_get_key_ttl, std::bind_front(&RawCommands::GetKeyTtl, &commands_));
+    AddByMode(table.raw_compare_and_swap,
+              std::bind_front(&RawCommands::CompareAndSwap, &commands_));
   }
 
   void AddTikvCalls(TikvService& service) override {
@@ -72,17 +68,18 @@ class RawKeyAccess final : public RawAccess {
   void Close() override { sweeping_.reset(); }
 
  private:
-  // Leaves only the requests for raw keys to `handler`. `records` gets those for the stored
-  // records.
+  // `keys` gets the requests for raw keys, and `stored` those for the stored records.
   template <typename Request, typename Response>
-  void FollowMode(Handler<Request, Response>& handler,
-                  std::type_identity_t<Handler<Request, Response>> records = nullptr) {
-    handler = [this, keys = handler, records](const Request& request) {
-      const kvrpcpb::RawMode mode = request.context().raw_mode();
-      if (mode == kvrpcpb::RawRecords && records != nullptr) return records(request);
-      absl::Status checked = CheckMode(mode);
-      return checked.ok() ? keys(request) : RefuseRaw<Response>(std::move(checked));
-    };
+  void AddByMode(Handler<Request, Response>& call,
+                 std::type_identity_t<Handler<Request, Response>> keys,
+                 std::type_identity_t<Handler<Request, Response>> stored = nullptr) {
+    SetOnce(call,
+            [this, keys = std::move(keys), stored = std::move(stored)](const Request& request) {
+              const kvrpcpb::RawMode mode = request.context().raw_mode();
+              if (mode == kvrpcpb::RawRecords && stored != nullptr) return stored(request);
+              absl::Status checked = CheckMode(mode);
+              return checked.ok() ? keys(request) : RefuseRaw<Response>(std::move(checked));
+            });
   }
 
   absl::Status CheckMode(kvrpcpb::RawMode mode) const {
@@ -95,7 +92,7 @@ class RawKeyAccess final : public RawAccess {
 
   // An older client may mean a raw key. It should not learn that this key is missing.
   RawCommands::Answer<kvrpcpb::RawGetResponse> GetRecord(const kvrpcpb::RawGetRequest& request) {
-    TKV_CO_ASSIGN_OR_RETURN(auto record, co_await get_record_(request));
+    TKV_CO_ASSIGN_OR_RETURN(auto record, co_await records().RawGet(request));
     if (!record.not_found()) co_return record;
     const auto raw = co_await commands_.handlers().RawGet(request);
     if (raw.ok() && !raw->not_found()) co_return NeedsRawMode();
@@ -110,18 +107,9 @@ class RawKeyAccess final : public RawAccess {
     co_return ReadRawPage(*reader, request, options);
   }
 
-  // Does not use sweeping_, because Close() clears it before this has ended.
-  void Sweep(Executor& sweeping) {
-    const Duration pause =
-        trusts_clock_() ? WaitFor(InlineExecutor(), sweeper_.Step()) : std::chrono::seconds(1);
-    sweeping.PostAfter(pause, [this, &sweeping] { Sweep(sweeping); });
-  }
-
   Storage& shared_;
   const RawLimits limits_;
   const std::function<absl::Status()> check_level_;
-  const std::function<bool()> trusts_clock_;
-  Handler<kvrpcpb::RawGetRequest, kvrpcpb::RawGetResponse> get_record_;
   std::unique_ptr<Executor> waiting_ = MakeThreadExecutor({.name = "raw-commands"});
   std::unique_ptr<Executor> ranges_ = MakeThreadExecutor({.threads = 2, .name = "raw-ranges"});
   std::unique_ptr<Executor> sweeping_ = MakeThreadExecutor({.name = "expiry"});

@@ -1,4 +1,4 @@
-# This folder implements server/large_data.h.
+# This folder has what a store needs for gigabytes.
 tinykv_library(stage4_scale
   SOURCES ingesting_storage.cc large_data.cc unchanged_regions.cc
   DEPENDS care_proto stage2_raftstore stage4_ranges stage4_verified)

@@ -17,22 +17,40 @@ constexpr uint32_t kLocksMax = 1024;
 
 }  // namespace
 
-asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> TxnHandlers::KvScanLock(
-    const kvrpcpb::ScanLockRequest& request) {
+asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> TxnHandlers::FindLocks(
+    const kvrpcpb::ScanLockRequest& request, std::string end_key, size_t limit) {
   TKV_CO_RETURN_IF_ERROR(co_await storage_.LearnSafePoint(request.max_version()));
   // Some commands may have checked an earlier safe point, and write their locks only now.
   TKV_CO_RETURN_IF_ERROR(co_await latches_.WaitForAll());
   TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
   TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(request.start_key())));
+  const KeyRange range = {.start = request.start_key(), .end = std::move(end_key)};
+  const auto is_old = [&](const LockedKey& met) { return met.lock.start <= request.max_version(); };
+  co_return MvccReader(*reader).GetLocks(range, {.limit = limit}, is_old);
+}
+
+asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> TxnHandlers::KvScanLock(
+    const kvrpcpb::ScanLockRequest& request) {
   const size_t limit = request.limit() == 0 ? kLocksMax : std::min(request.limit(), kLocksMax);
-  TKV_CO_ASSIGN_OR_RETURN(const auto locks, MvccReader(*reader).GetLocks(
-                                                {.start = request.start_key()}, {.limit = limit},
-                                                [&](const auto& locked) {
-                                                  return locked.lock.start <= request.max_version();
-                                                }));
+  TKV_CO_ASSIGN_OR_RETURN(const auto found, co_await FindLocks(request, std::string(), limit));
+  // The prewrite of such a transaction would be refused.
+  const auto is_too_old = [&](const LockRecord& lock) {
+    return lock.start <= storage_.safe_point();
+  };
   kvrpcpb::ScanLockResponse response;
-  for (const LockedKey& locked : locks) *response.add_locks() = LockedError(locked).locked();
-  if (locks.size() == limit) response.set_next_key(locks.back().key + '\0');
+  std::vector<std::string> garbage;
+  for (const LockedKey& locked : found) {
+    if (!locked.lock.is_pessimistic()) {
+      *response.add_locks() = LockedError(locked).locked();
+    } else if (is_too_old(locked.lock)) {
+      garbage.push_back(locked.key);
+    }
+  }
+  if (locks_ != nullptr) {
+    TKV_CO_RETURN_IF_ERROR(
+        co_await locks_->Unlock(request.context(), std::move(garbage), is_too_old));
+  }
+  if (found.size() == limit) response.set_next_key(found.back().key + '\0');
   co_return response;
 }
 

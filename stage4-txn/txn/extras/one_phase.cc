@@ -1,11 +1,11 @@
 #include "stage4-txn/txn/extras/one_phase.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "common/base/status.h"
+#include "common/storage/region_error.h"
 #include "stage4-txn/mvcc/mvcc_writer.h"
 #include "stage4-txn/txn/key_commands.h"
 
@@ -45,11 +45,18 @@ WriteSet VersionsFor(const std::vector<LockedKey>& locks, const WriteSet& writes
   return versions;
 }
 
+// The error has no kind, because TiKV's Rust client gives up on a busy server.
+absl::Status NoCommitTimestamp() {
+  errorpb::Error error;
+  error.set_message("the store has got no timestamp for a one-phase commit");
+  return RegionErrorStatus(error);
+}
+
 }  // namespace
 
 absl::Status OnePhaseStorage::CheckEarlier(const MvccReader& reader, const WriteSet& locks) {
   if (request_.key_count() == 0 || request_.mutations().empty()) return absl::OkStatus();
-  if (!locks.empty()) return absl::OkStatus();
+  if (!locks.empty() || !plan_.may_commit) return absl::OkStatus();
   // The prewrite has nothing to do, so the keys are locked or committed.
   TKV_ASSIGN_OR_RETURN(const History past,
                        reader.GetHistory(request_.mutations(0).key(), request_.start_version()));
@@ -59,13 +66,13 @@ absl::Status OnePhaseStorage::CheckEarlier(const MvccReader& reader, const Write
 
 asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& context,
                                                      WriteSet locks) {
-  const auto count =
-      std::ranges::count(locks.modifies(), ColumnFamily::kLock, &Modify::column_family);
+  const int count = CountLockChanges(locks);
   // Keys that an earlier copy of the request has locked are missing here. The client may have begun
   // the second phase for them.
-  if (new_timestamp_ == nullptr || count != request_.key_count() ||
-      count != request_.mutations_size()) {
-    co_return co_await storage_.Write(context, std::move(locks));
+  if (new_timestamp_ == nullptr || !plan_.may_commit ||
+      std::cmp_not_equal(count, request_.key_count()) || count != request_.mutations_size()) {
+    TKV_CO_RETURN_IF_ERROR(TagLocks(plan_.tags, locks));
+    co_return co_await CommandStorage::Write(context, std::move(locks));
   }
   const std::vector<LockedKey> locked = LocksOf(request_);
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
@@ -76,10 +83,16 @@ asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& con
   // A reader with a later timestamp arrives after this, and finds the keys here or their versions.
   const PendingCommits::Entry pending = commits_.Add(std::move(keys), start);
   const absl::StatusOr<uint64_t> timestamp = co_await new_timestamp_();
-  if (!timestamp.ok() || *timestamp <= start) {
-    co_return co_await storage_.Write(kept, std::move(locks));
+  if (!timestamp.ok() && plan_.must_commit) co_return NoCommitTimestamp();
+  if (!timestamp.ok() || *timestamp <= start || *timestamp < plan_.commit_min ||
+      *timestamp > plan_.commit_max) {
+    TKV_CO_RETURN_IF_ERROR(TagLocks(plan_.tags, locks));
+    co_return co_await CommandStorage::Write(kept, std::move(locks));
   }
-  absl::Status status = co_await storage_.Write(kept, VersionsFor(locked, locks, *timestamp));
+  WriteSet versions = VersionsFor(locked, locks, *timestamp);
+  for (std::string& key : plan_.replaced_locks)
+    versions.Delete(ColumnFamily::kLock, std::move(key));
+  absl::Status status = co_await CommandStorage::Write(kept, std::move(versions));
   if (status.ok()) commit_timestamp_ = *timestamp;
   co_return status;
 }

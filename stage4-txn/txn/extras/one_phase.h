@@ -8,7 +8,8 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <string>
+#include <vector>
 
 #include <asio/awaitable.hpp>
 
@@ -17,7 +18,9 @@
 #include "common/storage/storage.h"
 #include "proto/kvrpcpb.pb.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
+#include "stage4-txn/txn/extras/command_storage.h"
 #include "stage4-txn/txn/extras/pending_commits.h"
+#include "stage4-txn/txn/extras/write_edits.h"
 
 namespace tinykv::txn {
 
@@ -25,18 +28,36 @@ namespace tinykv::txn {
 // error, because readers wait meanwhile.
 using TimestampSource = std::function<asio::awaitable<absl::StatusOr<uint64_t>>()>;
 
-// OnePhaseStorage is the storage for one prewrite. If the prewrite has all keys of its transaction,
-// this storage writes committed versions instead of locks.
+// OnePhaseStorage is the CommandStorage for one prewrite. If the prewrite has all keys of its
+// transaction, this storage writes committed versions instead of locks.
 //
 // If there is no timestamp, the locks are written, and the client continues with the second phase.
 //
 // Thread-safety: none.
-class OnePhaseStorage final : public Storage {
+class OnePhaseStorage final : public CommandStorage {
  public:
-  // All arguments must outlive this object. `new_timestamp` may be null.
-  OnePhaseStorage(Storage& storage, PendingCommits& commits, const TimestampSource& new_timestamp,
-                  const kvrpcpb::PrewriteRequest& request)
-      : storage_(storage), commits_(commits), new_timestamp_(new_timestamp), request_(request) {}
+  // Plan may change until the write.
+  struct Plan {
+    bool may_commit = true;
+    bool must_commit = false;  // Without a timestamp, nothing is written.
+    // If the timestamp is outside of these bounds, the locks are written.
+    uint64_t commit_min = 0;
+    uint64_t commit_max = kNewest;
+    std::vector<std::string> replaced_locks = {};  // the storage keys of pessimistic locks
+    LockTags tags = {};                            // for locks that are written
+  };
+
+  // All arguments must outlive this object. `locks` and `new_timestamp` may be null.
+  OnePhaseStorage(Storage& storage, LockExtension* locks, PendingCommits& commits,
+                  const TimestampSource& new_timestamp, const kvrpcpb::PrewriteRequest& request)
+      : CommandStorage(storage, locks, &reader_),
+        commits_(commits),
+        new_timestamp_(new_timestamp),
+        request_(request) {}
+
+  Plan& plan() { return plan_; }
+  // Returns the last reader. REQUIRES: it is open.
+  StorageReader& reader() { return *reader_; }
 
   // Finds out whether an earlier copy of the request has committed the keys. `locks` is what this
   // request wants to write. The result counts only if the prewrite has succeeded at all its keys.
@@ -46,16 +67,13 @@ class OnePhaseStorage final : public Storage {
   uint64_t commit_timestamp() const { return commit_timestamp_; }
 
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet locks) override;
-  asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> Reader(
-      const kvrpcpb::Context& context) override {
-    return storage_.Reader(context);
-  }
 
  private:
-  Storage& storage_;
   PendingCommits& commits_;
   const TimestampSource& new_timestamp_;
   const kvrpcpb::PrewriteRequest& request_;
+  Plan plan_;
+  StorageReader* reader_ = nullptr;  // null before the first reader
   uint64_t commit_timestamp_ = 0;
 };
 

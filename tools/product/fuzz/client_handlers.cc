@@ -6,8 +6,9 @@
 #include <variant>
 
 #include "common/storage/timestamp.h"
-#include "stage4-txn/product/locks/tikv_reads.h"
-#include "stage4-txn/product/locks/tikv_writes.h"
+#include "stage4-txn/extras/tikv/tikv_locks.h"
+#include "stage4-txn/extras/tikv/tikv_reads.h"
+#include "stage4-txn/extras/tikv/tikv_writes.h"
 
 namespace tinykv::fuzz {
 namespace {
@@ -22,36 +23,21 @@ asio::awaitable<absl::StatusOr<uint64_t>> AnswerWith(uint64_t number) { co_retur
 }  // namespace
 
 ClientHandlers::ClientHandlers(Storage& storage, const Clock& clock, Executor& executor,
-                               uint64_t safe_point, Edition edition)
-    : edition_(edition),
-      clock_(clock),
+                               uint64_t safe_point, RawKeys raw_keys)
+    : clock_(clock),
       executor_(executor),
       safe_point_(safe_point),
       raw_(storage, kRawLimits),
       raw_keys_(storage),
-      expiring_(edition == Edition::kProduct ? raw_keys_ : storage, clock, executor),
+      expiring_(raw_keys == RawKeys::kApart ? raw_keys_ : storage, clock, executor),
       commands_(expiring_, kRawLimits, executor),
-      owned_txn_(NewTxnHandlers(storage)),
+      txn_(storage, executor, kTxnLimits,
+           {.new_timestamp = [this] { return Timestamp(); },
+            .safe_point = [this] { return AnswerWith(safe_point_); },
+            .clock = &clock},
+           txn::PessimisticLocks::With({.clock = clock, .ask_primary = check_, .waiters_max = 4})),
       verified_(storage, txn_, *this),
-      check_for_reader_(std::bind_front(&txn::VerifiedCalls::CheckStatusForReader, &verified_)),
-      tikv_(txn_, std::bind_front(&txn::VerifiedCalls::ResolveForReader, &verified_),
-            check_for_reader_),
       coprocessor_(txn_, executor) {}
-
-std::unique_ptr<txn::TxnHandlers> ClientHandlers::NewTxnHandlers(Storage& storage) {
-  const txn::SchedulerAnswers scheduler = {.new_timestamp = [this] { return Timestamp(); },
-                                           .safe_point = [this] { return AnswerWith(safe_point_); },
-                                           .clock = &clock_};
-  if (edition_ == Edition::kCourse) {
-    return std::make_unique<txn::TxnHandlers>(storage, executor_, kTxnLimits, scheduler);
-  }
-  const txn::LockEnvironment environment = {
-      .clock = clock_,
-      .ask_primary = [this](const auto& request) { return txn_.KvCheckTxnStatus(request); },
-      .waiters_max = 4};
-  return std::make_unique<txn::LockingHandlers>(storage, executor_, kTxnLimits, scheduler,
-                                                environment);
-}
 
 template <typename Request>
 Request& ClientHandlers::Received(const google::protobuf::Message& sent,
@@ -96,16 +82,14 @@ void ClientHandlers::StartForReader(const ClientRequest& request, Calls& calls) 
     calls.Start(verified_.CheckStatusForReader(request.check_status()));
   }
   if (request.has_resolve_lock()) calls.Start(verified_.ResolveForReader(request.resolve_lock()));
-  if (const auto& check = request.tikv_check_status(); request.has_tikv_check_status()) {
-    if (edition_ == Edition::kProduct) {
-      calls.Start(txn::TikvCheckStatusForReader(check_for_reader_, check));
-    } else {
-      calls.Start(tikv_.CheckTxnStatusForReader(Received<tikvpb::CheckTxnStatusRequest>(check)));
-    }
+  if (request.has_tikv_check_status()) {
+    calls.Start(txn::TikvCheckStatusForReader(check_for_reader_, request.tikv_check_status()));
   }
-  if (request.has_tikv_cleanup()) calls.Start(tikv_.CleanupForReader(request.tikv_cleanup()));
+  if (request.has_tikv_cleanup()) {
+    calls.Start(txn::TikvCleanup(check_for_reader_, request.tikv_cleanup()));
+  }
   if (request.has_tikv_resolve_lock()) {
-    calls.Start(tikv_.ResolveLockForReader(request.tikv_resolve_lock()));
+    calls.Start(txn::TikvResolveLockForReader(resolve_for_reader_, request.tikv_resolve_lock()));
   }
 }
 
@@ -152,43 +136,28 @@ void ClientHandlers::StartTxn(const ClientRequest& request, Calls& calls) {
 }
 
 void ClientHandlers::StartTikvTxn(const ClientRequest& request, Calls& calls) {
-  if (request.has_tikv_cleanup()) calls.Start(tikv_.Cleanup(request.tikv_cleanup()));
+  if (request.has_tikv_cleanup()) calls.Start(txn::TikvCleanup(check_, request.tikv_cleanup()));
   if (request.has_tikv_resolve_lock_for_reader()) {
-    calls.Start(tikv_.ResolveLockForReader(request.tikv_resolve_lock_for_reader()));
+    calls.Start(
+        txn::TikvResolveLockForReader(resolve_for_reader_, request.tikv_resolve_lock_for_reader()));
   }
-  if (edition_ == Edition::kProduct) return StartLocking(request, calls);
-  if (const TikvGet& get = request.tikv_get(); request.has_tikv_get()) {
-    calls.Start(tikv_.Get(Received<kvrpcpb::GetRequest>(get.request(), get.additions())));
-  }
-  if (request.has_tikv_scan()) {
-    calls.Start(tikv_.Scan(Received<tikvpb::ScanRequest>(request.tikv_scan())));
-  }
-  if (request.has_tikv_prewrite()) {
-    calls.Start(tikv_.Prewrite(Received<tikvpb::PrewriteRequest>(request.tikv_prewrite())));
-  }
-  if (const auto& check = request.tikv_check_status(); request.has_tikv_check_status()) {
-    calls.Start(tikv_.CheckTxnStatus(Received<tikvpb::CheckTxnStatusRequest>(check)));
-  }
-  if (request.has_tikv_resolve_lock()) calls.Start(tikv_.ResolveLock(request.tikv_resolve_lock()));
-  if (request.has_tikv_scan_lock()) calls.Start(tikv_.ScanLock(request.tikv_scan_lock()));
-}
-
-void ClientHandlers::StartLocking(const ClientRequest& request, Calls& calls) {
-  auto& locks = static_cast<txn::LockingHandlers&>(txn_);
   const auto start = [&]<typename Request>(auto handle, const Request& sent) {
-    calls.Start(handle(locks, Received<Request>(sent, request.additions())));
+    calls.Start(handle(txn_, Received<Request>(sent, request.additions())));
   };
   if (const TikvGet& get = request.tikv_get(); request.has_tikv_get()) {
-    calls.Start(txn::TikvGet(locks, Received<lockpb::GetRequest>(get.request(), get.additions())));
+    calls.Start(txn::TikvGet(txn_, Received<lockpb::GetRequest>(get.request(), get.additions())));
   }
   if (request.has_tikv_batch_get()) start(txn::TikvBatchGet, request.tikv_batch_get());
   if (request.has_tikv_scan()) start(txn::TikvScan, request.tikv_scan());
   if (request.has_tikv_scan_lock()) start(txn::TikvScanLock, request.tikv_scan_lock());
   if (request.has_tikv_prewrite()) start(txn::TikvPrewrite, request.tikv_prewrite());
   if (request.has_tikv_check_status()) {
-    calls.Start(txn::TikvCheckStatusPatiently(locks, executor_, request.tikv_check_status()));
+    calls.Start(txn::TikvCheckStatusPatiently(txn_, executor_, request.tikv_check_status()));
   }
-  if (request.has_tikv_resolve_lock()) calls.Start(locks.ResolveKeys(request.tikv_resolve_lock()));
+  if (request.has_tikv_resolve_lock()) {
+    calls.Start(txn::TikvResolveLock(txn_, check_, request.tikv_resolve_lock()));
+  }
+  txn::PessimisticLocks& locks = txn::PessimisticLocks::Of(txn_);
   if (request.has_lock()) calls.Start(locks.KvLock(request.lock()));
   if (request.has_tikv_lock()) calls.Start(locks.LockKeys(request.tikv_lock()));
   if (request.has_tikv_unlock()) calls.Start(locks.UnlockKeys(request.tikv_unlock()));

@@ -5,7 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -14,8 +14,7 @@
 #include "stage1-standalone/raw_handlers.h"
 #include "stage3-multiraft/extras/raw/raw_commands.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
-#include "stage4-txn/extras/tikv/tikv_txn_calls.h"
-#include "stage4-txn/product/locks/locking_handlers.h"
+#include "stage4-txn/product/locks/pessimistic_locks.h"
 #include "stage4-txn/product/raw/raw_key_space.h"
 #include "stage4-txn/server/verified_calls.h"
 #include "stage4-txn/txn/txn_handlers.h"
@@ -23,8 +22,9 @@
 
 namespace tinykv::fuzz {
 
-// The product adds pessimistic locks, and keeps the keys of RawCommands apart from transactions.
-enum class Edition { kCourse, kProduct };
+// RawKeys says where RawCommands keep their keys: anywhere as in stage 3, or apart from
+// transactions.
+enum class RawKeys { kAnywhere, kApart };
 
 // The handlers are also the whole cluster, for the requests that a store sends to other regions.
 class ClientHandlers final : private Cluster {
@@ -34,7 +34,7 @@ class ClientHandlers final : private Cluster {
 
   // `storage`, `clock` and `executor` must outlive this object.
   ClientHandlers(Storage& storage, const Clock& clock, Executor& executor, uint64_t safe_point,
-                 Edition edition = Edition::kCourse);
+                 RawKeys raw_keys = RawKeys::kAnywhere);
 
   // Starts the handler of `request`. The request and this object must outlive the call.
   void Start(const ClientRequest& request, Calls& calls);
@@ -53,9 +53,6 @@ class ClientHandlers final : private Cluster {
   void StartRaw(const ClientRequest& request, Calls& calls);
   void StartTxn(const ClientRequest& request, Calls& calls);
   void StartTikvTxn(const ClientRequest& request, Calls& calls);
-  void StartLocking(const ClientRequest& request, Calls& calls);
-
-  std::unique_ptr<txn::TxnHandlers> NewTxnHandlers(Storage& storage);
 
   // Returns the request with its plan or analysis. It lives as long as this object.
   const coprocessor::Request& RequestOf(const Query& query);
@@ -65,7 +62,6 @@ class ClientHandlers final : private Cluster {
   Request& Received(const google::protobuf::Message& sent,
                     const lockpb::ContextAdditions& additions = {});
 
-  const Edition edition_;
   const Clock& clock_;
   Executor& executor_;
   const Duration began_ = clock_.Now();
@@ -75,11 +71,13 @@ class ClientHandlers final : private Cluster {
   RawKeySpace raw_keys_;
   RawStorage expiring_;
   RawCommands commands_;
-  const std::unique_ptr<txn::TxnHandlers> owned_txn_;
-  txn::TxnHandlers& txn_ = *owned_txn_;
+  const txn::StatusHandler check_ = std::bind_front(&txn::TxnHandlers::KvCheckTxnStatus, &txn_);
+  txn::TxnHandlers txn_;
   txn::VerifiedCalls verified_;
-  const Handler<kvrpcpb::CheckTxnStatusRequest, kvrpcpb::CheckTxnStatusResponse> check_for_reader_;
-  txn::TikvTxnCalls tikv_;
+  const txn::StatusHandler check_for_reader_ =
+      std::bind_front(&txn::VerifiedCalls::CheckStatusForReader, &verified_);
+  const txn::ResolveHandler resolve_for_reader_ =
+      std::bind_front(&txn::VerifiedCalls::ResolveForReader, &verified_);
   sql::Coprocessor coprocessor_;
   google::protobuf::Arena received_;
 };

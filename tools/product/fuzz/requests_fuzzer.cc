@@ -1,6 +1,6 @@
 // This fuzzer sends raw requests, requests of transactions and queries to a storage in memory. Raw
 // requests can write any bytes, so the other handlers also meet damaged records. Until the first
-// such request, TxnOracle checks each write. Each input runs on both editions of the handlers.
+// such request, TxnOracle checks each write. Each input runs with both places for raw keys.
 #include <iostream>
 
 #include "common/storage/txn_records.h"
@@ -12,13 +12,13 @@
 namespace tinykv::fuzz {
 namespace {
 
-bool MayDamage(const ClientRequest& request, Edition edition) {
-  if (edition == Edition::kProduct) return request.has_raw_put() || request.has_raw_delete();
+bool MayDamage(const ClientRequest& request, RawKeys raw_keys) {
+  if (raw_keys == RawKeys::kApart) return request.has_raw_put() || request.has_raw_delete();
   const auto* kind = ClientRequest::descriptor()->FindFieldByNumber(request.kind_case());
   return kind != nullptr && kind->name().starts_with("raw_");
 }
 
-absl::Status RunOnEdition(const RequestsInput& input, Edition edition) {
+absl::Status RunWith(const RequestsInput& input, RawKeys raw_keys) {
   sim::SimClock clock;
   sim::SimExecutor executor(clock);
   grading::ModelStorage storage(executor);
@@ -28,7 +28,7 @@ absl::Status RunOnEdition(const RequestsInput& input, Edition edition) {
         .start = 1, .short_value = row.value().substr(0, txn::kShortValueBytesMax)};
     storage.content()[{ColumnFamily::kWrite, Encode(version)}] = Encode(record);
   }
-  ClientHandlers handlers(storage, clock, executor, input.safe_point(), edition);
+  ClientHandlers handlers(storage, clock, executor, input.safe_point(), raw_keys);
   TxnOracle oracle(storage.content(), ClientHandlers::kKeyBytesMax);
   bool has_raw = false;
   bool has_only_readers = true;
@@ -45,7 +45,7 @@ absl::Status RunOnEdition(const RequestsInput& input, Edition edition) {
   });
   Calls calls(executor);
   for (const ClientRequest& request : input.requests()) {
-    has_raw |= MayDamage(request, edition);
+    has_raw |= MayDamage(request, raw_keys);
     has_only_readers = request.is_reader() && (has_only_readers || calls.is_idle());
     handlers.Start(request, calls);
     // Each request takes a second, so that raw keys and locks can expire.
@@ -56,8 +56,8 @@ absl::Status RunOnEdition(const RequestsInput& input, Edition edition) {
 }
 
 absl::Status RunRequests(const RequestsInput& input) {
-  absl::Status refusal = RunOnEdition(input, Edition::kCourse);
-  refusal.Update(RunOnEdition(input, Edition::kProduct));
+  absl::Status refusal = RunWith(input, RawKeys::kAnywhere);
+  refusal.Update(RunWith(input, RawKeys::kApart));
   return refusal;
 }
 

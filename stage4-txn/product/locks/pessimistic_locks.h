@@ -1,0 +1,86 @@
+// PessimisticLocks takes pessimistic locks, lets requests wait for them, and removes them. It is a
+// member of TxnHandlers, whose header has the invariants.
+//
+// Thread-safety: safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "proto/lockpb.pb.h"
+#include "stage4-txn/extras/tikv/lock_messages.h"
+#include "stage4-txn/product/locks/lock_waits.h"
+#include "stage4-txn/txn/txn_handlers.h"
+
+namespace tinykv::txn {
+
+struct LockEnvironment {
+  const Clock& clock;
+  DetectDeadlocks detect = nullptr;  // If it is null, the store finds only its own deadlocks.
+  StatusHandler ask_primary;         // sends a request to the region of its primary key
+  // Returns OK if all stores can read the optional fields of locks, and kUnavailable if that is
+  // about to be so. Null means OK.
+  std::function<absl::Status()> check_format = nullptr;
+  // This must be less than the calls that a server or one stream may have. Otherwise the waiting
+  // requests could shut out the commit that they wait for.
+  size_t waiters_max = 512;
+};
+
+class PessimisticLocks final : public LockExtension {
+ public:
+  template <typename Response>
+  using Answer = asio::awaitable<absl::StatusOr<Response>>;
+
+  // Returns the last argument for the constructor of TxnHandlers.
+  static TxnHandlers::MakeLocks With(LockEnvironment environment);
+  // REQUIRES: `handlers` have got a result of With().
+  static PessimisticLocks& Of(TxnHandlers& handlers) {
+    return static_cast<PessimisticLocks&>(*handlers.locks());
+  }
+
+  PessimisticLocks(const TxnHandlers::LockParts& parts, LockEnvironment environment);
+  ~PessimisticLocks() override { waits_->Close(); }
+
+  // The first two handlers serve TinyKV's protocol, and the other two TiKV's.
+  Answer<kvextpb::LockResponse> KvLock(const kvextpb::LockRequest& request);
+  Answer<kvextpb::LockWaitsResponse> KvLockWaits(const kvextpb::LockWaitsRequest& request);
+  Answer<lockpb::PessimisticLockResponse> LockKeys(const lockpb::PessimisticLockRequest& request);
+  Answer<lockpb::PrewriteResponse> UnlockKeys(const lockpb::PessimisticRollbackRequest& request);
+
+  absl::StatusOr<Outcome> Prewrite(const MvccReader& reader,
+                                   const kvrpcpb::PrewriteRequest& request, const Key& key,
+                                   MvccWriter& writer) override;
+  asio::awaitable<absl::Status> CheckLockFields() override;
+  asio::awaitable<absl::Status> Unlock(const kvrpcpb::Context& context,
+                                       std::vector<std::string> keys, LockFilter is_meant) override;
+  asio::awaitable<absl::Status> UnlockRegion(const kvrpcpb::Context& context, uint64_t start,
+                                             LockFilter is_meant) override;
+  asio::awaitable<absl::Status> UnlockDead(const kvrpcpb::Context& context,
+                                           const std::vector<KeyRefusal>& refusals) override;
+  bool HasWaiters() const override { return !waits_->IsIdle(); }
+  void SetOwner(const std::string& key, uint64_t owner) override { waits_->SetOwner(key, owner); }
+
+  const LockWaits& waits() const { return *waits_; }
+
+ private:
+  // Returns the result of check_format. While that is about to change, waits until `deadline`.
+  asio::awaitable<absl::Status> AwaitFormat(Duration deadline);
+  // Waits in a queue until the request is woken, or until `deadline`. Errors: region errors.
+  asio::awaitable<absl::Status> AwaitTurn(const kvrpcpb::Context& context, LockWaits::Ticket ticket,
+                                          Duration deadline);
+  // Removes a pessimistic lock and its like from the region, unless their transaction may still
+  // need them. Returns whether it has done so.
+  Answer<bool> RemoveIfDead(const kvrpcpb::Context& context, const LockRecord& lock);
+
+  const TxnHandlers::LockParts parts_;
+  TxnHandlers& handlers_ = parts_.handlers;
+  const LockEnvironment environment_;
+  const Duration started_ = environment_.clock.Now();
+  const std::shared_ptr<LockWaits> waits_;
+};
+
+}  // namespace tinykv::txn

@@ -1,0 +1,61 @@
+#include "stage4-txn/product/locks/store_locks.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "common/server/batch_stream.h"
+#include "stage3-multiraft/product/upgrades/format_level.h"
+
+namespace tinykv::txn {
+namespace {
+
+constexpr Monitor::Job kDetectJob = {
+    .name = "detect_deadlocks",
+    .trouble = "cannot detect deadlocks, so they last until a timeout",
+    .remedy = "start the scheduler, or upgrade it"};
+
+}  // namespace
+
+StoreLocks::StoreLocks(const StoreParts& parts) : parts_(parts) {
+  if (parts.config.cluster.scheduler.empty()) return;
+  scheduler_.emplace(ClientOptions{.address = parts.config.cluster.scheduler,
+                                   .credentials = parts.server.credentials(),
+                                   .deadline = std::chrono::seconds(1)});
+  detecting_ = MakeThreadExecutor({.name = "deadlocks"});
+}
+
+TxnHandlers::MakeLocks StoreLocks::Maker(StatusHandler ask_primary) {
+  const size_t calls_max = parts_.config.limits.requests_in_flight;
+  LockEnvironment environment = {
+      .clock = SystemClock(),
+      .ask_primary = std::move(ask_primary),
+      .check_format =
+          std::bind_front(parts_.check_level, care::kLevelOfLockFields, "a pessimistic lock"),
+      .waiters_max = std::min<size_t>(kBatchedCallsMax, calls_max) / 2};
+  if (scheduler_) {
+    environment.detect = [this](const lockpb::DetectRequest& request) {
+      return ranges::RunOn(*detecting_, [this, &request] { return Detect(request); });
+    };
+  }
+  return PessimisticLocks::With(std::move(environment));
+}
+
+void StoreLocks::Collect(TxnHandlers& handlers, MetricSink& sink) {
+  const LockWaits& waits = PessimisticLocks::Of(handlers).waits();
+  sink.Gauge("tinykv_txn_lock_waiters", "Requests that wait for a lock of another transaction.",
+             static_cast<double>(waits.waiting()));
+  sink.Counter("tinykv_txn_deadlocks_total", "Requests for locks that have ended in a deadlock.",
+               static_cast<double>(waits.deadlocks()));
+}
+
+absl::StatusOr<lockpb::DetectResponse> StoreLocks::Detect(const lockpb::DetectRequest& request) {
+  lockpb::DetectResponse response;
+  const absl::Status asked = WaitFor(
+      InlineExecutor(), scheduler_->AskScheduler("/lockpb.Deadlocks/Detect", request, response));
+  monitor_.Report(kDetectJob, asked);
+  if (!asked.ok()) return asked;
+  return response;
+}
+
+}  // namespace tinykv::txn

@@ -1,0 +1,67 @@
+#include "stage4-txn/server/storage_chain.h"
+
+#include <chrono>
+#include <utility>
+
+#ifdef TINYKV_PRODUCT
+#include "stage3-multiraft/product/upgrades/format_level.h"
+#include "stage4-txn/product/ranges/history_calls.h"
+#include "stage4-txn/product/scale/ingesting_storage.h"
+#include "stage4-txn/product/scale/unchanged_regions.h"
+#endif
+
+namespace tinykv::txn {
+
+#ifdef TINYKV_PRODUCT
+namespace {
+
+// Puts a new storage on top of the chain, and returns it.
+template <typename Wrapper, typename... Arguments>
+Wrapper* AddOnTop(StorageChain& chain, Arguments&&... arguments) {
+  auto wrapper = std::make_unique<Wrapper>(*chain.top, std::forward<Arguments>(arguments)...);
+  Wrapper* const added = wrapper.get();
+  chain.top = added;
+  chain.owned.push_back(std::move(wrapper));
+  return added;
+}
+
+lsm::Options IngestedTablesOf(const ServerConfig& config) {
+  lsm::Options tables;
+  tables.block_bytes = config.engine.block_bytes;
+  tables.bloom_bits_per_key = static_cast<int>(config.engine.bloom_bits_per_key);
+  tables.zstd_level = static_cast<int>(config.engine.zstd_level);
+  return tables;
+}
+
+HistoryGuard::AskBreaks BreaksOfScheduler(const StoreParts& parts) {
+  // Requests of clients wait for the list of breaks, so this call must give up early.
+  const ClientOptions options = {.address = parts.config.cluster.scheduler,
+                                 .credentials = parts.server.credentials(),
+                                 .deadline = std::chrono::seconds(2)};
+  return [scheduler = std::make_shared<ranges::ClusterCaller>(options)] {
+    return ListBreaks(*scheduler);
+  };
+}
+
+}  // namespace
+#endif
+
+StorageChain MakeStorageChain(const StoreParts& parts) {
+  StorageChain chain = {.top = &parts.storage};
+#ifdef TINYKV_PRODUCT
+  const ServerConfig& config = parts.config;
+  if (parts.store != nullptr) {
+    chain.ingesting = AddOnTop<IngestingStorage>(
+        chain, *parts.store, IngestedTablesOf(config),
+        [level = parts.format_level] { return level() >= care::kLevelOfIngestion; });
+  }
+  chain.unchanged = AddOnTop<UnchangedRegions>(
+      chain, parts.new_timestamp, config.txn.manual_gc ? Duration(0) : config.txn.keep_versions);
+  // Without a scheduler, nothing changes old versions.
+  if (parts.store != nullptr)
+    chain.history = AddOnTop<HistoryGuard>(chain, BreaksOfScheduler(parts));
+#endif
+  return chain;
+}
+
+}  // namespace tinykv::txn

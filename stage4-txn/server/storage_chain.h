@@ -1,0 +1,44 @@
+// This is the chain of storages that a transaction passes in a store, from the top down. Each one
+// has one job, and passes reads and writes on to the next.
+//
+//   In TxnHandlers (txn/extras/):
+//     1. CommandStorage    wakes the requests that wait for a lock. Only commands pass it. For a
+//                          prewrite it is a OnePhaseStorage, which may write versions at once.
+//     2. CollectedStorage  knows the safe point, below which versions may be gone.
+//     3. RecentCommits     remembers the last commits for change streams.
+//   In MakeStorageChain(), and only in the product (product/ranges/, product/scale/):
+//     4. HistoryGuard      knows where old versions were deleted or restored.
+//     5. UnchangedRegions  lets garbage collection skip regions without writes.
+//     6. IngestingStorage  turns a large one-phase commit into sorted tables.
+//   In StoreServer::client_storage() of the earlier stages:
+//     7. AddressingStorage adds the leader's address to the error "not leader".
+//     8. SampledStorage    samples the keys, so that a busy region can be split.
+//     9. RaftStorage       replicates.
+//
+// A store without a scheduler lacks 4, 6 and 8.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "common/storage/storage.h"
+#include "stage4-txn/server/store_parts.h"
+
+namespace tinykv::txn {
+
+class HistoryGuard;
+class IngestingStorage;
+class UnchangedRegions;
+
+struct StorageChain {
+  Storage* top = nullptr;  // the storage for TxnHandlers
+  // These are null if the store lacks them.
+  HistoryGuard* history = nullptr;
+  UnchangedRegions* unchanged = nullptr;
+  IngestingStorage* ingesting = nullptr;
+  std::vector<std::unique_ptr<Storage>> owned = {};
+};
+
+StorageChain MakeStorageChain(const StoreParts& parts);
+
+}  // namespace tinykv::txn

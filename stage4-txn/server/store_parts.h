@@ -1,0 +1,34 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string_view>
+
+#include "common/base/metrics.h"
+#include "common/config/server_config.h"
+#include "common/server/server.h"
+#include "stage2-raftkv/raftstore/store.h"
+#include "stage4-txn/txn/extras/one_phase.h"
+
+namespace tinykv {
+class StoreCare;
+class TikvService;
+}  // namespace tinykv
+
+namespace tinykv::txn {
+
+// StoreParts are what the earlier stages offer to the transactions of a store, and outlive them.
+struct StoreParts {
+  const ServerConfig& config;
+  Server& server;
+  Storage& storage;
+  Metrics& metrics;
+  TimestampSource new_timestamp;
+  std::function<absl::Status(uint32_t level, std::string_view feature)> check_level = nullptr;
+  raftstore::Store* store = nullptr;  // is null without a scheduler, like the next members
+  std::function<uint32_t()> format_level = nullptr;
+  std::function<void(TikvService&)> add_store_calls = nullptr;
+  StoreCare* care = nullptr;
+};
+
+}  // namespace tinykv::txn

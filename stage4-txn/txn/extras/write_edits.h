@@ -1,0 +1,39 @@
+// These functions change the writes that an exercise has returned, without copying their values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "common/storage/write_set.h"
+#include "stage4-txn/mvcc/mvcc_reader.h"
+
+namespace tinykv::txn {
+
+// Returns the number of locks that `writes` add or remove.
+int CountLockChanges(const WriteSet& writes);
+
+void AppendWrites(WriteSet more, WriteSet& writes);
+
+// LockTags are the optional fields that a prewrite gives its locks. 0 means none.
+struct LockTags {
+  uint64_t min_commit_ts = 0;
+  uint64_t txn_size = 0;
+};
+absl::Status TagLocks(const LockTags& tags, WriteSet& writes);
+
+// PrimaryEnd is the write record that a command wants to add at the primary key, with its lock.
+struct PrimaryEnd {
+  LockedKey locked = {};
+  bool is_too_early = false;  // It is a commit below the lock's min_commit_ts.
+};
+
+// Removes the write records of keys that have only a pessimistic lock. Such a lock just disappears.
+absl::StatusOr<std::optional<PrimaryEnd>> SpareUnwrittenKeys(const MvccReader& reader,
+                                                             WriteSet& writes);
+
+// Returns the error for a commit that is too early.
+kvrpcpb::KeyError PassedByReaderError(const LockRecord& lock);
+
+}  // namespace tinykv::txn
