@@ -75,6 +75,29 @@ jobs:
           include-hidden-files: true
           if-no-files-found: ignore
 
+  product:
+    name: simulation of the product
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+      - name: 2,000 seeds, in which each pair of features must happen
+        run: |
+          ./tinykv build --target simulation_test
+          export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 2000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 2000 + 2000))
+          build/release/bin/simulation_test
+
+  product-on-second-solutions:
+    name: simulation of the product on second solutions
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+      - run: |
+          ./tinykv build --solution V05+V06 --target simulation_test
+          export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 200 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 200 + 200))
+          build/solutions/V05-V06/build/release/bin/simulation_test
+
   bad-day:
     name: mistakes and an upgrade
     runs-on: ubuntu-24.04

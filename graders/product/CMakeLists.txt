@@ -3,3 +3,7 @@ if(TINYKV_WITH_GRPC)
   add_subdirectory(stage4)   # pessimistic transactions and raw keys
   add_subdirectory(mistakes) # a simulated cluster with learners, and with operators who make mistakes
 endif()
+# A sanitizer does not understand the stacks of simulated threads.
+if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
+  add_subdirectory(simulation) # the servers, their clients and an operator, as users run them
+endif()

@@ -23,7 +23,7 @@ from . import leaks, open_classes, trim
 from .open_classes import OpenClass
 
 # These belong to the manual of the product. In a hand-out, links to them become plain text.
-MANUAL_OF_PRODUCT = ("docs/benchmarks.md", "docs/examples/", "tools/packaging/")
+MANUAL_OF_PRODUCT = ("docs/benchmarks.md", "docs/examples/", "docs/simulation.md", "tools/packaging/")
 
 # A hand-out lacks every folder named product/, and the files whose path begins like this.
 REFERENCE_ONLY = (

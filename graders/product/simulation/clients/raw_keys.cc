@@ -1,0 +1,123 @@
+// Raw keys have the names of the shared keys of transactions, and must not disturb those.
+#include <chrono>
+#include <deque>
+#include <utility>
+
+#include "common/client/attempt.h"
+#include "common/client/raw_client.h"
+#include "common/client/raw_status.h"
+#include "graders/check/linearizability.h"
+#include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/operations.h"
+
+namespace tinykv::simulation {
+namespace {
+
+using check::Operation;
+
+constexpr uint64_t kRawKeyCount = 8;
+constexpr std::chrono::seconds kRawTtl{2};
+constexpr std::chrono::seconds kClockError{1};  // The clocks of two machines differ by less.
+
+class RawKeys final : public Workload {
+ public:
+  explicit RawKeys(Shift& shift) : cluster_(shift.cluster()), prefix_(shift.prefix()) {
+    for (const int number : {1, 2}) {
+      shift.AddClient(Concat("raw-", number), [this, number]() -> Shift::Step {
+        ClientOptions options = cluster_.OptionsOfClient();
+        options.batches_requests = cluster_.random().OneIn(3);
+        options.on_attempt = [this, number](const std::string&, const absl::Status& status) {
+          if (!status.ok() && MayHaveArrived(status)) AddLostAttempt(number);
+        };
+        const std::shared_ptr<RawClient> client = RawClient::Open(options).value();
+        return [this, client, number] {
+          Rest(cluster_, std::chrono::milliseconds(300));
+          const auto type = static_cast<Operation::Type>(random_.Uniform(3));
+          // The history knows what an error means.
+          Run(*client, number, type, random_.Uniform(kRawKeyCount)).IgnoreError();
+          if (random_.OneIn(20)) PutExpiringKey(*client).IgnoreError();
+        };
+      });
+    }
+  }
+
+  void Check() override {
+    const auto client = RawClient::Open(cluster_.OptionsOfClient()).value();
+    for (uint64_t key = 0; key < kRawKeyCount; ++key) {
+      Insist(cluster_, "read a raw key",
+             [&] { return Run(*client, 0, Operation::Type::kGet, key); });
+    }
+    Thread::Sleep(kRawTtl + kClockError);
+    Insist(cluster_, "read the expired keys", [&]() -> absl::Status {
+      TKV_ASSIGN_OR_RETURN(const auto next, client->Scan(ExpiringPrefix(), /*limit=*/1));
+      if (!next.empty() && next[0].key.starts_with(ExpiringPrefix())) {
+        Found("the raw key ", next[0].key, " has not expired");
+      }
+      return absl::OkStatus();
+    });
+    std::erase_if(history_, [](const Operation& operation) { return operation.key.empty(); });
+    // After very many lost answers, the search may give up.
+    const auto result = check::CheckLinearizability({history_.begin(), history_.end()});
+    if (result.verdict == check::Verdict::kViolation) Found("raw keys: ", result.explanation);
+  }
+
+ private:
+  // A Write is the running write of a client.
+  struct Write {
+    Operation* operation = nullptr;
+    int lost_attempts = 0;
+  };
+
+  std::string ExpiringPrefix() const { return prefix_ + "expiring/"; }
+
+  absl::Status PutExpiringKey(RawClient& client) {
+    const std::string key = Concat(ExpiringPrefix(), ++moment_);
+    const Duration began = cluster_.Now();
+    TKV_RETURN_IF_ERROR(client.PutWithTtl(key, "value", kRawTtl));
+    TKV_ASSIGN_OR_RETURN(const auto value, client.Get(key));
+    if (!value && cluster_.Now() - began < kRawTtl - kClockError) Found(key, " has expired early");
+    return absl::OkStatus();
+  }
+
+  absl::Status Run(RawClient& client, int number, Operation::Type type, uint64_t key) {
+    Operation sent = {number, type, Concat(prefix_, "shared/", key), std::nullopt, ++moment_};
+    if (type == Operation::Type::kGet) {
+      TKV_ASSIGN_OR_RETURN(sent.value, client.Get(sent.key));
+      history_.emplace_back(std::move(sent)).returned = ++moment_;
+      return absl::OkStatus();
+    }
+    if (type == Operation::Type::kPut) sent.value = Concat("raw ", moment_);
+    Operation& recorded = history_.emplace_back(sent);
+    writing_[number] = {&recorded};
+    const absl::Status status =
+        sent.value ? client.Put(sent.key, *sent.value) : client.Delete(sent.key);
+    const Write write = writing_.extract(number).mapped();
+    if (!status.ok() && write.lost_attempts == 0 && !MayHaveBeenWritten(status))
+      recorded.key.clear();
+    TKV_RETURN_IF_ERROR(status);
+    recorded.returned = ++moment_;
+    cluster_.Note(Feature::kRawKeys);
+    return absl::OkStatus();
+  }
+
+  // A write whose answer is lost may take effect once more, at any later time. Readers would hardly
+  // see more than two repetitions, and each one slows down the search.
+  void AddLostAttempt(int number) {
+    const auto write = writing_.find(number);
+    if (write == writing_.end() || ++write->second.lost_attempts > 2) return;
+    history_.push_back(*write->second.operation);
+  }
+
+  Cluster& cluster_;
+  const std::string prefix_;
+  Random random_ = cluster_.random().Fork();
+  check::Moment moment_ = 0;
+  std::deque<Operation> history_;  // A refused write has no key.
+  std::map<int, Write> writing_;   // by client
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> StartRawKeys(Shift& shift) { return std::make_unique<RawKeys>(shift); }
+
+}  // namespace tinykv::simulation

@@ -1,0 +1,224 @@
+// The check of snapshot isolation needs all versions, but the stores delete old ones. So a change
+// stream collects them, and is checked along with the transactions.
+#include <chrono>
+#include <deque>
+#include <set>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "common/client/txn/blocking.h"
+#include "graders/check/snapshot_isolation.h"
+#include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/clients/txn_client.h"
+#include "stage3-multiraft/product/ranges/cluster_caller.h"
+
+namespace tinykv::simulation {
+namespace {
+
+using check::RecordedTxn;
+using StepKind = check::TxnStep::Kind;
+
+class LibraryClient final : public TxnClient {
+ public:
+  explicit LibraryClient(Cluster& cluster) : database_(OpenDatabase(cluster)) {}
+
+  absl::StatusOr<uint64_t> Begin() override {
+    TKV_ASSIGN_OR_RETURN(txn_, WaitFor(InlineExecutor(), database_->Begin()));
+    return txn_->timestamp();
+  }
+  absl::StatusOr<Value> Get(const std::string& key) override {
+    return WaitFor(InlineExecutor(), txn_->Get(key));
+  }
+  absl::StatusOr<std::vector<KeyValue>> Scan(const std::string& start,
+                                             const std::string& end) override {
+    return WaitFor(InlineExecutor(), txn_->Scan(start, end));
+  }
+  absl::StatusOr<Value> GetForUpdate(const std::string& key) override {
+    return WaitFor(InlineExecutor(), txn_->GetForUpdate(key));
+  }
+  absl::StatusOr<uint64_t> Commit(const Writes& writes) override {
+    for (const auto& [key, value] : writes) value ? txn_->Put(key, *value) : txn_->Delete(key);
+    return WaitFor(InlineExecutor(), database_->Commit(*txn_));
+  }
+  void End() override { txn_.reset(); }
+
+ private:
+  const std::shared_ptr<Database> database_;
+  std::unique_ptr<Transaction> txn_;
+};
+
+class SharedKeys final : public Workload {
+ public:
+  explicit SharedKeys(Shift& shift)
+      : cluster_(shift.cluster()),
+        prefix_(shift.prefix() + "shared/"),
+        is_beside_restore_(shift.is_beside_restore()) {
+    const Plan& plan = cluster_.plan();
+    const auto add = [&](const char* name, bool is_tikv) {
+      shift.AddClient(name, [this, is_tikv]() -> Shift::Step {
+        const std::shared_ptr<TxnClient> client =
+            is_tikv ? OpenTikvClient(cluster_) : std::make_unique<LibraryClient>(cluster_);
+        return [this, client, is_tikv] { RunTransaction(*client, is_tikv); };
+      });
+    };
+    if (!plan.Has(Feature::kOptimistic) && !plan.Has(Feature::kPessimistic)) return;
+    for (const char* name : {"txn-1", "txn-2"}) add(name, /*is_tikv=*/false);
+    if (plan.Has(Feature::kTikv)) {
+      for (const char* name : {"tikv-1", "tikv-2"}) add(name, /*is_tikv=*/true);
+    }
+    historian_ = &cluster_.AddClient(shift.prefix() + "history", [this] { CollectChanges(); });
+  }
+
+  void Check() override {
+    if (historian_ == nullptr) return;
+    is_over_ = true;
+    if (!Thread::Await([this] { return historian_->has_returned(); }, std::chrono::minutes(2))) {
+      Found("a change stream does not catch up: ", MessageOf(stream_error_));
+    }
+    if (stream_error_.ok()) CheckHistory();
+  }
+
+ private:
+  std::string AnyKey() { return Concat(prefix_, random_.Uniform(cluster_.plan().shared_keys)); }
+
+  void RunTransaction(TxnClient& client, bool is_tikv) {
+    Rest(cluster_, std::chrono::milliseconds(300));
+    if (collected_ == 0) return;
+    const Plan& plan = cluster_.plan();
+    const bool is_pessimistic =
+        plan.Has(Feature::kPessimistic) && (!plan.Has(Feature::kOptimistic) || random_.OneIn(2));
+    const check::Moment began = ++moment_;
+    const absl::StatusOr<uint64_t> start = client.Begin();
+    if (!start.ok()) return;
+    RecordedTxn& txn = txns_.emplace_back(
+        RecordedTxn{.name = Concat("transaction ", txns_.size(), " of ", Process::Current().name()),
+                    .start = *start,
+                    .began = began});
+    absl::Status status = Read(client, txn, is_pessimistic);
+    if (status.ok()) status = Write(client, txn);
+    client.End();
+    if (IsDeadlock(status)) cluster_.Note(Feature::kDeadlock);
+    if (MayHaveCommitted(status)) return;
+    txn.told = status.ok() ? RecordedTxn::Told::kCommitted : RecordedTxn::Told::kFailed;
+    txn.ended = ++moment_;
+    if (!status.ok()) return;
+    cluster_.Note(is_pessimistic ? Feature::kPessimistic : Feature::kOptimistic);
+    if (is_tikv) cluster_.Note(Feature::kTikv);
+  }
+
+  absl::Status Read(TxnClient& client, RecordedTxn& txn, bool is_pessimistic) {
+    if (random_.OneIn(5)) {
+      check::TxnStep scan = {.kind = StepKind::kScan, .key = prefix_, .end = prefix_ + '~'};
+      TKV_ASSIGN_OR_RETURN(const auto pairs, client.Scan(scan.key, scan.end));
+      for (const KeyValue& pair : pairs) scan.pairs.emplace_back(pair.key, pair.value);
+      txn.steps.push_back(std::move(scan));
+    }
+    std::set<std::string> read;
+    for (uint64_t reads = random_.Between(1, 3); reads > 0; --reads) {
+      const std::string key = AnyKey();
+      if (!read.insert(key).second) continue;
+      TKV_ASSIGN_OR_RETURN(auto value, is_pessimistic ? client.GetForUpdate(key) : client.Get(key));
+      txn.steps.push_back({.key = key, .value = std::move(value), .is_for_update = is_pessimistic});
+      if (is_pessimistic) txn.steps.push_back({.kind = StepKind::kLock, .key = key});
+      // The application thinks, and sometimes for longer than a lock lives by itself.
+      Rest(cluster_, std::chrono::milliseconds(random_.OneIn(100) ? 5000 : 50));
+    }
+    return absl::OkStatus();
+  }
+
+  // Each transaction puts a value that begins with its start timestamp.
+  absl::Status Write(TxnClient& client, RecordedTxn& txn) {
+    TxnClient::Writes writes;
+    if (random_.OneIn(4)) writes[AnyKey()] = std::nullopt;
+    for (uint64_t puts = random_.Between(1, 2); puts > 0; --puts) {
+      // Long values are stored in another place than short ones.
+      const std::string filling(random_.OneIn(4) ? 300 : 0, '.');
+      writes[random_.OneIn(2) ? AnyKey() : AnyKeyOf(txn)] = Concat(txn.start, filling);
+    }
+    for (const auto& [key, value] : writes) {
+      txn.steps.push_back({value ? StepKind::kPut : StepKind::kDelete, key, value});
+    }
+    TKV_ASSIGN_OR_RETURN(txn.commit, client.Commit(writes));
+    return absl::OkStatus();
+  }
+
+  // Returns a key that the transaction has read by itself.
+  static const std::string& AnyKeyOf(const RecordedTxn& txn) { return txn.steps.back().key; }
+
+  // Collects the changes until the clients have ended. A hold keeps the versions meanwhile.
+  void CollectChanges() {
+    const std::shared_ptr<Database> database = OpenDatabase(cluster_);
+    ranges::ClusterCaller scheduler(cluster_.OptionsOfClient());
+    const auto hold = [&](const char* path, uint64_t timestamp) {
+      rangepb::BarrierRequest request;
+      request.set_name(prefix_);
+      request.set_timestamp(timestamp);
+      request.set_ttl_seconds(120);
+      rangepb::BarrierResponse response;
+      return WaitFor(InlineExecutor(), scheduler.AskScheduler(path, request, response)).ok();
+    };
+    constexpr char kSet[] = "/rangepb.History/SetGCBarrier";
+    while (collected_ == 0) {
+      const auto now = blocking::Read(*database);
+      if (now.ok() && hold(kSet, now->timestamp())) collected_ = now->timestamp();
+    }
+    ChangeStream stream = database->Watch(prefix_, prefix_ + '~', collected_);
+    for (bool is_last = false; !is_last || !stream_error_.ok();) {
+      Rest(cluster_, std::chrono::seconds(2));
+      is_last = is_over_;
+      const auto changes = blocking::Next(stream);
+      stream_error_ = changes.status();
+      // A restore ends all streams, and the history can then not be checked.
+      if (is_beside_restore_ && absl::StrContains(stream_error_.message(), "restore")) break;
+      if (!changes.ok()) continue;
+      for (const Change& change : *changes) changes_[change.timestamp].push_back(change);
+      hold(kSet, stream.timestamp());
+    }
+    while (!hold("/rangepb.History/DeleteGCBarrier", 0)) Rest(cluster_, std::chrono::seconds(1));
+  }
+
+  void CheckHistory() const {
+    check::TxnHistory history = {.transactions = {txns_.begin(), txns_.end()}};
+    std::map<uint64_t, const RecordedTxn*> by_start;
+    for (const RecordedTxn& txn : txns_) by_start[txn.start] = &txn;
+    for (const auto& [commit, changes] : changes_) {
+      uint64_t start = 0;
+      std::set<std::string> keys;
+      for (const Change& change : changes)
+        start = change.value ? std::stoull(*change.value) : start;
+      if (!by_start.contains(start)) Found("the commit at ", commit, " belongs to no transaction");
+      for (const auto& [timestamp, key, value] : changes) {
+        if (!keys.insert(key).second) Found("a change stream has repeated ", key, " at ", commit);
+        history.versions.push_back(
+            {value ? StepKind::kPut : StepKind::kDelete, key, start, commit, value.value_or("")});
+      }
+      // A stream omits the keys that were only locked.
+      for (const check::TxnStep& step : by_start.at(start)->steps) {
+        if (step.kind != StepKind::kLock || keys.contains(step.key)) continue;
+        history.versions.push_back({StepKind::kLock, step.key, start, commit});
+      }
+    }
+    if (const auto error = check::CheckSnapshotIsolation(history)) Found(error->explanation);
+  }
+
+  Cluster& cluster_;
+  const std::string prefix_;
+  const bool is_beside_restore_;
+  Random random_ = cluster_.random().Fork();
+  check::Moment moment_ = 0;
+  std::deque<RecordedTxn> txns_;
+
+  Host* historian_ = nullptr;
+  bool is_over_ = false;
+  uint64_t collected_ = 0;                           // Transactions begin after this timestamp.
+  std::map<uint64_t, std::vector<Change>> changes_;  // by their commit timestamps
+  absl::Status stream_error_;
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> StartSharedKeys(Shift& shift) {
+  return std::make_unique<SharedKeys>(shift);
+}
+
+}  // namespace tinykv::simulation

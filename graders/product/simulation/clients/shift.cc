@@ -1,0 +1,66 @@
+#include "graders/product/simulation/clients/shift.h"
+
+#include <chrono>
+#include <utility>
+
+#include "graders/product/simulation/system/call.h"
+
+namespace tinykv::simulation {
+namespace {
+
+// Without faults, a client ends its step within this time. A transaction gives up after 20 s.
+constexpr std::chrono::seconds kLastStepTime{90};
+
+}  // namespace
+
+Shift::Shift(Cluster& cluster, Faults& faults, std::string prefix, bool is_beside_restore)
+    : cluster_(cluster),
+      faults_(faults),
+      prefix_(std::move(prefix)),
+      is_beside_restore_(is_beside_restore) {
+  workloads_.push_back(StartSharedKeys(*this));
+  workloads_.push_back(StartTables(*this));
+  if (cluster.plan().Has(Feature::kRawKeys)) workloads_.push_back(StartRawKeys(*this));
+  if (cluster.plan().Has(Feature::kPlacement)) StartPlacement(*this);
+}
+
+void Shift::End() {
+  is_over_ = true;
+  cluster_.Log("tells the clients to stop");
+  for (Host* client : clients_) {
+    // A request of a client may take effect after the client has given up on it.
+    const auto is_own = [client](const Call& call) {
+      return &call.client().machine() == &client->machine();
+    };
+    const auto has_ended = [&] {
+      return client->has_returned() && !cluster_.network().HasOpenCall(is_own);
+    };
+    Thread::Await([&] { return has_ended() || faults_.are_over(); });
+    if (Thread::Await(has_ended, kLastStepTime)) continue;
+    Found(client->has_returned() ? "a request of " : "", client->name(), " still waits, ",
+          kLastStepTime.count(), " s after the last fault");
+  }
+  for (const auto& workload : workloads_) workload->Check();
+}
+
+void Shift::AddClient(const std::string& name, std::function<Step()> connect) {
+  Host& client = cluster_.AddClient(prefix_ + name, [this, connect = std::move(connect)] {
+    const Step step = connect();
+    while (!is_over_) step();
+  });
+  clients_.push_back(&client);
+  faults_.Expose(client);
+}
+
+std::shared_ptr<Database> OpenDatabase(Cluster& cluster, TransactionOptions options) {
+  ClientOptions client = cluster.OptionsOfClient();
+  client.batches_requests = cluster.random().OneIn(3);
+  options.seed = client.seed;
+  return Database::Open(client, options).value();
+}
+
+void Rest(Cluster& cluster, Duration longest) {
+  Thread::Sleep(Duration(cluster.random().Uniform(longest.count())));
+}
+
+}  // namespace tinykv::simulation

@@ -1,0 +1,197 @@
+// One client writes all rows of a table in one transaction, and each value begins with the number
+// of that write. So a reader can tell which write it sees, and whether it sees all of it.
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "common/client/txn/blocking.h"
+#include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/operations.h"
+
+namespace tinykv::simulation {
+namespace {
+
+// Stores ingest a transaction of this size as tables.
+constexpr uint64_t kLoadBytes = 420 << 10;
+// A transaction of up to this size may be one request.
+constexpr uint64_t kBatchBytes = 2 << 20;
+
+struct Table {
+  std::string prefix;
+  uint64_t rows = 0;
+  uint64_t value_bytes = 0;
+  uint64_t key_step = 0;  // The index of a table can shorten sparse keys.
+
+  uint64_t writes = 0;        // the number of the last write that has begun
+  uint64_t acknowledged = 0;  // and of the last one that is known to be committed
+  std::set<uint64_t> failed = {};
+  bool may_be_deleted = false;
+  bool may_be_torn = false;  // The deletion of a range is atomic only within a region.
+  bool is_deleted = false;
+
+  std::string KeyOf(uint64_t row) const { return Concat(prefix, 1'000'000 + row * key_step); }
+  std::string end() const { return prefix + '~'; }
+};
+
+// Returns what a write puts into a row. It cannot be compressed, so its size is that on the disk.
+std::string ValueOf(const Table& table, uint64_t write, std::string_view key) {
+  Random random(std::hash<std::string_view>()(key) + write);
+  std::string value = Concat(write, ' ');
+  while (value.size() < table.value_bytes) {
+    const uint64_t word = random.Next();
+    value.append(reinterpret_cast<const char*>(&word), sizeof(word));
+  }
+  return value;
+}
+
+class Tables final : public Workload {
+ public:
+  explicit Tables(Shift& shift) : cluster_(shift.cluster()), prefix_(shift.prefix() + "table/") {
+    shift.AddClient("writer", [this]() -> Shift::Step {
+      const uint64_t batch_bytes = plan_.Has(Feature::kIngestion) ? kBatchBytes : 0;
+      return [this, database = OpenDatabase(cluster_, {.batch_bytes = batch_bytes})] {
+        Change(*database);
+      };
+    });
+    shift.AddClient("reader", [this]() -> Shift::Step {
+      return [this, database = OpenDatabase(cluster_)] {
+        Rest(cluster_, std::chrono::milliseconds(200));
+        if (tables_.empty()) return;
+        // A read may fail while there are faults.
+        Read(*database, random_.OneIn(2) ? *written_ : tables_[random_.Uniform(tables_.size())],
+             /*is_whole=*/random_.OneIn(20))
+            .IgnoreError();
+      };
+    });
+  }
+
+  void Check() override {
+    const std::shared_ptr<Database> database = OpenDatabase(cluster_);
+    for (const Table& table : tables_) {
+      Insist(cluster_, "read " + table.prefix, [&] { return Read(*database, table, true); });
+    }
+  }
+
+ private:
+  void Change(Database& database) {
+    Rest(cluster_, std::chrono::milliseconds(plan_.Has(Feature::kFullDisk) ? 1500 : 3000));
+    std::vector<Table*> living;
+    uint64_t bytes = 0;
+    for (Table& table : tables_) {
+      if (table.may_be_deleted) continue;
+      living.push_back(&table);
+      if (table.acknowledged > 0) bytes += table.rows * (table.value_bytes + table.prefix.size());
+    }
+    if (living.empty() || (bytes < plan_.table_data_bytes && !random_.OneIn(4))) {
+      return Write(database, AddTable());
+    }
+    Table& table = *living[random_.Uniform(living.size())];
+    if (random_.OneIn(2)) return Write(database, table);
+    // A range deletion does not stop a write whose outcome is still open.
+    const bool is_settled = table.acknowledged == table.writes;
+    table.may_be_deleted = true;
+    table.may_be_torn = plan_.Has(Feature::kRangeDeletion) && is_settled;
+    table.is_deleted = (table.may_be_torn ? DeleteRange(cluster_, table.prefix, table.end())
+                                          : DeleteRows(database, table))
+                           .ok();
+  }
+
+  Table& AddTable() {
+    Table table = {.prefix = Concat(prefix_, random_.Uniform(10), '-', tables_.size(), '/'),
+                   .rows = random_.Between(20, 100),
+                   .value_bytes = random_.Between(200, 2000),
+                   .key_step = random_.OneIn(2) ? 1 : random_.Between(2, 1000)};
+    if (plan_.Has(Feature::kLargeTxn) && random_.OneIn(3)) {
+      table.rows = random_.Between(500, 1500);
+      table.value_bytes = random_.Between(8, 40);
+    } else if (plan_.Has(Feature::kIngestion) && random_.OneIn(3)) {
+      table.value_bytes = kLoadBytes / table.rows;
+    }
+    return tables_.emplace_back(std::move(table));
+  }
+
+  void Write(Database& database, Table& table) {
+    written_ = &table;
+    const uint64_t number = ++table.writes;
+    const Duration began = cluster_.Now();
+    const uint64_t ingested = cluster_.ingested_tables();
+    const auto commit = blocking::Run(database, [&](blocking::Transaction& txn) {
+      for (uint64_t row = 0; row < table.rows; ++row) {
+        txn.Put(table.KeyOf(row), ValueOf(table, number, table.KeyOf(row)));
+      }
+      return absl::OkStatus();
+    });
+    cluster_.Log(Concat("write ", number, " of ", table.prefix, " with ", table.rows, " rows of ",
+                        table.value_bytes, " bytes: ", commit.status().ToString()));
+    if (commit.ok()) {
+      table.acknowledged = number;
+      if (table.rows >= 500) cluster_.Note(Feature::kLargeTxn, began);
+      const bool is_load = table.rows * table.value_bytes > kLoadBytes / 2;
+      if (is_load && cluster_.ingested_tables() > ingested)
+        cluster_.Note(Feature::kIngestion, began);
+    } else if (!MayHaveCommitted(commit.status())) {
+      table.failed.insert(number);
+    }
+  }
+
+  absl::Status DeleteRows(Database& database, Table& table) {
+    written_ = &table;
+    const auto commit = blocking::Run(database, [&](blocking::Transaction& txn) {
+      for (uint64_t row = 0; row < table.rows; ++row) txn.Delete(table.KeyOf(row));
+      return absl::OkStatus();
+    });
+    cluster_.Log(Concat("deletion of ", table.prefix, ": ", commit.status().ToString()));
+    return commit.status();
+  }
+
+  // Reads all rows, or a few at each end.
+  absl::Status Read(Database& database, const Table& table, bool is_whole) {
+    constexpr size_t kFewRows = 2;
+    const uint64_t acknowledged = table.acknowledged;
+    const bool was_deleted = table.is_deleted;
+    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, blocking::Read(database));
+    const size_t limit = is_whole ? Snapshot::kNoLimit : kFewRows;
+    TKV_ASSIGN_OR_RETURN(auto rows, snapshot.Scan(table.prefix, table.end(), limit));
+    if (!is_whole) {
+      TKV_ASSIGN_OR_RETURN(auto last, snapshot.ScanReverse(table.prefix, table.end(), limit));
+      rows.insert(rows.end(), last.rbegin(), last.rend());
+    }
+    const std::string what = Concat("a reader of ", table.prefix, " at ", snapshot.timestamp());
+    if (rows.empty()) {
+      if (acknowledged > 0 && !table.may_be_deleted) Found(what, " misses write ", acknowledged);
+      return absl::OkStatus();
+    }
+    if (was_deleted) Found(what, " sees ", rows.front().key, " after its deletion");
+    const uint64_t number = std::stoull(rows.front().value);
+    if (number < acknowledged) Found(what, " sees write ", number, " after write ", acknowledged);
+    if (number > table.writes || table.failed.contains(number)) {
+      Found(what, " sees write ", number, ", which was not committed");
+    }
+    const auto is_same = [&](const KeyValue& row) {
+      return row.value == ValueOf(table, number, row.key);
+    };
+    const bool is_complete = rows.size() == (is_whole ? table.rows : 2 * kFewRows) &&
+                             rows.front().key == table.KeyOf(0) &&
+                             rows.back().key == table.KeyOf(table.rows - 1);
+    if (!std::ranges::all_of(rows, is_same) || (!is_complete && !table.may_be_torn)) {
+      Found(what, " does not see exactly the rows of write ", number);
+    }
+    return absl::OkStatus();
+  }
+
+  Cluster& cluster_;
+  const Plan& plan_ = cluster_.plan();
+  const std::string prefix_;
+  Random random_ = cluster_.random().Fork();
+  std::deque<Table> tables_;
+  Table* written_ = nullptr;  // most recently; null without tables
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> StartTables(Shift& shift) { return std::make_unique<Tables>(shift); }
+
+}  // namespace tinykv::simulation

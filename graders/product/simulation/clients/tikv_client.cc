@@ -1,0 +1,282 @@
+// This client follows client-go. A pessimistic transaction waits for a lock as long as its owner
+// lives, so only the servers can end a deadlock.
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+
+#include "common/client/txn/blocking.h"
+#include "common/storage/timestamp.h"
+#include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/clients/tikv_regions.h"
+#include "graders/product/simulation/clients/txn_client.h"
+#include "proto/lockpb.pb.h"
+
+namespace tinykv::simulation {
+namespace {
+
+constexpr uint64_t kLockTtlMillis = 3000;
+constexpr Duration kLockPause = std::chrono::milliseconds(100);
+constexpr int kOptimisticWaitsMax = 10;
+
+class TikvClient final : public TxnClient {
+ public:
+  explicit TikvClient(Cluster& cluster) : cluster_(cluster), regions_(cluster), beats_(cluster) {
+    Beat(*heart_);
+  }
+
+  absl::StatusOr<uint64_t> Begin() override {
+    TKV_ASSIGN_OR_RETURN(start_, Now());
+    for_update_ = 0;
+    return start_;
+  }
+
+  absl::StatusOr<Value> Get(const std::string& key) override {
+    lockpb::GetRequest request;
+    request.set_key(key);
+    request.set_version(start_);
+    while (true) {
+      TKV_ASSIGN_OR_RETURN(auto got, regions_.Ask<lockpb::GetResponse>(key, "KvGet", request));
+      if (!got.has_error()) return got.not_found() ? Value() : got.value();
+      TKV_RETURN_IF_ERROR(Settle(got.error()));
+    }
+  }
+
+  absl::StatusOr<std::vector<KeyValue>> Scan(const std::string& start,
+                                             const std::string& end) override {
+    std::vector<KeyValue> pairs;
+    lockpb::ScanRequest request;
+    request.set_start_key(start);
+    request.set_limit(UINT32_MAX);
+    request.set_version(start_);
+    while (request.start_key() < end) {
+      TKV_ASSIGN_OR_RETURN(const auto route, regions_.Find(request.start_key()));
+      request.set_end_key(route.end.empty() ? end : std::min(end, route.end));
+      TKV_ASSIGN_OR_RETURN(auto page,
+                           regions_.Send<lockpb::ScanResponse>(route, "KvScan", request));
+      const auto locked = std::ranges::find_if(page.pairs(), &lockpb::KvPair::has_error);
+      if (page.has_failure() || locked != page.pairs().end()) {
+        TKV_RETURN_IF_ERROR(Settle(page.has_failure() ? page.failure() : locked->error()));
+        continue;
+      }
+      for (const lockpb::KvPair& pair : page.pairs()) pairs.push_back({pair.key(), pair.value()});
+      request.set_start_key(request.end_key());
+    }
+    return pairs;
+  }
+
+  absl::StatusOr<Value> GetForUpdate(const std::string& key) override {
+    lockpb::PessimisticLockRequest request;
+    request.add_mutations()->set_op(tikvpb::PessimisticLock);
+    request.mutable_mutations(0)->set_key(key);
+    request.set_is_first_lock(locked_.empty());
+    if (locked_.empty()) primary_ = key;
+    locked_.insert(key);
+    request.set_primary_lock(primary_);
+    request.set_start_version(start_);
+    request.set_wait_timeout(1000);
+    request.set_return_values(true);
+    while (true) {
+      TKV_ASSIGN_OR_RETURN(for_update_, Now());
+      request.set_for_update_ts(for_update_);
+      request.set_min_commit_ts(for_update_ + 1);
+      request.set_lock_ttl(TtlAt(for_update_));
+      TKV_ASSIGN_OR_RETURN(auto got, regions_.Ask<lockpb::PessimisticLockResponse>(
+                                         key, "KvPessimisticLock", request));
+      if (got.errors().empty()) return got.not_founds(0) ? Value() : got.values(0);
+      const lockpb::KeyError& error = got.errors(0);
+      if (error.has_deadlock()) return Deadlock(key, "the store has found a cycle");
+      const bool may_repeat = error.conflict().reason() == lockpb::WriteConflict::PessimisticRetry;
+      if (!may_repeat) TKV_RETURN_IF_ERROR(Settle(error));
+    }
+  }
+
+  absl::StatusOr<uint64_t> Commit(const Writes& writes) override {
+    if (locked_.empty()) primary_ = writes.begin()->first;
+    std::set<std::string> keys = locked_;
+    for (const auto& [key, value] : writes) keys.insert(key);
+    prewritten_ = keys;
+    TKV_ASSIGN_OR_RETURN(uint64_t commit, Prewrite(std::move(keys), writes));
+    if (commit == 0) {
+      TKV_ASSIGN_OR_RETURN(commit, CommitPrimary());
+      // Readers finish what is left.
+      for (const std::string& key : prewritten_) {
+        if (key != primary_) CommitKey(key, commit).IgnoreError();
+      }
+    }
+    locked_.clear();
+    prewritten_.clear();
+    return commit;
+  }
+
+  // Other clients remove the locks that an error leaves behind.
+  void End() override {
+    primary_.clear();
+    for (const std::string& key : std::exchange(locked_, {})) Unlock(key, start_).IgnoreError();
+    for (const std::string& key : std::exchange(prewritten_, {})) {
+      kvrpcpb::BatchRollbackRequest request;
+      request.set_start_version(start_);
+      request.add_keys(key);
+      regions_.Ask<kvrpcpb::BatchRollbackResponse>(key, "KvBatchRollback", request).IgnoreError();
+    }
+  }
+
+ private:
+  absl::StatusOr<uint64_t> Now() {
+    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*timestamps_));
+    return now.timestamp();
+  }
+
+  uint64_t TtlAt(uint64_t now) const { return MillisecondsOf(now - start_) + kLockTtlMillis; }
+
+  // Keeps the running transaction alive. After an error, the next beat tries again.
+  void Beat(Executor& heart) {
+    heart.PostAfter(std::chrono::seconds(1), [this, &heart] { Beat(heart); });
+    const absl::StatusOr<uint64_t> now = primary_.empty() ? 0 : Now();
+    if (!now.ok() || *now < start_ || primary_.empty()) return;
+    kvrpcpb::TxnHeartBeatRequest request;
+    request.set_primary_lock(primary_);
+    request.set_start_version(start_);
+    request.set_advise_lock_ttl(TtlAt(*now));
+    beats_.Ask<kvrpcpb::TxnHeartBeatResponse>(request.primary_lock(), "KvTxnHeartBeat", request)
+        .IgnoreError();
+  }
+
+  // Removes the lock that `error` names if its transaction has ended, and otherwise pauses.
+  absl::Status Settle(const lockpb::KeyError& error) {
+    if (!error.has_locked()) return Conflict("", error.ShortDebugString());
+    const lockpb::LockInfo& lock = error.locked();
+    const bool is_pessimistic = lock.lock_type() == tikvpb::PessimisticLock;
+    TKV_ASSIGN_OR_RETURN(const uint64_t now, Now());
+    lockpb::CheckTxnStatusRequest request;
+    request.set_primary_key(lock.primary_lock());
+    request.set_lock_ts(lock.lock_version());
+    request.set_current_ts(lock.lock_ttl() == 0 ? UINT64_MAX : now);
+    request.set_rollback_if_not_exist(MillisecondsOf(now - lock.lock_version()) >= lock.lock_ttl());
+    request.set_resolving_pessimistic_lock(is_pessimistic);
+    request.set_verify_is_primary(true);
+    TKV_ASSIGN_OR_RETURN(const auto status, regions_.Ask<lockpb::CheckTxnStatusResponse>(
+                                                lock.primary_lock(), "KvCheckTxnStatus", request));
+    if (status.error().has_txn_not_found() || status.lock_ttl() != 0) {
+      Thread::Sleep(kLockPause);
+      return absl::OkStatus();
+    }
+    if (is_pessimistic) return Unlock(lock.key(), lock.lock_version());
+    if (status.has_error()) return Conflict(lock.key(), status.error().ShortDebugString());
+    tikvpb::ResolveLockRequest resolve;
+    resolve.set_start_version(lock.lock_version());
+    resolve.set_commit_version(status.commit_version());
+    if (cluster_.random().OneIn(2)) resolve.add_keys(lock.key());
+    TKV_ASSIGN_OR_RETURN(const auto resolved, regions_.Ask<kvrpcpb::ResolveLockResponse>(
+                                                  lock.key(), "KvResolveLock", resolve));
+    return resolved.has_error() ? StatusOf(resolved.error()) : absl::OkStatus();
+  }
+
+  absl::Status Unlock(const std::string& key, uint64_t start) {
+    lockpb::PessimisticRollbackRequest request;
+    request.set_start_version(start);
+    request.set_for_update_ts(UINT64_MAX);
+    request.add_keys(key);
+    return regions_.Ask<lockpb::PrewriteResponse>(key, "KVPessimisticRollback", request).status();
+  }
+
+  // Returns a request with those of `keys` that come before `end`.
+  lockpb::PrewriteRequest PrewriteOf(const std::set<std::string>& keys, const std::string& end,
+                                     const Writes& writes) const {
+    lockpb::PrewriteRequest request;
+    request.set_primary_lock(primary_);
+    request.set_start_version(start_);
+    request.set_for_update_ts(for_update_);
+    request.set_lock_ttl(TtlAt(std::max(start_, for_update_)));
+    request.set_min_commit_ts(std::max(start_, for_update_) + 1);
+    for (const std::string& key : keys) {
+      if (!end.empty() && key >= end) break;
+      tikvpb::Mutation& mutation = *request.add_mutations();
+      mutation.set_key(key);
+      const auto write = writes.find(key);
+      const bool is_put = write != writes.end() && write->second.has_value();
+      mutation.set_op(is_put ? tikvpb::Put : (write == writes.end() ? tikvpb::Lock : tikvpb::Del));
+      if (is_put) mutation.set_value(*write->second);
+      if (for_update_ == 0) continue;
+      request.add_pessimistic_actions(locked_.contains(key)
+                                          ? lockpb::PrewriteRequest::NeedLock
+                                          : lockpb::PrewriteRequest::CheckConflict);
+    }
+    request.set_txn_size(request.mutations_size());
+    return request;
+  }
+
+  // Prewrites one region after the other. Returns the timestamp of a one-phase commit, or 0.
+  absl::StatusOr<uint64_t> Prewrite(std::set<std::string> keys, const Writes& writes) {
+    const bool tries_one_phase = cluster_.random().OneIn(2);
+    for (int errors = 0, waits = 0; !keys.empty();) {
+      TKV_ASSIGN_OR_RETURN(const auto route, regions_.Find(*keys.begin()));
+      lockpb::PrewriteRequest request = PrewriteOf(keys, route.end, writes);
+      request.set_try_one_pc(tries_one_phase &&
+                             std::cmp_equal(request.mutations_size(), prewritten_.size()));
+      const auto got = regions_.Send<lockpb::PrewriteResponse>(route, "KvPrewrite", request);
+      if (!got.ok()) {
+        if (request.try_one_pc() && MayHaveArrived(got.status())) return LeaveOpen(got.status());
+        if (++errors == TikvRegions::kAttemptsMax) return got.status();
+      } else if (got->errors().empty()) {
+        if (got->one_pc_commit_ts() != 0) return got->one_pc_commit_ts();
+        for (const tikvpb::Mutation& mutation : request.mutations()) keys.erase(mutation.key());
+      } else {
+        TKV_RETURN_IF_ERROR(Settle(got->errors(0)));
+        if (for_update_ == 0 && ++waits == kOptimisticWaitsMax) return Conflict("", "is locked");
+      }
+    }
+    return 0;
+  }
+
+  absl::StatusOr<uint64_t> CommitPrimary() {
+    // A client may die at any time, and this is the worst one.
+    if (cluster_.random().OneIn(50)) return LeaveOpen(absl::CancelledError());
+    for (bool is_first = true;; is_first = false) {
+      const absl::StatusOr<uint64_t> commit = Now();
+      if (!commit.ok()) return is_first ? commit.status() : LeaveOpen(commit.status());
+      const auto got = CommitKey(primary_, *commit);
+      if (!got.ok()) return LeaveOpen(got.status());
+      if (!got->has_error()) return commit;
+      // The record of an earlier attempt may be older than the safe point, so no error is final.
+      if (!got->error().has_commit_ts_expired()) return LeaveOpen(absl::AbortedError("refused"));
+    }
+  }
+
+  absl::StatusOr<lockpb::CommitResponse> CommitKey(const std::string& key, uint64_t commit) {
+    kvrpcpb::CommitRequest request;
+    request.set_start_version(start_);
+    request.set_commit_version(commit);
+    request.add_keys(key);
+    return regions_.Ask<lockpb::CommitResponse>(key, "KvCommit", request);
+  }
+
+  // Leaves all locks to other clients.
+  absl::Status LeaveOpen(const absl::Status& reason) {
+    locked_.clear();
+    prewritten_.clear();
+    return OutcomeUnknown(reason);
+  }
+
+  Cluster& cluster_;
+  const std::shared_ptr<Database> timestamps_ = OpenDatabase(cluster_);
+  TikvRegions regions_;
+  TikvRegions beats_;
+
+  uint64_t start_ = 0;
+  uint64_t for_update_ = 0;  // 0 in an optimistic transaction
+  std::string primary_;      // empty while the transaction can have no lock
+  // These keys may have a lock of the transaction.
+  std::set<std::string> locked_;
+  std::set<std::string> prewritten_;
+
+  const std::unique_ptr<Executor> heart_ = MakeThreadExecutor({.name = "heartbeats"});
+};
+
+}  // namespace
+
+std::unique_ptr<TxnClient> OpenTikvClient(Cluster& cluster) {
+  return std::make_unique<TikvClient>(cluster);
+}
+
+}  // namespace tinykv::simulation

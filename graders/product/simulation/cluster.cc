@@ -1,0 +1,158 @@
+#include "graders/product/simulation/cluster.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "common/base/log_output.h"
+#include "graders/product/simulation/system/call.h"
+#include "stage3-multiraft/server/scheduler_program.h"
+#include "stage4-txn/server/stage4_program.h"
+
+namespace tinykv::simulation {
+namespace {
+
+// No real machine can have this folder, in case a program goes around the simulated disk.
+constexpr char kDataFolder[] = "/dev/null/data";
+
+constexpr int64_t kClockRatePpmMax = 200;
+constexpr Duration kClockOffsetMax = std::chrono::milliseconds(200);
+
+// Servers log these events when they have done something by themselves.
+constexpr std::pair<std::string_view, Feature> kLoggedFeatures[] = {
+    {"info split a region", Feature::kSplit},
+    {"info merged two regions", Feature::kMerge},
+    {"info a learner votes now", Feature::kMove}};
+
+// This is the main function of a server. A server must run until it gets a signal.
+void Serve(Host& host, const ServerProgram& program, std::vector<std::string> flags) {
+  flags.insert(flags.begin(),
+               {program.name, "--listen=" + host.address(), Concat("--data=", kDataFolder)});
+  std::vector<char*> arguments;
+  for (std::string& flag : flags) arguments.push_back(flag.data());
+  const int status = RunServer(program, static_cast<int>(arguments.size()), arguments.data());
+  if (status != 0 || !host.process().has_stop_signal()) {
+    Found(host.name(), " has ended with status ", status);
+  }
+}
+
+std::string AddressesOf(const std::vector<Host*>& hosts) {
+  std::string addresses;
+  for (const Host* host : hosts) addresses += Concat(addresses.empty() ? "" : ",", host->address());
+  return addresses;
+}
+
+Cluster* logging_cluster = nullptr;
+
+}  // namespace
+
+Cluster::Cluster(const Plan& plan, Coverage& coverage)
+    : plan_(plan),
+      coverage_(coverage),
+      world_({.seed = plan.seed}),
+      network_(world_, plan.network_delay) {
+  logging_cluster = this;
+  log::SetOutput([](std::string line) { logging_cluster->OnLogLine(line); });
+  network_.on_success = [this](const Call& call) {
+    if (call.path().ends_with("/Snapshot")) Note(Feature::kSnapshot);
+    if (call.path().ends_with("/KvGC")) Note(Feature::kGarbageCollection);
+  };
+  AddSchedulers();
+  while (stores_.size() < plan.stores) AddStore();
+}
+
+Host& Cluster::AddStore() {
+  std::vector<std::string> flags = plan_.store_flags;
+  flags.push_back("--cluster.scheduler=" + AddressesOf(schedulers_));
+  Host& store = AddHost(Concat("store-", ++stores_added_),
+                        [flags](Host& host) { Serve(host, Stage4Program(), flags); });
+  if (plan_.disk_bytes != 0) store.disk().SetCapacity(plan_.disk_bytes);
+  store.disk().on_create = [this](const std::string& path) {
+    if (path.find("/ingest-") != std::string::npos) ++ingested_tables_;
+    if (path.find("/kv/") != std::string::npos && path.ends_with(".sst")) Note(Feature::kNewTable);
+  };
+  return *stores_.emplace_back(&store);
+}
+
+Host& Cluster::AddClient(std::string name, std::function<void()> program) {
+  return AddHost(std::move(name), [program = std::move(program)](Host&) { program(); });
+}
+
+void Cluster::LoseStore(Host& store) {
+  store.Crash(sim::CrashKind::kTotalLoss);
+  std::erase(stores_, &store);
+}
+
+std::vector<Host*> Cluster::servers() const {
+  std::vector<Host*> all = schedulers_;
+  all.insert(all.end(), stores_.begin(), stores_.end());
+  return all;
+}
+
+bool Cluster::HasFullDisk() const {
+  // The list may change while this thread waits for a disk.
+  return std::ranges::any_of(std::vector(stores_), [](Host* store) {
+    return store->disk().space().available < Plan::kReserveBytes;
+  });
+}
+
+bool Cluster::HasStoreAt(const std::string& address) const {
+  return std::ranges::count(stores_, address, &Host::address) > 0;
+}
+
+ClientOptions Cluster::OptionsOfClient() {
+  return {.address = AddressesOf(stores_), .seed = random().Next()};
+}
+
+void Cluster::Log(std::string_view text) const {
+  const Thread* const thread = Thread::Current();
+  std::fprintf(stderr, "%8.3f %-12s %.*s\n", std::chrono::duration<double>(Now()).count(),
+               thread == nullptr ? "world" : thread->process().name().c_str(),
+               static_cast<int>(text.size()), text.data());
+}
+
+Host& Cluster::AddHost(std::string name, std::function<void(Host&)> program) {
+  const auto rate = static_cast<int64_t>(random().Uniform(2 * kClockRatePpmMax)) - kClockRatePpmMax;
+  const sim::MachineOptions machine = {
+      .clock_rate_ppm = static_cast<int32_t>(rate),
+      .clock_offset = Duration(random().Between(1, kClockOffsetMax.count()))};
+  Host& host = hosts_.emplace_back(
+      network_,
+      Host::Options{std::move(name), machine, plan_.locks_per_preemption, std::move(program)});
+  host.disk().sync_time = plan_.sync_time;
+  world_.After({}, [&host] { host.Start(); });
+  return host;
+}
+
+void Cluster::AddSchedulers() {
+  std::string members;
+  for (uint64_t id = 1; id <= plan_.schedulers; ++id) {
+    members += Concat(id == 1 ? "" : ",", id, '=', Network::AddressOf(world_.node_count() + id));
+  }
+  for (uint64_t id = 1; id <= plan_.schedulers; ++id) {
+    std::vector<std::string> flags = plan_.scheduler_flags;
+    flags.insert(flags.end(), {"--cluster.id=7", Concat("--cluster.store-id=", id),
+                               "--cluster.stores=" + members});
+    schedulers_.push_back(&AddHost(Concat("scheduler-", id), [flags](Host& host) {
+      std::vector<std::string> used = flags;
+      if (host.starts() == 1) used.emplace_back("--cluster.new=true");
+      Serve(host, SchedulerProgram(), std::move(used));
+    }));
+  }
+}
+
+void Cluster::OnLogLine(std::string_view line) {
+  // The line begins with the real time, and ends with a newline.
+  line = line.substr(line.find(' ') + 1);
+  line.remove_suffix(1);
+  Log(line);
+  for (const auto& [event, feature] : kLoggedFeatures) {
+    if (line.starts_with(event)) Note(feature);
+  }
+  // A full disk is the only fault that may cause an error in a server.
+  if (line.starts_with("error ") && line.find("No space left") == std::string_view::npos) {
+    Found(Process::Current().name(), " has logged an ", line);
+  }
+}
+
+}  // namespace tinykv::simulation

@@ -1,0 +1,84 @@
+// Cluster is the world of one simulation with its servers. They are the programs that users run:
+// RunServer() starts each of them from its flags. Clients and the operator get machines here, too.
+//
+// Thread-safety: none. A real process can have only one cluster, and never destroys it.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/strings.h"
+#include "common/client/client_options.h"
+#include "graders/product/simulation/coverage.h"
+#include "graders/product/simulation/plan.h"
+#include "graders/product/simulation/system/host.h"
+
+namespace tinykv::simulation {
+
+// Ends the simulation with a finding. The test implements it.
+[[noreturn]] void EndWithFinding(const std::string& sentence);
+
+template <typename... Parts>
+[[noreturn]] void Found(const Parts&... parts) {
+  EndWithFinding(Concat(parts...));
+}
+
+class Cluster {
+ public:
+  // Starts the servers. `plan` and `coverage` must outlive the cluster.
+  Cluster(const Plan& plan, Coverage& coverage);
+
+  // Add a machine, and start its program. The program of a client may be started again after a
+  // crash, so it must keep its state outside.
+  Host& AddStore();
+  Host& AddClient(std::string name, std::function<void()> program);
+  // Never lets this store run again.
+  void LoseStore(Host& store);
+
+  const Plan& plan() const { return plan_; }
+  sim::World& world() { return world_; }
+  Network& network() { return network_; }
+  Random& random() { return world_.random(); }
+  Duration Now() const { return world_.clock().Now(); }
+
+  // These lists have no lost stores.
+  const std::vector<Host*>& stores() const { return stores_; }
+  const std::vector<Host*>& schedulers() const { return schedulers_; }
+  std::vector<Host*> servers() const;
+  bool HasStoreAt(const std::string& address) const;
+  // Returns how often a store has begun to ingest a table.
+  uint64_t ingested_tables() const { return ingested_tables_; }
+  // Returns whether a store has less free space than its reserve.
+  bool HasFullDisk() const;
+
+  // Returns options with the addresses of all stores, and a new seed.
+  ClientOptions OptionsOfClient();
+
+  // Notes that `feature` has happened, from the time `since` until now.
+  void Note(Feature feature, Duration since) { coverage_.Note(feature, since, Now()); }
+  void Note(Feature feature) { Note(feature, Now()); }
+
+  // Writes a line to the log of the simulation, which also has the logs of all programs.
+  void Log(std::string_view text) const;
+
+ private:
+  Host& AddHost(std::string name, std::function<void(Host&)> program);
+  void AddSchedulers();
+  // Reads a line that a program has logged.
+  void OnLogLine(std::string_view line);
+
+  const Plan& plan_;
+  Coverage& coverage_;
+  sim::World world_;
+  Network network_;
+  std::deque<Host> hosts_;
+  std::vector<Host*> stores_;
+  std::vector<Host*> schedulers_;
+  size_t stores_added_ = 0;
+  uint64_t ingested_tables_ = 0;
+};
+
+}  // namespace tinykv::simulation

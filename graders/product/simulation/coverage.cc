@@ -1,0 +1,98 @@
+#include "graders/product/simulation/coverage.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "common/base/strings.h"
+
+namespace tinykv::simulation {
+namespace {
+
+constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic transaction",
+                                                                   "pessimistic transaction",
+                                                                   "TiKV's protocol",
+                                                                   "large transaction",
+                                                                   "raw keys",
+                                                                   "change stream",
+                                                                   "backup",
+                                                                   "restore",
+                                                                   "range deletion",
+                                                                   "split on request",
+                                                                   "deadlock",
+                                                                   "ingestion",
+                                                                   "garbage collection",
+                                                                   "flush or compaction",
+                                                                   "split by size or load",
+                                                                   "merge",
+                                                                   "move",
+                                                                   "snapshot",
+                                                                   "crash",
+                                                                   "power loss",
+                                                                   "orderly stop",
+                                                                   "pause",
+                                                                   "partition",
+                                                                   "slow disk",
+                                                                   "full disk",
+                                                                   "lost store"};
+
+std::string Column(const std::string& text, size_t width) {
+  return std::string(width - std::min(width - 1, text.size()), ' ') + text;
+}
+
+}  // namespace
+
+std::string_view NameOf(Feature feature) { return kFeatureNames[static_cast<size_t>(feature)]; }
+
+void Coverage::Note(Feature feature, Duration from, Duration until) {
+  const auto last = std::min<size_t>(until / std::chrono::seconds(1), kSecondsMax - 1);
+  for (size_t second = from / std::chrono::seconds(1); second <= last; ++second) {
+    noted_[second] |= 1U << static_cast<size_t>(feature);
+  }
+}
+
+void Coverage::Add(const Coverage& run) {
+  for (const uint32_t noted : run.noted_) {
+    for (size_t one = 0; one < kFeatures && noted != 0; ++one) {
+      for (size_t other = 0; other <= one; ++other) {
+        seconds_[one][other] += (noted >> one) & (noted >> other) & 1;
+      }
+    }
+  }
+}
+
+std::vector<std::string> Coverage::MissingFeatures() const {
+  std::vector<std::string> missing;
+  for (size_t one = 0; one < kFeatures; ++one) {
+    if (seconds_[one][one] == 0) missing.emplace_back(kFeatureNames[one]);
+  }
+  return missing;
+}
+
+std::vector<std::string> Coverage::MissingPairs() const {
+  std::vector<std::string> missing;
+  for (size_t one = 0; one < kFeatures; ++one) {
+    for (size_t other = 0; other < one; ++other) {
+      if (seconds_[one][other] > 0) continue;
+      missing.push_back(Concat(kFeatureNames[one], " with ", kFeatureNames[other]));
+    }
+  }
+  return missing;
+}
+
+std::string Coverage::Table() const {
+  constexpr size_t kNameWidth = 27;
+  constexpr size_t kCountWidth = 7;
+  std::string text = "Seconds with both features. A row ends with all seconds of its feature.\n";
+  for (size_t one = 0; one < kFeatures; ++one) {
+    text += Column(Concat(kFeatureNames[one], Column(Concat(one + 1), 3)), kNameWidth);
+    for (size_t other = 0; other <= one; ++other) {
+      text += Column(Concat(seconds_[one][other]), kCountWidth);
+    }
+    text += '\n';
+  }
+  text += Column("", kNameWidth);
+  for (size_t one = 0; one < kFeatures; ++one) text += Column(Concat(one + 1), kCountWidth);
+  return text + '\n';
+}
+
+}  // namespace tinykv::simulation

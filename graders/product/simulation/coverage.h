@@ -1,0 +1,74 @@
+// Coverage counts what has really happened in simulations: each feature, and each pair of features
+// in the same second. A feature counts when it has succeeded, not when a client has tried it.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/env/clock.h"
+
+namespace tinykv::simulation {
+
+enum class Feature {
+  // Clients and operators cause these.
+  kOptimistic,
+  kPessimistic,
+  kTikv,
+  kLargeTxn,
+  kRawKeys,
+  kChangeStream,
+  kBackup,
+  kRestore,
+  kRangeDeletion,
+  kPlacement,
+  // Servers do these.
+  kDeadlock,
+  kIngestion,
+  kGarbageCollection,
+  kNewTable,
+  kSplit,
+  kMerge,
+  kMove,
+  kSnapshot,
+  // These are faults.
+  kCrash,
+  kPowerLoss,
+  kOrderlyStop,
+  kPause,
+  kPartition,
+  kSlowDisk,
+  kFullDisk,
+  kLostStore,
+};
+inline constexpr size_t kFeatures = static_cast<size_t>(Feature::kLostStore) + 1;
+
+std::string_view NameOf(Feature feature);
+
+// A Coverage has no pointers, so processes can share it. Thread-safety: none.
+class Coverage {
+ public:
+  // Notes that `feature` has happened between two times of one run.
+  void Note(Feature feature, Duration from, Duration until);
+  // Adds what `run` has noted to the counts of this object.
+  void Add(const Coverage& run);
+
+  // Return the names of the features, or of the pairs, whose count is zero.
+  std::vector<std::string> MissingFeatures() const;
+  std::vector<std::string> MissingPairs() const;
+
+  // Returns a table of the counts.
+  std::string Table() const;
+
+ private:
+  static constexpr size_t kSecondsMax = 1024;
+
+  std::array<uint32_t, kSecondsMax> noted_ = {};  // a bit for each feature
+  // The number of seconds with both features. The diagonal has those with one.
+  std::array<std::array<uint64_t, kFeatures>, kFeatures> seconds_ = {};
+};
+
+}  // namespace tinykv::simulation

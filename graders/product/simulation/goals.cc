@@ -1,0 +1,117 @@
+#include "graders/product/simulation/goals.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/match.h"
+#include "common/client/cluster_status.h"
+#include "common/client/raw_client.h"
+
+namespace tinykv::simulation {
+namespace {
+
+constexpr int kCopies = 3;
+
+// The shared keys and the raw keys of all shifts, and the stores' own records, need less than this.
+constexpr uint64_t kRestBytesMax = 64 << 10;
+
+// Returns the regions as the living stores see them.
+absl::StatusOr<ClusterStatus> ReadRegions(Cluster& cluster) {
+  TKV_ASSIGN_OR_RETURN(ClusterStatus status, ReadClusterStatus(cluster.OptionsOfClient()));
+  std::erase_if(status.stores,
+                [&](const StoreCondition& store) { return !cluster.HasStoreAt(store.address); });
+  for (const StoreCondition& store : status.stores) TKV_RETURN_IF_ERROR(store.error);
+  if (status.regions.empty()) return Unavailable("there is no region");
+  return status;
+}
+
+absl::Status CheckCopiesOf(const RegionLeader& region, const ClusterStatus& status) {
+  const std::string name = Concat("region ", region.region_id);
+  if (region.store_id == 0) return Unavailable(name, " has no leader");
+  std::set<uint64_t> missing;
+  for (const metapb::Peer& peer : region.region.peers()) {
+    if (peer.is_learner()) return Unavailable(name, " has a learner on store ", peer.store_id());
+    missing.insert(peer.store_id());
+  }
+  if (missing.size() != kCopies) return Unavailable(name, " has ", Counted(missing.size(), "peer"));
+  for (const StoreCondition& store : status.stores) {
+    for (const kvrpcpb::PeerStatus& peer : store.status.peers()) {
+      if (peer.region().id() != region.region_id) continue;
+      if (missing.erase(store.store_id) == 0) {
+        return Unavailable("store ", store.store_id, " keeps a removed peer of ", name);
+      }
+      if (peer.applied() < region.committed) {
+        return Unavailable(name, " lags behind on store ", store.store_id);
+      }
+    }
+  }
+  return missing.empty() ? absl::OkStatus()
+                         : Unavailable("store ", *missing.begin(), " lacks ", name);
+}
+
+}  // namespace
+
+absl::Status CheckCopies(Cluster& cluster) {
+  TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
+  for (const RegionLeader& region : status.regions)
+    TKV_RETURN_IF_ERROR(CheckCopiesOf(region, status));
+  return absl::OkStatus();
+}
+
+absl::Status CheckSplits(Cluster& cluster, const Pairs& data) {
+  TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
+  std::map<uint64_t, uint64_t> bytes_by_region;
+  for (const auto& [key, value] : data) {
+    const RegionLeader* const region = status.FindKey(key);
+    if (region == nullptr) return Unavailable("no region has the key ", Quote(key));
+    bytes_by_region[region->region_id] += value.size();
+  }
+  // A store only estimates the size.
+  const uint64_t bytes_max = cluster.plan().region_bytes * 3 / 2;
+  for (const auto& [id, bytes] : bytes_by_region) {
+    if (bytes > bytes_max) return Unavailable("region ", id, " has ", bytes, " bytes of values");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckMerges(Cluster& cluster) {
+  TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
+  if (status.regions.size() == 1) return absl::OkStatus();
+  return Unavailable("there are ", status.regions.size(), " regions");
+}
+
+absl::Status CheckNoLocks(Cluster& cluster) {
+  const std::unique_ptr<RawClient> client = RawClient::Open(cluster.OptionsOfClient()).value();
+  TKV_ASSIGN_OR_RETURN(const auto locks, client->Records().Scan("", 1, ColumnFamily::kLock));
+  return locks.empty() ? absl::OkStatus() : Unavailable(Quote(locks.front().key), " is locked");
+}
+
+absl::Status CheckSpace(Cluster& cluster) {
+  // Each of the two engines may keep a log with the size of its memtable.
+  const uint64_t bytes_max = 2 * (kRestBytesMax + cluster.plan().memtable_bytes);
+  for (Host* store : cluster.stores()) {
+    const sim::SimFileSystem& disk = store->machine().disk();
+    if (disk.used_bytes() <= bytes_max) continue;
+    std::string files;
+    for (const auto& [path, content] : disk.contents())
+      files += Concat('\n', content.size(), ' ', path);
+    return Unavailable(store->name(), " uses ", disk.used_bytes(), " bytes:", files);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckWarningOfFullDisk(Cluster& cluster) {
+  if (!cluster.HasFullDisk()) return absl::OkStatus();
+  const absl::Status findings = RunCtl(cluster, "doctor");
+  if (absl::StrContains(findings.message(), "the disk is full")) return absl::OkStatus();
+  return Unavailable("the doctor says: ", findings.ok() ? "no problem" : MessageOf(findings));
+}
+
+absl::Status CheckHealth(Cluster& cluster) {
+  for (Host* server : cluster.servers()) {
+    if (!server->process().is_serving) return Unavailable(server->name(), " is not serving");
+  }
+  return RunCtl(cluster, "doctor");
+}
+
+}  // namespace tinykv::simulation

@@ -1,0 +1,29 @@
+// A goal is a state that a cluster must reach by itself after the last fault. Each function here
+// looks once, and returns what is still missing. It blocks the calling thread.
+#pragma once
+
+#include "graders/product/simulation/operations.h"
+
+namespace tinykv::simulation {
+
+// Each region has a leader and three voters that are up to date. No store has another peer.
+absl::Status CheckCopies(Cluster& cluster);
+
+// No region has much more of `data` than cluster.region_bytes.
+absl::Status CheckSplits(Cluster& cluster, const Pairs& data);
+
+// There is only one region. REQUIRES: all data together is small enough for that.
+absl::Status CheckMerges(Cluster& cluster);
+
+absl::Status CheckNoLocks(Cluster& cluster);
+
+// The stores use no more space than a few keys need. REQUIRES: the tables are deleted.
+absl::Status CheckSpace(Cluster& cluster);
+
+// The doctor reports a full disk if there is one.
+absl::Status CheckWarningOfFullDisk(Cluster& cluster);
+
+// All servers pass gRPC's health checks, and the doctor finds no problem.
+absl::Status CheckHealth(Cluster& cluster);
+
+}  // namespace tinykv::simulation

@@ -1,0 +1,33 @@
+// These are the steps that clients, the operator and the goals share. All block the calling thread.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "common/client/raw_client.h"
+#include "common/client/txn/blocking.h"
+#include "graders/product/simulation/cluster.h"
+
+namespace tinykv::simulation {
+
+using Pairs = std::map<std::string, std::string>;
+
+// Repeats `attempt` until it succeeds. If that takes much longer than faults last, this is a
+// finding: "cannot `goal`".
+void Insist(Cluster& cluster, const std::string& goal, absl::FunctionRef<absl::Status()> attempt,
+            Duration pause = std::chrono::seconds(1));
+
+// Runs a command of tinykv-ctl. Errors: what it has printed, unless its exit status is 0.
+absl::Status RunCtl(Cluster& cluster, const std::string& command);
+
+absl::StatusOr<Pairs> ReadRange(const blocking::Snapshot& snapshot, const std::string& start,
+                                const std::string& end);
+absl::StatusOr<Pairs> ReadRawKeys(RawClient& client);
+std::optional<std::string> FirstDifference(const Pairs& one, const Pairs& other);
+
+// Deletes a range with its history, with the call of TiKV's clients.
+absl::Status DeleteRange(Cluster& cluster, const std::string& start, const std::string& end);
+
+}  // namespace tinykv::simulation

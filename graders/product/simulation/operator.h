@@ -1,0 +1,43 @@
+// Operator uses tinykv-ctl as the manual says, and checks what it gets. All calls block.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "graders/product/simulation/operations.h"
+
+namespace tinykv::simulation {
+
+class Operator {
+ public:
+  // `cluster` must outlive the operator.
+  explicit Operator(Cluster& cluster);
+
+  // Runs random commands until the time `end`. They may fail, because there are faults.
+  void WorkUntil(Duration end);
+
+  // Deletes all data, and restores the last backup. Calls `reopen`, which must not block, when
+  // clients may use other keys than those of the backup. This may be before the restore has ended.
+  void Restore(const std::function<void(bool is_early)>& reopen);
+
+  // Deletes the transactional keys of a range.
+  void Delete(const std::string& start, const std::string& end);
+
+ private:
+  absl::Status BackUp();
+  void Diagnose();
+  absl::Status TryToDelete(const std::string& start, const std::string& end);
+  absl::Status DeleteRawKeys();
+
+  Cluster& cluster_;
+  const std::shared_ptr<Database> database_;
+  uint64_t attempts_ = 0;
+  std::string backup_;  // the folder of the last backup, or ""
+  Pairs backed_up_;     // the snapshot at its timestamp
+};
+
+}  // namespace tinykv::simulation

@@ -1,0 +1,100 @@
+#include "graders/product/simulation/plan.h"
+
+#include <chrono>
+#include <initializer_list>
+
+#include "absl/strings/str_join.h"
+#include "common/base/random.h"
+#include "common/base/strings.h"
+
+namespace tinykv::simulation {
+namespace {
+
+using std::chrono::microseconds;
+
+constexpr uint64_t kKibibyte = 1024;
+
+uint64_t OneOf(Random& random, std::initializer_list<uint64_t> values) {
+  return values.begin()[random.Uniform(values.size())];
+}
+
+std::set<Feature> DrawFeatures(Random& random) {
+  using enum Feature;
+  std::set<Feature> features;
+  for (const Feature feature : {kOptimistic, kPessimistic, kTikv, kLargeTxn, kIngestion, kRawKeys,
+                                kChangeStream, kBackup, kRangeDeletion, kPlacement, kMerge}) {
+    if (random.Percent(65)) features.insert(feature);
+  }
+  for (const Feature feature : {kCrash, kPowerLoss, kOrderlyStop, kPause, kPartition, kSlowDisk}) {
+    if (random.Percent(50)) features.insert(feature);
+  }
+  for (const Feature feature : {kRestore, kFullDisk, kLostStore}) {
+    if (random.Percent(25)) features.insert(feature);
+  }
+  return features;
+}
+
+void DrawFlags(Random& random, Plan& plan) {
+  std::vector<std::string> common;
+  const auto set = [](std::vector<std::string>& flags, const char* name, const auto& value) {
+    flags.push_back(Concat("--", name, '=', value));
+  };
+  set(common, "raft.lease", random.OneIn(3) ? "false" : "true");
+  set(common, "raft.log-entries-max", OneOf(random, {20, 100, 500}));
+  set(common, "engine.memtable-bytes", plan.memtable_bytes);
+  set(common, "engine.block-bytes", OneOf(random, {1, 4, 16}) * kKibibyte);
+  set(common, "engine.table-bytes", OneOf(random, {64, 256}) * kKibibyte);
+  set(common, "engine.block-cache-bytes", OneOf(random, {64, 1024, 8192}) * kKibibyte);
+  set(common, "engine.zstd-level", OneOf(random, {0, 1}));
+  set(common, "engine.background-threads", OneOf(random, {1, 2}));
+  set(common, "raft.disk-reserve", Plan::kReserveBytes);
+
+  std::vector<std::string>& store = plan.store_flags = common;
+  set(store, "cluster.region-bytes", plan.region_bytes);
+  set(store, "cluster.region-requests", OneOf(random, {60, 10'000}));
+  set(store, "txn.keep-versions", Concat(OneOf(random, {10, 20}), 's'));
+  set(store, "txn.manual-gc", plan.manual_gc ? "true" : "false");
+
+  std::vector<std::string>& scheduler = plan.scheduler_flags = common;
+  set(scheduler, "scheduler.max-store-down-time", "30s");
+  set(scheduler, "scheduler.merge-delay", Concat(OneOf(random, {0, 2, 10}), 's'));
+  set(scheduler, "scheduler.merge-region-bytes", plan.Has(Feature::kMerge) ? plan.region_bytes : 0);
+}
+
+}  // namespace
+
+Plan Plan::Draw(uint64_t seed) {
+  Random random(seed);
+  Plan plan = {.seed = seed,
+               .stores = OneOf(random, {3, 3, 4, 5}),
+               .schedulers = OneOf(random, {1, 1, 3}),
+               .features = DrawFeatures(random),
+               .busy_time = std::chrono::seconds(random.Between(15, 40)),
+               .network_delay = microseconds(OneOf(random, {200, 2000, 20'000})),
+               .sync_time = microseconds(OneOf(random, {200, 2000, 20'000})),
+               .locks_per_preemption = OneOf(random, {0, 0, 1000, 100}),
+               .table_data_bytes = OneOf(random, {256, 512, 1024}) * kKibibyte,
+               .shared_keys = OneOf(random, {3, 6, 20}),
+               .region_bytes = OneOf(random, {128, 256, 512}) * kKibibyte,
+               .memtable_bytes = OneOf(random, {64, 128, 256}) * kKibibyte,
+               .manual_gc = random.OneIn(5)};
+  if (plan.Has(Feature::kFullDisk)) {
+    plan.disk_bytes = kReserveBytes + OneOf(random, {768, 1024, 1536}) * kKibibyte;
+    plan.table_data_bytes = plan.disk_bytes;
+  }
+  DrawFlags(random, plan);
+  return plan;
+}
+
+std::string TextOf(const Plan& plan) {
+  std::string features;
+  for (const Feature feature : plan.features) features += Concat(", ", NameOf(feature));
+  return Concat(Counted(plan.stores, "store"), ", ", Counted(plan.schedulers, "scheduler"),
+                features, "\nbusy for ", plan.busy_time / std::chrono::seconds(1),
+                " s, network delay ", plan.network_delay / microseconds(1), " us, sync ",
+                plan.sync_time / microseconds(1),
+                " us\nstores: ", absl::StrJoin(plan.store_flags, " "),
+                "\nschedulers: ", absl::StrJoin(plan.scheduler_flags, " "), '\n');
+}
+
+}  // namespace tinykv::simulation

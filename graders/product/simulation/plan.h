@@ -1,0 +1,48 @@
+// A Plan is what a seed has drawn before its run: the sizes, the settings, and which clients and
+// faults take part. Each of these is absent from many runs, so that it cannot hide the others.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/env/clock.h"
+#include "graders/product/simulation/coverage.h"
+
+namespace tinykv::simulation {
+
+struct Plan {
+  // Each disk has this reserve. The scheduler counts at least 1 MiB for a region, so a smaller disk
+  // would take too few of them.
+  static constexpr uint64_t kReserveBytes = 64 << 20;
+
+  static Plan Draw(uint64_t seed);
+
+  // Returns whether clients, the operator or faults try to cause `feature`.
+  bool Has(Feature feature) const { return features.contains(feature); }
+
+  uint64_t seed = 0;
+  uint64_t stores = 0;
+  uint64_t schedulers = 0;
+  std::set<Feature> features = {};
+  Duration busy_time = {};  // Clients and faults begin for this long.
+
+  Duration network_delay = {};
+  Duration sync_time = {};
+  uint64_t locks_per_preemption = 0;  // see Process
+  uint64_t disk_bytes = 0;            // of each store; 0 means that it never fills up
+  uint64_t table_data_bytes = 0;      // The clients of tables keep about this much.
+  uint64_t shared_keys = 0;
+
+  // The flags have these settings, and all that the goals do not need to know.
+  uint64_t region_bytes = 0;
+  uint64_t memtable_bytes = 0;
+  bool manual_gc = false;
+  std::vector<std::string> store_flags = {};
+  std::vector<std::string> scheduler_flags = {};
+};
+
+std::string TextOf(const Plan& plan);
+
+}  // namespace tinykv::simulation

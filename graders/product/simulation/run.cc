@@ -1,0 +1,137 @@
+#include "graders/product/simulation/run.h"
+
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <optional>
+
+#include "common/client/cluster_status.h"
+#include "graders/product/simulation/clients/mirror.h"
+#include "graders/product/simulation/goals.h"
+#include "graders/product/simulation/operator.h"
+
+namespace tinykv::simulation {
+namespace {
+
+// Run is the script of a simulation. It runs on the operator's machine, which has no faults.
+class Run {
+ public:
+  explicit Run(Cluster& cluster) : cluster_(cluster) {}
+
+  void Play() {
+    Insist(cluster_, "start the cluster", [this] { return CheckCopies(cluster_); });
+    WorkUnderFaults();
+    Pairs data = ReadEverything();
+    Reach("split the large regions", [&] { return CheckSplits(cluster_, data); });
+    Reach("warn of a full disk", [&] { return CheckWarningOfFullDisk(cluster_); });
+    for (const Shift& shift : shifts_) {
+      const std::string start = shift.prefix() + "table/";
+      const std::string end = shift.prefix() + "table0";
+      operator_.Delete(start, end);
+      data.erase(data.lower_bound(start), data.lower_bound(end));
+    }
+    ReachGoalsWithoutTables();
+    if (const auto key = FirstDifference(data, ReadEverything())) {
+      Found("key ", Quote(*key), " has changed although no client has written it");
+    }
+  }
+
+ private:
+  void WorkUnderFaults() {
+    const Duration end = cluster_.Now() + plan_.busy_time;
+    Faults& faults = faults_.emplace(cluster_, end);
+    shifts_.emplace_back(cluster_, faults, "a/");
+    if (plan_.Has(Feature::kChangeStream)) mirror_.emplace(cluster_, faults);
+    if (plan_.Has(Feature::kRestore)) {
+      operator_.WorkUntil(end - plan_.busy_time * 2 / 3);
+      shifts_.back().End();
+      operator_.Restore(
+          [&](bool is_early) { shifts_.emplace_back(cluster_, faults, "b/", is_early); });
+    }
+    operator_.WorkUntil(std::max(end, cluster_.Now() + std::chrono::seconds(1)));
+    shifts_.back().End();
+    Insist(cluster_, "end the faults",
+           [&] { return faults.are_over() ? absl::OkStatus() : Unavailable("one goes on"); });
+    if (mirror_) mirror_->End();
+  }
+
+  // Returns the keys of transactions, and after them the raw keys that do not expire.
+  Pairs ReadEverything() {
+    Pairs data;
+    Insist(cluster_, "read all data", [&]() -> absl::Status {
+      const std::shared_ptr<Database> database = OpenDatabase(cluster_);
+      TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database));
+      TKV_ASSIGN_OR_RETURN(data, ReadRange(now, "", ""));
+      TKV_ASSIGN_OR_RETURN(const Pairs raw,
+                           ReadRawKeys(*RawClient::Open(cluster_.OptionsOfClient()).value()));
+      for (const auto& [key, value] : raw) {
+        if (key.find("expiring") == std::string::npos) data["raw " + key] = value;
+      }
+      return absl::OkStatus();
+    });
+    return data;
+  }
+
+  void Reach(const std::string& goal, absl::FunctionRef<absl::Status()> check) {
+    Insist(cluster_, goal, check, /*pause=*/std::chrono::seconds(3));
+  }
+
+  void ReachGoalsWithoutTables() {
+    Reach("return the space of deleted data", [this] { return FreeSpace(); });
+    Reach("remove all locks", [this] {
+      TKV_RETURN_IF_ERROR(CollectGarbage());
+      return CheckNoLocks(cluster_);
+    });
+    if (plan_.Has(Feature::kMerge)) Reach("merge", [this] { return CheckMerges(cluster_); });
+    Reach("keep three copies", [this] { return CheckCopies(cluster_); });
+    Reach("remove a lost store", [this] { return RemoveLostStore(); });
+    Reach("get healthy", [this] { return CheckHealth(cluster_); });
+  }
+
+  // The stores do this by themselves, unless they were told to leave it to the operator.
+  absl::Status CollectGarbage() {
+    return plan_.manual_gc ? RunCtl(cluster_, "gc run --before 1s") : absl::OkStatus();
+  }
+
+  absl::Status FreeSpace() {
+    TKV_RETURN_IF_ERROR(CollectGarbage());
+    // The command also fails for a lost store, but compacts the others.
+    RunCtl(cluster_, "compact").IgnoreError();
+    return CheckSpace(cluster_);
+  }
+
+  absl::Status RemoveLostStore() {
+    TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadClusterStatus(cluster_.OptionsOfClient()));
+    for (const StoreCondition& store : status.stores) {
+      if (cluster_.HasStoreAt(store.address)) continue;
+      TKV_RETURN_IF_ERROR(RunCtl(cluster_, Concat("store offline ", store.store_id)));
+    }
+    return absl::OkStatus();
+  }
+
+  Cluster& cluster_;
+  const Plan& plan_ = cluster_.plan();
+  Operator operator_{cluster_};
+  std::optional<Faults> faults_;
+  std::deque<Shift> shifts_;
+  std::optional<Mirror> mirror_;
+};
+
+}  // namespace
+
+uint64_t Simulate(const Plan& plan, Coverage& coverage) {
+  Cluster& cluster = *std::make_unique<Cluster>(plan, coverage).release();
+  bool is_done = false;
+  cluster.AddClient("operator", [&] {
+    // The events of the world refer to the run until its end.
+    std::make_unique<Run>(cluster).release()->Play();
+    is_done = true;
+  });
+  if (!cluster.world().RunUntil([&] { return is_done; }, std::chrono::hours(1))) {
+    Found("a command of the operator has not ended");
+  }
+  cluster.Log(Concat("passed after ", cluster.world().events(), " events"));
+  return cluster.world().trace().hash();
+}
+
+}  // namespace tinykv::simulation

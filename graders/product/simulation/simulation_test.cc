@@ -1,0 +1,169 @@
+// Each seed runs in a child process, because a simulation frees nothing, and may crash.
+#include <execinfo.h>
+#include <gtest/gtest.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+#include <cstdio>
+#include <cstring>
+#include <iostream>
+#include <map>
+#include <memory>
+#include <thread>
+
+#include "absl/synchronization/mutex.h"
+#include "common/base/check.h"
+#include "graders/cluster/test_seeds.h"
+#include "graders/product/simulation/cluster.h"
+#include "graders/product/simulation/run.h"
+
+namespace tinykv::simulation {
+namespace {
+
+constexpr uint64_t kUsualSeeds = 10;
+// With this many seeds, each feature must have happened, and with the second number each pair.
+constexpr uint64_t kSeedsForFeatures = 200;
+constexpr uint64_t kSeedsForPairs = 2000;
+constexpr size_t kFailuresMax = 10;
+
+// A run needs a few seconds, unless a thread loops or makes a real blocking call.
+constexpr unsigned kRealSecondsMax = 600;
+constexpr size_t kShownLogBytes = 4000;
+
+// A child leaves its Outcome in memory that it shares with the test.
+struct Outcome {
+  bool has_passed = false;
+  uint64_t hash = 0;
+  std::array<char, 4096> finding = {};
+  Coverage coverage;
+};
+
+Outcome* outcome_of_child = nullptr;
+
+void OnSignal(int number, siginfo_t* signal, void* /*context*/) {
+  std::array<void*, 40> frames = {};
+  backtrace_symbols_fd(frames.data(), backtrace(frames.data(), frames.size()), STDERR_FILENO);
+  const Thread* const thread = Thread::Current();
+  if (thread == nullptr) Found("the simulation has crashed: ", strsignal(number));
+  const bool has_overflowed = number == SIGSEGV && thread->IsBelowStack(signal->si_addr);
+  Found("thread ", thread->name(), " of ", thread->process().name(),
+        " has crashed: ", has_overflowed ? "its stack has overflowed" : strsignal(number));
+}
+
+void ReportCrashes() {
+  static std::array<char, 256 << 10> signal_stack;
+  const stack_t stack = {
+      .ss_sp = signal_stack.data(), .ss_flags = 0, .ss_size = signal_stack.size()};
+  TKV_CHECK(sigaltstack(&stack, nullptr) == 0);
+  struct sigaction action = {};
+  action.sa_sigaction = OnSignal;
+  action.sa_flags = SA_SIGINFO | SA_ONSTACK;
+  for (const int number : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGALRM}) {
+    TKV_CHECK(sigaction(number, &action, nullptr) == 0);
+  }
+  alarm(kRealSecondsMax);
+}
+
+class Child {
+ public:
+  explicit Child(uint64_t seed) : plan_(Plan::Draw(seed)), pid_(fork()) {
+    TKV_CHECK(pid_ >= 0);
+    if (pid_ > 0) return;
+    outcome_of_child = outcome_;
+    dup2(log_, STDERR_FILENO);
+    unsetenv("LOG_LEVEL");  // The checks read the logs.
+    ReportCrashes();
+    absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // It is slow.
+    outcome_->hash = Simulate(plan_, outcome_->coverage);
+    outcome_->has_passed = true;
+    _exit(0);
+  }
+  ~Child() {
+    munmap(outcome_, sizeof(Outcome));
+    close(log_);
+  }
+
+  Child(const Child&) = delete;
+  Child& operator=(const Child&) = delete;
+
+  pid_t pid() const { return pid_; }
+  // The next two methods need a child that has ended.
+  const Outcome& outcome() const { return *outcome_; }
+
+  // Returns the plan, the end of the log, and the finding.
+  std::string Report(size_t log_bytes_max) const {
+    const auto size = static_cast<size_t>(lseek(log_, 0, SEEK_END));
+    std::string log(std::min(size, log_bytes_max), ' ');
+    TKV_CHECK(pread(log_, log.data(), log.size(), static_cast<off_t>(size - log.size())) >= 0);
+    if (outcome_->has_passed) return TextOf(plan_) + log;
+    return Concat(TextOf(plan_), log, "\nseed ", plan_.seed, ": ", outcome_->finding.data(),
+                  "\nTo repeat it with the whole log: TINYKV_FIRST_SEED=", plan_.seed,
+                  " TINYKV_TEST_SEEDS=", plan_.seed, " simulation_test");
+  }
+
+ private:
+  const Plan plan_;
+  Outcome* const outcome_ = std::construct_at(static_cast<Outcome*>(
+      mmap(nullptr, sizeof(Outcome), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0)));
+  const int log_ = memfd_create("log", 0);
+  const pid_t pid_;
+};
+
+TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
+  const uint64_t first = grading::FirstSeed();
+  const uint64_t last = grading::TestSeeds(kUsualSeeds);
+  const uint64_t seeds = last + 1 - first;
+  // The usual seeds run beside other tests.
+  const size_t jobs = seeds > kUsualSeeds ? std::max(1U, std::thread::hardware_concurrency()) : 1;
+  std::map<pid_t, std::unique_ptr<Child>> running;
+  Coverage coverage;
+  size_t failures = 0;
+  const size_t failures_max = GTEST_FLAG_GET(fail_fast) ? 1 : kFailuresMax;
+  for (uint64_t next = first; !running.empty() || (next <= last && failures < failures_max);) {
+    if (running.size() < jobs && next <= last && failures < failures_max) {
+      auto child = std::make_unique<Child>(next++);
+      running[child->pid()] = std::move(child);
+      continue;
+    }
+    const std::unique_ptr<Child> child = std::move(running.extract(wait(nullptr)).mapped());
+    coverage.Add(child->outcome().coverage);
+    if (child->outcome().has_passed) {
+      if (seeds == 1) std::cout << child->Report(SIZE_MAX) << '\n';
+      continue;
+    }
+    ++failures;
+    ADD_FAILURE() << child->Report(seeds == 1 ? SIZE_MAX : kShownLogBytes);
+  }
+  if (seeds == 1 || failures > 0) return;
+  std::cout << coverage.Table();
+  const std::vector<std::string> none;
+  EXPECT_EQ(seeds >= kSeedsForFeatures ? coverage.MissingFeatures() : none, none);
+  EXPECT_EQ(seeds >= kSeedsForPairs ? coverage.MissingPairs() : none, none);
+}
+
+TEST(Simulation, TheSeedDeterminesTheRun) {
+  std::vector<std::string> ballast;  // It gives the objects of the second run other addresses.
+  const auto run = [&] {
+    for (size_t size = 20; size < 5000; size += 20) ballast.emplace_back(size, '.');
+    const Child child(grading::FirstSeed());
+    waitpid(child.pid(), nullptr, 0);
+    EXPECT_TRUE(child.outcome().has_passed);
+    return child.outcome().hash;
+  };
+  const uint64_t hash = run();
+  EXPECT_EQ(run(), hash);
+}
+
+}  // namespace
+
+void EndWithFinding(const std::string& sentence) {
+  std::array<char, 4096>& finding = outcome_of_child->finding;
+  sentence.copy(finding.data(), finding.size() - 1);
+  _exit(1);
+}
+
+}  // namespace tinykv::simulation

@@ -1,0 +1,133 @@
+// Network connects simulated processes as TCP does. Frames arrive in order or not at all. While a
+// link of the world is cut or a machine does not answer, they wait. If that lasts too long, the
+// connection breaks.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "graders/product/simulation/system/process.h"
+#include "graders/sim/world.h"
+
+namespace tinykv::simulation {
+
+class Call;
+class Connection;
+
+// A Listener takes the calls that arrive at an address.
+struct Listener {
+  Process* process = nullptr;
+  std::function<void(const std::shared_ptr<Call>&)> serve = {};
+};
+
+class Network {
+ public:
+  struct Timeouts {
+    Duration connect = {};
+    Duration silence = {};  // for an open connection
+  };
+
+  // `world` must outlive the network. A frame takes up to `delay`.
+  Network(sim::World& world, Duration delay) : world_(world), delay_(delay) {}
+
+  // Returns the address at which the server of a machine listens.
+  static std::string AddressOf(sim::NodeId node);
+
+  // Returns false if the address is taken.
+  bool Listen(const std::string& address, Listener listener);
+  void StopListening(const std::string& address) { listeners_.erase(address); }
+  std::shared_ptr<Connection> Connect(Process& client, const std::string& address,
+                                      const Timeouts& timeouts);
+
+  // Closes the ports and the connections of a process. After a loss of power, the other ends notice
+  // this only when they time out, or when the machine runs again.
+  void OnEnd(const Process& process, bool has_lost_power);
+  // Breaks all connections to a process at once.
+  void CloseConnectionsTo(const Process& server);
+
+  // Returns whether a call that `matches` is on its way to a server, or is running there.
+  bool HasOpenCall(absl::FunctionRef<bool(const Call&)> matches) const;
+
+  sim::World& world() const { return world_; }
+
+  // This function sees each call that a server finishes with the status OK. It may be null.
+  std::function<void(const Call&)> on_success;
+
+ private:
+  friend class Call;
+  friend class Connection;
+
+  bool IsAwake(sim::NodeId node) const;
+
+  sim::World& world_;
+  const Duration delay_;
+  Random random_ = world_.random().Fork();
+  std::map<std::string, Listener> listeners_;
+  std::set<sim::NodeId> without_power_;
+  uint64_t last_id_ = 0;
+  std::map<uint64_t, std::shared_ptr<Connection>> connections_;  // those that are not broken
+  std::map<uint64_t, std::shared_ptr<Call>> open_calls_;
+};
+
+class Connection : public std::enable_shared_from_this<Connection> {
+ public:
+  enum Side { kClient, kServer };
+
+  // Use Network::Connect().
+  Connection(Network& network, Process& client, sim::NodeId server,
+             const Network::Timeouts& timeouts);
+
+  // Runs `arrive` when a frame from this side has reached the other one.
+  void Send(Side from, std::function<void()> arrive);
+  // Breaks the connection after the frames that this side has sent.
+  void Close(Side from);
+  // Ends all calls at both sides.
+  void Break();
+
+  bool is_broken() const { return is_broken_; }
+  Network& network() const { return network_; }
+  Process& client() const { return client_; }
+  // The listener has no process until the server has accepted the connection.
+  const Listener& listener() const { return listener_; }
+
+ private:
+  friend class Call;
+  friend class Network;
+
+  struct Frame {
+    Duration arrival;
+    std::function<void()> arrive;
+  };
+  struct Direction {
+    std::deque<Frame> frames;
+    Duration last_sent = {};
+    bool is_scheduled = false;
+    std::optional<Duration> waits_since;
+  };
+
+  bool IsPassable() const;
+  void DeliverAfter(Duration delay, Direction& direction);
+  void Deliver(Direction& direction);
+
+  Network& network_;
+  const uint64_t id_;
+  Process& client_;
+  const sim::NodeId server_;
+  const Network::Timeouts timeouts_;
+  Listener listener_;
+  bool is_broken_ = false;
+  std::array<Direction, 2> directions_;              // by the side that sends
+  std::map<uint64_t, std::shared_ptr<Call>> calls_;  // those that have not ended at both sides
+};
+
+}  // namespace tinykv::simulation

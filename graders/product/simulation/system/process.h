@@ -1,0 +1,81 @@
+// Process is one run of a program on a simulated machine. The program is the code that users run,
+// and does not know of the simulation. It gets its threads, its clock, its disk and its network
+// from the usual functions, which this folder replaces when the test is linked:
+//
+//   system_calls.cc   those of common/env and common/server, and of the standard library
+//   grpc_client.cc    the C functions of gRPC with which a client makes calls
+//   grpc_server.cc    the ports of a server
+//
+// A crash is a real one: the threads never run again, and no destructor runs. So nothing of a
+// process is ever freed, and each simulation needs a real process of its own.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "common/env/executor.h"
+#include "graders/product/simulation/system/disk.h"
+#include "graders/product/simulation/system/thread.h"
+#include "graders/product/simulation/system/thread_pool.h"
+#include "graders/sim/machine.h"
+
+namespace tinykv::simulation {
+
+class Network;
+
+class Process {
+ public:
+  struct Parts {
+    sim::Machine& machine;
+    Disk& disk;
+    Network& network;
+    // Before it locks a mutex, a thread loses its processor once in this many times. 0 means never.
+    uint64_t locks_per_preemption = 0;
+  };
+
+  // REQUIRES: the machine is starting.
+  Process(std::string name, const Parts& parts)
+      : name_(std::move(name)),
+        parts_(parts),
+        grpc_threads_(MakeThreadPool(*this, {.threads = kGrpcThreads, .name = "grpc"})) {}
+
+  // Returns the process of the running thread. REQUIRES: there is one.
+  static Process& Current() { return Thread::Current()->process(); }
+
+  const std::string& name() const { return name_; }
+  sim::Machine& machine() const { return parts_.machine; }
+  Disk& disk() const { return parts_.disk; }
+  Network& network() const { return parts_.network; }
+  uint64_t locks_per_preemption() const { return parts_.locks_per_preemption; }
+
+  // Runs `task` as gRPC runs a callback.
+  void CallBack(Task task) { grpc_threads_->Post(std::move(task)); }
+
+  // Does what SIGTERM does.
+  void SendStopSignal() {
+    has_stop_signal_ = true;
+    Thread::NotifyAll(this);
+  }
+  bool has_stop_signal() const { return has_stop_signal_; }
+
+  // REQUIRES: the machine crashes.
+  void End() { has_ended_ = true; }
+  bool has_ended() const { return has_ended_; }
+
+  bool is_serving = false;  // the answer of the server to gRPC's health checks
+
+ private:
+  static constexpr int kGrpcThreads = 4;
+
+  const std::string name_;
+  const Parts parts_;
+  bool has_stop_signal_ = false;
+  bool has_ended_ = false;
+  const std::unique_ptr<Executor> grpc_threads_;
+};
+
+}  // namespace tinykv::simulation
