@@ -33,6 +33,7 @@ tinykv_library(stage4_txn
     txn/extras/pending_commits.cc
     txn/prewrite.cc
     txn/extras/prewriter.cc
+    txn/extras/resolve_storage.cc
     txn/extras/read_view.cc
     txn/extras/recent_commits.cc
     txn/resolve_lock.cc

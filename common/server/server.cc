@@ -115,7 +115,11 @@ TinyKvHandlers& Server::handlers() { return state_->handlers; }
 
 StreamHandlers& Server::stream_handlers() { return state_->stream_handlers; }
 
-void Server::AddRpc(Rpc rpc) { state_->added_rpcs.push_back(std::move(rpc)); }
+void Server::AddRpc(Rpc rpc) {
+  const auto same = std::ranges::count(state_->added_rpcs, rpc.path, &Rpc::path);
+  TKV_CHECK(same == 0 && "each rpc has one handler");
+  state_->added_rpcs.push_back(std::move(rpc));
+}
 
 HandlerRunner& Server::runner() { return state_->runner; }
 

@@ -22,6 +22,21 @@ namespace tinykv {
 
 class TikvService;
 
+template <typename Response>
+asio::awaitable<absl::StatusOr<Response>> RefuseRawWrite() {
+  co_return FailedPrecondition(
+      "this cluster stores transactions, which a raw write could damage; write in a transaction, "
+      "as tinykv-ctl put does, or start a cluster of stage 3 for raw keys");
+}
+
+// Makes a server of your own refuse all raw writes.
+inline void RefuseRawWrites(Server& server) {
+  server.handlers().raw_put = [](const auto&) { return RefuseRawWrite<kvrpcpb::RawPutResponse>(); };
+  server.handlers().raw_delete = [](const auto&) {
+    return RefuseRawWrite<kvrpcpb::RawDeleteResponse>();
+  };
+}
+
 class RawAccess {
  public:
   // The references must outlive the object. The functions are called on any thread.
@@ -45,9 +60,9 @@ class RawAccess {
   virtual void AddTinyKvCalls(TinyKvHandlers& table) {
     SetOnce(table.raw_get, std::bind_front(&RawHandlers::RawGet, &records_));
     SetOnce(table.raw_scan, std::bind_front(&RawHandlers::RawScan, &records_));
-    SetOnce(table.raw_put, [](const auto&) { return RefuseWrite<kvrpcpb::RawPutResponse>(); });
+    SetOnce(table.raw_put, [](const auto&) { return RefuseRawWrite<kvrpcpb::RawPutResponse>(); });
     SetOnce(table.raw_delete,
-            [](const auto&) { return RefuseWrite<kvrpcpb::RawDeleteResponse>(); });
+            [](const auto&) { return RefuseRawWrite<kvrpcpb::RawDeleteResponse>(); });
   }
   virtual void AddTikvCalls(TikvService&) {}
   // Stops the work in the background. The handlers remain.
@@ -58,13 +73,6 @@ class RawAccess {
   RawHandlers& records() { return records_; }
 
  private:
-  template <typename Response>
-  static asio::awaitable<absl::StatusOr<Response>> RefuseWrite() {
-    co_return FailedPrecondition(
-        "this cluster stores transactions, which a raw write could damage; write in a transaction, "
-        "as tinykv-ctl put does, or start a cluster of stage 3 for raw keys");
-  }
-
   RawHandlers records_;
 };
 

@@ -1,6 +1,7 @@
 #include "stage4-txn/server/verified_calls.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 
 #include "common/base/key_codec.h"
@@ -114,6 +115,14 @@ asio::awaitable<absl::StatusOr<VerifiedCalls::Trace>> VerifiedCalls::FindTrace(
   }
   TKV_CO_ASSIGN_OR_RETURN(const History history, reader.GetHistory(key, request.lock_ts()));
   co_return history.own ? Trace::kLockOrRecord : Trace::kNone;
+}
+
+void InstallVerified(Server& server, VerifiedCalls& calls) {
+  TinyKvHandlers& table = server.handlers();
+  table.kv_check_txn_status_for_reader =
+      std::bind_front(&VerifiedCalls::CheckStatusForReader, &calls);
+  table.kv_resolve_lock_for_reader = std::bind_front(&VerifiedCalls::ResolveForReader, &calls);
+  table.kv_gc = std::bind_front(&VerifiedCalls::CollectGarbage, &calls);
 }
 
 }  // namespace tinykv::txn

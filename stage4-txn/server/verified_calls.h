@@ -77,4 +77,7 @@ class VerifiedCalls {
   std::atomic<uint64_t> collected_ = 0;  // The cluster has no locks up to this start timestamp.
 };
 
+// Makes a server of your own use `calls`, which must outlive it. REQUIRES: InstallTxn() was called.
+void InstallVerified(Server& server, VerifiedCalls& calls);
+
 }  // namespace tinykv::txn

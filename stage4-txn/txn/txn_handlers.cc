@@ -1,6 +1,8 @@
 #include "stage4-txn/txn/txn_handlers.h"
 
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -33,24 +35,38 @@ PrewriteRules LockingRulesOf(const kvrpcpb::PrewriteRequest& request) {
 
 bool HasMetPessimisticLock(const KeyRefusal& refusal) { return refusal.lock.is_pessimistic(); }
 
+// Returns the first primary among the keys of `request` whose lock forbids the commit. A
+// transaction that has changed its primary may have several.
+absl::StatusOr<std::optional<LockedKey>> PrimaryThatForbids(const MvccReader& reader,
+                                                            const kvrpcpb::CommitRequest& request) {
+  for (const std::string& key : request.keys()) {
+    TKV_ASSIGN_OR_RETURN(auto lock, reader.GetLock(key));
+    if (!lock || lock->start != request.start_version() || lock->primary != key) continue;
+    if (lock->is_pessimistic() || request.commit_version() < lock->min_commit_ts) {
+      return LockedKey{key, *std::move(lock)};
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderAt(
     const kvrpcpb::Context& context, KeyRange keys, uint64_t timestamp) {
   co_await commits_.WaitForRange(keys.start, keys.end, timestamp);
-  TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await storage_.Reader(context));
-  TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(timestamp));
+  TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await collected_.Reader(context));
+  TKV_CO_RETURN_IF_ERROR(collected_.CheckReadAt(timestamp));
   co_return WithoutPassedLocks(std::move(reader), context, timestamp);
 }
 
-asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderOf(
+asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> TxnHandlers::ReaderAtSingleKeys(
     const kvrpcpb::Context& context, std::vector<const std::string*> keys, uint64_t timestamp) {
   for (const std::string* key : keys) {
     TKV_CO_RETURN_IF_ERROR(CheckKey(*key));
     co_await commits_.WaitFor(*key, timestamp);
   }
-  TKV_CO_ASSIGN_OR_RETURN(auto opened, co_await storage_.Reader(context));
-  TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(timestamp));
+  TKV_CO_ASSIGN_OR_RETURN(auto opened, co_await collected_.Reader(context));
+  TKV_CO_RETURN_IF_ERROR(collected_.CheckReadAt(timestamp));
   for (const std::string* key : keys) TKV_CO_RETURN_IF_ERROR(opened->Covers(EncodeBytes(*key)));
   co_return WithoutPassedLocks(std::move(opened), context, timestamp);
 }
@@ -69,8 +85,9 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> TxnHandlers::KvBatchG
     const kvrpcpb::BatchGetRequest& request) {
   std::vector<const std::string*> keys;
   for (const std::string& key : request.keys()) keys.push_back(&key);
-  TKV_CO_ASSIGN_OR_RETURN(const auto reader,
-                          co_await ReaderOf(request.context(), std::move(keys), request.version()));
+  TKV_CO_ASSIGN_OR_RETURN(
+      const auto reader,
+      co_await ReaderAtSingleKeys(request.context(), std::move(keys), request.version()));
   kvrpcpb::BatchGetResponse response;
   size_t bytes = 0;
   for (const std::string& key : request.keys()) {
@@ -102,12 +119,12 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewri
     const kvrpcpb::PrewriteRequest& request) {
   PrewriteRules rules;
   if (locks_ != nullptr) rules = LockingRulesOf(request);
-  TKV_CO_ASSIGN_OR_RETURN(PrewriteResult result, co_await PrewriteKeys(request, rules));
+  TKV_CO_ASSIGN_OR_RETURN(DetailedPrewrite result, co_await KvPrewriteInDetail(request, rules));
   if (locks_ != nullptr && std::ranges::any_of(result.refusals, HasMetPessimisticLock)) {
     TKV_CO_RETURN_IF_ERROR(co_await locks_->UnlockDead(request.context(), result.refusals));
     // A live owner will most likely commit the key, so waiting would end in a conflict, too.
     rules.ends_at_pessimistic_lock = true;
-    TKV_CO_ASSIGN_OR_RETURN(result, co_await PrewriteKeys(request, rules));
+    TKV_CO_ASSIGN_OR_RETURN(result, co_await KvPrewriteInDetail(request, rules));
   }
   kvrpcpb::PrewriteResponse response;
   response.set_commit_version(result.commit_timestamp);
@@ -119,7 +136,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewri
   co_return response;
 }
 
-asio::awaitable<absl::StatusOr<PrewriteResult>> TxnHandlers::PrewriteKeys(
+asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetail(
     const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules) {
   for (const auto& checked : rules.only_checked) TKV_CO_RETURN_IF_ERROR(CheckKey(checked.first));
   for (const kvrpcpb::Mutation& mutation : request.mutations()) {
@@ -130,9 +147,9 @@ asio::awaitable<absl::StatusOr<PrewriteResult>> TxnHandlers::PrewriteKeys(
     TKV_CO_RETURN_IF_ERROR(Annotate(CheckKey(request.primary_lock()), "the primary"));
   }
   const uint64_t minimum = request.min_commit_ts();
-  if (minimum == kNewest) co_return InvalidArgument("min_commit_ts is too large");
+  if (minimum == kAfterAllCommits) co_return InvalidArgument("min_commit_ts is too large");
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
-  OnePhaseStorage storage(storage_, locks_.get(), commits_, new_timestamp_, request);
+  OnePhaseStorage storage(collected_, locks_.get(), commits_, new_timestamp_, request);
   storage.plan() = {.must_commit = rules.needs_one_phase,
                     .commit_min = minimum,
                     .commit_max = rules.max_commit_ts};
@@ -160,7 +177,7 @@ asio::awaitable<absl::StatusOr<PrewriteResult>> TxnHandlers::PrewriteKeys(
     const auto nothing = [](const MvccReader&) -> absl::StatusOr<WriteSet> { return WriteSet(); };
     TKV_CO_RETURN_IF_ERROR(co_await command.Run(std::vector<std::string>(), nothing));
   }
-  PrewriteResult result = prewriter.Finish(std::move(response));
+  DetailedPrewrite result = prewriter.Finish(std::move(response));
   if (!result.refusals.empty() && (result.refusals[0].reason == KeyRefusal::Reason::kLocked ||
                                    result.refusals[0].reason == KeyRefusal::Reason::kConflict)) {
     conflicts_.fetch_add(1, std::memory_order_relaxed);
@@ -168,7 +185,7 @@ asio::awaitable<absl::StatusOr<PrewriteResult>> TxnHandlers::PrewriteKeys(
   co_return result;
 }
 
-asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::CommitKeys(
+asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitInDetail(
     const kvrpcpb::CommitRequest& request, std::string* primary) {
   TKV_CO_RETURN_IF_ERROR(CheckCommit(request.start_version(), request.commit_version()));
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
@@ -176,13 +193,13 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::CommitKeys
   std::optional<LockedKey> forbidding;
   const auto around = [&](const MvccReader& reader,
                           CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
+    TKV_ASSIGN_OR_RETURN(forbidding, PrimaryThatForbids(reader, request));
+    if (forbidding) return WriteSet();
     TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
-    TKV_ASSIGN_OR_RETURN(auto end, SpareUnwrittenKeys(reader, writes));
-    if (!end || !(end->is_too_early || end->locked.lock.is_pessimistic())) return writes;
-    forbidding = std::move(end->locked);
-    return WriteSet();
+    TKV_RETURN_IF_ERROR(SpareUnwrittenKeys(reader, writes));
+    return writes;
   };
-  const Command command(runner_, request.context(), around);
+  const Command command(command_runner_, request.context(), around);
   TKV_CO_ASSIGN_OR_RETURN(auto response, co_await HandleCommit(request, command));
   if (forbidding && !forbidding->lock.is_pessimistic()) {
     *response.mutable_error() = PassedByReaderError(forbidding->lock);
@@ -209,7 +226,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvB
     TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
     return KeepVersions(reader, std::move(writes));
   };
-  const Command command(runner_, request.context(), around);
+  const Command command(command_runner_, request.context(), around);
   co_return co_await HandleRollback(request, command);
 }
 
@@ -222,7 +239,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::TxnHeartBeatResponse>> TxnHandlers::KvTx
     return ExtendLock(reader, request, response);
   };
   std::vector<std::string> keys(1, request.primary_lock());
-  TKV_CO_RETURN_IF_ERROR(co_await runner_.Run(request.context(), std::move(keys), decide));
+  TKV_CO_RETURN_IF_ERROR(co_await command_runner_.Run(request.context(), std::move(keys), decide));
   co_return response;
 }
 
@@ -230,10 +247,6 @@ Command TxnHandlers::CommandFor(const kvrpcpb::Context& context) {
   static constexpr auto kAround = [](const MvccReader& reader,
                                      CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
     TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
-    TKV_ASSIGN_OR_RETURN(const auto end, SpareUnwrittenKeys(reader, writes));
-    if (end && end->is_too_early && !end->locked.lock.is_pessimistic()) {
-      return absl::AbortedError(PassedByReaderError(end->locked.lock).retryable());
-    }
     return KeepVersions(reader, std::move(writes));
   };
   return {runner_, context, kAround};
@@ -271,9 +284,17 @@ absl::StatusOr<WriteSet> TxnHandlers::KeepVersions(const MvccReader& reader, Wri
 asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> TxnHandlers::CheckAndResolveLock(
     const kvrpcpb::ResolveLockRequest& request) {
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
+  if (locks_ != nullptr) {
+    const uint64_t start = request.start_version();
+    if (request.commit_version() != 0) {
+      TKV_CO_RETURN_IF_ERROR(CheckCommit(start, request.commit_version()));
+    }
+    const auto is_own = [start](const LockRecord& lock) { return lock.start == start; };
+    TKV_CO_RETURN_IF_ERROR(co_await locks_->UnlockRegion(request.context(), start, is_own));
+  }
   auto response = co_await KvResolveLock(request);
   if (!absl::IsAborted(response.status())) co_return response;
-  // Only CommandFor() has this code, for a commit that is too early.
+  // Only ResolveStorage has this code, for a commit that is too early.
   kvrpcpb::ResolveLockResponse refused;
   *refused.mutable_error() = RetryableError(std::string(MessageOf(response.status())));
   co_return refused;
@@ -301,6 +322,22 @@ absl::Status TxnHandlers::CheckMutation(const kvrpcpb::Mutation& mutation) const
   if (mutation.value().size() <= limits_.value_bytes_max) return absl::OkStatus();
   return InvalidArgument("value of key ", Quote(mutation.key()), " has ", mutation.value().size(),
                          " bytes; the limit is ", limits_.value_bytes_max);
+}
+
+void InstallTxn(Server& server, TxnHandlers& handlers) {
+  TinyKvHandlers& table = server.handlers();
+  table.kv_get = std::bind_front(&TxnHandlers::KvGet, &handlers);
+  table.kv_batch_get = std::bind_front(&TxnHandlers::KvBatchGet, &handlers);
+  table.kv_scan = std::bind_front(&TxnHandlers::KvScan, &handlers);
+  table.kv_changes = std::bind_front(&TxnHandlers::KvChanges, &handlers);
+  table.kv_prewrite = std::bind_front(&TxnHandlers::KvPrewrite, &handlers);
+  table.kv_commit = std::bind_front(&TxnHandlers::KvCommit, &handlers);
+  table.kv_batch_rollback = std::bind_front(&TxnHandlers::KvBatchRollback, &handlers);
+  table.kv_txn_heart_beat = std::bind_front(&TxnHandlers::KvTxnHeartBeat, &handlers);
+  table.kv_check_txn_status = std::bind_front(&TxnHandlers::KvCheckTxnStatus, &handlers);
+  table.kv_resolve_lock = std::bind_front(&TxnHandlers::CheckAndResolveLock, &handlers);
+  table.kv_scan_lock = std::bind_front(&TxnHandlers::KvScanLock, &handlers);
+  table.kv_gc = std::bind_front(&TxnHandlers::KvGC, &handlers);
 }
 
 }  // namespace tinykv::txn

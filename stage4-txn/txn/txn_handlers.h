@@ -38,6 +38,7 @@
 #include "stage4-txn/txn/extras/prewrite_rules.h"
 #include "stage4-txn/txn/extras/primary_status.h"
 #include "stage4-txn/txn/extras/recent_commits.h"
+#include "stage4-txn/txn/extras/resolve_storage.h"
 #include "stage4-txn/txn/extras/timestamp_limit.h"
 #include "stage4-txn/txn/key_commands.h"
 #include "stage4-txn/txn/latches.h"
@@ -73,7 +74,7 @@ class TxnHandlers final {
   TxnHandlers(Storage& storage, Executor& executor, const TxnLimits& limits,
               SchedulerAnswers scheduler = {}, const MakeLocks& make_locks = nullptr)
       : recent_(storage),
-        storage_(recent_, std::move(scheduler.safe_point)),
+        collected_(recent_, std::move(scheduler.safe_point)),
         executor_(executor),
         limits_(limits),
         new_timestamp_(std::move(scheduler.new_timestamp)),
@@ -86,7 +87,7 @@ class TxnHandlers final {
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderAt(
       const kvrpcpb::Context& context, KeyRange keys, uint64_t timestamp);
   // Does the same for single keys, and checks them.
-  asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderOf(
+  asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderAtSingleKeys(
       const kvrpcpb::Context& context, std::vector<const std::string*> keys, uint64_t timestamp);
 
   asio::awaitable<absl::StatusOr<kvrpcpb::GetResponse>> KvGet(const kvrpcpb::GetRequest& request);
@@ -98,7 +99,7 @@ class TxnHandlers final {
       const kvrpcpb::PrewriteRequest& request);
   asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> KvCommit(
       const kvrpcpb::CommitRequest& request) {
-    return CommitKeys(request, nullptr);
+    return KvCommitInDetail(request, nullptr);
   }
   asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> KvBatchRollback(
       const kvrpcpb::BatchRollbackRequest& request);
@@ -112,7 +113,8 @@ class TxnHandlers final {
   // CheckCommit(), unless the request rolls the locks back; those of the storage.
   asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> KvResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
-  // Servers call this instead of KvResolveLock(). It refuses a commit timestamp in the future.
+  // Servers call this instead of KvResolveLock(). It refuses a commit timestamp in the future, and
+  // removes the pessimistic locks, which KvResolveLock() does not see.
   asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> CheckAndResolveLock(
       const kvrpcpb::ResolveLockRequest& request);
   // Also removes the pessimistic locks up to the safe point.
@@ -122,17 +124,20 @@ class TxnHandlers final {
   asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> KvChanges(
       const kvextpb::ChangesRequest& request);
 
+  // A member hides each helper of the same name in a student's resolve_lock.cc. So new members need
+  // names that no student would choose.
+  //
   // The next four methods do the work of the handlers above. TiKV's clients need their options, or
   // their more detailed results. REQUIRES: without a LockExtension, all rules are optimistic.
-  asio::awaitable<absl::StatusOr<PrewriteResult>> PrewriteKeys(
+  asio::awaitable<absl::StatusOr<DetailedPrewrite>> KvPrewriteInDetail(
       const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules);
   // If the response has a min_commit_ts, sets `*primary` to its key. `primary` may be null.
-  asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> CommitKeys(
+  asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> KvCommitInDetail(
       const kvrpcpb::CommitRequest& request, std::string* primary);
-  asio::awaitable<absl::StatusOr<PrimaryStatus>> CheckPrimary(
+  asio::awaitable<absl::StatusOr<DetailedTxnStatus>> KvCheckTxnStatusInDetail(
       const kvrpcpb::CheckTxnStatusRequest& request, StatusProtocol protocol);
   // Returns the first `limit` locks before `end_key`, including pessimistic ones.
-  asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> FindLocks(
+  asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> KvScanLockInDetail(
       const kvrpcpb::ScanLockRequest& request, std::string end_key, size_t limit);
 
   // Errors: kInvalidArgument if `safe_point` is above that of the cluster.
@@ -149,7 +154,7 @@ class TxnHandlers final {
   absl::Status CheckKey(const std::string& key) const;
 
   // Returns the storage whose readers show all locks.
-  Storage& storage() { return storage_; }
+  Storage& storage() { return collected_; }
   // Returns null if there are no pessimistic locks.
   LockExtension* locks() { return locks_.get(); }
 
@@ -170,7 +175,7 @@ class TxnHandlers final {
 
   std::atomic<uint64_t> conflicts_ = 0;
   RecentCommits recent_;
-  CollectedStorage storage_;
+  CollectedStorage collected_;
   Executor& executor_;
   const TxnLimits limits_;
   const TimestampSource new_timestamp_;
@@ -178,8 +183,15 @@ class TxnHandlers final {
   PendingCommits commits_{executor_};
   Latches latches_{executor_};
   const std::unique_ptr<LockExtension> locks_;  // may be null
-  CommandStorage command_storage_{storage_, locks_.get()};
-  CommandRunner runner_{command_storage_, latches_};
+  CommandStorage command_storage_{collected_, locks_.get()};
+  CommandRunner command_runner_{command_storage_, latches_};
+  // These two members are for KvResolveLock(). They keep the invariants above.
+  ResolveStorage storage_{collected_, locks_.get(), KeepVersions};
+  CommandRunner runner_{storage_, latches_};
 };
+
+// Makes a server of your own handle the requests of transactions with `handlers`, which must
+// outlive it. stage4-server has more calls, and lists them in server/call_table.cc.
+void InstallTxn(Server& server, TxnHandlers& handlers);
 
 }  // namespace tinykv::txn

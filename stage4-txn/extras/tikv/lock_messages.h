@@ -30,7 +30,7 @@ struct Conflict {
   const std::string& key;
   const std::string& primary;
   uint64_t start = 0;
-  Committed winner = {};
+  CommitSummary winner = {};
   lockpb::WriteConflict::Reason reason = lockpb::WriteConflict::Optimistic;
 };
 lockpb::KeyError ErrorOf(const Conflict& conflict);

@@ -11,6 +11,7 @@
 #include "graders/stage1/model_storage.h"
 #include "stage4-txn/extras/tikv/tikv_locks.h"
 #include "stage4-txn/extras/tikv/tikv_reads.h"
+#include "stage4-txn/extras/tikv/tikv_txn_calls.h"
 #include "stage4-txn/extras/tikv/tikv_writes.h"
 
 namespace tinykv::txn {
@@ -244,6 +245,21 @@ TEST_F(TikvTxn, ReadsPastTheLocksThatTheClientNames) {
   };
   EXPECT_TRUE(Contains(get(199), "locked"));
   EXPECT_EQ(get(200), "value: \"v10\"");
+}
+
+TEST_F(TikvTxn, ForwardsTheCallsOfAServerOfYourOwn) {
+  TikvTxnCalls calls(handlers_, nullptr);
+  const Handler<tikvpb::PrewriteRequest, tikvpb::PrewriteResponse> prewrite =
+      std::bind_front(&TikvTxnCalls::Prewrite, &calls);
+  const Handler<tikvpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse> resolve =
+      std::bind_front(&TikvTxnCalls::ResolveLock, &calls);
+  const Handler<kvrpcpb::GetRequest, kvrpcpb::GetResponse> get =
+      std::bind_front(&TikvTxnCalls::Get, &calls);
+  EXPECT_EQ(Call(prewrite, "mutations { key: 'a' value: 'v' } primary_lock: 'a' start_version: 10"),
+            "");
+  EXPECT_TRUE(Contains(Call(get, "key: 'a' version: 30"), "lock_version: 10"));
+  EXPECT_EQ(Call(resolve, "start_version: 10 commit_version: 20"), "");
+  EXPECT_EQ(Call(get, "key: 'a' version: 30"), R"(value: "v")");
 }
 
 }  // namespace

@@ -23,8 +23,8 @@ kvrpcpb::CheckTxnStatusRequest StatusQuestion(const std::string& primary, uint64
   kvrpcpb::CheckTxnStatusRequest question;
   question.set_primary_key(primary);
   question.set_lock_ts(start);
-  question.set_current_ts(kNewest);  // All locks have expired then.
-  question.set_met_lock_ttl(1);      // The client does not tell the ttl.
+  question.set_current_ts(kAfterAllCommits);  // All locks have expired then.
+  question.set_met_lock_ttl(1);               // The client does not tell the ttl.
   return question;
 }
 

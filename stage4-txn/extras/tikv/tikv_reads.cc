@@ -44,7 +44,7 @@ class TikvRead {
     if (found.not_found()) return false;
     pair.set_value(std::move(*found.mutable_value()));
     if (needs_commit_ts_) {
-      TKV_ASSIGN_OR_RETURN(const Committed version, LastChange(reader_, key, timestamp_));
+      TKV_ASSIGN_OR_RETURN(const CommitSummary version, ReadLastChange(reader_, key, timestamp_));
       pair.set_commit_ts(version.commit);
     }
     return true;
@@ -129,7 +129,7 @@ class TikvRead {
     if (options_.isolation_level() != lockpb::ContextAdditions::CheckTimestamp) {
       return InvalidArgument("TinyKV has no isolation level ", int{options_.isolation_level()});
     }
-    const auto conflict = [&](const std::string& key, const Committed& winner) {
+    const auto conflict = [&](const std::string& key, const CommitSummary& winner) {
       return ErrorOf({key, std::string(), timestamp_, winner, lockpb::WriteConflict::RcCheckTs});
     };
     const auto writes = [](const LockedKey& met) { return met.lock.kind != RecordKind::kLock; };
@@ -140,10 +140,11 @@ class TikvRead {
     for (at->SeekToFirst(); at->Valid();) {
       TKV_ASSIGN_OR_RETURN(const VersionKey newest, DecodeVersionKey(at->key()));
       if (newest.timestamp > timestamp_) {
-        TKV_ASSIGN_OR_RETURN(const Committed last, LastChange(reader_, newest.key, kNewest));
+        TKV_ASSIGN_OR_RETURN(const CommitSummary last,
+                             ReadLastChange(reader_, newest.key, kAfterAllCommits));
         if (last.commit > timestamp_) return conflict(newest.key, last);
       }
-      SkipTo(*at, {.key = newest.key + '\0', .timestamp = kNewest});
+      SkipTo(*at, {.key = newest.key + '\0', .timestamp = kAfterAllCommits});
     }
     TKV_RETURN_IF_ERROR(at->status());
     return std::nullopt;
@@ -161,7 +162,7 @@ TikvAnswer<lockpb::GetResponse> TikvGet(TxnHandlers& handlers, const lockpb::Get
   std::vector<const std::string*> keys(1, &request.key());
   TKV_CO_ASSIGN_OR_RETURN(
       const auto reader,
-      co_await handlers.ReaderOf(request.context(), std::move(keys), request.version()));
+      co_await handlers.ReaderAtSingleKeys(request.context(), std::move(keys), request.version()));
   const TikvRead read(*reader, request.context(), request.version(), request.need_commit_ts());
   lockpb::KvPair pair;
   TKV_CO_ASSIGN_OR_RETURN(const bool is_found, read.ReadKey(request.key(), pair));
@@ -179,7 +180,7 @@ TikvAnswer<lockpb::BatchGetResponse> TikvBatchGet(TxnHandlers& handlers,
   for (const std::string& key : request.keys()) keys.push_back(&key);
   TKV_CO_ASSIGN_OR_RETURN(
       const auto reader,
-      co_await handlers.ReaderOf(request.context(), std::move(keys), request.version()));
+      co_await handlers.ReaderAtSingleKeys(request.context(), std::move(keys), request.version()));
   const TikvRead read(*reader, request.context(), request.version(), request.need_commit_ts());
   lockpb::BatchGetResponse response;
   size_t bytes = 0;
@@ -216,7 +217,7 @@ TikvAnswer<lockpb::ScanLockResponse> TikvScanLock(TxnHandlers& handlers,
   const bool is_limited = request.limit() != 0 && request.limit() <= kListedLocksMax;
   const size_t limit = is_limited ? request.limit() : kListedLocksMax + 1;
   TKV_CO_ASSIGN_OR_RETURN(const auto locks,
-                          co_await handlers.FindLocks(search, request.end_key(), limit));
+                          co_await handlers.KvScanLockInDetail(search, request.end_key(), limit));
   if (locks.size() > kListedLocksMax) {
     co_return ResourceExhausted("there are too many locks; set a limit of at most ",
                                 kListedLocksMax);

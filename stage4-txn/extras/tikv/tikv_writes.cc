@@ -53,7 +53,7 @@ absl::StatusOr<std::vector<KeyRule>> KeyRulesOf(const lockpb::PrewriteRequest& r
     rule.needs_lock = request.pessimistic_actions(i) == lockpb::PrewriteRequest::NeedLock;
     if (request.pessimistic_actions(i) == lockpb::PrewriteRequest::SkipCheck) {
       // By the time of a repetition, the lock that has protected this key may be gone.
-      rule.conflicts_after = is_retry ? request.for_update_ts() : kNewest;
+      rule.conflicts_after = is_retry ? request.for_update_ts() : kAfterAllCommits;
     }
   }
   for (const auto& constraint : request.for_update_ts_constraints()) {
@@ -202,7 +202,7 @@ TikvAnswer<lockpb::PrewriteResponse> TikvPrewrite(TxnHandlers& handlers,
     rules.mutations.push_back(key_rules[i]);
   }
   if (request.try_one_pc()) prewrite.set_key_count(prewrite.mutations_size());
-  TKV_CO_ASSIGN_OR_RETURN(const auto result, co_await handlers.PrewriteKeys(prewrite, rules));
+  TKV_CO_ASSIGN_OR_RETURN(const auto result, co_await handlers.KvPrewriteInDetail(prewrite, rules));
   lockpb::PrewriteResponse response;
   response.set_one_pc_commit_ts(result.commit_timestamp);
   for (const KeyRefusal& one : result.refusals)
@@ -214,7 +214,7 @@ TikvAnswer<lockpb::PrewriteResponse> TikvPrewrite(TxnHandlers& handlers,
 TikvAnswer<lockpb::CommitResponse> TikvCommit(TxnHandlers& handlers,
                                               const kvrpcpb::CommitRequest& request) {
   std::string primary;
-  TKV_CO_ASSIGN_OR_RETURN(const auto result, co_await handlers.CommitKeys(request, &primary));
+  TKV_CO_ASSIGN_OR_RETURN(const auto result, co_await handlers.KvCommitInDetail(request, &primary));
   lockpb::CommitResponse response;
   if (result.min_commit_ts() != 0) {
     lockpb::CommitTsExpired& expired = *response.mutable_error()->mutable_commit_ts_expired();
@@ -235,12 +235,13 @@ TikvAnswer<lockpb::CheckTxnStatusResponse> TikvCheckStatus(
   question.set_met_pessimistic_lock(request.resolving_pessimistic_lock());
   const StatusProtocol protocol =
       request.verify_is_primary() ? StatusProtocol::kTikv : StatusProtocol::kOlderTikv;
-  TKV_CO_ASSIGN_OR_RETURN(const auto status, co_await handlers.CheckPrimary(question, protocol));
+  TKV_CO_ASSIGN_OR_RETURN(const auto status,
+                          co_await handlers.KvCheckTxnStatusInDetail(question, protocol));
   if (status.response.lock_ttl() != 0 && !status.lock) co_return TxnNotFound(request);
   const std::string& key = request.primary_key();
   const LockRecord lock = status.lock.value_or(LockRecord());
   lockpb::CheckTxnStatusResponse response = TikvStatusOf(status.response, key, lock);
-  using enum PrimaryStatus::Finding;
+  using enum DetailedTxnStatus::Finding;
   if (status.finding == kLockRemoved) response.set_action(lockpb::TTLExpirePessimisticRollback);
   if (status.finding == kNoLock) response.set_action(lockpb::LockNotExistDoNothing);
   if (status.finding == kWrongKey) {

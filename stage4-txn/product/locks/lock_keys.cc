@@ -27,7 +27,8 @@ absl::Status CheckLockRequest(const LockRequest& request) {
                            " is not PessimisticLock; TinyKV has no shared locks");
   }
   if (request.for_update_ts() == 0) return InvalidArgument("a lock needs a for_update_ts");
-  if (request.min_commit_ts() == kNewest) return InvalidArgument("min_commit_ts is too large");
+  if (request.min_commit_ts() == kAfterAllCommits)
+    return InvalidArgument("min_commit_ts is too large");
   if (request.force() || !LockRequest::WakeUpMode_IsValid(request.wake_up_mode())) {
     return InvalidArgument("TinyKV locks keys only in the modes Normal and ForceLock");
   }
@@ -143,7 +144,7 @@ class Locker {
     TKV_ASSIGN_OR_RETURN(const auto own, reader.GetLock(key));
     TKV_ASSIGN_OR_RETURN(const History history, reader.GetHistory(key, start_));
     if (history.own || (own && !own->is_pessimistic())) return TooLate(key, history);
-    TKV_ASSIGN_OR_RETURN(const Committed last, LastCommit(*reader_, key));
+    TKV_ASSIGN_OR_RETURN(const CommitSummary last, ReadLastCommit(*reader_, key));
     const auto conflict = [&] {
       return ErrorOf(
           {key, request_.primary_lock(), start_, last, lockpb::WriteConflict::PessimisticRetry});
@@ -157,7 +158,7 @@ class Locker {
     const bool must_be_new = mutation.assertion() == tikvpb::NotExist;
     std::optional<std::string> value;
     if (forced_to != 0 || must_be_new || request_.return_values() || request_.check_existence()) {
-      TKV_ASSIGN_OR_RETURN(value, reader.GetValue(key, kNewest));
+      TKV_ASSIGN_OR_RETURN(value, reader.GetValue(key, kAfterAllCommits));
     }
     const bool is_unwanted = value ? must_be_new : request_.lock_only_if_exists() && !own;
     if (is_unwanted && is_newer) return conflict();

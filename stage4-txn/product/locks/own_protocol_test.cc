@@ -78,6 +78,47 @@ TEST_F(OwnProtocol, ResolvesAPessimisticLockWithoutARecord) {
   EXPECT_EQ(*Lock("b", 10), "");
 }
 
+TEST_F(OwnProtocol, ResolvesTwiceAtOnceAlthoughAPessimisticLockVanishes) {
+  Lock("pab", 10);
+  ASSERT_EQ(PutLocked("pa", 10), "");
+  ASSERT_EQ(CommitAt("p", 10, 20), "");
+  const auto request = Parsed<kvrpcpb::ResolveLockRequest>("start_version: 10 commit_version: 20");
+  const Handler<kvrpcpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse> resolve =
+      std::bind_front(&Handlers::CheckAndResolveLock, store_.get());
+  const Reply first = std::make_shared<std::string>("waits");
+  asio::co_spawn(AsioExecutor(executor_), Await(resolve, request, first), asio::detached);
+  EXPECT_EQ(Call(resolve, request.ShortDebugString()), "");
+  EXPECT_EQ(*first, "");
+  EXPECT_EQ(Read("a") + Read("b") + AllLocks(), R"(value: "v10"not_found: true)");
+}
+
+TEST_F(OwnProtocol, HidesPessimisticLocksFromTheStudentsResolve) {
+  Lock("ab", 10);
+  ASSERT_EQ(PutLocked("a", 10), "");
+  const Reply waiting = Lock("a", 20, kForce);
+  EXPECT_EQ(Call(&Handlers::KvResolveLock, "start_version: 10 commit_version: 15"), "");
+  EXPECT_HAS(*waiting, "results");
+  Unlock(20);
+  EXPECT_HAS(AllLocks(), "PessimisticLock");
+}
+
+TEST_F(OwnProtocol, ChecksBothPrimariesOfATransactionThatHasChangedIt) {
+  Lock("a", 10, "min_commit_ts: 100");
+  Lock("b", 10);
+  ASSERT_EQ(PutLocked("b", 10, "min_commit_ts: 100"), "");
+  EXPECT_HAS(Call(&Handlers::KvCommit, "keys: ['a', 'b'] start_version: 10 commit_version: 100"),
+             "has not prewritten its primary key");
+  EXPECT_HAS(Call(&Handlers::CheckAndResolveLock, "start_version: 10 commit_version: 50"),
+             "a reader has passed");
+  EXPECT_HAS(Read("b"), "locked");
+}
+
+TEST_F(OwnProtocol, ReportsAnEarlyCommitBeforeAMissingKey) {
+  ASSERT_EQ(Put("b", 10, "min_commit_ts: 31"), "");
+  EXPECT_HAS(Call(TikvCommit, "keys: ['a', 'b'] start_version: 10 commit_version: 30"),
+             "commit_ts_expired");
+}
+
 TEST_F(OwnProtocol, PrewritesLockedAndUnlockedKeysTogetherOrNotAtAll) {
   Lock("a", 10);
   Write("b", 20);

@@ -15,7 +15,7 @@ absl::StatusOr<KeyOutcome> CheckPessimisticKey(const MvccReader& reader, uint64_
                                                const LockExtension::Key& key) {
   using enum KeyRefusal::Reason;
   const KeyRule& rule = key.rule;
-  const auto refused = [&](KeyRefusal::Reason reason, const Committed& version = {}) {
+  const auto refused = [&](KeyRefusal::Reason reason, const CommitSummary& version = {}) {
     return KeyOutcome{.refusal = KeyRefusal{.reason = reason, .key = key.name, .version = version}};
   };
   const bool is_own = key.lock && key.lock->start == start;

@@ -171,6 +171,14 @@ TEST_F(TikvWrites, CheckExistenceAfterConflictsAndAtTheNewestVersion) {
   EXPECT_EQ(Call(TikvPrewrite, Fields("a", 10, "assertion: Exist", more)), "");
 }
 
+TEST_F(TikvWrites, ReportALockBeforeAKeyThatIsOnlyChecked) {
+  Write("j", 5);
+  ASSERT_EQ(Put("k", 10), "");
+  const std::string answer = Put("k", 20, "mutations { op: CheckNotExists key: 'j' }");
+  EXPECT_HAS(answer, "locked");
+  EXPECT_FALSE(Contains(answer, "already_exist")) << answer;
+}
+
 TEST_F(TikvWrites, LoseNoCommitToAClientThatHasAskedAtAnOldPrimary) {
   Lock("ab", 10);
   Lock("cde", 10, "for_update_ts: 11");

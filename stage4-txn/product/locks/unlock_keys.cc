@@ -54,7 +54,9 @@ asio::awaitable<absl::Status> PessimisticLocks::Unlock(const kvrpcpb::Context& c
 
 asio::awaitable<absl::Status> PessimisticLocks::UnlockRegion(const kvrpcpb::Context& context,
                                                              uint64_t start, LockFilter is_meant) {
-  const auto is_own = [&](const LockedKey& locked) { return locked.lock.start == start; };
+  const auto is_own = [&](const LockedKey& locked) {
+    return locked.lock.start == start && locked.lock.is_pessimistic();
+  };
   KeyRange rest;
   while (true) {
     TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await handlers_.storage().Reader(context));

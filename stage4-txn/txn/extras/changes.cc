@@ -71,7 +71,7 @@ asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> TxnHandlers::KvChanges
   KeyRange range = {.start = request.start_key(), .end = request.end_key()};
   TKV_CO_ASSIGN_OR_RETURN(const auto reader,
                           co_await ReaderAt(request.context(), range, request.until()));
-  TKV_CO_RETURN_IF_ERROR(storage_.CheckReadAt(request.after()));
+  TKV_CO_RETURN_IF_ERROR(collected_.CheckReadAt(request.after()));
   TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(range.start)));
   co_await recent_.Start(reader->context(), new_timestamp_);
 

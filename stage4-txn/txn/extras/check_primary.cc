@@ -52,13 +52,13 @@ class StatusReview {
     TKV_ASSIGN_OR_RETURN(own, reader.GetLock(key_));
     if (own && own->start != request_.lock_ts()) own.reset();
     const LockRole role = RoleOf(own, request_, protocol_);
-    if (role == LockRole::kSecondary) return Overrule(PrimaryStatus::Finding::kWrongKey);
+    if (role == LockRole::kSecondary) return Overrule(DetailedTxnStatus::Finding::kWrongKey);
     if (role == LockRole::kStale) return EndAtStaleLock();
     TKV_ASSIGN_OR_RETURN(WriteSet rollback, decide(reader));
     if (rollback.empty()) return own && role == LockRole::kPrimary ? Push(*own) : WriteSet();
     if (own && !own->is_pessimistic()) {
       if (role == LockRole::kPrimary) return rollback;
-      return Overrule(PrimaryStatus::Finding::kWrongKey);
+      return Overrule(DetailedTxnStatus::Finding::kWrongKey);
     }
     if (!own) {
       // A solution may write the record of an earlier rollback again.
@@ -68,15 +68,15 @@ class StatusReview {
     }
     if (!request_.met_pessimistic_lock()) return rollback;
     // The transaction may go on with another primary, so a record here would mislead clients.
-    WriteSet removal =
-        Overrule(own ? PrimaryStatus::Finding::kLockRemoved : PrimaryStatus::Finding::kNoLock);
+    WriteSet removal = Overrule(own ? DetailedTxnStatus::Finding::kLockRemoved
+                                    : DetailedTxnStatus::Finding::kNoLock);
     if (own) removal.Delete(ColumnFamily::kLock, EncodeBytes(key_));
     return removal;
   }
 
   bool has_lock() const { return status_.lock.has_value(); }
 
-  PrimaryStatus Finish(kvrpcpb::CheckTxnStatusResponse decided) {
+  DetailedTxnStatus Finish(kvrpcpb::CheckTxnStatusResponse decided) {
     if (!is_overruled_) status_.response = std::move(decided);
     status_.response.set_is_pushed(is_pushed_);
     return std::move(status_);
@@ -84,7 +84,7 @@ class StatusReview {
 
  private:
   // Replaces the answer of HandleCheckStatus(), and returns no writes.
-  WriteSet Overrule(PrimaryStatus::Finding finding) {
+  WriteSet Overrule(DetailedTxnStatus::Finding finding) {
     is_overruled_ = true;
     status_.finding = finding;
     return {};
@@ -92,7 +92,7 @@ class StatusReview {
 
   WriteSet KeepRunning() {
     status_.response.set_lock_ttl(request_.met_lock_ttl());
-    return Overrule(PrimaryStatus::Finding::kAnswered);
+    return Overrule(DetailedTxnStatus::Finding::kAnswered);
   }
 
   WriteSet EndAtStaleLock() {
@@ -109,9 +109,9 @@ class StatusReview {
   WriteSet Push(LockRecord& lock) {
     // A reader of the newest value only needs to know that the transaction is not committed yet. A
     // writer that has sent no minimum would not repeat its commit.
-    is_pushed_ = caller_ == kNewest || (caller_ != 0 && lock.min_commit_ts != 0);
+    is_pushed_ = caller_ == kAfterAllCommits || (caller_ != 0 && lock.min_commit_ts != 0);
     WriteSet writes;
-    if (is_pushed_ && caller_ != kNewest && lock.min_commit_ts <= caller_) {
+    if (is_pushed_ && caller_ != kAfterAllCommits && lock.min_commit_ts <= caller_) {
       lock.min_commit_ts = caller_ + 1;
       writes.Put(ColumnFamily::kLock, EncodeBytes(key_), Encode(lock));
     }
@@ -122,7 +122,7 @@ class StatusReview {
   const std::string& key_ = request_.primary_key();
   const StatusProtocol protocol_;
   const uint64_t caller_;
-  PrimaryStatus status_;
+  DetailedTxnStatus status_;
   bool is_overruled_ = false;
   bool is_pushed_ = false;
 };
@@ -136,20 +136,20 @@ std::string WrongPrimaryText(const std::string& key, const LockRecord& lock) {
 
 asio::awaitable<absl::StatusOr<kvrpcpb::CheckTxnStatusResponse>> TxnHandlers::KvCheckTxnStatus(
     const kvrpcpb::CheckTxnStatusRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(PrimaryStatus status,
-                          co_await CheckPrimary(request, StatusProtocol::kTinyKv));
-  if (status.finding == PrimaryStatus::Finding::kWrongKey && !request.met_pessimistic_lock()) {
+  TKV_CO_ASSIGN_OR_RETURN(DetailedTxnStatus status,
+                          co_await KvCheckTxnStatusInDetail(request, StatusProtocol::kTinyKv));
+  if (status.finding == DetailedTxnStatus::Finding::kWrongKey && !request.met_pessimistic_lock()) {
     co_return InvalidArgument(WrongPrimaryText(request.primary_key(), *status.lock));
   }
   co_return std::move(status.response);
 }
 
-asio::awaitable<absl::StatusOr<PrimaryStatus>> TxnHandlers::CheckPrimary(
+asio::awaitable<absl::StatusOr<DetailedTxnStatus>> TxnHandlers::KvCheckTxnStatusInDetail(
     const kvrpcpb::CheckTxnStatusRequest& request, StatusProtocol protocol) {
   TKV_CO_RETURN_IF_ERROR(CheckKey(request.primary_key()));
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.lock_ts()));
   uint64_t caller = request.caller_start_ts();
-  if (caller != 0 && caller != kNewest) {
+  if (caller != 0 && caller != kAfterAllCommits) {
     const absl::Status checked = co_await future_.Check(caller);
     if (!checked.ok()) caller = 0;  // The writer could not commit until then, so the reader waits.
   }
@@ -164,7 +164,7 @@ asio::awaitable<absl::StatusOr<PrimaryStatus>> TxnHandlers::CheckPrimary(
     if (is_unknown) TKV_RETURN_IF_ERROR(CheckLockAt(request.lock_ts()));
     return KeepVersions(reader, std::move(writes));
   };
-  const Command command(runner_, request.context(), around);
+  const Command command(command_runner_, request.context(), around);
   TKV_CO_ASSIGN_OR_RETURN(auto decided, co_await HandleCheckStatus(request, command));
   co_return review.Finish(std::move(decided));
 }

@@ -17,12 +17,12 @@ constexpr uint32_t kLocksMax = 1024;
 
 }  // namespace
 
-asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> TxnHandlers::FindLocks(
+asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> TxnHandlers::KvScanLockInDetail(
     const kvrpcpb::ScanLockRequest& request, std::string end_key, size_t limit) {
-  TKV_CO_RETURN_IF_ERROR(co_await storage_.LearnSafePoint(request.max_version()));
+  TKV_CO_RETURN_IF_ERROR(co_await collected_.LearnSafePoint(request.max_version()));
   // Some commands may have checked an earlier safe point, and write their locks only now.
   TKV_CO_RETURN_IF_ERROR(co_await latches_.WaitForAll());
-  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
+  TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await collected_.Reader(request.context()));
   TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(request.start_key())));
   const KeyRange range = {.start = request.start_key(), .end = std::move(end_key)};
   const auto is_old = [&](const LockedKey& met) { return met.lock.start <= request.max_version(); };
@@ -32,10 +32,11 @@ asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> TxnHandlers::FindLocks(
 asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> TxnHandlers::KvScanLock(
     const kvrpcpb::ScanLockRequest& request) {
   const size_t limit = request.limit() == 0 ? kLocksMax : std::min(request.limit(), kLocksMax);
-  TKV_CO_ASSIGN_OR_RETURN(const auto found, co_await FindLocks(request, std::string(), limit));
+  TKV_CO_ASSIGN_OR_RETURN(const auto found,
+                          co_await KvScanLockInDetail(request, std::string(), limit));
   // The prewrite of such a transaction would be refused.
   const auto is_too_old = [&](const LockRecord& lock) {
-    return lock.start <= storage_.safe_point();
+    return lock.start <= collected_.safe_point();
   };
   kvrpcpb::ScanLockResponse response;
   std::vector<std::string> garbage;
@@ -61,13 +62,13 @@ asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> TxnHandlers::KvGC(
   kvrpcpb::Context leader;
   Garbage garbage;
   {
-    TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await storage_.Reader(request.context()));
+    TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await collected_.Reader(request.context()));
     TKV_CO_RETURN_IF_ERROR(reader->Covers(EncodeBytes(start.key)));
     TKV_CO_ASSIGN_OR_RETURN(garbage, FindGarbage(*reader, start, request.safe_point()));
     leader = reader->context();
   }
   if (!garbage.deletions.empty()) {
-    TKV_CO_RETURN_IF_ERROR(co_await storage_.Write(leader, std::move(garbage.deletions)));
+    TKV_CO_RETURN_IF_ERROR(co_await collected_.Write(leader, std::move(garbage.deletions)));
   }
   kvrpcpb::GCResponse response;
   if (garbage.next) {
@@ -78,14 +79,14 @@ asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> TxnHandlers::KvGC(
 }
 
 asio::awaitable<absl::Status> TxnHandlers::CheckSafePoint(uint64_t safe_point) {
-  TKV_CO_RETURN_IF_ERROR(co_await storage_.LearnSafePoint(safe_point));
-  if (safe_point <= storage_.safe_point()) co_return absl::OkStatus();
+  TKV_CO_RETURN_IF_ERROR(co_await collected_.LearnSafePoint(safe_point));
+  if (safe_point <= collected_.safe_point()) co_return absl::OkStatus();
   co_return InvalidArgument("safe point ", safe_point, " is above that of the cluster, ",
-                            storage_.safe_point(), "; raise it first");
+                            collected_.safe_point(), "; raise it first");
 }
 
 absl::Status TxnHandlers::CheckLockAt(uint64_t start) const {
-  const uint64_t safe_point = storage_.safe_point();
+  const uint64_t safe_point = collected_.safe_point();
   if (start > safe_point) return absl::OkStatus();
   return FailedPrecondition("transaction ", start, " is too old; it must be newer than ",
                             safe_point, " (see txn.keep_versions)");

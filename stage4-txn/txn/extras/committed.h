@@ -9,19 +9,19 @@
 
 namespace tinykv::txn {
 
-inline constexpr uint64_t kNewest = UINT64_MAX;
+inline constexpr uint64_t kAfterAllCommits = UINT64_MAX;
 
-// Committed describes a version. Both timestamps are 0 if there is none.
-struct Committed {
+// CommitSummary describes a version. Both timestamps are 0 if there is none.
+struct CommitSummary {
   uint64_t start = 0;
   uint64_t commit = 0;
   bool exists = false;  // whether it is a put
 };
 
 // Returns the newest put or delete of `key` up to `timestamp`.
-absl::StatusOr<Committed> LastChange(StorageReader& reader, const std::string& key,
-                                     uint64_t timestamp);
+absl::StatusOr<CommitSummary> ReadLastChange(StorageReader& reader, const std::string& key,
+                                             uint64_t timestamp);
 // Returns the newest commit of `key`, even if its transaction has only locked the key.
-absl::StatusOr<Committed> LastCommit(StorageReader& reader, const std::string& key);
+absl::StatusOr<CommitSummary> ReadLastCommit(StorageReader& reader, const std::string& key);
 
 }  // namespace tinykv::txn

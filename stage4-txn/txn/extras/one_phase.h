@@ -42,7 +42,7 @@ class OnePhaseStorage final : public CommandStorage {
     bool must_commit = false;  // Without a timestamp, nothing is written.
     // If the timestamp is outside of these bounds, the locks are written.
     uint64_t commit_min = 0;
-    uint64_t commit_max = kNewest;
+    uint64_t commit_max = kAfterAllCommits;
     std::vector<std::string> replaced_locks = {};  // the storage keys of pessimistic locks
     LockTags tags = {};                            // for locks that are written
   };

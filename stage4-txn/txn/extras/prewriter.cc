@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "common/base/key_codec.h"
@@ -54,11 +55,13 @@ absl::StatusOr<WriteSet> Prewriter::Complete(const MvccReader& reader, WriteSet 
                             : Check(reader, mutation.key(), RuleAt(i), &mutation));
   }
   // If an earlier copy of the request has passed the checks, the transaction may be committed.
+  const size_t of_mutations = refusals_.size();
   if (!is_repeated_) {
     for (const auto& [key, rule] : rules_.only_checked) {
       TKV_RETURN_IF_ERROR(Check(reader, key, rule, nullptr));
     }
   }
+  checked_refusals_ = refusals_.size() - of_mutations;
   if (!refusals_.empty() || (writes.empty() && has_unlocked_key_)) {
     storage_.plan().may_commit = false;
     return std::move(rollbacks_).Take();
@@ -67,22 +70,28 @@ absl::StatusOr<WriteSet> Prewriter::Complete(const MvccReader& reader, WriteSet 
   return writes;
 }
 
-PrewriteResult Prewriter::Finish(kvrpcpb::PrewriteResponse response) {
+DetailedPrewrite Prewriter::Finish(kvrpcpb::PrewriteResponse response) {
   if (response.errors().empty() && refusals_.empty()) {
     return {.commit_timestamp = storage_.commit_timestamp()};
   }
   std::vector<KeyRefusal> reported;
   for (auto& error : *response.mutable_errors()) reported.push_back(Explain(std::move(error)));
   // Merge the two lists by their keys. A conflict or a lock hides whether its key exists.
-  PrewriteResult result;
+  DetailedPrewrite result;
   auto next = reported.begin();
-  for (KeyRefusal& own : refusals_) {
+  const std::span<KeyRefusal> all_own(refusals_);
+  for (KeyRefusal& own : all_own.first(all_own.size() - checked_refusals_)) {
     for (; next != reported.end() && next->key < own.key; ++next) {
       result.refusals.push_back(std::move(*next));
     }
     if (own.error || !obstacles_[own.key].is_reported) result.refusals.push_back(std::move(own));
   }
   for (; next != reported.end(); ++next) result.refusals.push_back(std::move(*next));
+  // The keys that are only checked come last, and count only if some key could have been locked.
+  if (result.refusals.empty() || result.refusals.size() < LastMutations().size()) {
+    for (KeyRefusal& own : all_own.last(checked_refusals_))
+      result.refusals.push_back(std::move(own));
+  }
   return result;
 }
 
@@ -112,7 +121,8 @@ absl::Status Prewriter::Check(const MvccReader& reader, const std::string& key, 
                                                : Survey(reader, met));
   if (!goes_on) return absl::OkStatus();
   is_repeated_ = false;
-  return CheckExistence(key, rule, (is_own && rule.needs_lock) || rule.conflicts_after == kNewest);
+  return CheckExistence(key, rule,
+                        (is_own && rule.needs_lock) || rule.conflicts_after == kAfterAllCommits);
 }
 
 // The errors of HandlePrewrite() are known only after the latches are released. So this method
@@ -166,7 +176,8 @@ absl::Status Prewriter::CheckExistence(const std::string& key, const KeyRule& ru
                                        bool is_protected) {
   const bool asserts = rule.exists.has_value() && (rules_.asserts_always || !is_protected);
   if (!rule.must_be_new && !asserts) return absl::OkStatus();
-  TKV_ASSIGN_OR_RETURN(const Committed last, LastChange(storage_.reader(), key, kNewest));
+  TKV_ASSIGN_OR_RETURN(const CommitSummary last,
+                       ReadLastChange(storage_.reader(), key, kAfterAllCommits));
   using enum KeyRefusal::Reason;
   if (rule.must_be_new && last.exists) {
     refusals_.push_back({.reason = kExists, .key = key});
@@ -193,7 +204,7 @@ KeyRefusal Prewriter::Explain(kvrpcpb::KeyError error) {
   } else {
     const uint64_t record = error.conflict().conflict_ts();
     refusal.version =
-        record == obstacle.newest.commit ? obstacle.newest : Committed{start_, record};
+        record == obstacle.newest.commit ? obstacle.newest : CommitSummary{start_, record};
   }
   refusal.error = std::move(error);
   return refusal;

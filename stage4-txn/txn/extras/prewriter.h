@@ -38,15 +38,15 @@ class Prewriter {
   absl::StatusOr<WriteSet> Complete(const MvccReader& reader, WriteSet writes);
 
   // Returns the result of the whole request, given the response of HandlePrewrite().
-  PrewriteResult Finish(kvrpcpb::PrewriteResponse response);
+  DetailedPrewrite Finish(kvrpcpb::PrewriteResponse response);
 
  private:
   // Obstacle is the state of a key at which HandlePrewrite() may have failed.
   struct Obstacle {
     LockRecord lock = {};
-    Committed newest = {};     // the commit that the history has named
-    bool is_reported = false;  // HandlePrewrite() has an error for the key.
-    bool has_ended = false;    // A rollback takes the place of that error.
+    CommitSummary newest = {};  // the commit that the history has named
+    bool is_reported = false;   // HandlePrewrite() has an error for the key.
+    bool has_ended = false;     // A rollback takes the place of that error.
   };
 
   const KeyRule& RuleAt(int mutation) const;
@@ -74,6 +74,7 @@ class Prewriter {
   bool is_repeated_ = true;        // An earlier copy of the request has prewritten all keys.
   std::map<std::string, Obstacle> obstacles_;
   std::vector<KeyRefusal> refusals_;
+  size_t checked_refusals_ = 0;  // So many at the end are for keys that are only checked.
   MvccWriter pessimistic_;
   MvccWriter rollbacks_;
 };

@@ -17,7 +17,7 @@ enum class StatusProtocol {
   kOlderTikv,  // The client does not know the error primary_mismatch.
 };
 
-struct PrimaryStatus {
+struct DetailedTxnStatus {
   // All findings but the first decide no transaction, and have an empty response.
   enum class Finding {
     kAnswered,

@@ -1,6 +1,7 @@
 #include "stage4-txn/txn/extras/write_edits.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "common/base/status.h"
@@ -16,6 +17,19 @@ std::vector<Modify>& ModifiesOf(WriteSet& writes) {
 
 bool IsPutInto(ColumnFamily family, const Modify& modify) {
   return modify.column_family == family && modify.type == Modify::Type::kPut;
+}
+
+// Returns the lock that `modify` ends with a write record, if any.
+absl::StatusOr<std::optional<LockedKey>> LockEndedBy(const MvccReader& reader,
+                                                     const Modify& modify) {
+  if (!IsPutInto(ColumnFamily::kWrite, modify)) return std::nullopt;
+  absl::StatusOr<VersionKey> version = DecodeVersionKey(modify.key);
+  if (!version.ok()) return std::nullopt;
+  TKV_ASSIGN_OR_RETURN(auto lock, reader.GetLock(version->key));
+  // A rollback may be at a key that another transaction has locked.
+  if (!lock || DecodeWrite(modify.value).value_or(WriteRecord()).start != lock->start)
+    return std::nullopt;
+  return LockedKey{std::move(version->key), *std::move(lock)};
 }
 
 }  // namespace
@@ -41,29 +55,28 @@ absl::Status TagLocks(const LockTags& tags, WriteSet& writes) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::optional<PrimaryEnd>> SpareUnwrittenKeys(const MvccReader& reader,
-                                                             WriteSet& writes) {
-  std::optional<PrimaryEnd> primary;
+absl::Status SpareUnwrittenKeys(const MvccReader& reader, WriteSet& writes) {
   WriteSet kept;
   ModifiesOf(kept).reserve(writes.modifies().size());
   for (Modify& modify : ModifiesOf(writes)) {
-    absl::StatusOr<VersionKey> version;
-    if (IsPutInto(ColumnFamily::kWrite, modify)) version = DecodeVersionKey(modify.key);
-    std::optional<LockRecord> lock;
-    if (version.ok()) {
-      TKV_ASSIGN_OR_RETURN(lock, reader.GetLock(version->key));
-    }
-    // A rollback may be at a key that another transaction has locked.
-    const bool is_own =
-        lock && DecodeWrite(modify.value).value_or(WriteRecord()).start == lock->start;
-    if (is_own && lock->primary == version->key && !(primary && primary->is_too_early)) {
-      const uint64_t end = version->timestamp;  // A rollback has the start timestamp.
-      primary = {{version->key, *lock}, end != lock->start && end < lock->min_commit_ts};
-    }
-    if (!is_own || !lock->is_pessimistic()) ModifiesOf(kept).push_back(std::move(modify));
+    TKV_ASSIGN_OR_RETURN(const auto ended, LockEndedBy(reader, modify));
+    if (!ended || !ended->lock.is_pessimistic()) ModifiesOf(kept).push_back(std::move(modify));
   }
   writes = std::move(kept);
-  return primary;
+  return absl::OkStatus();
+}
+
+absl::Status RefuseEarlyCommits(const MvccReader& reader, const WriteSet& writes) {
+  for (const Modify& modify : writes.modifies()) {
+    TKV_ASSIGN_OR_RETURN(const auto ended, LockEndedBy(reader, modify));
+    if (!ended || ended->lock.is_pessimistic() || ended->lock.primary != ended->key) continue;
+    TKV_ASSIGN_OR_RETURN(const VersionKey version, DecodeVersionKey(modify.key));
+    // A rollback has the start timestamp.
+    if (version.timestamp != ended->lock.start && version.timestamp < ended->lock.min_commit_ts) {
+      return absl::AbortedError(PassedByReaderError(ended->lock).retryable());
+    }
+  }
+  return absl::OkStatus();
 }
 
 kvrpcpb::KeyError PassedByReaderError(const LockRecord& lock) {

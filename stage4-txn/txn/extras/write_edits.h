@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -23,15 +22,11 @@ struct LockTags {
 };
 absl::Status TagLocks(const LockTags& tags, WriteSet& writes);
 
-// PrimaryEnd is the write record that a command wants to add at the primary key, with its lock.
-struct PrimaryEnd {
-  LockedKey locked = {};
-  bool is_too_early = false;  // It is a commit below the lock's min_commit_ts.
-};
-
 // Removes the write records of keys that have only a pessimistic lock. Such a lock just disappears.
-absl::StatusOr<std::optional<PrimaryEnd>> SpareUnwrittenKeys(const MvccReader& reader,
-                                                             WriteSet& writes);
+absl::Status SpareUnwrittenKeys(const MvccReader& reader, WriteSet& writes);
+
+// Errors: kAborted if `writes` commit a prewritten primary below its min_commit_ts.
+absl::Status RefuseEarlyCommits(const MvccReader& reader, const WriteSet& writes);
 
 // Returns the error for a commit that is too early.
 kvrpcpb::KeyError PassedByReaderError(const LockRecord& lock);

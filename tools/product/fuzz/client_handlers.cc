@@ -35,7 +35,10 @@ ClientHandlers::ClientHandlers(Storage& storage, const Clock& clock, Executor& e
            {.new_timestamp = [this] { return Timestamp(); },
             .safe_point = [this] { return AnswerWith(safe_point_); },
             .clock = &clock},
-           txn::PessimisticLocks::With({.clock = clock, .ask_primary = check_, .waiters_max = 4})),
+           raw_keys == RawKeys::kApart
+               ? txn::PessimisticLocks::With(
+                     {.clock = clock, .ask_primary = check_, .waiters_max = 4})
+               : txn::TxnHandlers::MakeLocks()),
       verified_(storage, txn_, *this),
       coprocessor_(txn_, executor) {}
 
@@ -157,6 +160,7 @@ void ClientHandlers::StartTikvTxn(const ClientRequest& request, Calls& calls) {
   if (request.has_tikv_resolve_lock()) {
     calls.Start(txn::TikvResolveLock(txn_, check_, request.tikv_resolve_lock()));
   }
+  if (txn_.locks() == nullptr) return;
   txn::PessimisticLocks& locks = txn::PessimisticLocks::Of(txn_);
   if (request.has_lock()) calls.Start(locks.KvLock(request.lock()));
   if (request.has_tikv_lock()) calls.Start(locks.LockKeys(request.tikv_lock()));
