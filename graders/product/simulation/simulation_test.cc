@@ -94,15 +94,15 @@ class Child {
   // The next two methods need a child that has ended.
   const Outcome& outcome() const { return *outcome_; }
 
-  // Returns the plan, the end of the log, and the finding.
+  // Returns the finding, the plan, and the end of the log.
   std::string Report(size_t log_bytes_max) const {
     const auto size = static_cast<size_t>(lseek(log_, 0, SEEK_END));
     std::string log(std::min(size, log_bytes_max), ' ');
     TKV_CHECK(pread(log_, log.data(), log.size(), static_cast<off_t>(size - log.size())) >= 0);
     if (outcome_->has_passed) return TextOf(plan_) + log;
-    return Concat(TextOf(plan_), log, "\nseed ", plan_.seed, ": ", outcome_->finding.data(),
+    return Concat("seed ", plan_.seed, ": ", outcome_->finding.data(),
                   "\nTo repeat it with the whole log: TINYKV_FIRST_SEED=", plan_.seed,
-                  " TINYKV_TEST_SEEDS=", plan_.seed, " simulation_test");
+                  " TINYKV_TEST_SEEDS=", plan_.seed, " simulation_test\n", TextOf(plan_), log);
   }
 
  private:

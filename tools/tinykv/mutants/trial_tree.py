@@ -35,6 +35,10 @@ REPORT = "build/grade.json"
 TEST_SECONDS_MAX = 300
 # The number of random inputs that RapidCheck tries for each property.
 PROPERTY_RUNS = 300
+# The simulation of the product must find a bug within this many seeds, of a few seconds each.
+SIMULATION = "simulation_test"
+SIMULATION_SEEDS = 200
+SEED_SECONDS_MAX = 20
 
 # A cancelled program has this much time to end its child processes.
 END_SECONDS_MAX = 10
@@ -179,19 +183,24 @@ class TrialTree:
         shutil.rmtree(results, ignore_errors=True)
         results.mkdir()
         parameters = f"seed=1 max_success={seeds or PROPERTY_RUNS} noshrink=1"
+        settings = [f"RC_PARAMS={os.environ.get('RC_PARAMS', parameters)}"]
+        limit = TEST_SECONDS_MAX
+        if program == SIMULATION:
+            settings.append(f"TINYKV_TEST_SEEDS={seeds or SIMULATION_SEEDS}")
+            limit += (seeds or SIMULATION_SEEDS) * SEED_SECONDS_MAX
         try:
             ended = task_process.run(
                 [
-                    *("env", f"RC_PARAMS={os.environ.get('RC_PARAMS', parameters)}"),
+                    *("env", *settings),
                     *(f"GTEST_OUTPUT=xml:{results}/", self._workspace.program(PRESET, program)),
                     "--gtest_fail_fast",
                 ],
                 cwd=self.root,
-                limit_seconds=TEST_SECONDS_MAX,
+                limit_seconds=limit,
                 stop=self._stop,
                 result_flag=None,
             )
-            found = found_of_test(program, ended, results)
+            found = found_of_test(program, ended, results, limit)
             return replace(found, sentence=self._relative(found.sentence))
         finally:
             shutil.rmtree(results, ignore_errors=True)
@@ -207,7 +216,9 @@ def found_of(task: Mapping) -> Found:
     return Found(task["task"], task["verdict"], task["sentence"], task["seed"], seconds)
 
 
-def found_of_test(program: str, ended: task_process.Ended, results: Path) -> Found:
+def found_of_test(
+    program: str, ended: task_process.Ended, results: Path, limit: int = TEST_SECONDS_MAX
+) -> Found:
     """Derives the result of a test program from its exit status and its report."""
 
     def found(task: str, verdict: str, sentence: str = "") -> Found:
@@ -216,7 +227,7 @@ def found_of_test(program: str, ended: task_process.Ended, results: Path) -> Fou
     begun = RUNNING_CASE.findall(ended.stdout)
     running = f"{program}: {begun[-1]}" if begun else program
     if ended.over_limit:
-        given_up = f"It exceeded its time limit of {duration(TEST_SECONDS_MAX)}."
+        given_up = f"It exceeded its time limit of {duration(limit)}."
         return found(running, verdicts.TOO_SLOW, given_up)
     reports = gtest_report.reports_of(results, program)
     ran = gtest_report.Program(program, program, ended.status == 0, "", ended.stderr)
