@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import re
 import shutil
 import subprocess
 from unittest import mock
@@ -99,6 +100,14 @@ class SolutionTest(ScratchTest):
         for name in ("stage4-txn/helper.cc", "stage4-txn/product/locks.cc"):
             self.assertEqual(self.text(name), REFERENCE[name])
         self.assertEqual(tree.read_reference(self.workspace), before)
+
+    def test_a_file_in_own_that_the_grading_ignores_is_named(self) -> None:
+        names = ("a b.cpp", "more/b.h", "mine.cpp", "mine.cpp~", ".#mine.cpp")
+        self.hand_out(LOG, GET, TOP, *(f"stage4-txn/own/{name}" for name in names))
+        with contextlib.redirect_stderr(io.StringIO()) as warnings:
+            self.prepare()
+        self.assertEqual(re.findall("own/(.*) is left out", warnings.getvalue()), [*names[:2]])
+        self.assertEqual([f.name for f in self.copy.glob("stage4-txn/own/*.c*")], ["mine.cpp"])
 
     def test_a_second_run_writes_only_what_has_changed(self) -> None:
         self.hand_out(LOG, GET, TOP, "stage4-txn/own/mine.cc")

@@ -16,7 +16,7 @@ from pathlib import Path
 from types import ModuleType
 
 from .. import cpp_text
-from ..console import Failure, say
+from ..console import Failure, say, warn
 from ..course import OPEN, Course
 from ..files import listed
 from ..handout import open_classes, repository, tree
@@ -112,6 +112,11 @@ def with_handout(reference: Tree, root: Path, stage: int) -> Tree:
     for reason in dict.fromkeys(ours.values()):
         which = ", ".join(part for part in ours if ours[part] == reason)
         say(f"from this checkout: the solution of {which}, because {reason}")
+    for name in ignored_files(root, theirs):
+        warn(
+            f"{shown(root / name)} is left out, as in the grading; a file must be directly in "
+            "own/, and its name may have only letters, digits and _.-"
+        )
     if course.level == OPEN:
         reference = without_our_design(reference, [*course.guided, *ours])
     return with_files(reference, root, theirs)
@@ -164,6 +169,18 @@ def read_part(root: Path, names: Collection[str]) -> dict[str, bytes | str]:
         if file.suffix in grading().SOURCES and grading().PLAIN.fullmatch(file.name)
     ]
     return {name: read(root, name) for name in (*names, *added)}
+
+
+def ignored_files(root: Path, taken: Collection[str]) -> list[str]:
+    """Returns the C++ files in own/ that are not taken, although the student may build them."""
+    folders = {(root / name).parent / "own" for name in taken}
+    found = {
+        str(file.relative_to(root))
+        for folder in folders
+        for file in folder.rglob("*")
+        if file.suffix in grading().SOURCES and not file.name.startswith(".")
+    }
+    return sorted(found - set(taken))
 
 
 def read(root: Path, name: str) -> bytes | str:
