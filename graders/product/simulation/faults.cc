@@ -101,6 +101,10 @@ void Faults::LoseStore(Host& store) {
   cluster_.Log(Concat(store.name(), " is lost"));
   cluster_.LoseStore(store);
   Last(Feature::kLostStore, nullptr, [this] { cluster_.AddStore(); });
+  // Its regions lack a copy until the scheduler gives up on it.
+  cluster_.world().After(Plan::kStoreDownTime, [this, began = cluster_.Now()] {
+    cluster_.Note(Feature::kLostStore, began);
+  });
 }
 
 // Clients fill the disks only up to the reserve. Here, another program takes some or all of that.

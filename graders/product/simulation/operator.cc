@@ -37,7 +37,8 @@ void Operator::Restore(const std::function<void(bool is_early)>& reopen) {
   });
 
   // New data would make a repeated command refuse, and might use up the space.
-  const bool reopens_early = cluster_.random().OneIn(2) && !cluster_.plan().Has(Feature::kFullDisk);
+  const bool reopens_early =
+      !cluster_.random().OneIn(3) && !cluster_.plan().Has(Feature::kFullDisk);
   bool is_open = false;
   const auto observe = cluster_.network().on_success;
   cluster_.network().on_success = [&](const Call& call) {

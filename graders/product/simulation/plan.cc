@@ -56,7 +56,7 @@ void DrawFlags(Random& random, Plan& plan) {
   set(store, "txn.manual-gc", plan.manual_gc ? "true" : "false");
 
   std::vector<std::string>& scheduler = plan.scheduler_flags = common;
-  set(scheduler, "scheduler.max-store-down-time", "30s");
+  set(scheduler, "scheduler.max-store-down-time", Concat(Plan::kStoreDownTime.count(), 's'));
   set(scheduler, "scheduler.merge-delay", Concat(OneOf(random, {0, 2, 10}), 's'));
   set(scheduler, "scheduler.merge-region-bytes", plan.Has(Feature::kMerge) ? plan.region_bytes : 0);
 }

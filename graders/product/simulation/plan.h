@@ -2,6 +2,7 @@
 // faults take part. Each of these is absent from many runs, so that it cannot hide the others.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -16,6 +17,7 @@ struct Plan {
   // Each disk has this reserve. The scheduler counts at least 1 MiB for a region, so a smaller disk
   // would take too few of them.
   static constexpr uint64_t kReserveBytes = 64 << 20;
+  static constexpr std::chrono::seconds kStoreDownTime{30};  // the least that a scheduler accepts
 
   static Plan Draw(uint64_t seed);
 
