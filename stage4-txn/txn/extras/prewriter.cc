@@ -149,8 +149,9 @@ absl::StatusOr<bool> Prewriter::Survey(const MvccReader& reader, const LockExten
   trial.set_key(key.name);
   MvccWriter unused;
   TKV_ASSIGN_OR_RETURN(auto error, Prewrite(reader, request_, trial, unused));
-  if (error) refusals_.push_back(Explain(*std::move(error)));
-  return !error.has_value();
+  if (!error) return true;
+  refusals_.push_back(Explain(*std::move(error)));
+  return false;
 }
 
 absl::StatusOr<bool> Prewriter::AskExtension(const MvccReader& reader,

@@ -233,7 +233,7 @@ class TikvClient final : public TxnClient {
     // A client may die at any time, and this is the worst one.
     if (cluster_.random().OneIn(50)) return LeaveOpen(absl::CancelledError());
     for (bool is_first = true;; is_first = false) {
-      const absl::StatusOr<uint64_t> commit = Now();
+      absl::StatusOr<uint64_t> commit = Now();
       if (!commit.ok()) return is_first ? commit.status() : LeaveOpen(commit.status());
       const auto got = CommitKey(primary_, *commit);
       if (!got.ok()) return LeaveOpen(got.status());
