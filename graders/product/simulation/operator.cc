@@ -9,6 +9,11 @@
 #include "graders/product/simulation/system/call.h"
 
 namespace tinykv::simulation {
+namespace {
+
+constexpr uint64_t kAddedDiskBytes = 4 << 20;
+
+}  // namespace
 
 Operator::Operator(Cluster& cluster) : cluster_(cluster), database_(OpenDatabase(cluster)) {}
 
@@ -51,6 +56,12 @@ void Operator::Restore(const std::function<void(bool is_early)>& reopen) {
     const Duration began = cluster_.Now();
     absl::Status status = RunCtl(cluster_, std::exchange(command, "restore --resume " + backup_));
     if (status.ok()) cluster_.Note(Feature::kRestore, began);
+    // The backup of full disks may not fit into the same ones.
+    if (!status.ok() && cluster_.HasFullDisk()) {
+      for (Host* store : std::vector(cluster_.stores())) {
+        store->disk().SetCapacity(store->disk().space().capacity + kAddedDiskBytes);
+      }
+    }
     return status;
   });
   cluster_.network().on_success = observe;
