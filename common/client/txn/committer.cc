@@ -171,7 +171,6 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
     mutation.set_op(write.op);
     mutation.set_key(std::move(key));
     mutation.set_value(write.value);
-    if (held_ != nullptr) held_->Mark(mutation);
   }
   while (!has_failed_) {
     TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::PrewriteResponse response,

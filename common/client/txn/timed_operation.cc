@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -17,6 +18,21 @@ namespace {
 constexpr Duration kGraceMax = std::chrono::milliseconds(500);
 constexpr int kGraceShare = 5;  // The grace period is at most this part of the deadline.
 
+// LockedKeys has the for_update_ts of each key with a pessimistic lock.
+using LockedKeys = std::map<std::string, uint64_t>;
+
+LockedKeys LockedKeysOf(const Transaction& txn) {
+  LockedKeys locked;
+  if (txn.locks() == nullptr) return locked;
+  for (const auto& [key, write] : *txn.writes()) {
+    kvrpcpb::Mutation mutation;
+    mutation.set_key(key);
+    txn.locks()->Mark(mutation);
+    if (mutation.for_update_ts() != 0) locked.emplace(key, mutation.for_update_ts());
+  }
+  return locked;
+}
+
 // TimedCommit also knows whether a store may have a trace of the transaction. If none has, the
 // transaction needs no rollback, and its outcome is known even if the stores refuse all writes.
 class TimedCommit final : public TimedOperation {
@@ -24,6 +40,7 @@ class TimedCommit final : public TimedOperation {
   TimedCommit(Services& shared, const Transaction& txn, Duration end)
       : TimedOperation(shared, end),
         start_(txn.timestamp()),
+        locked_(LockedKeysOf(txn)),
         traces_(txn.locks() != nullptr ? 1 : 0) {}
 
  protected:
@@ -32,7 +49,10 @@ class TimedCommit final : public TimedOperation {
       std::optional<TxnResponse> known = AnswerToRollback(request);
       if (known) co_return *std::move(known);
     }
-    if (std::holds_alternative<kvrpcpb::PrewriteRequest>(request)) ++traces_;
+    if (auto* const prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request)) {
+      ++traces_;
+      MarkLockedKeys(*prewrite);
+    }
     absl::StatusOr<TxnResponse> response =
         co_await TimedOperation::Send(std::move(keys), std::move(request));
     if (response.ok()) {
@@ -45,6 +65,15 @@ class TimedCommit final : public TimedOperation {
   }
 
  private:
+  // Students write their own Committer, which need not know pessimistic locks.
+  void MarkLockedKeys(kvrpcpb::PrewriteRequest& request) const {
+    if (locked_.empty() || request.start_version() != start_) return;
+    for (kvrpcpb::Mutation& mutation : *request.mutable_mutations()) {
+      const auto found = locked_.find(mutation.key());
+      if (found != locked_.end()) mutation.set_for_update_ts(found->second);
+    }
+  }
+
   // Returns the answer of a successful rollback, if `request` is one of this transaction.
   std::optional<TxnResponse> AnswerToRollback(const TxnRequest& request) const {
     const auto* check = std::get_if<kvrpcpb::CheckTxnStatusRequest>(&request);
@@ -63,6 +92,7 @@ class TimedCommit final : public TimedOperation {
   }
 
   const uint64_t start_;
+  const LockedKeys locked_;  // a copy, because a commit may outlive its transaction
   // Counts the requests that may have locked or committed keys, or may still do so.
   std::atomic<int64_t> traces_;
 };
