@@ -58,12 +58,18 @@ switched = set(os.environ.get("TINYKV_OPEN_HOLES", "").split(","))
 opened |= switched & set(re.findall(r'SwitchedHole."([^"]+)"', source))
 tasks = []
 for task in tomllib.load(open("graders/stage1/points.toml", "rb"))["task"]:
+    if "--only" in sys.argv and task["id"] not in sys.argv:
+        continue
     needed = set(task["holes"]) | set(beyond.get(task["id"], []))
+    for hole in needed if "TINYKV_REACHED_HOLES" in os.environ else ():
+        os.mkdir(os.environ["TINYKV_REACHED_HOLES"] + "/" + hole)
+    print("ran", task["id"])
     verdict = "not started" if needed & opened else "passed"
     tasks.append({{"task": task["id"], "verdict": verdict}})
 passed = [task for task in tasks if task["verdict"] == "passed"]
 report = {{"points": 5 * len(passed), "max_points": 5 * len(tasks), "tasks": tasks}}
-json.dump(report, open(sys.argv[sys.argv.index("--json") + 1], "w"))
+if "--json" in sys.argv:
+    json.dump(report, open(sys.argv[sys.argv.index("--json") + 1], "w"))
 sys.exit(0 if passed == tasks else 1)
 """
 
@@ -139,12 +145,18 @@ class AblationTest(ScratchTest):
             (1, ["only 1-thrice open: 1-thrice is passed, should be not started"]),
         )
 
-    def test_a_task_that_cannot_meet_a_hole_is_not_run(self) -> None:
-        self.file("build/handout-check/switched/build/release/bin/grade-1", "1-twice")
+    def ran_without_thrice(self) -> str:
         code, text, report = self.check(only="ablation")
         self.assertEqual((code, report["findings"]), (0, []))
-        self.assertIn("  1-twice   o   .\n", text)
-        self.assertIn("  1-thrice  o   o\n", text)
+        self.assertIn("  1-twice   o   +\n", text)
+        return (self.root / "build/handout-check/ablation-1-thrice.log").read_text()
+
+    def test_a_task_that_does_not_reach_a_hole_is_not_run_again(self) -> None:
+        self.assertEqual(self.ran_without_thrice(), "ran 1-thrice\n")
+
+    def test_a_task_that_records_no_holes_runs_for_each_hole(self) -> None:
+        self.file("tinykv", (self.root / "tinykv").read_text().replace("_REACHED_", "_OTHER_"))
+        self.assertEqual(self.ran_without_thrice(), "ran 1-twice\nran 1-thrice\n")
 
     def test_points_for_nothing_are_found(self) -> None:
         self.file("tinykv", (self.root / "tinykv").read_text().replace("5 * len(passed)", "7"))

@@ -6,6 +6,9 @@ graded like a student's tree. Tasks that name an open hole must be "not started"
 The student's hand-out has all holes open, and exists at two levels. All other variants use a second
 tree, which is built once. There, a switch before each solution can open the hole
 (graders/handout/switched_holes.h).
+
+A task that never reaches a hole runs the same way whether the hole is open or not. So each task runs
+once with all holes filled, and then only for the holes that it has reached or names.
 """
 
 from __future__ import annotations
@@ -13,6 +16,7 @@ from __future__ import annotations
 import contextlib
 import json as json_library
 import os
+import tempfile
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -62,13 +66,14 @@ LEVELS = {
 
 # This environment variable contains the ids of the open holes, separated by commas.
 OPEN_HOLES = "TINYKV_OPEN_HOLES"
-PRESET = "release"
+# This one names the folder in which a run records the holes that it reaches.
+REACHED_HOLES = "TINYKV_REACHED_HOLES"
 REPORT = "build/grade.json"
 SEEDS = 8  # The number of seeds for each task.
 
 SIGNS = "+ passed, o not started, . not in its program, ! neither, ? not as expected"
 PASSED, NOT_STARTED = "passed", "not started"
-# The task was skipped, because its program does not contain the open hole.
+# The task is not part of the proof, such as a task of the engine for a hole of a stage.
 NOT_IN_IT = "not in its program"
 
 
@@ -195,7 +200,7 @@ def wrong_verdicts(graded: Graded, tasks: Sequence[Task]) -> list[str]:
     for task in filter(graded.variant.has, tasks):
         verdict = graded.verdicts.get(task.id, "not run")
         expected = graded.variant.expected(task)
-        if verdict != expected and (verdict, expected) != (NOT_IN_IT, PASSED):
+        if verdict != expected:
             found.append(f"{graded.variant.title}: {task.id} is {verdict}, should be {expected}")
     return found
 
@@ -217,6 +222,7 @@ class Bench:
         self._reference = reference
         self._origin = origin(workspace)
         self._is_switched_ready = False
+        self._reached: dict[str, set[str] | None] = {}
 
     def prepare(self, variant: Variant) -> list[str]:
         """Creates the tree for a variant. Returns the problems that it finds."""
@@ -269,12 +275,15 @@ class Bench:
 
     def grade(self, variant: Variant, tasks: Sequence[Task], seeds: int) -> Graded:
         """Grades a variant with the ./tinykv of its tree."""
-        without = self._parts_without(variant.hole, tasks) if variant.proof == "ablation" else set()
-        spared = [
-            task.id
-            for task in tasks
-            if not variant.has(task) or (task.part in without and variant.hole not in task.holes)
-        ]
+        spared = {task.id: NOT_IN_IT for task in tasks if not variant.has(task)}
+        if variant.proof == "ablation":
+            others = [one for one in filter(variant.has, tasks) if variant.hole not in one.holes]
+            for task in others:
+                reached = self._holes_reached_by(task, seeds)
+                if reached is not None and variant.hole not in reached:
+                    spared[task.id] = PASSED
+        if len(spared) == len(tasks):
+            return Graded(variant, spared)
         name = "-".join(filter(None, (variant.proof, variant.hole)))
         tree = self._handout if variant.proof in LEVELS else self._switched
         report = tree.root / REPORT
@@ -288,7 +297,7 @@ class Bench:
         try:
             found = json_library.loads(report.read_text(encoding="utf-8"))
             verdicts = {task["task"]: task["verdict"] for task in found["tasks"]}
-            verdicts |= dict.fromkeys(spared, NOT_IN_IT)
+            verdicts |= spared
         except (OSError, ValueError, KeyError):
             log = self._log(name)
             return Graded(variant, {}, [f"{variant.title}: no report of the graders; see {log}"])
@@ -299,19 +308,20 @@ class Bench:
             graded.findings.append(f"{variant.title}: {found['points']} points, should be 0")
         return graded
 
-    def _parts_without(self, hole: str, tasks: Sequence[Task]) -> set[str]:
-        """Returns the parts whose graders lack the name of this hole, and so the hole itself.
+    def _holes_reached_by(self, task: Task, seeds: int) -> set[str] | None:
+        """Returns the holes that a task reaches if all are filled.
 
-        The servers that a grader starts lack it too. They use the same layers or lower ones.
+        Returns None if the task then fails, or does not record the holes that it names.
         """
-        programs = {
-            task.part: self._switched.program(PRESET, f"grade-{task.part}") for task in tasks
-        }
-        return {
-            part
-            for part, program in programs.items()
-            if program.is_file() and hole.encode() not in program.read_bytes()
-        }
+        if task.id not in self._reached:
+            words = ["grade", "--seeds", str(seeds), "--only", task.id]
+            # A copy may hide the checkout, so the folder must be outside of it.
+            with tempfile.TemporaryDirectory(prefix="tinykv-holes-") as folder:
+                log = f"reached-{task.id}"
+                status = self._tinykv(self._switched, log, words, {REACHED_HOLES: folder})
+                reached = set(os.listdir(folder))
+            self._reached[task.id] = reached if status == 0 and reached >= set(task.holes) else None
+        return self._reached[task.id]
 
     def _log(self, name: str) -> str:
         return shown(self._folder / f"{name}.log")
