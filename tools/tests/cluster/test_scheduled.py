@@ -33,6 +33,10 @@ class ScheduledTest(RunningTest):
             status_listen=address.parse(f"127.0.0.1:{first + 29}", "test"),
         )
         self.data = self.workspace.state / "stage3" / "data"
+        self.client("echo '{\"regions\": 1}'\n" * 9)
+
+    def client(self, script: str) -> None:
+        self.file("build/release/bin/tinykv-ctl", f"#!/bin/sh\n{script}").chmod(0o755)
 
     def names(self) -> list[str]:
         running = state.load(self.workspace)
@@ -64,6 +68,23 @@ class ScheduledTest(RunningTest):
         self.assertIn(f"TiKV's raw clients use {raw_port}\n", self.up(stage=4))
         self.assertEqual(self.flags("scheduler-1")[scheduled.RAW_PORT_FLAG], "1")
         self.assertNotIn(scheduled.RAW_PORT_FLAG, self.flags("store-1"))
+
+    def test_up_ends_only_when_store_list_shows_the_copies(self) -> None:
+        calls = self.file("calls")
+        self.client(
+            f"echo \"$*\" >> {calls}\n"
+            "for store in 1 2 3; do\n"
+            f"  echo \"{{\\\"regions\\\": $((store <= $(wc -l < {calls})))}}\"\n"
+            "done\n"
+        )
+        self.assertIn("copying the regions: 3 copies", self.up())
+        self.assertEqual(calls.read_text().count("--json store list\n"), 3)
+
+    def test_up_says_so_if_it_cannot_ask_for_the_stores(self) -> None:
+        self.client("echo 'the token is missing'; exit 3")
+        with contextlib.redirect_stderr(io.StringIO()) as errors:
+            self.assertIn("stage 3 is up", self.up())
+        self.assertIn("store list: the token is missing", errors.getvalue())
 
     def test_up_starts_a_scheduler_before_the_stores(self) -> None:
         text = self.up()

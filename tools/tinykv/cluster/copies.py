@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import json
 import time
 from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
 from ..console import Step, warn
+from ..process import capture
 from . import address as addresses, leader, server
 from .state import Cluster
 
 SECONDS_MAX = 60.0
+# Stores report to the scheduler only every ten seconds, and each look starts a program.
+LIST_POLL_SECONDS = 0.5
 
 
 def fewest(reports: Sequence[dict[str, Any] | None], wanted: int) -> int:
@@ -39,8 +43,23 @@ def replicas(cluster: Cluster) -> int:
     return 0
 
 
-def wait_for(cluster: Cluster) -> None:
-    """Returns when every region has its copies. After SECONDS_MAX, it only warns."""
+def listed_stores(client: Sequence[str]) -> int | None:
+    """Returns how many stores have a region according to `store list`, or None if that fails."""
+    try:
+        status, output = capture([*client, "--json", "store", "list"])
+        if status == 0:
+            return sum(json.loads(line)["regions"] > 0 for line in output.splitlines())
+    except (OSError, ValueError) as error:
+        output = str(error)
+    warn(f"cannot check the copies with tinykv-ctl store list: {output}")
+    return None
+
+
+def wait_for(cluster: Cluster, client: Sequence[str]) -> None:
+    """Returns when every region has its copies, and the scheduler knows it.
+
+    `client` is tinykv-ctl with the flags for this cluster. After SECONDS_MAX, this only warns.
+    """
     deadline = time.monotonic() + SECONDS_MAX
     with Step("copying the regions") as step:
         while True:
@@ -49,6 +68,13 @@ def wait_for(cluster: Cluster) -> None:
             if 0 < wanted <= found or time.monotonic() > deadline:
                 break
             time.sleep(server.POLL_SECONDS)
+        while 0 < wanted <= found and (listed := listed_stores(client)) is not None:
+            if listed >= wanted:
+                break
+            if time.monotonic() > deadline:
+                found = listed
+            step.progress("the stores report to the scheduler")
+            time.sleep(LIST_POLL_SECONDS)
         step.result("1 copy" if found == 1 else f"{found} copies")
     if not 0 < wanted <= found:
         warn("some regions lack copies, so the cluster cannot lose a store yet; see its dashboard")

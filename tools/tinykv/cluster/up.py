@@ -176,7 +176,7 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
                 state.remove(workspace)
             cluster = start_all(workspace, options, program)
     if cluster.schedulers:
-        copies.wait_for(cluster)
+        copies.wait_for(cluster, client_command(workspace, cluster))
     say(f"stage {options.stage} is up")
     describe_all(cluster)
     if raw := scheduled.raw_addresses(cluster):
@@ -294,13 +294,9 @@ def already_up(cluster: Cluster) -> int:
 
 def suggest(workspace: Workspace, cluster: Cluster) -> None:
     """Prints some commands that the user can paste."""
-    client = shown(solutions.tree_of(workspace, cluster.solution).program("release", "tinykv-ctl"))
+    words = client_command(workspace, cluster)
+    client = words[0] if client_finds(workspace) else " ".join(words)
     tls = security.folder_of(workspace)
-    if not client_finds(workspace):
-        reachable = [addresses.parse(m.address, "address").reachable for m in cluster.stores]
-        client += f" --address {','.join(str(where) for where in reachable)}"
-        if tls.exists():
-            client += f" --tls-ca {shown(tls / 'ca.crt')} {as_user(tls, 'admin')}"
     say("try")
     say(f"  {client} put hello world")
     say(f"  {client} get hello")
@@ -309,13 +305,24 @@ def suggest(workspace: Workspace, cluster: Cluster) -> None:
         say(f"  {client} store list")
         say("  ./tinykv up --add-store")
     if tls.exists() and client_finds(workspace):
-        say(f"  {client} {as_user(tls, 'reader')} put hello world    # is refused")
+        say(f"  {client} {' '.join(as_user(tls, 'reader'))} put hello world    # is refused")
     say("stop it with ./tinykv down")
 
 
-def as_user(tls: Path, user: str) -> str:
+def client_command(workspace: Workspace, cluster: Cluster) -> list[str]:
+    """Returns tinykv-ctl, and the flags with which it reaches a cluster as its administrator."""
+    program = solutions.tree_of(workspace, cluster.solution).program("release", "tinykv-ctl")
+    reachable = [addresses.parse(m.address, "address").reachable for m in cluster.stores]
+    words = [shown(program), "--address", ",".join(map(str, reachable))]
+    if (tls := security.folder_of(workspace)).exists():
+        words += ["--tls-ca", shown(tls / "ca.crt"), *as_user(tls, "admin")]
+    return words
+
+
+def as_user(tls: Path, user: str) -> list[str]:
     """Returns the flags with which tinykv-ctl shows the certificate of a user."""
-    return f"--tls-certificate {shown(tls / f'{user}.crt')} --tls-key {shown(tls / f'{user}.key')}"
+    certificate, key = shown(tls / f"{user}.crt"), shown(tls / f"{user}.key")
+    return ["--tls-certificate", certificate, "--tls-key", key]
 
 
 def client_finds(workspace: Workspace) -> bool:
