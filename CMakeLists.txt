@@ -21,14 +21,18 @@ find_package(rapidcheck REQUIRED)
 add_library(tinykv_testing INTERFACE)
 target_link_libraries(tinykv_testing INTERFACE rapidcheck rapidcheck_gtest GTest::gtest_main)
 
-if(TINYKV_WITH_GRPC)
+if(TINYKV_WITH_PROTOBUF)
   add_subdirectory(proto)             # messages and services of the protocol
 endif()
 add_subdirectory(common)              # environment, Storage interface, server, client
 add_subdirectory(lsm)                 # the storage engine; does not use proto, gRPC or stages
 if(TINYKV_WITH_GRPC)
   add_subdirectory(stage1-standalone) # a single store: StandaloneStorage, raw handlers
+endif()
+if(TINYKV_WITH_PROTOBUF)
   add_subdirectory(stage2-raftkv)     # a replicated store: Raft core, raftstore, server
+endif()
+if(TINYKV_WITH_GRPC)
   add_subdirectory(stage3-multiraft)  # many regions: splits, membership changes, leader transfers
   add_subdirectory(stage4-txn)        # transactions
   add_subdirectory(tools/ctl)         # the program tinykv-ctl

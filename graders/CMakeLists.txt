@@ -25,9 +25,13 @@ endif()
 if(TINYKV_WITH_GRPC)
   add_subdirectory(fakes)   # stand-ins for stores, schedulers and clusters
   add_subdirectory(stage1)  # the tasks of part 1
-  add_subdirectory(raft)    # a simulated Raft group
   add_subdirectory(cluster) # a simulated cluster of stores
+endif()
+if(TINYKV_WITH_PROTOBUF)
+  add_subdirectory(raft)    # a simulated Raft group
   add_subdirectory(stage2)  # the tasks of parts 2a to 2d
+endif()
+if(TINYKV_WITH_GRPC)
   add_subdirectory(stage3)
   add_subdirectory(stage4)  # the tasks of parts 4a to 4d, and 4f
   add_subdirectory(sql)     # the tasks of part 4e, and tests of SQL

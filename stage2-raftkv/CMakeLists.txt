@@ -54,6 +54,10 @@ tinykv_test(raft_core_test
   DEPENDS stage2_raft
   LABELS stage2)
 
+if(NOT TINYKV_WITH_GRPC)
+  return()
+endif()
+
 # stage2_raftstore runs the Raft groups of a store.
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 tinykv_library(stage2_raftstore

@@ -176,9 +176,10 @@ function(tinykv_finish_targets)
       continue()
     elseif(speed STREQUAL "warm" AND "tinykv_proto" IN_LIST needed)
       target_precompile_headers(${target} REUSE_FROM headers_of_services)
-    elseif(speed STREQUAL "cold" AND target MATCHES "_test$|^fuzz_" AND "raft_proto" IN_LIST needed)
+    elseif(speed STREQUAL "cold" AND target MATCHES "_test$|^fuzz_" AND "raft_proto" IN_LIST needed
+           AND TINYKV_WITH_GRPC)
       target_precompile_headers(${target} REUSE_FROM headers_of_service_tests)
-      target_link_libraries(${target} PRIVATE tinykv_testing)  # The headers were compiled with its macros.
+      target_link_libraries(${target} PRIVATE proto_includes tinykv_testing)  # The headers were compiled with these.
     elseif(speed STREQUAL "cold" AND target MATCHES "_test$")
       target_precompile_headers(${target} REUSE_FROM headers_of_tests)
     endif()

@@ -23,6 +23,24 @@ set(no_archives $<NOT:${archives}>)
 set(absl_libraries absl::status absl::statusor absl::strings absl::any_invocable absl::function_ref
     absl::flat_hash_map absl::btree)
 target_link_libraries(tinykv_absl INTERFACE "$<${no_archives}:${absl_libraries}>")
+
+# tinykv_protobuf is all that the messages of Raft need. So part 2a also builds without gRPC.
+add_library(tinykv_protobuf INTERFACE)
+set(TINYKV_WITH_PROTOBUF ${TINYKV_WITH_GRPC})
+if(NOT TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE STREQUAL "thread")
+  pkg_check_modules(PROTOBUF QUIET IMPORTED_TARGET GLOBAL protobuf)
+  if(PROTOBUF_FOUND)
+    target_link_libraries(tinykv_protobuf INTERFACE PkgConfig::PROTOBUF)
+    set(TINYKV_WITH_PROTOBUF ON)
+  else()
+    message(STATUS "No protobuf; this build lacks part 2a")
+  endif()
+endif()
+if(TINYKV_WITH_PROTOBUF)
+  find_program(PROTOC_PROGRAM protoc REQUIRED)
+  execute_process(COMMAND ${PROTOC_PROGRAM} --version OUTPUT_VARIABLE protoc_version)
+  string(REGEX MATCH "^libprotoc 3\\." TINYKV_HAS_PROTOBUF_3 "${protoc_version}")
+endif()
 if(NOT TINYKV_WITH_GRPC)
   return()
 endif()
@@ -40,10 +58,7 @@ else()
   message(STATUS "No usable jemalloc; servers use the allocator of the C library")
 endif()
 
-find_program(PROTOC_PROGRAM protoc REQUIRED)
 find_program(GRPC_CPP_PLUGIN_PROGRAM grpc_cpp_plugin REQUIRED)
-execute_process(COMMAND ${PROTOC_PROGRAM} --version OUTPUT_VARIABLE protoc_version)
-string(REGEX MATCH "^libprotoc 3\\." TINYKV_HAS_PROTOBUF_3 "${protoc_version}")
 
 # pkg-config needs seconds to list gRPC's libraries, and pkg_check_modules() would call it more than ten times.
 if(NOT DEFINED TINYKV_GRPC_ARCHIVE)
@@ -67,6 +82,7 @@ if(NOT TINYKV_GRPC_ARCHIVE)
   find_package(gRPC CONFIG REQUIRED)
   target_link_libraries(tinykv_grpc INTERFACE gRPC::grpc++_reflection gRPC::grpc++
     "$<TARGET_NAME_IF_EXISTS:absl::log_initialize>")
+  target_link_libraries(tinykv_protobuf INTERFACE tinykv_grpc)  # It knows which protobuf it was built with.
   # An Abseil that was built with NDEBUG lacks an empty function that its header calls without NDEBUG. We keep
   # assertions on, so we add the function.
   include(CheckCXXSourceCompiles)
@@ -95,3 +111,4 @@ list(JOIN theirs ",-l" theirs)
 set(theirs -Wl,--start-group,-Bstatic,-lgrpc++_reflection,-l${theirs},-Bdynamic,--end-group)
 target_link_libraries(tinykv_grpc INTERFACE
   "$<${no_archives}:grpc++_reflection;grpc++;grpc;gpr;protobuf;absl::synchronization>" "$<${archives}:${theirs};${others}>")
+target_link_libraries(tinykv_protobuf INTERFACE $<${no_archives}:protobuf>)

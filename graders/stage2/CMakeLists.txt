@@ -14,6 +14,10 @@ tinykv_library(stage2a_tasks
   DEPENDS raft_world)
 tinykv_program(grade-2a SOURCES main_2a.cc DEPENDS stage2a_tasks)
 
+if(NOT TINYKV_WITH_GRPC)
+  return()
+endif()
+
 # stage2bc_tasks contains the tasks of parts 2b and 2c.
 tinykv_library(stage2bc_tasks
   SOURCES

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -17,6 +18,7 @@ PRESETS = {
     "debug": "not optimised, for a debugger",
     "asan": "AddressSanitizer and UndefinedBehaviorSanitizer",
     "tsan": "ThreadSanitizer, without the parts that need gRPC",
+    "nogrpc": "like release, but only the engine and part 2a; needs no gRPC",
 }
 
 # Maps the name of each program in bin/ to its target.
@@ -79,11 +81,19 @@ def preset(word: str) -> str:
     return word
 
 
-def build(workspace: Workspace, preset: str, targets: Sequence[str] = ()) -> None:
-    """Installs missing packages and compiles `targets` of a preset, by default all."""
-    setup.ensure(packages.BUILD)
+def build(workspace: Workspace, preset: str, targets: Sequence[str] = (), name: str = "") -> None:
+    """Installs missing packages and compiles `targets` of a preset, by default all.
+
+    The output calls them `name`, or else lists them.
+    """
+    setup.ensure(packages_for(preset))
     configure(workspace, preset)
-    compile_targets(workspace, preset, targets)
+    compile_targets(workspace, preset, targets, name)
+
+
+def packages_for(preset: str) -> dict[str, str]:
+    """Returns the packages that a preset needs."""
+    return packages.WITHOUT_GRPC if preset == "nogrpc" else packages.BUILD
 
 
 def fill_bin(workspace: Workspace, preset: str) -> None:
@@ -136,7 +146,34 @@ def stamp(workspace: Workspace, preset: str) -> Path:
     return workspace.build(preset) / ".configured"
 
 
-def compile_targets(workspace: Workspace, preset: str, targets: Sequence[str]) -> None:
+class TimeLeft:
+    """Estimates the rest of a build from the pace of its steps since the first compiled file.
+
+    The steps before that only generate sources, and take no time.
+    """
+
+    # Earlier, an estimate would jump up and down.
+    SECONDS_MIN = 30
+    STEPS_MIN = 6
+
+    def __init__(self) -> None:
+        self._first: tuple[int, float] | None = None
+
+    def text(self, line: str, done: int, total: int, now: float) -> str:
+        """Returns the estimate after a line of ninja, or "" if there is none yet."""
+        if self._first is None:
+            self._first = (done, now) if "Building CXX" in line else None
+            return ""
+        steps, seconds = done - self._first[0], now - self._first[1]
+        if steps < self.STEPS_MIN or seconds < self.SECONDS_MIN:
+            return ""
+        minutes = round(seconds / steps * (total - done) / 60)
+        return f" (about {minutes} min left)" if minutes else " (less than a minute left)"
+
+
+def compile_targets(
+    workspace: Workspace, preset: str, targets: Sequence[str], name: str = ""
+) -> None:
     """Runs ninja. Errors: Failure with the compiler output."""
     folder = workspace.build(preset)
     command = ["cmake", "--build", folder, "--parallel", str(cores())]
@@ -144,14 +181,15 @@ def compile_targets(workspace: Workspace, preset: str, targets: Sequence[str]) -
         command += ["--target", *targets]
     said: list[str] = []
     steps = 0
-    what = f"building {preset}" if not targets else f"building {' and '.join(targets)}"
-    with Step(what) as step:
+    left = TimeLeft()
+    with Step(f"building {name or ' and '.join(targets) or preset}") as step:
 
         def on_line(line: str) -> None:
             nonlocal steps
             if match := PROGRESS.match(line):
                 steps += 1
-                step.progress(f"{match[1]}/{match[2]}")
+                estimate = left.text(line, int(match[1]), int(match[2]), time.monotonic())
+                step.progress(f"{match[1]}/{match[2]}{estimate}")
             elif line != "ninja: no work to do.":
                 said.append(line)
 

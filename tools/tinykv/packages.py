@@ -43,6 +43,17 @@ BUILD = {
     "libnghttp2-dev": "the load generator's connections",
 }
 
+# The preset nogrpc needs only these.
+WITHOUT_GRPC = {
+    name: BUILD[name]
+    for name in (
+        *("g++", "cmake", "ninja-build", "pkg-config", "ccache", "mold"),
+        *("libprotobuf-dev", "protobuf-compiler", "libabsl-dev", "libasio-dev", "libzstd-dev"),
+        *("libxxhash-dev", "libspdlog-dev", "libcli11-dev", "nlohmann-json3-dev"),
+        *("libgtest-dev", "librapidcheck-dev"),
+    )
+}
+
 # These only save time. A user who cannot install them builds without them.
 OPTIONAL = {"ccache", "mold"}
 

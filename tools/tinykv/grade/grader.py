@@ -24,7 +24,7 @@ from .result import Report, TaskResult
 from .verdicts import Judgement
 
 # The presets that can grade, with the factor for their time limits.
-SLOWNESS = {"release": 1, "debug": 5, "asan": 10}
+SLOWNESS = {"release": 1, "debug": 5, "asan": 10, "nogrpc": 1}
 
 LIST_SECONDS_MAX = 30
 
