@@ -23,7 +23,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - {name: release, command: test --preset release}
+          - {name: release, command: test --all}
           - {name: asan, command: test --preset asan}
           - {name: tsan, command: test --preset tsan}
           - {name: clients, command: clients}

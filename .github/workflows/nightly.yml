@@ -22,7 +22,7 @@ jobs:
         include:
           - {name: simulations, command: grade --seeds 10000 --seed-base "$SEED" --json report.json}
           - {name: simulations with asan, command: grade --preset asan --seed-base "$SEED" --json report.json}
-          - {name: properties, command: test}
+          - {name: properties, command: test --all}
           - {name: engine with asan, command: test --preset asan --label lsm, scale: 2}
           - {name: fuzzers, command: fuzz --seconds 60}
           - {name: generated mutants, command: mutants --generate --jobs 4 --json report.json}

@@ -195,6 +195,9 @@ function(tinykv_server name)
 endfunction()
 
 # tinykv_test(NAME SOURCES foo_test.cc DEPENDS … LABELS stage1) creates a GoogleTest program, which is one ctest case.
+#
+# It also gets the label "quick" or "slow", and only `./tinykv test --all` builds and runs slow ones. A test is slow if
+# it has this label, starts servers, or belongs to the graders or the tools.
 function(tinykv_test name)
   if(NOT PROJECT_IS_TOP_LEVEL)
     return()
@@ -202,6 +205,12 @@ function(tinykv_test name)
   tinykv_parse_target(cold ${ARGN})
   tinykv_program(${name} SOURCES ${ARG_SOURCES} SPEED ${ARG_SPEED} DEPENDS ${ARG_DEPENDS} tinykv_testing)
   target_compile_definitions(${name} PRIVATE ${ARG_DEFINITIONS})
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if("server" IN_LIST ARG_LABELS OR folder MATCHES "^(graders|tools)/")
+    list(APPEND ARG_LABELS slow)
+  elseif(NOT "slow" IN_LIST ARG_LABELS)
+    list(APPEND ARG_LABELS quick)
+  endif()
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT 1200 LABELS "${ARG_LABELS}")
 endfunction()

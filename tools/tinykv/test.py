@@ -1,7 +1,8 @@
 """./tinykv test: builds a preset and runs its tests.
 
-Without --label, the preset release also grades the tasks of the course, and runs the tests of
-./tinykv, a short soak, and the quick checks of lint.
+The preset release has two sets of checks. The quick ones are the unit tests, the tasks of the
+course, a real cluster under a few faults, and the quick checks of lint. The slow ones are the test
+programs with the label "slow", the tests of ./tinykv, all faults, and the budget of the build.
 """
 
 from __future__ import annotations
@@ -13,12 +14,12 @@ import re
 import shutil
 import subprocess
 import unittest
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from . import build, gtest_report, packages, sanitizers, setup
+from . import build, gtest_report, sanitizers, setup
 from .console import GREEN, RED, Failure, Step, colour, report, say
 from .flags import Parser
 from .grade import points
@@ -32,10 +33,20 @@ from .workspace import Workspace, shown
 # Matches the result lines of ctest: " 3/20 Test  #3: lsm_test ....   Passed    0.12 sec".
 CTEST_RESULT = re.compile(r"^\s*\d+/\d+ Test\s+#\d+: ")
 
+QUICK = "quick"
+SLOW = "slow"  # This is also the label of the slow test programs; see tinykv_test().
+
+HELP = """\
+By default, this runs the unit tests, the graders of all stages, a real cluster under a few faults,
+and the house rules. The slow checks are the tests of servers, of simulated clusters, of the graders
+and of this script, a cluster under all faults, and the budget of the build.
+
+Other presets than release run all their test programs, and nothing else."""
+
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv test with the flags in `words`."""
-    parser.epilog = "Only release runs lint and the tests of this script."
+    parser.epilog = HELP
     parser.add_argument(
         "--preset",
         default="release",
@@ -43,7 +54,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         type=build.preset,
         help=f"{', '.join(build.PRESETS)} (default: release)",
     )
-    parser.add_argument(
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument("--all", action="store_true", help="also run the slow checks")
+    which.add_argument("--slow", action="store_true", help="run only the slow checks")
+    which.add_argument(
         "--label",
         action="append",
         default=[],
@@ -51,25 +65,32 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help="build and run only the test programs with this label, such as lsm; may be repeated",
     )
     options = parser.parse(words)
-    return run(workspace, options.preset, options.label)
+    if options.slow and options.preset != "release":
+        parser.error("--slow needs the preset release")
+    sets = [QUICK, SLOW] if options.all else [SLOW] if options.slow else [QUICK]
+    return run(workspace, options.preset, options.label, sets)
 
 
-def run(workspace: Workspace, preset: str, labels: Sequence[str] = ()) -> int:
-    """Runs the tests of a preset: all, or the programs with one of `labels`.
+def run(
+    workspace: Workspace, preset: str, labels: Sequence[str] = (), sets: Collection[str] = (QUICK,)
+) -> int:
+    """Runs the programs with one of `labels`. Without labels, runs `sets` of the preset release,
+    or all programs of another preset.
 
     The last line that it prints is "N passed, N failed".
     """
     total = Tally()
     try:
-        setup.ensure(packages.BUILD)
-        build.build(workspace, preset, programs_with(workspace, preset, labels) if labels else ())
-        total.add(run_ctest(workspace, preset, labels))
-        if preset == "release" and not labels:
-            total.add(run_graders(workspace))
-            if not workspace.is_handout:
-                total.add(run_own_tests(workspace))
-                total.add(run_soak(workspace))
-            total.add(run_lint(workspace))
+        setup.ensure(build.packages_for(preset))
+        if labels or preset != "release":
+            programs = programs_with(workspace, preset, labels) if labels else ()
+            build.build(workspace, preset, programs, preset)
+            total.add(run_ctest(workspace, preset, labels))
+        else:
+            if QUICK in sets:
+                run_quick_checks(workspace, total)
+            if SLOW in sets:
+                run_slow_checks(workspace, total)
     except Failure as failure:
         report(failure)
         total.failed.append(FailedCase(f"./tinykv test --preset {preset}", str(failure)))
@@ -77,6 +98,35 @@ def run(workspace: Workspace, preset: str, labels: Sequence[str] = ()) -> int:
         total.failed.append(FailedCase(f"./tinykv test --preset {preset}", "no test ran"))
     show(total)
     return 1 if total.failed else 0
+
+
+def quick_targets(workspace: Workspace) -> list[str]:
+    """Returns the unit tests and the graders."""
+    graders = [part.program for part in points.load(workspace).parts]
+    return [*programs_with(workspace, "release", [QUICK]), *dict.fromkeys(graders)]
+
+
+def run_quick_checks(workspace: Workspace, total: Tally) -> None:
+    """Builds only what the quick checks need, runs them, and adds them to `total`."""
+    build.build(workspace, "release", quick_targets(workspace), "the unit tests and the graders")
+    total.add(run_ctest(workspace, "release", [QUICK]))
+    total.add(run_graders(workspace))
+    if not workspace.is_handout:
+        total.add(run_soak(workspace, is_short=True))
+    total.add(run_lint(workspace))
+
+
+def run_slow_checks(workspace: Workspace, total: Tally) -> None:
+    """Builds everything, runs the slow checks, and adds them to `total`."""
+    build.build(workspace, "release")
+    if SLOW in programs_by_label(workspace, "release"):
+        total.add(run_ctest(workspace, "release", [SLOW]))
+    if not workspace.is_handout:
+        from .product import build_budget  # Hand-outs lack this module.
+
+        total.add(run_own_tests(workspace))
+        total.add(run_soak(workspace, is_short=False))
+        total.add(build_budget.check(workspace, quick_targets(workspace)))
 
 
 def show(total: Tally) -> None:
@@ -90,14 +140,20 @@ def show(total: Tally) -> None:
     say(colour(str(total), RED if total.failed else GREEN))
 
 
-def programs_with(workspace: Workspace, preset: str, labels: Sequence[str]) -> list[str]:
-    """Returns the test programs with one of `labels`. Errors: Failure if a label is unknown."""
+def programs_by_label(workspace: Workspace, preset: str) -> dict[str, list[str]]:
+    """Returns the test programs that have each label."""
     build.configure(workspace, preset)
     programs: dict[str, list[str]] = {}
     for case in cases(workspace.build(preset)):
         for item in case["properties"]:
             for label in item["value"] if item["name"] == "LABELS" else ():
                 programs.setdefault(label, []).append(case["name"])
+    return programs
+
+
+def programs_with(workspace: Workspace, preset: str, labels: Sequence[str]) -> list[str]:
+    """Returns the test programs with one of `labels`. Errors: Failure if a label is unknown."""
+    programs = programs_by_label(workspace, preset)
     if unknown := [label for label in labels if label not in programs]:
         raise Failure(f"no test has the label {unknown[0]} (labels: {', '.join(sorted(programs))})")
     return [name for label in labels for name in programs[label]]
@@ -235,12 +291,12 @@ def run_lint(workspace: Workspace) -> Tally:
     return run_checks(quick_checks(workspace))
 
 
-def run_soak(workspace: Workspace) -> Tally:
-    """Injects each fault once into a real cluster. Each counts as a test case."""
-    from .soak.command import run_once  # Hand-outs of early stages lack this module.
+def run_soak(workspace: Workspace, *, is_short: bool) -> Tally:
+    """Injects a few faults, or all, into a real cluster. Each counts as a test case."""
+    from .soak.command import run_once, run_short  # Hand-outs of early stages lack this module.
 
     say("injecting faults into a cluster under load …")
-    outcome = run_once(workspace)
+    outcome = run_short(workspace) if is_short else run_once(workspace)
     failed = [
         FailedCase(f"soak: {verdict.name}", verdict.figures)
         for verdict in outcome.verdicts

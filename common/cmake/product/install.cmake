@@ -36,4 +36,4 @@ install(FILES common/cmake/product/TinyKVConfig.cmake DESTINATION lib/cmake/Tiny
 add_test(NAME install_test
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
           -P ${PROJECT_SOURCE_DIR}/common/cmake/product/install_test.cmake)
-set_tests_properties(install_test PROPERTIES TIMEOUT 1200 LABELS common)
+set_tests_properties(install_test PROPERTIES TIMEOUT 1200 LABELS "common;slow")

@@ -169,8 +169,16 @@ def check_history(file: Path, duration_minutes: float) -> None:
         raise UsageError(f"--history: cannot write {file}: {error.strerror}") from None
 
 
+def run_short(workspace: Workspace) -> Outcome:
+    """Injects a few faults into the newest stage, for ./tinykv test."""
+    network = best_network()
+    only = ["kill-leader", "pause-leader", "kill-all"]
+    options = Options(stage=newest(workspace, network), network=network, rate=300, only=only)
+    return build_and_run(workspace, options)
+
+
 def run_once(workspace: Workspace) -> Outcome:
-    """Injects each fault once, for ./tinykv test. The load is low, as other tests may run."""
+    """Injects each fault once, for ./tinykv test --all. The load is low, for busy machines."""
     network = best_network()
     # A test of its own runs transactions on real servers (tools/soak/bank_test.cc).
     stage = min(newest(workspace, network), plans.TRANSACTIONS - 1)

@@ -1,0 +1,71 @@
+"""Checks that the first builds of our users do not grow.
+
+The measure is the size of the object files. It follows the compile time, but depends neither on the
+speed of the machine nor on the compiler cache. It does depend on the compiler.
+"""
+
+from __future__ import annotations
+
+import platform
+import re
+from collections.abc import Mapping, Sequence
+
+from ..build import BIN
+from ..console import Failure, say
+from ..gtest_report import FailedCase, Tally
+from ..process import capture
+from ..workspace import Workspace
+
+# The budgets are in MiB, and a tenth above the sizes at which they were set. A feature that needs
+# more must first save it elsewhere.
+BUDGETS = {
+    "GNU 12 on x86_64": {"up": 195, "test": 338, "grade 1": 70},
+}
+
+OBJECT = re.compile(r" -o (\S+\.o) ")
+NAMED_OBJECTS = 3
+
+
+def check(workspace: Workspace, test_targets: Sequence[str]) -> Tally:
+    """Compares the release build with the budgets. REQUIRES: it is complete."""
+    compiler = compiler_of(workspace)
+    if compiler not in BUDGETS:
+        return Tally(skipped=[f"build budget: there is none for {compiler}"])
+    up = objects_of(workspace, list(BIN.values()))
+    test = objects_of(workspace, test_targets)
+    after_up = {name: size for name, size in test.items() if name not in up}
+    builds = {"up": up, "test": after_up, "grade 1": objects_of(workspace, ["grade-1"])}
+    total = Tally()
+    for command, budget in BUDGETS[compiler].items():
+        total.add(compared(command, builds[command], budget))
+    return total
+
+
+def compared(command: str, objects: Mapping[str, int], budget: int) -> Tally:
+    """Prints the size of the objects of a command, and returns it as a test case."""
+    size = f"{sum(objects.values()) / 2**20:.1f} MiB in {len(objects)} objects"
+    say(f"build budget: {command}: {size}, of {budget} MiB")
+    if sum(objects.values()) <= budget * 2**20:
+        return Tally(passed=1)
+    largest = sorted(objects, key=objects.__getitem__, reverse=True)[:NAMED_OBJECTS]
+    lines = [f"the first ./tinykv {command} compiles {size}; the budget is {budget} MiB"]
+    lines += [f"{objects[name] / 2**20:.1f} MiB: {name}" for name in largest]
+    return Tally(failed=[FailedCase(f"build budget: {command}", "\n".join(lines))])
+
+
+def objects_of(workspace: Workspace, targets: Sequence[str]) -> dict[str, int]:
+    """Returns the size of each object file that these targets need."""
+    folder = workspace.build("release")
+    status, commands = capture(["ninja", "-C", folder, "-t", "commands", *targets])
+    names = OBJECT.findall(commands)
+    if status != 0 or not names:
+        raise Failure("ninja did not list the objects of the build; see above", commands[-1000:])
+    return {name: (folder / name).stat().st_size for name in names}
+
+
+def compiler_of(workspace: Workspace) -> str:
+    """Returns the compiler of the release build, such as "GNU 12 on x86_64"."""
+    files = workspace.build("release").glob("CMakeFiles/*/CMakeCXXCompiler.cmake")
+    text = max(files, key=lambda file: file.stat().st_mtime).read_text(encoding="utf-8")
+    name, major = re.findall(r'set\(CMAKE_CXX_COMPILER_(?:ID|VERSION) "(\w+)', text)
+    return f"{name} {major} on {platform.machine()}"
