@@ -229,9 +229,9 @@ class ClusterTest(ScratchTest):
         self.wait_until(lambda: text in self.ctl("--deadline", "2s", "doctor").stdout)
         self.assertEqual(self.last.returncode, 1)
 
-    def follow(self, title, **values):
+    def follow(self, title, page="recovery.md", **values):
         """Runs the commands in a section of the manual, and says yes. Returns their output."""
-        section = (ROOT / "docs/recovery.md").read_text().split(f"## {title}\n")[1]
+        section = (ROOT / "docs" / page).read_text().split(f"## {title}\n")[1]
         script = section.split("```")[1].removeprefix("sh").replace("\\\n", "").strip()
         output = ""
         for line in re.sub(r"\b[A-Z]+\b", lambda name: str(values[name[0]]), script).splitlines():

@@ -61,7 +61,7 @@ class Verdicts(ScratchTest):
             self.assertRaisesRegex(UsageError, message, cli.dispatch, self.workspace, words)
 
 
-@unittest.skipIf(here().is_handout, "the README of a hand-out has no examples")
+@unittest.skipIf(here().is_handout, "a hand-out lacks docs/examples")
 class Examples(unittest.TestCase):
     """Reads the documents of this tree."""
 

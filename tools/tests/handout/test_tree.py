@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import re
 import subprocess
 from pathlib import Path
 
@@ -255,3 +256,23 @@ class ThisCourseTest(ScratchTest):
         self.assertIn("grade", said)
         self.assertNotIn("handout", said)
         self.assertEqual(Path(made / "HANDOUT").read_text().count("\n"), 1)
+        self.assert_no_page_is_about_missing_commands(made, said)
+
+    def assert_no_page_is_about_missing_commands(self, made: Path, help_text: str) -> None:
+        """Reads the examples. The book may also say what to run in a checkout of the course."""
+        names = [name for group in cli.COMMANDS.values() for name in group]
+        tools = [name for name in names if f"\n  {name} " not in help_text]
+        source = (here().root / "tools/ctl/product/operator_arguments.cc").read_text()
+        ctl = re.findall(r'(?:\(app, |add_subcommand\()"([\w-]+)"', source)
+        ctl.remove("scheduler")  # This one is `recover scheduler`.
+        self.assertLessEqual({"package", "doctor", "gc", "restore"}, {*tools, *ctl})
+        missing = re.compile(
+            rf"^ *(?:\$ )?(?:\./tinykv (?:{'|'.join(tools)}|soak --large)"
+            rf"|\S*tinykv-ctl (?:--\S+ (?:[A-Z]+ )?)*(?:{'|'.join(ctl)}|backup --to))(?!\S)",
+            re.MULTILINE,
+        )
+        self.assertTrue(missing.search((here().root / "docs/recovery.md").read_text()))
+        pages = set(made.glob("docs/**/*.md")) - set(made.glob("docs/book/**/*.md"))
+        self.assertIn(made / "docs/ctl.md", pages)
+        for page in pages:
+            self.assertEqual(missing.findall(page.read_text(encoding="utf-8")), [], page.name)

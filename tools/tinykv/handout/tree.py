@@ -23,7 +23,24 @@ from . import leaks, open_classes, trim
 from .open_classes import OpenClass
 
 # These belong to the manual of the product. In a hand-out, links to them become plain text.
-MANUAL_OF_PRODUCT = ("docs/benchmarks.md", "docs/examples/", "docs/simulation.md", "tools/packaging/")
+MANUAL_OF_PRODUCT = (
+    "docs/backup.md",
+    "docs/benchmarks.md",
+    "docs/changelog.md",
+    "docs/disks.md",
+    "docs/examples/",
+    "docs/formats/backup.md",
+    "docs/install.md",
+    "docs/old-versions.md",
+    "docs/recovery.md",
+    "docs/simulation.md",
+    "docs/soak.md",
+    "docs/store-benchmarks.md",
+    "docs/trace.png",
+    "docs/untested.md",
+    "docs/upgrading.md",
+    "tools/packaging/",
+)
 
 # A hand-out lacks every folder named product/, and the files whose path begins like this.
 REFERENCE_ONLY = (
@@ -36,6 +53,7 @@ REFERENCE_ONLY = (
     ".github/workflows/release.yml",
     "CONTRIBUTING.md",
     "README.md",  # Students get graders/handout/README.md instead.
+    "docs/README.md",
     "docs/development.md",
     "docs/instructor.md",
     "graders/handout/",

@@ -164,7 +164,8 @@ def needed_documents(texts: Mapping[str, str], stage: str) -> set[str]:
         for name in book
         for link in LINK.finditer(texts[name])
     }
-    return book | {path for path in named | linked if re.match(r"docs/(?!book/)", path)}
+    others = {path for path in named | linked if re.match(r"docs/(?!book/)", path)}
+    return book | others | {"docs/handout.md"}  # The README links to it.
 
 
 def is_always_needed(name: str) -> bool:

@@ -209,8 +209,8 @@ def test_client(workspace: Workspace, programs: Path, name: str) -> list[str]:
     """Installs a client and runs its tests. Prints and returns their verdicts."""
     client = CLIENTS[name]
     tests = list(client.tests)
-    if workspace.is_handout:  # Its README has no examples, and its scheduler has no raw port.
-        tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != "README.md"]
+    if workspace.is_handout:  # Only the product runs the examples, and has a raw port.
+        tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != "docs/clients.md"]
     else:
         tests += [at_raw_port(test) for test in tests if test.mode == "raw"]
     try:
