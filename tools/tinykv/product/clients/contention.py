@@ -8,6 +8,7 @@ import json
 import statistics
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
 
 from ..bench.cluster import temporary_folder
 from ...console import Failure, Step, say
@@ -23,6 +24,7 @@ ROW = (
     "{kind:<11}  {ops_per_second:9.0f}  {ratio:5.2f}  {p50_ms:7.1f}  {slowest_ms:10.0f}"
     "  {commits_min} to {commits_max}"
 )
+TARGET_RATIO = 2
 
 # The results of each kind.
 Round = dict[str, dict[str, float]]
@@ -67,13 +69,19 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     if not all(one["optimistic"]["ops_per_second"] for one in rounds):
         raise Failure("no optimistic transaction has committed in time; raise --seconds")
     rows = [summary(kind, rounds) for kind in KINDS]
-    say("\n".join([HEADER, *map(ROW.format_map, rows)]))
+    say("\n".join([HEADER, *map(ROW.format_map, rows), *map(target_line, rows[1:])]))
     if options.json:
         write_atomically(options.json, json.dumps({"rows": rows}, indent=2) + "\n")
     return 0
 
 
-def summary(kind: str, rounds: Sequence[Round]) -> dict[str, object]:
+def target_line(row: dict[str, Any]) -> str:
+    """Returns whether a row of pessimistic transactions meets the target."""
+    verdict = "met" if row["ratio"] >= TARGET_RATIO else "MISSED"
+    return f"{row['kind']}: at least {TARGET_RATIO} times the optimistic rate: {verdict}"
+
+
+def summary(kind: str, rounds: Sequence[Round]) -> dict[str, Any]:
     """Returns the medians and the extremes of all rounds."""
     values = {name: [one[kind][name] for one in rounds] for name in rounds[0][kind]}
     ratios = [one[kind]["ops_per_second"] / one["optimistic"]["ops_per_second"] for one in rounds]
