@@ -50,7 +50,7 @@ COMMANDS = {
             "grade.command", "grade the tasks of the course, and explain each failure"
         ),
         "update": Command("update", "merge a newer hand-out into your tree, and keep your work"),
-        "test": Command("test", "build, run all tests and checks; ends with 'N passed, N failed'"),
+        "test": Command("test", "build, run the tests and graders; ends with 'N passed, N failed'"),
         "lint": Command("lint.command", "check the formatting, the house rules and clang-tidy"),
         "bench": Command("product.bench.command", "measure TinyKV next to a baseline"),
         "soak": Command(
