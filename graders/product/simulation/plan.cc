@@ -1,5 +1,6 @@
 #include "graders/product/simulation/plan.h"
 
+#include <algorithm>
 #include <chrono>
 #include <initializer_list>
 
@@ -34,6 +35,16 @@ std::set<Feature> DrawFeatures(Random& random) {
   return features;
 }
 
+// Returns the lowest cluster.region_requests at which regions without clients still merge. A pair
+// may have a quarter of it, and frequent garbage collection alone can send more.
+uint64_t RegionRequestsMin(const Plan& plan, uint64_t keep_seconds) {
+  if (!plan.Has(Feature::kMerge) || plan.manual_gc) return 0;
+  // Each store sends a region up to this many requests in the time for which it keeps versions.
+  constexpr uint64_t kRequestsOfCollector = 30;
+  const uint64_t requests_of_pair = 2 * plan.stores * kRequestsOfCollector / keep_seconds;
+  return 4 * requests_of_pair;
+}
+
 void DrawFlags(Random& random, Plan& plan) {
   std::vector<std::string> common;
   const auto set = [](std::vector<std::string>& flags, const char* name, const auto& value) {
@@ -51,8 +62,11 @@ void DrawFlags(Random& random, Plan& plan) {
 
   std::vector<std::string>& store = plan.store_flags = common;
   set(store, "cluster.region-bytes", plan.region_bytes);
-  set(store, "cluster.region-requests", OneOf(random, {60, 10'000}));
-  set(store, "txn.keep-versions", Concat(OneOf(random, {10, 20}), 's'));
+  const uint64_t region_requests = OneOf(random, {60, 10'000});
+  const uint64_t keep_seconds = OneOf(random, {10, 20});
+  set(store, "cluster.region-requests",
+      std::max(region_requests, RegionRequestsMin(plan, keep_seconds)));
+  set(store, "txn.keep-versions", Concat(keep_seconds, 's'));
   set(store, "txn.manual-gc", plan.manual_gc ? "true" : "false");
 
   std::vector<std::string>& scheduler = plan.scheduler_flags = common;

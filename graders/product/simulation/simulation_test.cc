@@ -138,8 +138,8 @@ TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
     ++failures;
     ADD_FAILURE() << child->Report(seeds == 1 ? SIZE_MAX : kShownLogBytes);
   }
-  if (seeds == 1 || failures > 0) return;
-  std::cout << coverage.Table();
+  if (seeds > 1) std::cout << coverage.Table();
+  if (failures > 0) return;
   const std::vector<std::string> none;
   EXPECT_EQ(seeds >= kSeedsForFeatures ? coverage.MissingFeatures() : none, none);
   EXPECT_EQ(seeds >= kSeedsForPairs ? coverage.MissingPairs() : none, none);
