@@ -14,6 +14,7 @@ set(TINYKV_SANITIZE "" CACHE STRING "sanitizer to build with: empty, address or 
 # because they are not instrumented. The core of common, the engine and the simulation do not need
 # gRPC, so ThreadSanitizer still checks them.
 option(TINYKV_WITH_GRPC "build what needs gRPC: server, client, stages" ON)
+option(TINYKV_WITH_PROTOBUF "without gRPC: build part 2a, which needs only protobuf" OFF)
 
 # The folders named product/ have what the course does not need. A hand-out lacks them.
 option(TINYKV_PRODUCT "build the folders named product/" ON)

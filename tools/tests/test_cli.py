@@ -43,6 +43,7 @@ class CliTest(ScratchTest):
         self.assert_usage_error(["test", "--preset", "all"], "presets: release, debug, asan, tsan")
 
     def test_an_invalid_argument_is_named(self) -> None:
+        self.assert_usage_error(["grade", "2", "--preset", "nogrpc"], "part 2b needs gRPC")
         self.assert_usage_error(["frobnicate"], "unknown command 'frobnicate' (")
         self.assert_usage_error(["up", "--stage", "one"], "--stage")
         self.assert_usage_error(["up", "--stage", "1", "--stores", "3"], "--stores 3")

@@ -11,6 +11,7 @@ from unittest import mock
 
 from tinykv import gtest_report, test
 from tinykv.console import Failure
+from tinykv.flags import Parser
 from tinykv.grade.result import Report, TaskResult
 from tinykv.gtest_report import Program, Tally
 
@@ -140,6 +141,14 @@ class CtestTest(ScratchTest):
             with self.assertRaisesRegex(Failure, r"no test has the label x \(labels: c, g, p\)"):
                 test.programs_with(self.workspace, "release", ["x"])
 
+    def test_a_new_test_is_known_before_the_next_build(self) -> None:
+        self.run_ctest("good")
+        added = "add_test(NAME new COMMAND new)\nset_tests_properties(new PROPERTIES LABELS n)\n"
+        self.file("CMakeLists.txt", CMAKE + added)
+        os.utime(self.workspace.build("release") / "build.ninja", (1, 1))
+        with mock.patch("tinykv.build.configure"):
+            self.assertEqual(test.programs_with(self.workspace, "release", ["n"]), ["new"])
+
     def test_no_tests_are_a_failure(self) -> None:
         self.assertEqual(str(self.run_ctest()), "0 passed, 1 failed")
 
@@ -167,6 +176,37 @@ class RunTest(ScratchTest):
     def test_a_run_without_a_test_fails(self) -> None:
         code, text = self.run_with(Tally())
         self.assertEqual((code, text.splitlines()[-1]), (1, "0 passed, 1 failed"))
+
+    def checks_of(self, *flags: str) -> list[str]:
+        """Runs the command in a checkout, and returns what it builds and checks."""
+        done = []
+
+        def check(name):
+            def run(_workspace, *arguments, **options):
+                done.append(" ".join([name, *map(str, [*arguments, *options.values()])]))
+                return Tally(1)
+
+            return run
+
+        labels = {"quick": ["unit_test"], "slow": ["server_test"]}
+        with contextlib.ExitStack() as patches:
+            for name in ("run_ctest", "run_graders", "run_soak", "run_lint", "run_own_tests"):
+                patches.enter_context(mock.patch(f"tinykv.test.{name}", check(name)))
+            patches.enter_context(mock.patch("tinykv.build.build", check("build")))
+            patches.enter_context(mock.patch("tinykv.product.build_budget.check", check("budget")))
+            patches.enter_context(mock.patch("tinykv.test.programs_by_label", return_value=labels))
+            patches.enter_context(mock.patch("tinykv.grade.points.load"))
+            patches.enter_context(mock.patch("tinykv.setup.ensure"))
+            patches.enter_context(contextlib.redirect_stdout(io.StringIO()))
+            self.assertEqual(test.command(self.workspace, Parser(), flags), 0)
+        return done
+
+    def test_the_quick_and_the_slow_checks_are_all_checks_and_share_none(self) -> None:
+        quick, slow = self.checks_of(), self.checks_of("--slow")
+        self.assertEqual(quick + slow, self.checks_of("--all"))
+        self.assertEqual(set(quick) & set(slow), set())
+        self.assertIn("unit_test", quick[0])
+        self.assertNotIn("server_test", " ".join(quick))
 
     def test_graded_tasks_are_cases_too(self) -> None:
         tasks = [

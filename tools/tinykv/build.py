@@ -130,6 +130,13 @@ def configure(workspace: Workspace, preset: str) -> None:
     stamp(workspace, preset).touch()
 
 
+def update_plan(workspace: Workspace, preset: str) -> None:
+    """Lets ninja run cmake again if a CMakeLists.txt has changed, so that ctest knows all tests."""
+    status, output = capture(["ninja", "-C", workspace.build(preset), "build.ninja"])
+    if status != 0:
+        raise Failure(f"cmake could not configure the preset {preset}; see above", output)
+
+
 def is_configured(workspace: Workspace, preset: str) -> bool:
     """Returns whether ninja can build the preset without a new run of cmake."""
     done = stamp(workspace, preset)

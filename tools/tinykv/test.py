@@ -101,9 +101,10 @@ def run(
 
 
 def quick_targets(workspace: Workspace) -> list[str]:
-    """Returns the unit tests and the graders."""
-    graders = [part.program for part in points.load(workspace).parts]
-    return [*programs_with(workspace, "release", [QUICK]), *dict.fromkeys(graders)]
+    """Returns the unit tests, the graders, and the load of the soak test."""
+    graders = dict.fromkeys(part.program for part in points.load(workspace).parts)
+    load = [] if workspace.is_handout else ["tinykv-soak-load"]
+    return [*programs_with(workspace, "release", [QUICK]), *graders, *load]
 
 
 def run_quick_checks(workspace: Workspace, total: Tally) -> None:
@@ -143,6 +144,7 @@ def show(total: Tally) -> None:
 def programs_by_label(workspace: Workspace, preset: str) -> dict[str, list[str]]:
     """Returns the test programs that have each label."""
     build.configure(workspace, preset)
+    build.update_plan(workspace, preset)
     programs: dict[str, list[str]] = {}
     for case in cases(workspace.build(preset)):
         for item in case["properties"]:

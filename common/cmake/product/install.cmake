@@ -33,6 +33,7 @@ install(DIRECTORY ${PROJECT_BINARY_DIR}/moved/common/client DESTINATION include/
 install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/gen/proto DESTINATION include/tinykv FILES_MATCHING PATTERN "*.h")
 install(FILES common/cmake/product/TinyKVConfig.cmake DESTINATION lib/cmake/TinyKV)
 
+add_custom_target(install_test DEPENDS tinykv)  # ./tinykv test --label builds the target with the name of a test.
 add_test(NAME install_test
   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
           -P ${PROJECT_SOURCE_DIR}/common/cmake/product/install_test.cmake)

@@ -58,7 +58,8 @@ def listed_stores(client: Sequence[str]) -> int | None:
 def wait_for(cluster: Cluster, client: Sequence[str]) -> None:
     """Returns when every region has its copies, and the scheduler knows it.
 
-    `client` is tinykv-ctl with the flags for this cluster. After SECONDS_MAX, this only warns.
+    `client` is tinykv-ctl with the flags for this cluster. If it is empty, only the stores are
+    asked. After SECONDS_MAX, this only warns.
     """
     deadline = time.monotonic() + SECONDS_MAX
     with Step("copying the regions") as step:
@@ -68,7 +69,7 @@ def wait_for(cluster: Cluster, client: Sequence[str]) -> None:
             if 0 < wanted <= found or time.monotonic() > deadline:
                 break
             time.sleep(server.POLL_SECONDS)
-        while 0 < wanted <= found and (listed := listed_stores(client)) is not None:
+        while client and 0 < wanted <= found and (listed := listed_stores(client)) is not None:
             if listed >= wanted:
                 break
             if time.monotonic() > deadline:

@@ -13,7 +13,7 @@ from ..workspace import Workspace
 
 PROGRAM = "tinykv-dev"
 
-FLAGS = """The most important flags (docs/operating.md has all):
+FLAGS = """The most important flags (tinykv-dev -h lists all):
   --raw          store only raw keys, as stage 3 does
   --stores N     number of stores (default: 1)
   --memory SIZE  memory for the data (default: 1GiB)

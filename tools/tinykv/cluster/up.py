@@ -176,7 +176,11 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
                 state.remove(workspace)
             cluster = start_all(workspace, options, program)
     if cluster.schedulers:
-        copies.wait_for(cluster, client_command(workspace, cluster))
+        # If the user's own settings protect the cluster, this script has no client's credentials.
+        settings = security.settings_of(cluster.stores[0].flags)
+        is_protected = settings.get("ca") or settings.get("users_file")
+        may_ask = not is_protected or security.folder_of(workspace).exists()
+        copies.wait_for(cluster, client_command(workspace, cluster) if may_ask else [])
     say(f"stage {options.stage} is up")
     describe_all(cluster)
     if raw := scheduled.raw_addresses(cluster):
@@ -313,7 +317,8 @@ def client_command(workspace: Workspace, cluster: Cluster) -> list[str]:
     """Returns tinykv-ctl, and the flags with which it reaches a cluster as its administrator."""
     program = solutions.tree_of(workspace, cluster.solution).program("release", "tinykv-ctl")
     reachable = [addresses.parse(m.address, "address").reachable for m in cluster.stores]
-    words = [shown(program), "--address", ",".join(map(str, reachable))]
+    path = shown(program) if "/" in shown(program) else f"./{program.name}"
+    words = [path, "--address", ",".join(map(str, reachable))]
     if (tls := security.folder_of(workspace)).exists():
         words += ["--tls-ca", shown(tls / "ca.crt"), *as_user(tls, "admin")]
     return words

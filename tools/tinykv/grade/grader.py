@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from .. import build
-from ..console import Failure, Step, did_you_mean
+from ..console import Failure, Step, UsageError, did_you_mean
 from ..gtest_report import MARKS, excerpt
 from ..process import cores, thread_pool
 from ..workspace import Workspace
@@ -66,6 +66,9 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
     manifest = points.load(workspace)
     tasks = manifest.chosen(options.parts, options.only)
     parts = [part for part in manifest.parts if part.id in [task.part for task in tasks]]
+    with_grpc = [part.id for part in parts if part.id != "2a" and not part.id.startswith("e")]
+    if options.preset == "nogrpc" and with_grpc:
+        raise UsageError(f"part {with_grpc[0]} needs gRPC; with nogrpc, name 2a or e1 to e6")
     with contextlib.redirect_stdout(io.StringIO()) if quiet else contextlib.nullcontext():
         grader = Grader(workspace, options, manifest)
         grader.prepare(parts)

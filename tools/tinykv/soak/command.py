@@ -24,6 +24,8 @@ MINUTES_MAX = 60 * 24
 # The checkers keep a whole history in memory. In stage 4, its keys also stay in the cluster.
 HISTORY_MINUTES_MAX = 120
 
+FEW_FAULTS = ["kill-leader", "pause-leader", "kill-all"]
+
 FAULT_LINES = "\n".join(f"  {fault.name:<18} {fault.what}" for fault in FAULTS)
 HELP = f"""\
 Starts a cluster on this machine and a load that checks every answer. In stage 4, transactions
@@ -172,8 +174,7 @@ def check_history(file: Path, duration_minutes: float) -> None:
 def run_short(workspace: Workspace) -> Outcome:
     """Injects a few faults into the newest stage, for ./tinykv test."""
     network = best_network()
-    only = ["kill-leader", "pause-leader", "kill-all"]
-    options = Options(stage=newest(workspace, network), network=network, rate=300, only=only)
+    options = Options(stage=newest(workspace, network), network=network, rate=300, only=FEW_FAULTS)
     return build_and_run(workspace, options)
 
 
@@ -187,6 +188,8 @@ def run_once(workspace: Workspace) -> Outcome:
     # isolated server is as silent as a paused one.
     repeated = () if stage == 2 else ("follower", "isolate")
     only = [fault.name for fault in FAULTS if not any(word in fault.name for word in repeated)]
+    if stage == newest(workspace, network):
+        only = [name for name in only if name not in FEW_FAULTS]  # run_short() has these.
     return build_and_run(workspace, Options(stage=stage, network=network, rate=300, only=only))
 
 
