@@ -19,7 +19,7 @@ from ..course import OPEN, Course
 from ..files import is_of_product, listed
 from ..git import git
 from ..workspace import EDITABLE, HANDOUT, Workspace
-from . import leaks, open_classes, trim
+from . import examples, leaks, open_classes, trim
 from .open_classes import OpenClass
 
 # These belong to the manual of the product. In a hand-out, links to them become plain text.
@@ -56,6 +56,8 @@ REFERENCE_ONLY = (
     "docs/README.md",
     "docs/development.md",
     "docs/instructor.md",
+    "docs/marks.md",
+    "docs/services.md",
     "graders/handout/",
     "graders/mutants/",
     "graders/self/",
@@ -173,7 +175,7 @@ def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course =
     manifests = [tomllib.loads(texts[name]) for name in texts if name.endswith("/points.toml")]
     parts = [part for manifest in manifests for part in manifest.get("part", [])]
     programs = [part["program"] for part in parts if course.is_released(part["id"])]
-    left = trim.trimmed(texts, course, programs, unlinked(reference))
+    left = examples.fitted(trim.trimmed(texts, course, programs, unlinked(reference)), course)
     changed = {name: text for name, text in left.items() if text != texts[name]}
     changed[COURSE] = course.text()
     return with_editable_files(with_texts({name: tree[name] for name in left}, changed))
