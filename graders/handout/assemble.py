@@ -25,6 +25,9 @@ BYTES_MAX = 1 << 20
 OWN_FILES_MAX = 100
 PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 
+# A workflow names the commit before its own, so these lines differ from those of the release.
+PIN = re.compile(rb"^  RELEASE_(?:REPOSITORY|COMMIT): .*", re.MULTILINE)
+
 # These folders at the root of a release are not part of it, and are neither copied nor compared.
 IGNORED = {".cache", ".git", ".tinykv", "__pycache__", "build"}
 SOURCES = (".h", ".hpp", ".cc", ".cpp")
@@ -133,7 +136,8 @@ def changed_in_vain(release: Path, student: Path, editable: list[str]) -> list[s
 def same(trusted: Path, student: Path, name: str) -> bool:
     """Returns whether the student has left a file as it is, or has not handed it in."""
     try:
-        return read(student, name) == as_saved_on_linux(trusted.read_bytes())
+        contents = (read(student, name), as_saved_on_linux(trusted.read_bytes()))
+        return PIN.sub(b"", contents[0]) == PIN.sub(b"", contents[1])
     except Refused:
         return not os.path.lexists(student / name)
 

@@ -4,7 +4,7 @@
 # release's own list (graders/handout-files.txt). So edited graders, tests, build files or scripts earn
 # nothing.
 #
-# This file says which release is trusted, so it must be protected from changes. docs/instructor.md of the
+# This file says which release is trusted, so it must be protected from changes. docs/services.md of the
 # course explains three ways: a ruleset that prevents students from pushing to .github/; a copy of this
 # file in a repository of the course, which the student's workflow calls (see workflow_call); or grading
 # that the instructor starts. In an unprotected repository, points are feedback, not marks.
@@ -62,15 +62,21 @@ jobs:
         uses: actions/cache/restore@v5
         with:
           path: release/build/kit
-          key: kit-${{ env.RELEASE_COMMIT }}-${{ env.PARTS }}
+          key: kit-${{ env.RELEASE_COMMIT }}-${{ env.PARTS }}-newest
+          restore-keys: kit-${{ env.RELEASE_COMMIT }}-${{ env.PARTS }}-
+      # A newer header or library compiles the kit again. So the key names the installed versions.
       - name: Compile what is missing
-        run: release/tinykv kit $PARTS
+        id: built
+        run: |
+          release/tinykv kit $PARTS
+          packages=$(dpkg-query --show '*-dev' 'g++*' 'cmake' 'protobuf-*' | sha256sum | cut -c1-16)
+          echo "key=kit-$RELEASE_COMMIT-$PARTS-$packages" >>"$GITHUB_OUTPUT"
       - name: Keep them for the next push
-        if: steps.kit.outputs.cache-hit != 'true'
+        if: steps.kit.outputs.cache-matched-key != steps.built.outputs.key
         uses: actions/cache/save@v5
         with:
           path: release/build/kit
-          key: ${{ steps.kit.outputs.cache-primary-key }}
+          key: ${{ steps.built.outputs.key }}
       - name: Allow the sandbox
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - name: What the student wrote

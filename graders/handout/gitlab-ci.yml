@@ -16,8 +16,13 @@ default:
   image: ubuntu:24.04
   before_script:
     - apt-get -q update && apt-get -q -y install --no-install-recommends ca-certificates git python3
-    - git clone --quiet "$CI_SERVER_URL/$RELEASE_REPOSITORY.git" /opt/release
+    # A private release must have the students' group on its allowlist for job tokens.
+    - >
+      GIT_TERMINAL_PROMPT=0 git clone --quiet "$CI_SERVER_URL/$RELEASE_REPOSITORY.git" /opt/release 2>/dev/null ||
+      git clone --quiet
+      "${CI_SERVER_URL%%://*}://gitlab-ci-token:$CI_JOB_TOKEN@${CI_SERVER_URL#*://}/$RELEASE_REPOSITORY.git" /opt/release
     - git -C /opt/release checkout --quiet "$RELEASE_COMMIT"
+    - git -C /opt/release remote remove origin
     - if [ -f .tinykv/kit.tar ]; then tar -C /opt/release -xf .tinykv/kit.tar; fi
 
 # This job has none of the student's files, and only it writes the cache.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Reports the results of ./tinykv grade --json to GitHub, GitLab or Gradescope.
+"""Reports the results of ./tinykv grade --json to GitHub, GitLab, Gradescope or Classroom 50.
 
     python3 -I RELEASE/graders/classroom/report.py POINTS.json [PART…]
 

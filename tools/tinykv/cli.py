@@ -50,6 +50,7 @@ COMMANDS = {
             "grade.command", "grade the tasks of the course, and explain each failure"
         ),
         "update": Command("update", "merge a newer hand-out into your tree, and keep your work"),
+        "submit": Command("classroom.submit", "pack your files into a zip file to hand in"),
         "test": Command("test", "build, run the tests and graders; ends with 'N passed, N failed'"),
         "lint": Command("lint.command", "check the formatting, the house rules and clang-tidy"),
         "bench": Command("product.bench.command", "measure TinyKV next to a baseline"),
@@ -79,7 +80,7 @@ COMMANDS = {
 
 # These commands are missing in a hand-out, and so are those whose module it lacks.
 REFERENCE_ONLY = {"fuzz", "grade-class", "handout", "mutants", "start"}
-HANDOUT_ONLY = {"autograde", "kit", "update"}
+HANDOUT_ONLY = {"autograde", "kit", "submit", "update"}
 
 
 def main(words: Sequence[str]) -> int:

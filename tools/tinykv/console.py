@@ -70,9 +70,8 @@ def duration(seconds: float) -> str:
     """Formats a duration: 0.4 s, 12 s, 3 min 5 s."""
     if seconds < 10:
         return f"{seconds:.1f} s"
-    if seconds < 100:
-        return f"{seconds:.0f} s"
-    return f"{seconds // 60:.0f} min {seconds % 60:.0f} s"
+    whole = round(seconds)
+    return f"{whole} s" if whole < 100 else f"{whole // 60} min {whole % 60} s"
 
 
 class Step:

@@ -117,7 +117,7 @@ class ClassTest(ScratchTest):
         with mock.patch.object(autograde, "grade", wraps=autograde.grade) as grading:
             first = self.grade()
             self.assertEqual((self.grade(), grading.call_count), (first, 2))
-            (late / "stage1/answer.cc").write_text(RIGHT)
+            (late / "stage1/answer.cc").write_text(f"{RIGHT}# corrected\n")
             self.assertEqual((self.grade()["b"]["points"], grading.call_count), ("25", 3))
             self.file("release/stage1/given.h", "int Corrected();\n")
             self.grade()

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import unicodedata
+from datetime import UTC
 
 from tinykv.console import Failure
-from tinykv.grade_class import roster
+from tinykv.grade_class import deadlines, roster
 from tinykv.grade_class.roster import Student
 
 from ..helpers import ScratchTest
@@ -50,6 +51,27 @@ class RosterTest(ScratchTest):
         )
         self.assertEqual(self.read(text), [Student("Zoë Ørn", "Zoë Ørn", "./u")])
 
+    def test_an_export_of_canvas_has_its_ids_and_no_rows_about_assignments(self):
+        text = "Student,ID,SIS User ID,SIS Login ID,Section,url,Quiz (7)\n,,,,,,Manual Posting\n"
+        text += '    Points Possible,,,,,,10\n"Ørn, Zoë",31,007,zoe,A,./z,9\n'
+        zoe = Student("007", "Ørn, Zoë", "./z", login="zoe", canvas_id="31")
+        self.assertEqual(self.read(text), [zoe])
+
+    def test_a_deadline_is_read_as_spreadsheets_write_it(self):
+        zone = deadlines.zone_in("2027-03-01 23:59 Europe/Berlin")
+        for text, expected in {
+            "2027-03-04 23:59+01:00": "2027-03-04T22:59:59",
+            "2027-03-04 23:59:00 +0100": "2027-03-04T22:59:00",
+            "2027-03-04T12:00Z": "2027-03-04T12:00:00",
+            "2027-03-04": "2027-03-04T22:59:59",
+            "4.3.2027 9:00": "2027-03-04T08:00:00",
+            "2027/4/4 9:00": "2027-04-04T07:00:00",  # This is summer time.
+            "2027-03-04 23:59 America/New_York": "2027-03-05T04:59:59",
+        }.items():
+            found = roster.students_of(f"name,url,deadline\nLi,./a,{text}\n", zone)[0].deadline
+            self.assertEqual(found.astimezone(UTC).isoformat(), f"{expected}+00:00", text)
+        self.assertIsNone(deadlines.zone_in("2027-03-01 23:59"))
+
     def test_a_message_names_the_cause(self):
         for content, message in (
             ("", "no row has a title"),
@@ -62,6 +84,11 @@ class RosterTest(ScratchTest):
             ("name,url,group\nNgata, Ré,./a\n", "line 2: 'Ré' is no URL"),
             ("name,url\nMüller,./a".encode("cp850"), "save the roster as CSV UTF-8"),
             ("name,url\n,./u\n", "line 2 has neither"),
+            ("name,url,deadline\nLi,./a,3/4/2027\n", "line 2: '3/4/2027' is not like"),
+            ("name,url,deadline\nLi,./a,46450.5\n", "line 2: '46450.5' is not like"),
+            ("name,url,deadline\nLi,./a,2027-03-04 Europe/Nowhere\n", "unknown time zone"),
+            ("name,url,commit\nLi,./a,1.2E+89\n", "line 2: the commit '1.2E.89' must"),
+            ("name,url,team\nLi,./a,1\nWu,./b,1\nBo,,1\n", "'Bo' has several repositories"),
             (b"PK\x03\x04...", "save the roster as CSV"),
             (bytes(roster.BYTES_MAX + 1), "more than 4 MiB"),
         ):

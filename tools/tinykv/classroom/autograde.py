@@ -3,27 +3,38 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Sequence
-from dataclasses import dataclass
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 
+from .. import course
 from ..console import Failure, say
-from ..files import listed
-from ..flags import Parser, seed
+from ..flags import Parser, seed, whole_number
 from ..grade import points
 from ..grade.report import printable
-from ..workspace import EDITABLE, HANDOUT, Workspace, shown
+from ..workspace import HANDOUT, Workspace, shown
 from . import kit as kits
-from . import sandbox
+from . import layout, sandbox
+from .archives import SOURCES, Files
 from .kit import Kit
 from .marks import entries_of, marks_of, total
 
 ASSEMBLE = "graders/classroom/assemble.py"
+
+# The lines of assemble.py end like this.
 TAKEN = ": the student's"
+MISSING = ": the release's, since the student's is missing"
+DIFFERS = ": the release's; the student's differs and does not count"
+NOTES_MAX = 100
+
+IN_TIME = "import sys; sys.path[0] = 'tools'; from tinykv.classroom.in_time import main; main()"
+REPORT_SECONDS = 20  # With --minutes, the tasks leave this time for their stacks and the report.
 
 # A grading may take this long to compile, in addition to the limits of all its tasks.
 BUILD_SECONDS_MAX = 1800
@@ -52,7 +63,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv autograde with the flags in `words`."""
     parser.epilog = "Run it in a trusted hand-out. Exits 0 only if all tasks have passed."
     flag = parser.add_argument
-    flag("student", type=Path, metavar="DIR", help="the student's tree")
+    flag("student", type=Path, metavar="DIR", help="the student's tree, files or archive")
     flag("parts", nargs="*", metavar="PART", help="the parts to grade (default: all)")
     flag("--seed-base", type=seed, default=1, metavar="N", help="the first seed (default: 1)")
     flag(
@@ -66,24 +77,53 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         action="store_true",
         help="run the student's code directly; only in a container that is deleted afterwards",
     )
+    flag(
+        "--minutes",
+        type=whole_number("--minutes", 1, 1024),
+        metavar="N",
+        help="end within this time, and keep the points that were earned until then",
+    )
+    flag(
+        "--with-cause",
+        action="store_true",
+        help='if there is no report, write {"trouble": CAUSE} to --json instead of nothing',
+    )
     read = parser.parse(words, is_mixed=True)
-    if not read.student.is_dir():
+    end = time.monotonic() + read.minutes * 60 if read.minutes else None
+    if not read.student.exists():
         parser.error(f"{read.student}: no such folder")
+    limits = limits_for(workspace, read.parts)
     if read.json:
         read.json.write_text("")  # If grading fails, no old result remains.
-    if not read.no_sandbox:
-        sandbox.check()
-    kit, limits = kits.prepare(workspace, read.parts), limits_for(workspace, read.parts)
-    if not read.no_sandbox:
-        sandbox.check_kit(kit, limits)
     with tempfile.TemporaryDirectory(prefix="tinykv-autograde-") as folder:
-        solution = solution_of(workspace, read.student, Path(folder))
-        graded = grade(kit, solution, read.parts, read.seed_base, limits, in_place=read.no_sandbox)
+        try:
+            solution = solution_of(workspace, read.student, Path(folder), read.parts)
+        except Failure as failure:
+            if read.json and read.with_cause:
+                read.json.write_text(json.dumps({"trouble": f"Not graded: {failure}"}))
+            raise
+        with kits.reserved(workspace):
+            kit = checked_kit(workspace, read.parts, None if read.no_sandbox else limits)
+            if end:
+                limits = replace(limits, seconds=max(end - time.monotonic(), 1))
+            how = {"in_place": read.no_sandbox, "shares_time": end is not None}
+            graded = grade(kit, solution, read.parts, read.seed_base, limits, **how)
     say(feedback(solution.notes, graded))
     if read.json:
-        read.json.write_text(graded.report, encoding="utf-8")
+        cause = json.dumps({"trouble": graded.trouble}) if read.with_cause else ""
+        read.json.write_text(graded.report or cause, encoding="utf-8")
     earned, possible = total(marks_of(workspace, read.parts, graded.report.encode()))
     return 0 if earned == possible else 1
+
+
+def checked_kit(release: Workspace, parts: Sequence[str], limits: sandbox.Limits | None) -> Kit:
+    """Builds the kit. With `limits`, tries it in a sandbox. Errors: Failure."""
+    if limits:
+        sandbox.check()
+    kit = kits.prepare(release, parts)
+    if limits:
+        sandbox.check_kit(kit, limits)
+    return kit
 
 
 def limits_for(release: Workspace, parts: Sequence[str]) -> sandbox.Limits:
@@ -92,46 +132,72 @@ def limits_for(release: Workspace, parts: Sequence[str]) -> sandbox.Limits:
     return sandbox.Limits(BUILD_SECONDS_MAX + sum(task.limit_seconds for task in tasks))
 
 
-def root_in(release: Workspace, folder: Path) -> Path:
-    """Returns the folder that is the student's tree. People often pack it into further folders.
-
-    Errors: Failure if there is none, or if there are several.
-    """
-    editable = (release.root / EDITABLE).read_text(encoding="utf-8").split()
-    for signs in ([HANDOUT], editable):
-        level = [folder]
-        for _ in range(4):
-            found = [one for one in level if any((one / name).exists() for name in signs)]
-            if len(found) > 1:
-                raise Failure(f"it has several trees: {', '.join(one.name for one in found[:3])}")
-            if found:
-                return found[0]
-            below = (child for one in level for child in sorted(one.iterdir()))
-            level = [one for one in below if one.is_dir() and not one.is_symlink()]
-            level = [one for one in level if not one.name.startswith((".", "__MACOSX", "build"))]
-    raise Failure(f"it has none of the files that students edit, such as {editable[-1]}")
-
-
-def solution_of(release: Workspace, student: Path, scratch: Path) -> Solution:
-    """Copies what counts of a student's tree to a folder in `scratch`. Errors: Failure."""
-    whole, files = scratch / "assembled", scratch / "solution"
-    paths = (release.root / ASSEMBLE, root_in(release, student), whole)
-    words = [sys.executable, "-I", *map(str, paths)]
+def solution_of(
+    release: Workspace, student: Path | Files, scratch: Path, parts: Sequence[str] = ()
+) -> Solution:
+    """Copies what counts of a submission to a folder in `scratch`. Errors: Failure."""
+    handed_in = student if isinstance(student, Files) else Files()
+    if isinstance(student, Path):
+        handed_in.add_path(student)
+    arranged = layout.arranged(release, handed_in, parts)
+    editable = layout.editable_files(release)
+    own = {n: c for n, c in arranged.contents.items() if n in editable or is_new(release, n, c)}
+    tree, whole = write_files(scratch / "student", own), scratch / "assembled"
+    words = [sys.executable, "-I", *map(str, (release.root / ASSEMBLE, tree, whole))]
     answer = subprocess.run(words, capture_output=True, text=True, errors="replace", check=False)
     if answer.returncode != 0:
         raise Failure(f"{shown(release.root / ASSEMBLE)} has failed: {answer.stderr.strip()}")
-    files.mkdir()
-    digest = hashlib.sha256()
-    for name in listed(Workspace(whole)):
-        content, given = (whole / name).read_bytes(), release.root / name
-        if not given.is_file() or given.read_bytes() != content:
-            (files / name).parent.mkdir(parents=True, exist_ok=True)
-            (files / name).write_bytes(content)
-            digest.update(f"{name}\0{len(content)}\0".encode() + content)
-    for path in (files, *files.rglob("*")):
-        path.chmod(0o755)  # In a sandbox, another user reads them.
     lines = [line.removeprefix("assemble: ") for line in answer.stdout.splitlines()]
-    return Solution(files, digest.hexdigest(), [line for line in lines if not line.endswith(TAKEN)])
+    names = sorted(line.removesuffix(TAKEN) for line in lines if line.endswith(TAKEN))
+    taken = {name: (whole / name).read_bytes() for name in names}
+    taken = {name: content for name, content in taken.items() if is_new(release, name, content)}
+    digest = hashlib.sha256()
+    for name, content in taken.items():
+        digest.update(f"{name}\0{len(content)}\0".encode() + content)
+    notes = [*arranged.notes, *notes_of(release, parts, lines)]
+    if len(notes) > NOTES_MAX:
+        notes[NOTES_MAX:] = [f"… and {len(notes) - NOTES_MAX} more notes"]
+    return Solution(write_files(scratch / "solution", taken), digest.hexdigest(), notes)
+
+
+def is_new(release: Workspace, name: str, content: bytes) -> bool:
+    """Returns whether the release lacks a file, or has another content."""
+    try:
+        return (release.root / name).read_bytes() != content
+    except OSError:
+        return True
+
+
+def write_files(root: Path, contents: Mapping[str, bytes]) -> Path:
+    """Writes files into a new folder, and returns it. Errors: Failure."""
+    root.mkdir(parents=True)
+    for name, content in contents.items():
+        try:
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_bytes(content)
+        except OSError as error:
+            raise Failure(f"{printable(name[:200])} cannot be written: {error.strerror}") from error
+    for path in (root, *root.rglob("*")):
+        path.chmod(0o755 if path.is_dir() else 0o644)  # In a sandbox, another user reads them.
+    return root
+
+
+def notes_of(release: Workspace, parts: Sequence[str], lines: Sequence[str]) -> list[str]:
+    """Returns those lines of assemble.py that may explain a mark."""
+    unneeded = set(layout.editable_files(release)) - set(layout.needed_files(release, parts))
+    quiet = {name + MISSING for name in unneeded}
+    notes = [line for line in lines if not line.endswith(TAKEN) and line not in quiet]
+    changed = [line.removesuffix(DIFFERS) for line in notes if line.endswith(DIFFERS)]
+    if HANDOUT not in changed and course.FILE not in changed:
+        return notes
+    # The student has not updated, so most of the differences are the instructor's.
+    notes = [line for line in notes if not line.endswith(DIFFERS)]
+    if sources := [name for name in changed if name.endswith(SOURCES)]:
+        notes.append(
+            "the tree is from another version of the hand-out. The release's files count in place "
+            f"of {len(sources)} given sources, such as {', '.join(sources[: layout.NAMES_SHOWN])}"
+        )
+    return notes
 
 
 def grade(
@@ -142,12 +208,18 @@ def grade(
     limits: sandbox.Limits,
     *,
     in_place: bool = False,
+    shares_time: bool = False,
     stop: threading.Event | None = None,
 ) -> Graded:
-    """Compiles and grades a solution. Errors: Interrupted after `stop` is set."""
+    """Compiles and grades a solution. Errors: Interrupted after `stop` is set.
+
+    With `shares_time`, the tasks end early enough for a report within the limits.
+    """
     # Releases whose ./tinykv knows no stages need the names of the parts.
     names = dict.fromkeys(task.part for task in points.load(kit.release).chosen(parts, ()))
     words = ["tools/main.py", "grade", *names, "--seed-base", str(seed_base), "--json", "-"]
+    if shares_time:
+        words = ["-c", IN_TIME, str(limits.seconds - REPORT_SECONDS), str(seed_base), *names]
     run = sandbox.run_in_place if in_place else sandbox.run
     ran = run(kit, solution.files, words, limits, stop or threading.Event())
     is_valid = not ran.trouble and entries_of(ran.stdout) is not None

@@ -5,45 +5,33 @@ The kit is a copy of the release with its build. No code of a student takes part
 
 from __future__ import annotations
 
-import hashlib
+import contextlib
+import fcntl
 import os
 import shutil
 import sys
-import zipfile
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from ..console import Failure, say
 from ..files import listed
-from ..flags import Parser
+from ..flags import Parser, whole_number
 from ..grade import points
 from ..process import follow
 from ..workspace import Workspace, shown
+from . import bundles
 
 # This file marks a kit in which a student's code has run outside of a sandbox.
 USED = "build/used"
 
-# Gradescope expects these scripts at the root of its zip file.
-GRADESCOPE = {
-    "setup.sh": "cd /autograder/source\nsh tinykv kit {parts}",
-    "run_autograder": (
-        "cd /autograder/source\n"
-        "sh tinykv autograde /autograder/submission {parts} --no-sandbox"
-        " --json /tmp/points.json || true\n"
-        "python3 -I graders/classroom/report.py /tmp/points.json {parts}"
-        " --gradescope /autograder/results/results.json || true"
-    ),
-}
-
 
 @dataclass(frozen=True)
 class Kit:
-    """A built copy of `release` in `root`. `digest` changes with each file of the release."""
+    """A built copy of `release` in `root`."""
 
     release: Workspace
     root: Path
-    digest: str
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -56,13 +44,43 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         metavar="ZIP",
         help="build nothing, but write an autograder for Gradescope that builds the kit there",
     )
-    read = parser.parse(words)
+    parser.add_argument(
+        "--classroom50",
+        type=Path,
+        metavar="DIR",
+        help="the same for Classroom 50; DIR is CLASSROOM/autograders/ASSIGNMENT of its repository",
+    )
+    parser.add_argument(
+        "--minutes",
+        type=whole_number("--minutes", 3, 1024),
+        metavar="N",
+        help="the timeout of that service (default: 10 for Gradescope, 15 for Classroom 50)",
+    )
+    read = parser.parse(words, is_mixed=True)
+    points.load(workspace).chosen(read.parts, ())
     if read.gradescope:
-        points.load(workspace).chosen(read.parts, ())
-        write_gradescope(workspace, read.parts, read.gradescope)
-    else:
-        say(f"the kit is ready in {shown(prepare(workspace, read.parts).root)}")
+        bundles.write_gradescope(workspace, read.parts, read.gradescope, read.minutes)
+    if read.classroom50:
+        bundles.write_classroom50(workspace, read.parts, read.classroom50, read.minutes)
+    if not read.gradescope and not read.classroom50:
+        if read.minutes:
+            parser.error("--minutes requires --gradescope or --classroom50")
+        with reserved(workspace):
+            say(f"the kit is ready in {shown(prepare(workspace, read.parts).root)}")
     return 0
+
+
+@contextlib.contextmanager
+def reserved(release: Workspace) -> Iterator[None]:
+    """Waits until no other command uses the kit. A build would disturb a running grading."""
+    (release.root / "build").mkdir(exist_ok=True)
+    with (release.root / "build" / "kit.lock").open("w") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            say(f"waiting for another command that uses the kit of {shown(release.root)} …")
+            fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
 
 
 def prepare(release: Workspace, parts: Sequence[str]) -> Kit:
@@ -74,7 +92,7 @@ def prepare(release: Workspace, parts: Sequence[str]) -> Kit:
         shutil.rmtree(root)
     umask = os.umask(0o022)  # In a sandbox, another user reads the kit.
     try:
-        digest = copy(release, root)
+        copy(release, root)
         words = [sys.executable, "tools/main.py", "build"]
         words += [f"--target={part.program}" for part in manifest.parts if part.id in wanted]
         # A warning must not cost points, even if the instructor's environment makes it an error.
@@ -82,34 +100,16 @@ def prepare(release: Workspace, parts: Sequence[str]) -> Kit:
             raise Failure(f"the release does not build in {shown(root)}; see above")
     finally:
         os.umask(umask)
-    return Kit(release, root, digest)
+    return Kit(release, root)
 
 
-def copy(release: Workspace, root: Path) -> str:
-    """Makes the files in `root` equal to those of the release. Returns a digest of them."""
+def copy(release: Workspace, root: Path) -> None:
+    """Makes the files in `root` equal to those of the release."""
     names = listed(release)
     for name in set(listed(Workspace(root))) - set(names):
         (root / name).unlink()
-    digest = hashlib.sha256()
     for name in names:
         content, target = (release.root / name).read_bytes(), root / name
         if not target.is_file() or target.read_bytes() != content:
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(content)
-        if not name.startswith(".") and not name.endswith(".md"):  # They change no verdict.
-            digest.update(f"{name}\0{len(content)}\0".encode() + content)
-    return digest.hexdigest()
-
-
-def write_gradescope(release: Workspace, parts: Sequence[str], file: Path) -> None:
-    """Writes the release and the scripts of GRADESCOPE into a zip file."""
-    names = [name for name in listed(release) if (release.root / name).resolve() != file.resolve()]
-    with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, strict_timestamps=False) as archive:
-        for name in names:
-            archive.write(release.root / name, name)
-        for name, script in GRADESCOPE.items():
-            entry = zipfile.ZipInfo(name)
-            entry.external_attr = 0o100755 << 16
-            text = script.format(parts=" ".join(parts))
-            archive.writestr(entry, f"#!/usr/bin/env bash\nset -e\n{text}\n")
-    say(f"{shown(file)}: its base image must be Ubuntu 24.04, or Debian 12 or later")

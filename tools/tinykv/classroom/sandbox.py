@@ -71,8 +71,8 @@ def check() -> None:
     status, output = (1, "") if shutil.which("bwrap") is None else capture([*isolated(), "true"])
     if status != 0:
         raise Failure(
-            "bubblewrap cannot create a sandbox here; docs/instructor.md of the course says what "
-            "it needs",
+            "bubblewrap cannot create a sandbox here; docs/marks.md of the course says what it "
+            "needs",
             output,
         )
 
@@ -121,7 +121,7 @@ def run(kit: Kit, files: Path, words: Sequence[str], limits: Limits, stop: threa
     flags += ["--ro-bind", str(kit.root), "/kit", "--ro-bind", str(files), "/student"]
     flags += ["--chdir", str(kit.root), "--setenv", "HOME", "/tmp", "--setenv", "LANG", "C.UTF-8"]
     flags += ["--setenv", "CCACHE_DISABLE", "1"]
-    flags += ["--setenv", "TINYKV_JOBS", str(cores())]  # The sandbox hides a container's limits.
+    flags += ["--setenv", "TINYKV_JOBS", str(jobs(limits))]
     command = [*isolated(*flags), *limited(limits), f"--nproc={limits.processes}"]
     python = os.path.realpath(sys.executable)
     return watched([*command, "sh", "-c", SCRIPT, "sh", python, *words], kit.root, limits, stop)
@@ -133,8 +133,14 @@ def run_in_place(
     """Works like run(), but without a sandbox. The next user of the kit builds it anew."""
     (kit.root / USED).touch()
     shutil.copytree(files, kit.root, dirs_exist_ok=True)
-    command = ["env", "CCACHE_DISABLE=1", *limited(limits), sys.executable, *words]
+    variables = ["CCACHE_DISABLE=1", f"TINYKV_JOBS={jobs(limits)}"]
+    command = ["env", *variables, *limited(limits), sys.executable, *words]
     return watched(command, kit.root, limits, stop)
+
+
+def jobs(limits: Limits) -> int:
+    """Returns how many compilers fit into the limits. The sandbox hides those of a container."""
+    return max(1, min(cores(), limits.memory_bytes >> 30))
 
 
 def limited(limits: Limits) -> list[str]:

@@ -1,4 +1,4 @@
-"""Reports marks to GitHub, GitLab or Gradescope. graders/classroom/report.py runs this module."""
+"""Reports marks to GitHub, GitLab, Gradescope or Classroom 50, for graders/classroom/report.py."""
 
 from __future__ import annotations
 
@@ -8,10 +8,13 @@ import json
 import os
 import re
 from collections.abc import Sequence
+from datetime import UTC, datetime
 from pathlib import Path
 from xml.etree import ElementTree
 
 from ..console import Failure, report
+from ..files import write_atomically
+from ..grade.report import printable
 from ..grade.verdicts import PASSED
 from ..workspace import Workspace
 from .marks import Mark, entries_of, marks_of, rounded, total
@@ -32,22 +35,35 @@ def main(release: Workspace, words: Sequence[str]) -> int:
     flag("parts", nargs="*", metavar="PART", help="the parts that count (default: all)")
     flag("--gitlab", type=Path, metavar="FILE", help="print the summary, and write JUnit XML")
     flag("--gradescope", type=Path, metavar="FILE", help="write Gradescope's results.json")
+    flag("--classroom50", type=Path, metavar="FILE", help="write Classroom 50's result.json")
     read = parser.parse_intermixed_args(words)
     content = read.report.read_bytes() if read.report.is_file() else b""
+    trouble = trouble_of(content)
     try:
         marks = marks_of(release, read.parts, content)
+        if read.classroom50:
+            tell_classroom50(read.classroom50, marks, trouble)
     except Failure as failure:
         report(failure)
         return 1
-    trouble = "the graders left no report; see their output" if entries_of(content) is None else ""
     if read.gradescope:
-        read.gradescope.write_text(for_gradescope(marks, trouble), encoding="utf-8")
+        write_atomically(read.gradescope, for_gradescope(marks, trouble))
     elif read.gitlab:
         print(summary(marks), trouble)
         ElementTree.ElementTree(for_gitlab(marks)).write(read.gitlab, encoding="utf-8")
-    else:
+    elif not read.classroom50:
         tell_github(marks, trouble)
     return 0 if marks and all(mark.verdict == PASSED for mark in marks) else 1
+
+
+def trouble_of(content: bytes) -> str:
+    """Returns why there is no report, in one line, or the empty text if there is one."""
+    if entries_of(content) is not None:
+        return ""
+    try:
+        return printable(str(json.loads(content)["trouble"]))[:1000]
+    except (ValueError, KeyError, TypeError, RecursionError):
+        return "the graders left no report; see their output"
 
 
 def explained(mark: Mark) -> str:
@@ -98,6 +114,40 @@ def tell_github(marks: Sequence[Mark], trouble: str) -> None:
     totals = json.dumps({"totalPoints": earned, "maxPoints": possible})
     print(f"::notice title=Autograding complete::Points {earned}/{possible}")
     print(f"::notice title=Autograding report::{totals}")
+
+
+def tell_classroom50(file: Path, marks: Sequence[Mark], trouble: str) -> None:
+    """Writes result.json, and next to it the text of the release. Errors: Failure."""
+    tests, before = [], 0
+    for count, mark in enumerate(marks, start=1):
+        # Only whole numbers are allowed. Rounding the sums keeps the total of weighted points.
+        possible = round(sum(one.max_points for one in marks[:count])) - before
+        before, has_passed = before + possible, mark.verdict == PASSED
+        tests.append((mark.task.id, has_passed, possible if has_passed else 0, possible))
+    variables = {
+        "classroom": "CLASSROOM",
+        "assignment": "ASSIGNMENT",
+        "assignment_type": "ASSIGNMENT_TYPE",
+        "owner": "OWNER",
+        "submission": "SUBMISSION_TAG",
+        "commit": "COMMIT_URL",
+        "release": "RELEASE_URL",
+        "review": "REVIEW_URL",
+    }
+    if unset := [name for name in variables.values() if not os.environ.get(name)]:
+        raise Failure(f"--classroom50 needs the variables of its runner: {', '.join(unset)}")
+    titles = ("test-name", "passed", "score", "max-score")
+    result = {
+        "schema": "classroom50/result/v1",
+        **{key: os.environ[name] for key, name in variables.items()},
+        "datetime": f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}",  # The runner sets the commit's.
+        "score": sum(test[2] for test in tests),
+        "max-score": before,
+        "tests": [dict(zip(titles, test, strict=True)) for test in tests],
+    }
+    body = (f"    {trouble}\n\n" if trouble else "") + summary(marks)
+    write_atomically(file.with_name("release-body.md"), body)
+    write_atomically(file, json.dumps(result, indent=1) + "\n")
 
 
 def for_gitlab(marks: Sequence[Mark]) -> ElementTree.Element:

@@ -9,11 +9,13 @@ import re
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from html import escape
 from urllib.parse import quote
 
-from ..classroom.marks import Mark, total
+from ..classroom.marks import Mark, rounded, total
 from ..grade import verdicts
+from .deadlines import shown_time
 from .roster import Student
 
 GRADED, FAILED, MISSING = "graded", "no report", "no submission"
@@ -34,7 +36,10 @@ SIGNS = {"passed": "✓", "failed": "✗", "open": "·"}
 
 @dataclass(frozen=True)
 class Row:
-    """The result of one student. `notes` may contain text of the student."""
+    """The result of one student. `notes` may contain text of the student.
+
+    `remarks` are notes that only the instructor sees. `digest` and `run` are names in the ledger.
+    """
 
     student: Student
     status: str
@@ -42,6 +47,23 @@ class Row:
     notes: Sequence[str] = ()
     version: str = ""
     processor_seconds: float = 0
+    remarks: Sequence[str] = ()
+    deadline: datetime | None = None
+    late_days: int = 0
+    penalty: int = 0  # In percent.
+    hours_late: float | None = None  # The last commit came this long after the deadline.
+    digest: str = ""
+    run: str = ""
+
+    @property
+    def points(self) -> float:
+        """The weighted points after the penalty."""
+        return rounded(total(self.marks)[0] * (100 - self.penalty) / 100)
+
+    @property
+    def all_notes(self) -> str:
+        """The text for the instructor."""
+        return " | ".join([*self.remarks, *self.notes])
 
 
 def file_name(student: Student) -> str:
@@ -56,22 +78,33 @@ def as_text(cell: str) -> str:
     return re.sub(r"(^|[;\t\r\n])(\s*[=+@-])", r"\1'\2", cell)
 
 
+def csv_text(table: Sequence[Sequence[object]]) -> str:
+    """Returns the text of a CSV file."""
+    out = io.StringIO()
+    csv.writer(out).writerows(table)
+    return out.getvalue()
+
+
 def as_csv(rows: Sequence[Row]) -> str:
     """Returns the gradebook. Its byte order mark tells Excel that it is UTF-8."""
     parts = list(dict.fromkeys(mark.task.part for mark in rows[0].marks))
-    out = io.StringIO()
-    writer = csv.writer(out)
     titles = ["id", "name", "status", "points", "max_points", *(f"part {part}" for part in parts)]
-    writer.writerow([*titles, "commit", "processor_seconds", "notes"])
+    titles += ["commit", "processor_seconds", "notes"]
+    if any(row.deadline for row in rows):
+        titles += ["deadline", "late_days", "points_before_penalty", "last_commit_hours_late"]
+    table: list[Sequence[object]] = [titles]
     for row in rows:
+        earned, possible = total(row.marks)
         by_part = [total([one for one in row.marks if one.task.part == part])[0] for part in parts]
-        numbers: list[object] = [*total(row.marks), *by_part]
+        numbers: list[object] = [row.points, possible, *by_part]
+        lateness: list[object] = [row.late_days, earned]
         if row.status == MISSING:  # A failed download must not look like a mark of 0.
-            numbers = ["", numbers[1], *("" for _ in parts)]
-        names = [as_text(row.student.id), as_text(row.student.name), row.status]
-        notes = as_text(" | ".join(row.notes)[:1000])
-        writer.writerow([*names, *numbers, row.version, row.processor_seconds, notes])
-    return "\ufeff" + out.getvalue()
+            numbers, lateness = ["", possible, *("" for _ in parts)], ["", ""]
+        cells = [as_text(row.student.id), as_text(row.student.name), row.status, *numbers]
+        cells += [row.version, row.processor_seconds, as_text(row.all_notes[:1000])]
+        cells += [shown_time(row.deadline) if row.deadline else "", *lateness, row.hours_late]
+        table.append(cells[: len(titles)])
+    return "\ufeff" + csv_text(table)
 
 
 def kind_of(mark: Mark) -> str:
@@ -108,8 +141,9 @@ def student_row(row: Row) -> str:
     )
     if row.status != GRADED:
         cells = f'<td colspan="{len(row.marks)}">{row.status}</td>'
-    points = "" if row.status == MISSING else total(row.marks)[0]
-    notes = escape(" | ".join(row.notes)[:200])
+    points = "" if row.status == MISSING else row.points
+    late = f"{row.penalty} % less for late days | " if row.late_days else ""
+    notes = escape((late + row.all_notes).removesuffix(" | ")[:200])
     return (
         f'<tr><th><a href="{link}">{escape(row.student.name)}</a></th>'
         f'<td class="number">{points}</td>{cells}<td>{notes}</td></tr>'

@@ -6,11 +6,13 @@ import csv
 import io
 import re
 import unicodedata
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from datetime import datetime, tzinfo
 from pathlib import Path
 
 from ..console import Failure
 from ..workspace import shown
+from . import deadlines
 
 BYTES_MAX = 4 << 20
 SEPARATORS = ",;\t|"
@@ -32,7 +34,15 @@ TITLES = {
     "last": (r"(last|family|sur) ?name|nachname",),
     "name": (r"((full|student) ?)?name|nom|nombre", r"student"),
     "email": (r"e ?mail( address)?",),
+    "login": (r"sis login id", r"login|user ?name"),
+    "canvas": (r"canvas( user)? id",),
+    "moodle": (r"identifier",),
+    "team": (r"team( name| id)?",),
+    "deadline": (r"((extended|individual|personal|new) )?deadline",),
+    "commit": (r"commit( id| hash| sha)?",),
 }
+NAMING = {"id", "first", "last", "name", "email"}
+NOTHING = re.compile(r"(?i)^(?:[-–—]|n/?a|none|null|no)$")  # People write this for an empty cell.
 NO_TITLES = "no row has a title for the repositories (such as url) and one for the students (name)"
 
 
@@ -43,23 +53,48 @@ class Student:
     id: str
     name: str
     source: str
+    deadline: datetime | None = None  # This replaces the deadline of the class.
+    commit: str = ""  # This commit counts, whatever its time is.
+    team: str = ""
+    email: str = ""
+    login: str = ""
+    canvas_id: str = ""
+    moodle_id: str = ""
+    uploads: tuple[tuple[str, str], ...] = ()  # The path and the original name of each file.
+    is_marked_late: bool = False
+
+    @property
+    def account(self) -> str:
+        """A text that stays the same if the id changes, or is empty."""
+        if self.uploads:
+            return f"canvas {self.canvas_id} moodle {self.moodle_id}"
+        return re.sub(r"(\.git)?/*$", "", self.source)
+
+    def is_with(self, other: Student) -> bool:
+        """Returns whether both are the same student, or members of one team."""
+        pairs = ((self.id, other.id), (self.team, other.team), (self.account, other.account))
+        return any(mine and mine == theirs for mine, theirs in pairs)
 
 
-def read(file: Path) -> list[Student]:
-    """Returns the students of a roster. Errors: Failure that names the line and the cause."""
+def read(file: Path, zone: tzinfo | None = None) -> list[Student]:
+    """Returns the students of a roster. Errors: Failure that names the line and the cause.
+
+    A deadline without a time zone is in `zone`, or else in the local one.
+    """
     try:
         with file.open("rb") as opened:
-            return students_of(decoded(opened.read(BYTES_MAX + 1)))
+            return students_of(decoded(opened.read(BYTES_MAX + 1)), zone)
     except ValueError as error:
         raise Failure(f"{shown(file)}: {error}") from error
 
 
 def decoded(content: bytes) -> str:
     """Returns the text of a file in one of the usual encodings. Errors: ValueError."""
+    if content.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0", b"\x1f\x8b")):
+        remedy = "save the roster as CSV, or unpack the submissions into a folder"
+        raise ValueError(f"this is a workbook or an archive; {remedy}")
     if len(content) > BYTES_MAX:
         raise ValueError(f"it has more than {BYTES_MAX >> 20} MiB, so it is no roster")
-    if content.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0")):
-        raise ValueError("this is a workbook or an archive; save the roster as CSV")
     if content.startswith((b"\xff\xfe", b"\xfe\xff")):
         text = content.decode("utf-16")
     elif b"\0" in content:
@@ -74,14 +109,14 @@ def decoded(content: bytes) -> str:
     return unicodedata.normalize("NFC", text)
 
 
-def students_of(text: str) -> list[Student]:
+def students_of(text: str, zone: tzinfo | None = None) -> list[Student]:
     """Finds the separator and the row with the titles, and reads the rows after it."""
     for separator in SEPARATORS:
         for position, (_, cells) in enumerate(rows_of(text, separator, is_strict=False)):
             columns = columns_of(cells)
-            if "url" in columns and len(columns) > 1:
+            if "url" in columns and NAMING & columns.keys():
                 rows = rows_of(text, separator, is_strict=True)
-                return students_in(rows[position + 1 :], cells, columns)
+                return with_teams(students_in(rows[position + 1 :], cells, columns, zone))
     raise ValueError(NO_TITLES)
 
 
@@ -96,7 +131,7 @@ def rows_of(text: str, separator: str, is_strict: bool) -> list[tuple[int, list[
             line = reader.line_num + 1
     except csv.Error as error:
         raise ValueError(f"line {line}: a quote is not closed, or text follows it") from error
-    return [(line, cells) for line, cells in rows if any(cells)]
+    return [(line, cells) for line, cells in rows if any(cells) and cells[0][:3] != "```"]
 
 
 def columns_of(titles: list[str]) -> dict[str, int]:
@@ -108,11 +143,16 @@ def columns_of(titles: list[str]) -> dict[str, int]:
         for pattern in patterns:
             for position in (at for at, title in enumerate(plain) if re.fullmatch(pattern, title)):
                 columns.setdefault(kind, position)
+    if plain[:2] == ["student", "id"] and "section" in plain:  # Canvas has exported this.
+        columns.setdefault("canvas", 1)
     return columns
 
 
 def students_in(
-    rows: list[tuple[int, list[str]]], titles: list[str], columns: dict[str, int]
+    rows: list[tuple[int, list[str]]],
+    titles: list[str],
+    columns: dict[str, int],
+    zone: tzinfo | None,
 ) -> list[Student]:
     """Returns a student for each row. Errors: ValueError."""
     students: list[Student] = []
@@ -128,6 +168,8 @@ def students_in(
         parts = (value.get("first"), value.get("last") or value.get("name"))
         name = " ".join(" ".join(filter(None, parts)).split())
         id_ = value.get("id") or value.get("email") or name
+        if not value["url"] and (name == "Points Possible" or ("canvas" in value and not id_)):
+            continue  # These rows of Canvas describe the assignments.
         if value["url"] and not re.search(r"[/:.\\]", value["url"]):
             raise ValueError(
                 f"line {line}: {value['url']!r} is no URL; for a folder, begin with ./"
@@ -136,7 +178,43 @@ def students_in(
             raise ValueError(f"line {line} has neither a name nor an id")
         if lines.setdefault(id_, line) != line:
             raise ValueError(f"the lines {lines[id_]} and {line} are both for {id_!r}; add ids")
-        students.append(Student(id_, name or id_, value["url"]))
+        try:
+            students.append(with_details(Student(id_, name or id_, value["url"]), value, zone))
+        except ValueError as error:
+            raise ValueError(f"line {line}: {error}") from None
     if not students:
         raise ValueError("there is no student after the row with the titles")
     return students
+
+
+def with_details(student: Student, value: dict[str, str], zone: tzinfo | None) -> Student:
+    """Returns a student with the cells of the optional columns. Errors: ValueError."""
+    cells = {kind: value.get(kind, "") for kind in TITLES}
+    deadline, commit = (NOTHING.sub("", cells[kind]) for kind in ("deadline", "commit"))
+    if commit and not re.fullmatch(r"[0-9a-fA-F]{7,64}", commit):
+        raise ValueError(f"the commit {commit!r} must have at least 7 hexadecimal digits")
+    participant = re.fullmatch(r"Participant (\d+)", cells["moodle"])
+    return replace(
+        student,
+        deadline=deadlines.parse(deadline, zone) if deadline else None,
+        commit=commit.lower(),
+        team=unicodedata.normalize("NFKC", NOTHING.sub("", cells["team"])).casefold().rstrip("."),
+        email=cells["email"],
+        login=cells["login"],
+        canvas_id=cells["canvas"],
+        moodle_id=participant[1] if participant else "",
+    )
+
+
+def with_teams(students: list[Student]) -> list[Student]:
+    """Gives each member without a repository that of the team. Errors: ValueError."""
+    sources: dict[str, dict[str, str]] = {}
+    for one in (one for one in students if one.team and one.source):
+        sources.setdefault(one.team, {})[one.account] = one.source
+    completed = []
+    for one in students:
+        offered = [] if one.source else list(sources.get(one.team, {}).values())
+        if len(offered) > 1:
+            raise ValueError(f"the team of {one.name!r} has several repositories; name one there")
+        completed.append(replace(one, source=offered[0]) if offered else one)
+    return completed

@@ -1,193 +1,108 @@
-"""Finds the submissions of a class, and gets the files of each from a folder, a zip file or git."""
+"""Finds the students of a class, in a roster or in a folder that a course platform has written."""
 
 from __future__ import annotations
 
 import os
-import signal
-import subprocess
+import re
 import unicodedata
-import zipfile
-import zlib
-from dataclasses import dataclass, replace
-from datetime import datetime
-from pathlib import Path, PurePosixPath
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import tzinfo
+from pathlib import Path
 
+from ..classroom.archives import ARCHIVE, SKIPPED
 from ..console import Failure
-from ..files import walked
-from ..git import git
-from ..grade.report import printable
 from ..workspace import Workspace, shown
 from . import roster
 from .roster import Student
 
-# Larger files become files of this size. The release's assemble.py refuses and names them.
-FILE_BYTES_MAX = (1 << 20) + 1
-FILES_MAX = 20_000
-TREE_BYTES_MAX = 256 << 20
-CLONE_BYTES_MAX = 1 << 30
-CLONE_SECONDS_MAX = 300
-
-# These folders never count, and may be large.
-SKIPPED = {".cache", ".git", ".tinykv", "__MACOSX", "__pycache__", "build"}
+# Moodle writes a folder for each student, or puts the name of this folder before each file.
+MOODLE = re.compile(r"(?P<name>.+)_(?P<id>\d+)_assignsubmission_(?P<kind>[a-z]+)(?:_(?P<file>.*))?")
+# Canvas names each file after the student, the student's id and the id of the file.
+CANVAS = re.compile(
+    r"(?P<name>\w+?)_(?P<late>LATE_)?(?P<id>\d+)_(?:\d+_(?P<file>.+)|(?:text|link)\.html)"
+)
 
 
-@dataclass(frozen=True)
-class Fetched:
-    """The files of a submission. `version` is the commit, if there is one."""
-
-    folder: Path
-    version: str = ""
-    notes: tuple[str, ...] = ()
-
-
-def students_of(source: Path) -> tuple[list[Student], list[str]]:
+def students_of(source: Path, zone: tzinfo | None = None) -> tuple[list[Student], list[str]]:
     """Returns the students of a folder or a roster, and the names in the folder that are none."""
     if not source.is_dir():
-        students = roster.read(source)
+        students = roster.read(source, zone)
         local = {one: source.resolve().parent / one.source for one in students if one.source}
-        local = {one: path for one, path in local.items() if os.path.exists(path)}
-        return [replace(one, source=str(local.get(one, one.source))) for one in students], []
+        local = {one: path for one, path in local.items() if is_path(one.source, path)}
+        paths = {one: os.path.normpath(path) for one, path in local.items()}
+        return [replace(one, source=paths.get(one, one.source)) for one in students], []
     if Workspace(source).is_handout:
         raise Failure(f"{shown(source)} is one tree; name the folder that has all submissions")
-    students, others = [], []
-    for path in sorted(source.resolve().iterdir()):
-        is_zip = path.suffix.lower() == ".zip" and path.is_file()
-        name = os.fsencode(path.stem if is_zip else path.name).decode(errors="replace")
-        name = unicodedata.normalize("NFC", name)
-        if name.startswith(".") or name in SKIPPED or not (is_zip or path.is_dir()):
-            others.append(path.name)
-        elif any(one.id == name for one in students):
-            raise Failure(f"{shown(source)} has two submissions of {name!r}; remove one")
+    entries = sorted(source.resolve().iterdir())
+    hidden = [one for one in entries if one.name[0] == "." or SKIPPED.search(f"/{one.name}/")]
+    others = [path.name for path in hidden]
+    entries = [path for path in entries if path not in hidden]
+    students = []
+    for uploads in (*grouped(entries, MOODLE), *canvas_uploads(entries)):
+        students.append(uploader(uploads))
+        entries = [path for path in entries if path not in uploads]
+    for path in entries:
+        if path.is_dir() or (ARCHIVE.search(path.name) and path.is_file()):
+            students.append(Student(id_of(path), id_of(path), str(path)))
         else:
-            students.append(Student(name, name, str(path)))
+            others.append(path.name)
+    ids = [student.id for student in students]
+    if twice := [id_ for id_ in ids if ids.count(id_) > 1]:
+        raise Failure(f"{shown(source)} has two submissions of {twice[0]!r}; remove one")
     if not students:
-        raise Failure(f"{shown(source)} has neither folders nor zip files")
-    return students, others
+        raise Failure(f"{shown(source)} has neither folders nor archives")
+    return sorted(students, key=lambda student: Path(student.source)), others
 
 
-def fetch(source: str, deadline: datetime | None, scratch: Path) -> Fetched:
-    """Gets the files of a submission, if necessary into `scratch`. Errors: Failure."""
-    if not source:
-        raise Failure("the roster names no repository")
-    path = Path(source)
-    is_bare = os.path.isfile(path / "HEAD") and os.path.isdir(path / "objects")
-    if not os.path.exists(path) or is_bare:
-        return cloned(source, deadline, scratch)
-    checkouts = [one.parent for one in (*path.glob(".git"), *path.glob("*/.git"))]
-    if checkouts and deadline:
-        fetched = cloned(str(checkouts[0]), deadline, scratch)
-        return replace(fetched, notes=(*fetched.notes, *differences(fetched.folder, checkouts[0])))
-    notes = ("the deadline was not checked, because this is no repository",) if deadline else ()
-    return Fetched(path if path.is_dir() else unpacked(path, scratch / "files"), notes=notes)
+def is_path(source: str, path: Path) -> bool:
+    """Returns whether a cell of a roster names a file or a folder, even one that has vanished."""
+    return source.startswith(("./", "../")) or os.path.exists(path)
 
 
-def differences(committed: Path, checkout: Path) -> list[str]:
-    """Names the sources of a checkout that differ from the commit that counts."""
-
-    def content(file: Path) -> bytes | None:
-        if not file.is_file() or file.is_symlink():
-            return None
-        with file.open("rb") as opened:
-            return opened.read(FILE_BYTES_MAX).replace(b"\r\n", b"\n")
-
-    names = [name for name in sorted(walked(checkout)) if name.endswith((".h", ".cc"))]
-    changed = [name for name in names if content(checkout / name) != content(committed / name)]
-    return [
-        f"{printable(name)}: the folder has another version than the commit" for name in changed
-    ]
+def text_of(name: str) -> str:
+    """Returns the name of a file as valid text."""
+    return unicodedata.normalize("NFC", os.fsencode(name).decode(errors="replace"))
 
 
-class Writer:
-    """Writes files with names that a student has chosen, within limits."""
-
-    def __init__(self, root: Path) -> None:
-        self._root, self._files, self._bytes = root, 0, 0
-        root.mkdir()
-
-    @staticmethod
-    def wants(name: str) -> bool:
-        """Returns whether a file may count."""
-        return SKIPPED.isdisjoint(PurePosixPath(name).parts)
-
-    def write(self, name: str, content: bytes) -> None:
-        """Writes a file. Errors: Failure."""
-        path = PurePosixPath(name)
-        if path.is_absolute() or ".." in path.parts:
-            raise Failure(f"the name {name!r} leads out of the submission")
-        self._files, self._bytes = self._files + 1, self._bytes + len(content)
-        if self._files > FILES_MAX or self._bytes > TREE_BYTES_MAX:
-            raise Failure(f"it has more than {FILES_MAX} files or {TREE_BYTES_MAX >> 20} MiB")
-        (self._root / path).parent.mkdir(parents=True, exist_ok=True)
-        (self._root / path).write_bytes(content)
+def id_of(path: Path) -> str:
+    """Returns the id of the student to whom a folder or an archive belongs."""
+    return text_of(path.name if path.is_dir() else ARCHIVE.sub("", path.name))
 
 
-def unpacked(file: Path, folder: Path) -> Path:
-    """Unpacks a zip file. A symbolic link becomes a file with its target. Errors: Failure."""
-    writer = Writer(folder)
-    try:
-        with zipfile.ZipFile(file) as archive:
-            for entry in archive.infolist():
-                name = entry.filename.replace("\\", "/")  # Some programs on Windows write these.
-                if not name.endswith("/") and writer.wants(name):
-                    with archive.open(entry) as opened:
-                        writer.write(name, opened.read(FILE_BYTES_MAX))
-    except (zipfile.BadZipFile, zlib.error, EOFError, RuntimeError, ValueError) as error:
-        raise Failure(f"the zip file cannot be read: {error}") from error
-    return folder
+def grouped(entries: Sequence[Path], pattern: re.Pattern[str]) -> list[dict[Path, re.Match[str]]]:
+    """Returns the entries of each student that a platform has named by this pattern."""
+    groups: dict[tuple[str, str], dict[Path, re.Match[str]]] = {}
+    for path in entries:
+        if match := pattern.fullmatch(text_of(path.name)):
+            groups.setdefault((match["name"], match["id"]), {})[path] = match
+    return list(groups.values())
 
 
-def cloned(source: str, deadline: datetime | None, scratch: Path) -> Fetched:
-    """Gets the last commit of the default branch before the deadline. Errors: Failure."""
-    clone = scratch / "clone"
-    download(source, clone)
-    before = [f"--before={int(deadline.timestamp())} +0000"] if deadline else []
-    commit = git(clone, "rev-list", "-1", "--first-parent", *before, "HEAD").stdout.strip()
-    if not commit:
-        raise Failure(f"its default branch has no commit{' before the deadline' if before else ''}")
-    late = int(git(clone, "rev-list", "--count", f"{commit}..HEAD").stdout)
-    writer = Writer(scratch / "files")
-    # A checkout would obey the student's attributes, and write files of any size.
-    reading = ["git", "-C", str(clone), "cat-file", "--batch"]
-    with subprocess.Popen(reading, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as reader:
-        assert reader.stdin and reader.stdout
-        for line in filter(
-            None, git(clone, "ls-tree", "-r", "-l", "-z", commit).stdout.split("\0")
-        ):
-            about, name = line.split("\t", 1)
-            _, kind, blob, size = about.split()
-            if kind != "blob" or not writer.wants(name):
-                continue
-            if int(size) >= FILE_BYTES_MAX:
-                writer.write(name, bytes(FILE_BYTES_MAX))
-                continue
-            reader.stdin.write(f"{blob}\n".encode())
-            reader.stdin.flush()
-            reader.stdout.readline()
-            writer.write(name, reader.stdout.read(int(size) + 1)[:-1])
-    notes = [f"commits after the deadline, which do not count: {late}"] if late else []
-    for branch in git(
-        clone, "branch", "--no-merged=HEAD", "--format=%(refname:short)"
-    ).stdout.split():
-        notes.append(f"the branch {printable(branch)} is not merged, and does not count")
-    return Fetched(scratch / "files", commit, tuple(notes))
+def canvas_uploads(entries: Sequence[Path]) -> list[dict[Path, re.Match[str]]]:
+    """Works like grouped(). Other files may look similar, such as cs_101_7_ann.zip."""
+    files = [one for one in entries if one.is_file() and not MOODLE.match(one.name)]
+    groups = grouped(files, CANVAS)
+    ids = {match["id"] for group in groups for match in group.values()}
+    archives = [sum(bool(ARCHIVE.search(path.name)) for path in group) for group in groups]
+    is_most = 2 * sum(map(len, groups)) > len(entries)
+    is_plausible = len(ids) == len(groups) > 2 * sum(count > 1 for count in archives)
+    return groups if is_most and is_plausible else []
 
 
-def download(source: str, clone: Path) -> None:
-    """Clones a repository without asking questions. Errors: Failure."""
-    words = ["prlimit", f"--fsize={CLONE_BYTES_MAX}", "git", "clone", "--quiet", "--bare"]
-    words += ["--no-local", "--no-tags", "--", source, str(clone)]
-    variables = {"GIT_TERMINAL_PROMPT": "0", "GIT_ALLOW_PROTOCOL": "file:git:http:https:ssh"}
-    with subprocess.Popen(
-        words,
-        env={**os.environ, **variables},
-        stdin=subprocess.DEVNULL,
-        stderr=subprocess.PIPE,
-        start_new_session=True,  # Without a terminal, ssh cannot ask for a password.
-    ) as child:
-        try:
-            said = child.communicate(timeout=CLONE_SECONDS_MAX)[1].decode(errors="replace")
-        except subprocess.TimeoutExpired:
-            os.killpg(child.pid, signal.SIGKILL)
-            raise Failure(f"git clone took more than {CLONE_SECONDS_MAX} s") from None
-    if child.returncode != 0:
-        raise Failure(f"git clone has failed: {' '.join(said.split())[:300]}")
+def uploader(uploads: dict[Path, re.Match[str]]) -> Student:
+    """Returns the student who has uploaded these files or folders."""
+    files = [path for path in uploads if uploads[path].groupdict().get("kind", "file") == "file"]
+    whole = [path for path in files if path.is_dir() or ARCHIVE.search(path.name)]
+    first = (whole or list(uploads))[0]
+    match = uploads[first]
+    is_canvas = match.re is CANVAS
+    return Student(
+        id_of(first) if whole else f"{match['name']}_{match['id']}",
+        match["name"],
+        str(first),
+        uploads=tuple((str(path), uploads[path]["file"] or "upload") for path in files or [first]),
+        canvas_id=match["id"] if is_canvas else "",
+        moodle_id="" if is_canvas else match["id"],
+        is_marked_late=is_canvas and bool(match["late"]),
+    )

@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Gradescope runs this script once, when it builds the image. It installs the compiler and the
+# libraries, and builds the kit.
+set -eu
+root=${AUTOGRADER:-/autograder}
+cd "$root/source"
+
+if [ -z "${TINYKV_CONDA:-}" ] && python3 -c 'import tomllib' 2>/dev/null; then
+  exec sh tinykv kit @PARTS@
+fi
+
+# Ubuntu 22.04 has Python 3.10, and its libraries are too old. conda-forge has newer ones.
+if command -v micromamba >/dev/null; then
+  cp "$(command -v micromamba)" "$root/micromamba"
+else
+  apt-get -q update
+  DEBIAN_FRONTEND=noninteractive apt-get -q -y install --no-install-recommends ca-certificates curl
+  releases=https://github.com/mamba-org/micromamba-releases/releases
+  curl -fsSL --retry 3 -o "$root/micromamba" \
+    "$releases/latest/download/micromamba-linux-$(uname -m | sed s/x86_//)"
+  chmod +x "$root/micromamba"
+fi
+export MAMBA_ROOT_PREFIX=$root/mamba
+"$root/micromamba" create --yes --quiet --prefix "$root/conda" --file environment.yml
+exec "$root/micromamba" run --prefix "$root/conda" sh tinykv kit @PARTS@

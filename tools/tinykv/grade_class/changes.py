@@ -1,0 +1,60 @@
+"""Finds the marks that differ from those of the last gradebook, and logs them."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from pathlib import Path
+
+from ..classroom.marks import total
+from ..console import say
+from ..grade.report import printable
+from .deadlines import shown_time
+from .gradebook import MISSING, Row, as_text, csv_text
+from .ledger import Ledger
+
+TITLES = ["time", "id", "name", "old", "new", "reason"]
+
+# The first of these fields of a mark that has changed gives the reason.
+REASONS = {
+    "deadline": "another deadline",
+    "digest": "other files count",
+    "run": "graded again",
+    "penalty": "another penalty",
+}
+
+
+def mark_of(row: Row) -> dict[str, str]:
+    """Returns a mark, with all that explains a change of it."""
+    points = "" if row.status == MISSING else f"{row.points} of {total(row.marks)[1]}"
+    deadline = shown_time(row.deadline.timestamp()) if row.deadline else ""
+    about = {"deadline": deadline, "digest": row.digest, "run": row.run}
+    return {"name": row.student.name, "points": points, "penalty": str(row.penalty), **about}
+
+
+def record(rows: Sequence[Row], ledger: Ledger, log: Path) -> None:
+    """Prints each mark that has changed, appends it to `log`, and notes the new marks."""
+    marks = {row.student.id: mark_of(row) for row in rows}
+    changes = []
+    for id_, entry in ledger.entries.items():
+        old, new = entry.mark, marks.get(id_, {"points": "", "absent": "yes"})
+        if old and old["points"] != new["points"]:
+            reasons = [why for key, why in REASONS.items() if old.get(key) != new.get(key)]
+            if "absent" in new:
+                reasons = ["not among the submissions; the result is kept"]
+            elif "absent" in old:
+                reasons = ["among the submissions again"]
+            elif "run" not in old:
+                reasons = ["it differs from the last grades.csv"]
+            reason = [*reasons, "other parts, points or weights"][0]
+            name = new.get("name") or old.get("name", id_)
+            changes.append([id_, name, old["points"], new["points"], reason])
+        entry.mark = new
+    for _, name, before, after, reason in changes:
+        how = f"from {before or 'no mark'} to {after or 'no mark'}"
+        say(f"changed: {printable(name)}: {how} ({reason})")
+    if changes:
+        table = [[shown_time(time.time()), *map(as_text, change)] for change in changes]
+        text = csv_text(table) if log.exists() else "\ufeff" + csv_text([TITLES, *table])
+        with log.open("a", encoding="utf-8", newline="") as file:
+            file.write(text)

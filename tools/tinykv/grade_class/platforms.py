@@ -1,0 +1,43 @@
+"""Writes the marks in the forms that Canvas and Moodle import.
+
+Students without a mark are left out, because an empty cell would delete a mark there.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ..classroom.marks import total
+from .gradebook import MISSING, Row, as_text, csv_text
+
+
+def for_canvas(rows: Sequence[Row], title: str) -> str:
+    """Returns a file for the import of the gradebook. Canvas needs these titles in this order.
+
+    It finds a student by the first cell that matches: ID, SIS User ID, SIS Login ID, Student.
+    """
+    table: list[list[object]] = [
+        ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", as_text(title)],
+        ["Points Possible", "", "", "", "", total(rows[0].marks)[1]],
+    ]
+    for row in (row for row in rows if row.status != MISSING):
+        one = row.student
+        # Only Canvas's own number goes into ID. Any other number might belong to someone else.
+        cells = [one.name, one.canvas_id, one.id, one.login or one.email, ""]
+        table.append([*map(as_text, cells), row.points])
+    return csv_text(table)
+
+
+def for_moodle(rows: Sequence[Row]) -> str:
+    """Returns a file for the import of the gradebook, and for the upload of a grading worksheet.
+
+    The first lets the user choose the columns. The second needs Identifier, Grade and the last one.
+    """
+    titles = ["Identifier", "Full name", "ID number", "Username", "Email address"]
+    table: list[list[object]] = [[*titles, "Grade", "Maximum Grade", "Last modified (grade)"]]
+    for row in (row for row in rows if row.status != MISSING):
+        one = row.student
+        participant = f"Participant {one.moodle_id}" if one.moodle_id else ""
+        cells = [participant, one.name, one.id, one.login, one.email]
+        table.append([*map(as_text, cells), row.points, total(row.marks)[1], "-"])
+    return csv_text(table)
