@@ -139,12 +139,13 @@ class KeepingTest(CourseTest):
         self.runs.side_effect = self.grade_here
         self.assertEqual((self.points(*DUE), self.runs.call_count), ({"ann": "60", "bo": "100"}, 3))
 
-    def test_a_grading_without_a_report_is_repeated_only_on_request(self):
+    def test_a_failure_is_repeated_only_on_request(self):
         self.repository("ann", (RIGHT, IN_TIME))
         self.roster("ann")
-        self.runs.side_effect = [autograde.Graded("", "", 1, "the grading took too long")]
+        report = json.dumps({"tasks": [{"task": "1-raw", "verdict": "too slow"}]})
+        self.runs.side_effect = [autograde.Graded(report, "", 1, "")]
         for _ in range(2):
-            self.assertEqual(self.run_class(*DUE)["ann"]["status"], "no report")
+            self.assertEqual(self.points(*DUE), {"ann": "0"})
         self.runs.side_effect = self.grade_here
         for _ in range(2):
             self.assertEqual(self.points(*DUE, "--regrade", "all"), {"ann": "100"})
@@ -223,7 +224,7 @@ class DeadlineTest(CourseTest):
         lines = ("ann,./ann,3.3.2025 09:00,,A", "gone,./gone,2025-03-09", f"bo,./bo,,{chosen[:8]}")
         self.roster(*lines, "cy,,,,a", titles="name,url,deadline,commit,team")
         self.assertEqual(self.points(*DUE), {"ann": "100", "gone": "60", "bo": "100", "cy": "60"})
-        self.assertIn("cy is in the same team, but has no extension", self.said)
+        self.assertIn("cy is in the team of ann, but has another deadline", self.said)
         self.assertIn("ann: from 60 of 100 to 100 of 100 (another deadline)", self.said)
 
 

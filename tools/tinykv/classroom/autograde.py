@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import hashlib
 import json
 import subprocess
@@ -21,7 +22,7 @@ from ..grade.report import printable
 from ..workspace import HANDOUT, Workspace, shown
 from . import kit as kits
 from . import layout, sandbox
-from .archives import SOURCES, Files
+from .archives import SOURCES, Files, MachineFault
 from .kit import Kit
 from .marks import entries_of, marks_of, total
 
@@ -32,6 +33,9 @@ TAKEN = ": the student's"
 MISSING = ": the release's, since the student's is missing"
 DIFFERS = ": the release's; the student's differs and does not count"
 NOTES_MAX = 100
+
+# The names that a student has chosen can cause these errors.
+BAD_NAME = (errno.EEXIST, errno.EILSEQ, errno.EISDIR, errno.ENAMETOOLONG, errno.ENOTDIR)
 
 IN_TIME = "import sys; sys.path[0] = 'tools'; from tinykv.classroom.in_time import main; main()"
 REPORT_SECONDS = 20  # With --minutes, the tasks leave this time for their stacks and the report.
@@ -146,8 +150,10 @@ def solution_of(
     words = [sys.executable, "-I", *map(str, (release.root / ASSEMBLE, tree, whole))]
     answer = subprocess.run(words, capture_output=True, text=True, errors="replace", check=False)
     if answer.returncode != 0:
-        raise Failure(f"{shown(release.root / ASSEMBLE)} has failed: {answer.stderr.strip()}")
+        raise MachineFault(f"{shown(release.root / ASSEMBLE)} has failed: {answer.stderr.strip()}")
     lines = [line.removeprefix("assemble: ") for line in answer.stdout.splitlines()]
+    # Older releases take each file that is not in `tree` for a changed one.
+    lines = [one for one in lines if not one.endswith(DIFFERS) or one.removesuffix(DIFFERS) in own]
     names = sorted(line.removesuffix(TAKEN) for line in lines if line.endswith(TAKEN))
     taken = {name: (whole / name).read_bytes() for name in names}
     taken = {name: content for name, content in taken.items() if is_new(release, name, content)}
@@ -176,7 +182,8 @@ def write_files(root: Path, contents: Mapping[str, bytes]) -> Path:
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_bytes(content)
         except OSError as error:
-            raise Failure(f"{printable(name[:200])} cannot be written: {error.strerror}") from error
+            kind = Failure if error.errno in BAD_NAME else MachineFault
+            raise kind(f"{printable(name[:200])} cannot be written: {error.strerror}") from error
     for path in (root, *root.rglob("*")):
         path.chmod(0o755 if path.is_dir() else 0o644)  # In a sandbox, another user reads them.
     return root

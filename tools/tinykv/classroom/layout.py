@@ -50,7 +50,7 @@ def needed_files(release: Workspace, parts: Sequence[str]) -> list[str]:
     last = max((part for part in graded if part[0].isdigit()), default="")
     editable = editable_files(release)
     names = [name for name, part in editable.items() if part in graded or part <= last]
-    return sorted(names, key=lambda name: editable[name] not in graded)
+    return sorted(names, key=lambda name: (editable[name] not in graded, editable[name]))
 
 
 def arranged(release: Workspace, files: Files, parts: Sequence[str]) -> Arranged:

@@ -1,7 +1,8 @@
 """Collects the work of a student for each deadline, and decides whether it replaces kept work.
 
-What was collected after its deadline is final. Before the deadline, only newer work replaces it.
-Without a deadline, the present files count. A source that cannot be read replaces nothing.
+What was collected after its deadline is final. Before the deadline, newer work replaces it, and
+older work counts beside it. Without a deadline, the present files count. A source that cannot be
+read replaces nothing.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from ..classroom import autograde
-from ..classroom.archives import ARCHIVE, Files
+from ..classroom.archives import ARCHIVE, Files, MachineFault
 from ..console import Failure
 from ..grade.report import printable
 from ..workspace import Workspace
@@ -56,11 +57,12 @@ class Collected:
             # The source has vanished before an extension. The earlier work was in time, too.
             earlier = [key for key in kept if key[0].isdigit() and key < self.slots[0].key]
             slots = [*(Slot(key) for key in sorted(earlier, reverse=True)), *slots]
-        found: dict[str, tuple[int, Version]] = {}
+        found: list[tuple[int, Version]] = []
         for slot in (slot for slot in slots if slot.key in kept):
             for version in kept[slot.key].versions:
-                found.setdefault(version.digest, (slot.late_days, version))
-        return list(found.values())
+                if not any(v.digest == version.digest or v.is_like(version) for _, v in found):
+                    found.append((slot.late_days, version))
+        return found
 
 
 def slots_of(student: Student, policy: Policy) -> list[Slot]:
@@ -122,7 +124,9 @@ class Collector:
             collections[slot.key] = replace(new, replaces=kept.replaces if is_same else note)
             return
         kept.at = kept.at if stays else new.at
-        if not is_same and not result.remarks:
+        if not stays and new.versions:  # The student may have gone back on purpose.
+            kept.versions += [v for v in new.versions if not any(map(v.is_like, kept.versions))]
+        elif not is_same and not result.remarks:
             result.remarks.append(
                 f"what was collected at {shown_time(kept.at)} stays: {described(kept)}. "
                 f"With --collect, it would be {described(new)}"
@@ -188,7 +192,7 @@ class Source:
             try:
                 versions.append(known.get(commit) or self._version(commit))
             except Failure as failure:
-                if not commit or not slot.end:
+                if not commit or not slot.end or isinstance(failure, MachineFault):
                     raise
                 troubles.insert(0, printable(str(failure)))  # A later day may still have work.
         trouble = "" if versions else troubles[0]

@@ -172,21 +172,25 @@ def announce(policy: Policy, students: Sequence[Student]) -> None:
         say(f"the deadline is {shown_time(policy.deadline)}")
     if policy.late_days:
         say(f"each of {policy.late_days} late days costs {policy.percent} % of the earned points")
-    for one in (one for one in students if one.deadline):
-        assert one.deadline
-        say(f"the deadline of {printable(one.name)} is {shown_time(one.deadline)}")
-        for other in (o for o in students if one.is_with(o) and not o.deadline):
-            warn(f"{printable(other.name)} is in the same team, but has no extension")
+    for one in (one for one in students if one.deadline or one.commit):
+        name, terms = printable(one.name), (one.deadline, one.commit)
+        if one.deadline:
+            say(f"the deadline of {name} is {shown_time(one.deadline)}")
+        for other in (o for o in students if one.is_with(o) and (o.deadline, o.commit) != terms):
+            what = "another deadline or commit"
+            warn(f"{printable(other.name)} is in the team of {name}, but has {what}")
 
 
 def entry_of(student: Student, ids: set[str], ledger: Ledger) -> Entry:
-    """Returns the entry of a student. A new id takes over the work that was kept for its source."""
-    if student.id not in ledger.entries:
+    """Returns the entry of a student. One without kept work gets that of the same source."""
+    own = ledger.entries.get(student.id, Entry())
+    if not own.collections:
         same = [i for i, one in ledger.entries.items() if one.account == student.account != ""]
-        if renamed := [id_ for id_ in same if id_ not in ids]:
+        renamed = [id_ for id_ in same if id_ not in ids and student.id not in ledger.entries]
+        if renamed:
             ledger.entries[student.id] = ledger.entries.pop(renamed[0])
-        elif same:  # The student has joined a team.
-            ledger.entries[student.id] = replace(copy.deepcopy(ledger.entries[same[0]]), mark={})
+        elif team := [ledger.entries[id_] for id_ in same if ledger.entries[id_].collections]:
+            ledger.entries[student.id] = replace(copy.deepcopy(team[0]), mark=own.mark)
     return replace(ledger.entries.get(student.id, Entry()), account=student.account)
 
 

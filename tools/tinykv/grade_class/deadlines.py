@@ -27,7 +27,12 @@ class Policy:
 
     def ends(self, deadline: datetime) -> list[datetime]:
         """Returns a student's deadline, and then the end of each late day."""
-        return [deadline + timedelta(days=day) for day in range(self.late_days + 1)]
+        ends = [deadline + timedelta(days=day) for day in range(self.late_days + 1)]
+        zone = deadline.tzinfo
+        if isinstance(zone, timezone) and deadline.tzname() == deadline.astimezone().tzname():
+            # A local time has only the offset of its own day, but the clocks may change.
+            return [deadline, *(end.replace(tzinfo=None).astimezone() for end in ends[1:])]
+        return ends
 
     def penalty(self, late_days: int) -> int:
         """Returns the percentage of the earned points that is lost."""
@@ -47,7 +52,10 @@ def parse(text: str, zone: tzinfo | None = None) -> datetime:
             raise ValueError(f"'{text}' has an unknown time zone") from None
     for match in filter(None, (pattern.match(plain) for pattern in DATES)):
         day = f"{match['year']}-{match['month']:0>2}-{match['day']:0>2}"
-        plain = day + re.sub(r"^ (\d:)", r" 0\1", plain[match.end() :])
+        # Python would take 23.59 for a fraction of a second, and a mere offset for the time.
+        rest = re.sub(r"^([ T]\d\d?)\.(\d\d)(?![\d.])", r"\1:\2", plain[match.end() :])
+        rest = re.sub(r"^(?= ?\+| -)", " 23:59", rest)
+        plain = day + re.sub(r"^ (\d:)", r" 0\1", rest)
     try:
         parsed = datetime.fromisoformat(re.sub(r" (?=[+-]\d)", "", plain))
     except ValueError:

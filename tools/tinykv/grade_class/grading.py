@@ -16,10 +16,12 @@ from ..classroom import autograde, layout, sandbox
 from ..classroom import kit as kits
 from ..classroom.autograde import Solution
 from ..classroom.kit import Kit
-from ..classroom.marks import Mark, marks_of
+from ..classroom.marks import Mark, entries_of, marks_of
+from ..console import Failure
 from ..files import listed
 from ..git import git
 from ..grade import verdicts
+from ..grade.report import printable
 from ..process import thread_pool
 from ..workspace import HANDOUT, Workspace
 from .collection import Collected, is_final
@@ -80,13 +82,17 @@ class Grading:
         return found
 
     def _run_for(self, one: Collected, digest: str) -> str | None:
-        """Returns the run that counts for a student's solution."""
+        """Returns the run that counts for a student's solution. Errors: Failure."""
         if not digest:
             return ""
         own, can_run = one.entry.runs.get(digest), self.ledger.has_files(digest)
         is_asked = one.student.id in self.asked and can_run
         if own and not is_asked and self._covers(self.ledger.run(own)):
-            if not can_run or is_final(one.slots[0], one.entry.graded_at) or self._fits(own):
+            if not can_run or self._fits(own):
+                return own
+            stays = is_final(one.slots[0], one.entry.graded_at)
+            if stays and not self.ledger.run(own).is_disturbed:
+                self._check_tasks(own, one.student.name)
                 return own
         if digest in self._new:
             return self._new[digest]
@@ -96,15 +102,24 @@ class Grading:
                 return name
         return None if can_run else ""
 
+    def _check_tasks(self, name: str, student: str) -> None:
+        """Raises a Failure if a task that is newer than a run would count as failed."""
+        run = self.ledger.run(name)
+        known = entries_of(run.graded.report.encode()) or {}
+        added = [mark.task.id for mark in self.marks(name) if mark.task.id not in known]
+        if added and run.graders != self.graders:
+            raise Failure(
+                f"the kept result of {printable(student)} lacks the task {added[0]} of this "
+                "release; use --regrade all, or check out the earlier release"
+            )
+
     def _covers(self, run: Run) -> bool:
         return run.seed_base == self._seed_base and set(self.parts) <= set(run.parts)
 
     def _fits(self, name: str) -> bool:
         """Returns whether a new run would have the same inputs, as far as they can matter."""
         run = self.ledger.run(name)
-        if not self._covers(run) or run.graders != self.graders:
-            return False
-        if run.graded.trouble and run.seconds != self._limits.seconds:
+        if not self._covers(run) or run.graders != self.graders or run.is_disturbed:
             return False
         has_more = self._limits.memory_bytes > run.memory_bytes and not self._has_failed(name)
         return has_more or self._limits.memory_bytes == run.memory_bytes

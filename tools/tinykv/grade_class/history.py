@@ -8,7 +8,7 @@ import subprocess
 from functools import cached_property, partial
 from pathlib import Path
 
-from ..classroom.archives import Files, relative
+from ..classroom.archives import Files, MachineFault, relative
 from ..console import Failure
 from ..git import VARIABLES, git
 from ..grade.report import printable
@@ -98,7 +98,9 @@ class History:
                 reader.stdin.write(f"{blob}\n".encode())
                 reader.stdin.flush()
                 reader.stdout.readline()
-                return reader.stdout.read(size + 1)[:-1]
+                if len(content := reader.stdout.read(size + 1)) <= size:
+                    raise MachineFault("git cat-file has ended too early")
+                return content[:-1]
 
             for line in filter(None, self._run("ls-tree", "-r", "-l", "-z", commit).split("\0")):
                 about, name = line.split("\t", 1)
@@ -139,7 +141,8 @@ class History:
     def _run(self, *words: str) -> str:
         answer = git(self._clone, *words)
         if answer.returncode != 0:
-            raise Failure(f"git {words[0]} has failed: {' '.join(answer.stderr.split())[:300]}")
+            said = " ".join(answer.stderr.split())[:300]
+            raise MachineFault(f"git {words[0]} has failed: {said}")
         return answer.stdout
 
 

@@ -24,6 +24,9 @@ from ..workspace import shown
 
 FORMAT = 1
 
+# The compiler and ./tinykv grade say this, for example if the machine has run out of memory.
+KILLED = ("Killed signal terminated program", "died of SIGKILL")
+
 
 @dataclass
 class Version:
@@ -77,6 +80,11 @@ class Run:
     seconds: float
     at: float
     graded: Graded
+
+    @property
+    def is_disturbed(self) -> bool:
+        """Whether the machine may have caused the result, so that it must not become final."""
+        return bool(self.graded.trouble) or any(sign in self.graded.report for sign in KILLED)
 
 
 class Ledger:

@@ -1,6 +1,7 @@
 """Writes the marks in the forms that Canvas and Moodle import.
 
-Students without a mark are left out, because an empty cell would delete a mark there.
+Students without a report are left out. A 0 might be the machine's fault, and an empty cell would
+delete a mark there.
 """
 
 from __future__ import annotations
@@ -8,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ..classroom.marks import total
-from .gradebook import MISSING, Row, as_text, csv_text
+from .gradebook import GRADED, Row, as_text, csv_text
 
 
 def for_canvas(rows: Sequence[Row], title: str) -> str:
@@ -20,7 +21,7 @@ def for_canvas(rows: Sequence[Row], title: str) -> str:
         ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", as_text(title)],
         ["Points Possible", "", "", "", "", total(rows[0].marks)[1]],
     ]
-    for row in (row for row in rows if row.status != MISSING):
+    for row in (row for row in rows if row.status == GRADED):
         one = row.student
         # Only Canvas's own number goes into ID. Any other number might belong to someone else.
         cells = [one.name, one.canvas_id, one.id, one.login or one.email, ""]
@@ -35,7 +36,7 @@ def for_moodle(rows: Sequence[Row]) -> str:
     """
     titles = ["Identifier", "Full name", "ID number", "Username", "Email address"]
     table: list[list[object]] = [[*titles, "Grade", "Maximum Grade", "Last modified (grade)"]]
-    for row in (row for row in rows if row.status != MISSING):
+    for row in (row for row in rows if row.status == GRADED):
         one = row.student
         participant = f"Participant {one.moodle_id}" if one.moodle_id else ""
         cells = [participant, one.name, one.id, one.login, one.email]

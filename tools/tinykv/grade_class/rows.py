@@ -15,6 +15,7 @@ from .gradebook import Row
 from .grading import Grading
 
 NOT_KEPT = "the files that were graded are not kept, so they cannot be graded again"
+DISTURBED = "a grading was killed or has left no report, so the next run repeats it"
 
 
 def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
@@ -62,6 +63,9 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
         for row in rows
         if row is not best
     ]
+    is_disturbed = any(grading.ledger.run(row.run).is_disturbed for row in rows)
+    if is_disturbed and best.status == gradebook.GRADED:
+        best = replace(best, remarks=[*best.remarks, DISTURBED])
     return replace(best, notes=[*best.notes, *others])
 
 
