@@ -36,6 +36,7 @@ add_subdirectory(txn)  # transactions
 tinykv_test(common_client_test
   SOURCES
     cluster_client_test.cc
+    cluster_routes_test.cc
     grpc_scheduler_client_test.cc
     region_client_test.cc
     region_routes_test.cc

@@ -175,15 +175,25 @@ ClusterRoutes::Step ClusterRoutes::AfterStore(const Place& asked, const errorpb:
 
 ClusterRoutes::Step ClusterRoutes::AfterPeer(const Place& asked, const errorpb::Error* error) {
   MutexLock lock(mutex_);
-  if (error == nullptr || error->has_server_is_busy()) {
-    const auto& peers = asked.region->region.peers();
-    if (asked.region->leader.id() == peers[peers.size() - 1].id()) {
-      // The region may have moved to other stores. Ask another store than last time.
-      regions_.Forget(*asked.region);
-      stores_->After(stores_->First());
+  // FindPlace() skips peers without an address, such as those on stores that have joined lately.
+  bool lacks_address = false;
+  bool is_last = false;
+  for (const metapb::Peer& peer : asked.region->region.peers()) {
+    if (known_stores_.contains(peer.store_id())) {
+      is_last = peer.id() == asked.region->leader.id();
     } else {
-      regions_.TryNextPeer(*asked.region);
+      lacks_address = true;
     }
+  }
+  const bool cannot_serve = error == nullptr || error->has_server_is_busy();
+  if (is_last && (cannot_serve || (lacks_address && !error->not_leader().has_leader()))) {
+    // The region may have moved to other stores. Ask another store than last time.
+    regions_.Forget(*asked.region);
+    stores_->After(stores_->First());
+    return {};
+  }
+  if (cannot_serve) {
+    regions_.TryNextPeer(*asked.region);
     return {};
   }
   const errorpb::NotLeader& not_leader = error->not_leader();
