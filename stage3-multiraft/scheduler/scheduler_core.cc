@@ -13,6 +13,22 @@
 #include "stage3-multiraft/scheduler/scatter_region.h"
 
 namespace tinykv::scheduler {
+namespace {
+
+// Returns whether a peer on a busy store is pending, but was not in the leader's `earlier` report,
+// which may be null. A new leader reports before its slower followers have answered. If such a peer
+// were removed as useless, the region could not lose another one until it has a new copy.
+bool MayLookUseless(const RegionReport& report, const RegionReport* earlier,
+                    const StoreTable& stores) {
+  return std::ranges::any_of(report.pending_peers(), [&](const metapb::Peer& peer) {
+    const StoreInfo& store = stores.Get(peer.store_id());
+    if (!store.stats.is_busy() || stores.IsDead(store)) return false;
+    return earlier == nullptr || earlier->term() != report.term() ||
+           !IsPending(*earlier, peer.id());
+  });
+}
+
+}  // namespace
 
 SchedulerCore::SchedulerCore(const SchedulerOptions& options, IdRange& ids)
     : options_(options), ids_(ids), stores_(options.stores) {}
@@ -52,6 +68,7 @@ absl::StatusOr<std::optional<Order>> SchedulerCore::OnRegionReport(RegionReport 
     // too many others.
     report.set_requests_per_second(known->requests_per_second());
   }
+  const bool awaits_next_report = MayLookUseless(report, known, stores_);
   for (const RegionId replaced : regions_.Set(report)) {
     End(replaced, /*is_finished=*/false, now);
     scattered_.erase(replaced);
@@ -63,7 +80,7 @@ absl::StatusOr<std::optional<Order>> SchedulerCore::OnRegionReport(RegionReport 
   std::optional<Order> order = Continue(report, now);
   const RegionId id = report.region().id();
   stores_.Count(report, FindOperator(id));
-  if (operators_.contains(id) || !KnowsMostRegions()) return order;
+  if (operators_.contains(id) || !KnowsMostRegions() || awaits_next_report) return order;
   return Begin(report, now);
 }
 

@@ -73,6 +73,19 @@ TEST_F(SchedulerCoreTest, MovesARegionFromAFullStoreToOneThatStaysAboveItsReserv
   EXPECT_EQ(core_.FindOperator(1)->remove.store_id(), 2u);
 }
 
+TEST_F(SchedulerCoreTest, RemovesAPeerOnABusyStoreOnlyIfItStaysPending) {
+  ReportStores({1, 2, 3, 4});
+  schedulerpb::StoreStats busy = StatsOf(3);
+  busy.set_is_busy(true);
+  ASSERT_TRUE(core_.OnStoreReport(busy, now_).ok());
+  RegionReport region = ReportOf({.stores = {1, 2, 3}});
+  *region.add_pending_peers() = region.region().peers(2);
+  EXPECT_EQ(OrderFor(region), "") << "the region is new";
+  region.set_term(region.term() + 1);
+  EXPECT_EQ(OrderFor(region), "") << "the leader is new";
+  EXPECT_EQ(OrderFor(region), "remove 3");
+}
+
 TEST_F(SchedulerCoreTest, RefusesARegionWithoutKeys) {
   for (const char* end : {"a", "g"}) {
     const auto order = core_.OnRegionReport(ReportOf({.start = "g", .end = end}), now_);
