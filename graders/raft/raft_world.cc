@@ -246,8 +246,9 @@ void RaftWorld::ScheduleChanges() {
 
 void RaftWorld::ChangeMember(RaftProcess& leader) {
   if (!is_repaired_) {
-    return leader.ChangeMember(1 + world_.random().Uniform(plan_.members),
-                               world_.random().OneIn(2));
+    // Two arguments of a call would be drawn in an order that depends on the processor.
+    const bool adds = world_.random().OneIn(2);
+    return leader.ChangeMember(1 + world_.random().Uniform(plan_.members), adds);
   }
   const raft::Membership& members = leader.member().core().members();
   for (const auto& [id, process] : processes_) {
