@@ -97,12 +97,14 @@ Plan Plan::Draw(uint64_t seed) {
     plan.table_data_bytes = plan.disk_bytes;
   }
   DrawFlags(random, plan);
+  plan.has_only_tikv_clients = plan.Has(Feature::kTikv) && random.OneIn(2);
   return plan;
 }
 
 std::string TextOf(const Plan& plan) {
   std::string features;
   for (const Feature feature : plan.features) features += Concat(", ", NameOf(feature));
+  if (plan.has_only_tikv_clients) features += ", only TiKV's clients on the shared keys";
   return Concat(Counted(plan.stores, "store"), ", ", Counted(plan.schedulers, "scheduler"),
                 features, "\nbusy for ", plan.busy_time / std::chrono::seconds(1),
                 " s, network delay ", plan.network_delay / microseconds(1), " us, sync ",

@@ -1,7 +1,9 @@
 // The check of snapshot isolation needs all versions, but the stores delete old ones. So a change
 // stream collects them, and is checked along with the transactions.
+#include <algorithm>
 #include <chrono>
 #include <deque>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -50,7 +52,8 @@ class LibraryClient final : public TxnClient {
 class SharedKeys final : public Workload {
  public:
   explicit SharedKeys(Shift& shift)
-      : cluster_(shift.cluster()),
+      : shift_(shift),
+        cluster_(shift.cluster()),
         prefix_(shift.prefix() + "shared/"),
         is_beside_restore_(shift.is_beside_restore()) {
     const Plan& plan = cluster_.plan();
@@ -62,7 +65,7 @@ class SharedKeys final : public Workload {
       });
     };
     if (!plan.Has(Feature::kOptimistic) && !plan.Has(Feature::kPessimistic)) return;
-    for (const char* name : {"txn-1", "txn-2"}) add(name, /*is_tikv=*/false);
+    for (const char* name : {"txn-1", "txn-2"}) add(name, plan.has_only_tikv_clients);
     if (plan.Has(Feature::kTikv)) {
       for (const char* name : {"tikv-1", "tikv-2"}) add(name, /*is_tikv=*/true);
     }
@@ -88,14 +91,21 @@ class SharedKeys final : public Workload {
     const bool is_pessimistic =
         plan.Has(Feature::kPessimistic) && (!plan.Has(Feature::kOptimistic) || random_.OneIn(2));
     const check::Moment began = ++moment_;
+    const Duration began_at = cluster_.Now();
     const absl::StatusOr<uint64_t> start = client.Begin();
     if (!start.ok()) return;
     RecordedTxn& txn = txns_.emplace_back(
         RecordedTxn{.name = Concat("transaction ", txns_.size(), " of ", Process::Current().name()),
                     .start = *start,
                     .began = began});
+    running_[Process::Current().name()] = *start;
     absl::Status status = Read(client, txn, is_pessimistic);
     if (status.ok()) status = Write(client, txn);
+    running_.erase(Process::Current().name());
+    if (const Duration time = cluster_.Now() - began_at; time > std::chrono::seconds(6)) {
+      cluster_.Log(
+          Concat("a transaction took ", time / std::chrono::seconds(1), " s: ", status.ToString()));
+    }
     client.End();
     if (IsDeadlock(status)) cluster_.Note(Feature::kDeadlock);
     if (MayHaveCommitted(status)) return;
@@ -133,7 +143,7 @@ class SharedKeys final : public Workload {
     for (uint64_t puts = random_.Between(1, 2); puts > 0; --puts) {
       // Long values are stored in another place than short ones.
       const std::string filling(random_.OneIn(4) ? 300 : 0, '.');
-      writes[random_.OneIn(2) ? AnyKey() : AnyKeyOf(txn)] = Concat(txn.start, filling);
+      writes[random_.OneIn(2) ? AnyKey() : LastKeyOf(txn)] = Concat(txn.start, filling);
     }
     for (const auto& [key, value] : writes) {
       txn.steps.push_back({value ? StepKind::kPut : StepKind::kDelete, key, value});
@@ -142,8 +152,8 @@ class SharedKeys final : public Workload {
     return absl::OkStatus();
   }
 
-  // Returns a key that the transaction has read by itself.
-  static const std::string& AnyKeyOf(const RecordedTxn& txn) { return txn.steps.back().key; }
+  // Returns the key that the transaction has read last.
+  static const std::string& LastKeyOf(const RecordedTxn& txn) { return txn.steps.back().key; }
 
   // Collects the changes until the clients have ended. A hold keeps the versions meanwhile.
   void CollectChanges() {
@@ -172,9 +182,18 @@ class SharedKeys final : public Workload {
       if (is_beside_restore_ && absl::StrContains(stream_error_.message(), "restore")) break;
       if (!changes.ok()) continue;
       for (const Change& change : *changes) changes_[change.timestamp].push_back(change);
-      hold(kSet, stream.timestamp());
+      hold(kSet, OldestNeeded(stream.timestamp()));
     }
     while (!hold("/rangepb.History/DeleteGCBarrier", 0)) Rest(cluster_, std::chrono::seconds(1));
+  }
+
+  // Garbage collection ends old transactions, and here within seconds. This would hide that they
+  // wait for each other forever. So it must spare the last ones, and in some plans all.
+  uint64_t OldestNeeded(uint64_t streamed) const {
+    if (!shift_.is_over() && !cluster_.plan().has_only_tikv_clients) return streamed;
+    uint64_t oldest = streamed;
+    for (const auto& [client, start] : running_) oldest = std::min(oldest, start - 1);
+    return oldest;
   }
 
   void CheckHistory() const {
@@ -201,12 +220,14 @@ class SharedKeys final : public Workload {
     if (const auto error = check::CheckSnapshotIsolation(history)) Found(error->explanation);
   }
 
+  const Shift& shift_;
   Cluster& cluster_;
   const std::string prefix_;
   const bool is_beside_restore_;
   Random random_ = cluster_.random().Fork();
   check::Moment moment_ = 0;
   std::deque<RecordedTxn> txns_;
+  std::map<std::string, uint64_t> running_;  // the start of the transaction of each client
 
   Host* historian_ = nullptr;
   bool is_over_ = false;

@@ -43,6 +43,8 @@ class Shift {
   const std::string& prefix() const { return prefix_; }
   // Returns whether a restore of other keys was still running when the shift began.
   bool is_beside_restore() const { return is_beside_restore_; }
+  // Returns whether the clients have been told to stop.
+  bool is_over() const { return is_over_; }
 
  private:
   Cluster& cluster_;
