@@ -33,4 +33,5 @@ def main() -> int:
     return 0 if Path("result.json").is_file() else 1
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())
