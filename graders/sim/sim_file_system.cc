@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <functional>
 #include <utility>
 
 #include "common/base/check.h"
@@ -382,7 +383,7 @@ absl::Status SimFileSystem::Noted(const Operation& operation, absl::Status statu
   if (operation.data.data() != nullptr) line += Concat(' ', Quote(operation.data, 20));
   if (!status.ok()) line += Concat(" -> ", MessageOf(status));
   for (const std::string_view bytes : {std::string_view(line), operation.data}) {
-    for (const char c : bytes) trace_hash_ = (trace_hash_ ^ static_cast<uint8_t>(c)) * kTracePrime;
+    trace_hash_ = (trace_hash_ ^ std::hash<std::string_view>()(bytes)) * kTracePrime;
   }
   recent_.push_back(std::move(line));
   if (recent_.size() > kRecentMax) recent_.pop_front();

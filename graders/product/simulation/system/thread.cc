@@ -2,8 +2,10 @@
 
 #include <link.h>
 #include <sys/mman.h>
+#include <ucontext.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <deque>
 #include <memory>
 #include <span>
@@ -15,6 +17,11 @@
 #include "graders/product/simulation/system/process.h"
 
 namespace tinykv::simulation {
+
+// Threads switch with this function, because swapcontext() makes a system call each time. It is
+// _longjmp() without the check of _FORTIFY_SOURCE, which forbids a jump to another stack.
+extern "C" [[noreturn]] void JumpToOtherStack(std::jmp_buf target, int value) asm("_longjmp");
+
 namespace {
 
 // A frame that is larger than this could reach beyond the pages that protect a stack.
@@ -49,7 +56,7 @@ ThreadLocals FindThreadLocals() {
 
 struct AllThreads {
   const ThreadLocals locals = FindThreadLocals();
-  ucontext_t world = {};
+  std::jmp_buf world = {};
   std::vector<std::unique_ptr<Thread>> threads;
   std::vector<char*> free_stacks;
   absl::flat_hash_map<const void*, absl::InlinedVector<Thread*, 4>> waiting;
@@ -148,17 +155,22 @@ Thread::Thread(Process& process, std::string name, Task body)
       body_(std::move(body)),
       lane_(process.machine().NewExecutor()),
       stack_(TakeStack()),
-      locals_(All().locals.initial) {
-  TKV_CHECK(getcontext(&context_) == 0);
-  context_.uc_stack = {.ss_sp = stack_, .ss_flags = 0, .ss_size = kStackBytes};
-  context_.uc_link = &All().world;
-  makecontext(&context_, RunBody, 0);
+      locals_(All().locals.initial) {}
+
+void Thread::Begin() {
+  ucontext_t context = {};
+  TKV_CHECK(getcontext(&context) == 0);
+  context.uc_stack = {.ss_sp = stack_, .ss_flags = 0, .ss_size = kStackBytes};
+  makecontext(&context, RunBody, 0);
+  setcontext(&context);
+  std::abort();
 }
 
 void Thread::RunBody() {
   Thread& self = *Current();
   std::exchange(self.body_, nullptr)();
   self.is_done_ = true;
+  JumpToOtherStack(All().world, 1);
 }
 
 void Thread::ResumeAfter(Duration delay) {
@@ -170,12 +182,18 @@ void Thread::ResumeAfter(Duration delay) {
 
 void Thread::Resume() {
   ++resumptions_;
-  const std::span<char> block = All().locals.block;
-  std::ranges::swap_ranges(block, locals_);
+  std::ranges::swap_ranges(All().locals.block, locals_);
   running_thread = this;
-  swapcontext(&All().world, &context_);
-  std::ranges::swap_ranges(block, locals_);
+  if (_setjmp(All().world) == 0) {
+    if (resumptions_ == 1) Begin();
+    JumpToOtherStack(suspended_, 1);
+  }
+  std::ranges::swap_ranges(All().locals.block, locals_);
   if (is_done_) All().free_stacks.push_back(stack_);
+}
+
+void Thread::Suspend() {
+  if (_setjmp(suspended_) == 0) JumpToOtherStack(All().world, 1);
 }
 
 }  // namespace tinykv::simulation

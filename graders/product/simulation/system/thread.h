@@ -5,9 +5,8 @@
 // Thread-safety: none.
 #pragma once
 
-#include <ucontext.h>
-
 #include <chrono>
+#include <csetjmp>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -55,18 +54,20 @@ class Thread {
  private:
   Thread(Process& process, std::string name, Task body);
 
-  static void RunBody();
+  [[noreturn]] static void RunBody();
+  // Continues on this thread's stack, at RunBody().
+  [[noreturn]] void Begin();
   // Lets the thread continue after `delay`, unless it has continued before.
   void ResumeAfter(Duration delay);
   void Resume();
-  void Suspend() { swapcontext(&context_, context_.uc_link); }
+  void Suspend();
 
   Process& process_;
   const std::string name_;
   Task body_;
   Executor& lane_;
   char* const stack_;
-  ucontext_t context_ = {};
+  std::jmp_buf suspended_ = {};
   std::vector<char> locals_;  // the thread_local variables while the thread does not run
   uint64_t resumptions_ = 0;
   bool is_notified_ = false;
