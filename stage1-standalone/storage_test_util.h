@@ -5,11 +5,9 @@
 #include <memory>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-#include <asio/use_future.hpp>
-
 #include "common/env/coroutine.h"
 #include "common/env/temporary_directory.h"
+#include "common/env/wait_for.h"
 #include "stage1-standalone/standalone_storage.h"
 
 namespace tinykv {
@@ -17,7 +15,7 @@ namespace tinykv {
 // Runs a coroutine until it finishes, possibly on another thread, and returns its result.
 template <typename T>
 T RunToEnd(asio::awaitable<T> coroutine) {
-  return asio::co_spawn(InlineExecutor(), std::move(coroutine), asio::use_future).get();
+  return WaitFor(InlineExecutor(), std::move(coroutine));
 }
 
 class TestStorage {

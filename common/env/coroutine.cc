@@ -1,10 +1,15 @@
 #include "common/env/coroutine.h"
 
+#include <asio/co_spawn.hpp>
 #include <asio/execution.hpp>
 #include <asio/execution_context.hpp>
 #include <concepts>
+#include <future>
 #include <variant>
 #include <vector>
+
+#include "common/env/burst.h"
+#include "common/env/wait_for.h"
 
 namespace tinykv {
 namespace {
@@ -94,6 +99,28 @@ bool internal::IsNestedDeeply(const asio::any_io_executor& executor) {
 }
 
 void internal::RunAfterInlineTask(Task task) { InlineTask::Defer(std::move(task)); }
+
+void StartCoroutine(const asio::any_io_executor& executor, asio::awaitable<void> coroutine,
+                    absl::AnyInvocable<void(std::exception_ptr)> done) {
+  asio::co_spawn(executor, std::move(coroutine),
+                 [done = std::move(done)](std::exception_ptr error) mutable {
+                   if (done != nullptr) done(std::move(error));
+                 });
+}
+
+void WaitFor(const asio::any_io_executor& executor, asio::awaitable<void> coroutine) {
+  Burst::End();
+  std::promise<void> promise;
+  std::future<void> end = promise.get_future();
+  // Move the promise into the callback. On this thread's stack, it could be destroyed before
+  // set_value() has returned.
+  StartCoroutine(executor, std::move(coroutine),
+                 [promise = std::move(promise)](std::exception_ptr error) mutable {
+                   if (error != nullptr) return promise.set_exception(std::move(error));
+                   promise.set_value();
+                 });
+  end.get();
+}
 
 asio::awaitable<void> SwitchTo(Executor& executor) {
   co_await AwaitCallback<std::monostate>(

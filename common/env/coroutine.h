@@ -1,6 +1,6 @@
 // This header defines where the coroutines of request handlers run, and how they wait for actors.
 //
-// A handler is an asio::awaitable<T>. asio::co_spawn starts it on one of the two executors below.
+// A handler is an asio::awaitable<T>. StartCoroutine() runs it on one of the two executors below.
 #pragma once
 
 #include <asio/any_io_executor.hpp>
@@ -9,6 +9,10 @@
 #include <asio/awaitable.hpp>
 #include <asio/dispatch.hpp>
 #include <asio/use_awaitable.hpp>
+#include <exception>
+#include <memory>
+#include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
@@ -18,8 +22,8 @@
 namespace tinykv {
 
 // Returns an executor that runs each task immediately, on the calling thread, before the call
-// returns. A coroutine on this executor starts inside co_spawn(). If it never suspends, it also
-// ends there. After it suspends, it continues on the thread that resumes it.
+// returns. A coroutine on this executor starts inside StartCoroutine(). If it never suspends, it
+// also ends there. After it suspends, it continues on the thread that resumes it.
 //
 // With this executor, even asio::post() runs the task before it returns. This breaks a rule of Asio
 // (the property blocking.never has no effect), but it is intended: co_spawn() posts its coroutine,
@@ -57,7 +61,30 @@ asio::awaitable<T> AwaitAnyCallback(absl::AnyInvocable<void(absl::AnyInvocable<v
                                                                       asio::use_awaitable);
 }
 
+template <typename T>
+asio::awaitable<void> StoreResult(asio::awaitable<T> coroutine, std::optional<T>& result) {
+  result.emplace(co_await std::move(coroutine));
+}
+
 }  // namespace internal
+
+// Starts `coroutine` on `executor`, and calls `done` there when it has ended. `done` gets its
+// exception, or null. This is asio::co_spawn(), which would be compiled again for each caller.
+void StartCoroutine(const asio::any_io_executor& executor, asio::awaitable<void> coroutine,
+                    absl::AnyInvocable<void(std::exception_ptr)> done = nullptr);
+
+// Like above, but `done` also gets the result, which is T() after an exception.
+template <typename T>
+void StartCoroutine(const asio::any_io_executor& executor, asio::awaitable<T> coroutine,
+                    std::type_identity_t<absl::AnyInvocable<void(std::exception_ptr, T)>> done) {
+  auto result = std::make_unique<std::optional<T>>();
+  asio::awaitable<void> storing = internal::StoreResult(std::move(coroutine), *result);
+  auto end = [result = std::move(result),
+              done = std::move(done)](std::exception_ptr error) mutable {
+    done(std::move(error), result->has_value() ? *std::move(*result) : T());
+  };
+  StartCoroutine(executor, std::move(storing), std::move(end));
+}
 
 // Lets a coroutine wait for the answer of an actor:
 //

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
 #include <future>
 #include <memory>
 #include <optional>
@@ -31,7 +29,7 @@ asio::awaitable<absl::StatusOr<std::string>> Describe(int value) {
 // Spawns `awaitable` inline, and sets `result` when it ends.
 template <typename T>
 void SpawnInline(asio::awaitable<T> awaitable, std::optional<T>& result) {
-  asio::co_spawn(InlineExecutor(), std::move(awaitable),
+  StartCoroutine(InlineExecutor(), std::move(awaitable),
                  [&result](std::exception_ptr error, T value) {
                    ASSERT_EQ(error, nullptr);
                    result = std::move(value);
@@ -53,7 +51,7 @@ TEST(InlineExecutor, PassesExceptionsToTheOneWhoSpawned) {
     co_return 0;
   };
   std::string text;
-  asio::co_spawn(InlineExecutor(), throws(), [&](std::exception_ptr error, int) {
+  StartCoroutine(InlineExecutor(), throws(), [&](std::exception_ptr error, int) {
     try {
       std::rethrow_exception(error);
     } catch (const std::exception& caught) {
@@ -129,7 +127,7 @@ TEST(AwaitCallback, NeedsNoStackForCoroutinesThatResumeEachOther) {
         co_await AwaitCallback<int>([&](auto done) { waiting[place] = std::move(done); });
     waiting[place + 1](count + 1);
   };
-  for (int i = 0; i < kLinks; ++i) asio::co_spawn(InlineExecutor(), link(i), asio::detached);
+  for (int i = 0; i < kLinks; ++i) StartCoroutine(InlineExecutor(), link(i));
   waiting.front()(0);
   EXPECT_EQ(last, kLinks);
 }
@@ -152,7 +150,8 @@ TEST(AwaitCallback, FreesACoroutineThatIsNeverAnswered) {
   const auto coroutine = [&](std::shared_ptr<int>) -> asio::awaitable<int> {
     co_return co_await AwaitCallback<int>([&](auto done) { answer = std::move(done); });
   };
-  asio::co_spawn(InlineExecutor(), coroutine(token), asio::detached);
+  StartCoroutine(InlineExecutor(), coroutine(token),
+                 [](std::exception_ptr, int) { ADD_FAILURE(); });
   EXPECT_GT(token.use_count(), 1);
   answer = nullptr;
   EXPECT_EQ(token.use_count(), 1);
@@ -177,7 +176,7 @@ TEST(AwaitCallback, TakesAnswersThatRaceWithItsStart) {
     for (int i = 0; i < 20; ++i) {
       std::promise<int> sum;
       sums.push_back(sum.get_future());
-      asio::co_spawn(
+      StartCoroutine(
           inline_start ? InlineExecutor() : AsioExecutor(*home), coroutine(200),
           [sum = std::move(sum)](std::exception_ptr, int value) mutable { sum.set_value(value); });
     }
@@ -196,7 +195,7 @@ TEST(AwaitCallback, GoesOnOnTheCoroutinesOwnExecutor) {
     co_return std::this_thread::get_id();
   };
   std::promise<std::thread::id> after;
-  asio::co_spawn(AsioExecutor(*home), coroutine(),
+  StartCoroutine(AsioExecutor(*home), coroutine(),
                  [&](std::exception_ptr, std::thread::id id) { after.set_value(id); });
   EXPECT_EQ(after.get_future().get(), home_thread.get_future().get());
 }
@@ -205,7 +204,7 @@ TEST(SleepFor, SleepsAtLeastThatLong) {
   auto executor = MakeThreadExecutor({.threads = 1});
   const Duration start = SystemClock().Now();
   std::promise<Duration> end;
-  asio::co_spawn(AsioExecutor(*executor), SleepFor(*executor, std::chrono::milliseconds(5)),
+  StartCoroutine(AsioExecutor(*executor), SleepFor(*executor, std::chrono::milliseconds(5)),
                  [&](std::exception_ptr) { end.set_value(SystemClock().Now()); });
   EXPECT_GE(end.get_future().get() - start, std::chrono::milliseconds(5));
 }

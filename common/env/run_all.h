@@ -39,7 +39,7 @@ asio::awaitable<std::vector<T>> RunAll(std::vector<asio::awaitable<T>> coroutine
     // This function counts as one more, so that the caller does not continue before it returns.
     const auto countdown = std::make_shared<Countdown>(coroutines.size() + 1, std::move(done));
     for (size_t i = 0; i < coroutines.size(); ++i) {
-      asio::co_spawn(executor, std::move(coroutines[i]),
+      StartCoroutine(executor, std::move(coroutines[i]),
                      [&results, &errors, countdown, i](std::exception_ptr error, T result) {
                        errors[i] = std::move(error);
                        results[i] = std::move(result);

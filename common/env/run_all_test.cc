@@ -6,8 +6,7 @@
 #include <stdexcept>
 #include <vector>
 
-#include <asio/detached.hpp>
-
+#include "common/env/coroutine.h"
 #include "common/env/executor.h"
 #include "common/env/wait_for.h"
 
@@ -34,7 +33,7 @@ std::vector<asio::awaitable<int>> WaitForAnswers(std::vector<Answer>& answers) {
 TEST(RunAll, ReturnsAllResultsInTheirOrder) {
   std::vector<Answer> answers(3);
   std::vector<int> results;
-  asio::co_spawn(InlineExecutor(), RunAll(WaitForAnswers(answers)),
+  StartCoroutine(InlineExecutor(), RunAll(WaitForAnswers(answers)),
                  [&](std::exception_ptr, std::vector<int> ended) { results = std::move(ended); });
   for (const int i : {2, 0, 1}) {
     EXPECT_TRUE(results.empty());
@@ -48,7 +47,7 @@ TEST(RunAll, ThrowsAfterAllHaveEnded) {
   auto coroutines = WaitForAnswers(answers);
   coroutines.push_back(Throws());
   std::exception_ptr error;
-  asio::co_spawn(InlineExecutor(), RunAll(std::move(coroutines)),
+  StartCoroutine(InlineExecutor(), RunAll(std::move(coroutines)),
                  [&](std::exception_ptr thrown, std::vector<int>) { error = thrown; });
   EXPECT_EQ(error, nullptr);
   answers[0](1);
@@ -61,7 +60,7 @@ TEST(RunAll, IsDestroyedWithOneOfItsCoroutines) {
   const auto caller = [&answers](std::shared_ptr<int>) -> asio::awaitable<int> {
     co_return static_cast<int>((co_await RunAll(WaitForAnswers(answers))).size());
   };
-  asio::co_spawn(InlineExecutor(), caller(token), asio::detached);
+  StartCoroutine(InlineExecutor(), caller(token), [](std::exception_ptr, int) { ADD_FAILURE(); });
   answers[0] = nullptr;
   EXPECT_GT(token.use_count(), 1);
   answers[1](1);

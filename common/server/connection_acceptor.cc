@@ -5,14 +5,13 @@
 #include <utility>
 
 #include <netinet/tcp.h>
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
 #include <asio/redirect_error.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/use_awaitable.hpp>
 
 #include "common/base/log.h"
 #include "common/base/status.h"
+#include "common/env/coroutine.h"
 #include "common/server/descriptor_limit.h"
 
 namespace tinykv {
@@ -88,7 +87,7 @@ void ConnectionAcceptor::Start(const ConnectionLimits& limits, Consumer consumer
   limits_ = limits;
   consumer_ = std::move(consumer);
   for (tcp::acceptor& listener : listeners_) {
-    asio::co_spawn(context_, AcceptFrom(listener), asio::detached);
+    StartCoroutine(context_.get_executor(), AcceptFrom(listener));
   }
   thread_ = std::thread([this] { context_.run(); });
 }

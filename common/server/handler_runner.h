@@ -94,7 +94,7 @@ class HandlerRunner {
     switch (gate_.Enter()) {
       case RequestGate::Verdict::kEntered:
         // Run the handler on this thread until it first suspends.
-        return asio::co_spawn(InlineExecutor(), Handle(method, handler, call), asio::detached);
+        return StartCoroutine(InlineExecutor(), Handle(method, handler, call));
       case RequestGate::Verdict::kFull:
         method.Count(Outcome::kBusy);
         Respond<Response>(call, ServerIsBusy("too many requests are running"));

@@ -1,7 +1,6 @@
 #include "graders/cluster/cluster_clients.h"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <utility>
 
 #include "common/base/status.h"
@@ -167,7 +166,7 @@ void ClusterClients::Arrive(size_t number, uint64_t attempt) {
   store->requests().Post([this, number, attempt, store, request = std::move(stored),
                           context = ContextOf(client, number)] {
     ++store->unanswered;
-    asio::co_spawn(AsioExecutor(store->requests()), ServeRequest(*store, request, context),
+    StartCoroutine(AsioExecutor(store->requests()), ServeRequest(*store, request, context),
                    [this, number, attempt, store, term = store->TermLed()](
                        const std::exception_ptr& error, Reply reply) {
                      --store->unanswered;

@@ -5,6 +5,7 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -98,33 +99,33 @@ sim::FaultPlan HealthyDiskOf(const ClusterPlan& plan) {
 }
 
 rc::Gen<ClusterPlan> AnyKvPlan(const ClusterPlanKind& kind) {
-  return gen::build<ClusterPlan>(
-      gen::set(&ClusterPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
-      gen::set(&ClusterPlan::stores,
+  return Build<ClusterPlan>(
+      Set(&ClusterPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
+      Set(&ClusterPlan::stores,
                kind.compaction ? gen::weightedElement<uint64_t>({{5, 3}, {1, 5}})
                                : gen::weightedElement<uint64_t>({{5, 3}, {1, 5}, {1, 1}})),
-      gen::set(&ClusterPlan::lease, Usually(60)),
-      gen::set(&ClusterPlan::drift_percent,
+      Set(&ClusterPlan::lease, Usually(60)),
+      Set(&ClusterPlan::drift_percent,
                kind.drift ? gen::element<uint32_t>(0, 2, 8) : gen::just<uint32_t>(0)),
-      gen::set(&ClusterPlan::calm_links, kind.bad_links ? Usually(30) : gen::just(true)),
-      gen::set(&ClusterPlan::sync_ms, gen::element<uint32_t>(1, 1, 8, 40)),
-      gen::set(&ClusterPlan::write_us, gen::element<uint32_t>(10, 10, 2000, 20'000)),
-      gen::set(&ClusterPlan::small_tables, Sometimes(40)),
-      gen::set(&ClusterPlan::clients, InRange<uint64_t>(1, 6)),
-      gen::set(&ClusterPlan::keys, gen::element<uint64_t>(1, 2, 3, 30)),
-      gen::set(&ClusterPlan::pause_ms, gen::element<uint32_t>(30, 5, 200)),
-      gen::set(&ClusterPlan::loss_percent,
+      Set(&ClusterPlan::calm_links, kind.bad_links ? Usually(30) : gen::just(true)),
+      Set(&ClusterPlan::sync_ms, gen::element<uint32_t>(1, 1, 8, 40)),
+      Set(&ClusterPlan::write_us, gen::element<uint32_t>(10, 10, 2000, 20'000)),
+      Set(&ClusterPlan::small_tables, Sometimes(40)),
+      Set(&ClusterPlan::clients, InRange<uint64_t>(1, 6)),
+      Set(&ClusterPlan::keys, gen::element<uint64_t>(1, 2, 3, 30)),
+      Set(&ClusterPlan::pause_ms, gen::element<uint32_t>(30, 5, 200)),
+      Set(&ClusterPlan::loss_percent,
                kind.bad_links ? gen::element<uint32_t>(0, 2, 10) : gen::just<uint32_t>(0)),
-      gen::set(&ClusterPlan::patience_ms, gen::element<uint32_t>(2000, 2000, 600)),
-      gen::set(&ClusterPlan::stray_percent, gen::element<uint32_t>(0, 0, 30)),
-      gen::set(&ClusterPlan::first_appends_lost, kind.bad_links ? Sometimes(25) : gen::just(false)),
-      gen::set(&ClusterPlan::value_bytes, gen::element<uint32_t>(8, 8, 300)),
-      gen::set(&ClusterPlan::log_entries_max,
+      Set(&ClusterPlan::patience_ms, gen::element<uint32_t>(2000, 2000, 600)),
+      Set(&ClusterPlan::stray_percent, gen::element<uint32_t>(0, 0, 30)),
+      Set(&ClusterPlan::first_appends_lost, kind.bad_links ? Sometimes(25) : gen::just(false)),
+      Set(&ClusterPlan::value_bytes, gen::element<uint32_t>(8, 8, 300)),
+      Set(&ClusterPlan::log_entries_max,
                kind.compaction ? gen::element<uint32_t>(5, 10, 20) : gen::just<uint32_t>(0)),
-      gen::set(&ClusterPlan::faulty_ms,
+      Set(&ClusterPlan::faulty_ms,
                InRange<uint32_t>(kind.compaction ? kSnapshotMs : 2000, kFaultyMsMax)),
-      gen::set(&ClusterPlan::faults, AnyFaults(kind)),
-      gen::set(&ClusterPlan::situations, AnySituations(kind.faults.crashes, kind.compaction)));
+      Set(&ClusterPlan::faults, AnyFaults(kind)),
+      Set(&ClusterPlan::situations, AnySituations(kind.faults.crashes, kind.compaction)));
 }
 
 rc::Gen<ClusterPlan> AnyInterruptedSnapshot() {
@@ -132,22 +133,22 @@ rc::Gen<ClusterPlan> AnyInterruptedSnapshot() {
     return std::vector<WorldFault>{
         {.kind = WorldFault::Kind::kIsolate, .peer = peer, .at_ms = 1500, .for_ms = 1500}};
   });
-  const auto plans = gen::build<ClusterPlan>(
-      gen::set(&ClusterPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
-      gen::set(&ClusterPlan::small_tables, Sometimes(50)),
+  const auto plans = Build<ClusterPlan>(
+      Set(&ClusterPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
+      Set(&ClusterPlan::small_tables, Sometimes(50)),
       // With so many keys, some are written only while the store is cut off. The load is low, so
       // that no second snapshot follows, which would repair the errors of the first.
-      gen::set(&ClusterPlan::keys, gen::just<uint64_t>(60)),
-      gen::set(&ClusterPlan::clients, gen::just<uint64_t>(1)),
-      gen::set(&ClusterPlan::pause_ms, gen::just(10u)),
-      gen::set(&ClusterPlan::log_entries_max, gen::just(30u)),
-      gen::set(&ClusterPlan::interrupt_at_change,
+      Set(&ClusterPlan::keys, gen::just<uint64_t>(60)),
+      Set(&ClusterPlan::clients, gen::just<uint64_t>(1)),
+      Set(&ClusterPlan::pause_ms, gen::just(10u)),
+      Set(&ClusterPlan::log_entries_max, gen::just(30u)),
+      Set(&ClusterPlan::interrupt_at_change,
                gen::map(InRange<uint32_t>(0, 70),
                         [](uint32_t drawn) { return drawn < 20 ? 0 : drawn - 20; })),
-      gen::set(&ClusterPlan::few_snapshots, gen::just(true)),
-      gen::set(&ClusterPlan::install_sync_ms, gen::element<uint32_t>(0, 50, 150, 250)),
-      gen::set(&ClusterPlan::faults, cut_off),
-      gen::set(&ClusterPlan::situations, AnySnapshotSituations()));
+      Set(&ClusterPlan::few_snapshots, gen::just(true)),
+      Set(&ClusterPlan::install_sync_ms, gen::element<uint32_t>(0, 50, 150, 250)),
+      Set(&ClusterPlan::faults, cut_off),
+      Set(&ClusterPlan::situations, AnySnapshotSituations()));
   return gen::map(plans, [](ClusterPlan plan) {
     const bool is_held = plan.situations.hold_at_snapshot_ms > 0;
     if (is_held) plan.interrupt_at_change = 0;

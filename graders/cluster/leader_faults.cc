@@ -3,6 +3,7 @@
 #include <ostream>
 #include <utility>
 
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -34,12 +35,12 @@ std::ostream& operator<<(std::ostream& out, const LeaderFault& fault) {
 }
 
 rc::Gen<std::vector<LeaderFault>> AnyLateLeaderFaults() {
-  const auto fault = gen::build<LeaderFault>(
-      gen::set(&LeaderFault::kind, gen::element(Kind::kIsolate, Kind::kPause, Kind::kStuckDisk,
+  const auto fault = Build<LeaderFault>(
+      Set(&LeaderFault::kind, gen::element(Kind::kIsolate, Kind::kPause, Kind::kStuckDisk,
                                                 Kind::kLostAppends, Kind::kLostAppends)),
-      gen::set(&LeaderFault::after_ms,
+      Set(&LeaderFault::after_ms,
                gen::oneOf(InRange<uint32_t>(0, 300), InRange<uint32_t>(300, 1500))),
-      gen::set(&LeaderFault::for_ms, InRange<uint32_t>(1000, 4000)));
+      Set(&LeaderFault::for_ms, InRange<uint32_t>(1000, 4000)));
   return gen::mapcat(InRange<size_t>(2, 6), [fault](size_t leaders) {
     return gen::container<std::vector<LeaderFault>>(leaders, fault);
   });

@@ -3,8 +3,6 @@
 // leader.
 #include <gtest/gtest.h>
 
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
 #include <exception>
 #include <map>
 #include <memory>
@@ -94,7 +92,7 @@ class ThreeStores {
   template <typename T>
   T Await(uint64_t store, asio::awaitable<T> call) {
     const auto result = std::make_shared<std::optional<T>>();
-    asio::co_spawn(AsioExecutor(stores_.at(store)->requests()), std::move(call),
+    StartCoroutine(AsioExecutor(stores_.at(store)->requests()), std::move(call),
                    [result](const std::exception_ptr& error, T value) {
                      if (error) std::rethrow_exception(error);
                      *result = std::move(value);
@@ -163,11 +161,10 @@ TEST_P(LostUpdateTest, AReadBelongsToTheTermInWhichItWasConfirmed) {
     if (reader.ok()) found = (*reader)->context();
   };
   const auto executor = AsioExecutor(cluster.store(home).requests());
-  asio::co_spawn(executor, cluster.store(home).storage().Write({}, Put("k", "1")),
+  StartCoroutine(executor, cluster.store(home).storage().Write({}, Put("k", "1")),
                  [](const std::exception_ptr&, const absl::Status&) {});
   cluster.world().RunFor(milliseconds(500));
-  asio::co_spawn(executor, read(cluster.store(home).storage(), other_term, context),
-                 asio::detached);
+  StartCoroutine(executor, read(cluster.store(home).storage(), other_term, context));
   cluster.world().RunFor(milliseconds(500));
   EXPECT_FALSE(context.has_value());
 
@@ -201,8 +198,8 @@ TEST_P(LostUpdateTest, NoIncrementIsLostWhileTheLeaderChanges) {
     for (uint64_t id = 1; id <= 3; ++id) {
       StoreProcess& store = cluster.store(id);
       for (const char* key : {"a", "b", "c", "d", "e"}) {
-        asio::co_spawn(AsioExecutor(store.requests()),
-                       increment(store, key, cluster.world().random().Fork()), asio::detached);
+        StartCoroutine(AsioExecutor(store.requests()),
+                       increment(store, key, cluster.world().random().Fork()));
       }
     }
     for (int i = 0; i < 20; ++i) {
@@ -236,7 +233,7 @@ TEST_P(LostUpdateTest, NoCommitIsStoredWhoseResponseHasAnError) {
     ThreeStores cluster(seed, GetParam());
     for (uint64_t writer = 0; writer < 12; ++writer) {
       StoreProcess& store = cluster.store(writer % 3 + 1);
-      asio::co_spawn(AsioExecutor(store.requests()), write(store, writer), asio::detached);
+      StartCoroutine(AsioExecutor(store.requests()), write(store, writer));
     }
     cluster.world().RunFor(milliseconds(cluster.world().random().Between(100, 300)));
     cluster.world().network().Isolate(cluster.Leader());

@@ -1,6 +1,5 @@
 // Measures how long a read takes while the leader syncs its disk.
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <memory>
 
 #include "common/base/strings.h"
@@ -31,7 +30,7 @@ Result ClusterWorld::CheckReadLatency(Duration sync_delay) {
       world_.RunFor(sync_delay / 10);
       const Duration begin = world_.clock().Now();
       const auto is_done = std::make_shared<bool>(false);
-      asio::co_spawn(
+      StartCoroutine(
           AsioExecutor(process->requests()), OpenReader(*process),
           [is_done](const std::exception_ptr&, const absl::Status&) { *is_done = true; });
       world_.RunUntil([&] { return IsOver() || *is_done; }, kLimit);

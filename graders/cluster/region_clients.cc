@@ -1,7 +1,6 @@
 #include "graders/cluster/region_clients.h"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <utility>
 
 #include "common/base/status.h"
@@ -139,7 +138,7 @@ void RegionClients::Arrive(size_t number, uint64_t attempt, const RegionRoute& r
   }
   store->requests().Post([this, number, attempt, store, request = clients_[number].request,
                           context = ContextOf(route)] {
-    asio::co_spawn(AsioExecutor(store->requests()), Serve(*store, request, context),
+    StartCoroutine(AsioExecutor(store->requests()), Serve(*store, request, context),
                    [this, number, attempt](const std::exception_ptr& error, ClientReply reply) {
                      if (error != nullptr) exception_ = error;
                      Answer(number, attempt, reply);

@@ -3,6 +3,7 @@
 #include <ostream>
 
 #include "common/base/strings.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -24,27 +25,27 @@ sim::LinkOptions LinksOf(const RegionsPlan& plan) {
 }
 
 rc::Gen<RegionsPlan> AnyRegionsPlan(const RegionsPlanKind& kind) {
-  return gen::build<RegionsPlan>(
-      gen::set(&RegionsPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
-      gen::set(&RegionsPlan::stores, gen::element<uint64_t>(4, 5, 3)),
-      gen::set(&RegionsPlan::lease, gen::element(true, true, false)),
-      gen::set(&RegionsPlan::drift_percent, gen::element<uint32_t>(0, 2, 8)),
-      gen::set(&RegionsPlan::calm_links,
+  return Build<RegionsPlan>(
+      Set(&RegionsPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
+      Set(&RegionsPlan::stores, gen::element<uint64_t>(4, 5, 3)),
+      Set(&RegionsPlan::lease, gen::element(true, true, false)),
+      Set(&RegionsPlan::drift_percent, gen::element<uint32_t>(0, 2, 8)),
+      Set(&RegionsPlan::calm_links,
                kind.bad_links ? gen::element(true, false, false) : gen::just(true)),
-      gen::set(&RegionsPlan::sync_ms, gen::element<uint32_t>(1, 1, 8, 40)),
-      gen::set(&RegionsPlan::clients, InRange<uint64_t>(1, 5)),
-      gen::set(&RegionsPlan::keys, gen::element<uint64_t>(8, 4, 20)),
-      gen::set(&RegionsPlan::pause_ms, gen::element<uint32_t>(30, 5, 200)),
-      gen::set(&RegionsPlan::loss_percent,
+      Set(&RegionsPlan::sync_ms, gen::element<uint32_t>(1, 1, 8, 40)),
+      Set(&RegionsPlan::clients, InRange<uint64_t>(1, 5)),
+      Set(&RegionsPlan::keys, gen::element<uint64_t>(8, 4, 20)),
+      Set(&RegionsPlan::pause_ms, gen::element<uint32_t>(30, 5, 200)),
+      Set(&RegionsPlan::loss_percent,
                kind.bad_links ? gen::element<uint32_t>(0, 2, 10) : gen::just<uint32_t>(0)),
-      gen::set(&RegionsPlan::log_entries_max, kind.compaction
+      Set(&RegionsPlan::log_entries_max, kind.compaction
                                                   ? gen::element<uint32_t>(10, 5, 20)
                                                   : gen::element<uint32_t>(100, 50, 200)),
-      gen::set(&RegionsPlan::change_ms, gen::element<uint32_t>(300, 100, 800)),
-      gen::set(&RegionsPlan::hold_ms, gen::element<uint32_t>(0, 0, 1000, 3000)),
-      gen::set(&RegionsPlan::idle_ticks, gen::element<uint32_t>(100, 20, 5)),
-      gen::set(&RegionsPlan::faulty_ms, InRange<uint32_t>(kChangesMsMin, kChangesMsMax)),
-      gen::set(&RegionsPlan::faults, AnyWorldFaults(kind.faults, kChangesMsMax)));
+      Set(&RegionsPlan::change_ms, gen::element<uint32_t>(300, 100, 800)),
+      Set(&RegionsPlan::hold_ms, gen::element<uint32_t>(0, 0, 1000, 3000)),
+      Set(&RegionsPlan::idle_ticks, gen::element<uint32_t>(100, 20, 5)),
+      Set(&RegionsPlan::faulty_ms, InRange<uint32_t>(kChangesMsMin, kChangesMsMax)),
+      Set(&RegionsPlan::faults, AnyWorldFaults(kind.faults, kChangesMsMax)));
 }
 
 RegionsPlan ScriptedPlan(uint64_t seed, uint64_t cut_store, uint64_t cut_write) {
@@ -60,21 +61,21 @@ RegionsPlan ScriptedPlan(uint64_t seed, uint64_t cut_store, uint64_t cut_write) 
 rc::Gen<RegionsPlan> AnyScheduledPlan() {
   constexpr uint64_t kNodesMax = 8;
   const WorldFaultKind faults{.crashes = true, .kills = true, .partitions = true, .leaders = true};
-  return gen::build<RegionsPlan>(
-      gen::set(&RegionsPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
-      gen::set(&RegionsPlan::stores, gen::element<uint64_t>(4, 5)),
-      gen::set(&RegionsPlan::schedulers, gen::element<uint64_t>(3, 3, 1)),
-      gen::set(&RegionsPlan::death_ms, gen::element<uint32_t>(5000, 5000, 1, 0)),
-      gen::set(&RegionsPlan::drift_percent, gen::element<uint32_t>(0, 2, 8)),
-      gen::set(&RegionsPlan::calm_links, gen::element(true, true, false)),
-      gen::set(&RegionsPlan::clients, InRange<uint64_t>(1, 4)),
-      gen::set(&RegionsPlan::pause_ms, gen::element<uint32_t>(30, 200)),
-      gen::set(&RegionsPlan::loss_percent, gen::element<uint32_t>(0, 2, 10)),
-      gen::set(&RegionsPlan::log_entries_max, gen::element<uint32_t>(100, 10)),
-      gen::set(&RegionsPlan::change_ms, gen::element<uint32_t>(300, 800)),
-      gen::set(&RegionsPlan::idle_ticks, gen::element<uint32_t>(100, 20, 5)),
-      gen::set(&RegionsPlan::faulty_ms, InRange<uint32_t>(kChangesMsMin, kChangesMsMax)),
-      gen::set(&RegionsPlan::faults, AnyWorldFaults(faults, kChangesMsMax, kNodesMax)));
+  return Build<RegionsPlan>(
+      Set(&RegionsPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
+      Set(&RegionsPlan::stores, gen::element<uint64_t>(4, 5)),
+      Set(&RegionsPlan::schedulers, gen::element<uint64_t>(3, 3, 1)),
+      Set(&RegionsPlan::death_ms, gen::element<uint32_t>(5000, 5000, 1, 0)),
+      Set(&RegionsPlan::drift_percent, gen::element<uint32_t>(0, 2, 8)),
+      Set(&RegionsPlan::calm_links, gen::element(true, true, false)),
+      Set(&RegionsPlan::clients, InRange<uint64_t>(1, 4)),
+      Set(&RegionsPlan::pause_ms, gen::element<uint32_t>(30, 200)),
+      Set(&RegionsPlan::loss_percent, gen::element<uint32_t>(0, 2, 10)),
+      Set(&RegionsPlan::log_entries_max, gen::element<uint32_t>(100, 10)),
+      Set(&RegionsPlan::change_ms, gen::element<uint32_t>(300, 800)),
+      Set(&RegionsPlan::idle_ticks, gen::element<uint32_t>(100, 20, 5)),
+      Set(&RegionsPlan::faulty_ms, InRange<uint32_t>(kChangesMsMin, kChangesMsMax)),
+      Set(&RegionsPlan::faults, AnyWorldFaults(faults, kChangesMsMax, kNodesMax)));
 }
 
 std::ostream& operator<<(std::ostream& out, const RegionsPlan& plan) {

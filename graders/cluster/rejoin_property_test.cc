@@ -13,6 +13,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/raft_member.h"
 #include "graders/task/finding.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/extras/rejoin.h"
 
@@ -43,15 +44,15 @@ std::ostream& operator<<(std::ostream& out, const Step& step) {
 }
 
 rc::Gen<Step> AnyStep() {
-  return rc::gen::build<Step>(
-      rc::gen::set(&Step::kind, rc::gen::weightedElement<Step::Kind>({{4, Step::Kind::kElect},
+  return Build<Step>(
+      Set(&Step::kind, rc::gen::weightedElement<Step::Kind>({{4, Step::Kind::kElect},
                                                                       {4, Step::Kind::kPropose},
                                                                       {4, Step::Kind::kBeat},
                                                                       {2, Step::Kind::kLoseDisk}})),
-      rc::gen::set(&Step::peer, InRange<PeerId>(1, kMembers + 1)),
-      rc::gen::set(&Step::away, InRange<PeerId>(0, kMembers + 1)),
-      rc::gen::set(&Step::messages, rc::gen::element(0, 2, 4, 8, 50, 50, 50)),
-      rc::gen::set(&Step::forgets, rc::gen::weightedElement<bool>({{3, true}, {1, false}})));
+      Set(&Step::peer, InRange<PeerId>(1, kMembers + 1)),
+      Set(&Step::away, InRange<PeerId>(0, kMembers + 1)),
+      Set(&Step::messages, rc::gen::element(0, 2, 4, 8, 50, 50, 50)),
+      Set(&Step::forgets, rc::gen::weightedElement<bool>({{3, true}, {1, false}})));
 }
 
 struct History {
@@ -64,7 +65,7 @@ std::ostream& operator<<(std::ostream& out, const History& history) {
 }
 
 rc::Gen<History> AnyHistory() {
-  return rc::gen::build<History>(rc::gen::set(
+  return Build<History>(Set(
       &History::steps, rc::gen::resize(50, rc::gen::container<std::vector<Step>>(AnyStep()))));
 }
 

@@ -1,7 +1,6 @@
 #include "graders/cluster/scheduled_store.h"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <exception>
 #include <utility>
 
@@ -50,7 +49,7 @@ void ScheduledStore::Open() {
     return;
   }
   store_.reset();
-  asio::co_spawn(AsioExecutor(actor_), Register(), [](const std::exception_ptr& error) {
+  StartCoroutine(AsioExecutor(actor_), Register(), [](const std::exception_ptr& error) {
     if (error != nullptr) std::rethrow_exception(error);
   });
 }

@@ -1,7 +1,6 @@
 #include "graders/cluster/scheduler_group.h"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <exception>
 #include <iterator>
 #include <optional>
@@ -243,7 +242,7 @@ void SchedulerGroup::Ask(uint64_t store, uint64_t member, const Handler& handler
     SchedulerProcess* process = Working(member);
     if (process == nullptr) return;
     process->actor().Post([this, store, member, process, handler, answer] {
-      asio::co_spawn(AsioExecutor(process->actor()), handler(process->scheduler()),
+      StartCoroutine(AsioExecutor(process->actor()), handler(process->scheduler()),
                      [this, store, member, answer](const std::exception_ptr& error, Reply reply) {
                        Rethrow(error);
                        Send(member, store, [answer, reply] { answer(reply); });
@@ -263,7 +262,7 @@ void SchedulerGroup::AskForTimestamps() {
   const auto asked = static_cast<int64_t>(random_.Uniform(members_.size()));
   if (SchedulerProcess* member = Working(std::next(members_.begin(), asked)->first)) {
     member->group().requests().Post([this, member, known = highest_timestamp_] {
-      asio::co_spawn(AsioExecutor(member->group().requests()), TakeTimestamps(*member, known),
+      StartCoroutine(AsioExecutor(member->group().requests()), TakeTimestamps(*member, known),
                      Rethrow);
     });
   }

@@ -1,7 +1,6 @@
 #include "graders/cluster/scheduler_world.h"
 
 #include <algorithm>
-#include <asio/co_spawn.hpp>
 #include <ostream>
 #include <utility>
 
@@ -12,6 +11,7 @@
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
 #include "graders/sim/transfer_frame.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage3-multiraft/scheduler/service/cluster_calls.h"
@@ -157,7 +157,7 @@ void SchedulerWorld::Ask(const Question& question, SchedulerProcess& member) {
   // As in the server, requests for timestamps do not run on the actor.
   Executor& executor = question.call == Call::kTso ? member.group().requests() : member.actor();
   executor.Post([this, question, &member, &executor] {
-    asio::co_spawn(AsioExecutor(executor), Serve(question, member),
+    StartCoroutine(AsioExecutor(executor), Serve(question, member),
                    [](const std::exception_ptr& error) {
                      if (error != nullptr) std::rethrow_exception(error);
                    });
@@ -295,20 +295,20 @@ Result SchedulerWorld::Run() {
 rc::Gen<SchedulerPlan> AnySchedulerPlan() {
   namespace gen = rc::gen;
   constexpr uint32_t kFaultyMsMax = 9000;
-  const auto plans = gen::build<SchedulerPlan>(
-      gen::set(&SchedulerPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
-      gen::set(&SchedulerPlan::members, gen::element<uint64_t>(3, 3, 1)),
-      gen::set(&SchedulerPlan::lease, gen::element(true, true, false)),
-      gen::set(&SchedulerPlan::drift_percent, gen::element<uint32_t>(0, 2, 8)),
-      gen::set(&SchedulerPlan::jump_max_ms, gen::element<uint32_t>(0, 500, 10'000, 1'000'000)),
-      gen::set(&SchedulerPlan::sync_ms, gen::element<uint32_t>(0, 5, 40)),
-      gen::set(&SchedulerPlan::wait_max_ms, gen::element<uint32_t>(0, 0, 3000)),
-      gen::set(&SchedulerPlan::clients, InRange<uint64_t>(1, 6)),
-      gen::set(&SchedulerPlan::faulty_ms, InRange<uint32_t>(3000, kFaultyMsMax)),
-      gen::set(&SchedulerPlan::faults,
+  const auto plans = Build<SchedulerPlan>(
+      Set(&SchedulerPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
+      Set(&SchedulerPlan::members, gen::element<uint64_t>(3, 3, 1)),
+      Set(&SchedulerPlan::lease, gen::element(true, true, false)),
+      Set(&SchedulerPlan::drift_percent, gen::element<uint32_t>(0, 2, 8)),
+      Set(&SchedulerPlan::jump_max_ms, gen::element<uint32_t>(0, 500, 10'000, 1'000'000)),
+      Set(&SchedulerPlan::sync_ms, gen::element<uint32_t>(0, 5, 40)),
+      Set(&SchedulerPlan::wait_max_ms, gen::element<uint32_t>(0, 0, 3000)),
+      Set(&SchedulerPlan::clients, InRange<uint64_t>(1, 6)),
+      Set(&SchedulerPlan::faulty_ms, InRange<uint32_t>(3000, kFaultyMsMax)),
+      Set(&SchedulerPlan::faults,
                AnyWorldFaults({.crashes = true, .kills = true, .partitions = true, .leaders = true},
                               kFaultyMsMax)),
-      gen::set(&SchedulerPlan::leader_faults,
+      Set(&SchedulerPlan::leader_faults,
                gen::oneOf(gen::just(std::vector<LeaderFault>()), AnyLateLeaderFaults())));
   return gen::map(plans, [](SchedulerPlan plan) {
     if (plan.wait_max_ms > 0) {

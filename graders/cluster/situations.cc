@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -25,39 +26,39 @@ rc::Gen<T> Rarely(int percent, rc::Gen<T> drawn) {
 
 rc::Gen<PowerCut> AnyPowerCut() {
   using After = PowerCut::After;
-  return gen::build<PowerCut>(
-      gen::set(&PowerCut::after, gen::element(After::kTerm, After::kVote, After::kVote, After::kAck,
+  return Build<PowerCut>(
+      Set(&PowerCut::after, gen::element(After::kTerm, After::kVote, After::kVote, After::kAck,
                                               After::kAck, After::kAnswer)),
       // The time is often 0, because there may be no election after the first one.
-      gen::set(&PowerCut::at_ms,
+      Set(&PowerCut::at_ms,
                gen::map(gen::pair(InRange<uint32_t>(0, 4), InRange<uint32_t>(0, kSituationMsMax)),
                         [](std::pair<uint32_t, uint32_t> drawn) {
                           return drawn.first == 0 ? 0 : drawn.second;
                         })),
-      gen::set(&PowerCut::for_ms, InRange<uint32_t>(1, 1500)));
+      Set(&PowerCut::for_ms, InRange<uint32_t>(1, 1500)));
 }
 
 rc::Gen<Hold> AnyHold() {
-  return gen::build<Hold>(gen::set(&Hold::actor, gen::element(StoreActor::kRaft, StoreActor::kApply,
+  return Build<Hold>(Set(&Hold::actor, gen::element(StoreActor::kRaft, StoreActor::kApply,
                                                               StoreActor::kSnapshot)),
-                          gen::set(&Hold::store, InRange<uint64_t>(1, 4)),
-                          gen::set(&Hold::at_ms, InRange<uint32_t>(0, kSituationMsMax)),
-                          gen::set(&Hold::for_ms, InRange<uint32_t>(1, 4000)));
+                          Set(&Hold::store, InRange<uint64_t>(1, 4)),
+                          Set(&Hold::at_ms, InRange<uint32_t>(0, kSituationMsMax)),
+                          Set(&Hold::for_ms, InRange<uint32_t>(1, 4000)));
 }
 
 rc::Gen<SmallLimits> AnyLimits() {
   const auto one_of = [](auto... values) {
     return Rarely<uint32_t>(35, gen::element<uint32_t>(values...));
   };
-  return gen::build<SmallLimits>(gen::set(&SmallLimits::messages_in_flight, one_of(1, 2, 4)),
-                                 gen::set(&SmallLimits::message_bytes, one_of(1, 200, 1000)),
-                                 gen::set(&SmallLimits::apply_bytes, one_of(1, 200, 1000)),
-                                 gen::set(&SmallLimits::backlog_bytes, one_of(1, 200, 1000)),
-                                 gen::set(&SmallLimits::uncommitted_bytes, one_of(1, 200, 1000)),
-                                 gen::set(&SmallLimits::waiting_commands, one_of(1, 2, 4)),
-                                 gen::set(&SmallLimits::waiting_reads, one_of(1, 2)),
-                                 gen::set(&SmallLimits::chunk_bytes, one_of(100, 300, 1000)),
-                                 gen::set(&SmallLimits::chunks_per_second, one_of(5, 20)));
+  return Build<SmallLimits>(Set(&SmallLimits::messages_in_flight, one_of(1, 2, 4)),
+                                 Set(&SmallLimits::message_bytes, one_of(1, 200, 1000)),
+                                 Set(&SmallLimits::apply_bytes, one_of(1, 200, 1000)),
+                                 Set(&SmallLimits::backlog_bytes, one_of(1, 200, 1000)),
+                                 Set(&SmallLimits::uncommitted_bytes, one_of(1, 200, 1000)),
+                                 Set(&SmallLimits::waiting_commands, one_of(1, 2, 4)),
+                                 Set(&SmallLimits::waiting_reads, one_of(1, 2)),
+                                 Set(&SmallLimits::chunk_bytes, one_of(100, 300, 1000)),
+                                 Set(&SmallLimits::chunks_per_second, one_of(5, 20)));
 }
 
 const char* NameOf(StoreActor actor) {
@@ -131,22 +132,22 @@ rc::Gen<Situations> AnySituations(bool crashes, bool snapshots) {
   const auto some = [](auto one) {
     return gen::resize(3, gen::container<std::vector<typename decltype(one)::ValueType>>(one));
   };
-  return gen::build<Situations>(
-      gen::set(&Situations::power_cuts, Rarely(crashes ? 35 : 0, some(AnyPowerCut()))),
-      gen::set(&Situations::holds, Rarely(crashes ? 25 : 0, some(AnyHold()))),
-      gen::set(&Situations::hold_at_snapshot_ms,
+  return Build<Situations>(
+      Set(&Situations::power_cuts, Rarely(crashes ? 35 : 0, some(AnyPowerCut()))),
+      Set(&Situations::holds, Rarely(crashes ? 25 : 0, some(AnyHold()))),
+      Set(&Situations::hold_at_snapshot_ms,
                Rarely(snapshots ? 30 : 0, gen::element<uint32_t>(300, 2500, 4000))),
-      gen::set(&Situations::limits, Rarely(25, AnyLimits())),
-      gen::set(&Situations::key_bytes, Rarely(15, gen::element<uint32_t>(60, 300, 4000))),
-      gen::set(&Situations::large_percent, Rarely(5, gen::element<uint32_t>(2, 10))),
-      gen::set(&Situations::read_ms, Rarely(25, gen::element<uint32_t>(5, 50, 400))));
+      Set(&Situations::limits, Rarely(25, AnyLimits())),
+      Set(&Situations::key_bytes, Rarely(15, gen::element<uint32_t>(60, 300, 4000))),
+      Set(&Situations::large_percent, Rarely(5, gen::element<uint32_t>(2, 10))),
+      Set(&Situations::read_ms, Rarely(25, gen::element<uint32_t>(5, 50, 400))));
 }
 
 rc::Gen<Situations> AnySnapshotSituations() {
-  return gen::build<Situations>(
-      gen::set(&Situations::hold_at_snapshot_ms, Rarely(25, gen::element<uint32_t>(2500, 4000))),
-      gen::set(&Situations::limits,
-               gen::build<SmallLimits>(gen::set(&SmallLimits::chunk_bytes,
+  return Build<Situations>(
+      Set(&Situations::hold_at_snapshot_ms, Rarely(25, gen::element<uint32_t>(2500, 4000))),
+      Set(&Situations::limits,
+               Build<SmallLimits>(Set(&SmallLimits::chunk_bytes,
                                                 Rarely(50, gen::element<uint32_t>(300, 1000))))));
 }
 

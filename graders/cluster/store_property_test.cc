@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include <asio/co_spawn.hpp>
 #include <exception>
 #include <map>
 #include <memory>
@@ -17,6 +16,7 @@
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
 #include "graders/task/finding.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -59,13 +59,13 @@ std::ostream& operator<<(std::ostream& out, const Action& action) {
 
 rc::Gen<Action> AnyAction() {
   using Kind = Action::Kind;
-  return rc::gen::build<Action>(
-      rc::gen::set(
+  return Build<Action>(
+      Set(
           &Action::kind,
           rc::gen::weightedElement<Kind>(
               {{3, Kind::kPut}, {1, Kind::kMoveEnd}, {1, Kind::kOpenReader}, {4, Kind::kRead}})),
-      rc::gen::set(&Action::key, InRange<uint64_t>(1, 9)),
-      rc::gen::set(&Action::reader, InRange<uint64_t>(0, 9)));
+      Set(&Action::key, InRange<uint64_t>(1, 9)),
+      Set(&Action::reader, InRange<uint64_t>(0, 9)));
 }
 
 std::string KeyOf(uint64_t key) { return Concat("k", key); }
@@ -124,7 +124,7 @@ class AloneStore final : public raftstore::WholeStoreTest {
   template <typename T>
   T Await(asio::awaitable<T> call) {
     std::optional<T> result;
-    asio::co_spawn(InlineExecutor(), std::move(call),
+    StartCoroutine(InlineExecutor(), std::move(call),
                    [&](const std::exception_ptr& error, T value) {
                      if (error) std::rethrow_exception(error);
                      result = std::move(value);
@@ -223,10 +223,10 @@ TEST_F(StoreProperty, ALaggingMemberSoonGetsAnotherSnapshot) {
   const GraderChecks checks;
   rc::detail::checkGTest([] {
     const auto loads =
-        *rc::gen::resize(6, rc::gen::container<std::vector<Load>>(rc::gen::build<Load>(
-                                rc::gen::set(&Load::puts, InRange<uint64_t>(0, 40)),
-                                rc::gen::set(&Load::ms, InRange<uint64_t>(0, 3000)),
-                                rc::gen::set(&Load::breaks_transfers))));
+        *rc::gen::resize(6, rc::gen::container<std::vector<Load>>(Build<Load>(
+                                Set(&Load::puts, InRange<uint64_t>(0, 40)),
+                                Set(&Load::ms, InRange<uint64_t>(0, 3000)),
+                                Set(&Load::breaks_transfers, rc::gen::arbitrary<bool>()))));
     StoreWithLaggingMember store;
     for (const Load& load : loads) store.Run(load);
   });

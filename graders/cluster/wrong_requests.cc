@@ -1,6 +1,5 @@
 #include "graders/cluster/wrong_requests.h"
 
-#include <asio/co_spawn.hpp>
 #include <string>
 #include <utility>
 
@@ -56,7 +55,7 @@ void WrongRequests::Send(StoreProcess& store, Random& random) {
       command.mutable_admin_request()->set_cmd_type(kUnknownCommand);
       return store.store().Propose(std::move(command), std::move(done));
     }
-    asio::co_spawn(
+    StartCoroutine(
         AsioExecutor(store.requests()), is_read ? Read(store, context) : Write(store, context, key),
         [done = std::move(done)](const std::exception_ptr& error, const absl::Status& status) {
           if (error == nullptr) done(status);

@@ -1,4 +1,5 @@
 #include "graders/lsm/program_generator.h"
+#include "graders/task/fields.h"
 
 #include <algorithm>
 #include <utility>
@@ -59,8 +60,8 @@ rc::Gen<KeySpan> AnyKeySpan(const Style& style) {
                  return KeySpan{begin, std::min(begin + keys, last)};
                },
                AnyKey(style), gen::inRange(0, 12))},
-       {2, gen::build<KeySpan>(gen::set(&KeySpan::begin, AnyKey(style)),
-                               gen::set(&KeySpan::end, Maybe(70, AnyKey(style))))}});
+       {2, grading::Build<KeySpan>(grading::Set(&KeySpan::begin, AnyKey(style)),
+                               grading::Set(&KeySpan::end, Maybe(70, AnyKey(style))))}});
 }
 
 rc::Gen<std::vector<Modification>> AnyModifications(const Style& style) {
@@ -70,53 +71,53 @@ rc::Gen<std::vector<Modification>> AnyModifications(const Style& style) {
                                {210, gen::just(0)},
                                {style.large_values, gen::element(70'000, 300'000)}});
   const auto modification =
-      gen::build<Modification>(gen::set(&Modification::column_family, AnyColumnFamily()),
-                               gen::set(&Modification::key, AnyKey(style)),
-                               gen::set(&Modification::value_bytes, Maybe(75, value_bytes)));
+      grading::Build<Modification>(grading::Set(&Modification::column_family, AnyColumnFamily()),
+                               grading::Set(&Modification::key, AnyKey(style)),
+                               grading::Set(&Modification::value_bytes, Maybe(75, value_bytes)));
   const auto range_delete =
-      gen::build<Modification>(gen::set(&Modification::column_family, AnyColumnFamily()),
-                               gen::set(&Modification::deleted, Some(AnyKeySpan(style))));
+      grading::Build<Modification>(grading::Set(&Modification::column_family, AnyColumnFamily()),
+                               grading::Set(&Modification::deleted, Some(AnyKeySpan(style))));
   // The list may be empty, because an empty batch is valid too.
   return gen::resize(12, gen::container<std::vector<Modification>>(gen::weightedOneOf<Modification>(
                              {{20, modification}, {1, range_delete}})));
 }
 
 rc::Gen<Command> AnyWrite(const Style& style) {
-  return AsCommand(gen::build<Write>(gen::set(&Write::modifications, AnyModifications(style)),
-                                     gen::set(&Write::sync, Percent(30)),
-                                     gen::set(&Write::no_wait, Percent(10))));
+  return AsCommand(grading::Build<Write>(grading::Set(&Write::modifications, AnyModifications(style)),
+                                     grading::Set(&Write::sync, Percent(30)),
+                                     grading::Set(&Write::no_wait, Percent(10))));
 }
 
 rc::Gen<Command> AnyIngest(const Style& style) {
   const auto cleared =
-      gen::build<ClearedSpan>(gen::set(&ClearedSpan::column_family, AnyColumnFamily()),
-                              gen::set(&ClearedSpan::keys, AnyKeySpan(style)));
+      grading::Build<ClearedSpan>(grading::Set(&ClearedSpan::column_family, AnyColumnFamily()),
+                              grading::Set(&ClearedSpan::keys, AnyKeySpan(style)));
   const auto file =
-      gen::build<IngestedFile>(gen::set(&IngestedFile::column_family, AnyColumnFamily()),
-                               gen::set(&IngestedFile::first_key, AnyKey(style)),
-                               gen::set(&IngestedFile::keys, gen::inRange(1, 30)),
-                               gen::set(&IngestedFile::value_bytes, gen::inRange(0, 100)));
-  return AsCommand(gen::build<Ingest>(
-      gen::set(&Ingest::cleared, gen::resize(3, gen::container<std::vector<ClearedSpan>>(cleared))),
-      gen::set(&Ingest::files,
+      grading::Build<IngestedFile>(grading::Set(&IngestedFile::column_family, AnyColumnFamily()),
+                               grading::Set(&IngestedFile::first_key, AnyKey(style)),
+                               grading::Set(&IngestedFile::keys, gen::inRange(1, 30)),
+                               grading::Set(&IngestedFile::value_bytes, gen::inRange(0, 100)));
+  return AsCommand(grading::Build<Ingest>(
+      grading::Set(&Ingest::cleared, gen::resize(3, gen::container<std::vector<ClearedSpan>>(cleared))),
+      grading::Set(&Ingest::files,
                gen::resize(kIngestedFilesMax, gen::container<std::vector<IngestedFile>>(file))),
-      gen::set(&Ingest::modifications, AnyModifications(style)),
-      gen::set(&Ingest::with_unordered_file, Percent(5))));
+      grading::Set(&Ingest::modifications, AnyModifications(style)),
+      grading::Set(&Ingest::with_unordered_file, Percent(5))));
 }
 
 rc::Gen<Command> AnyGet(const Style& style) {
-  return AsCommand(gen::build<Get>(gen::set(&Get::column_family, AnyColumnFamily()),
-                                   gen::set(&Get::key, AnyKey(style)),
-                                   gen::set(&Get::snapshot, Maybe(30, AnySlot()))));
+  return AsCommand(grading::Build<Get>(grading::Set(&Get::column_family, AnyColumnFamily()),
+                                   grading::Set(&Get::key, AnyKey(style)),
+                                   grading::Set(&Get::snapshot, Maybe(30, AnySlot()))));
 }
 
 rc::Gen<Command> AnyOpenCursor(const Style& style) {
   return AsCommand(
-      gen::build<OpenCursor>(gen::set(&OpenCursor::slot, AnySlot()),
-                             gen::set(&OpenCursor::column_family, AnyColumnFamily()),
-                             gen::set(&OpenCursor::snapshot, Maybe(30, AnySlot())),
-                             gen::set(&OpenCursor::lower_bound, Maybe(30, AnyKey(style))),
-                             gen::set(&OpenCursor::upper_bound, Maybe(30, AnyKey(style)))));
+      grading::Build<OpenCursor>(grading::Set(&OpenCursor::slot, AnySlot()),
+                             grading::Set(&OpenCursor::column_family, AnyColumnFamily()),
+                             grading::Set(&OpenCursor::snapshot, Maybe(30, AnySlot())),
+                             grading::Set(&OpenCursor::lower_bound, Maybe(30, AnyKey(style))),
+                             grading::Set(&OpenCursor::upper_bound, Maybe(30, AnyKey(style)))));
 }
 
 rc::Gen<Command> AnyMoveCursor(const Style& style) {
@@ -127,17 +128,17 @@ rc::Gen<Command> AnyMoveCursor(const Style& style) {
                                                 {4, Move::kSeekForPrev},
                                                 {1, Move::kSeekToFirst},
                                                 {1, Move::kSeekToLast}});
-  return AsCommand(gen::build<MoveCursor>(gen::set(&MoveCursor::slot, AnySlot()),
-                                          gen::set(&MoveCursor::move, move),
-                                          gen::set(&MoveCursor::key, AnyKey(style)),
-                                          gen::set(&MoveCursor::times, gen::inRange(1, 12))));
+  return AsCommand(grading::Build<MoveCursor>(grading::Set(&MoveCursor::slot, AnySlot()),
+                                          grading::Set(&MoveCursor::move, move),
+                                          grading::Set(&MoveCursor::key, AnyKey(style)),
+                                          grading::Set(&MoveCursor::times, gen::inRange(1, 12))));
 }
 
 rc::Gen<Command> AnyMeasure(const Style& style) {
-  return AsCommand(gen::build<Measure>(gen::set(&Measure::column_family, AnyColumnFamily()),
-                                       gen::set(&Measure::lower_bound, Maybe(60, AnyKey(style))),
-                                       gen::set(&Measure::upper_bound, Maybe(60, AnyKey(style))),
-                                       gen::set(&Measure::key, AnyKey(style))));
+  return AsCommand(grading::Build<Measure>(grading::Set(&Measure::column_family, AnyColumnFamily()),
+                                       grading::Set(&Measure::lower_bound, Maybe(60, AnyKey(style))),
+                                       grading::Set(&Measure::upper_bound, Maybe(60, AnyKey(style))),
+                                       grading::Set(&Measure::key, AnyKey(style))));
 }
 
 rc::Gen<std::optional<Damage>> AnyDamage() {
@@ -148,8 +149,8 @@ rc::Gen<std::optional<Damage>> AnyDamage() {
   return gen::weightedOneOf<std::optional<Damage>>(
       {{2, gen::just(std::optional<Damage>())},
        {1,
-        Some(gen::build<Damage>(gen::set(&Damage::kind, kind), gen::set(&Damage::file, any_number),
-                                gen::set(&Damage::place, any_number)))}});
+        Some(grading::Build<Damage>(grading::Set(&Damage::kind, kind), grading::Set(&Damage::file, any_number),
+                                grading::Set(&Damage::place, any_number)))}});
 }
 
 rc::Gen<Command> AnyCrash() {
@@ -157,11 +158,11 @@ rc::Gen<Command> AnyCrash() {
     return gen::weightedOneOf<uint64_t>(
         {{100 - percent, gen::just<uint64_t>(0)}, {percent, gen::inRange<uint64_t>(1, most)}});
   };
-  return AsCommand(gen::build<Crash>(gen::set(&Crash::power_loss, Percent(70)),
-                                     gen::set(&Crash::after_changes, soon(80, 80)),
-                                     gen::set(&Crash::recovery_changes, soon(30, 25)),
-                                     gen::set(&Crash::seed, gen::inRange<uint64_t>(0, 1'000'000)),
-                                     gen::set(&Crash::damage, AnyDamage())));
+  return AsCommand(grading::Build<Crash>(grading::Set(&Crash::power_loss, Percent(70)),
+                                     grading::Set(&Crash::after_changes, soon(80, 80)),
+                                     grading::Set(&Crash::recovery_changes, soon(30, 25)),
+                                     grading::Set(&Crash::seed, gen::inRange<uint64_t>(0, 1'000'000)),
+                                     grading::Set(&Crash::damage, AnyDamage())));
 }
 
 rc::Gen<Command> AnyFault() {
@@ -170,14 +171,14 @@ rc::Gen<Command> AnyFault() {
       {{2, Kind::kNone}, {5, Kind::kFailedChange}, {4, Kind::kFailedRead}, {2, Kind::kFullDisk}});
   const auto at = gen::weightedOneOf<uint64_t>(
       {{4, gen::inRange<uint64_t>(1, 80)}, {1, gen::inRange<uint64_t>(1, 10'000)}});
-  return AsCommand(gen::build<Fault>(gen::set(&Fault::kind, kind), gen::set(&Fault::at, at),
-                                     gen::set(&Fault::sticky, Percent(50))));
+  return AsCommand(grading::Build<Fault>(grading::Set(&Fault::kind, kind), grading::Set(&Fault::at, at),
+                                     grading::Set(&Fault::sticky, Percent(50))));
 }
 
 rc::Gen<Command> AnyCommand(const Style& style, const Hazards& hazards) {
   const auto if_wanted = [](bool wanted, std::size_t weight) { return wanted ? weight : 0; };
   const auto in_slot = [](auto member, auto value) {
-    return AsCommand(gen::build<decltype(value)>(gen::set(member, AnySlot())));
+    return AsCommand(grading::Build<decltype(value)>(grading::Set(member, AnySlot())));
   };
   return gen::weightedOneOf<Command>(
       {{50, AnyWrite(style)},
@@ -189,14 +190,14 @@ rc::Gen<Command> AnyCommand(const Style& style, const Hazards& hazards) {
        {3, AnyIngest(style)},
        {3, gen::just(Command{Flush()})},
        {2,
-        AsCommand(gen::build<Compact>(gen::set(&Compact::column_family, AnyColumnFamily()),
-                                      gen::set(&Compact::lower_bound, Maybe(30, AnyKey(style))),
-                                      gen::set(&Compact::upper_bound, Maybe(30, AnyKey(style)))))},
+        AsCommand(grading::Build<Compact>(grading::Set(&Compact::column_family, AnyColumnFamily()),
+                                      grading::Set(&Compact::lower_bound, Maybe(30, AnyKey(style))),
+                                      grading::Set(&Compact::upper_bound, Maybe(30, AnyKey(style)))))},
        {1, gen::just(Command{SyncLog()})},
        {2, gen::just(Command{MakeCheckpoint()})},
        {4, AnyMeasure(style)},
        {8,
-        AsCommand(gen::build<RunBackground>(gen::set(&RunBackground::tasks, gen::inRange(1, 6))))},
+        AsCommand(grading::Build<RunBackground>(grading::Set(&RunBackground::tasks, gen::inRange(1, 6))))},
        {if_wanted(hazards.restarts, 2), gen::just(Command{Reopen()})},
        {if_wanted(hazards.crashes, 4), AnyCrash()},
        {if_wanted(hazards.faults, 3), AnyFault()}});
@@ -205,23 +206,23 @@ rc::Gen<Command> AnyCommand(const Style& style, const Hazards& hazards) {
 rc::Gen<Setup> AnySetup(const Style& style) {
   const uint64_t scale = style.scale;
   const auto block_bytes = [scale](uint32_t bytes) { return static_cast<uint32_t>(bytes * scale); };
-  return gen::build<Setup>(
-      gen::set(&Setup::memtable_bytes,
+  return grading::Build<Setup>(
+      grading::Set(&Setup::memtable_bytes,
                gen::element<uint64_t>(scale * (2 << 10), scale * 600, scale * (8 << 10))),
-      gen::set(&Setup::immutable_memtables_max, gen::element(2, 1, 3)),
-      gen::set(&Setup::block_bytes,
+      grading::Set(&Setup::immutable_memtables_max, gen::element(2, 1, 3)),
+      grading::Set(&Setup::block_bytes,
                gen::element<uint32_t>(block_bytes(256), 1, block_bytes(64), block_bytes(2048))),
-      gen::set(&Setup::table_bytes,
+      grading::Set(&Setup::table_bytes,
                gen::element<uint64_t>(scale * (2 << 10), scale * 500, scale * (8 << 10))),
-      gen::set(&Setup::bloom_bits_per_key, gen::element(10, 0, 2)),
-      gen::set(&Setup::zstd_level, gen::element(1, 0)),
-      gen::set(&Setup::block_cache_bytes, gen::element<uint64_t>(8 << 10, 0, 1 << 20)),
-      gen::set(&Setup::l0_compact_tables, gen::element(2, 1, 4)),
-      gen::set(&Setup::levels, gen::element(4, 2, 3, 7)),
-      gen::set(&Setup::level_multiplier, gen::element(2, 1, 4)),
-      gen::set(&Setup::manifest_bytes_max, gen::element<uint64_t>(1 << 10, 1, 1 << 20)),
-      gen::set(&Setup::seed, gen::inRange<uint64_t>(0, 1000)),
-      gen::set(&Setup::key_filler_bytes,
+      grading::Set(&Setup::bloom_bits_per_key, gen::element(10, 0, 2)),
+      grading::Set(&Setup::zstd_level, gen::element(1, 0)),
+      grading::Set(&Setup::block_cache_bytes, gen::element<uint64_t>(8 << 10, 0, 1 << 20)),
+      grading::Set(&Setup::l0_compact_tables, gen::element(2, 1, 4)),
+      grading::Set(&Setup::levels, gen::element(4, 2, 3, 7)),
+      grading::Set(&Setup::level_multiplier, gen::element(2, 1, 4)),
+      grading::Set(&Setup::manifest_bytes_max, gen::element<uint64_t>(1 << 10, 1, 1 << 20)),
+      grading::Set(&Setup::seed, gen::inRange<uint64_t>(0, 1000)),
+      grading::Set(&Setup::key_filler_bytes,
                gen::resize(rc::kNominalSize, gen::inRange(style.key_filler_bytes_min,
                                                           style.key_filler_bytes_max + 1))));
 }
@@ -229,8 +230,8 @@ rc::Gen<Setup> AnySetup(const Style& style) {
 rc::Gen<Program> ProgramOf(const Style& style, const Hazards& hazards) {
   const auto commands =
       gen::scale(kLengthFactor, gen::container<std::vector<Command>>(AnyCommand(style, hazards)));
-  return gen::build<Program>(gen::set(&Program::setup, AnySetup(style)),
-                             gen::set(&Program::commands, commands));
+  return grading::Build<Program>(grading::Set(&Program::setup, AnySetup(style)),
+                             grading::Set(&Program::commands, commands));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -54,44 +55,44 @@ rc::Gen<T> Usually(T usual, T small, T smallest) {
 
 rc::Gen<raft::FlowLimits> AnyFlowLimits() {
   const raft::FlowLimits usual;
-  return gen::build<raft::FlowLimits>(gen::set(&raft::FlowLimits::in_flight_messages_max,
+  return Build<raft::FlowLimits>(Set(&raft::FlowLimits::in_flight_messages_max,
                                                Usually<size_t>(usual.in_flight_messages_max, 3, 1)),
-                                      gen::set(&raft::FlowLimits::in_flight_bytes_max,
+                                      Set(&raft::FlowLimits::in_flight_bytes_max,
                                                Usually<size_t>(usual.in_flight_bytes_max, 300, 1)),
-                                      gen::set(&raft::FlowLimits::message_bytes_max,
+                                      Set(&raft::FlowLimits::message_bytes_max,
                                                Usually<size_t>(usual.message_bytes_max, 300, 1)));
 }
 
 rc::Gen<RaftPlan> AnyPlanWithoutFeatures(const RaftPlanKind& kind) {
   const RaftPlan usual;
-  return gen::build<RaftPlan>(
-      gen::set(&RaftPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
-      gen::set(&RaftPlan::members,
+  return Build<RaftPlan>(
+      Set(&RaftPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
+      Set(&RaftPlan::members,
                gen::weightedElement<uint64_t>({{6, 3}, {4, 5}, {1, 2}, {1, 4}})),
-      gen::set(&RaftPlan::pre_vote, Sometimes(30)),
-      gen::set(&RaftPlan::check_quorum, Sometimes(30)), gen::set(&RaftPlan::lease, Sometimes(50)),
-      gen::set(&RaftPlan::fast_back_off, Sometimes(50)),
-      gen::set(&RaftPlan::commit_rides_along, Sometimes(50)),
-      gen::set(&RaftPlan::flow, AnyFlowLimits()),
-      gen::set(&RaftPlan::apply_bytes_max, Usually<size_t>(usual.apply_bytes_max, 300, 1)),
-      gen::set(&RaftPlan::uncommitted_bytes_max,
+      Set(&RaftPlan::pre_vote, Sometimes(30)),
+      Set(&RaftPlan::check_quorum, Sometimes(30)), Set(&RaftPlan::lease, Sometimes(50)),
+      Set(&RaftPlan::fast_back_off, Sometimes(50)),
+      Set(&RaftPlan::commit_rides_along, Sometimes(50)),
+      Set(&RaftPlan::flow, AnyFlowLimits()),
+      Set(&RaftPlan::apply_bytes_max, Usually<size_t>(usual.apply_bytes_max, 300, 1)),
+      Set(&RaftPlan::uncommitted_bytes_max,
                Usually<size_t>(usual.uncommitted_bytes_max, 1000, 1)),
-      gen::set(&RaftPlan::waiting_reads_max, Usually<size_t>(usual.waiting_reads_max, 5, 1)),
-      gen::set(&RaftPlan::snapshot_ticks_max, Usually<uint32_t>(usual.snapshot_ticks_max, 10, 2)),
-      gen::set(&RaftPlan::drift_percent, gen::element<uint32_t>(0, 0, 5, 10)),
-      gen::set(&RaftPlan::calm_links, kind.bad_links
+      Set(&RaftPlan::waiting_reads_max, Usually<size_t>(usual.waiting_reads_max, 5, 1)),
+      Set(&RaftPlan::snapshot_ticks_max, Usually<uint32_t>(usual.snapshot_ticks_max, 10, 2)),
+      Set(&RaftPlan::drift_percent, gen::element<uint32_t>(0, 0, 5, 10)),
+      Set(&RaftPlan::calm_links, kind.bad_links
                                           ? gen::map(Sometimes(75), [](bool bad) { return !bad; })
                                           : gen::just(true)),
-      gen::set(&RaftPlan::ready_ms_max, gen::element<uint32_t>(0, 0, 5, 200)),
-      gen::set(&RaftPlan::write_ms_max, gen::element<uint32_t>(0, 5, 50, 400)),
-      gen::set(&RaftPlan::propose_every_ms, gen::element<uint32_t>(50, 20, 200, 1000)),
-      gen::set(&RaftPlan::batch_max, gen::element<uint32_t>(1, 1, 3, 10)),
-      gen::set(&RaftPlan::entry_bytes_max, gen::element<uint32_t>(0, 0, 100, 1000)),
-      gen::set(&RaftPlan::read_every_ms, gen::element<uint32_t>(0, 70, 300)),
-      gen::set(&RaftPlan::compact_every, gen::element<uint32_t>(0, 0, 3, 20)),
-      gen::set(&RaftPlan::change_every_ms, gen::element<uint32_t>(0, 0, 0, 300, 2000)),
-      gen::set(&RaftPlan::faulty_ms, InRange<uint32_t>(1000, kFaultyMsMax)),
-      gen::set(&RaftPlan::faults, AnyWorldFaults({.crashes = kind.crashes,
+      Set(&RaftPlan::ready_ms_max, gen::element<uint32_t>(0, 0, 5, 200)),
+      Set(&RaftPlan::write_ms_max, gen::element<uint32_t>(0, 5, 50, 400)),
+      Set(&RaftPlan::propose_every_ms, gen::element<uint32_t>(50, 20, 200, 1000)),
+      Set(&RaftPlan::batch_max, gen::element<uint32_t>(1, 1, 3, 10)),
+      Set(&RaftPlan::entry_bytes_max, gen::element<uint32_t>(0, 0, 100, 1000)),
+      Set(&RaftPlan::read_every_ms, gen::element<uint32_t>(0, 70, 300)),
+      Set(&RaftPlan::compact_every, gen::element<uint32_t>(0, 0, 3, 20)),
+      Set(&RaftPlan::change_every_ms, gen::element<uint32_t>(0, 0, 0, 300, 2000)),
+      Set(&RaftPlan::faulty_ms, InRange<uint32_t>(1000, kFaultyMsMax)),
+      Set(&RaftPlan::faults, AnyWorldFaults({.crashes = kind.crashes,
                                                   .partitions = kind.partitions,
                                                   .promises = kind.crashes,
                                                   .leaders = true},

@@ -2,6 +2,7 @@
 
 #include <ostream>
 
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -31,14 +32,14 @@ std::vector<Kind> KindsOf(const WorldFaultKind& kind) {
 }
 
 rc::Gen<WorldFault> AnyFault(const WorldFaultKind& kind, uint32_t ms_max, uint64_t nodes) {
-  return gen::build<WorldFault>(
-      gen::set(&WorldFault::kind, gen::elementOf(KindsOf(kind))),
-      gen::set(&WorldFault::peer, InRange<uint64_t>(1, nodes + 1)),
-      gen::set(&WorldFault::other, InRange<uint64_t>(1, nodes + 1)),
-      gen::set(&WorldFault::group, InRange<uint64_t>(1, uint64_t{1} << nodes)),
-      gen::set(&WorldFault::at_ms, InRange<uint32_t>(0, ms_max)),
-      gen::set(&WorldFault::for_ms, InRange<uint32_t>(1, 4000)),
-      gen::set(&WorldFault::hits_leader, gen::element(false, kind.leaders)));
+  return Build<WorldFault>(
+      Set(&WorldFault::kind, gen::elementOf(KindsOf(kind))),
+      Set(&WorldFault::peer, InRange<uint64_t>(1, nodes + 1)),
+      Set(&WorldFault::other, InRange<uint64_t>(1, nodes + 1)),
+      Set(&WorldFault::group, InRange<uint64_t>(1, uint64_t{1} << nodes)),
+      Set(&WorldFault::at_ms, InRange<uint32_t>(0, ms_max)),
+      Set(&WorldFault::for_ms, InRange<uint32_t>(1, 4000)),
+      Set(&WorldFault::hits_leader, gen::element(false, kind.leaders)));
 }
 
 const char* EffectOf(Kind kind) {

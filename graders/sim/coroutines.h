@@ -9,7 +9,6 @@
 #include <variant>
 
 #include <asio/awaitable.hpp>
-#include <asio/co_spawn.hpp>
 
 #include "common/env/coroutine.h"
 #include "graders/sim/sim_executor.h"
@@ -44,7 +43,7 @@ class Pending {
 template <typename T>
 std::shared_ptr<Pending<T>> Spawn(SimExecutor& executor, asio::awaitable<T> coroutine) {
   auto pending = std::make_shared<Pending<T>>();
-  asio::co_spawn(AsioExecutor(executor), std::move(coroutine),
+  StartCoroutine(AsioExecutor(executor), std::move(coroutine),
                  [pending](std::exception_ptr error, T value) {
                    pending->End(std::move(error), std::move(value));
                  });

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "common/base/strings.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -69,11 +70,11 @@ rc::Gen<PlannedWrite> AnyWrite(int modifies_max) {
        {1, gen::just(std::optional(kHugePadding))},
        {4, gen::map(InRange(0, 200), [](int bytes) { return std::optional(bytes); })},
        {6, gen::just(std::optional<int>())}});
-  const auto modify = gen::build<PlannedModify>(
-      gen::set(&PlannedModify::column_family, AnyColumnFamily()),
-      gen::set(&PlannedModify::key, AnyKey()), gen::set(&PlannedModify::padding, padding));
-  return gen::build<PlannedWrite>(
-      gen::set(&PlannedWrite::modifies,
+  const auto modify = Build<PlannedModify>(
+      Set(&PlannedModify::column_family, AnyColumnFamily()),
+      Set(&PlannedModify::key, AnyKey()), Set(&PlannedModify::padding, padding));
+  return Build<PlannedWrite>(
+      Set(&PlannedWrite::modifies,
                gen::resize(modifies_max, gen::container<std::vector<PlannedModify>>(modify))));
 }
 

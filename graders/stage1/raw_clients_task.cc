@@ -12,6 +12,7 @@
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
 #include "graders/task/history_request.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage1-standalone/raw_handlers.h"
 
@@ -65,18 +66,18 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram() {
   using Type = Request::Type;
-  const auto request = gen::build<Request>(
-      gen::set(&Request::type,
+  const auto request = Build<Request>(
+      Set(&Request::type,
                gen::weightedElement<Type>(
                    {{4, Type::kGet}, {4, Type::kPut}, {1, Type::kDelete}, {2, Type::kScan}})),
-      gen::set(&Request::key, InRange(0, kKeys)));
+      Set(&Request::key, InRange(0, kKeys)));
   const auto clients = gen::resize(
       6, gen::container<std::vector<Requests>>(gen::resize(10, gen::container<Requests>(request))));
-  return gen::build<Program>(gen::set(&Program::seed, InRange<uint64_t>(0, 1000)),
-                             gen::set(&Program::sync_writes, gen::element(true, false)),
-                             gen::set(&Program::small_tables, gen::element(false, true)),
-                             gen::set(&Program::clients, clients),
-                             gen::set(&Program::ladder_steps, InRange(0, 6)));
+  return Build<Program>(Set(&Program::seed, InRange<uint64_t>(0, 1000)),
+                             Set(&Program::sync_writes, gen::element(true, false)),
+                             Set(&Program::small_tables, gen::element(false, true)),
+                             Set(&Program::clients, clients),
+                             Set(&Program::ladder_steps, InRange(0, 6)));
 }
 
 // SuspendingStorage wraps a storage, and suspends the calling coroutine before and after every

@@ -6,6 +6,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "common/storage/region_error.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -34,14 +35,14 @@ rc::Gen<RawRequest> AnyRequest() {
       gen::weightedOneOf<int>({{6, gen::just(0)}, {3, InRange(0, 300)}, {1, InRange(996, 1001)}});
   const auto limit = gen::weightedOneOf<uint32_t>(
       {{8, InRange<uint32_t>(0, 8)}, {1, gen::element<uint32_t>(100, 0xffff'ffff)}});
-  return gen::build<RawRequest>(
-      gen::set(&RawRequest::family, family), gen::set(&RawRequest::key, key),
-      gen::set(&RawRequest::padding, padding), gen::set(&RawRequest::limit, limit),
-      gen::set(&RawRequest::partial_ok, gen::element(false, true)),
-      gen::set(&RawRequest::fault,
+  return Build<RawRequest>(
+      Set(&RawRequest::family, family), Set(&RawRequest::key, key),
+      Set(&RawRequest::padding, padding), Set(&RawRequest::limit, limit),
+      Set(&RawRequest::partial_ok, gen::element(false, true)),
+      Set(&RawRequest::fault,
                gen::weightedElement<Fault>(
                    {{10, Fault::kNone}, {1, Fault::kRegionError}, {1, Fault::kDiskError}})),
-      gen::set(&RawRequest::good_pairs, InRange(0, 3)));
+      Set(&RawRequest::good_pairs, InRange(0, 3)));
 }
 
 }  // namespace
@@ -78,10 +79,10 @@ std::string ToText(const RawRequest& request) {
 }
 
 rc::Gen<RawProgram> AnyRawProgram(const std::string& method) {
-  return gen::build<RawProgram>(
-      gen::set(&RawProgram::method, gen::just(method)),
-      gen::set(&RawProgram::content, AnyWrite(20)),
-      gen::set(&RawProgram::requests, gen::container<std::vector<RawRequest>>(AnyRequest())));
+  return Build<RawProgram>(
+      Set(&RawProgram::method, gen::just(method)),
+      Set(&RawProgram::content, AnyWrite(20)),
+      Set(&RawProgram::requests, gen::container<std::vector<RawRequest>>(AnyRequest())));
 }
 
 std::ostream& operator<<(std::ostream& out, const RawProgram& program) {

@@ -12,6 +12,7 @@
 #include "common/storage/region_error.h"
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -47,12 +48,12 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram() {
   const auto writes = gen::resize(5, gen::container<std::vector<PlannedWrite>>(AnyWrite(5)));
-  return gen::build<Program>(
-      gen::set(&Program::seed, InRange<uint64_t>(0, 1000)),
-      gen::set(&Program::sync_writes, gen::weightedElement<bool>({{3, true}, {1, false}})),
-      gen::set(&Program::small_tables, gen::element(false, true)),
-      gen::set(&Program::small_queue, gen::weightedElement<bool>({{3, false}, {1, true}})),
-      gen::set(&Program::clients,
+  return Build<Program>(
+      Set(&Program::seed, InRange<uint64_t>(0, 1000)),
+      Set(&Program::sync_writes, gen::weightedElement<bool>({{3, true}, {1, false}})),
+      Set(&Program::small_tables, gen::element(false, true)),
+      Set(&Program::small_queue, gen::weightedElement<bool>({{3, false}, {1, true}})),
+      Set(&Program::clients,
                gen::resize(4, gen::container<std::vector<std::vector<PlannedWrite>>>(writes))));
 }
 

@@ -7,6 +7,7 @@
 #include "common/storage/storage.h"
 #include "graders/stage1/tasks.h"
 #include "graders/stage1/with_reader.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -41,13 +42,13 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 }
 
 rc::Gen<Program> AnyProgram() {
-  const auto get = gen::build<Get>(gen::set(&Get::column_family, AnyColumnFamily()),
-                                   gen::set(&Get::key, AnyKey()));
+  const auto get = Build<Get>(Set(&Get::column_family, AnyColumnFamily()),
+                                   Set(&Get::key, AnyKey()));
   const auto failed_read =
       gen::weightedOneOf<uint64_t>({{3, gen::just<uint64_t>(0)}, {1, InRange<uint64_t>(1, 4)}});
-  return gen::build<Program>(gen::set(&Program::content, AnyWrite(20)),
-                             gen::set(&Program::gets, gen::container<std::vector<Get>>(get)),
-                             gen::set(&Program::failed_read, failed_read));
+  return Build<Program>(Set(&Program::content, AnyWrite(20)),
+                             Set(&Program::gets, gen::container<std::vector<Get>>(get)),
+                             Set(&Program::failed_read, failed_read));
 }
 
 Result Check(const Program& program, const Get& get, const Content& content,

@@ -10,6 +10,7 @@
 #include "common/storage/storage.h"
 #include "graders/stage1/tasks.h"
 #include "graders/stage1/with_reader.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -70,24 +71,24 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 rc::Gen<Program> AnyProgram() {
   using Type = Move::Type;
   const auto move =
-      gen::build<Move>(gen::set(&Move::type, gen::weightedElement<Type>({{2, Type::kSeekToFirst},
+      Build<Move>(Set(&Move::type, gen::weightedElement<Type>({{2, Type::kSeekToFirst},
                                                                          {8, Type::kNext},
                                                                          {6, Type::kPrev},
                                                                          {3, Type::kSeek},
                                                                          {3, Type::kSeekForPrev},
                                                                          {2, Type::kSeekToLast}})),
-                       gen::set(&Move::key, AnyKey()));
+                       Set(&Move::key, AnyKey()));
   const auto bound = gen::weightedOneOf<std::optional<int>>(
       {{2, gen::just(std::optional<int>())},
        {1, gen::map(AnyKey(), [](int key) { return std::optional(key); })}});
   const auto failed_read =
       gen::weightedOneOf<uint64_t>({{4, gen::just<uint64_t>(0)}, {1, InRange<uint64_t>(1, 4)}});
-  return gen::build<Program>(
-      gen::set(&Program::content, AnyWrite(40)),
-      gen::set(&Program::column_family, AnyColumnFamily()), gen::set(&Program::lower_bound, bound),
-      gen::set(&Program::upper_bound, bound), gen::set(&Program::prefix, bound),
-      gen::set(&Program::moves, gen::container<std::vector<Move>>(move)),
-      gen::set(&Program::failed_read, failed_read));
+  return Build<Program>(
+      Set(&Program::content, AnyWrite(40)),
+      Set(&Program::column_family, AnyColumnFamily()), Set(&Program::lower_bound, bound),
+      Set(&Program::upper_bound, bound), Set(&Program::prefix, bound),
+      Set(&Program::moves, gen::container<std::vector<Move>>(move)),
+      Set(&Program::failed_read, failed_read));
 }
 
 // ModelIterator is the model: a position in a map, which contains the pairs within the bounds.

@@ -15,6 +15,7 @@
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
 #include "graders/task/history_request.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -66,18 +67,18 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram() {
   using Type = Operation::Type;
-  const auto request = gen::build<Request>(
-      gen::set(&Request::type,
+  const auto request = Build<Request>(
+      Set(&Request::type,
                gen::weightedElement<Type>({{4, Type::kGet}, {4, Type::kPut}, {1, Type::kDelete}})),
-      gen::set(&Request::key, InRange(0, kKeys)));
+      Set(&Request::key, InRange(0, kKeys)));
   const auto clients = gen::resize(
       6, gen::container<std::vector<Requests>>(gen::resize(12, gen::container<Requests>(request))));
   const auto turns = gen::weightedOneOf<int>({{1, gen::just(0)}, {1, InRange(1, 80)}});
-  return gen::build<Program>(gen::set(&Program::seed, InRange<uint64_t>(0, 1000)),
-                             gen::set(&Program::small_tables, gen::element(false, true)),
-                             gen::set(&Program::clients, clients),
-                             gen::set(&Program::clients_after_crash, clients),
-                             gen::set(&Program::crash_after_turns, turns));
+  return Build<Program>(Set(&Program::seed, InRange<uint64_t>(0, 1000)),
+                             Set(&Program::small_tables, gen::element(false, true)),
+                             Set(&Program::clients, clients),
+                             Set(&Program::clients_after_crash, clients),
+                             Set(&Program::crash_after_turns, turns));
 }
 
 class Session {

@@ -7,6 +7,7 @@
 #include "common/base/strings.h"
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -81,18 +82,18 @@ rc::Gen<Program> AnyProgram() {
   };
   const auto reader = InRange(0, kReaders);
   const auto command = gen::weightedOneOf<Command>(
-      {{6, as_command(gen::build<Write>(gen::set(&Write::plan, AnyWrite(8))))},
-       {3, as_command(gen::build<OpenReader>(gen::set(&OpenReader::reader, reader)))},
-       {5, as_command(gen::build<Get>(gen::set(&Get::reader, reader),
-                                      gen::set(&Get::column_family, AnyColumnFamily()),
-                                      gen::set(&Get::key, AnyKey())))},
-       {5, as_command(gen::build<Walk>(gen::set(&Walk::reader, reader),
-                                       gen::set(&Walk::column_family, AnyColumnFamily()),
-                                       gen::set(&Walk::pairs, InRange(1, 8))))},
-       {1, as_command(gen::build<CloseReader>(gen::set(&CloseReader::reader, reader)))}});
-  return gen::build<Program>(
-      gen::set(&Program::seed, InRange<uint64_t>(0, 1000)),
-      gen::set(&Program::commands, gen::scale(2.0, gen::container<std::vector<Command>>(command))));
+      {{6, as_command(Build<Write>(Set(&Write::plan, AnyWrite(8))))},
+       {3, as_command(Build<OpenReader>(Set(&OpenReader::reader, reader)))},
+       {5, as_command(Build<Get>(Set(&Get::reader, reader),
+                                      Set(&Get::column_family, AnyColumnFamily()),
+                                      Set(&Get::key, AnyKey())))},
+       {5, as_command(Build<Walk>(Set(&Walk::reader, reader),
+                                       Set(&Walk::column_family, AnyColumnFamily()),
+                                       Set(&Walk::pairs, InRange(1, 8))))},
+       {1, as_command(Build<CloseReader>(Set(&CloseReader::reader, reader)))}});
+  return Build<Program>(
+      Set(&Program::seed, InRange<uint64_t>(0, 1000)),
+      Set(&Program::commands, gen::scale(2.0, gen::container<std::vector<Command>>(command))));
 }
 
 // Open is a reader with its iterators, and the data that they must return.

@@ -8,6 +8,7 @@
 #include "common/base/strings.h"
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -50,12 +51,12 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 rc::Gen<Program> AnyProgram() {
   const auto invalid_at =
       gen::weightedOneOf<size_t>({{3, gen::just<size_t>(0)}, {1, InRange<size_t>(1, 6)}});
-  return gen::build<Program>(
-      gen::set(&Program::seed, InRange<uint64_t>(0, 1000)),
-      gen::set(&Program::sync_writes, gen::element(true, false)),
-      gen::set(&Program::small_tables, gen::element(false, true)),
-      gen::set(&Program::writes, gen::container<std::vector<PlannedWrite>>(AnyWrite(8))),
-      gen::set(&Program::invalid_at, invalid_at));
+  return Build<Program>(
+      Set(&Program::seed, InRange<uint64_t>(0, 1000)),
+      Set(&Program::sync_writes, gen::element(true, false)),
+      Set(&Program::small_tables, gen::element(false, true)),
+      Set(&Program::writes, gen::container<std::vector<PlannedWrite>>(AnyWrite(8))),
+      Set(&Program::invalid_at, invalid_at));
 }
 
 // Session makes the writes of one program.

@@ -8,6 +8,7 @@
 #include "common/base/strings.h"
 #include "common/storage/region_error.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/proposals.h"
 #include "stage2-raftkv/raftstore/waiting_reads.h"
@@ -40,11 +41,11 @@ std::ostream& operator<<(std::ostream& out, const Reigns& program) {
 }
 
 rc::Gen<Reigns> AnyReigns() {
-  const auto reign = gen::build<Reign>(
-      gen::set(&Reign::is_ours, gen::weightedElement<bool>({{2, true}, {1, false}})),
-      gen::set(&Reign::proposals, InRange(1, 5)), gen::set(&Reign::decided, InRange(0, 5)));
-  return gen::build<Reigns>(
-      gen::set(&Reigns::reigns, gen::resize(6, gen::container<std::vector<Reign>>(reign))));
+  const auto reign = Build<Reign>(
+      Set(&Reign::is_ours, gen::weightedElement<bool>({{2, true}, {1, false}})),
+      Set(&Reign::proposals, InRange(1, 5)), Set(&Reign::decided, InRange(0, 5)));
+  return Build<Reigns>(
+      Set(&Reigns::reigns, gen::resize(6, gen::container<std::vector<Reign>>(reign))));
 }
 
 struct Told {
@@ -166,11 +167,11 @@ std::ostream& operator<<(std::ostream& out, const Reads& program) {
 
 rc::Gen<Reads> AnyReads() {
   using Type = ReadStep::Type;
-  const auto step = gen::build<ReadStep>(
-      gen::set(&ReadStep::type, gen::element(Type::kAsk, Type::kConfirm, Type::kApply)),
-      gen::set(&ReadStep::number, InRange<uint64_t>(0, 9)));
-  return gen::build<Reads>(
-      gen::set(&Reads::steps, gen::resize(20, gen::container<std::vector<ReadStep>>(step))));
+  const auto step = Build<ReadStep>(
+      Set(&ReadStep::type, gen::element(Type::kAsk, Type::kConfirm, Type::kApply)),
+      Set(&ReadStep::number, InRange<uint64_t>(0, 9)));
+  return Build<Reads>(
+      Set(&Reads::steps, gen::resize(20, gen::container<std::vector<ReadStep>>(step))));
 }
 
 Result RunReads(const Reads& program) {

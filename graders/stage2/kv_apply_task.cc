@@ -8,6 +8,7 @@
 #include "common/storage/column_family.h"
 #include "graders/cluster/applier_bench.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 
@@ -76,22 +77,22 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 }
 
 rc::Gen<Program> AnyProgram() {
-  const auto change = gen::build<Change>(
-      gen::set(&Change::is_put, gen::weightedElement<bool>({{3, true}, {1, false}})),
-      gen::set(&Change::family, InRange(0, 3)),
-      gen::set(&Change::key,
+  const auto change = Build<Change>(
+      Set(&Change::is_put, gen::weightedElement<bool>({{3, true}, {1, false}})),
+      Set(&Change::family, InRange(0, 3)),
+      Set(&Change::key,
                gen::weightedElement<int>({{6, 1}, {6, 2}, {6, 3}, {1, 0}, {1, 4}, {1, 5}})));
-  const auto entry = gen::build<Entry>(
-      gen::set(&Entry::changes, gen::resize(4, gen::container<std::vector<Change>>(change))),
-      gen::set(&Entry::is_old, gen::weightedElement<bool>({{6, false}, {1, true}})),
-      gen::set(&Entry::is_noop, gen::weightedElement<bool>({{8, false}, {1, true}})),
-      gen::set(&Entry::is_unknown, gen::weightedElement<bool>({{12, false}, {1, true}})));
-  const auto step = gen::build<Step>(
-      gen::set(&Step::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
-      gen::set(&Step::crash, gen::weightedElement<bool>({{3, false}, {1, true}})));
-  return gen::build<Program>(
-      gen::set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
-      gen::set(&Program::steps, gen::resize(10, gen::container<std::vector<Step>>(step))));
+  const auto entry = Build<Entry>(
+      Set(&Entry::changes, gen::resize(4, gen::container<std::vector<Change>>(change))),
+      Set(&Entry::is_old, gen::weightedElement<bool>({{6, false}, {1, true}})),
+      Set(&Entry::is_noop, gen::weightedElement<bool>({{8, false}, {1, true}})),
+      Set(&Entry::is_unknown, gen::weightedElement<bool>({{12, false}, {1, true}})));
+  const auto step = Build<Step>(
+      Set(&Step::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
+      Set(&Step::crash, gen::weightedElement<bool>({{3, false}, {1, true}})));
+  return Build<Program>(
+      Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
+      Set(&Program::steps, gen::resize(10, gen::container<std::vector<Step>>(step))));
 }
 
 // Session runs the kv engine and the applier of a store on a simulated disk, and knows which data

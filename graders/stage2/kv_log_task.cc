@@ -7,6 +7,7 @@
 #include "common/base/strings.h"
 #include "graders/cluster/applier_bench.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
@@ -53,15 +54,15 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 }
 
 rc::Gen<Program> AnyProgram() {
-  const auto entry = gen::build<Entry>(
-      gen::set(&Entry::is_compaction, gen::weightedElement<bool>({{2, false}, {1, true}})),
-      gen::set(&Entry::back, InRange(-1, 12)));
-  const auto piece = gen::build<Piece>(
-      gen::set(&Piece::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
-      gen::set(&Piece::crash, gen::weightedElement<bool>({{2, false}, {1, true}})));
-  return gen::build<Program>(
-      gen::set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
-      gen::set(&Program::pieces, gen::resize(10, gen::container<std::vector<Piece>>(piece))));
+  const auto entry = Build<Entry>(
+      Set(&Entry::is_compaction, gen::weightedElement<bool>({{2, false}, {1, true}})),
+      Set(&Entry::back, InRange(-1, 12)));
+  const auto piece = Build<Piece>(
+      Set(&Piece::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
+      Set(&Piece::crash, gen::weightedElement<bool>({{2, false}, {1, true}})));
+  return Build<Program>(
+      Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
+      Set(&Program::pieces, gen::resize(10, gen::container<std::vector<Piece>>(piece))));
 }
 
 class Session {

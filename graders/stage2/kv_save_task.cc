@@ -8,6 +8,7 @@
 #include "graders/sim/sim_executor.h"
 #include "graders/sim/sim_file_system.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/peer_storage.h"
@@ -46,14 +47,14 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 }
 
 rc::Gen<Program> AnyProgram() {
-  const auto save = gen::build<Save>(
-      gen::set(&Save::back, gen::element(0, 0, 1, 2)), gen::set(&Save::entries, InRange(0, 4)),
-      gen::set(&Save::new_term, gen::element(false, false, true)),
-      gen::set(&Save::vote, InRange<uint64_t>(0, 4)), gen::set(&Save::commit, InRange(0, 3)),
-      gen::set(&Save::snapshot, gen::weightedOneOf<int>({{7, gen::just(0)}, {1, InRange(1, 5)}})));
-  return gen::build<Program>(
-      gen::set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
-      gen::set(&Program::saves, gen::resize(10, gen::container<std::vector<Save>>(save))));
+  const auto save = Build<Save>(
+      Set(&Save::back, gen::element(0, 0, 1, 2)), Set(&Save::entries, InRange(0, 4)),
+      Set(&Save::new_term, gen::element(false, false, true)),
+      Set(&Save::vote, InRange<uint64_t>(0, 4)), Set(&Save::commit, InRange(0, 3)),
+      Set(&Save::snapshot, gen::weightedOneOf<int>({{7, gen::just(0)}, {1, InRange(1, 5)}})));
+  return Build<Program>(
+      Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
+      Set(&Program::saves, gen::resize(10, gen::container<std::vector<Save>>(save))));
 }
 
 class Session {

@@ -11,6 +11,7 @@
 #include "graders/cluster/store_process.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 
@@ -72,15 +73,15 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram() {
   const auto pair =
-      gen::build<Pair>(gen::set(&Pair::family, InRange(0, 3)),
-                       gen::set(&Pair::key, InRange(0, static_cast<int>(sizeof(kKeys)) - 1)));
+      Build<Pair>(Set(&Pair::family, InRange(0, 3)),
+                       Set(&Pair::key, InRange(0, static_cast<int>(sizeof(kKeys)) - 1)));
   const auto pairs = gen::resize(12, gen::container<std::vector<Pair>>(pair));
-  return gen::build<Program>(gen::set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
-                             gen::set(&Program::sent, pairs), gen::set(&Program::later, pairs),
-                             gen::set(&Program::old, pairs),
-                             gen::set(&Program::halt_at_change, InRange<uint32_t>(0, 160)),
-                             gen::set(&Program::failed_read, InRange<uint32_t>(0, 20)),
-                             gen::set(&Program::failed_change, InRange<uint32_t>(0, 20)));
+  return Build<Program>(Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
+                             Set(&Program::sent, pairs), Set(&Program::later, pairs),
+                             Set(&Program::old, pairs),
+                             Set(&Program::halt_at_change, InRange<uint32_t>(0, 160)),
+                             Set(&Program::failed_read, InRange<uint32_t>(0, 20)),
+                             Set(&Program::failed_change, InRange<uint32_t>(0, 20)));
 }
 
 metapb::Region RegionOfVersion(uint64_t version) {

@@ -11,6 +11,7 @@
 #include "graders/raft/raft_group.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -221,20 +222,20 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram() {
   using Kind = Step::Kind;
-  const auto limits = gen::build<raft::FlowLimits>(
-      gen::set(&raft::FlowLimits::in_flight_messages_max, gen::element<size_t>(64, 1, 2, 5)),
-      gen::set(&raft::FlowLimits::in_flight_bytes_max, gen::element<size_t>(4 << 20, 1, 100, 300)),
-      gen::set(&raft::FlowLimits::message_bytes_max, gen::element<size_t>(1 << 20, 1, 100, 300)));
+  const auto limits = Build<raft::FlowLimits>(
+      Set(&raft::FlowLimits::in_flight_messages_max, gen::element<size_t>(64, 1, 2, 5)),
+      Set(&raft::FlowLimits::in_flight_bytes_max, gen::element<size_t>(4 << 20, 1, 100, 300)),
+      Set(&raft::FlowLimits::message_bytes_max, gen::element<size_t>(1 << 20, 1, 100, 300)));
   const auto step =
-      gen::build<Step>(gen::set(&Step::kind, gen::weightedElement<Kind>({{6, Kind::kDeliver},
+      Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{6, Kind::kDeliver},
                                                                          {4, Kind::kPropose},
                                                                          {1, Kind::kLose},
                                                                          {1, Kind::kRepeat},
                                                                          {1, Kind::kBeat}})),
-                       gen::set(&Step::a, InRange<uint64_t>(0, 100)));
-  return gen::build<Program>(
-      gen::set(&Program::is_calm, gen::element(true, false)), gen::set(&Program::limits, limits),
-      gen::set(&Program::steps, gen::resize(60, gen::container<std::vector<Step>>(step))));
+                       Set(&Step::a, InRange<uint64_t>(0, 100)));
+  return Build<Program>(
+      Set(&Program::is_calm, gen::element(true, false)), Set(&Program::limits, limits),
+      Set(&Program::steps, gen::resize(60, gen::container<std::vector<Step>>(step))));
 }
 
 }  // namespace raft_flow

@@ -13,6 +13,7 @@
 #include "graders/raft/raft_history.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -288,16 +289,16 @@ rc::Gen<Program> AnyProgram(bool with_leaders) {
           ? gen::weightedElement<Kind>(
                 {{2, Kind::kVote}, {1, Kind::kRestart}, {8, Kind::kAppend}, {1, Kind::kHeartbeat}})
           : gen::weightedElement<Kind>({{5, Kind::kVote}, {1, Kind::kRestart}});
-  const auto step = gen::build<Step>(
-      gen::set(&Step::kind, kind), gen::set(&Step::term, InRange<uint64_t>(0, 8)),
-      gen::set(&Step::a, InRange<uint64_t>(0, 40)), gen::set(&Step::b, InRange<uint64_t>(0, 40)),
-      gen::set(&Step::c, InRange<uint64_t>(0, 40)));
-  return gen::build<Program>(
-      gen::set(&Program::reigns, AnyReigns(5)),
+  const auto step = Build<Step>(
+      Set(&Step::kind, kind), Set(&Step::term, InRange<uint64_t>(0, 8)),
+      Set(&Step::a, InRange<uint64_t>(0, 40)), Set(&Step::b, InRange<uint64_t>(0, 40)),
+      Set(&Step::c, InRange<uint64_t>(0, 40)));
+  return Build<Program>(
+      Set(&Program::reigns, AnyReigns(5)),
       // Without appends, the log gets no entries later, so it needs some at the beginning.
-      gen::set(&Program::first_log,
+      Set(&Program::first_log,
                with_leaders ? gen::just<uint64_t>(0) : InRange<uint64_t>(0, 60)),
-      gen::set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
+      Set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
 }
 
 Task FollowerTask(std::string id, bool with_leaders) {

@@ -8,6 +8,7 @@
 #include "graders/raft/other_logs.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raft/raft_log.h"
 
@@ -245,18 +246,18 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram(int steps_max) {
   using Kind = Step::Kind;
-  const auto step = gen::build<Step>(
-      gen::set(&Step::kind, gen::weightedElement<Kind>({{3, Kind::kAppend},
+  const auto step = Build<Step>(
+      Set(&Step::kind, gen::weightedElement<Kind>({{3, Kind::kAppend},
                                                         {4, Kind::kTryAppend},
                                                         {2, Kind::kTryAppendElsewhere},
                                                         {2, Kind::kCommit},
                                                         {2, Kind::kStable},
                                                         {2, Kind::kApply},
                                                         {1, Kind::kCompact}})),
-      gen::set(&Step::a, InRange<uint64_t>(0, 60)), gen::set(&Step::b, InRange<uint64_t>(0, 60)),
-      gen::set(&Step::c, InRange<uint64_t>(0, 60)));
-  return gen::build<Program>(
-      gen::set(&Program::steps, gen::resize(steps_max, gen::container<std::vector<Step>>(step))));
+      Set(&Step::a, InRange<uint64_t>(0, 60)), Set(&Step::b, InRange<uint64_t>(0, 60)),
+      Set(&Step::c, InRange<uint64_t>(0, 60)));
+  return Build<Program>(
+      Set(&Program::steps, gen::resize(steps_max, gen::container<std::vector<Step>>(step))));
 }
 
 // Runs the program of `seed`. If it fails, looks for a short program that fails as well. Shrinking

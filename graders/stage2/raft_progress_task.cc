@@ -9,6 +9,7 @@
 #include "common/base/strings.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raft/progress.h"
 
@@ -142,9 +143,9 @@ rc::Gen<Program> AnyProgram() {
   const auto kind = gen::weightedElement<Kind>(
       {{6, Kind::kSend}, {4, Kind::kAcknowledge}, {1, Kind::kRefuse}, {1, Kind::kNeedSnapshot}});
   const auto step =
-      gen::build<Step>(gen::set(&Step::kind, kind), gen::set(&Step::a, InRange<uint64_t>(0, 24)));
-  return gen::build<Program>(
-      gen::set(&Program::steps, gen::resize(30, gen::container<std::vector<Step>>(step))));
+      Build<Step>(Set(&Step::kind, kind), Set(&Step::a, InRange<uint64_t>(0, 24)));
+  return Build<Program>(
+      Set(&Program::steps, gen::resize(30, gen::container<std::vector<Step>>(step))));
 }
 
 }  // namespace raft_progress

@@ -11,6 +11,7 @@
 #include "graders/raft/raft_member.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -298,20 +299,20 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram() {
   using Kind = Step::Kind;
-  const auto step = gen::build<Step>(
-      gen::set(&Step::kind, gen::weightedElement<Kind>({{6, Kind::kAppend},
+  const auto step = Build<Step>(
+      Set(&Step::kind, gen::weightedElement<Kind>({{6, Kind::kAppend},
                                                         {1, Kind::kSnapshot},
                                                         {2, Kind::kVote},
                                                         {4, Kind::kPropose},
                                                         {4, Kind::kTake},
                                                         {4, Kind::kAdvance},
                                                         {1, Kind::kCrash}})),
-      gen::set(&Step::a, InRange<uint64_t>(0, 40)), gen::set(&Step::b, InRange<uint64_t>(0, 40)),
-      gen::set(&Step::c, InRange<uint64_t>(0, 40)));
-  return gen::build<Program>(
-      gen::set(&Program::is_alone, gen::weightedElement<bool>({{2, false}, {1, true}})),
-      gen::set(&Program::reigns, AnyReigns(4)),
-      gen::set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
+      Set(&Step::a, InRange<uint64_t>(0, 40)), Set(&Step::b, InRange<uint64_t>(0, 40)),
+      Set(&Step::c, InRange<uint64_t>(0, 40)));
+  return Build<Program>(
+      Set(&Program::is_alone, gen::weightedElement<bool>({{2, false}, {1, true}})),
+      Set(&Program::reigns, AnyReigns(4)),
+      Set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
 }
 
 // A member starts with ten committed entries, of which only three fit into a Ready.

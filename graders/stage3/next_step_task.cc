@@ -8,6 +8,7 @@
 #include "common/base/strings.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage3-multiraft/scheduler/next_step.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
@@ -42,19 +43,19 @@ struct Program {
 rc::Gen<Program> AnyProgram() {
   using Kind = Step::Kind;
   const auto step =
-      gen::build<Step>(gen::set(&Step::kind, gen::weightedElement<Kind>({{10, Kind::kReport},
+      Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{10, Kind::kReport},
                                                                          {3, Kind::kLoseOrder},
                                                                          {5, Kind::kGetData},
                                                                          {3, Kind::kElect},
                                                                          {2, Kind::kSplit},
                                                                          {1, Kind::kAddOther},
                                                                          {1, Kind::kRemoveNew}})),
-                       gen::set(&Step::value, InRange<uint64_t>(0, 4)));
-  return gen::build<Program>(
-      gen::set(&Program::plan,
+                       Set(&Step::value, InRange<uint64_t>(0, 4)));
+  return Build<Program>(
+      Set(&Program::plan,
                gen::element(Plan::kMoveLeader, Plan::kMoveFollower, Plan::kAdd, Plan::kTransfer,
                             Plan::kRemoveLeader, Plan::kRemoveFollower)),
-      gen::set(&Program::steps, gen::resize(20, gen::container<std::vector<Step>>(step))));
+      Set(&Program::steps, gen::resize(20, gen::container<std::vector<Step>>(step))));
 }
 
 Operator OperatorFor(Plan plan, const RegionReport& region) {

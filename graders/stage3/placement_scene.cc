@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "common/base/strings.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage3-multiraft/scheduler/scheduler_test_util.h"
 
@@ -19,22 +20,22 @@ constexpr size_t kStoresMax = 7;
 
 rc::Gen<PlacedStore> AnyStore() {
   namespace gen = rc::gen;
-  return gen::build<PlacedStore>(
-      gen::set(&PlacedStore::silence,
+  return Build<PlacedStore>(
+      Set(&PlacedStore::silence,
                gen::weightedElement<Duration>({{12, seconds(0)},
                                                {1, seconds(30)},
                                                {1, seconds(30) + milliseconds(1)},
                                                {1, minutes(30)},
                                                {2, minutes(30) + milliseconds(1)}})),
-      gen::set(&PlacedStore::state,
+      Set(&PlacedStore::state,
                gen::weightedElement<metapb::StoreState>({{8, metapb::Up}, {2, metapb::Offline}})),
-      gen::set(&PlacedStore::is_busy, gen::weightedElement<bool>({{5, false}, {1, true}})),
-      gen::set(&PlacedStore::disk_mib, gen::element<uint64_t>(1000, 1000, 2000)),
-      gen::set(&PlacedStore::others_mib, InRange<uint64_t>(0, 900)),
-      gen::set(&PlacedStore::others_leaders, InRange<uint64_t>(0, 5)),
-      gen::set(&PlacedStore::hot_requests, gen::element<uint64_t>(0, 0, 0, 500, 1000, 1100)),
-      gen::set(&PlacedStore::zone, InRange<uint64_t>(1, 4)),
-      gen::set(&PlacedStore::rack, InRange<uint64_t>(1, 3)));
+      Set(&PlacedStore::is_busy, gen::weightedElement<bool>({{5, false}, {1, true}})),
+      Set(&PlacedStore::disk_mib, gen::element<uint64_t>(1000, 1000, 2000)),
+      Set(&PlacedStore::others_mib, InRange<uint64_t>(0, 900)),
+      Set(&PlacedStore::others_leaders, InRange<uint64_t>(0, 5)),
+      Set(&PlacedStore::hot_requests, gen::element<uint64_t>(0, 0, 0, 500, 1000, 1100)),
+      Set(&PlacedStore::zone, InRange<uint64_t>(1, 4)),
+      Set(&PlacedStore::rack, InRange<uint64_t>(1, 3)));
 }
 
 // Changes what cannot occur together.
@@ -61,19 +62,19 @@ PlacementScene Adjusted(PlacementScene scene, int peers_difference, bool has_pla
 
 rc::Gen<PlacementScene> AnyPlacementScene(bool is_healthy) {
   namespace gen = rc::gen;
-  const auto scene = gen::build<PlacementScene>(
-      gen::set(&PlacementScene::stores,
+  const auto scene = Build<PlacementScene>(
+      Set(&PlacementScene::stores,
                gen::mapcat(InRange<size_t>(3, kStoresMax + 1),
                            [](size_t count) {
                              return gen::container<std::vector<PlacedStore>>(count, AnyStore());
                            })),
-      gen::set(&PlacementScene::replicas, gen::element<size_t>(3, 3, 3, 1, 5)),
-      gen::set(&PlacementScene::leader, InRange<StoreId>(0, 5 * kStoresMax)),
-      gen::set(&PlacementScene::lacks_data,
+      Set(&PlacementScene::replicas, gen::element<size_t>(3, 3, 3, 1, 5)),
+      Set(&PlacementScene::leader, InRange<StoreId>(0, 5 * kStoresMax)),
+      Set(&PlacementScene::lacks_data,
                gen::container<std::vector<bool>>(
                    kStoresMax, gen::weightedElement<bool>({{6, false}, {1, true}}))),
-      gen::set(&PlacementScene::size_mib, InRange<uint64_t>(0, 97)),
-      gen::set(&PlacementScene::requests, gen::element<uint64_t>(0, 0, 50, 300, 1000)));
+      Set(&PlacementScene::size_mib, InRange<uint64_t>(0, 97)),
+      Set(&PlacementScene::requests, gen::element<uint64_t>(0, 0, 50, 300, 1000)));
   return gen::map(
       gen::tuple(scene, gen::element(0, 0, 0, 0, -1, -1, -2, 1, 1, 2), gen::element(false, true)),
       [is_healthy](const std::tuple<PlacementScene, int, bool>& parts) {

@@ -8,6 +8,7 @@
 #include "common/base/strings.h"
 #include "graders/stage3/placement_checks.h"
 #include "graders/stage3/scheduler_tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -30,11 +31,11 @@ struct MovesPlan {
 };
 
 rc::Gen<MovesPlan> AnyMovesPlan() {
-  return gen::build<MovesPlan>(gen::set(&MovesPlan::seed, AnySeed()),
-                               gen::set(&MovesPlan::stores, InRange<size_t>(3, 21)),
-                               gen::set(&MovesPlan::new_stores, InRange<size_t>(1, 5)),
-                               gen::set(&MovesPlan::regions_per_store, InRange<size_t>(1, 11)),
-                               gen::set(&MovesPlan::drains));
+  return Build<MovesPlan>(Set(&MovesPlan::seed, AnySeed()),
+                               Set(&MovesPlan::stores, InRange<size_t>(3, 21)),
+                               Set(&MovesPlan::new_stores, InRange<size_t>(1, 5)),
+                               Set(&MovesPlan::regions_per_store, InRange<size_t>(1, 11)),
+                               Set(&MovesPlan::drains, gen::arbitrary<bool>()));
 }
 
 std::ostream& operator<<(std::ostream& out, const MovesPlan& plan) {
@@ -91,16 +92,16 @@ struct RecoveryPlan {
 };
 
 rc::Gen<RecoveryPlan> AnyRecoveryPlan() {
-  const auto event = gen::build<Event>(
-      gen::set(&Event::kind, gen::map(InRange(0, 8), [](int kind) { return Event::Kind{kind}; })),
-      gen::set(&Event::store, InRange<size_t>(0, 100)));
-  return gen::build<RecoveryPlan>(
-      gen::set(&RecoveryPlan::seed, AnySeed()),
-      gen::set(&RecoveryPlan::stores, InRange<size_t>(3, 16)),
-      gen::set(&RecoveryPlan::zones, InRange<size_t>(1, 6)),
-      gen::set(&RecoveryPlan::replicas, gen::element<size_t>(3, 3, 1, 5)),
-      gen::set(&RecoveryPlan::fault_percent, gen::element<uint32_t>(0, 0, 5, 20)),
-      gen::set(&RecoveryPlan::events, gen::resize(20, gen::container<std::vector<Event>>(event))));
+  const auto event = Build<Event>(
+      Set(&Event::kind, gen::map(InRange(0, 8), [](int kind) { return Event::Kind{kind}; })),
+      Set(&Event::store, InRange<size_t>(0, 100)));
+  return Build<RecoveryPlan>(
+      Set(&RecoveryPlan::seed, AnySeed()),
+      Set(&RecoveryPlan::stores, InRange<size_t>(3, 16)),
+      Set(&RecoveryPlan::zones, InRange<size_t>(1, 6)),
+      Set(&RecoveryPlan::replicas, gen::element<size_t>(3, 3, 1, 5)),
+      Set(&RecoveryPlan::fault_percent, gen::element<uint32_t>(0, 0, 5, 20)),
+      Set(&RecoveryPlan::events, gen::resize(20, gen::container<std::vector<Event>>(event))));
 }
 
 std::ostream& operator<<(std::ostream& out, const RecoveryPlan& plan) {

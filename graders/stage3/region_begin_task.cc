@@ -8,6 +8,7 @@
 
 #include "common/base/strings.h"
 #include "graders/stage3/region_tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage3-multiraft/raftstore/stranger_policy.h"
 
@@ -136,20 +137,20 @@ std::vector<metapb::Region> OthersOf(const Program& program) {
 }
 
 rc::Gen<KeyRange> AnyRange() {
-  return gen::build<KeyRange>(gen::set(&KeyRange::begin, InRange<uint64_t>(0, 8)),
-                              gen::set(&KeyRange::length, InRange<uint64_t>(1, 5)));
+  return Build<KeyRange>(Set(&KeyRange::begin, InRange<uint64_t>(0, 8)),
+                              Set(&KeyRange::length, InRange<uint64_t>(1, 5)));
 }
 
 rc::Gen<Program> AnyProgram() {
   const auto event = gen::weightedElement<Event>(
       {{3, Event::kAddHere}, {3, Event::kRemoveHere}, {2, Event::kElsewhere}});
-  return gen::build<Program>(
-      gen::set(&Program::history, gen::resize(8, gen::container<std::vector<Event>>(event))),
-      gen::set(&Program::reported, InRange<uint64_t>(0, 8)),
-      gen::set(&Program::sender, InRange<uint64_t>(0, 8)),
-      gen::set(&Program::type, InRange<uint64_t>(0, Messages().size())),
-      gen::set(&Program::region, AnyRange()),
-      gen::set(&Program::others,
+  return Build<Program>(
+      Set(&Program::history, gen::resize(8, gen::container<std::vector<Event>>(event))),
+      Set(&Program::reported, InRange<uint64_t>(0, 8)),
+      Set(&Program::sender, InRange<uint64_t>(0, 8)),
+      Set(&Program::type, InRange<uint64_t>(0, Messages().size())),
+      Set(&Program::region, AnyRange()),
+      Set(&Program::others,
                gen::resize(4, gen::container<std::vector<KeyRange>>(AnyRange()))));
 }
 

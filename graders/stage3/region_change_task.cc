@@ -10,6 +10,7 @@
 #include "common/base/strings.h"
 #include "graders/stage3/region_tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -41,17 +42,17 @@ struct Program {
 };
 
 rc::Gen<Program> AnyProgram() {
-  const auto step = gen::build<Step>(
-      gen::set(&Step::adds, gen::element(true, false)),
-      gen::set(&Step::store,
+  const auto step = Build<Step>(
+      Set(&Step::adds, gen::element(true, false)),
+      Set(&Step::store,
                gen::map(InRange<uint64_t>(1, 4 * kStores + 2),
                         [](uint64_t n) { return n > 4 * kStores ? 0 : 1 + (n - 1) % kStores; })),
-      gen::set(&Step::wrong_peer, gen::weightedElement<bool>({{8, false}, {1, true}})),
-      gen::set(&Step::answering, gen::weightedOneOf<uint64_t>({{2, gen::just(~uint64_t{0})},
+      Set(&Step::wrong_peer, gen::weightedElement<bool>({{8, false}, {1, true}})),
+      Set(&Step::answering, gen::weightedOneOf<uint64_t>({{2, gen::just(~uint64_t{0})},
                                                                {1, InRange<uint64_t>(0, 64)}})),
-      gen::set(&Step::repeats, gen::weightedElement<bool>({{4, false}, {1, true}})));
-  return gen::build<Program>(
-      gen::set(&Program::steps, gen::resize(12, gen::container<std::vector<Step>>(step))));
+      Set(&Step::repeats, gen::weightedElement<bool>({{4, false}, {1, true}})));
+  return Build<Program>(
+      Set(&Program::steps, gen::resize(12, gen::container<std::vector<Step>>(step))));
 }
 
 void Flush(raft::RaftCore& core) {

@@ -11,6 +11,7 @@
 #include "common/base/strings.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage3-multiraft/scheduler/check_report.h"
 
@@ -45,18 +46,18 @@ struct State {
 
 rc::Gen<Program> AnyProgram() {
   using Kind = Step::Kind;
-  const auto step = gen::build<Step>(
-      gen::set(&Step::kind, gen::weightedElement<Kind>({{12, Kind::kReport},
+  const auto step = Build<Step>(
+      Set(&Step::kind, gen::weightedElement<Kind>({{12, Kind::kReport},
                                                         {4, Kind::kSplit},
                                                         {2, Kind::kMerge},
                                                         {2, Kind::kChangePeer},
                                                         {2, Kind::kElect},
                                                         {2, Kind::kWrite},
                                                         {1, Kind::kReportDamaged}})),
-      gen::set(&Step::region, InRange<uint64_t>(0, kKeys)),
-      gen::set(&Step::value, InRange<uint64_t>(0, 12)));
-  return gen::build<Program>(
-      gen::set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
+      Set(&Step::region, InRange<uint64_t>(0, kKeys)),
+      Set(&Step::value, InRange<uint64_t>(0, 12)));
+  return Build<Program>(
+      Set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
 }
 
 std::string Describe(const State& state) {

@@ -10,6 +10,7 @@
 #include "common/base/strings.h"
 #include "graders/stage3/region_tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -37,15 +38,15 @@ struct Program {
 
 rc::Gen<Program> AnyProgram() {
   const auto step =
-      gen::build<Step>(gen::set(&Step::region, InRange<uint64_t>(0, 8)),
-                       gen::set(&Step::key, InRange<uint64_t>(0, kKeys.size())),
-                       gen::set(&Step::ids, gen::weightedElement<Ids>({{12, Ids::kGood},
+      Build<Step>(Set(&Step::region, InRange<uint64_t>(0, 8)),
+                       Set(&Step::key, InRange<uint64_t>(0, kKeys.size())),
+                       Set(&Step::ids, gen::weightedElement<Ids>({{12, Ids::kGood},
                                                                        {1, Ids::kNoRegion},
                                                                        {1, Ids::kNoPeer},
                                                                        {1, Ids::kTooFew},
                                                                        {1, Ids::kTooMany}})));
-  return gen::build<Program>(
-      gen::set(&Program::steps, gen::resize(12, gen::container<std::vector<Step>>(step))));
+  return Build<Program>(
+      Set(&Program::steps, gen::resize(12, gen::container<std::vector<Step>>(step))));
 }
 
 std::string Describe(const metapb::Region& region) {

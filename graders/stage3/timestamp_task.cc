@@ -9,6 +9,7 @@
 #include "common/base/strings.h"
 #include "graders/stage3/scheduler_tasks.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage3-multiraft/scheduler/timestamp_window.h"
 
@@ -32,18 +33,18 @@ struct Program {
 };
 
 rc::Gen<Program> AnyProgram() {
-  const auto step = gen::build<Step>(
-      gen::set(&Step::kind, gen::weightedElement<Step::Kind>({{6, Step::Kind::kTake},
+  const auto step = Build<Step>(
+      Set(&Step::kind, gen::weightedElement<Step::Kind>({{6, Step::Kind::kTake},
                                                               {4, Step::Kind::kRenew},
                                                               {1, Step::Kind::kReplace},
                                                               {1, Step::Kind::kReplaceAfterSave}})),
-      gen::set(&Step::passed_ms, gen::weightedOneOf<int64_t>({{4, gen::element<int64_t>(0, 0, 1)},
+      Set(&Step::passed_ms, gen::weightedOneOf<int64_t>({{4, gen::element<int64_t>(0, 0, 1)},
                                                               {3, InRange<int64_t>(1, 3100)},
                                                               {1, InRange<int64_t>(-5000, 0)}})),
-      gen::set(&Step::count,
+      Set(&Step::count,
                gen::element<uint32_t>(1, 1, 2, 100, kLogicals - 1, kLogicals, 0, kLogicals + 1)));
-  return gen::build<Program>(
-      gen::set(&Program::steps, gen::resize(20, gen::container<std::vector<Step>>(step))));
+  return Build<Program>(
+      Set(&Program::steps, gen::resize(20, gen::container<std::vector<Step>>(step))));
 }
 
 class Session {

@@ -7,6 +7,7 @@
 
 #include "common/base/strings.h"
 #include "graders/stage4/record_text.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -66,16 +67,16 @@ rc::Gen<PlannedVersions> AnyVersions() {
                                                       {2, RecordKind::kRollback},
                                                       {1, RecordKind::kLock}});
   const int longest = static_cast<int>(txn::kShortValueBytesMax);
-  const auto version = gen::build<PlannedVersion>(
-      gen::set(&PlannedVersion::key, AnyVersionedKey()), gen::set(&PlannedVersion::kind, kind),
-      gen::set(
+  const auto version = Build<PlannedVersion>(
+      Set(&PlannedVersion::key, AnyVersionedKey()), Set(&PlannedVersion::kind, kind),
+      Set(
           &PlannedVersion::value_bytes,
           gen::weightedElement<int>({{6, 1}, {1, 0}, {1, longest}, {1, longest + 1}, {1, 900}})),
-      gen::set(&PlannedVersion::has_rollback_inside,
+      Set(&PlannedVersion::has_rollback_inside,
                gen::weightedElement<bool>({{4, false}, {1, true}})),
-      gen::set(&PlannedVersion::is_locked, gen::weightedElement<bool>({{6, false}, {1, true}})));
-  return gen::build<PlannedVersions>(
-      gen::set(&PlannedVersions::versions, gen::container<std::vector<PlannedVersion>>(version)));
+      Set(&PlannedVersion::is_locked, gen::weightedElement<bool>({{6, false}, {1, true}})));
+  return Build<PlannedVersions>(
+      Set(&PlannedVersions::versions, gen::container<std::vector<PlannedVersion>>(version)));
 }
 
 rc::Gen<int> AnyVersionedKey() { return InRange(0, kKeys); }

@@ -8,6 +8,7 @@
 #include "graders/stage4/planned_versions.h"
 #include "graders/stage4/tasks.h"
 #include "graders/stage4/txn_session.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -58,20 +59,20 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 rc::Gen<Program> AnyProgram(bool has_scans) {
   using Kind = TxnFault::Kind;
   using Call = ModelStorage::Call;
-  const auto fault = gen::build<TxnFault>(
-      gen::set(&TxnFault::kind,
+  const auto fault = Build<TxnFault>(
+      Set(&TxnFault::kind,
                gen::weightedElement<Kind>(
                    {{10, Kind::kNone}, {1, Kind::kRegionError}, {1, Kind::kDiskError}})),
-      gen::set(&TxnFault::call,
+      Set(&TxnFault::call,
                gen::element(Call::kReader, Call::kGet, Call::kCovers, Call::kIterator)));
-  const auto read = gen::build<Read>(
-      gen::set(&Read::is_scan, gen::just(has_scans)), gen::set(&Read::key, AnyVersionedKey()),
-      gen::set(&Read::end_key, AnyVersionedKey()), gen::set(&Read::version, AnyTimestamp()),
-      gen::set(&Read::limit, gen::weightedOneOf<uint32_t>({{8, InRange<uint32_t>(1, 8)},
+  const auto read = Build<Read>(
+      Set(&Read::is_scan, gen::just(has_scans)), Set(&Read::key, AnyVersionedKey()),
+      Set(&Read::end_key, AnyVersionedKey()), Set(&Read::version, AnyTimestamp()),
+      Set(&Read::limit, gen::weightedOneOf<uint32_t>({{8, InRange<uint32_t>(1, 8)},
                                                            {1, gen::element<uint32_t>(0, ~0U)}})),
-      gen::set(&Read::is_reverse, gen::element(false, true)), gen::set(&Read::fault, fault));
-  return gen::build<Program>(gen::set(&Program::content, AnyVersions()),
-                             gen::set(&Program::reads, gen::container<std::vector<Read>>(read)));
+      Set(&Read::is_reverse, gen::element(false, true)), Set(&Read::fault, fault));
+  return Build<Program>(Set(&Program::content, AnyVersions()),
+                             Set(&Program::reads, gen::container<std::vector<Read>>(read)));
 }
 
 Result Run(const Program& program) {

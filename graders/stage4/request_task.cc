@@ -12,6 +12,7 @@
 #include "graders/stage4/tasks.h"
 #include "graders/stage4/txn_session.h"
 #include "graders/task/described_program.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -188,11 +189,11 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 rc::Gen<TxnFault> AnyFault() {
   using Kind = TxnFault::Kind;
   using Call = ModelStorage::Call;
-  return gen::build<TxnFault>(
-      gen::set(&TxnFault::kind,
+  return Build<TxnFault>(
+      Set(&TxnFault::kind,
                gen::weightedElement<Kind>(
                    {{10, Kind::kNone}, {1, Kind::kRegionError}, {1, Kind::kDiskError}})),
-      gen::set(&TxnFault::call, gen::element(Call::kWrite, Call::kReader, Call::kGet, Call::kCovers,
+      Set(&TxnFault::call, gen::element(Call::kWrite, Call::kReader, Call::kGet, Call::kCovers,
                                              Call::kIterator)));
 }
 
@@ -215,13 +216,13 @@ rc::Gen<Program> AnyProgram(bool has_all_requests) {
   });
   const auto key = gen::weightedOneOf<int>(
       {{600, InRange(0, kKeys)}, {has_all_requests ? 1U : 0U, gen::just(kManyKeys)}});
-  const auto step = gen::build<Step>(
-      gen::set(&Step::kind, kind), gen::set(&Step::txn, InRange(0, kTxns)),
-      gen::set(&Step::keys, gen::resize(4, gen::container<std::vector<int>>(key))),
-      gen::set(&Step::time_ms, InRange(0, 45)),
-      gen::set(&Step::has_met_lock, gen::element(false, true)), gen::set(&Step::fault, AnyFault()));
-  return gen::build<Program>(gen::set(&Program::has_all_requests, gen::just(has_all_requests)),
-                             gen::set(&Program::steps, gen::container<std::vector<Step>>(step)));
+  const auto step = Build<Step>(
+      Set(&Step::kind, kind), Set(&Step::txn, InRange(0, kTxns)),
+      Set(&Step::keys, gen::resize(4, gen::container<std::vector<int>>(key))),
+      Set(&Step::time_ms, InRange(0, 45)),
+      Set(&Step::has_met_lock, gen::element(false, true)), Set(&Step::fault, AnyFault()));
+  return Build<Program>(Set(&Program::has_all_requests, gen::just(has_all_requests)),
+                             Set(&Program::steps, gen::container<std::vector<Step>>(step)));
 }
 
 }  // namespace txn_requests

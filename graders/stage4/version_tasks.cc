@@ -15,6 +15,7 @@
 #include "graders/stage4/planned_versions.h"
 #include "graders/stage4/record_text.h"
 #include "graders/stage4/tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
@@ -56,14 +57,14 @@ rc::Gen<Program> AnyProgram() {
       {{1, gen::just(std::optional<int>())},
        {1, gen::map(AnyVersionedKey(), [](int key) { return std::optional(key); })}});
   const auto read =
-      gen::build<Read>(gen::set(&Read::key, AnyVersionedKey()),
-                       gen::set(&Read::timestamp, AnyTimestamp()), gen::set(&Read::end_key, end));
+      Build<Read>(Set(&Read::key, AnyVersionedKey()),
+                       Set(&Read::timestamp, AnyTimestamp()), Set(&Read::end_key, end));
   const auto good_records = gen::weightedOneOf<std::optional<int>>(
       {{4, gen::just(std::optional<int>())},
        {1, gen::map(InRange(0, 5), [](int records) { return std::optional(records); })}});
-  return gen::build<Program>(gen::set(&Program::content, AnyVersions()),
-                             gen::set(&Program::reads, gen::container<std::vector<Read>>(read)),
-                             gen::set(&Program::good_records, good_records));
+  return Build<Program>(Set(&Program::content, AnyVersions()),
+                             Set(&Program::reads, gen::container<std::vector<Read>>(read)),
+                             Set(&Program::good_records, good_records));
 }
 
 // ReadStage provides a reader of a ModelStorage.

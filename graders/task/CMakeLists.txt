@@ -6,6 +6,7 @@ find_package(nlohmann_json REQUIRED)
 tinykv_library(grader_task
   SOURCES
     crash_stack.cc
+    fields.cc
     finding.cc
     grader_main.cc
     history_request.cc
@@ -18,5 +19,5 @@ tinykv_library(grader_task
 # grader_task_test runs grade-self, a grader whose tasks fail in every possible way.
 tinykv_program(grade-self SOURCES self_main.cc DEPENDS grader_task SPEED cold)
 tinykv_test(grader_task_test
-  SOURCES grader_main_test.cc property_test.cc DEPENDS grader_task child_process LABELS task)
+  SOURCES fields_test.cc grader_main_test.cc property_test.cc DEPENDS grader_task child_process LABELS task)
 add_dependencies(grader_task_test grade-self)

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <asio/co_spawn.hpp>
 #include <exception>
 #include <map>
 #include <memory>
@@ -52,7 +51,7 @@ class RaftStorageTest : public raftstore::WholeStoreTest {
   template <typename T>
   T Await(asio::awaitable<T> call) {
     std::optional<T> result;
-    asio::co_spawn(InlineExecutor(), std::move(call),
+    StartCoroutine(InlineExecutor(), std::move(call),
                    [&](const std::exception_ptr& error, T value) {
                      if (error) std::rethrow_exception(error);
                      result = std::move(value);

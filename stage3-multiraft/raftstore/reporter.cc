@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
@@ -82,7 +80,7 @@ Reporter::Reporter(Parts parts)
                                 known = known_](const SchedulerClient::Order& order) {
     if (known->Allow(order)) Execute(store, monitor, order);
   });
-  asio::co_spawn(AsioExecutor(parts_.executor), Run(), [this](const std::exception_ptr& error) {
+  StartCoroutine(AsioExecutor(parts_.executor), Run(), [this](const std::exception_ptr& error) {
     if (error != nullptr) std::rethrow_exception(error);
     MutexLock lock(mutex_);
     is_running_ = false;

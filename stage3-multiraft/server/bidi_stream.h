@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/env/coroutine.h"
 #include "common/transport/wire_bytes.h"
 #include "stage3-multiraft/server/call_runner.h"
 
@@ -38,7 +39,7 @@ class BidiStream final : public Rpc::StreamReactor {
     if (const absl::Status parsed = ParseMessage(request_bytes_, request_); !parsed.ok()) {
       return Finish(ToGrpc(parsed));
     }
-    asio::co_spawn(executor_, Handle(), asio::detached);
+    StartCoroutine(executor_, Handle());
   }
   void OnWriteDone(bool ok) override {
     if (!ok) return Finish(grpc::Status::CANCELLED);

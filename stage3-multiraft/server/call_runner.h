@@ -43,7 +43,7 @@ class CallRunner {
   Rpc::Unary Unary(Handler<Request, Response> handler) {
     return [this, handler = std::move(handler)](UnaryCall& call) {
       if (!Enter()) return call.Finish(TooManyCalls());
-      asio::co_spawn(actor_, Handle(handler, call), asio::detached);
+      StartCoroutine(actor_, Handle(handler, call));
     };
   }
 

@@ -3,8 +3,6 @@
 #include <memory>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/env/coroutine.h"
 
 namespace tinykv {
@@ -30,7 +28,7 @@ Background::~Background() {
 
 void Background::Start(asio::awaitable<absl::Status> coroutine) {
   // A coroutine may also be destroyed before its end.
-  asio::co_spawn(AsioExecutor(executor_), std::move(coroutine),
+  StartCoroutine(AsioExecutor(executor_), std::move(coroutine),
                  [running = std::make_unique<Running>(*this)](std::exception_ptr, absl::Status) {});
 }
 

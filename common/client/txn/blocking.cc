@@ -3,12 +3,12 @@
 #include <exception>
 #include <memory>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/env/burst.h"
+#include "common/env/coroutine.h"
 #include "common/env/executor.h"
+#include "common/env/wait_for.h"
 
 namespace tinykv::blocking {
 namespace {
@@ -59,7 +59,7 @@ absl::StatusOr<uint64_t> Run(Database& database,
   };
   std::optional<absl::StatusOr<uint64_t>> result;
   std::exception_ptr error;
-  asio::co_spawn(InlineExecutor(), database.Run(body_on_thread),
+  StartCoroutine(InlineExecutor(), database.Run(body_on_thread),
                  [&, thread](std::exception_ptr thrown, absl::StatusOr<uint64_t> ended) {
                    thread->Post([&, thrown = std::move(thrown), ended = std::move(ended)] {
                      error = thrown;

@@ -5,9 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
-
 #include "common/base/status.h"
 #include "common/client/retry_schedule.h"
 #include "common/env/burst.h"
@@ -68,7 +65,9 @@ void TimestampClient::Join(Caller caller, Duration now) {
     if (std::exchange(is_serving_, true)) return;
   }
   const auto serve = [this] {
-    asio::co_spawn(InlineExecutor(), Serve(TakeWaiting()), asio::detached);
+    // The callers get all errors.
+    StartCoroutine(InlineExecutor(), Serve(TakeWaiting()),
+                   [](const std::exception_ptr&, const absl::Status&) {});
   };
   if (!Burst::Defer(serve)) serve();
 }

@@ -4,8 +4,6 @@
 #include <exception>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/status.h"
 #include "common/env/burst.h"
 #include "common/env/coroutine.h"
@@ -49,7 +47,7 @@ absl::Status TxnLoader::StartTransaction() {
     for (const auto& [key, value] : *pairs) txn.Put(key, value);
     co_return absl::OkStatus();
   };
-  asio::co_spawn(InlineExecutor(), database_.Run(std::move(put_all)),
+  StartCoroutine(InlineExecutor(), database_.Run(std::move(put_all)),
                  [this, pairs](const std::exception_ptr& error, absl::StatusOr<uint64_t> result) {
                    if (error != nullptr) std::rethrow_exception(error);
                    End(*pairs, result.status());

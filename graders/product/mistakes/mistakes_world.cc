@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "graders/cluster/region_clients.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/product/merges/merge_policy.h"
@@ -47,7 +48,7 @@ rc::Gen<MistakesPlan> AnyMistakesPlan() {
   const auto kind =
       gen::cast<Mistake::Kind>(InRange(0, static_cast<int>(Mistake::Kind::kWrongClock) + 1));
   const auto mistake =
-      gen::build<Mistake>(gen::set(&Mistake::kind, kind), gen::set(&Mistake::faults, faults));
+      Build<Mistake>(Set(&Mistake::kind, kind), Set(&Mistake::faults, faults));
   const auto regions = gen::map(AnyScheduledPlan(), [](RegionsPlan plan) {
     plan.stores = kMachinesForStores;
     plan.death_ms = 0;
@@ -57,10 +58,10 @@ rc::Gen<MistakesPlan> AnyMistakesPlan() {
   });
   // Each mistake needs at most two spare machines.
   return gen::mapcat(InRange<uint64_t>(3, 5), [=](uint64_t stores) {
-    return gen::build<MistakesPlan>(
-        gen::set(&MistakesPlan::regions, regions),
-        gen::set(&MistakesPlan::first_stores, gen::just(stores)),
-        gen::set(&MistakesPlan::mistakes,
+    return Build<MistakesPlan>(
+        Set(&MistakesPlan::regions, regions),
+        Set(&MistakesPlan::first_stores, gen::just(stores)),
+        Set(&MistakesPlan::mistakes,
                  gen::container<std::vector<Mistake>>(stores == 3 ? 2 : 1, mistake)));
   });
 }

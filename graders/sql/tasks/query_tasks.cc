@@ -9,6 +9,7 @@
 #include "graders/sql/simple_query.h"
 #include "graders/sql/tasks/shop_query.h"
 #include "graders/sql/tasks/tasks.h"
+#include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage4-txn/coprocessor/expression.h"
 
@@ -110,7 +111,7 @@ Task TaskOf(std::string id, ShopQuery example, rc::Gen<ShopQuery> queries) {
 
 Task FilterTask() {
   return TaskOf("4e-filter", {.where = {"amount <= 1"}},
-                gen::build<ShopQuery>(gen::set(&ShopQuery::where, Few(AnyCondition()))));
+                Build<ShopQuery>(Set(&ShopQuery::where, Few(AnyCondition()))));
 }
 
 Task AggregateTask() {
@@ -118,17 +119,17 @@ Task AggregateTask() {
       gen::element(tipb::Count, tipb::Sum, tipb::Avg, tipb::Min, tipb::Max, tipb::First),
       AnyValue());
   return TaskOf("4e-aggregate", {.functions = {{tipb::Sum, "amount"}}, .group_by = {"city"}},
-                gen::build<ShopQuery>(gen::set(&ShopQuery::where, NoneOrFew(AnyCondition())),
-                                      gen::set(&ShopQuery::functions, Few(function)),
-                                      gen::set(&ShopQuery::group_by, NoneOrFew(AnyValue()))));
+                Build<ShopQuery>(Set(&ShopQuery::where, NoneOrFew(AnyCondition())),
+                                      Set(&ShopQuery::functions, Few(function)),
+                                      Set(&ShopQuery::group_by, NoneOrFew(AnyValue()))));
 }
 
 Task TopNTask() {
   const auto order = gen::construct<ShopQuery::Order>(AnyValue(), gen::element(false, true));
   return TaskOf("4e-top-n", {.order_by = {{"amount"}}, .limit = 1},
-                gen::build<ShopQuery>(gen::set(&ShopQuery::where, NoneOrFew(AnyCondition())),
-                                      gen::set(&ShopQuery::order_by, Few(order)),
-                                      gen::set(&ShopQuery::limit, InRange<uint64_t>(1, 25))));
+                Build<ShopQuery>(Set(&ShopQuery::where, NoneOrFew(AnyCondition())),
+                                      Set(&ShopQuery::order_by, Few(order)),
+                                      Set(&ShopQuery::limit, InRange<uint64_t>(1, 25))));
 }
 
 }  // namespace sql_queries

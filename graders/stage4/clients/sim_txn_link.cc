@@ -5,8 +5,6 @@
 #include <chrono>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/status.h"
 #include "common/client/scan_regions.h"
 #include "common/client/txn/key_bounds.h"
@@ -160,7 +158,7 @@ void SimTxnLink::Deliver(uint64_t store, TxnRequest request, Duration delay, Don
   // The client may be dead when the request arrives, so use nothing of this object then.
   auto arrive = [&stores = stores_, &executor = executor_, exception = exception_, store,
                  request = std::move(request), done = std::move(done)]() mutable {
-    asio::co_spawn(AsioExecutor(executor), stores.Handle(store, std::move(request)),
+    StartCoroutine(AsioExecutor(executor), stores.Handle(store, std::move(request)),
                    [exception, done](std::exception_ptr error, TxnResponse response) {
                      if (error != nullptr) *exception = error;
                      if (error == nullptr && done != nullptr && *done) {

@@ -5,8 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
@@ -86,7 +84,7 @@ TxnClusterClients::Client& TxnClusterClients::AddClient(const TxnFaults& faults)
 
 void TxnClusterClients::Spawn(Client& client, asio::awaitable<void> task) {
   client.is_busy = true;
-  asio::co_spawn(AsioExecutor(*executor_), std::move(task), [&client](std::exception_ptr error) {
+  StartCoroutine(AsioExecutor(*executor_), std::move(task), [&client](std::exception_ptr error) {
     if (error != nullptr) std::rethrow_exception(error);
     client.is_busy = false;
   });

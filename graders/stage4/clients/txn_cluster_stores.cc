@@ -2,8 +2,6 @@
 
 #include <exception>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_keys.h"
@@ -87,7 +85,7 @@ asio::awaitable<TxnResponse> TxnClusterStores::Handle(uint64_t number, TxnReques
     StoreProcess* store = find_store_(number);
     if (store == nullptr) return;  // There is no answer.
     auto& service = static_cast<Service&>(*store->service());
-    asio::co_spawn(AsioExecutor(store->requests()),
+    StartCoroutine(AsioExecutor(store->requests()),
                    HandleWith(service.handlers(), std::move(request)),
                    [done = std::move(done)](std::exception_ptr error, TxnResponse answer) mutable {
                      if (error != nullptr) std::rethrow_exception(error);

@@ -3,8 +3,6 @@
 #include <optional>
 #include <set>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/env/coroutine.h"
 #include "stage2-raftkv/raftstore/region_life_test_util.h"
 
@@ -24,7 +22,7 @@ class HandoverTest : public RegionLifeTest {
 
   void Begin(StoreId store) {
     results_.erase(store);
-    asio::co_spawn(
+    StartCoroutine(
         InlineExecutor(),
         HandOverLeaderships({.store = *nodes_[store]->store,
                              .clock = clock_,

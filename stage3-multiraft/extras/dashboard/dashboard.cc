@@ -9,8 +9,6 @@
 #include <string_view>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/embedded_file.h"
 #include "common/env/coroutine.h"
 #include "common/server/status_page.h"
@@ -65,7 +63,7 @@ Dashboard::Dashboard(StoreId self, scheduler::Scheduler& scheduler, Executor& ac
 Dashboard::~Dashboard() = default;
 
 void Dashboard::Start() {
-  asio::co_spawn(AsioExecutor(actor_), Work(), [](const std::exception_ptr& error) {
+  StartCoroutine(AsioExecutor(actor_), Work(), [](const std::exception_ptr& error) {
     if (error != nullptr) std::rethrow_exception(error);
   });
 }

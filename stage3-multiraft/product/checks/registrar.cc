@@ -4,8 +4,6 @@
 #include <exception>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/log.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
@@ -115,7 +113,7 @@ asio::awaitable<absl::Status> RaiseRecords(Leadership& leadership,
 
 void Registrar::Start(scheduler::Scheduler& scheduler) {
   scheduler_ = &scheduler;
-  asio::co_spawn(AsioExecutor(actor_), Work(), [](const std::exception_ptr& error) {
+  StartCoroutine(AsioExecutor(actor_), Work(), [](const std::exception_ptr& error) {
     if (error != nullptr) std::rethrow_exception(error);
   });
 }

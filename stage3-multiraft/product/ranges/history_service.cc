@@ -5,10 +5,8 @@
 #include <string>
 #include <utility>
 
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
-
 #include "absl/strings/numbers.h"
+#include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
 #include "stage3-multiraft/product/ranges/deleted_ranges.h"
 #include "stage3-multiraft/product/ranges/holds.h"
@@ -208,7 +206,7 @@ void InstallHistory(const SchedulerParts& parts, bool serves_pd) {
   own("FindDeletion", kRead, with_parts(FindForStream));
   own("ListDeletions", kRead, at_leader(ListDeletions));
   if (parts.copy.cluster_id != 0) {
-    asio::co_spawn(AsioExecutor(parts.actor), MarkCopySoon(parts), asio::detached);
+    StartCoroutine(AsioExecutor(parts.actor), MarkCopySoon(parts));
   }
   both("GetGCState", kRead, at_leader(ReadGCState));
   both("SetGCBarrier", kAdmin,

@@ -55,7 +55,14 @@ class BusyStorage final : public Storage {
 // Starts a coroutine, which runs until it has to wait.
 template <typename T>
 std::future<T> Start(asio::awaitable<T> coroutine) {
-  return asio::co_spawn(InlineExecutor(), std::move(coroutine), asio::use_future);
+  std::promise<T> promise;
+  std::future<T> result = promise.get_future();
+  StartCoroutine(InlineExecutor(), std::move(coroutine),
+                 [promise = std::move(promise)](std::exception_ptr error, T value) mutable {
+                   if (error != nullptr) return promise.set_exception(std::move(error));
+                   promise.set_value(std::move(value));
+                 });
+  return result;
 }
 
 class LeadershipTest : public testing::Test {

@@ -1,6 +1,5 @@
 #include "stage3-multiraft/scheduler/service/scheduler.h"
 
-#include <asio/co_spawn.hpp>
 #include <exception>
 #include <utility>
 
@@ -40,7 +39,7 @@ Scheduler::Scheduler(Options options, const Environment& environment)
       timestamps_(environment.storage, environment.clock) {}
 
 void Scheduler::Start() {
-  asio::co_spawn(AsioExecutor(environment_.actor), Work(), [](const std::exception_ptr& error) {
+  StartCoroutine(AsioExecutor(environment_.actor), Work(), [](const std::exception_ptr& error) {
     if (error != nullptr) std::rethrow_exception(error);
   });
 }

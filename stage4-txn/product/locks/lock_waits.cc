@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include <asio/co_spawn.hpp>
-#include <asio/detached.hpp>
-
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
@@ -246,8 +243,7 @@ lockpb::DetectRequest LockWaits::TakeChanges() {
 void LockWaits::Report() {
   lockpb::DetectRequest request = TakeChanges();
   if (request.keys().empty()) return;
-  asio::co_spawn(InlineExecutor(), Send(weak_from_this(), detect_, std::move(request)),
-                 asio::detached);
+  StartCoroutine(InlineExecutor(), Send(weak_from_this(), detect_, std::move(request)));
 }
 
 asio::awaitable<void> LockWaits::Send(std::weak_ptr<LockWaits> weak, DetectDeadlocks detect,

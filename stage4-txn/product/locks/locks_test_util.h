@@ -8,10 +8,9 @@
 #include <memory>
 #include <string>
 
-#include <asio/detached.hpp>
-
 #include "common/base/status.h"
 #include "common/base/text_test_util.h"
+#include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
 #include "common/storage/timestamp.h"
 #include "graders/sim/coroutines.h"
@@ -63,7 +62,7 @@ class LocksTest : public testing::Test {
       EXPECT_TRUE(request.mutable_context()->MergeFromString(additions.SerializeAsString()));
     }
     Reply reply = std::make_shared<std::string>("waits");
-    asio::co_spawn(AsioExecutor(executor_), Await(call, request, reply), asio::detached);
+    StartCoroutine(AsioExecutor(executor_), Await(call, request, reply));
     executor_.RunUntilIdle();
     return reply;
   }

@@ -1,3 +1,4 @@
+#include "common/env/coroutine.h"
 #include "stage4-txn/product/locks/locks_test_util.h"
 #include "stage4-txn/server/verified_calls.h"
 
@@ -86,7 +87,7 @@ TEST_F(OwnProtocol, ResolvesTwiceAtOnceAlthoughAPessimisticLockVanishes) {
   const Handler<kvrpcpb::ResolveLockRequest, kvrpcpb::ResolveLockResponse> resolve =
       std::bind_front(&Handlers::CheckAndResolveLock, store_.get());
   const Reply first = std::make_shared<std::string>("waits");
-  asio::co_spawn(AsioExecutor(executor_), Await(resolve, request, first), asio::detached);
+  StartCoroutine(AsioExecutor(executor_), Await(resolve, request, first));
   EXPECT_EQ(Call(resolve, request.ShortDebugString()), "");
   EXPECT_EQ(*first, "");
   EXPECT_EQ(Read("a") + Read("b") + AllLocks(), R"(value: "v10"not_found: true)");

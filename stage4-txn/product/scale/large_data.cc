@@ -33,7 +33,7 @@ LargeData::LargeData(const StoreParts& parts, const StorageChain& storages, TxnH
                                        .verified = verified,
                                        .runner = parts.server.runner()});
   parts.care->IngestWith([this](raft_cmdpb::RaftCmdRequest command, raftstore::CommandDone done) {
-    asio::co_spawn(InlineExecutor(),
+    StartCoroutine(InlineExecutor(),
                    IngestAsBreak(caller_, *storages_.history, *parts_.store, std::move(command)),
                    [done = std::move(done)](const std::exception_ptr& error,
                                             const absl::Status& status) mutable {

@@ -2,7 +2,6 @@
 #include <deque>
 #include <string>
 
-#include <asio/use_future.hpp>
 #include <nlohmann/json.hpp>
 
 #include "common/env/coroutine.h"
@@ -56,7 +55,7 @@ ExitCode RunCompact(Session& session, const Arguments& /*arguments*/) {
   session.deadline.BeginJob();
   const auto timers = MakeThreadExecutor({.name = "compact"});
   const auto pause = [&timers](Duration time) {
-    asio::co_spawn(InlineExecutor(), SleepFor(*timers, time), asio::use_future).get();
+    WaitFor(InlineExecutor(), SleepFor(*timers, time));
   };
   carepb::CompactRequest logs;
   logs.set_begins_logs(true);

@@ -1,7 +1,6 @@
 // docs/recovery.md describes both procedures, and stage3-multiraft/product/recovery/ runs them.
 #include <algorithm>
 
-#include <asio/use_future.hpp>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/ascii.h"
@@ -50,9 +49,7 @@ absl::Status Persist(const Session& session, Duration time,
   while (true) {
     absl::Status status = attempt();
     if (!absl::IsUnavailable(status) || session.clock.Now() > deadline) return status;
-    asio::co_spawn(InlineExecutor(), SleepFor(*timers, std::chrono::milliseconds(200)),
-                   asio::use_future)
-        .get();
+    WaitFor(InlineExecutor(), SleepFor(*timers, std::chrono::milliseconds(200)));
   }
 }
 

@@ -9,8 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include <asio/co_spawn.hpp>
-
 #include "common/base/key_codec.h"
 #include "common/base/random.h"
 #include "common/base/status.h"
@@ -30,7 +28,7 @@ StartCall CoroutineCalls(uint32_t in_flight,
   auto randoms = std::make_shared<std::vector<Random>>();
   for (uint32_t i = 0; i < in_flight; ++i) randoms->push_back(Random(i + 1));
   return [randoms, make = std::move(make)](uint32_t slot, Done done) {
-    asio::co_spawn(
+    StartCoroutine(
         InlineExecutor(), make((*randoms)[slot]),
         [done = std::move(done)](std::exception_ptr error, const TxnResult& result) mutable {
           if (error != nullptr) std::rethrow_exception(error);

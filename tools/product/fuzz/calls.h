@@ -7,7 +7,6 @@
 #include <utility>
 
 #include <asio/awaitable.hpp>
-#include <asio/co_spawn.hpp>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -43,7 +42,7 @@ class Calls {
 
   void Spawn(asio::awaitable<absl::Status> call) {
     ++running_;
-    asio::co_spawn(AsioExecutor(executor_), std::move(call),
+    StartCoroutine(AsioExecutor(executor_), std::move(call),
                    [this](const std::exception_ptr& error, const absl::Status& status) {
                      if (error != nullptr) std::rethrow_exception(error);
                      --running_;
