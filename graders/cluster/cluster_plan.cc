@@ -101,12 +101,12 @@ sim::FaultPlan HealthyDiskOf(const ClusterPlan& plan) {
 rc::Gen<ClusterPlan> AnyKvPlan(const ClusterPlanKind& kind) {
   return Build<ClusterPlan>(
       Set(&ClusterPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
-      Set(&ClusterPlan::stores,
-               kind.compaction ? gen::weightedElement<uint64_t>({{5, 3}, {1, 5}})
-                               : gen::weightedElement<uint64_t>({{5, 3}, {1, 5}, {1, 1}})),
+      Set(&ClusterPlan::stores, kind.compaction
+                                    ? gen::weightedElement<uint64_t>({{5, 3}, {1, 5}})
+                                    : gen::weightedElement<uint64_t>({{5, 3}, {1, 5}, {1, 1}})),
       Set(&ClusterPlan::lease, Usually(60)),
       Set(&ClusterPlan::drift_percent,
-               kind.drift ? gen::element<uint32_t>(0, 2, 8) : gen::just<uint32_t>(0)),
+          kind.drift ? gen::element<uint32_t>(0, 2, 8) : gen::just<uint32_t>(0)),
       Set(&ClusterPlan::calm_links, kind.bad_links ? Usually(30) : gen::just(true)),
       Set(&ClusterPlan::sync_ms, gen::element<uint32_t>(1, 1, 8, 40)),
       Set(&ClusterPlan::write_us, gen::element<uint32_t>(10, 10, 2000, 20'000)),
@@ -115,15 +115,15 @@ rc::Gen<ClusterPlan> AnyKvPlan(const ClusterPlanKind& kind) {
       Set(&ClusterPlan::keys, gen::element<uint64_t>(1, 2, 3, 30)),
       Set(&ClusterPlan::pause_ms, gen::element<uint32_t>(30, 5, 200)),
       Set(&ClusterPlan::loss_percent,
-               kind.bad_links ? gen::element<uint32_t>(0, 2, 10) : gen::just<uint32_t>(0)),
+          kind.bad_links ? gen::element<uint32_t>(0, 2, 10) : gen::just<uint32_t>(0)),
       Set(&ClusterPlan::patience_ms, gen::element<uint32_t>(2000, 2000, 600)),
       Set(&ClusterPlan::stray_percent, gen::element<uint32_t>(0, 0, 30)),
       Set(&ClusterPlan::first_appends_lost, kind.bad_links ? Sometimes(25) : gen::just(false)),
       Set(&ClusterPlan::value_bytes, gen::element<uint32_t>(8, 8, 300)),
       Set(&ClusterPlan::log_entries_max,
-               kind.compaction ? gen::element<uint32_t>(5, 10, 20) : gen::just<uint32_t>(0)),
+          kind.compaction ? gen::element<uint32_t>(5, 10, 20) : gen::just<uint32_t>(0)),
       Set(&ClusterPlan::faulty_ms,
-               InRange<uint32_t>(kind.compaction ? kSnapshotMs : 2000, kFaultyMsMax)),
+          InRange<uint32_t>(kind.compaction ? kSnapshotMs : 2000, kFaultyMsMax)),
       Set(&ClusterPlan::faults, AnyFaults(kind)),
       Set(&ClusterPlan::situations, AnySituations(kind.faults.crashes, kind.compaction)));
 }
@@ -143,12 +143,11 @@ rc::Gen<ClusterPlan> AnyInterruptedSnapshot() {
       Set(&ClusterPlan::pause_ms, gen::just(10u)),
       Set(&ClusterPlan::log_entries_max, gen::just(30u)),
       Set(&ClusterPlan::interrupt_at_change,
-               gen::map(InRange<uint32_t>(0, 70),
-                        [](uint32_t drawn) { return drawn < 20 ? 0 : drawn - 20; })),
+          gen::map(InRange<uint32_t>(0, 70),
+                   [](uint32_t drawn) { return drawn < 20 ? 0 : drawn - 20; })),
       Set(&ClusterPlan::few_snapshots, gen::just(true)),
       Set(&ClusterPlan::install_sync_ms, gen::element<uint32_t>(0, 50, 150, 250)),
-      Set(&ClusterPlan::faults, cut_off),
-      Set(&ClusterPlan::situations, AnySnapshotSituations()));
+      Set(&ClusterPlan::faults, cut_off), Set(&ClusterPlan::situations, AnySnapshotSituations()));
   return gen::map(plans, [](ClusterPlan plan) {
     const bool is_held = plan.situations.hold_at_snapshot_ms > 0;
     if (is_held) plan.interrupt_at_change = 0;

@@ -37,9 +37,9 @@ std::ostream& operator<<(std::ostream& out, const LeaderFault& fault) {
 rc::Gen<std::vector<LeaderFault>> AnyLateLeaderFaults() {
   const auto fault = Build<LeaderFault>(
       Set(&LeaderFault::kind, gen::element(Kind::kIsolate, Kind::kPause, Kind::kStuckDisk,
-                                                Kind::kLostAppends, Kind::kLostAppends)),
+                                           Kind::kLostAppends, Kind::kLostAppends)),
       Set(&LeaderFault::after_ms,
-               gen::oneOf(InRange<uint32_t>(0, 300), InRange<uint32_t>(300, 1500))),
+          gen::oneOf(InRange<uint32_t>(0, 300), InRange<uint32_t>(300, 1500))),
       Set(&LeaderFault::for_ms, InRange<uint32_t>(1000, 4000)));
   return gen::mapcat(InRange<size_t>(2, 6), [fault](size_t leaders) {
     return gen::container<std::vector<LeaderFault>>(leaders, fault);

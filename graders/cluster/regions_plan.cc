@@ -31,16 +31,15 @@ rc::Gen<RegionsPlan> AnyRegionsPlan(const RegionsPlanKind& kind) {
       Set(&RegionsPlan::lease, gen::element(true, true, false)),
       Set(&RegionsPlan::drift_percent, gen::element<uint32_t>(0, 2, 8)),
       Set(&RegionsPlan::calm_links,
-               kind.bad_links ? gen::element(true, false, false) : gen::just(true)),
+          kind.bad_links ? gen::element(true, false, false) : gen::just(true)),
       Set(&RegionsPlan::sync_ms, gen::element<uint32_t>(1, 1, 8, 40)),
       Set(&RegionsPlan::clients, InRange<uint64_t>(1, 5)),
       Set(&RegionsPlan::keys, gen::element<uint64_t>(8, 4, 20)),
       Set(&RegionsPlan::pause_ms, gen::element<uint32_t>(30, 5, 200)),
       Set(&RegionsPlan::loss_percent,
-               kind.bad_links ? gen::element<uint32_t>(0, 2, 10) : gen::just<uint32_t>(0)),
-      Set(&RegionsPlan::log_entries_max, kind.compaction
-                                                  ? gen::element<uint32_t>(10, 5, 20)
-                                                  : gen::element<uint32_t>(100, 50, 200)),
+          kind.bad_links ? gen::element<uint32_t>(0, 2, 10) : gen::just<uint32_t>(0)),
+      Set(&RegionsPlan::log_entries_max, kind.compaction ? gen::element<uint32_t>(10, 5, 20)
+                                                         : gen::element<uint32_t>(100, 50, 200)),
       Set(&RegionsPlan::change_ms, gen::element<uint32_t>(300, 100, 800)),
       Set(&RegionsPlan::hold_ms, gen::element<uint32_t>(0, 0, 1000, 3000)),
       Set(&RegionsPlan::idle_ticks, gen::element<uint32_t>(100, 20, 5)),

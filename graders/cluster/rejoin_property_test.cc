@@ -12,8 +12,8 @@
 #include "common/base/log.h"
 #include "common/base/strings.h"
 #include "graders/raft/raft_member.h"
-#include "graders/task/finding.h"
 #include "graders/task/fields.h"
+#include "graders/task/finding.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/extras/rejoin.h"
 
@@ -46,9 +46,9 @@ std::ostream& operator<<(std::ostream& out, const Step& step) {
 rc::Gen<Step> AnyStep() {
   return Build<Step>(
       Set(&Step::kind, rc::gen::weightedElement<Step::Kind>({{4, Step::Kind::kElect},
-                                                                      {4, Step::Kind::kPropose},
-                                                                      {4, Step::Kind::kBeat},
-                                                                      {2, Step::Kind::kLoseDisk}})),
+                                                             {4, Step::Kind::kPropose},
+                                                             {4, Step::Kind::kBeat},
+                                                             {2, Step::Kind::kLoseDisk}})),
       Set(&Step::peer, InRange<PeerId>(1, kMembers + 1)),
       Set(&Step::away, InRange<PeerId>(0, kMembers + 1)),
       Set(&Step::messages, rc::gen::element(0, 2, 4, 8, 50, 50, 50)),
@@ -65,8 +65,8 @@ std::ostream& operator<<(std::ostream& out, const History& history) {
 }
 
 rc::Gen<History> AnyHistory() {
-  return Build<History>(Set(
-      &History::steps, rc::gen::resize(50, rc::gen::container<std::vector<Step>>(AnyStep()))));
+  return Build<History>(
+      Set(&History::steps, rc::gen::resize(50, rc::gen::container<std::vector<Step>>(AnyStep()))));
 }
 
 class Group {

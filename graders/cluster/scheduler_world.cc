@@ -306,10 +306,10 @@ rc::Gen<SchedulerPlan> AnySchedulerPlan() {
       Set(&SchedulerPlan::clients, InRange<uint64_t>(1, 6)),
       Set(&SchedulerPlan::faulty_ms, InRange<uint32_t>(3000, kFaultyMsMax)),
       Set(&SchedulerPlan::faults,
-               AnyWorldFaults({.crashes = true, .kills = true, .partitions = true, .leaders = true},
-                              kFaultyMsMax)),
+          AnyWorldFaults({.crashes = true, .kills = true, .partitions = true, .leaders = true},
+                         kFaultyMsMax)),
       Set(&SchedulerPlan::leader_faults,
-               gen::oneOf(gen::just(std::vector<LeaderFault>()), AnyLateLeaderFaults())));
+          gen::oneOf(gen::just(std::vector<LeaderFault>()), AnyLateLeaderFaults())));
   return gen::map(plans, [](SchedulerPlan plan) {
     if (plan.wait_max_ms > 0) {
       std::erase_if(plan.leader_faults, [](const LeaderFault& fault) {

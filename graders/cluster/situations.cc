@@ -28,22 +28,22 @@ rc::Gen<PowerCut> AnyPowerCut() {
   using After = PowerCut::After;
   return Build<PowerCut>(
       Set(&PowerCut::after, gen::element(After::kTerm, After::kVote, After::kVote, After::kAck,
-                                              After::kAck, After::kAnswer)),
+                                         After::kAck, After::kAnswer)),
       // The time is often 0, because there may be no election after the first one.
       Set(&PowerCut::at_ms,
-               gen::map(gen::pair(InRange<uint32_t>(0, 4), InRange<uint32_t>(0, kSituationMsMax)),
-                        [](std::pair<uint32_t, uint32_t> drawn) {
-                          return drawn.first == 0 ? 0 : drawn.second;
-                        })),
+          gen::map(gen::pair(InRange<uint32_t>(0, 4), InRange<uint32_t>(0, kSituationMsMax)),
+                   [](std::pair<uint32_t, uint32_t> drawn) {
+                     return drawn.first == 0 ? 0 : drawn.second;
+                   })),
       Set(&PowerCut::for_ms, InRange<uint32_t>(1, 1500)));
 }
 
 rc::Gen<Hold> AnyHold() {
-  return Build<Hold>(Set(&Hold::actor, gen::element(StoreActor::kRaft, StoreActor::kApply,
-                                                              StoreActor::kSnapshot)),
-                          Set(&Hold::store, InRange<uint64_t>(1, 4)),
-                          Set(&Hold::at_ms, InRange<uint32_t>(0, kSituationMsMax)),
-                          Set(&Hold::for_ms, InRange<uint32_t>(1, 4000)));
+  return Build<Hold>(
+      Set(&Hold::actor, gen::element(StoreActor::kRaft, StoreActor::kApply, StoreActor::kSnapshot)),
+      Set(&Hold::store, InRange<uint64_t>(1, 4)),
+      Set(&Hold::at_ms, InRange<uint32_t>(0, kSituationMsMax)),
+      Set(&Hold::for_ms, InRange<uint32_t>(1, 4000)));
 }
 
 rc::Gen<SmallLimits> AnyLimits() {
@@ -51,14 +51,14 @@ rc::Gen<SmallLimits> AnyLimits() {
     return Rarely<uint32_t>(35, gen::element<uint32_t>(values...));
   };
   return Build<SmallLimits>(Set(&SmallLimits::messages_in_flight, one_of(1, 2, 4)),
-                                 Set(&SmallLimits::message_bytes, one_of(1, 200, 1000)),
-                                 Set(&SmallLimits::apply_bytes, one_of(1, 200, 1000)),
-                                 Set(&SmallLimits::backlog_bytes, one_of(1, 200, 1000)),
-                                 Set(&SmallLimits::uncommitted_bytes, one_of(1, 200, 1000)),
-                                 Set(&SmallLimits::waiting_commands, one_of(1, 2, 4)),
-                                 Set(&SmallLimits::waiting_reads, one_of(1, 2)),
-                                 Set(&SmallLimits::chunk_bytes, one_of(100, 300, 1000)),
-                                 Set(&SmallLimits::chunks_per_second, one_of(5, 20)));
+                            Set(&SmallLimits::message_bytes, one_of(1, 200, 1000)),
+                            Set(&SmallLimits::apply_bytes, one_of(1, 200, 1000)),
+                            Set(&SmallLimits::backlog_bytes, one_of(1, 200, 1000)),
+                            Set(&SmallLimits::uncommitted_bytes, one_of(1, 200, 1000)),
+                            Set(&SmallLimits::waiting_commands, one_of(1, 2, 4)),
+                            Set(&SmallLimits::waiting_reads, one_of(1, 2)),
+                            Set(&SmallLimits::chunk_bytes, one_of(100, 300, 1000)),
+                            Set(&SmallLimits::chunks_per_second, one_of(5, 20)));
 }
 
 const char* NameOf(StoreActor actor) {
@@ -136,7 +136,7 @@ rc::Gen<Situations> AnySituations(bool crashes, bool snapshots) {
       Set(&Situations::power_cuts, Rarely(crashes ? 35 : 0, some(AnyPowerCut()))),
       Set(&Situations::holds, Rarely(crashes ? 25 : 0, some(AnyHold()))),
       Set(&Situations::hold_at_snapshot_ms,
-               Rarely(snapshots ? 30 : 0, gen::element<uint32_t>(300, 2500, 4000))),
+          Rarely(snapshots ? 30 : 0, gen::element<uint32_t>(300, 2500, 4000))),
       Set(&Situations::limits, Rarely(25, AnyLimits())),
       Set(&Situations::key_bytes, Rarely(15, gen::element<uint32_t>(60, 300, 4000))),
       Set(&Situations::large_percent, Rarely(5, gen::element<uint32_t>(2, 10))),
@@ -147,8 +147,8 @@ rc::Gen<Situations> AnySnapshotSituations() {
   return Build<Situations>(
       Set(&Situations::hold_at_snapshot_ms, Rarely(25, gen::element<uint32_t>(2500, 4000))),
       Set(&Situations::limits,
-               Build<SmallLimits>(Set(&SmallLimits::chunk_bytes,
-                                                Rarely(50, gen::element<uint32_t>(300, 1000))))));
+          Build<SmallLimits>(
+              Set(&SmallLimits::chunk_bytes, Rarely(50, gen::element<uint32_t>(300, 1000))))));
 }
 
 std::ostream& operator<<(std::ostream& out, const Situations& situations) {

@@ -15,8 +15,8 @@
 #include "common/base/log.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
-#include "graders/task/finding.h"
 #include "graders/task/fields.h"
+#include "graders/task/finding.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -60,12 +60,10 @@ std::ostream& operator<<(std::ostream& out, const Action& action) {
 rc::Gen<Action> AnyAction() {
   using Kind = Action::Kind;
   return Build<Action>(
-      Set(
-          &Action::kind,
+      Set(&Action::kind,
           rc::gen::weightedElement<Kind>(
               {{3, Kind::kPut}, {1, Kind::kMoveEnd}, {1, Kind::kOpenReader}, {4, Kind::kRead}})),
-      Set(&Action::key, InRange<uint64_t>(1, 9)),
-      Set(&Action::reader, InRange<uint64_t>(0, 9)));
+      Set(&Action::key, InRange<uint64_t>(1, 9)), Set(&Action::reader, InRange<uint64_t>(0, 9)));
 }
 
 std::string KeyOf(uint64_t key) { return Concat("k", key); }
@@ -222,11 +220,11 @@ class StoreWithLaggingMember final : public raftstore::WholeStoreTest {
 TEST_F(StoreProperty, ALaggingMemberSoonGetsAnotherSnapshot) {
   const GraderChecks checks;
   rc::detail::checkGTest([] {
-    const auto loads =
-        *rc::gen::resize(6, rc::gen::container<std::vector<Load>>(Build<Load>(
-                                Set(&Load::puts, InRange<uint64_t>(0, 40)),
-                                Set(&Load::ms, InRange<uint64_t>(0, 3000)),
-                                Set(&Load::breaks_transfers, rc::gen::arbitrary<bool>()))));
+    const auto loads = *rc::gen::resize(
+        6,
+        rc::gen::container<std::vector<Load>>(Build<Load>(
+            Set(&Load::puts, InRange<uint64_t>(0, 40)), Set(&Load::ms, InRange<uint64_t>(0, 3000)),
+            Set(&Load::breaks_transfers, rc::gen::arbitrary<bool>()))));
     StoreWithLaggingMember store;
     for (const Load& load : loads) store.Run(load);
   });

@@ -9,6 +9,8 @@ namespace tinykv::lsm::grading {
 namespace {
 
 namespace gen = rc::gen;
+using tinykv::grading::Build;
+using tinykv::grading::Set;
 
 // Programs are three times as long as RapidCheck's default, because it takes many writes to fill
 // several levels.
@@ -60,8 +62,8 @@ rc::Gen<KeySpan> AnyKeySpan(const Style& style) {
                  return KeySpan{begin, std::min(begin + keys, last)};
                },
                AnyKey(style), gen::inRange(0, 12))},
-       {2, grading::Build<KeySpan>(grading::Set(&KeySpan::begin, AnyKey(style)),
-                               grading::Set(&KeySpan::end, Maybe(70, AnyKey(style))))}});
+       {2, Build<KeySpan>(Set(&KeySpan::begin, AnyKey(style)),
+                          Set(&KeySpan::end, Maybe(70, AnyKey(style))))}});
 }
 
 rc::Gen<std::vector<Modification>> AnyModifications(const Style& style) {
@@ -70,54 +72,49 @@ rc::Gen<std::vector<Modification>> AnyModifications(const Style& style) {
                                {70, gen::inRange(0, 3000)},
                                {210, gen::just(0)},
                                {style.large_values, gen::element(70'000, 300'000)}});
-  const auto modification =
-      grading::Build<Modification>(grading::Set(&Modification::column_family, AnyColumnFamily()),
-                               grading::Set(&Modification::key, AnyKey(style)),
-                               grading::Set(&Modification::value_bytes, Maybe(75, value_bytes)));
+  const auto modification = Build<Modification>(
+      Set(&Modification::column_family, AnyColumnFamily()), Set(&Modification::key, AnyKey(style)),
+      Set(&Modification::value_bytes, Maybe(75, value_bytes)));
   const auto range_delete =
-      grading::Build<Modification>(grading::Set(&Modification::column_family, AnyColumnFamily()),
-                               grading::Set(&Modification::deleted, Some(AnyKeySpan(style))));
+      Build<Modification>(Set(&Modification::column_family, AnyColumnFamily()),
+                          Set(&Modification::deleted, Some(AnyKeySpan(style))));
   // The list may be empty, because an empty batch is valid too.
   return gen::resize(12, gen::container<std::vector<Modification>>(gen::weightedOneOf<Modification>(
                              {{20, modification}, {1, range_delete}})));
 }
 
 rc::Gen<Command> AnyWrite(const Style& style) {
-  return AsCommand(grading::Build<Write>(grading::Set(&Write::modifications, AnyModifications(style)),
-                                     grading::Set(&Write::sync, Percent(30)),
-                                     grading::Set(&Write::no_wait, Percent(10))));
+  return AsCommand(Build<Write>(Set(&Write::modifications, AnyModifications(style)),
+                                Set(&Write::sync, Percent(30)), Set(&Write::no_wait, Percent(10))));
 }
 
 rc::Gen<Command> AnyIngest(const Style& style) {
-  const auto cleared =
-      grading::Build<ClearedSpan>(grading::Set(&ClearedSpan::column_family, AnyColumnFamily()),
-                              grading::Set(&ClearedSpan::keys, AnyKeySpan(style)));
-  const auto file =
-      grading::Build<IngestedFile>(grading::Set(&IngestedFile::column_family, AnyColumnFamily()),
-                               grading::Set(&IngestedFile::first_key, AnyKey(style)),
-                               grading::Set(&IngestedFile::keys, gen::inRange(1, 30)),
-                               grading::Set(&IngestedFile::value_bytes, gen::inRange(0, 100)));
-  return AsCommand(grading::Build<Ingest>(
-      grading::Set(&Ingest::cleared, gen::resize(3, gen::container<std::vector<ClearedSpan>>(cleared))),
-      grading::Set(&Ingest::files,
-               gen::resize(kIngestedFilesMax, gen::container<std::vector<IngestedFile>>(file))),
-      grading::Set(&Ingest::modifications, AnyModifications(style)),
-      grading::Set(&Ingest::with_unordered_file, Percent(5))));
+  const auto cleared = Build<ClearedSpan>(Set(&ClearedSpan::column_family, AnyColumnFamily()),
+                                          Set(&ClearedSpan::keys, AnyKeySpan(style)));
+  const auto file = Build<IngestedFile>(Set(&IngestedFile::column_family, AnyColumnFamily()),
+                                        Set(&IngestedFile::first_key, AnyKey(style)),
+                                        Set(&IngestedFile::keys, gen::inRange(1, 30)),
+                                        Set(&IngestedFile::value_bytes, gen::inRange(0, 100)));
+  return AsCommand(Build<Ingest>(
+      Set(&Ingest::cleared, gen::resize(3, gen::container<std::vector<ClearedSpan>>(cleared))),
+      Set(&Ingest::files,
+          gen::resize(kIngestedFilesMax, gen::container<std::vector<IngestedFile>>(file))),
+      Set(&Ingest::modifications, AnyModifications(style)),
+      Set(&Ingest::with_unordered_file, Percent(5))));
 }
 
 rc::Gen<Command> AnyGet(const Style& style) {
-  return AsCommand(grading::Build<Get>(grading::Set(&Get::column_family, AnyColumnFamily()),
-                                   grading::Set(&Get::key, AnyKey(style)),
-                                   grading::Set(&Get::snapshot, Maybe(30, AnySlot()))));
+  return AsCommand(Build<Get>(Set(&Get::column_family, AnyColumnFamily()),
+                              Set(&Get::key, AnyKey(style)),
+                              Set(&Get::snapshot, Maybe(30, AnySlot()))));
 }
 
 rc::Gen<Command> AnyOpenCursor(const Style& style) {
-  return AsCommand(
-      grading::Build<OpenCursor>(grading::Set(&OpenCursor::slot, AnySlot()),
-                             grading::Set(&OpenCursor::column_family, AnyColumnFamily()),
-                             grading::Set(&OpenCursor::snapshot, Maybe(30, AnySlot())),
-                             grading::Set(&OpenCursor::lower_bound, Maybe(30, AnyKey(style))),
-                             grading::Set(&OpenCursor::upper_bound, Maybe(30, AnyKey(style)))));
+  return AsCommand(Build<OpenCursor>(Set(&OpenCursor::slot, AnySlot()),
+                                     Set(&OpenCursor::column_family, AnyColumnFamily()),
+                                     Set(&OpenCursor::snapshot, Maybe(30, AnySlot())),
+                                     Set(&OpenCursor::lower_bound, Maybe(30, AnyKey(style))),
+                                     Set(&OpenCursor::upper_bound, Maybe(30, AnyKey(style)))));
 }
 
 rc::Gen<Command> AnyMoveCursor(const Style& style) {
@@ -128,17 +125,16 @@ rc::Gen<Command> AnyMoveCursor(const Style& style) {
                                                 {4, Move::kSeekForPrev},
                                                 {1, Move::kSeekToFirst},
                                                 {1, Move::kSeekToLast}});
-  return AsCommand(grading::Build<MoveCursor>(grading::Set(&MoveCursor::slot, AnySlot()),
-                                          grading::Set(&MoveCursor::move, move),
-                                          grading::Set(&MoveCursor::key, AnyKey(style)),
-                                          grading::Set(&MoveCursor::times, gen::inRange(1, 12))));
+  return AsCommand(Build<MoveCursor>(
+      Set(&MoveCursor::slot, AnySlot()), Set(&MoveCursor::move, move),
+      Set(&MoveCursor::key, AnyKey(style)), Set(&MoveCursor::times, gen::inRange(1, 12))));
 }
 
 rc::Gen<Command> AnyMeasure(const Style& style) {
-  return AsCommand(grading::Build<Measure>(grading::Set(&Measure::column_family, AnyColumnFamily()),
-                                       grading::Set(&Measure::lower_bound, Maybe(60, AnyKey(style))),
-                                       grading::Set(&Measure::upper_bound, Maybe(60, AnyKey(style))),
-                                       grading::Set(&Measure::key, AnyKey(style))));
+  return AsCommand(Build<Measure>(Set(&Measure::column_family, AnyColumnFamily()),
+                                  Set(&Measure::lower_bound, Maybe(60, AnyKey(style))),
+                                  Set(&Measure::upper_bound, Maybe(60, AnyKey(style))),
+                                  Set(&Measure::key, AnyKey(style))));
 }
 
 rc::Gen<std::optional<Damage>> AnyDamage() {
@@ -148,9 +144,8 @@ rc::Gen<std::optional<Damage>> AnyDamage() {
   const auto any_number = gen::resize(rc::kNominalSize, gen::inRange<uint64_t>(0, 1'000'000));
   return gen::weightedOneOf<std::optional<Damage>>(
       {{2, gen::just(std::optional<Damage>())},
-       {1,
-        Some(grading::Build<Damage>(grading::Set(&Damage::kind, kind), grading::Set(&Damage::file, any_number),
-                                grading::Set(&Damage::place, any_number)))}});
+       {1, Some(Build<Damage>(Set(&Damage::kind, kind), Set(&Damage::file, any_number),
+                              Set(&Damage::place, any_number)))}});
 }
 
 rc::Gen<Command> AnyCrash() {
@@ -158,11 +153,10 @@ rc::Gen<Command> AnyCrash() {
     return gen::weightedOneOf<uint64_t>(
         {{100 - percent, gen::just<uint64_t>(0)}, {percent, gen::inRange<uint64_t>(1, most)}});
   };
-  return AsCommand(grading::Build<Crash>(grading::Set(&Crash::power_loss, Percent(70)),
-                                     grading::Set(&Crash::after_changes, soon(80, 80)),
-                                     grading::Set(&Crash::recovery_changes, soon(30, 25)),
-                                     grading::Set(&Crash::seed, gen::inRange<uint64_t>(0, 1'000'000)),
-                                     grading::Set(&Crash::damage, AnyDamage())));
+  return AsCommand(Build<Crash>(
+      Set(&Crash::power_loss, Percent(70)), Set(&Crash::after_changes, soon(80, 80)),
+      Set(&Crash::recovery_changes, soon(30, 25)),
+      Set(&Crash::seed, gen::inRange<uint64_t>(0, 1'000'000)), Set(&Crash::damage, AnyDamage())));
 }
 
 rc::Gen<Command> AnyFault() {
@@ -171,14 +165,14 @@ rc::Gen<Command> AnyFault() {
       {{2, Kind::kNone}, {5, Kind::kFailedChange}, {4, Kind::kFailedRead}, {2, Kind::kFullDisk}});
   const auto at = gen::weightedOneOf<uint64_t>(
       {{4, gen::inRange<uint64_t>(1, 80)}, {1, gen::inRange<uint64_t>(1, 10'000)}});
-  return AsCommand(grading::Build<Fault>(grading::Set(&Fault::kind, kind), grading::Set(&Fault::at, at),
-                                     grading::Set(&Fault::sticky, Percent(50))));
+  return AsCommand(
+      Build<Fault>(Set(&Fault::kind, kind), Set(&Fault::at, at), Set(&Fault::sticky, Percent(50))));
 }
 
 rc::Gen<Command> AnyCommand(const Style& style, const Hazards& hazards) {
   const auto if_wanted = [](bool wanted, std::size_t weight) { return wanted ? weight : 0; };
   const auto in_slot = [](auto member, auto value) {
-    return AsCommand(grading::Build<decltype(value)>(grading::Set(member, AnySlot())));
+    return AsCommand(Build<decltype(value)>(Set(member, AnySlot())));
   };
   return gen::weightedOneOf<Command>(
       {{50, AnyWrite(style)},
@@ -189,15 +183,13 @@ rc::Gen<Command> AnyCommand(const Style& style, const Hazards& hazards) {
        {2, in_slot(&DropSnapshot::slot, DropSnapshot())},
        {3, AnyIngest(style)},
        {3, gen::just(Command{Flush()})},
-       {2,
-        AsCommand(grading::Build<Compact>(grading::Set(&Compact::column_family, AnyColumnFamily()),
-                                      grading::Set(&Compact::lower_bound, Maybe(30, AnyKey(style))),
-                                      grading::Set(&Compact::upper_bound, Maybe(30, AnyKey(style)))))},
+       {2, AsCommand(Build<Compact>(Set(&Compact::column_family, AnyColumnFamily()),
+                                    Set(&Compact::lower_bound, Maybe(30, AnyKey(style))),
+                                    Set(&Compact::upper_bound, Maybe(30, AnyKey(style)))))},
        {1, gen::just(Command{SyncLog()})},
        {2, gen::just(Command{MakeCheckpoint()})},
        {4, AnyMeasure(style)},
-       {8,
-        AsCommand(grading::Build<RunBackground>(grading::Set(&RunBackground::tasks, gen::inRange(1, 6))))},
+       {8, AsCommand(Build<RunBackground>(Set(&RunBackground::tasks, gen::inRange(1, 6))))},
        {if_wanted(hazards.restarts, 2), gen::just(Command{Reopen()})},
        {if_wanted(hazards.crashes, 4), AnyCrash()},
        {if_wanted(hazards.faults, 3), AnyFault()}});
@@ -206,32 +198,31 @@ rc::Gen<Command> AnyCommand(const Style& style, const Hazards& hazards) {
 rc::Gen<Setup> AnySetup(const Style& style) {
   const uint64_t scale = style.scale;
   const auto block_bytes = [scale](uint32_t bytes) { return static_cast<uint32_t>(bytes * scale); };
-  return grading::Build<Setup>(
-      grading::Set(&Setup::memtable_bytes,
-               gen::element<uint64_t>(scale * (2 << 10), scale * 600, scale * (8 << 10))),
-      grading::Set(&Setup::immutable_memtables_max, gen::element(2, 1, 3)),
-      grading::Set(&Setup::block_bytes,
-               gen::element<uint32_t>(block_bytes(256), 1, block_bytes(64), block_bytes(2048))),
-      grading::Set(&Setup::table_bytes,
-               gen::element<uint64_t>(scale * (2 << 10), scale * 500, scale * (8 << 10))),
-      grading::Set(&Setup::bloom_bits_per_key, gen::element(10, 0, 2)),
-      grading::Set(&Setup::zstd_level, gen::element(1, 0)),
-      grading::Set(&Setup::block_cache_bytes, gen::element<uint64_t>(8 << 10, 0, 1 << 20)),
-      grading::Set(&Setup::l0_compact_tables, gen::element(2, 1, 4)),
-      grading::Set(&Setup::levels, gen::element(4, 2, 3, 7)),
-      grading::Set(&Setup::level_multiplier, gen::element(2, 1, 4)),
-      grading::Set(&Setup::manifest_bytes_max, gen::element<uint64_t>(1 << 10, 1, 1 << 20)),
-      grading::Set(&Setup::seed, gen::inRange<uint64_t>(0, 1000)),
-      grading::Set(&Setup::key_filler_bytes,
-               gen::resize(rc::kNominalSize, gen::inRange(style.key_filler_bytes_min,
-                                                          style.key_filler_bytes_max + 1))));
+  return Build<Setup>(
+      Set(&Setup::memtable_bytes,
+          gen::element<uint64_t>(scale * (2 << 10), scale * 600, scale * (8 << 10))),
+      Set(&Setup::immutable_memtables_max, gen::element(2, 1, 3)),
+      Set(&Setup::block_bytes,
+          gen::element<uint32_t>(block_bytes(256), 1, block_bytes(64), block_bytes(2048))),
+      Set(&Setup::table_bytes,
+          gen::element<uint64_t>(scale * (2 << 10), scale * 500, scale * (8 << 10))),
+      Set(&Setup::bloom_bits_per_key, gen::element(10, 0, 2)),
+      Set(&Setup::zstd_level, gen::element(1, 0)),
+      Set(&Setup::block_cache_bytes, gen::element<uint64_t>(8 << 10, 0, 1 << 20)),
+      Set(&Setup::l0_compact_tables, gen::element(2, 1, 4)),
+      Set(&Setup::levels, gen::element(4, 2, 3, 7)),
+      Set(&Setup::level_multiplier, gen::element(2, 1, 4)),
+      Set(&Setup::manifest_bytes_max, gen::element<uint64_t>(1 << 10, 1, 1 << 20)),
+      Set(&Setup::seed, gen::inRange<uint64_t>(0, 1000)),
+      Set(&Setup::key_filler_bytes,
+          gen::resize(rc::kNominalSize,
+                      gen::inRange(style.key_filler_bytes_min, style.key_filler_bytes_max + 1))));
 }
 
 rc::Gen<Program> ProgramOf(const Style& style, const Hazards& hazards) {
   const auto commands =
       gen::scale(kLengthFactor, gen::container<std::vector<Command>>(AnyCommand(style, hazards)));
-  return grading::Build<Program>(grading::Set(&Program::setup, AnySetup(style)),
-                             grading::Set(&Program::commands, commands));
+  return Build<Program>(Set(&Program::setup, AnySetup(style)), Set(&Program::commands, commands));
 }
 
 }  // namespace

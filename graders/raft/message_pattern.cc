@@ -97,7 +97,7 @@ bool ParseLink(const std::string& word, MessagePattern& pattern) {
 }
 
 template <typename T>
-absl::Status Set(std::optional<T>& field, absl::StatusOr<T> value) {
+absl::Status SetPart(std::optional<T>& field, absl::StatusOr<T> value) {
   if (!value.ok()) return value.status();
   field = *std::move(value);
   return absl::OkStatus();
@@ -106,12 +106,12 @@ absl::Status Set(std::optional<T>& field, absl::StatusOr<T> value) {
 // Parses a field with a value. Returns nothing if there is no such field.
 std::optional<absl::Status> ParseField(const std::string& name, const std::string& value,
                                        MessagePattern& pattern) {
-  if (name == "term") return Set(pattern.term, ParseNumber(value));
-  if (name == "commit") return Set(pattern.commit, ParseNumber(value));
-  if (name == "index") return Set(pattern.index, ParseNumber(value));
-  if (name == "prev" || name == "last") return Set(pattern.position, ParseEntryId(value));
-  if (name == "snapshot") return Set(pattern.snapshot, ParseEntryId(value));
-  if (name == "entries") return Set(pattern.entries, ParseEntries(value));
+  if (name == "term") return SetPart(pattern.term, ParseNumber(value));
+  if (name == "commit") return SetPart(pattern.commit, ParseNumber(value));
+  if (name == "index") return SetPart(pattern.index, ParseNumber(value));
+  if (name == "prev" || name == "last") return SetPart(pattern.position, ParseEntryId(value));
+  if (name == "snapshot") return SetPart(pattern.snapshot, ParseEntryId(value));
+  if (name == "entries") return SetPart(pattern.entries, ParseEntries(value));
   return std::nullopt;
 }
 

@@ -11,8 +11,8 @@ namespace tinykv::grading {
 rc::Gen<std::vector<RaftReign>> AnyReigns(int count_max) {
   namespace gen = rc::gen;
   const auto reign = Build<RaftReign>(Set(&RaftReign::keeps, InRange<uint64_t>(0, 9)),
-                                           Set(&RaftReign::appends, InRange<uint64_t>(0, 4)),
-                                           Set(&RaftReign::commits, InRange<uint64_t>(0, 6)));
+                                      Set(&RaftReign::appends, InRange<uint64_t>(0, 4)),
+                                      Set(&RaftReign::commits, InRange<uint64_t>(0, 6)));
   return gen::resize(count_max, gen::container<std::vector<RaftReign>>(reign));
 }
 

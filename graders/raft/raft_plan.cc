@@ -55,34 +55,30 @@ rc::Gen<T> Usually(T usual, T small, T smallest) {
 
 rc::Gen<raft::FlowLimits> AnyFlowLimits() {
   const raft::FlowLimits usual;
-  return Build<raft::FlowLimits>(Set(&raft::FlowLimits::in_flight_messages_max,
-                                               Usually<size_t>(usual.in_flight_messages_max, 3, 1)),
-                                      Set(&raft::FlowLimits::in_flight_bytes_max,
-                                               Usually<size_t>(usual.in_flight_bytes_max, 300, 1)),
-                                      Set(&raft::FlowLimits::message_bytes_max,
-                                               Usually<size_t>(usual.message_bytes_max, 300, 1)));
+  return Build<raft::FlowLimits>(
+      Set(&raft::FlowLimits::in_flight_messages_max,
+          Usually<size_t>(usual.in_flight_messages_max, 3, 1)),
+      Set(&raft::FlowLimits::in_flight_bytes_max,
+          Usually<size_t>(usual.in_flight_bytes_max, 300, 1)),
+      Set(&raft::FlowLimits::message_bytes_max, Usually<size_t>(usual.message_bytes_max, 300, 1)));
 }
 
 rc::Gen<RaftPlan> AnyPlanWithoutFeatures(const RaftPlanKind& kind) {
   const RaftPlan usual;
   return Build<RaftPlan>(
       Set(&RaftPlan::seed, gen::noShrink(InRange<uint64_t>(0, uint64_t{1} << 32))),
-      Set(&RaftPlan::members,
-               gen::weightedElement<uint64_t>({{6, 3}, {4, 5}, {1, 2}, {1, 4}})),
-      Set(&RaftPlan::pre_vote, Sometimes(30)),
-      Set(&RaftPlan::check_quorum, Sometimes(30)), Set(&RaftPlan::lease, Sometimes(50)),
-      Set(&RaftPlan::fast_back_off, Sometimes(50)),
-      Set(&RaftPlan::commit_rides_along, Sometimes(50)),
-      Set(&RaftPlan::flow, AnyFlowLimits()),
+      Set(&RaftPlan::members, gen::weightedElement<uint64_t>({{6, 3}, {4, 5}, {1, 2}, {1, 4}})),
+      Set(&RaftPlan::pre_vote, Sometimes(30)), Set(&RaftPlan::check_quorum, Sometimes(30)),
+      Set(&RaftPlan::lease, Sometimes(50)), Set(&RaftPlan::fast_back_off, Sometimes(50)),
+      Set(&RaftPlan::commit_rides_along, Sometimes(50)), Set(&RaftPlan::flow, AnyFlowLimits()),
       Set(&RaftPlan::apply_bytes_max, Usually<size_t>(usual.apply_bytes_max, 300, 1)),
-      Set(&RaftPlan::uncommitted_bytes_max,
-               Usually<size_t>(usual.uncommitted_bytes_max, 1000, 1)),
+      Set(&RaftPlan::uncommitted_bytes_max, Usually<size_t>(usual.uncommitted_bytes_max, 1000, 1)),
       Set(&RaftPlan::waiting_reads_max, Usually<size_t>(usual.waiting_reads_max, 5, 1)),
       Set(&RaftPlan::snapshot_ticks_max, Usually<uint32_t>(usual.snapshot_ticks_max, 10, 2)),
       Set(&RaftPlan::drift_percent, gen::element<uint32_t>(0, 0, 5, 10)),
       Set(&RaftPlan::calm_links, kind.bad_links
-                                          ? gen::map(Sometimes(75), [](bool bad) { return !bad; })
-                                          : gen::just(true)),
+                                     ? gen::map(Sometimes(75), [](bool bad) { return !bad; })
+                                     : gen::just(true)),
       Set(&RaftPlan::ready_ms_max, gen::element<uint32_t>(0, 0, 5, 200)),
       Set(&RaftPlan::write_ms_max, gen::element<uint32_t>(0, 5, 50, 400)),
       Set(&RaftPlan::propose_every_ms, gen::element<uint32_t>(50, 20, 200, 1000)),
@@ -93,10 +89,10 @@ rc::Gen<RaftPlan> AnyPlanWithoutFeatures(const RaftPlanKind& kind) {
       Set(&RaftPlan::change_every_ms, gen::element<uint32_t>(0, 0, 0, 300, 2000)),
       Set(&RaftPlan::faulty_ms, InRange<uint32_t>(1000, kFaultyMsMax)),
       Set(&RaftPlan::faults, AnyWorldFaults({.crashes = kind.crashes,
-                                                  .partitions = kind.partitions,
-                                                  .promises = kind.crashes,
-                                                  .leaders = true},
-                                                 kFaultyMsMax)));
+                                             .partitions = kind.partitions,
+                                             .promises = kind.crashes,
+                                             .leaders = true},
+                                            kFaultyMsMax)));
 }
 
 }  // namespace

@@ -32,14 +32,13 @@ std::vector<Kind> KindsOf(const WorldFaultKind& kind) {
 }
 
 rc::Gen<WorldFault> AnyFault(const WorldFaultKind& kind, uint32_t ms_max, uint64_t nodes) {
-  return Build<WorldFault>(
-      Set(&WorldFault::kind, gen::elementOf(KindsOf(kind))),
-      Set(&WorldFault::peer, InRange<uint64_t>(1, nodes + 1)),
-      Set(&WorldFault::other, InRange<uint64_t>(1, nodes + 1)),
-      Set(&WorldFault::group, InRange<uint64_t>(1, uint64_t{1} << nodes)),
-      Set(&WorldFault::at_ms, InRange<uint32_t>(0, ms_max)),
-      Set(&WorldFault::for_ms, InRange<uint32_t>(1, 4000)),
-      Set(&WorldFault::hits_leader, gen::element(false, kind.leaders)));
+  return Build<WorldFault>(Set(&WorldFault::kind, gen::elementOf(KindsOf(kind))),
+                           Set(&WorldFault::peer, InRange<uint64_t>(1, nodes + 1)),
+                           Set(&WorldFault::other, InRange<uint64_t>(1, nodes + 1)),
+                           Set(&WorldFault::group, InRange<uint64_t>(1, uint64_t{1} << nodes)),
+                           Set(&WorldFault::at_ms, InRange<uint32_t>(0, ms_max)),
+                           Set(&WorldFault::for_ms, InRange<uint32_t>(1, 4000)),
+                           Set(&WorldFault::hits_leader, gen::element(false, kind.leaders)));
 }
 
 const char* EffectOf(Kind kind) {

@@ -70,12 +70,12 @@ rc::Gen<PlannedWrite> AnyWrite(int modifies_max) {
        {1, gen::just(std::optional(kHugePadding))},
        {4, gen::map(InRange(0, 200), [](int bytes) { return std::optional(bytes); })},
        {6, gen::just(std::optional<int>())}});
-  const auto modify = Build<PlannedModify>(
-      Set(&PlannedModify::column_family, AnyColumnFamily()),
-      Set(&PlannedModify::key, AnyKey()), Set(&PlannedModify::padding, padding));
+  const auto modify = Build<PlannedModify>(Set(&PlannedModify::column_family, AnyColumnFamily()),
+                                           Set(&PlannedModify::key, AnyKey()),
+                                           Set(&PlannedModify::padding, padding));
   return Build<PlannedWrite>(
       Set(&PlannedWrite::modifies,
-               gen::resize(modifies_max, gen::container<std::vector<PlannedModify>>(modify))));
+          gen::resize(modifies_max, gen::container<std::vector<PlannedModify>>(modify))));
 }
 
 WriteSet ToWriteSet(const NamedWrite& write) {

@@ -11,8 +11,8 @@
 #include "graders/stage1/check_history.h"
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
-#include "graders/task/history_request.h"
 #include "graders/task/fields.h"
+#include "graders/task/history_request.h"
 #include "graders/task/property.h"
 #include "stage1-standalone/raw_handlers.h"
 
@@ -68,16 +68,16 @@ rc::Gen<Program> AnyProgram() {
   using Type = Request::Type;
   const auto request = Build<Request>(
       Set(&Request::type,
-               gen::weightedElement<Type>(
-                   {{4, Type::kGet}, {4, Type::kPut}, {1, Type::kDelete}, {2, Type::kScan}})),
+          gen::weightedElement<Type>(
+              {{4, Type::kGet}, {4, Type::kPut}, {1, Type::kDelete}, {2, Type::kScan}})),
       Set(&Request::key, InRange(0, kKeys)));
   const auto clients = gen::resize(
       6, gen::container<std::vector<Requests>>(gen::resize(10, gen::container<Requests>(request))));
   return Build<Program>(Set(&Program::seed, InRange<uint64_t>(0, 1000)),
-                             Set(&Program::sync_writes, gen::element(true, false)),
-                             Set(&Program::small_tables, gen::element(false, true)),
-                             Set(&Program::clients, clients),
-                             Set(&Program::ladder_steps, InRange(0, 6)));
+                        Set(&Program::sync_writes, gen::element(true, false)),
+                        Set(&Program::small_tables, gen::element(false, true)),
+                        Set(&Program::clients, clients),
+                        Set(&Program::ladder_steps, InRange(0, 6)));
 }
 
 // SuspendingStorage wraps a storage, and suspends the calling coroutine before and after every

@@ -40,8 +40,8 @@ rc::Gen<RawRequest> AnyRequest() {
       Set(&RawRequest::padding, padding), Set(&RawRequest::limit, limit),
       Set(&RawRequest::partial_ok, gen::element(false, true)),
       Set(&RawRequest::fault,
-               gen::weightedElement<Fault>(
-                   {{10, Fault::kNone}, {1, Fault::kRegionError}, {1, Fault::kDiskError}})),
+          gen::weightedElement<Fault>(
+              {{10, Fault::kNone}, {1, Fault::kRegionError}, {1, Fault::kDiskError}})),
       Set(&RawRequest::good_pairs, InRange(0, 3)));
 }
 
@@ -80,8 +80,7 @@ std::string ToText(const RawRequest& request) {
 
 rc::Gen<RawProgram> AnyRawProgram(const std::string& method) {
   return Build<RawProgram>(
-      Set(&RawProgram::method, gen::just(method)),
-      Set(&RawProgram::content, AnyWrite(20)),
+      Set(&RawProgram::method, gen::just(method)), Set(&RawProgram::content, AnyWrite(20)),
       Set(&RawProgram::requests, gen::container<std::vector<RawRequest>>(AnyRequest())));
 }
 

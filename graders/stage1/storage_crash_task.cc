@@ -54,7 +54,7 @@ rc::Gen<Program> AnyProgram() {
       Set(&Program::small_tables, gen::element(false, true)),
       Set(&Program::small_queue, gen::weightedElement<bool>({{3, false}, {1, true}})),
       Set(&Program::clients,
-               gen::resize(4, gen::container<std::vector<std::vector<PlannedWrite>>>(writes))));
+          gen::resize(4, gen::container<std::vector<std::vector<PlannedWrite>>>(writes))));
 }
 
 enum class Trouble { kProcessDies, kPowerLoss, kFailedChange };

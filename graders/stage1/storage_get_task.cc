@@ -42,13 +42,13 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 }
 
 rc::Gen<Program> AnyProgram() {
-  const auto get = Build<Get>(Set(&Get::column_family, AnyColumnFamily()),
-                                   Set(&Get::key, AnyKey()));
+  const auto get =
+      Build<Get>(Set(&Get::column_family, AnyColumnFamily()), Set(&Get::key, AnyKey()));
   const auto failed_read =
       gen::weightedOneOf<uint64_t>({{3, gen::just<uint64_t>(0)}, {1, InRange<uint64_t>(1, 4)}});
   return Build<Program>(Set(&Program::content, AnyWrite(20)),
-                             Set(&Program::gets, gen::container<std::vector<Get>>(get)),
-                             Set(&Program::failed_read, failed_read));
+                        Set(&Program::gets, gen::container<std::vector<Get>>(get)),
+                        Set(&Program::failed_read, failed_read));
 }
 
 Result Check(const Program& program, const Get& get, const Content& content,

@@ -72,22 +72,21 @@ rc::Gen<Program> AnyProgram() {
   using Type = Move::Type;
   const auto move =
       Build<Move>(Set(&Move::type, gen::weightedElement<Type>({{2, Type::kSeekToFirst},
-                                                                         {8, Type::kNext},
-                                                                         {6, Type::kPrev},
-                                                                         {3, Type::kSeek},
-                                                                         {3, Type::kSeekForPrev},
-                                                                         {2, Type::kSeekToLast}})),
-                       Set(&Move::key, AnyKey()));
+                                                               {8, Type::kNext},
+                                                               {6, Type::kPrev},
+                                                               {3, Type::kSeek},
+                                                               {3, Type::kSeekForPrev},
+                                                               {2, Type::kSeekToLast}})),
+                  Set(&Move::key, AnyKey()));
   const auto bound = gen::weightedOneOf<std::optional<int>>(
       {{2, gen::just(std::optional<int>())},
        {1, gen::map(AnyKey(), [](int key) { return std::optional(key); })}});
   const auto failed_read =
       gen::weightedOneOf<uint64_t>({{4, gen::just<uint64_t>(0)}, {1, InRange<uint64_t>(1, 4)}});
   return Build<Program>(
-      Set(&Program::content, AnyWrite(40)),
-      Set(&Program::column_family, AnyColumnFamily()), Set(&Program::lower_bound, bound),
-      Set(&Program::upper_bound, bound), Set(&Program::prefix, bound),
-      Set(&Program::moves, gen::container<std::vector<Move>>(move)),
+      Set(&Program::content, AnyWrite(40)), Set(&Program::column_family, AnyColumnFamily()),
+      Set(&Program::lower_bound, bound), Set(&Program::upper_bound, bound),
+      Set(&Program::prefix, bound), Set(&Program::moves, gen::container<std::vector<Move>>(move)),
       Set(&Program::failed_read, failed_read));
 }
 

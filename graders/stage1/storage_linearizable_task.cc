@@ -14,8 +14,8 @@
 #include "graders/stage1/check_history.h"
 #include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
-#include "graders/task/history_request.h"
 #include "graders/task/fields.h"
+#include "graders/task/history_request.h"
 #include "graders/task/property.h"
 
 namespace tinykv::grading {
@@ -69,16 +69,15 @@ rc::Gen<Program> AnyProgram() {
   using Type = Operation::Type;
   const auto request = Build<Request>(
       Set(&Request::type,
-               gen::weightedElement<Type>({{4, Type::kGet}, {4, Type::kPut}, {1, Type::kDelete}})),
+          gen::weightedElement<Type>({{4, Type::kGet}, {4, Type::kPut}, {1, Type::kDelete}})),
       Set(&Request::key, InRange(0, kKeys)));
   const auto clients = gen::resize(
       6, gen::container<std::vector<Requests>>(gen::resize(12, gen::container<Requests>(request))));
   const auto turns = gen::weightedOneOf<int>({{1, gen::just(0)}, {1, InRange(1, 80)}});
-  return Build<Program>(Set(&Program::seed, InRange<uint64_t>(0, 1000)),
-                             Set(&Program::small_tables, gen::element(false, true)),
-                             Set(&Program::clients, clients),
-                             Set(&Program::clients_after_crash, clients),
-                             Set(&Program::crash_after_turns, turns));
+  return Build<Program>(
+      Set(&Program::seed, InRange<uint64_t>(0, 1000)),
+      Set(&Program::small_tables, gen::element(false, true)), Set(&Program::clients, clients),
+      Set(&Program::clients_after_crash, clients), Set(&Program::crash_after_turns, turns));
 }
 
 class Session {

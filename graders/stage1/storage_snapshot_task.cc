@@ -85,11 +85,11 @@ rc::Gen<Program> AnyProgram() {
       {{6, as_command(Build<Write>(Set(&Write::plan, AnyWrite(8))))},
        {3, as_command(Build<OpenReader>(Set(&OpenReader::reader, reader)))},
        {5, as_command(Build<Get>(Set(&Get::reader, reader),
-                                      Set(&Get::column_family, AnyColumnFamily()),
-                                      Set(&Get::key, AnyKey())))},
+                                 Set(&Get::column_family, AnyColumnFamily()),
+                                 Set(&Get::key, AnyKey())))},
        {5, as_command(Build<Walk>(Set(&Walk::reader, reader),
-                                       Set(&Walk::column_family, AnyColumnFamily()),
-                                       Set(&Walk::pairs, InRange(1, 8))))},
+                                  Set(&Walk::column_family, AnyColumnFamily()),
+                                  Set(&Walk::pairs, InRange(1, 8))))},
        {1, as_command(Build<CloseReader>(Set(&CloseReader::reader, reader)))}});
   return Build<Program>(
       Set(&Program::seed, InRange<uint64_t>(0, 1000)),

@@ -41,9 +41,9 @@ std::ostream& operator<<(std::ostream& out, const Reigns& program) {
 }
 
 rc::Gen<Reigns> AnyReigns() {
-  const auto reign = Build<Reign>(
-      Set(&Reign::is_ours, gen::weightedElement<bool>({{2, true}, {1, false}})),
-      Set(&Reign::proposals, InRange(1, 5)), Set(&Reign::decided, InRange(0, 5)));
+  const auto reign =
+      Build<Reign>(Set(&Reign::is_ours, gen::weightedElement<bool>({{2, true}, {1, false}})),
+                   Set(&Reign::proposals, InRange(1, 5)), Set(&Reign::decided, InRange(0, 5)));
   return Build<Reigns>(
       Set(&Reigns::reigns, gen::resize(6, gen::container<std::vector<Reign>>(reign))));
 }
@@ -167,9 +167,9 @@ std::ostream& operator<<(std::ostream& out, const Reads& program) {
 
 rc::Gen<Reads> AnyReads() {
   using Type = ReadStep::Type;
-  const auto step = Build<ReadStep>(
-      Set(&ReadStep::type, gen::element(Type::kAsk, Type::kConfirm, Type::kApply)),
-      Set(&ReadStep::number, InRange<uint64_t>(0, 9)));
+  const auto step =
+      Build<ReadStep>(Set(&ReadStep::type, gen::element(Type::kAsk, Type::kConfirm, Type::kApply)),
+                      Set(&ReadStep::number, InRange<uint64_t>(0, 9)));
   return Build<Reads>(
       Set(&Reads::steps, gen::resize(20, gen::container<std::vector<ReadStep>>(step))));
 }

@@ -81,15 +81,15 @@ rc::Gen<Program> AnyProgram() {
       Set(&Change::is_put, gen::weightedElement<bool>({{3, true}, {1, false}})),
       Set(&Change::family, InRange(0, 3)),
       Set(&Change::key,
-               gen::weightedElement<int>({{6, 1}, {6, 2}, {6, 3}, {1, 0}, {1, 4}, {1, 5}})));
+          gen::weightedElement<int>({{6, 1}, {6, 2}, {6, 3}, {1, 0}, {1, 4}, {1, 5}})));
   const auto entry = Build<Entry>(
       Set(&Entry::changes, gen::resize(4, gen::container<std::vector<Change>>(change))),
       Set(&Entry::is_old, gen::weightedElement<bool>({{6, false}, {1, true}})),
       Set(&Entry::is_noop, gen::weightedElement<bool>({{8, false}, {1, true}})),
       Set(&Entry::is_unknown, gen::weightedElement<bool>({{12, false}, {1, true}})));
-  const auto step = Build<Step>(
-      Set(&Step::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
-      Set(&Step::crash, gen::weightedElement<bool>({{3, false}, {1, true}})));
+  const auto step =
+      Build<Step>(Set(&Step::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
+                  Set(&Step::crash, gen::weightedElement<bool>({{3, false}, {1, true}})));
   return Build<Program>(
       Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
       Set(&Program::steps, gen::resize(10, gen::container<std::vector<Step>>(step))));

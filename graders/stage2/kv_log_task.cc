@@ -54,12 +54,12 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 }
 
 rc::Gen<Program> AnyProgram() {
-  const auto entry = Build<Entry>(
-      Set(&Entry::is_compaction, gen::weightedElement<bool>({{2, false}, {1, true}})),
-      Set(&Entry::back, InRange(-1, 12)));
-  const auto piece = Build<Piece>(
-      Set(&Piece::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
-      Set(&Piece::crash, gen::weightedElement<bool>({{2, false}, {1, true}})));
+  const auto entry =
+      Build<Entry>(Set(&Entry::is_compaction, gen::weightedElement<bool>({{2, false}, {1, true}})),
+                   Set(&Entry::back, InRange(-1, 12)));
+  const auto piece =
+      Build<Piece>(Set(&Piece::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
+                   Set(&Piece::crash, gen::weightedElement<bool>({{2, false}, {1, true}})));
   return Build<Program>(
       Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
       Set(&Program::pieces, gen::resize(10, gen::container<std::vector<Piece>>(piece))));

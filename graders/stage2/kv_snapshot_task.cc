@@ -72,16 +72,15 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 }
 
 rc::Gen<Program> AnyProgram() {
-  const auto pair =
-      Build<Pair>(Set(&Pair::family, InRange(0, 3)),
-                       Set(&Pair::key, InRange(0, static_cast<int>(sizeof(kKeys)) - 1)));
+  const auto pair = Build<Pair>(Set(&Pair::family, InRange(0, 3)),
+                                Set(&Pair::key, InRange(0, static_cast<int>(sizeof(kKeys)) - 1)));
   const auto pairs = gen::resize(12, gen::container<std::vector<Pair>>(pair));
   return Build<Program>(Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
-                             Set(&Program::sent, pairs), Set(&Program::later, pairs),
-                             Set(&Program::old, pairs),
-                             Set(&Program::halt_at_change, InRange<uint32_t>(0, 160)),
-                             Set(&Program::failed_read, InRange<uint32_t>(0, 20)),
-                             Set(&Program::failed_change, InRange<uint32_t>(0, 20)));
+                        Set(&Program::sent, pairs), Set(&Program::later, pairs),
+                        Set(&Program::old, pairs),
+                        Set(&Program::halt_at_change, InRange<uint32_t>(0, 160)),
+                        Set(&Program::failed_read, InRange<uint32_t>(0, 20)),
+                        Set(&Program::failed_change, InRange<uint32_t>(0, 20)));
 }
 
 metapb::Region RegionOfVersion(uint64_t version) {

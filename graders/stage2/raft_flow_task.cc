@@ -226,13 +226,12 @@ rc::Gen<Program> AnyProgram() {
       Set(&raft::FlowLimits::in_flight_messages_max, gen::element<size_t>(64, 1, 2, 5)),
       Set(&raft::FlowLimits::in_flight_bytes_max, gen::element<size_t>(4 << 20, 1, 100, 300)),
       Set(&raft::FlowLimits::message_bytes_max, gen::element<size_t>(1 << 20, 1, 100, 300)));
-  const auto step =
-      Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{6, Kind::kDeliver},
-                                                                         {4, Kind::kPropose},
-                                                                         {1, Kind::kLose},
-                                                                         {1, Kind::kRepeat},
-                                                                         {1, Kind::kBeat}})),
-                       Set(&Step::a, InRange<uint64_t>(0, 100)));
+  const auto step = Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{6, Kind::kDeliver},
+                                                                             {4, Kind::kPropose},
+                                                                             {1, Kind::kLose},
+                                                                             {1, Kind::kRepeat},
+                                                                             {1, Kind::kBeat}})),
+                                Set(&Step::a, InRange<uint64_t>(0, 100)));
   return Build<Program>(
       Set(&Program::is_calm, gen::element(true, false)), Set(&Program::limits, limits),
       Set(&Program::steps, gen::resize(60, gen::container<std::vector<Step>>(step))));

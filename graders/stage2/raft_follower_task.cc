@@ -289,15 +289,14 @@ rc::Gen<Program> AnyProgram(bool with_leaders) {
           ? gen::weightedElement<Kind>(
                 {{2, Kind::kVote}, {1, Kind::kRestart}, {8, Kind::kAppend}, {1, Kind::kHeartbeat}})
           : gen::weightedElement<Kind>({{5, Kind::kVote}, {1, Kind::kRestart}});
-  const auto step = Build<Step>(
-      Set(&Step::kind, kind), Set(&Step::term, InRange<uint64_t>(0, 8)),
-      Set(&Step::a, InRange<uint64_t>(0, 40)), Set(&Step::b, InRange<uint64_t>(0, 40)),
-      Set(&Step::c, InRange<uint64_t>(0, 40)));
+  const auto step =
+      Build<Step>(Set(&Step::kind, kind), Set(&Step::term, InRange<uint64_t>(0, 8)),
+                  Set(&Step::a, InRange<uint64_t>(0, 40)), Set(&Step::b, InRange<uint64_t>(0, 40)),
+                  Set(&Step::c, InRange<uint64_t>(0, 40)));
   return Build<Program>(
       Set(&Program::reigns, AnyReigns(5)),
       // Without appends, the log gets no entries later, so it needs some at the beginning.
-      Set(&Program::first_log,
-               with_leaders ? gen::just<uint64_t>(0) : InRange<uint64_t>(0, 60)),
+      Set(&Program::first_log, with_leaders ? gen::just<uint64_t>(0) : InRange<uint64_t>(0, 60)),
       Set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
 }
 

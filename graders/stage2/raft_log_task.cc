@@ -246,16 +246,16 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram(int steps_max) {
   using Kind = Step::Kind;
-  const auto step = Build<Step>(
-      Set(&Step::kind, gen::weightedElement<Kind>({{3, Kind::kAppend},
-                                                        {4, Kind::kTryAppend},
-                                                        {2, Kind::kTryAppendElsewhere},
-                                                        {2, Kind::kCommit},
-                                                        {2, Kind::kStable},
-                                                        {2, Kind::kApply},
-                                                        {1, Kind::kCompact}})),
-      Set(&Step::a, InRange<uint64_t>(0, 60)), Set(&Step::b, InRange<uint64_t>(0, 60)),
-      Set(&Step::c, InRange<uint64_t>(0, 60)));
+  const auto step =
+      Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{3, Kind::kAppend},
+                                                               {4, Kind::kTryAppend},
+                                                               {2, Kind::kTryAppendElsewhere},
+                                                               {2, Kind::kCommit},
+                                                               {2, Kind::kStable},
+                                                               {2, Kind::kApply},
+                                                               {1, Kind::kCompact}})),
+                  Set(&Step::a, InRange<uint64_t>(0, 60)), Set(&Step::b, InRange<uint64_t>(0, 60)),
+                  Set(&Step::c, InRange<uint64_t>(0, 60)));
   return Build<Program>(
       Set(&Program::steps, gen::resize(steps_max, gen::container<std::vector<Step>>(step))));
 }

@@ -142,8 +142,7 @@ rc::Gen<Program> AnyProgram() {
   using Kind = Step::Kind;
   const auto kind = gen::weightedElement<Kind>(
       {{6, Kind::kSend}, {4, Kind::kAcknowledge}, {1, Kind::kRefuse}, {1, Kind::kNeedSnapshot}});
-  const auto step =
-      Build<Step>(Set(&Step::kind, kind), Set(&Step::a, InRange<uint64_t>(0, 24)));
+  const auto step = Build<Step>(Set(&Step::kind, kind), Set(&Step::a, InRange<uint64_t>(0, 24)));
   return Build<Program>(
       Set(&Program::steps, gen::resize(30, gen::container<std::vector<Step>>(step))));
 }

@@ -299,16 +299,16 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 
 rc::Gen<Program> AnyProgram() {
   using Kind = Step::Kind;
-  const auto step = Build<Step>(
-      Set(&Step::kind, gen::weightedElement<Kind>({{6, Kind::kAppend},
-                                                        {1, Kind::kSnapshot},
-                                                        {2, Kind::kVote},
-                                                        {4, Kind::kPropose},
-                                                        {4, Kind::kTake},
-                                                        {4, Kind::kAdvance},
-                                                        {1, Kind::kCrash}})),
-      Set(&Step::a, InRange<uint64_t>(0, 40)), Set(&Step::b, InRange<uint64_t>(0, 40)),
-      Set(&Step::c, InRange<uint64_t>(0, 40)));
+  const auto step =
+      Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{6, Kind::kAppend},
+                                                               {1, Kind::kSnapshot},
+                                                               {2, Kind::kVote},
+                                                               {4, Kind::kPropose},
+                                                               {4, Kind::kTake},
+                                                               {4, Kind::kAdvance},
+                                                               {1, Kind::kCrash}})),
+                  Set(&Step::a, InRange<uint64_t>(0, 40)), Set(&Step::b, InRange<uint64_t>(0, 40)),
+                  Set(&Step::c, InRange<uint64_t>(0, 40)));
   return Build<Program>(
       Set(&Program::is_alone, gen::weightedElement<bool>({{2, false}, {1, true}})),
       Set(&Program::reigns, AnyReigns(4)),

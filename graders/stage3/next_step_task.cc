@@ -44,17 +44,17 @@ rc::Gen<Program> AnyProgram() {
   using Kind = Step::Kind;
   const auto step =
       Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{10, Kind::kReport},
-                                                                         {3, Kind::kLoseOrder},
-                                                                         {5, Kind::kGetData},
-                                                                         {3, Kind::kElect},
-                                                                         {2, Kind::kSplit},
-                                                                         {1, Kind::kAddOther},
-                                                                         {1, Kind::kRemoveNew}})),
-                       Set(&Step::value, InRange<uint64_t>(0, 4)));
+                                                               {3, Kind::kLoseOrder},
+                                                               {5, Kind::kGetData},
+                                                               {3, Kind::kElect},
+                                                               {2, Kind::kSplit},
+                                                               {1, Kind::kAddOther},
+                                                               {1, Kind::kRemoveNew}})),
+                  Set(&Step::value, InRange<uint64_t>(0, 4)));
   return Build<Program>(
       Set(&Program::plan,
-               gen::element(Plan::kMoveLeader, Plan::kMoveFollower, Plan::kAdd, Plan::kTransfer,
-                            Plan::kRemoveLeader, Plan::kRemoveFollower)),
+          gen::element(Plan::kMoveLeader, Plan::kMoveFollower, Plan::kAdd, Plan::kTransfer,
+                       Plan::kRemoveLeader, Plan::kRemoveFollower)),
       Set(&Program::steps, gen::resize(20, gen::container<std::vector<Step>>(step))));
 }
 

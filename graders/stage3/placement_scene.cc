@@ -22,13 +22,13 @@ rc::Gen<PlacedStore> AnyStore() {
   namespace gen = rc::gen;
   return Build<PlacedStore>(
       Set(&PlacedStore::silence,
-               gen::weightedElement<Duration>({{12, seconds(0)},
-                                               {1, seconds(30)},
-                                               {1, seconds(30) + milliseconds(1)},
-                                               {1, minutes(30)},
-                                               {2, minutes(30) + milliseconds(1)}})),
+          gen::weightedElement<Duration>({{12, seconds(0)},
+                                          {1, seconds(30)},
+                                          {1, seconds(30) + milliseconds(1)},
+                                          {1, minutes(30)},
+                                          {2, minutes(30) + milliseconds(1)}})),
       Set(&PlacedStore::state,
-               gen::weightedElement<metapb::StoreState>({{8, metapb::Up}, {2, metapb::Offline}})),
+          gen::weightedElement<metapb::StoreState>({{8, metapb::Up}, {2, metapb::Offline}})),
       Set(&PlacedStore::is_busy, gen::weightedElement<bool>({{5, false}, {1, true}})),
       Set(&PlacedStore::disk_mib, gen::element<uint64_t>(1000, 1000, 2000)),
       Set(&PlacedStore::others_mib, InRange<uint64_t>(0, 900)),
@@ -63,16 +63,16 @@ PlacementScene Adjusted(PlacementScene scene, int peers_difference, bool has_pla
 rc::Gen<PlacementScene> AnyPlacementScene(bool is_healthy) {
   namespace gen = rc::gen;
   const auto scene = Build<PlacementScene>(
-      Set(&PlacementScene::stores,
-               gen::mapcat(InRange<size_t>(3, kStoresMax + 1),
-                           [](size_t count) {
-                             return gen::container<std::vector<PlacedStore>>(count, AnyStore());
-                           })),
+      Set(&PlacementScene::stores, gen::mapcat(InRange<size_t>(3, kStoresMax + 1),
+                                               [](size_t count) {
+                                                 return gen::container<std::vector<PlacedStore>>(
+                                                     count, AnyStore());
+                                               })),
       Set(&PlacementScene::replicas, gen::element<size_t>(3, 3, 3, 1, 5)),
       Set(&PlacementScene::leader, InRange<StoreId>(0, 5 * kStoresMax)),
       Set(&PlacementScene::lacks_data,
-               gen::container<std::vector<bool>>(
-                   kStoresMax, gen::weightedElement<bool>({{6, false}, {1, true}}))),
+          gen::container<std::vector<bool>>(kStoresMax,
+                                            gen::weightedElement<bool>({{6, false}, {1, true}}))),
       Set(&PlacementScene::size_mib, InRange<uint64_t>(0, 97)),
       Set(&PlacementScene::requests, gen::element<uint64_t>(0, 0, 50, 300, 1000)));
   return gen::map(

@@ -32,10 +32,10 @@ struct MovesPlan {
 
 rc::Gen<MovesPlan> AnyMovesPlan() {
   return Build<MovesPlan>(Set(&MovesPlan::seed, AnySeed()),
-                               Set(&MovesPlan::stores, InRange<size_t>(3, 21)),
-                               Set(&MovesPlan::new_stores, InRange<size_t>(1, 5)),
-                               Set(&MovesPlan::regions_per_store, InRange<size_t>(1, 11)),
-                               Set(&MovesPlan::drains, gen::arbitrary<bool>()));
+                          Set(&MovesPlan::stores, InRange<size_t>(3, 21)),
+                          Set(&MovesPlan::new_stores, InRange<size_t>(1, 5)),
+                          Set(&MovesPlan::regions_per_store, InRange<size_t>(1, 11)),
+                          Set(&MovesPlan::drains, gen::arbitrary<bool>()));
 }
 
 std::ostream& operator<<(std::ostream& out, const MovesPlan& plan) {
@@ -96,8 +96,7 @@ rc::Gen<RecoveryPlan> AnyRecoveryPlan() {
       Set(&Event::kind, gen::map(InRange(0, 8), [](int kind) { return Event::Kind{kind}; })),
       Set(&Event::store, InRange<size_t>(0, 100)));
   return Build<RecoveryPlan>(
-      Set(&RecoveryPlan::seed, AnySeed()),
-      Set(&RecoveryPlan::stores, InRange<size_t>(3, 16)),
+      Set(&RecoveryPlan::seed, AnySeed()), Set(&RecoveryPlan::stores, InRange<size_t>(3, 16)),
       Set(&RecoveryPlan::zones, InRange<size_t>(1, 6)),
       Set(&RecoveryPlan::replicas, gen::element<size_t>(3, 3, 1, 5)),
       Set(&RecoveryPlan::fault_percent, gen::element<uint32_t>(0, 0, 5, 20)),

@@ -138,7 +138,7 @@ std::vector<metapb::Region> OthersOf(const Program& program) {
 
 rc::Gen<KeyRange> AnyRange() {
   return Build<KeyRange>(Set(&KeyRange::begin, InRange<uint64_t>(0, 8)),
-                              Set(&KeyRange::length, InRange<uint64_t>(1, 5)));
+                         Set(&KeyRange::length, InRange<uint64_t>(1, 5)));
 }
 
 rc::Gen<Program> AnyProgram() {
@@ -150,8 +150,7 @@ rc::Gen<Program> AnyProgram() {
       Set(&Program::sender, InRange<uint64_t>(0, 8)),
       Set(&Program::type, InRange<uint64_t>(0, Messages().size())),
       Set(&Program::region, AnyRange()),
-      Set(&Program::others,
-               gen::resize(4, gen::container<std::vector<KeyRange>>(AnyRange()))));
+      Set(&Program::others, gen::resize(4, gen::container<std::vector<KeyRange>>(AnyRange()))));
 }
 
 raft::Message MessageOf(const Program& program, const Scene& scene) {

@@ -45,11 +45,11 @@ rc::Gen<Program> AnyProgram() {
   const auto step = Build<Step>(
       Set(&Step::adds, gen::element(true, false)),
       Set(&Step::store,
-               gen::map(InRange<uint64_t>(1, 4 * kStores + 2),
-                        [](uint64_t n) { return n > 4 * kStores ? 0 : 1 + (n - 1) % kStores; })),
+          gen::map(InRange<uint64_t>(1, 4 * kStores + 2),
+                   [](uint64_t n) { return n > 4 * kStores ? 0 : 1 + (n - 1) % kStores; })),
       Set(&Step::wrong_peer, gen::weightedElement<bool>({{8, false}, {1, true}})),
-      Set(&Step::answering, gen::weightedOneOf<uint64_t>({{2, gen::just(~uint64_t{0})},
-                                                               {1, InRange<uint64_t>(0, 64)}})),
+      Set(&Step::answering, gen::weightedOneOf<uint64_t>(
+                                {{2, gen::just(~uint64_t{0})}, {1, InRange<uint64_t>(0, 64)}})),
       Set(&Step::repeats, gen::weightedElement<bool>({{4, false}, {1, true}})));
   return Build<Program>(
       Set(&Program::steps, gen::resize(12, gen::container<std::vector<Step>>(step))));

@@ -48,14 +48,13 @@ rc::Gen<Program> AnyProgram() {
   using Kind = Step::Kind;
   const auto step = Build<Step>(
       Set(&Step::kind, gen::weightedElement<Kind>({{12, Kind::kReport},
-                                                        {4, Kind::kSplit},
-                                                        {2, Kind::kMerge},
-                                                        {2, Kind::kChangePeer},
-                                                        {2, Kind::kElect},
-                                                        {2, Kind::kWrite},
-                                                        {1, Kind::kReportDamaged}})),
-      Set(&Step::region, InRange<uint64_t>(0, kKeys)),
-      Set(&Step::value, InRange<uint64_t>(0, 12)));
+                                                   {4, Kind::kSplit},
+                                                   {2, Kind::kMerge},
+                                                   {2, Kind::kChangePeer},
+                                                   {2, Kind::kElect},
+                                                   {2, Kind::kWrite},
+                                                   {1, Kind::kReportDamaged}})),
+      Set(&Step::region, InRange<uint64_t>(0, kKeys)), Set(&Step::value, InRange<uint64_t>(0, 12)));
   return Build<Program>(
       Set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
 }

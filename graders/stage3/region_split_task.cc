@@ -37,14 +37,13 @@ struct Program {
 };
 
 rc::Gen<Program> AnyProgram() {
-  const auto step =
-      Build<Step>(Set(&Step::region, InRange<uint64_t>(0, 8)),
-                       Set(&Step::key, InRange<uint64_t>(0, kKeys.size())),
-                       Set(&Step::ids, gen::weightedElement<Ids>({{12, Ids::kGood},
-                                                                       {1, Ids::kNoRegion},
-                                                                       {1, Ids::kNoPeer},
-                                                                       {1, Ids::kTooFew},
-                                                                       {1, Ids::kTooMany}})));
+  const auto step = Build<Step>(Set(&Step::region, InRange<uint64_t>(0, 8)),
+                                Set(&Step::key, InRange<uint64_t>(0, kKeys.size())),
+                                Set(&Step::ids, gen::weightedElement<Ids>({{12, Ids::kGood},
+                                                                           {1, Ids::kNoRegion},
+                                                                           {1, Ids::kNoPeer},
+                                                                           {1, Ids::kTooFew},
+                                                                           {1, Ids::kTooMany}})));
   return Build<Program>(
       Set(&Program::steps, gen::resize(12, gen::container<std::vector<Step>>(step))));
 }

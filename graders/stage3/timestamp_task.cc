@@ -35,14 +35,14 @@ struct Program {
 rc::Gen<Program> AnyProgram() {
   const auto step = Build<Step>(
       Set(&Step::kind, gen::weightedElement<Step::Kind>({{6, Step::Kind::kTake},
-                                                              {4, Step::Kind::kRenew},
-                                                              {1, Step::Kind::kReplace},
-                                                              {1, Step::Kind::kReplaceAfterSave}})),
+                                                         {4, Step::Kind::kRenew},
+                                                         {1, Step::Kind::kReplace},
+                                                         {1, Step::Kind::kReplaceAfterSave}})),
       Set(&Step::passed_ms, gen::weightedOneOf<int64_t>({{4, gen::element<int64_t>(0, 0, 1)},
-                                                              {3, InRange<int64_t>(1, 3100)},
-                                                              {1, InRange<int64_t>(-5000, 0)}})),
+                                                         {3, InRange<int64_t>(1, 3100)},
+                                                         {1, InRange<int64_t>(-5000, 0)}})),
       Set(&Step::count,
-               gen::element<uint32_t>(1, 1, 2, 100, kLogicals - 1, kLogicals, 0, kLogicals + 1)));
+          gen::element<uint32_t>(1, 1, 2, 100, kLogicals - 1, kLogicals, 0, kLogicals + 1)));
   return Build<Program>(
       Set(&Program::steps, gen::resize(20, gen::container<std::vector<Step>>(step))));
 }

@@ -69,11 +69,10 @@ rc::Gen<PlannedVersions> AnyVersions() {
   const int longest = static_cast<int>(txn::kShortValueBytesMax);
   const auto version = Build<PlannedVersion>(
       Set(&PlannedVersion::key, AnyVersionedKey()), Set(&PlannedVersion::kind, kind),
-      Set(
-          &PlannedVersion::value_bytes,
+      Set(&PlannedVersion::value_bytes,
           gen::weightedElement<int>({{6, 1}, {1, 0}, {1, longest}, {1, longest + 1}, {1, 900}})),
       Set(&PlannedVersion::has_rollback_inside,
-               gen::weightedElement<bool>({{4, false}, {1, true}})),
+          gen::weightedElement<bool>({{4, false}, {1, true}})),
       Set(&PlannedVersion::is_locked, gen::weightedElement<bool>({{6, false}, {1, true}})));
   return Build<PlannedVersions>(
       Set(&PlannedVersions::versions, gen::container<std::vector<PlannedVersion>>(version)));

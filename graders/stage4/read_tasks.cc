@@ -59,20 +59,20 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 rc::Gen<Program> AnyProgram(bool has_scans) {
   using Kind = TxnFault::Kind;
   using Call = ModelStorage::Call;
-  const auto fault = Build<TxnFault>(
-      Set(&TxnFault::kind,
-               gen::weightedElement<Kind>(
-                   {{10, Kind::kNone}, {1, Kind::kRegionError}, {1, Kind::kDiskError}})),
-      Set(&TxnFault::call,
-               gen::element(Call::kReader, Call::kGet, Call::kCovers, Call::kIterator)));
+  const auto fault =
+      Build<TxnFault>(Set(&TxnFault::kind,
+                          gen::weightedElement<Kind>(
+                              {{10, Kind::kNone}, {1, Kind::kRegionError}, {1, Kind::kDiskError}})),
+                      Set(&TxnFault::call,
+                          gen::element(Call::kReader, Call::kGet, Call::kCovers, Call::kIterator)));
   const auto read = Build<Read>(
       Set(&Read::is_scan, gen::just(has_scans)), Set(&Read::key, AnyVersionedKey()),
       Set(&Read::end_key, AnyVersionedKey()), Set(&Read::version, AnyTimestamp()),
-      Set(&Read::limit, gen::weightedOneOf<uint32_t>({{8, InRange<uint32_t>(1, 8)},
-                                                           {1, gen::element<uint32_t>(0, ~0U)}})),
+      Set(&Read::limit, gen::weightedOneOf<uint32_t>(
+                            {{8, InRange<uint32_t>(1, 8)}, {1, gen::element<uint32_t>(0, ~0U)}})),
       Set(&Read::is_reverse, gen::element(false, true)), Set(&Read::fault, fault));
   return Build<Program>(Set(&Program::content, AnyVersions()),
-                             Set(&Program::reads, gen::container<std::vector<Read>>(read)));
+                        Set(&Program::reads, gen::container<std::vector<Read>>(read)));
 }
 
 Result Run(const Program& program) {

@@ -189,12 +189,11 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
 rc::Gen<TxnFault> AnyFault() {
   using Kind = TxnFault::Kind;
   using Call = ModelStorage::Call;
-  return Build<TxnFault>(
-      Set(&TxnFault::kind,
-               gen::weightedElement<Kind>(
-                   {{10, Kind::kNone}, {1, Kind::kRegionError}, {1, Kind::kDiskError}})),
-      Set(&TxnFault::call, gen::element(Call::kWrite, Call::kReader, Call::kGet, Call::kCovers,
-                                             Call::kIterator)));
+  return Build<TxnFault>(Set(&TxnFault::kind, gen::weightedElement<Kind>({{10, Kind::kNone},
+                                                                          {1, Kind::kRegionError},
+                                                                          {1, Kind::kDiskError}})),
+                         Set(&TxnFault::call, gen::element(Call::kWrite, Call::kReader, Call::kGet,
+                                                           Call::kCovers, Call::kIterator)));
 }
 
 rc::Gen<Program> AnyProgram(bool has_all_requests) {
@@ -219,10 +218,10 @@ rc::Gen<Program> AnyProgram(bool has_all_requests) {
   const auto step = Build<Step>(
       Set(&Step::kind, kind), Set(&Step::txn, InRange(0, kTxns)),
       Set(&Step::keys, gen::resize(4, gen::container<std::vector<int>>(key))),
-      Set(&Step::time_ms, InRange(0, 45)),
-      Set(&Step::has_met_lock, gen::element(false, true)), Set(&Step::fault, AnyFault()));
+      Set(&Step::time_ms, InRange(0, 45)), Set(&Step::has_met_lock, gen::element(false, true)),
+      Set(&Step::fault, AnyFault()));
   return Build<Program>(Set(&Program::has_all_requests, gen::just(has_all_requests)),
-                             Set(&Program::steps, gen::container<std::vector<Step>>(step)));
+                        Set(&Program::steps, gen::container<std::vector<Step>>(step)));
 }
 
 }  // namespace txn_requests

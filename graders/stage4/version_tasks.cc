@@ -56,15 +56,14 @@ rc::Gen<Program> AnyProgram() {
   const auto end = gen::weightedOneOf<std::optional<int>>(
       {{1, gen::just(std::optional<int>())},
        {1, gen::map(AnyVersionedKey(), [](int key) { return std::optional(key); })}});
-  const auto read =
-      Build<Read>(Set(&Read::key, AnyVersionedKey()),
-                       Set(&Read::timestamp, AnyTimestamp()), Set(&Read::end_key, end));
+  const auto read = Build<Read>(Set(&Read::key, AnyVersionedKey()),
+                                Set(&Read::timestamp, AnyTimestamp()), Set(&Read::end_key, end));
   const auto good_records = gen::weightedOneOf<std::optional<int>>(
       {{4, gen::just(std::optional<int>())},
        {1, gen::map(InRange(0, 5), [](int records) { return std::optional(records); })}});
   return Build<Program>(Set(&Program::content, AnyVersions()),
-                             Set(&Program::reads, gen::container<std::vector<Read>>(read)),
-                             Set(&Program::good_records, good_records));
+                        Set(&Program::reads, gen::container<std::vector<Read>>(read)),
+                        Set(&Program::good_records, good_records));
 }
 
 // ReadStage provides a reader of a ModelStorage.

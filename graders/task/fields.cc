@@ -16,11 +16,12 @@ struct DrawnValues {
 
   rc::Seq<Shrinkable> shrinks() const {
     return rc::seq::mapcat(rc::seq::range<size_t>(0, drawn.size()), [all = *this](size_t index) {
-      return rc::seq::map(all.drawn[index].shrinks(), [all, index](rc::Shrinkable<std::any>&& less) {
-        DrawnValues smaller = all;
-        smaller.drawn[index] = std::move(less);
-        return rc::makeShrinkable<DrawnValues>(std::move(smaller));
-      });
+      return rc::seq::map(all.drawn[index].shrinks(),
+                          [all, index](rc::Shrinkable<std::any>&& less) {
+                            DrawnValues smaller = all;
+                            smaller.drawn[index] = std::move(less);
+                            return rc::makeShrinkable<DrawnValues>(std::move(smaller));
+                          });
     });
   }
 
@@ -33,7 +34,8 @@ rc::Gen<std::vector<std::any>> OneOfEach(std::vector<rc::Gen<std::any>> generato
   return [generators = std::move(generators)](rc::Random random, int size) {
     random.split();  // RapidCheck spends this on the struct itself.
     DrawnValues values;
-    for (const auto& generator : generators) values.drawn.push_back(generator(random.split(), size));
+    for (const auto& generator : generators)
+      values.drawn.push_back(generator(random.split(), size));
     return rc::makeShrinkable<DrawnValues>(std::move(values));
   };
 }

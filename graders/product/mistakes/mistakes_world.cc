@@ -47,8 +47,7 @@ rc::Gen<MistakesPlan> AnyMistakesPlan() {
                      kMistakeFaultsMs, kMachinesForStores + 1);
   const auto kind =
       gen::cast<Mistake::Kind>(InRange(0, static_cast<int>(Mistake::Kind::kWrongClock) + 1));
-  const auto mistake =
-      Build<Mistake>(Set(&Mistake::kind, kind), Set(&Mistake::faults, faults));
+  const auto mistake = Build<Mistake>(Set(&Mistake::kind, kind), Set(&Mistake::faults, faults));
   const auto regions = gen::map(AnyScheduledPlan(), [](RegionsPlan plan) {
     plan.stores = kMachinesForStores;
     plan.death_ms = 0;
@@ -59,10 +58,9 @@ rc::Gen<MistakesPlan> AnyMistakesPlan() {
   // Each mistake needs at most two spare machines.
   return gen::mapcat(InRange<uint64_t>(3, 5), [=](uint64_t stores) {
     return Build<MistakesPlan>(
-        Set(&MistakesPlan::regions, regions),
-        Set(&MistakesPlan::first_stores, gen::just(stores)),
+        Set(&MistakesPlan::regions, regions), Set(&MistakesPlan::first_stores, gen::just(stores)),
         Set(&MistakesPlan::mistakes,
-                 gen::container<std::vector<Mistake>>(stores == 3 ? 2 : 1, mistake)));
+            gen::container<std::vector<Mistake>>(stores == 3 ? 2 : 1, mistake)));
   });
 }
 

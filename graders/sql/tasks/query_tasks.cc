@@ -120,16 +120,16 @@ Task AggregateTask() {
       AnyValue());
   return TaskOf("4e-aggregate", {.functions = {{tipb::Sum, "amount"}}, .group_by = {"city"}},
                 Build<ShopQuery>(Set(&ShopQuery::where, NoneOrFew(AnyCondition())),
-                                      Set(&ShopQuery::functions, Few(function)),
-                                      Set(&ShopQuery::group_by, NoneOrFew(AnyValue()))));
+                                 Set(&ShopQuery::functions, Few(function)),
+                                 Set(&ShopQuery::group_by, NoneOrFew(AnyValue()))));
 }
 
 Task TopNTask() {
   const auto order = gen::construct<ShopQuery::Order>(AnyValue(), gen::element(false, true));
   return TaskOf("4e-top-n", {.order_by = {{"amount"}}, .limit = 1},
                 Build<ShopQuery>(Set(&ShopQuery::where, NoneOrFew(AnyCondition())),
-                                      Set(&ShopQuery::order_by, Few(order)),
-                                      Set(&ShopQuery::limit, InRange<uint64_t>(1, 25))));
+                                 Set(&ShopQuery::order_by, Few(order)),
+                                 Set(&ShopQuery::limit, InRange<uint64_t>(1, 25))));
 }
 
 }  // namespace sql_queries
