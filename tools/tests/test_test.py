@@ -208,6 +208,12 @@ class RunTest(ScratchTest):
         self.assertIn("unit_test", quick[0])
         self.assertNotIn("server_test", " ".join(quick))
 
+    def test_the_quick_and_the_slow_seeds_are_all_seeds(self) -> None:
+        for count, quick in ((1, 1), (9, 1), (25, 2), (2000, 200)):
+            seeds = range(1, count + 1)
+            self.assertEqual(len(test.first_seeds(seeds)), quick)
+            self.assertEqual([*test.first_seeds(seeds), *test.other_seeds(seeds)], [*seeds])
+
     def test_graded_tasks_are_cases_too(self) -> None:
         tasks = [
             TaskResult("1-get", "1", "gets", "passed", 8, 8),

@@ -1,8 +1,8 @@
 """./tinykv test: builds a preset and runs its tests.
 
-The preset release has two sets of checks. The quick ones are the unit tests, the tasks of the
-course, a real cluster under a few faults, and the quick checks of lint. The slow ones are the test
-programs with the label "slow", the tests of ./tinykv, all faults, and the budget of the build.
+The preset release has two sets of checks. The quick ones are the unit tests, the first seeds of all
+tasks, a real cluster under a few faults, and the quick checks of lint. The slow ones are the other
+seeds, the programs with the label "slow", the tests of ./tinykv, all faults, and the build's budget.
 """
 
 from __future__ import annotations
@@ -39,7 +39,8 @@ SLOW = "slow"  # This is also the label of the slow test programs; see tinykv_te
 HELP = """\
 By default, this runs the unit tests, the graders of all stages, a real cluster under a few faults,
 and the house rules. The slow checks are the tests of servers, of simulated clusters, of the graders
-and of this script, a cluster under all faults, and the budget of the build.
+and of this script, a cluster under all faults, and the budget of the build. Except in a hand-out,
+all but the first tenth of each task's seeds are slow checks, too.
 
 Other presets than release run all their test programs, and nothing else."""
 
@@ -111,7 +112,8 @@ def run_quick_checks(workspace: Workspace, total: Tally) -> None:
     """Builds only what the quick checks need, runs them, and adds them to `total`."""
     build.build(workspace, "release", quick_targets(workspace), "the unit tests and the graders")
     total.add(run_ctest(workspace, "release", [QUICK]))
-    total.add(run_graders(workspace))
+    options = Options() if workspace.is_handout else Options(select=first_seeds)
+    total.add(run_graders(workspace, options))
     if not workspace.is_handout:
         total.add(run_soak(workspace, is_short=True))
     total.add(run_lint(workspace))
@@ -125,6 +127,7 @@ def run_slow_checks(workspace: Workspace, total: Tally) -> None:
     if not workspace.is_handout:
         from .product import build_budget  # Hand-outs lack this module.
 
+        total.add(run_graders(workspace, Options(select=other_seeds)))
         total.add(run_own_tests(workspace))
         total.add(run_soak(workspace, is_short=False))
         total.add(build_budget.check(workspace, quick_targets(workspace)))
@@ -214,12 +217,22 @@ def test_environment(results: Path) -> dict[str, str]:
     }
 
 
-def run_graders(workspace: Workspace) -> Tally:
+def first_seeds(seeds: range) -> range:
+    """Returns the first tenth of a task's seeds, and at least one."""
+    return seeds[: max(1, len(seeds) // 10)]
+
+
+def other_seeds(seeds: range) -> range:
+    """Returns the seeds that first_seeds() leaves out."""
+    return seeds[len(first_seeds(seeds)) :]
+
+
+def run_graders(workspace: Workspace, options: Options | None = None) -> Tally:
     """Grades all tasks of the course. Each counts as a test case."""
     counted = Tally()
     try:
         points.check_holes(workspace, points.load(workspace))
-        graded = grade(workspace, Options(), quiet=False)
+        graded = grade(workspace, options or Options(), quiet=False)
     except Failure as failure:
         counted.failed.append(FailedCase(f"grade: {points.MANIFEST}", str(failure)))
         return counted

@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import io
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -44,13 +44,15 @@ class Options:
     seed_base: int = 1
     trace: bool = False  # Draw the last run of each task.
     history: Path | None = None  # Write what the clients of the last run have seen.
+    # Selects among the seeds of each task. A task without any is left out.
+    select: Callable[[range], range] = lambda seeds: seeds
 
     def seeds_of(self, task: Task) -> range:
         """Returns the seeds to run for a task."""
         if self.seed is not None:
             return range(self.seed, self.seed + 1)
         number = 1 if task.seeds is None else self.seeds or task.seeds
-        return range(self.seed_base, self.seed_base + number)
+        return self.select(range(self.seed_base, self.seed_base + number))
 
     def limit_seconds(self, task: Task) -> float:
         """Returns the time limit of a task."""
@@ -64,7 +66,7 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
     Errors: UsageError for an unknown part or task, Failure for an invalid manifest.
     """
     manifest = points.load(workspace)
-    tasks = manifest.chosen(options.parts, options.only)
+    tasks = [one for one in manifest.chosen(options.parts, options.only) if options.seeds_of(one)]
     parts = [part for part in manifest.parts if part.id in [task.part for task in tasks]]
     with_grpc = [part.id for part in parts if part.id != "2a" and not part.id.startswith("e")]
     if options.preset == "nogrpc" and with_grpc:
