@@ -134,9 +134,8 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       transport/grpc_transport_transfer_test.cc
       security/access_policy_test.cc
       security/key_files_test.cc
-    DEPENDS common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)
-  target_compile_definitions(common_server_test
-    PRIVATE TINYKV_EXAMPLE_CONFIG="${PROJECT_SOURCE_DIR}/docs/example-config.toml")
+    DEPENDS common_server store_stub_proto PkgConfig::HTTPLIB LABELS common
+    DEFINITIONS TINYKV_EXAMPLE_CONFIG="${PROJECT_SOURCE_DIR}/docs/example-config.toml")
   # This test needs its own program, because fork() is safe only in a program without threads.
   tinykv_test(server_main_test SOURCES server/server_main_test.cc
     DEPENDS common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)

@@ -24,7 +24,7 @@ constexpr int kReaders = 3;
 
 // Returns a key of a writer. Every batch sets all keys of its writer, in both column families, to
 // the number of the batch.
-std::string KeyOf(int writer, int key) { return Concat("writer", writer, "-key", key); }
+std::string StressKey(int writer, int key) { return Concat("writer", writer, "-key", key); }
 
 // Returns a value for a batch. The lengths differ, so that memtables fill up at irregular points.
 std::string ValueOf(uint64_t number) { return Concat(number, ':', std::string(number % 200, 'v')); }
@@ -62,14 +62,14 @@ class DBStressTest : public testing::Test {
       WriteBatch batch;
       if (number % 5 == 0) {
         for (const ColumnFamilyId column_family : {0, 1}) {
-          batch.DeleteRange(column_family, KeyOf(writer, 0), KeyOf(writer, kKeys));
+          batch.DeleteRange(column_family, StressKey(writer, 0), StressKey(writer, kKeys));
         }
       }
       for (int key = 0; key < kKeys; ++key) {
         // Delete the key and write it again. A reader must never see only the deletion.
-        if (number % 3 == 0) batch.Delete(0, KeyOf(writer, key));
-        batch.Put(0, KeyOf(writer, key), ValueOf(number));
-        batch.Put(1, KeyOf(writer, key), ValueOf(number));
+        if (number % 3 == 0) batch.Delete(0, StressKey(writer, key));
+        batch.Put(0, StressKey(writer, key), ValueOf(number));
+        batch.Put(1, StressKey(writer, key), ValueOf(number));
       }
       const absl::Status status = db_->Write({.sync = number % 64 == 0}, batch);
       ASSERT_TRUE(status.ok()) << status;
@@ -85,16 +85,17 @@ class DBStressTest : public testing::Test {
 
   // Checks that all keys of a writer have the same number in one snapshot.
   void CheckMoment(int writer, const Snapshot* snapshot) {
-    const uint64_t first = GetNumber({.snapshot = snapshot}, 0, KeyOf(writer, 0));
+    const uint64_t first = GetNumber({.snapshot = snapshot}, 0, StressKey(writer, 0));
     for (int key = 0; key < kKeys; ++key) {
       for (const ColumnFamilyId column_family : {0, 1}) {
-        ASSERT_EQ(GetNumber({.snapshot = snapshot}, column_family, KeyOf(writer, key)), first);
+        ASSERT_EQ(GetNumber({.snapshot = snapshot}, column_family, StressKey(writer, key)), first);
       }
     }
   }
 
   void CheckIterator(int writer, bool forward, ColumnFamilyId column_family) {
-    const ReadOptions options{.lower_bound = KeyOf(writer, 0), .upper_bound = KeyOf(writer, kKeys)};
+    const ReadOptions options{.lower_bound = StressKey(writer, 0),
+                              .upper_bound = StressKey(writer, kKeys)};
     const auto it = db_->NewIterator(options, column_family);
     std::vector<uint64_t> numbers;
     if (forward) {
@@ -114,7 +115,7 @@ class DBStressTest : public testing::Test {
     while (writers_done_ < kWriters) {
       const int writer = static_cast<int>(random.Uniform(kWriters));
       const uint64_t number =
-          GetNumber({}, 0, KeyOf(writer, static_cast<int>(random.Uniform(kKeys))));
+          GetNumber({}, 0, StressKey(writer, static_cast<int>(random.Uniform(kKeys))));
       ASSERT_GE(number, seen[writer]);
       seen[writer] = number;
       if (random.OneIn(3)) CheckMoment(writer, db_->NewSnapshot().get());
@@ -145,7 +146,7 @@ class DBStressTest : public testing::Test {
     std::vector<uint64_t> numbers;
     for (int key = 0; key < kKeys; ++key) {
       for (const ColumnFamilyId column_family : {0, 1}) {
-        const auto value = copy.Get({}, column_family, KeyOf(writer, key));
+        const auto value = copy.Get({}, column_family, StressKey(writer, key));
         ASSERT_TRUE(value.ok()) << value.status();
         numbers.push_back(*value ? NumberOf(**value) : 0);
       }
@@ -160,7 +161,7 @@ class DBStressTest : public testing::Test {
     for (int i = 0; writers_done_ < kWriters; ++i) {
       std::vector<uint64_t> before;
       for (int writer = 0; writer < kWriters; ++writer) {
-        before.push_back(GetNumber({}, 0, KeyOf(writer, 0)));
+        before.push_back(GetNumber({}, 0, StressKey(writer, 0)));
       }
       const std::string path = JoinPath(directory_.path(), Concat("checkpoint", i));
       const absl::Status status = db_->Checkpoint(path);
@@ -169,7 +170,7 @@ class DBStressTest : public testing::Test {
       ASSERT_TRUE(copy.ok()) << copy.status();
       for (int writer = 0; writer < kWriters; ++writer) CheckCopy(**copy, writer, before[writer]);
       // Query sizes while other threads change the data. The queries must not fail.
-      ASSERT_TRUE(db_->ApproximateSize(0, {.lower = KeyOf(1, 0)}).ok());
+      ASSERT_TRUE(db_->ApproximateSize(0, {.lower = StressKey(1, 0)}).ok());
       ASSERT_TRUE(db_->MiddleKey(1, {}).ok());
     }
   }
@@ -178,7 +179,7 @@ class DBStressTest : public testing::Test {
     for (int writer = 0; writer < kWriters; ++writer) {
       for (int key = 0; key < kKeys; ++key) {
         for (const ColumnFamilyId column_family : {0, 1}) {
-          ASSERT_EQ(GetNumber({}, column_family, KeyOf(writer, key)), kBatches);
+          ASSERT_EQ(GetNumber({}, column_family, StressKey(writer, key)), kBatches);
         }
       }
     }
@@ -229,7 +230,7 @@ class IngestStressTest : public DBStressTest {
     auto writer = TableWriter::Create(options_, path);
     EXPECT_TRUE(writer.ok()) << writer.status();
     for (int i = 0; i < kWriters; ++i) {
-      EXPECT_TRUE((*writer)->Add(KeyOf(i, 0), Concat("ingestion ", number)).ok());
+      EXPECT_TRUE((*writer)->Add(StressKey(i, 0), Concat("ingestion ", number)).ok());
     }
     EXPECT_TRUE((*writer)->Finish().ok());
     return path;
@@ -255,7 +256,7 @@ class IngestStressTest : public DBStressTest {
       const absl::Status status = db_->Ingest(std::move(ingestion));
       ASSERT_TRUE(status.ok()) << status;
       for (int writer = 0; writer < kWriters; ++writer) {
-        const std::string value = Read(nullptr, 0, KeyOf(writer, 0));
+        const std::string value = Read(nullptr, 0, StressKey(writer, 0));
         if (IsOfIngestion(value)) {
           ASSERT_EQ(IngestionOf(value), number);
         } else {
@@ -271,11 +272,11 @@ class IngestStressTest : public DBStressTest {
     for (uint64_t number = 1; writers_done_ == 0; ++number) {
       const uint64_t ingested_before = ingested_;
       WriteBatch batch;
-      batch.Put(0, KeyOf(writer, 0), std::to_string(number));
+      batch.Put(0, StressKey(writer, 0), std::to_string(number));
       const absl::Status status = db_->Write({.sync = false}, batch);
       ASSERT_TRUE(status.ok()) << status;
       acknowledged_[writer] = number;
-      const std::string value = Read(nullptr, 0, KeyOf(writer, 0));
+      const std::string value = Read(nullptr, 0, StressKey(writer, 0));
       if (IsOfIngestion(value)) {
         ASSERT_GT(IngestionOf(value), ingested_before);
       } else {
@@ -291,12 +292,12 @@ class IngestStressTest : public DBStressTest {
       const auto snapshot = db_->NewSnapshot();
       const std::string state = Read(snapshot.get(), 1, "state");
       for (int writer = 0; writer < kWriters; ++writer) {
-        ASSERT_EQ(Read(snapshot.get(), 1, KeyOf(writer, 0)), state);
-        const std::string value = Read(snapshot.get(), 0, KeyOf(writer, 0));
+        ASSERT_EQ(Read(snapshot.get(), 1, StressKey(writer, 0)), state);
+        const std::string value = Read(snapshot.get(), 0, StressKey(writer, 0));
         if (IsOfIngestion(value)) {
           ASSERT_EQ(value, state);
         }
-        ASSERT_EQ(Read(snapshot.get(), 0, KeyOf(writer, 0)), value);
+        ASSERT_EQ(Read(snapshot.get(), 0, StressKey(writer, 0)), value);
       }
     }
   }

@@ -1,17 +1,7 @@
 # This file keeps the build short. Most of its time goes into the templates of other projects. So they are read once
-# (precompiled headers), instantiated once for each target (batches), and optimized only where that pays (speeds).
+# (precompiled headers), instantiated once for many files (batches), and optimized only where that pays (speeds).
 
-# TINYKV_UNITY compiles the source files of a target at once ("unity build"). They then also share their unnamed
-# namespaces, so the names in them must differ.
-option(TINYKV_UNITY "compile several source files at once" ON)
-
-# A hand-out lists the files that students edit.
-set(TINYKV_STUDENT_FILES "")
-if(EXISTS ${PROJECT_SOURCE_DIR}/graders/handout-files.txt)
-  file(STRINGS ${PROJECT_SOURCE_DIR}/graders/handout-files.txt TINYKV_STUDENT_FILES)
-  set_property(DIRECTORY ${PROJECT_SOURCE_DIR} APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS
-               ${PROJECT_SOURCE_DIR}/graders/handout-files.txt)
-endif()
+include(${CMAKE_CURRENT_LIST_DIR}/batches.cmake)
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND PROJECT_IS_TOP_LEVEL)
@@ -33,44 +23,6 @@ if(PROJECT_IS_TOP_LEVEL AND TINYKV_UNITY)
   include(CheckCXXCompilerFlag)
   check_cxx_compiler_flag(-ffold-simple-inlines TINYKV_CAN_FOLD_INLINES)
 endif()
-
-# Sets `result` to the sources that a student has added in the folder own/ next to the file `path`. Only the first call
-# for a folder gets them.
-function(tinykv_own_files path result)
-  cmake_path(REPLACE_FILENAME path own OUTPUT_VARIABLE folder)
-  get_property(taken GLOBAL PROPERTY TINYKV_OWN_FOLDERS)
-  set(files "")
-  if(EXISTS ${PROJECT_SOURCE_DIR}/${folder} AND NOT folder IN_LIST taken)
-    set_property(GLOBAL APPEND PROPERTY TINYKV_OWN_FOLDERS ${folder})
-    file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cc ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
-  endif()
-  set(${result} ${files} PARENT_SCOPE)
-endfunction()
-
-# Sets `result` to the files to compile for `sources`: one that includes them. Files that students edit are compiled
-# alone, so that a change recompiles only one file. (CMake's own UNITY_BUILD writes absolute paths, so checkouts could
-# not share a compiler cache.)
-function(tinykv_batches name sources result)
-  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
-  set(files "")
-  set(text "")
-  foreach(source ${sources})
-    cmake_path(SET path NORMALIZE "${folder}/${source}")
-    if(path IN_LIST TINYKV_STUDENT_FILES)
-      tinykv_own_files(${path} own)
-      list(APPEND files ${source} ${own})
-    elseif(NOT TINYKV_UNITY)
-      list(APPEND files ${source})
-    else()
-      string(APPEND text "#include \"${folder}/${source}\"\n")
-    endif()
-  endforeach()
-  if(text)
-    file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/${name}_all.cc CONTENT "${text}")
-    list(APPEND files ${CMAKE_CURRENT_BINARY_DIR}/${name}_all.cc)
-  endif()
-  set(${result} ${files} PARENT_SCOPE)
-endfunction()
 
 # At -O1, g++ sees too little to tell whether these warnings are true. Only students' files get them there.
 set(TINYKV_DOUBTFUL_WARNINGS "")
@@ -172,7 +124,8 @@ function(tinykv_finish_targets)
     if(type STREQUAL "EXECUTABLE")
       tinykv_link_fast_code_first(${target} "${needed}")
     endif()
-    if(NOT precompiles OR target MATCHES "_proto$|_inputs$")
+    get_target_property(sources ${target} SOURCES)
+    if(NOT precompiles OR target MATCHES "_proto$|_inputs$" OR NOT sources MATCHES "[.](cc|cpp)")
       continue()
     elseif(speed STREQUAL "warm" AND "tinykv_proto" IN_LIST needed)
       target_precompile_headers(${target} REUSE_FROM headers_of_services)

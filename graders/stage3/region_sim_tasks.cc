@@ -8,30 +8,30 @@ namespace tinykv::grading {
 namespace {
 
 // If a seed is a multiple of this number, its plan runs twice, and both runs must be the same.
-constexpr uint64_t kCompareEvery = 16;
+constexpr uint64_t kCompareRegionsEvery = 16;
 
-Task SimTask(std::string id, const RegionsPlanKind& kind) {
+Task RegionsTask(std::string id, const RegionsPlanKind& kind) {
   return {.id = std::move(id), .run = [plans = AnyRegionsPlan(kind)](uint64_t seed) {
             return CheckProgram<RegionsPlan>(seed, plans, [seed](const RegionsPlan& plan) {
-              return RunRegionsPlan(plan, seed % kCompareEvery == 0);
+              return RunRegionsPlan(plan, seed % kCompareRegionsEvery == 0);
             });
           }};
 }
 
 }  // namespace
 
-Task RegionCalm() { return SimTask("3b-calm", {}); }
+Task RegionCalm() { return RegionsTask("3b-calm", {}); }
 Task RegionNetwork() {
-  return SimTask("3b-network", {.faults = {.partitions = true}, .bad_links = true});
+  return RegionsTask("3b-network", {.faults = {.partitions = true}, .bad_links = true});
 }
 Task RegionCrash() {
-  return SimTask("3b-crash", {.faults = {.crashes = true, .kills = true, .partitions = true},
-                              .bad_links = true});
+  return RegionsTask("3b-crash", {.faults = {.crashes = true, .kills = true, .partitions = true},
+                                  .bad_links = true});
 }
 Task RegionSnapshot() {
-  return SimTask("3b-snapshot", {.faults = {.crashes = true, .kills = true, .partitions = true},
-                                 .bad_links = true,
-                                 .compaction = true});
+  return RegionsTask("3b-snapshot", {.faults = {.crashes = true, .kills = true, .partitions = true},
+                                     .bad_links = true,
+                                     .compaction = true});
 }
 
 }  // namespace tinykv::grading

@@ -8,7 +8,7 @@
 namespace tinykv::lsm {
 namespace {
 
-std::string NumberedKey(uint64_t number) { return Concat("k", 1'000'000 + number); }
+std::string TieredKey(uint64_t number) { return Concat("k", 1'000'000 + number); }
 
 class TieredPlannerTest : public DBTest {
  protected:
@@ -34,24 +34,24 @@ class TieredPlannerTest : public DBTest {
   // Puts the keys below `count` in a scattered order.
   void Fill(uint64_t count) {
     for (uint64_t i = 0; i < count; ++i) {
-      ASSERT_TRUE(TryPut(NumberedKey(i * 7919 % count), value_, {.sync = false}).ok());
+      ASSERT_TRUE(TryPut(TieredKey(i * 7919 % count), value_, {.sync = false}).ok());
       background_.RunUntilIdle();
     }
   }
   void DeleteEach(uint64_t begin, uint64_t end) {
-    for (uint64_t i = begin; i < end; ++i) Delete(NumberedKey(i));
+    for (uint64_t i = begin; i < end; ++i) Delete(TieredKey(i));
     background_.RunUntilIdle();
   }
   void DeleteRange(uint64_t begin, uint64_t end) {
     WriteBatch batch;
-    batch.DeleteRange(0, NumberedKey(begin), NumberedKey(end));
+    batch.DeleteRange(0, TieredKey(begin), TieredKey(end));
     ASSERT_TRUE(db_->Write({}, batch).ok());
   }
   // Ingests 20 keys that are 100 apart.
   void IngestFrom(uint64_t first, std::string_view suffix = "") {
     const auto writer = TableWriter::Create(options_, "table").value();
     for (uint64_t i = 0; i < 20; ++i) {
-      ASSERT_TRUE(writer->Add(Concat(NumberedKey(first + 100 * i), suffix), value_).ok());
+      ASSERT_TRUE(writer->Add(Concat(TieredKey(first + 100 * i), suffix), value_).ok());
     }
     ASSERT_TRUE(writer->Finish().ok());
     ASSERT_TRUE(db_->Ingest({.files = {{0, "table"}}}).ok());
@@ -92,11 +92,11 @@ TEST(PushDown, DividesASeedThatOverlapsTooMuch) {
   const Options options = {.table_bytes = 100};
   Levels levels = {{}, {FakeTable(1, "a", "z")}, {}};
   for (uint64_t i = 0; i < 60; ++i) {
-    levels[2].push_back(FakeTable(2 + i, NumberedKey(i), NumberedKey(i)));
+    levels[2].push_back(FakeTable(2 + i, TieredKey(i), TieredKey(i)));
   }
   const PlannedCompaction plan = PushDown({options, levels}, {1, levels[1]}, kAnyRatio);
   EXPECT_EQ(NumbersOf(InputsOf(*plan.compaction)), std::vector<FileNumber>{1});
-  EXPECT_EQ(plan.cuts, (std::vector{NumberedKey(24), NumberedKey(48)}));
+  EXPECT_EQ(plan.cuts, (std::vector{TieredKey(24), TieredKey(48)}));
 }
 
 TEST_F(TieredPlannerTest, ASweepThatFindsDamageDoesNotStopWrites) {
@@ -140,7 +140,7 @@ TEST_F(TieredPlannerTest, MovesDisjointIngestionsToTheLastLevel) {
 
 TEST_F(TieredPlannerTest, CombinesTinyTables) {
   for (uint64_t i = 0; i < 8 * kLevel0Width; ++i) {
-    Put(NumberedKey(i), "");
+    Put(TieredKey(i), "");
     Flush();
   }
   background_.RunUntilIdle();
@@ -177,9 +177,9 @@ TEST_F(TieredPlannerTest, DropsMuchGarbageWhileBusy) {
 TEST_F(TieredPlannerTest, MergesLevelsWhenIdleAndThenRests) {
   Fill(5000);
   Tick(3 * kIdleTicks, /*is_busy=*/true);
-  EXPECT_GT(BlocksOfSeek(NumberedKey(2500)), 3u);
+  EXPECT_GT(BlocksOfSeek(TieredKey(2500)), 3u);
   BeIdle();
-  EXPECT_EQ(BlocksOfSeek(NumberedKey(2500)), 1u);
+  EXPECT_EQ(BlocksOfSeek(TieredKey(2500)), 1u);
   const uint64_t changes = disk_.changes();
   Tick(10 * kIdleTicks);
   EXPECT_EQ(disk_.changes(), changes);
@@ -188,9 +188,9 @@ TEST_F(TieredPlannerTest, MergesLevelsWhenIdleAndThenRests) {
 TEST_F(TieredPlannerTest, MergesLevelsThatAreMostlyScanned) {
   Fill(5000);
   Tick(3 * kIdleTicks, /*is_busy=*/true);
-  for (int i = 0; i < 100; ++i) ASSERT_GT(BlocksOfSeek(NumberedKey(2500)), 3u);
+  for (int i = 0; i < 100; ++i) ASSERT_GT(BlocksOfSeek(TieredKey(2500)), 3u);
   Tick(3 * kIdleTicks, /*is_busy=*/true);
-  EXPECT_EQ(BlocksOfSeek(NumberedKey(2500)), 1u);
+  EXPECT_EQ(BlocksOfSeek(TieredKey(2500)), 1u);
 }
 
 TEST_F(TieredPlannerTest, ClearsTheFrontOfAQueueWhileBusy) {
@@ -200,9 +200,9 @@ TEST_F(TieredPlannerTest, ClearsTheFrontOfAQueueWhileBusy) {
   Put("z", "after the queue");
   DeleteEach(9000, 10'000);
   const uint64_t before = Rewritten();
-  for (int i = 0; i < 100; ++i) ASSERT_GT(BlocksOfSeek(NumberedKey(9000)), 100u);
+  for (int i = 0; i < 100; ++i) ASSERT_GT(BlocksOfSeek(TieredKey(9000)), 100u);
   Tick(1, /*is_busy=*/true);
-  EXPECT_LE(BlocksOfSeek(NumberedKey(9000)), 3u);
+  EXPECT_LE(BlocksOfSeek(TieredKey(9000)), 3u);
   EXPECT_LT(Rewritten() - before, Size() / 10);
   EXPECT_EQ(ScanForward().size(), 19'002u);
 }
@@ -211,7 +211,7 @@ TEST_F(TieredPlannerTest, ReclaimsEvenLittleGarbageOnRequest) {
   Fill(10'000);
   CompactAll();
   const uint64_t before = Size();
-  for (uint64_t i = 0; i < 10'000; i += 100) Delete(NumberedKey(i));
+  for (uint64_t i = 0; i < 10'000; i += 100) Delete(TieredKey(i));
   BeIdle();
   EXPECT_GT(Size(), before);
   db_->Reclaim();
@@ -261,8 +261,8 @@ TEST_F(ServerOptionsTest, AVersionedIngestedTableIsSkippedByItsFilter) {
   options_.table_is_versioned = true;
   Open();
   IngestFrom(0, "version1");
-  EXPECT_EQ(BlocksOfSeek("", {.prefix = NumberedKey(150)}), 0u);
-  EXPECT_EQ(ScanForward({.prefix = NumberedKey(100)}).size(), 1u);
+  EXPECT_EQ(BlocksOfSeek("", {.prefix = TieredKey(150)}), 0u);
+  EXPECT_EQ(ScanForward({.prefix = TieredKey(100)}).size(), 1u);
 }
 
 TEST_F(ServerOptionsTest, IndexesAndFiltersShareTheCache) {
@@ -273,7 +273,7 @@ TEST_F(ServerOptionsTest, IndexesAndFiltersShareTheCache) {
   EXPECT_GT(db_->GetStatistics().index_bytes, options_.block_cache_bytes);
   options_.cache_includes_indexes = true;
   Open();
-  for (uint64_t i = 0; i < 10'000; i += 7) ASSERT_EQ(Get(NumberedKey(i)), value_);
+  for (uint64_t i = 0; i < 10'000; i += 7) ASSERT_EQ(Get(TieredKey(i)), value_);
   const Statistics statistics = db_->GetStatistics();
   EXPECT_GT(statistics.block_cache_bytes, 0u);
   EXPECT_LE(statistics.block_cache_bytes + statistics.index_bytes, options_.block_cache_bytes);

@@ -7,7 +7,7 @@
 namespace tinykv::lsm {
 namespace {
 
-std::string NumberedKey(int number) {
+std::string BuilderKey(int number) {
   return EncodeInternalKey({"key" + std::to_string(10000 + number), 1, ValueType::kPut});
 }
 
@@ -16,15 +16,15 @@ TEST(TableBuilder, KnowsItsRangeAndCount) {
   StringWritableFile file(content);
   TableBuilder builder(Options(), file);
   EXPECT_EQ(builder.entries(), 0u);
-  for (int i = 0; i < 10; ++i) ASSERT_TRUE(builder.Add(NumberedKey(i), "v").ok());
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(builder.Add(BuilderKey(i), "v").ok());
   EXPECT_EQ(builder.entries(), 10u);
-  EXPECT_EQ(builder.smallest(), NumberedKey(0));
-  EXPECT_EQ(builder.largest(), NumberedKey(9));
+  EXPECT_EQ(builder.smallest(), BuilderKey(0));
+  EXPECT_EQ(builder.largest(), BuilderKey(9));
 }
 
 TEST(TableBuilder, WritesEqualFilesFromEqualInput) {
   std::vector<ModelEntry> entries;
-  for (int i = 0; i < 1000; ++i) entries.push_back({NumberedKey(i), std::to_string(i)});
+  for (int i = 0; i < 1000; ++i) entries.push_back({BuilderKey(i), std::to_string(i)});
   EXPECT_EQ(BuildTable(Options(), entries), BuildTable(Options(), entries));
 }
 
@@ -36,9 +36,9 @@ TEST(TableBuilder, KeepsTheFirstErrorOfItsFile) {
   TableBuilder builder(options, file);
   absl::Status status;
   for (int i = 0; i < 1000 && status.ok(); ++i)
-    status = builder.Add(NumberedKey(i), std::string(10000, 'v'));
+    status = builder.Add(BuilderKey(i), std::string(10000, 'v'));
   EXPECT_EQ(status.code(), absl::StatusCode::kResourceExhausted);
-  EXPECT_EQ(builder.Add(NumberedKey(2000), ""), status);
+  EXPECT_EQ(builder.Add(BuilderKey(2000), ""), status);
   EXPECT_EQ(builder.Finish(), status);
 }
 

@@ -49,7 +49,7 @@ std::optional<ModelEntry> Expected(const std::vector<ModelEntry>& entries,
   return std::nullopt;
 }
 
-std::optional<ModelEntry> Get(const Table& table, const std::string& target) {
+std::optional<ModelEntry> GetFromTable(const Table& table, const std::string& target) {
   std::optional<ModelEntry> result;
   const absl::Status status =
       table.Get(target, true, [&](const ParsedInternalKey& key, std::string_view value) {
@@ -61,7 +61,7 @@ std::optional<ModelEntry> Get(const Table& table, const std::string& target) {
 
 void ExpectGetAgrees(const Table& table, const std::vector<ModelEntry>& entries,
                      const std::string& target) {
-  const auto got = Get(table, target);
+  const auto got = GetFromTable(table, target);
   const auto expected = Expected(entries, target);
   ASSERT_EQ(got.has_value(), expected.has_value()) << Quote(target);
   if (!got) return;
@@ -116,7 +116,7 @@ TEST(Table, FindsItsKeysWithEveryBlockSize) {
     ASSERT_TRUE(table.ok()) << table.status();
     const auto iterator = (*table)->NewIterator(true);
     for (const ModelEntry& entry : entries) {
-      ASSERT_TRUE(Get(**table, entry.key).has_value());
+      ASSERT_TRUE(GetFromTable(**table, entry.key).has_value());
       iterator->Seek(entry.key);
       ASSERT_TRUE(iterator->Valid());
       ASSERT_EQ(iterator->key(), entry.key);

@@ -12,7 +12,7 @@ using std::chrono::milliseconds;
 const RaftOptions kWithLease = {
     .id = 1, .check_quorum = true, .lease = LeaseOptions{.tick_interval = milliseconds(100)}};
 
-void ExpectRefused(const RaftOptions& options, std::string_view name) {
+void ExpectInvalid(const RaftOptions& options, std::string_view name) {
   const absl::Status status = Validate(options);
   EXPECT_EQ(status.code(), absl::StatusCode::kInvalidArgument) << name;
   EXPECT_NE(MessageOf(status).find(name), std::string_view::npos) << status;
@@ -24,23 +24,23 @@ TEST(RaftOptions, NeedOnlyAnId) {
 }
 
 TEST(RaftOptions, AreNamedIfTheyAreInvalid) {
-  ExpectRefused({}, "id is 0");
-  ExpectRefused({.id = 1, .heartbeat_ticks = 0}, "heartbeat_ticks");
-  ExpectRefused({.id = 1, .election_ticks = 3, .heartbeat_ticks = 3}, "election_ticks is 3");
-  ExpectRefused({.id = 1, .flow = {.in_flight_messages_max = 0}}, "in_flight_messages_max");
-  ExpectRefused({.id = 1, .snapshot_ticks_max = 0}, "snapshot_ticks_max");
+  ExpectInvalid({}, "id is 0");
+  ExpectInvalid({.id = 1, .heartbeat_ticks = 0}, "heartbeat_ticks");
+  ExpectInvalid({.id = 1, .election_ticks = 3, .heartbeat_ticks = 3}, "election_ticks is 3");
+  ExpectInvalid({.id = 1, .flow = {.in_flight_messages_max = 0}}, "in_flight_messages_max");
+  ExpectInvalid({.id = 1, .snapshot_ticks_max = 0}, "snapshot_ticks_max");
 }
 
 TEST(RaftOptions, ALeaseNeedsCheckQuorumAndLimitedDrift) {
   RaftOptions options = kWithLease;
   options.check_quorum = false;
-  ExpectRefused(options, "check_quorum");
+  ExpectInvalid(options, "check_quorum");
   options = kWithLease;
   options.lease->clock_drift_percent = 100;
-  ExpectRefused(options, "clock_drift_percent is 100");
+  ExpectInvalid(options, "clock_drift_percent is 100");
   options = kWithLease;
   options.lease->tick_interval = Duration::zero();
-  ExpectRefused(options, "tick_interval");
+  ExpectInvalid(options, "tick_interval");
 }
 
 TEST(LeaseDuration, IsOneTickShorterThanTheShortestElectionTimeout) {

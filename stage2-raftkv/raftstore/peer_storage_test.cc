@@ -18,7 +18,7 @@ using raft::Index;
 using raft::Ready;
 using raft::Term;
 
-std::vector<raft::Entry> Entries(Index first, const std::vector<Term>& terms) {
+std::vector<raft::Entry> StoredEntries(Index first, const std::vector<Term>& terms) {
   std::vector<raft::Entry> entries;
   for (const Term term : terms) {
     const Index index = first + entries.size();
@@ -29,7 +29,7 @@ std::vector<raft::Entry> Entries(Index first, const std::vector<Term>& terms) {
 
 // Returns a text such as "5/5: 6/6 7/6; term 6 vote 1 commit 5 applied 5/5". It begins with the
 // last included entry and the entries of the log. Each entry is written as INDEX/TERM.
-std::string Describe(const LoadedPeer& loaded) {
+std::string DescribeStored(const LoadedPeer& loaded) {
   const raft::StoredState& raft = loaded.raft;
   std::string text = Concat(raft.last_included.index, '/', raft.last_included.term, ':');
   for (const raft::Entry& entry : raft.entries) {
@@ -53,7 +53,7 @@ class PeerStorageTest : public StartedStoreTest {
     auto loaded = PeerStorage::Load(machine_.engines(), 1);
     if (!loaded.ok()) return loaded.status().ToString();
     storage_ = std::make_unique<PeerStorage>(1, *loaded);
-    return Describe(*loaded);
+    return DescribeStored(*loaded);
   }
   std::string LoadAfterPowerLoss() {
     LosePowerAndOpen();
@@ -75,7 +75,7 @@ class PeerStorageTest : public StartedStoreTest {
   void Save(Ready ready) { ASSERT_TRUE(TrySave(std::move(ready)).ok()); }
   void SaveEntries(Index first, const std::vector<Term>& terms) {
     Save({.hard_state = HardState{.term = terms.back(), .vote = 1, .commit = 5},
-          .entries = Entries(first, terms)});
+          .entries = StoredEntries(first, terms)});
   }
 
   // Writes an apply state, as the applier does.
@@ -97,7 +97,7 @@ class PeerStorageTest : public StartedStoreTest {
 
 TEST_F(PeerStorageTest, LoadsWhatWasSaved) {
   Save({.hard_state = HardState{.term = 7, .vote = 2, .commit = 6},
-        .entries = Entries(6, {6, 6, 7})});
+        .entries = StoredEntries(6, {6, 6, 7})});
   EXPECT_EQ(LoadAfterPowerLoss(), "5/5: 6/6 7/6 8/7; term 7 vote 2 commit 6 applied 5/5");
 }
 
@@ -105,7 +105,7 @@ TEST_F(PeerStorageTest, KeepsStateThatAReadyDoesNotContain) {
   SaveEntries(6, {6, 6});
   Save({.hard_state = HardState{.term = 7, .vote = 3, .commit = 6}});
   EXPECT_EQ(Load(), "5/5: 6/6 7/6; term 7 vote 3 commit 6 applied 5/5");
-  Save({.entries = Entries(8, {7})});
+  Save({.entries = StoredEntries(8, {7})});
   EXPECT_EQ(Load(), "5/5: 6/6 7/6 8/7; term 7 vote 3 commit 6 applied 5/5");
 }
 
@@ -120,7 +120,7 @@ TEST_F(PeerStorageTest, ACommitIndexAloneIsStoredWithTheNextReady) {
   lsm::WriteBatch batch;
   storage_->SaveReady({.hard_state = HardState{.term = 6, .vote = 1, .commit = 7}}, batch);
   EXPECT_TRUE(batch.empty());
-  Save({.entries = Entries(8, {6})});
+  Save({.entries = StoredEntries(8, {6})});
   EXPECT_EQ(Load(), "5/5: 6/6 7/6 8/6; term 6 vote 1 commit 7 applied 5/5");
 }
 
@@ -141,8 +141,9 @@ TEST_F(PeerStorageTest, PowerLossAtEveryFileOperationLeavesWholeReadys) {
   };
   const Ready readies[] = {
       {.hard_state = HardState{.term = 6, .vote = 1, .commit = 5},
-       .entries = Entries(6, {6, 6, 6})},
-      {.hard_state = HardState{.term = 7, .vote = 1, .commit = 5}, .entries = Entries(7, {7})},
+       .entries = StoredEntries(6, {6, 6, 6})},
+      {.hard_state = HardState{.term = 7, .vote = 1, .commit = 5},
+       .entries = StoredEntries(7, {7})},
       {.hard_state = HardState{.term = 8, .vote = 1, .commit = 5}},
   };
   bool was_interrupted = true;
@@ -242,7 +243,7 @@ TEST_F(PeerStorageTest, ASnapshotReplacesTheWholeLog) {
   Save(SnapshotReady({20, 8}, {.term = 9, .vote = 3, .commit = 20}));
   EXPECT_EQ(LoadAfterPowerLoss(), "20/8:; term 9 vote 3 commit 20 applied 20/8");
   EXPECT_FALSE(Scan(machine_.raft(), kLogFamily).contains(LogKey(1, 8)));
-  Save({.entries = Entries(21, {9})});
+  Save({.entries = StoredEntries(21, {9})});
   EXPECT_EQ(LoadAfterPowerLoss(), "20/8: 21/9; term 9 vote 3 commit 20 applied 20/8");
 }
 
@@ -258,7 +259,7 @@ TEST_F(PeerStorageTest, ALogFromBeforeTheSnapshotIsReplacedForGood) {
   EXPECT_FALSE(Scan(machine_.raft(), kLogFamily).contains(LogKey(1, 8)));
   // A second crash does not lose what the peer stores from now on.
   Save({.hard_state = HardState{.term = 9, .vote = 2, .commit = 20},
-        .entries = Entries(21, {8, 9})});
+        .entries = StoredEntries(21, {8, 9})});
   EXPECT_EQ(LoadAfterPowerLoss(), "20/8: 21/8 22/9; term 9 vote 2 commit 20 applied 20/8");
 }
 
@@ -314,7 +315,7 @@ TEST_F(PeerStorageTest, EntriesOfAReplacedTailAreNotMistakenForTheLog) {
     } else {
       Save(SnapshotReady({11, 7}, {.term = 7, .vote = 1, .commit = 11}));
     }
-    Save({.entries = Entries(12, {7, 7})});
+    Save({.entries = StoredEntries(12, {7, 7})});
     EXPECT_EQ(LoadAfterPowerLoss(), "11/7: 12/7 13/7; term 7 vote 1 commit 11 applied 11/7");
   }
 }

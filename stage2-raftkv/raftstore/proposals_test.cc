@@ -12,7 +12,7 @@
 namespace tinykv::raftstore {
 namespace {
 
-constexpr uint64_t kAll = std::numeric_limits<uint64_t>::max();
+constexpr uint64_t kAllProposals = std::numeric_limits<uint64_t>::max();
 
 class ProposalQueueTest : public testing::Test {
  protected:
@@ -94,7 +94,7 @@ TEST_F(ProposalQueueTest, GivesUpOldProposalsInOrder) {
   EXPECT_EQ(Answers(), (Strings{"6 stale", "7 stale"}));
   EXPECT_TRUE(Take(8, 2));
   Add(9, 2, 13);
-  queue_.GiveUp(kAll, "the end");
+  queue_.GiveUp(kAllProposals, "the end");
   EXPECT_EQ(Answers(), (Strings{"8 ok", "9 stale"}));
 }
 

@@ -19,7 +19,7 @@
 namespace tinykv {
 namespace {
 
-using Batch = kvextpb::CallBatch;
+using CallBatch = kvextpb::CallBatch;
 using std::chrono::hours;
 
 // MovedClock stands still until a test moves it.
@@ -61,7 +61,7 @@ class ShortcutsTest : public testing::Test {
   }
 
   static bool Offer(CallStream& stream, StreamedGet& get, Duration timeout = hours(1),
-                    Batch::Method method = Batch::RawGet) {
+                    CallBatch::Method method = CallBatch::RawGet) {
     Shortcuts::Call call = {get.request, get.response, timeout,
                             [&get](const grpc::Status& status) { get.status.set_value(status); }};
     const CallStream::Added added = stream.Add(method, call);
@@ -76,17 +76,17 @@ class ShortcutsTest : public testing::Test {
   }
 
   StreamedGet& Send(const std::string& key, Duration timeout = hours(1),
-                    Batch::Method method = Batch::RawGet) {
+                    CallBatch::Method method = CallBatch::RawGet) {
     StreamedGet& get = gets_.emplace_back(key);
     TKV_CHECK(Offer(*stream_, get, timeout, method));
     return get;
   }
 
-  grpc::StatusCode EndAfter(const Batch& batch) {
+  grpc::StatusCode EndAfter(const CallBatch& batch) {
     grpc::ClientContext context;
     const auto stream = stub_->BatchCalls(&context);
     stream->WriteLast(batch, {});
-    for (Batch answer; stream->Read(&answer);) continue;
+    for (CallBatch answer; stream->Read(&answer);) continue;
     return stream->Finish().error_code();
   }
 
@@ -123,8 +123,8 @@ TEST_F(ShortcutsTest, ABurstEndsBeforeItsThreadWaits) {
 
 TEST_F(ShortcutsTest, AnErrorEndsOnlyItsCall) {
   Open();
-  EXPECT_EQ(Send("k", hours(1), Batch::KvGet).Wait(), grpc::UNIMPLEMENTED);
-  EXPECT_EQ(Send("k", hours(1), static_cast<Batch::Method>(99)).Wait(), grpc::UNIMPLEMENTED);
+  EXPECT_EQ(Send("k", hours(1), CallBatch::KvGet).Wait(), grpc::UNIMPLEMENTED);
+  EXPECT_EQ(Send("k", hours(1), static_cast<CallBatch::Method>(99)).Wait(), grpc::UNIMPLEMENTED);
   EXPECT_EQ(Send("").Wait(), grpc::OK);  // Both messages are empty.
 }
 
@@ -159,10 +159,10 @@ TEST_F(ShortcutsTest, AnUnusedStreamEnds) {
 }
 
 TEST_F(ShortcutsTest, TheServerRefusesWrongBatches) {
-  Batch batch;
+  CallBatch batch;
   for (int i = 0; i < kCallBatchCallsMax; ++i) AddPart({}, batch);
   EXPECT_EQ(EndAfter(batch), grpc::OK);
-  Batch too_many = batch;
+  CallBatch too_many = batch;
   AddPart({}, too_many);
   EXPECT_EQ(EndAfter(too_many), grpc::INVALID_ARGUMENT);
   batch.set_sizes(0, kCallBatchRequestBytesMax);

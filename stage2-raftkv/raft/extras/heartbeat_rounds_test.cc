@@ -7,7 +7,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-const Membership kThree = {1, 2, 3};
+const Membership kThreeMembers = {1, 2, 3};
 
 TEST(HeartbeatRounds, ReturnsNothingBeforeTheFirstRound) {
   const HeartbeatRounds rounds;
@@ -19,10 +19,10 @@ TEST(HeartbeatRounds, ReturnsNothingBeforeTheFirstRound) {
 TEST(HeartbeatRounds, ConfirmsARoundWithAMajorityThatIncludesTheLeader) {
   HeartbeatRounds rounds;
   const uint64_t one = rounds.Begin(milliseconds(10));
-  EXPECT_EQ(rounds.Confirmed(kThree, 1), 0u);
+  EXPECT_EQ(rounds.Confirmed(kThreeMembers, 1), 0u);
   rounds.Acknowledge(2, one);
-  EXPECT_EQ(rounds.Confirmed(kThree, 1), one);
-  EXPECT_EQ(rounds.ConfirmedAt(kThree, 1), milliseconds(10));
+  EXPECT_EQ(rounds.Confirmed(kThreeMembers, 1), one);
+  EXPECT_EQ(rounds.ConfirmedAt(kThreeMembers, 1), milliseconds(10));
   EXPECT_EQ(rounds.Confirmed({1, 2, 3, 4}, 1), 0u);
 }
 
@@ -49,7 +49,7 @@ TEST(HeartbeatRounds, IgnoresALateAnswer) {
   const uint64_t two = rounds.Begin(milliseconds(20));
   rounds.Acknowledge(2, two);
   rounds.Acknowledge(2, one);
-  EXPECT_EQ(rounds.Confirmed(kThree, 1), two);
+  EXPECT_EQ(rounds.Confirmed(kThreeMembers, 1), two);
 }
 
 TEST(HeartbeatRounds, IgnoresAnswersToRoundsThatDoNotExist) {
@@ -57,14 +57,14 @@ TEST(HeartbeatRounds, IgnoresAnswersToRoundsThatDoNotExist) {
   const uint64_t one = rounds.Begin(milliseconds(10));
   rounds.Acknowledge(2, 0);
   rounds.Acknowledge(2, one + 1);
-  EXPECT_EQ(rounds.Confirmed(kThree, 1), 0u);
+  EXPECT_EQ(rounds.Confirmed(kThreeMembers, 1), 0u);
 }
 
 TEST(HeartbeatRounds, CountsOnlyMembers) {
   HeartbeatRounds rounds;
   const uint64_t one = rounds.Begin(milliseconds(10));
   rounds.Acknowledge(9, one);
-  EXPECT_EQ(rounds.Confirmed(kThree, 1), 0u);
+  EXPECT_EQ(rounds.Confirmed(kThreeMembers, 1), 0u);
 }
 
 TEST(HeartbeatRounds, ForgetsWhenAnOldRoundBeganButNotThatItIsConfirmed) {
@@ -72,8 +72,8 @@ TEST(HeartbeatRounds, ForgetsWhenAnOldRoundBeganButNotThatItIsConfirmed) {
   const uint64_t one = rounds.Begin(milliseconds(10));
   rounds.Acknowledge(2, one);
   for (int i = 0; i < 1000; ++i) rounds.Begin(milliseconds(20));
-  EXPECT_EQ(rounds.Confirmed(kThree, 1), one);
-  EXPECT_EQ(rounds.ConfirmedAt(kThree, 1), std::nullopt);
+  EXPECT_EQ(rounds.Confirmed(kThreeMembers, 1), one);
+  EXPECT_EQ(rounds.ConfirmedAt(kThreeMembers, 1), std::nullopt);
 }
 
 }  // namespace

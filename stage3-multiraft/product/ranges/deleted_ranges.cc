@@ -39,7 +39,7 @@ DeletedRange Joined(const DeletedRange& a, const DeletedRange& b) {
   return both;
 }
 
-const char* TextOf(DeletedRange::Cause cause) {
+const char* CauseText(DeletedRange::Cause cause) {
   switch (cause) {
     case DeletedRange::Deletion:
       return "was deleted with its history";
@@ -118,7 +118,7 @@ absl::Status CheckUnbroken(const rangepb::DeletedRanges& all, const DeletedRange
 }
 
 std::string BreakText(DeletedRange::Cause cause, uint64_t timestamp) {
-  return Concat(TextOf(cause), " at ", timestamp);
+  return Concat(CauseText(cause), " at ", timestamp);
 }
 
 absl::StatusOr<rangepb::DeletedRanges> ParseDeletions(const std::string& record) {

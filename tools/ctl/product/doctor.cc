@@ -28,7 +28,7 @@ struct Finding {
   bool is_note = false;    // It is worth knowing, but no problem.
 };
 
-std::string StoresText(const std::set<StoreId>& stores) {
+std::string NamesOfStores(const std::set<StoreId>& stores) {
   return Concat(stores.size() == 1 ? "store " : "stores ", absl::StrJoin(stores, ", "));
 }
 
@@ -201,21 +201,22 @@ class Examination {
     }
     const auto is_voter = [&](StoreId store) { return !learners.contains(store); };
     if (2 * std::ranges::count_if(missing, is_voter) >= raftstore::VotersIn(region.region)) {
-      return {"no majority without " + StoresText(missing),
-              Concat("start or repair ", StoresText(missing), ". If the data there is lost, run: ",
-                     has_scheduler_ ? "tinykv-ctl recover stores " + absl::StrJoin(missing, " ")
-                                    : "tinykv-ctl directory dump"),
-              true};
+      return {
+          "no majority without " + NamesOfStores(missing),
+          Concat("start or repair ", NamesOfStores(missing), ". If the data there is lost, run: ",
+                 has_scheduler_ ? "tinykv-ctl recover stores " + absl::StrJoin(missing, " ")
+                                : "tinykv-ctl directory dump"),
+          true};
     }
     if (region.store_id == 0)
       return {"no leader", "wait some seconds; then check the network between the stores", true};
     if (!learners.empty()) {
-      return {"a new peer that has not caught up on " + StoresText(learners),
+      return {"a new peer that has not caught up on " + NamesOfStores(learners),
               "wait. If this lasts, check the network and the disk there, or run: tinykv-ctl "
               "region remove-peer REGION STORE"};
     }
     if (!missing.empty()) {
-      return {"no working peer on " + StoresText(missing),
+      return {"no working peer on " + NamesOfStores(missing),
               "stop no other store until tinykv-ctl region list succeeds"};
     }
     if (peers >= replicas_) return {};

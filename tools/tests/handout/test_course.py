@@ -9,7 +9,8 @@ from tinykv import course
 from tinykv.console import Failure
 from tinykv.course import Course
 from tinykv.grade import points
-from tinykv.handout import tree
+from tinykv.handout import tree, trim
+from tinykv.lint import names
 from tinykv.workspace import EDITABLE, here
 
 from ..helpers import ScratchTest
@@ -50,6 +51,26 @@ class ThisCourseTest(ScratchTest):
         self.assertEqual([name for name in made if name.startswith(later)], [])
         self.assertEqual([part.id for part in points.load(self.workspace).parts], ["1"])
         self.assert_modules_load(made)
+
+    def test_no_batch_makes_a_part_compile_more_of_a_students_files(self):
+        made = tree.released_tree(here(), Course("open"))
+        editable = set(made[EDITABLE].text.split())
+        cmake = {name: file.text for name, file in made.items() if name.endswith(trim.CMAKE)}
+        commands = [one for one in trim.commands_of(cmake) if one.target]
+
+        def students_files(program, batches):
+            def uses(target):
+                mates = [name for batch in batches if target in batch for name in batch]
+                return [*mates, *(w for one in commands if one.target == target for w in one.words)]
+
+            needed = trim.closure([program], uses)
+            return {path for one in commands if one.target in needed for path in one.files()} & editable
+
+        batches = list(names.large_batches(here().root).values())
+        for program in (part.program for part in points.load(here()).parts):
+            self.assertEqual(students_files(program, batches), students_files(program, []), program)
+        wrong = [["stage4_mvcc", "stage4_txn"]]
+        self.assertGreater(students_files("grade-4a", wrong), students_files("grade-4a", []))
 
     def test_a_course_may_begin_at_stage_3(self):
         made = tree.released_tree(here(), Course("open", solved=("1", "2")))

@@ -222,6 +222,8 @@ const char* where = "// Nobody";
         static = "\nstatic int F() {}\n"
         found = self.findings(names.separate_names, lsm__a_cc=static, lsm__b_cc=static)
         self.assertEqual(found, [clash.format("F")])
+        self.file(names.BATCHES, "tinykv_large_batch(both t\n  u)")
+        self.assertEqual(len(self.findings(names.separate_names, lsm__a_cc=static, lsm__c_cc=static)), 1)
         self.file("HANDOUT")
         self.assertEqual(self.findings(names.separate_names, lsm__a_cc=static, lsm__b_cc=static), [])
 

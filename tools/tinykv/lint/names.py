@@ -1,7 +1,7 @@
 """The house rule on names in unnamed namespaces.
 
-A unity build compiles several files of a target together. If local functions of two files have the
-same name, they silently become overloads, so a call may choose the wrong one.
+A unity build compiles the files of one or more targets together. If local functions of two files
+have the same name, they silently become overloads, so a call may choose the wrong one.
 """
 
 from __future__ import annotations
@@ -13,8 +13,12 @@ from pathlib import Path
 from .. import cpp_text
 from ..workspace import Workspace
 
-# A call such as tinykv_test(NAME SOURCES a_test.cc DEPENDS …). The group begins with the sources.
-TARGET = re.compile(r"\b(?:tinykv_(?:library|program|server|test)|lsm_layer)\([^)]*?\bSOURCES\s([^)]*)")
+# A call such as tinykv_test(NAME SOURCES a_test.cc DEPENDS …). The second group begins with the sources.
+TARGET = re.compile(
+    r"\b(?:tinykv_(?:library|program|server|test)|lsm_layer)\(([\w-]*)[^)]*?\bSOURCES\s([^)]*)"
+)
+BATCHES = "common/cmake/batches.cmake"
+LARGE_BATCH = re.compile(r"^ *tinykv_large_batch\((\w+)([^)]*)\)", re.MULTILINE)
 
 # Each file with this ending has its own named namespace, so its local names cannot clash.
 TASK = "_task.cc"
@@ -25,26 +29,37 @@ STATIC_FUNCTION = re.compile(r"^static\b[^=;{}()]*?\b(\w+)\(", re.MULTILINE)
 
 
 def separate_names(root: Path, sources: Iterable) -> Iterator[str]:
-    """Reports local functions and constants that have the same name in two files of a target.
+    """Reports local functions and constants that have the same name in two files of a batch.
 
     In a hand-out, CMake compiles each file of the students alone.
     """
     if Workspace(root).is_handout:
         return
     by_path = {str(source.path): source for source in sources}
+    batch_of = {name: batch for batch, names in large_batches(root).items() for name in names}
+    batches: dict[str, list] = {}
     for folder in sorted({parent for source in by_path.values() for parent in source.path.parents}):
-        for words in arguments_of_targets(root / folder / "CMakeLists.txt"):
+        for target, words in targets_in(root / folder / "CMakeLists.txt"):
             names = [word for word in words if word.endswith(".cc")]
             paths = [str(folder / name) for name in names if not name.endswith(TASK)]
-            yield from repeated([by_path[path] for path in paths if path in by_path])
+            batch = batches.setdefault(batch_of.get(target, target), [])
+            batch += [by_path[path] for path in paths if path in by_path]
+    for batch in batches.values():
+        yield from repeated(batch)
 
 
-def arguments_of_targets(cmake_file: Path) -> Iterator[list[str]]:
-    """Returns the arguments after SOURCES for each target of a CMakeLists.txt."""
-    if cmake_file.is_file():
-        text = re.sub(r"#[^\n]*", "", cmake_file.read_text(encoding="utf-8"))
-        for match in TARGET.finditer(text):
-            yield match[1].split()
+def large_batches(root: Path) -> dict[str, list[str]]:
+    """Returns the targets of each batch that has several."""
+    text = (root / BATCHES).read_text(encoding="utf-8") if (root / BATCHES).is_file() else ""
+    return {batch: targets.split() for batch, targets in LARGE_BATCH.findall(text)}
+
+
+def targets_in(cmake_file: Path) -> list[tuple[str, list[str]]]:
+    """Returns the name of each target of a CMakeLists.txt, and its arguments after SOURCES."""
+    if not cmake_file.is_file():
+        return []
+    text = re.sub(r"#[^\n]*", "", cmake_file.read_text(encoding="utf-8"))
+    return [(name, arguments.split()) for name, arguments in TARGET.findall(text)]
 
 
 def repeated(sources: Iterable) -> Iterator[str]:

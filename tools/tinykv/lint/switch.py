@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from .. import cpp_text
 from ..files import is_of_product
-from .names import arguments_of_targets
+from .names import targets_in
 
 if TYPE_CHECKING:
     from .rules import Source
@@ -69,6 +69,6 @@ def gets_macro(root: Path, source: Source) -> bool:
     return all(
         KEYWORD in words
         for folder in source.path.parents
-        for words in arguments_of_targets(root / folder / "CMakeLists.txt")
+        for _, words in targets_in(root / folder / "CMakeLists.txt")
         if str(source.path.relative_to(folder)) in words
     )

@@ -267,7 +267,7 @@ absl::StatusOr<Page> RemoteCluster::ReadVersions(const std::string& start, uint6
   request.set_limit(limit);
   request.set_version(timestamp);
   TKV_ASSIGN_OR_RETURN(kvrpcpb::ScanResponse response,
-                       WaitFor(InlineExecutor(), cluster_->Call(KeySpan(start), request)));
+                       WaitFor(InlineExecutor(), cluster_->Call(tinykv::KeySpan(start), request)));
   Page page;
   page.records.reserve(response.pairs_size());
   std::string last_key;
