@@ -64,7 +64,8 @@ class ThisCourseTest(ScratchTest):
                 return [*mates, *(w for one in commands if one.target == target for w in one.words)]
 
             needed = trim.closure([program], uses)
-            return {path for one in commands if one.target in needed for path in one.files()} & editable
+            files = {path for one in commands if one.target in needed for path in one.files()}
+            return files & editable
 
         batches = list(names.large_batches(here().root).values())
         for program in (part.program for part in points.load(here()).parts):
