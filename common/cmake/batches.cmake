@@ -33,7 +33,6 @@ tinykv_large_batch(raft_tasks_batch raft_world stage2a_tasks)
 tinykv_large_batch(store_tasks_batch stage2bc_tasks stage3b_tasks)
 tinykv_large_batch(store_process_batch store_process leader_faults)
 tinykv_large_batch(scheduler_tasks_batch scheduler_world stage3c_tasks)
-tinykv_large_batch(client_tasks_batch txn_clients stage4d_tasks)
 
 # These tests become one program. Their own names are links to it.
 tinykv_large_batch(common_test wire_test common_server_test common_client_test shortcuts_test common_txn_test)

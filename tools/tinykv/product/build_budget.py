@@ -19,7 +19,7 @@ from ..workspace import Workspace
 # The budgets are in MiB, and a tenth above the sizes at which they were set. A feature that needs
 # more must first save it elsewhere.
 BUDGETS = {
-    "GNU 12 on x86_64": {"up": 195, "test": 346, "grade 1": 70},
+    "GNU 12 on x86_64": {"up": 153, "test": 253, "grade 1": 64},
 }
 
 OBJECT = re.compile(r" -o (\S+\.o) ")
