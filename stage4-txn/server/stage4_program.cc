@@ -40,7 +40,9 @@ namespace {
 
 // While a store waits for a commit timestamp, readers of the same keys wait, too. After this time,
 // it leaves the commit to the client.
-constexpr Duration kTimestampTimeout = std::chrono::milliseconds(150);
+constexpr Duration kCommitTimestampTimeout = std::chrono::milliseconds(150);
+// Nobody can get other timestamps for the store. So they must arrive from a distant scheduler, too.
+constexpr Duration kTimestampTimeout = std::chrono::milliseconds(1500);
 
 // TxnParts are what a store needs for transactions. storage_chain.h lists their storages, and
 // call_table.cc their calls.
@@ -71,7 +73,8 @@ class TxnParts {
                    .value_bytes_max = config_.limits.value_bytes},
                   {.new_timestamp = parts.new_timestamp,
                    .safe_point = [this] { return database_.OldestTimestamp(); },
-                   .clock = &SystemClock()},
+                   .clock = &SystemClock(),
+                   .commit_timestamp = parts.commit_timestamp},
                   LocksOfProduct()),
         verified_(parts.storage, handlers_, *cluster_, CollectorOfProduct()),
         raw_(RawAccess::Make(raw)),
@@ -162,11 +165,15 @@ class ClusterStore final : public RegionServer {
 
   absl::Status Begin(const ServerConfig& config, Server& server, Metrics& metrics) {
     TKV_RETURN_IF_ERROR(Start(server, metrics));
-    TKV_ASSIGN_OR_RETURN(timestamps_, TimestampClient::Open({.address = config.cluster.scheduler,
-                                                             .credentials = server.credentials(),
-                                                             .deadline = kTimestampTimeout,
-                                                             .clock = &SystemClock(),
-                                                             .executor = timers_.get()}));
+    const auto connect = [&](Duration deadline) {
+      return TimestampClient::Open({.address = config.cluster.scheduler,
+                                    .credentials = server.credentials(),
+                                    .deadline = deadline,
+                                    .clock = &SystemClock(),
+                                    .executor = timers_.get()});
+    };
+    TKV_ASSIGN_OR_RETURN(timestamps_, connect(kTimestampTimeout));
+    TKV_ASSIGN_OR_RETURN(commit_timestamps_, connect(kCommitTimestampTimeout));
     const txn::StoreParts parts = {
         .config = config,
         .server = server,
@@ -180,7 +187,8 @@ class ClusterStore final : public RegionServer {
         .store = &store(),
         .format_level = [this] { return care().format_level(); },
         .add_store_calls = [this](TikvService& service) { AddTikvCalls(service); },
-        .care = &care()};
+        .care = &care(),
+        .commit_timestamp = [this] { return commit_timestamps_->Get(); }};
     const RawAccess::Parts raw = {
         .config = config,
         .store = *this,
@@ -203,6 +211,7 @@ class ClusterStore final : public RegionServer {
   const std::unique_ptr<Executor> timers_ =
       MakeThreadExecutor({.threads = 1, .name = "timestamps"});
   std::unique_ptr<TimestampClient> timestamps_;
+  std::unique_ptr<TimestampClient> commit_timestamps_;
   std::unique_ptr<TxnParts> txn_;
 };
 

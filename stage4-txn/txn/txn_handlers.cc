@@ -149,7 +149,7 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
   const uint64_t minimum = request.min_commit_ts();
   if (minimum == kAfterAllCommits) co_return InvalidArgument("min_commit_ts is too large");
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
-  OnePhaseStorage storage(collected_, locks_.get(), commits_, new_timestamp_, request);
+  OnePhaseStorage storage(collected_, locks_.get(), commits_, commit_timestamp_, request);
   storage.plan() = {.must_commit = rules.needs_one_phase,
                     .commit_min = minimum,
                     .commit_max = rules.max_commit_ts};

@@ -56,6 +56,9 @@ struct SchedulerAnswers {
   CollectedStorage::AskSafePoint safe_point = nullptr;
   // Measures the time between the answers. If it is null, timestamps may be in the future.
   const Clock* clock = nullptr;
+  // If this is set, one-phase commits use it instead of `new_timestamp`. It should give up soon,
+  // because readers wait meanwhile.
+  TimestampSource commit_timestamp = nullptr;
 };
 
 class TxnHandlers final {
@@ -78,6 +81,7 @@ class TxnHandlers final {
         executor_(executor),
         limits_(limits),
         new_timestamp_(std::move(scheduler.new_timestamp)),
+        commit_timestamp_(scheduler.commit_timestamp ? scheduler.commit_timestamp : new_timestamp_),
         future_(new_timestamp_, scheduler.clock),
         locks_(make_locks ? make_locks({*this, executor_, latches_, new_timestamp_}) : nullptr) {}
 
@@ -179,6 +183,7 @@ class TxnHandlers final {
   Executor& executor_;
   const TxnLimits limits_;
   const TimestampSource new_timestamp_;
+  const TimestampSource commit_timestamp_;
   TimestampLimit future_;
   PendingCommits commits_{executor_};
   Latches latches_{executor_};

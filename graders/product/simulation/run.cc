@@ -34,6 +34,7 @@ class Run {
     if (const auto key = FirstDifference(data, ReadEverything())) {
       Found("key ", Quote(*key), " has changed although no client has written it");
     }
+    Reach("commit a transaction", [this] { return WriteInEachShift(); });
   }
 
  private:
@@ -86,6 +87,14 @@ class Run {
     Reach("keep three copies", [this] { return CheckCopies(cluster_); });
     Reach("remove a lost store", [this] { return RemoveLostStore(); });
     Reach("get healthy", [this] { return CheckHealth(cluster_); });
+  }
+
+  absl::Status WriteInEachShift() {
+    const auto write = [this](blocking::Transaction& txn) {
+      for (const Shift& shift : shifts_) txn.Put(shift.prefix() + "last", "written");
+      return absl::OkStatus();
+    };
+    return blocking::Run(*OpenDatabase(cluster_), write).status();
   }
 
   // The stores do this by themselves, unless they were told to leave it to the operator.

@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <thread>
+#include <utility>
 
 #include "absl/synchronization/mutex.h"
 #include "common/base/check.h"
@@ -70,7 +71,7 @@ void ReportCrashes() {
 
 class Child {
  public:
-  explicit Child(uint64_t seed) : plan_(Plan::Draw(seed)), pid_(fork()) {
+  explicit Child(Plan plan) : plan_(std::move(plan)), pid_(fork()) {
     TKV_CHECK(pid_ >= 0);
     if (pid_ > 0) return;
     outcome_of_child = outcome_;
@@ -125,7 +126,7 @@ TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
   const size_t failures_max = GTEST_FLAG_GET(fail_fast) ? 1 : kFailuresMax;
   for (uint64_t next = first; !running.empty() || (next <= last && failures < failures_max);) {
     if (running.size() < jobs && next <= last && failures < failures_max) {
-      auto child = std::make_unique<Child>(next++);
+      auto child = std::make_unique<Child>(Plan::Draw(next++));
       running[child->pid()] = std::move(child);
       continue;
     }
@@ -149,13 +150,22 @@ TEST(Simulation, TheSeedDeterminesTheRun) {
   std::vector<std::string> ballast;  // It gives the objects of the second run other addresses.
   const auto run = [&] {
     for (size_t size = 20; size < 5000; size += 20) ballast.emplace_back(size, '.');
-    const Child child(grading::FirstSeed());
+    const Child child(Plan::Draw(grading::FirstSeed()));
     waitpid(child.pid(), nullptr, 0);
     EXPECT_TRUE(child.outcome().has_passed);
     return child.outcome().hash;
   };
   const uint64_t hash = run();
   EXPECT_EQ(run(), hash);
+}
+
+// A round trip takes 55 to 220 ms.
+TEST(Simulation, TheServersMayBeFarApart) {
+  Plan plan = Plan::Draw(1);
+  plan.network_delay = std::chrono::milliseconds(110);
+  const Child child(plan);
+  waitpid(child.pid(), nullptr, 0);
+  EXPECT_TRUE(child.outcome().has_passed) << child.Report(kShownLogBytes);
 }
 
 }  // namespace
