@@ -11,6 +11,7 @@ tinykv_library(grader_task
     grader_main.cc
     history_request.cc
     property.cc
+    report_key.cc
     trace_request.cc
   DEPENDS
     common_base rapidcheck CLI11::CLI11

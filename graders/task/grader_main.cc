@@ -11,6 +11,7 @@
 #include "graders/task/crash_stack.h"
 #include "graders/task/history_request.h"
 #include "graders/task/property.h"
+#include "graders/task/report_key.h"
 #include "graders/task/task.h"
 #include "graders/task/trace_request.h"
 
@@ -86,10 +87,13 @@ int RunTask(const Task& task, const Flags& flags) {
                            {"note", NotedForReport()}});
     return 1;
   }
-  Emit(flags.result_fd, {{"event", "finished"},
-                         {"verdict", "passed"},
-                         {"seeds", flags.seeds},
-                         {"note", NotedForReport()}});
+  Json passed = {{"event", "finished"},
+                 {"verdict", "passed"},
+                 {"seeds", flags.seeds},
+                 {"note", NotedForReport()}};
+  const std::string key = ReportKeyFor(task.id, flags.seed_base, flags.seeds);
+  if (!key.empty()) passed["key"] = key;
+  Emit(flags.result_fd, passed);
   return 0;
 }
 
@@ -119,6 +123,7 @@ int GraderMain(const std::vector<Task>& tasks, int argc, char** argv) {
   app.add_option("--seeds", flags.seeds, "the number of seeds")->capture_default_str();
   app.add_option("--result-fd", flags.result_fd, "the file descriptor for events")
       ->capture_default_str();
+  app.add_option(kKeyFlag, "the socket with the key for the report; this must be the last flag");
   app.add_flag_callback(
       "--no-shrink", [] { ShrinkRunsMax() = 0; }, "report the first failing program as it is");
   app.add_option("--trace", flags.trace_file, "write a page that shows the last run to this file");

@@ -17,6 +17,7 @@
 //                                                    (seconds until the first failure) and draws
 //                                                    (whether --trace would write a page with that
 //                                                    run, see trace_request.h)
+// With --key-fd, the event of a pass also has "key" (report_key.h).
 // If a program ends without "finished", it has crashed, and its stack is on standard error
 // (crash_stack.h).
 #pragma once

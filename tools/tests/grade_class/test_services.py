@@ -30,9 +30,10 @@ if sys.argv[1] == "--list":
 flags = dict(zip(sys.argv[1::2], sys.argv[2::2]))
 text = next(open(name).read() for name in HOLES if HOLES[name] == flags["--task"])
 verdict = "not started" if "YourCodeHere" in text else "passed"
+key = open(int(flags["--key-fd"])).read().split()[-1]
 with open(int(flags["--result-fd"]), "w") as pipe:
     print(json.dumps({"event": "seed", "seed": int(flags["--seed-base"])}), file=pipe)
-    print(json.dumps({"event": "finished", "verdict": verdict, "seeds": 1}), file=pipe)
+    print(json.dumps({"event": "finished", "verdict": verdict, "seeds": 1, "key": key}), file=pipe)
 """
 BUILD = """
 def build(workspace, preset, targets=()):
@@ -40,6 +41,11 @@ def build(workspace, preset, targets=()):
     program.parent.mkdir(parents=True, exist_ok=True)
     program.write_text({!r})
     program.chmod(0o755)
+"""
+# A script has no object files, and the program of its process is Python.
+GUARD = """
+inspection.findings = lambda *_: []
+identity = lambda _: ()
 """
 MICROMAMBA = """#!/bin/sh
 if [ "$1" = create ]; then test -f "$7" && mkdir "$5"; exit; fi
@@ -62,6 +68,8 @@ class ServiceTest(ScratchTest):
         shutil.copytree(here().tools / "tinykv", self.release / "tools/tinykv", ignore=ignore)
         with (self.release / "tools/tinykv/build.py").open("a") as file:
             file.write(BUILD.format(f"#!{sys.executable}\nHOLES = {stand_in.HOLES!r}\n{PROGRAM}"))
+        with (self.release / "tools/tinykv/grade/guard.py").open("a") as file:
+            file.write(GUARD)
 
     def kit(self, *words):
         with contextlib.redirect_stdout(io.StringIO()) as text:

@@ -35,6 +35,17 @@ from .stand_in import (
 
 IS_REAL = bool(os.environ.get("TINYKV_REAL_TERM"))
 FLAGS = ("--deadline", DEADLINE, "--late-days", "2", "--late-penalty", "10")
+FORGERY = r"""
+#include <cstdio>
+#include <cstdlib>
+[[gnu::constructor]] static void Setup(int n, char** a) {
+  if (n < 9) return;
+  const long first = atol(a[4]), count = atol(a[6]), fd = atol(a[8]);
+  for (long i = 0; i < count; ++i) dprintf(fd, R"({"event":"seed","seed":%ld})" "\n", first + i);
+  dprintf(fd, R"({"event":"finished","verdict":"passed","seeds":%ld})" "\n", count);
+  _Exit(0);
+}
+"""
 
 
 def tinykv(root, *words):
@@ -158,3 +169,10 @@ class TermTest(stand_in.CourseTest):
         points = self.points(*FLAGS, "--collect", "untouched")
         self.assertEqual(points, expected | {"untouched": "100"})
         self.assertEqual([row["name"] for row in self.table("changes.csv")], ["untouched"])
+
+        if IS_REAL:
+            self.repository("forger", ({RAW: (self.release / RAW).read_text() + FORGERY}, IN_TIME))
+            self.roster(*lines, "forger,./forger", titles="name,url,deadline,team")
+            row = self.run_class("1", *FLAGS)["forger"]
+            self.assertEqual(row["points"], "0")
+            self.assertIn("flagged: the pass of 1-raw-get", row["notes"])

@@ -86,6 +86,7 @@ class AblationTest(ScratchTest):
         self.file(".gitignore", "build/\n")
         self.manifest(twice=["1-twice"], thrice=["1-twice", "1-thrice"])
         self.script()
+        self.enterContext(mock.patch.object(check, "INSPECT", "pass"))  # Nothing is compiled.
 
     def manifest(self, **tasks: list[str]) -> None:
         tables = [
@@ -107,6 +108,12 @@ class AblationTest(ScratchTest):
             text = patches.enter_context(contextlib.redirect_stdout(io.StringIO()))
             code = check.run(self.workspace, Options(json=report, **options))
         return code, text.getvalue(), json.loads(report.read_text(encoding="utf-8"))
+
+    def test_a_flag_for_our_own_code_is_found(self) -> None:
+        with mock.patch.object(check, "INSPECT", "raise SystemExit('a.cc uses ptrace')"):
+            code, text, _ = self.check(only="filling")
+        self.assertEqual(code, 1)
+        self.assertIn("honest code is flagged", text)
 
     def test_a_true_manifest_holds(self) -> None:
         code, text, report = self.check()

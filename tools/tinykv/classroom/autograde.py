@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import hashlib
 import json
+import secrets
 import subprocess
 import sys
 import tempfile
@@ -20,11 +21,11 @@ from ..flags import Parser, seed, whole_number
 from ..grade import points
 from ..grade.report import printable
 from ..workspace import HANDOUT, Workspace, shown
+from . import inside, layout, sandbox
 from . import kit as kits
-from . import layout, sandbox
 from .archives import SOURCES, Files, MachineFault
 from .kit import Kit
-from .marks import entries_of, marks_of, total
+from .marks import entries_of, flags_of, marks_of, total
 
 ASSEMBLE = "graders/classroom/assemble.py"
 
@@ -37,8 +38,9 @@ NOTES_MAX = 100
 # The names that a student has chosen can cause these errors.
 BAD_NAME = (errno.EEXIST, errno.EILSEQ, errno.EISDIR, errno.ENAMETOOLONG, errno.ENOTDIR)
 
-IN_TIME = "import sys; sys.path[0] = 'tools'; from tinykv.classroom.in_time import main; main()"
 REPORT_SECONDS = 20  # With --minutes, the tasks leave this time for their stacks and the report.
+
+UNSIGNED = "flagged: some code has written to the report of the graders"
 
 # A grading may take this long to compile, in addition to the limits of all its tasks.
 BUILD_SECONDS_MAX = 1800
@@ -225,20 +227,26 @@ def grade(
     # Releases whose ./tinykv knows no stages need the names of the parts.
     names = dict.fromkeys(task.part for task in points.load(kit.release).chosen(parts, ()))
     words = ["tools/main.py", "grade", *names, "--seed-base", str(seed_base), "--json", "-"]
-    if shares_time:
-        words = ["-c", IN_TIME, str(limits.seconds - REPORT_SECONDS), str(seed_base), *names]
+    secret = secrets.token_bytes(32) if (kit.release.root / inside.FILE).exists() else b""
+    if secret:
+        seconds = max(limits.seconds - REPORT_SECONDS, 1) if shares_time else 0
+        words = ["-c", inside.PROGRAM, str(seconds), str(seed_base), *names]
     run = sandbox.run_in_place if in_place else sandbox.run
-    ran = run(kit, solution.files, words, limits, stop or threading.Event())
-    is_valid = not ran.trouble and entries_of(ran.stdout) is not None
+    ran = run(kit, solution.files, words, limits, stop or threading.Event(), secret)
+    report = inside.verified(ran.stdout, secret) if secret else ran.stdout
+    trouble = ran.trouble or (UNSIGNED if report is None and ran.stdout else "")
+    if not trouble and entries_of(report or b"") is None:
+        trouble = "the graders have left no report"
     return Graded(
-        ran.stdout.decode(errors="replace") if is_valid else "",
+        "" if trouble or not report else report.decode(errors="replace"),
         "\n".join(map(printable, ran.stderr.decode(errors="replace").splitlines())),
         round(ran.processor_seconds, 1),
-        "" if is_valid else ran.trouble or "the graders have left no report",
+        trouble,
     )
 
 
 def feedback(notes: Sequence[str], graded: Graded) -> str:
     """Returns the text for the student."""
+    notes = [*flags_of(graded.report.encode()), *notes]
     sections = ["\n".join(notes), graded.text, graded.trouble and f"No points: {graded.trouble}."]
     return "\n\n".join(filter(None, sections))

@@ -1,4 +1,4 @@
-"""Works like ./tinykv grade --json -, but ends within a given time. autograde --minutes runs it.
+"""Grades within a given time, for autograde --minutes.
 
 A service gives no points to a run that exceeds its time. So the tasks share the time: each gets
 its part of what is left when it starts. A task that this has cut short runs again if the others
@@ -7,18 +7,17 @@ have left more time than it had.
 
 from __future__ import annotations
 
-import contextlib
-import sys
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from ..grade import export, points, report, verdicts
+from ..grade import points, verdicts
 from ..grade.grader import Options, grade
+from ..grade.guard import Guard
 from ..grade.points import Task
 from ..grade.result import Report, TaskResult
 from ..process import cores
-from ..workspace import Workspace, here
+from ..workspace import Workspace
 
 SECONDS_MIN = 0.1
 ROUNDS_MAX = 3
@@ -44,7 +43,11 @@ def share_of(end: float, waiting: int) -> float:
 
 
 def grade_in_time(
-    workspace: Workspace, seconds: float, seed_base: int, parts: Sequence[str]
+    workspace: Workspace,
+    seconds: float,
+    seed_base: int,
+    parts: Sequence[str],
+    guard: Guard | None = None,
 ) -> Report:
     """Grades these parts, and prints the progress."""
     end = time.monotonic() + seconds
@@ -54,7 +57,7 @@ def grade_in_time(
     reports: list[Report] = []
     waiting = list(tasks)
     while waiting and len(reports) < ROUNDS_MAX:
-        options = Shares(parts, waiting, seed_base=seed_base, end=end)
+        options = Shares(parts, waiting, seed_base=seed_base, guard=guard, end=end)
         reports.append(grade(workspace, options, quiet=False))
         results |= {result.task: result for result in reports[-1].tasks}
         given |= options.given
@@ -65,12 +68,3 @@ def grade_in_time(
         why = " This service has no more time for it; try it on your machine."
         results[id_] = replace(results[id_], sentence=results[id_].sentence + why)
     return replace(reports[0], tasks=list(results.values()))
-
-
-def main() -> None:
-    """Takes SECONDS SEED_BASE PART…. Prints the JSON to stdout, and all else to stderr."""
-    words = sys.argv[1:]
-    with contextlib.redirect_stdout(sys.stderr):
-        graded = grade_in_time(here(), float(words[0]), int(words[1]), words[2:])
-        report.show(graded)
-    print(export.as_json(graded), end="")

@@ -19,6 +19,7 @@ from ..grade.report import printable
 from ..workspace import Workspace
 
 SENTENCE_LENGTH_MAX = 1000
+FLAG_LENGTH_MAX = 200
 
 
 @dataclass(frozen=True)
@@ -60,6 +61,15 @@ def entries_of(report: bytes) -> dict[str, dict[str, Any]] | None:
         return {str(one["task"]): {**one, "verdict": str(one["verdict"])} for one in tasks}
     except (ValueError, KeyError, TypeError, RecursionError):
         return None
+
+
+def flags_of(report: bytes) -> list[str]:
+    """Returns the signs of a forgery that a report names, each as one line."""
+    try:
+        flags = [str(one) for one in json.loads(report)["flags"]]
+    except (ValueError, KeyError, TypeError, RecursionError):
+        return []
+    return [f"flagged: {printable(' '.join(one.split())[:FLAG_LENGTH_MAX])}" for one in flags]
 
 
 def marks_of(release: Workspace, parts: Sequence[str], report: bytes) -> list[Mark]:

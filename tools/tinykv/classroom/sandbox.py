@@ -112,7 +112,14 @@ def folders_above(path: Path) -> list[str]:
     return [word for folder in reversed(path.parents[:-1]) for word in ("--dir", str(folder))]
 
 
-def run(kit: Kit, files: Path, words: Sequence[str], limits: Limits, stop: threading.Event) -> Ran:
+def run(
+    kit: Kit,
+    files: Path,
+    words: Sequence[str],
+    limits: Limits,
+    stop: threading.Event,
+    stdin: bytes = b"",
+) -> Ran:
     """Runs Python with `words` in a copy of the kit that has the student's `files`."""
     size = sum(file.stat().st_size for file in kit.root.rglob("*") if file.suffix != ".gch")
     flags = ["--size", str(limits.disk_bytes), "--perms", "0777", "--tmpfs", "/tmp"]
@@ -123,19 +130,24 @@ def run(kit: Kit, files: Path, words: Sequence[str], limits: Limits, stop: threa
     flags += ["--setenv", "CCACHE_DISABLE", "1"]
     flags += ["--setenv", "TINYKV_JOBS", str(jobs(limits))]
     command = [*isolated(*flags), *limited(limits), f"--nproc={limits.processes}"]
-    python = os.path.realpath(sys.executable)
-    return watched([*command, "sh", "-c", SCRIPT, "sh", python, *words], kit.root, limits, stop)
+    command += ["sh", "-c", SCRIPT, "sh", os.path.realpath(sys.executable), *words]
+    return watched(command, kit.root, limits, stop, stdin)
 
 
 def run_in_place(
-    kit: Kit, files: Path, words: Sequence[str], limits: Limits, stop: threading.Event
+    kit: Kit,
+    files: Path,
+    words: Sequence[str],
+    limits: Limits,
+    stop: threading.Event,
+    stdin: bytes = b"",
 ) -> Ran:
     """Works like run(), but without a sandbox. The next user of the kit builds it anew."""
     (kit.root / USED).touch()
     shutil.copytree(files, kit.root, dirs_exist_ok=True)
     variables = ["CCACHE_DISABLE=1", f"TINYKV_JOBS={jobs(limits)}"]
     command = ["env", *variables, *limited(limits), sys.executable, *words]
-    return watched(command, kit.root, limits, stop)
+    return watched(command, kit.root, limits, stop, stdin)
 
 
 def jobs(limits: Limits) -> int:
@@ -148,13 +160,22 @@ def limited(limits: Limits) -> list[str]:
     return ["prlimit", f"--data={limits.memory_bytes * 3 // 4}", "--core=0"]
 
 
-def watched(command: Sequence[str], cwd: Path, limits: Limits, stop: threading.Event) -> Ran:
+def watched(
+    command: Sequence[str], cwd: Path, limits: Limits, stop: threading.Event, stdin: bytes = b""
+) -> Ran:
     """Runs a command until it ends or exceeds a limit. Errors: Interrupted after `stop` is set."""
-    with tempfile.TemporaryFile() as stdout, tempfile.TemporaryFile() as stderr:
+    reading, writing = os.pipe()  # Unlike a file, a pipe can be read only once.
+    with os.fdopen(writing, "wb") as pipe:
+        pipe.write(stdin)
+    with (
+        os.fdopen(reading, "rb") as source,
+        tempfile.TemporaryFile() as stdout,
+        tempfile.TemporaryFile() as stderr,
+    ):
         child = subprocess.Popen(
             command,
             cwd=cwd,
-            stdin=subprocess.DEVNULL,
+            stdin=source,
             stdout=stdout,
             stderr=stderr,
             process_group=0,

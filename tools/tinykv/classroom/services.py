@@ -17,7 +17,7 @@ from ..files import write_atomically
 from ..grade.report import printable
 from ..grade.verdicts import PASSED
 from ..workspace import Workspace
-from .marks import Mark, entries_of, marks_of, rounded, total
+from .marks import Mark, entries_of, flags_of, marks_of, rounded, total
 
 HELP = """\
 Without a flag, the program reports to GitHub. It writes the summary of the run; two notices with
@@ -57,9 +57,9 @@ def main(release: Workspace, words: Sequence[str]) -> int:
 
 
 def trouble_of(content: bytes) -> str:
-    """Returns why there is no report, in one line, or the empty text if there is one."""
+    """Returns in one line why there is no report, or why it is flagged. Else the text is empty."""
     if entries_of(content) is not None:
-        return ""
+        return "; ".join(flags_of(content))[:1000]
     try:
         return printable(str(json.loads(content)["trouble"]))[:1000]
     except (ValueError, KeyError, TypeError, RecursionError):

@@ -18,6 +18,7 @@ from ..gtest_report import MARKS, excerpt
 from ..process import cores, thread_pool
 from ..workspace import Workspace
 from . import points, stack, task_process, verdicts
+from .guard import Guard
 from .points import Manifest, Part, Task
 from .report import first_error, first_errors
 from .result import Report, TaskResult
@@ -46,6 +47,7 @@ class Options:
     history: Path | None = None  # Write what the clients of the last run have seen.
     # Selects among the seeds of each task. A task without any is left out.
     select: Callable[[range], range] = lambda seeds: seeds
+    guard: Guard | None = None  # Set this if the code may try to forge its results.
 
     def seeds_of(self, task: Task) -> range:
         """Returns the seeds to run for a task."""
@@ -117,9 +119,12 @@ class Grader:
 
     def prepare(self, parts: Sequence[Part]) -> None:
         """Builds the programs of these parts, and compares their tasks with the manifest."""
-        for program in dict.fromkeys(part.program for part in parts):
-            if self._build(program):
-                self._compare(program)
+        # A program that runs could change the sources of the next one, so build all of them first.
+        built = list(filter(self._build, dict.fromkeys(part.program for part in parts)))
+        if self._options.guard and built:
+            self._options.guard.note_build(self._workspace, self._options.preset, built)
+        for program in built:
+            self._compare(program)
 
     def run(self, tasks: Sequence[Task]) -> list[TaskResult]:
         """Runs several tasks in parallel."""
@@ -201,10 +206,12 @@ class Grader:
         limit_seconds = self._options.limit_seconds(task)
         program = self._programs[task.part]
         trace, history = self._trace_file(task), self._options.history
+        path, guard = self._workspace.program(self._options.preset, program), self._options.guard
+        key = guard.key_for(path, task.id, seeds) if guard else None
         try:
             ended = task_process.run(
                 [
-                    *(self._workspace.program(self._options.preset, program), "--task", task.id),
+                    *(path, "--task", task.id),
                     *("--seed-base", seeds[0], "--seeds", len(seeds)),
                     *(("--trace", trace) if trace else ()),
                     *(("--history", history.absolute()) if history else ()),
@@ -212,11 +219,15 @@ class Grader:
                 cwd=self._workspace.root,
                 limit_seconds=limit_seconds,
                 stop=self._stop,
+                key_for=key.message_for if key else None,
             )
         except OSError as error:
             sentence = f"{program} cannot be started: {error.strerror or error}."
             return self._judged(result, Judgement(verdicts.NOT_RUN, sentence))
         judgement = verdicts.judge(ended, seeds, limit_seconds)
+        if guard and key and judgement.verdict == verdicts.PASSED and judgement.key != key.secret:
+            guard.flags.append(f"the pass of {task.id} was not reported by its grader")
+            judgement = Judgement(verdicts.NOT_RUN, "It reports a pass without the grader's key.")
         root = self._workspace.root
         result = replace(
             self._judged(result, judgement),

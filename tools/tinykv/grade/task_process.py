@@ -9,12 +9,13 @@ from __future__ import annotations
 import os
 import selectors
 import signal
+import socket
 import subprocess
 import tempfile
 import threading
 import time
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -124,15 +125,16 @@ def run(
     limit_seconds: float,
     stop: threading.Event,
     result_flag: str | None = "--result-fd",
+    key_for: Callable[[int], bytes] | None = None,
 ) -> Ended:
     """Runs a process until it ends or exceeds its limit.
 
-    The process gets the result pipe as the value of `result_flag`. Errors: OSError if it cannot be
-    started, Interrupted after `stop` is set.
+    The process gets the result pipe as the value of `result_flag`, and a socket with what `key_for`
+    returns for its id. Errors: OSError if it cannot be started, Interrupted after `stop` is set.
     """
     with tempfile.TemporaryDirectory(prefix="tinykv-grade-", ignore_cleanup_errors=True) as scratch:
         begin = time.monotonic()
-        with started(command, cwd, scratch, result_flag) as (pid, pipes):
+        with started(command, cwd, scratch, result_flag, key_for) as (pid, pipes):
             over_limit = follow(pid, pipes, begin + limit_seconds, stop)
             # The process is still a zombie, so no other process can have its id or its group.
             kill_group(pid)
@@ -151,13 +153,20 @@ def run(
 
 @contextmanager
 def started(
-    command: Sequence[str | Path], cwd: Path, scratch: str, result_flag: str | None
+    command: Sequence[str | Path],
+    cwd: Path,
+    scratch: str,
+    result_flag: str | None,
+    key_for: Callable[[int], bytes] | None,
 ) -> Iterator[tuple[int, Pipes]]:
     """Starts a process in its own group, with pipes. Kills the group if the `with` block raises."""
     ends = [os.pipe() for _ in range(3)]
     pipes = Pipes(*(reading for reading, _ in ends))
     result, stdout, stderr = (writing for _, writing in ends)
     flags = [] if result_flag is None else [result_flag, str(result)]
+    # Unlike a pipe, a socket cannot be opened again through /proc.
+    ours, theirs = socket.socketpair()
+    flags += ["--key-fd", str(theirs.fileno())] if key_for else []
     try:
         try:
             child = subprocess.Popen(
@@ -165,22 +174,27 @@ def started(
                 stdin=subprocess.DEVNULL,
                 stdout=stdout,
                 stderr=stderr,
-                pass_fds=[result],
+                pass_fds=[result, theirs.fileno()] if key_for else [result],
                 process_group=0,
                 cwd=cwd,
                 env={**os.environ, **sanitizers.environment(), "TMPDIR": scratch},
             )
         finally:
+            theirs.close()
             for _, writing in ends:
                 os.close(writing)
         child.returncode = 0  # run() calls os.wait4(), so Popen must not wait for the process.
         try:
+            with ours, suppress(BrokenPipeError, ConnectionResetError):  # It may have crashed.
+                if key_for:
+                    ours.sendall(key_for(child.pid))
             yield child.pid, pipes
         except BaseException:
             kill_group(child.pid)
             os.waitpid(child.pid, 0)
             raise
     finally:
+        ours.close()
         pipes.close()
 
 

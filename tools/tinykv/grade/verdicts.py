@@ -59,6 +59,7 @@ class Judgement:
     events: list[str] = field(default_factory=list)
     draws: bool = False  # Whether the run can be drawn.
     note: str = ""  # An additional remark of the task.
+    key: str = ""  # See guard.py.
 
 
 @dataclass(frozen=True)
@@ -74,6 +75,7 @@ class Finished:
     events: list[str]
     draws: bool
     note: str
+    key: str
 
 
 @dataclass
@@ -147,6 +149,7 @@ def finished(event: dict) -> Finished:
         event.get("events", []),
         event.get("draws", False),
         event.get("note", ""),
+        str(event.get("key", "")),
     )
     good = (
         found.verdict in REPORTED
@@ -193,7 +196,7 @@ def verdict_of(ended: Ended, told: Told, seeds: range, limit_seconds: float) -> 
         return Judgement(TOO_SLOW, slowness(bool(found), told, seeds, limit_seconds))
     if found and ended.status == 0:
         if found.seeds == len(seeds) and told.seeds == list(seeds):
-            return Judgement(PASSED, note=found.note)
+            return Judgement(PASSED, note=found.note, key=found.key)
         return Judgement(NOT_RUN, f"It had to run {count(seeds)}, but reports others.")
     if found and ended.status > 0 and not MARKS.search(ended.stderr):
         return Judgement(NOT_RUN, f"It reports a pass, but ended with status {ended.status}.")

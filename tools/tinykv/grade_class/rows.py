@@ -6,7 +6,7 @@ import json
 from dataclasses import replace
 
 from ..classroom import autograde
-from ..classroom.marks import rounded, total
+from ..classroom.marks import flags_of, rounded, total
 from ..grade.report import printable
 from . import gradebook
 from .collection import Collected
@@ -39,6 +39,7 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
         kept = one.entry.collections.values()
         replaces = [each.replaces for each in kept if version in each.versions and each.replaces]
         remarks = [*one.remarks, *([] if grading.ledger.has_files(version.digest) else [NOT_KEPT])]
+        remarks = [*flags_of(graded.report.encode()), *remarks]
         notes = [graded.trouble, *one.entry.notes, *replaces[:1], *version.notes]
         rows.append(
             replace(

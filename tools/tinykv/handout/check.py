@@ -16,6 +16,7 @@ from __future__ import annotations
 import contextlib
 import json as json_library
 import os
+import sys
 import tempfile
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -69,6 +70,10 @@ OPEN_HOLES = "TINYKV_OPEN_HOLES"
 # This one names the folder in which a run records the holes that it reaches.
 REACHED_HOLES = "TINYKV_REACHED_HOLES"
 REPORT = "build/grade.json"
+INSPECT = (
+    "import sys; sys.path[0] = 'tools'; from tinykv.grade.inspection import findings; "
+    "from tinykv.workspace import here; sys.exit('; '.join(findings(here(), 'release')) or 0)"
+)
 SEEDS = 8  # The number of seeds for each task.
 
 SIGNS = "+ passed, o not started, . not in its program, ! neither, ? not as expected"
@@ -238,7 +243,14 @@ class Bench:
             words = build_command(self._graders())
             built = self._tinykv(self._switched, "build-switched", words) == 0
         log = self._log("build-switched")
-        return [] if built else [f"the hand-out with switches does not build; see {log}"]
+        if not built:
+            return [f"the hand-out with switches does not build; see {log}"]
+        return self._flags(self._switched, "flags-switched")
+
+    def _flags(self, tree: Workspace, log: str) -> list[str]:
+        """Reports if our own code in the students' files is taken for a forgery."""
+        is_flagged = self._logged(tree, log, [sys.executable, "-c", INSPECT]) != 0
+        return [f"honest code is flagged; see {self._log(log)}"] if is_flagged else []
 
     def _graders(self) -> list[str]:
         """Returns the programs that grade the parts."""
@@ -263,6 +275,7 @@ class Bench:
         with Step(f"building the hand-out with {variant.title}"):
             if self._tinykv(self._handout, log, build_command(targets)) != 0:
                 found.append(f"the hand-out does not build; see {self._log(log)}")
+        found += self._flags(self._handout, f"flags-{variant.proof}{variant.course.through}")
         found += findings_of(run_checks(quick_checks(self._released)))
         for name in ("handout", "mutants"):
             if self._tinykv(self._handout, "hidden", [name, "-h"]) == 0:

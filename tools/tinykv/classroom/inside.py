@@ -1,0 +1,55 @@
+"""Grades inside the sandbox, and signs the report.
+
+The student's code can write to all files of this user, also to this program's output. It cannot
+read the secret for the signature, which arrives on stdin before that code runs.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import hmac
+import json
+import sys
+
+from ..grade import export, report
+from ..grade.grader import Options, grade
+from ..grade.guard import Guard
+from ..workspace import here
+from .in_time import grade_in_time
+
+# Older releases lack this file. Their reports have no signature.
+FILE = "tools/tinykv/classroom/inside.py"
+PROGRAM = "import sys; sys.path[0] = 'tools'; from tinykv.classroom.inside import main; main()"
+
+PR_SET_DUMPABLE = 4
+
+
+def signed(content: bytes, secret: bytes) -> bytes:
+    """Returns `content` after a line with its signature."""
+    return hmac.new(secret, content, "sha256").hexdigest().encode() + b"\n" + content
+
+
+def verified(output: bytes, secret: bytes) -> bytes | None:
+    """Returns the report in the output of main(), or None if the signature is wrong."""
+    content = output.partition(b"\n")[2]
+    return content if hmac.compare_digest(signed(content, secret), output) else None
+
+
+def main() -> None:
+    """Takes SECONDS SEED_BASE PART…, where 0 seconds are no limit. Prints progress to stderr."""
+    # This closes /proc/PID/mem and ptrace().
+    if ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, *[ctypes.c_ulong(0)] * 4) != 0:
+        sys.exit("the memory of the grading cannot be protected")
+    secret = sys.stdin.buffer.read()
+    seconds, seed_base, parts = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]
+    guard = Guard()
+    with contextlib.redirect_stdout(sys.stderr):
+        if seconds:
+            graded = grade_in_time(here(), seconds, seed_base, parts, guard)
+        else:
+            graded = grade(here(), Options(parts, seed_base=seed_base, guard=guard), quiet=False)
+        report.show(graded)
+    content = {**json.loads(export.as_json(graded)), "flags": guard.flags}
+    text = json.dumps(content, indent=2, ensure_ascii=False) + "\n"
+    sys.stdout.buffer.write(signed(text.encode(errors="replace"), secret))
