@@ -244,9 +244,11 @@ void SkipList::Cursor::Seek(std::string_view internal_key) {
 
 void SkipList::Cursor::SeekForPrev(std::string_view internal_key) {
   node_ = list_->LastBefore(internal_key);
-  // node_ is now the last node before the target. Use the next node if its key is the target.
-  const Node* next = node_->next(0);
-  if (next != nullptr && next->key() == internal_key) node_ = next;
+  // The target itself may follow, and the writer may have inserted nodes before it meanwhile.
+  while (const Node* next = node_->next(0)) {
+    if (CompareInternalKeys(next->key(), internal_key) > 0) break;
+    node_ = next;
+  }
   if (node_ == list_->head_) node_ = nullptr;
 }
 
