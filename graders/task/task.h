@@ -33,7 +33,7 @@ namespace tinykv::grading {
 
 struct Task {
   std::string id = {};
-  // Equal seeds give equal runs. Tasks that use real threads and files are an exception: there, the
+  // Equal seeds give equal runs. Tasks that start real servers are an exception: there, the
   // seed determines only the input.
   std::function<Result(uint64_t seed)> run = {};
 };

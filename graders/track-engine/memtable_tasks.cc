@@ -1,8 +1,6 @@
 // This program has the tasks of part e1: the skip list and the memtable.
-#include <atomic>
-#include <thread>
-
 #include "graders/track-engine/history.h"
+#include "graders/track-engine/list_threads.h"
 #include "lsm/memtable/memtable.h"
 
 namespace tinykv::lsm::track {
@@ -95,50 +93,6 @@ Result CheckLargeList(uint64_t seed) {
     }
   }
   return {};
-}
-
-// Seeks the newest entry that is complete. Its successor may be the one that is being inserted.
-Result ReadDuringInsertions(const SkipList& list, const std::vector<uint64_t>& numbers,
-                            const std::atomic<size_t>& inserted) {
-  SkipList::Cursor cursor(list);
-  for (size_t count = 0; count < numbers.size();) {
-    count = inserted.load();
-    const std::string key = NumberedKey(numbers[count - 1]);
-    cursor.Seek(EncodeInternalKey({key, 1}));
-    if (!cursor.Valid() || UserKeyOf(cursor.key()) != key) {
-      return Wrong(Concat("while a writer inserts other keys, a reader does not find ", key));
-    }
-    cursor.Next();
-    if (!cursor.Valid() || cursor.value() != UserKeyOf(cursor.key()) || cursor.value() <= key) {
-      return Wrong(Concat("while a writer inserts the entry after ", key, ", a reader finds ",
-                          cursor.Valid() ? "an incomplete entry" : "the end of the list",
-                          " there; a node must be complete before it is linked"));
-    }
-  }
-  return {};
-}
-
-// The threads are real, so the seed determines only the keys.
-Result CheckListWithThreads(uint64_t seed) {
-  constexpr uint64_t kRuns = 500;
-  constexpr uint64_t kRunLength = 20;
-  std::vector<uint64_t> numbers;
-  for (const uint64_t run : ShuffledNumbers(kRuns, seed)) {
-    for (uint64_t i = 0; i < kRunLength; ++i) numbers.push_back(run * kRunLength + i);
-  }
-  Arena arena;
-  SkipList list(arena);
-  const auto insert = [&list](uint64_t number) {
-    const std::string key = NumberedKey(number);
-    list.Insert({key, 1}, key);
-  };
-  insert(numbers.size());  // So every other entry has a successor.
-  insert(numbers[0]);
-  std::atomic<size_t> inserted = 1;
-  const std::jthread writer([&] {
-    for (size_t i = 1; i < numbers.size(); inserted.store(++i)) insert(numbers[i]);
-  });
-  return ReadDuringInsertions(list, numbers, inserted);
 }
 
 Result CheckGet(const MemTable& memtable, ColumnFamilyId id, const History& history,

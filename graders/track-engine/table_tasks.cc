@@ -59,6 +59,23 @@ Result CheckBlockBuilder(const Script& script, Lines& done) {
   return Wrong("after Reset(), the same entries give another block");
 }
 
+// Table keeps such views of its range deletes after the iterator has moved on.
+Result CheckViews(BlockIterator& cursor, std::string_view block, int interval, Lines& done) {
+  const auto is_in_block = [block](std::string_view view) {
+    return view.empty() || (std::less_equal<>()(block.data(), view.data()) &&
+                            std::less<>()(view.data(), block.data() + block.size()));
+  };
+  done.emplace_back("SeekToFirst(), and Next() until the end");
+  int number = 0;
+  for (cursor.SeekToFirst(); cursor.Valid(); cursor.Next(), ++number) {
+    if (!is_in_block(cursor.value())) return Wrong("value() must be a view into the block");
+    if (number % interval == 0 && !is_in_block(cursor.key())) {
+      return Wrong("key() must be a view into the block if the key is stored completely");
+    }
+  }
+  return {};
+}
+
 Result CheckBlockIterator(const Script& script, Lines& done) {
   const std::string example = BytesOf(kExampleBlock);
   BlockIterator cursor(example);
@@ -77,6 +94,7 @@ Result CheckBlockIterator(const Script& script, Lines& done) {
                                 : Concat("Reset() to this block; the interval is ", interval));
   sorted.empty() ? cursor.Clear() : cursor.Reset(block);
   TKV_RETURN_IF_FOUND(Walk(iterator, sorted, script.moves, done));
+  TKV_RETURN_IF_FOUND(CheckViews(cursor, block, interval, done));
   return cursor.damaged() ? Wrong("the block is correct, but damaged() is true") : Result();
 }
 

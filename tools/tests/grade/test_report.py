@@ -64,6 +64,11 @@ class TextTest(ScratchTest):
         self.assertIn("\npart 1: 8 of 20 points\n", out)
         self.assertEqual(out.splitlines()[-1], "8 of 20 points, 1 of 3 tasks passed")
 
+    def test_a_task_with_real_servers_says_that_a_seed_may_not_repeat(self) -> None:
+        real = dataclasses.replace(WRONG, task="1-server-api")
+        self.assertNotIn("real servers", self.show(report_of(WRONG))[0])
+        self.assertIn("real servers", self.show(report_of(real))[0])
+
     def test_a_failure_is_explained(self) -> None:
         out, _ = self.show(report_of(PASSES, NOT_STARTED, WRONG))
         for line in (

@@ -66,7 +66,7 @@ def verdict(task):
         return "not built", "grade-1 could not be built: lsm/sums.cc:2: error: no", None
     if "exit(0)" in source:
         return "not run", "It was to run seed 1, and reports other ones.", None
-    if lines[task] not in source:
+    if lines[task] not in source and not ("rand()" in source and "--seed" in options):
         return "wrong", f"{{task}}: 1 and 1 is 3.", int(options.get("--seeds", 7))
     return "passed", "", None
 print("grading", tasks)

@@ -59,6 +59,11 @@ class VerdictTest(MutantsTest):
         self.assertIn("\n    ran 1-thrice, 1-twice, sum_test\n", text)
         self.assertIn("\n0 of 1 mutants killed\n", text)
 
+    def test_a_failure_that_its_seed_does_not_repeat_kills_nothing(self) -> None:
+        code, _, found = self.run_one("Tasks: 1-twice", patch("  return x + x;", "  rand();"))
+        self.assertEqual((code, found["verdict"]), (1, "survived"))
+        self.assertIn("1-twice has failed at seed 7, but this seed alone passes", found["sentence"])
+
     def test_a_task_that_did_not_run_kills_nothing(self) -> None:
         _, _, found = self.run_one("Tasks: 1-twice", patch("  return x + x;", "  exit(0);"))
         self.assertEqual((found["verdict"], found["task"]), ("survived", None))

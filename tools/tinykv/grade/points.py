@@ -267,3 +267,8 @@ def sources(workspace: Workspace) -> dict[str, str]:
         and not name.startswith(("graders/", "."))
         and not name.endswith("_test.cc")
     }
+
+
+def runs_real_servers(task: str) -> bool:
+    """Returns whether a task uses real processes and time, so that a seed may not repeat a run."""
+    return not {"server", "servers"}.isdisjoint(task.split("-"))

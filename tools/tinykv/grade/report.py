@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from ..console import BOLD, GREEN, RED, colour, say, warn
 from ..gtest_report import MARKS
 from . import verdicts
-from .points import Part
+from .points import Part, runs_real_servers
 from .result import Report, TaskResult
 
 COLUMNS_MAX = 100
@@ -144,6 +144,8 @@ def details(task: TaskResult) -> list[str]:
         lines += section("the sanitizer's report:", first(printed, PRINTED_LINES_MAX), width)
     else:
         lines += section("the end of its output:", last(printed, PRINTED_LINES_MAX), width)
+    if runs_real_servers(task.task) and task.seed is not None:
+        lines.append("This task runs real servers, so its seed may not repeat the failure.")
     if task.draws and not task.trace:
         lines.append(f"drawn: {task.replay} --trace")
     return [*lines, f"again: {task.replay}"]

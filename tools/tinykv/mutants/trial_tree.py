@@ -119,10 +119,15 @@ class TrialTree:
         self, name: str, tasks: Sequence[str], tests: Sequence[str], seeds: int | None
     ) -> list[Found]:
         """Builds and runs tasks and test programs. `name` is the name of the log."""
-        found = self._grade(name, tasks, seeds) if tasks else []
+        flags = [] if seeds is None else ["--seeds", str(seeds)]
+        found = self._grade(name, tasks, flags) if tasks else []
         if tests:
             self.build(name, tests)
         return found + [self._run_test(test, seeds) for test in tests]
+
+    def fails_again(self, name: str, failure: Found) -> bool:
+        """Runs only the seed of a failure, as its report tells a student to do."""
+        return self._grade(name, [failure.task], ["--seed", str(failure.seed)])[0].is_kill
 
     def build(self, name: str, targets: Sequence[str]) -> None:
         """Builds these targets. Errors: Broken."""
@@ -138,14 +143,13 @@ class TrialTree:
         """Returns the path of a log."""
         return self._logs / f"{name}.log"
 
-    def _grade(self, name: str, tasks: Sequence[str], seeds: int | None) -> list[Found]:
+    def _grade(self, name: str, tasks: Sequence[str], flags: Sequence[str]) -> list[Found]:
         """Runs ./tinykv grade in this tree."""
         report = self.root / REPORT
         report.unlink(missing_ok=True)
         command = ["./tinykv", "grade", "--preset", PRESET, "--json", REPORT]
         command += [word for task in tasks for word in ("--only", task)]
-        command += [] if seeds is None else ["--seeds", str(seeds)]
-        self._call(name, command)
+        self._call(name, [*command, *flags])
         try:
             read = json.loads(report.read_text(encoding="utf-8"))["tasks"]
             found = [found_of(task) for task in read]

@@ -13,14 +13,14 @@ from pathlib import Path
 
 from ..console import Failure, Step, say
 from ..files import write_atomically
-from ..grade.points import Manifest
-from ..grade.verdicts import NOT_BUILT, NOT_RUN, PASSED
+from ..grade.points import Manifest, runs_real_servers
+from ..grade.verdicts import NOT_BUILT, NOT_RUN, PASSED, TOO_SLOW
 from ..handout.tree import read_reference
 from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .form import test_programs, tests_next_to, unit_tests
 from .patches import Mutant, apply
-from .report import DOES_NOT_APPLY, Outcome, outcome_of, outcome_of_right
+from .report import DOES_NOT_APPLY, SURVIVED, Outcome, outcome_of, outcome_of_right
 from .trial_tree import Broken, Found, TrialTree
 
 
@@ -123,6 +123,10 @@ class Trials:
         for run_more in (self._run_other_tasks, self._run_unit_tests):
             if not any(one.is_kill for one in found):
                 found += run_more(tree, mutant)
+        for one in filter(must_repeat, found):
+            if not tree.fails_again(mutant.id, one):
+                why = f"{one.task} has failed at seed {one.seed}, but this seed alone passes."
+                return Outcome(mutant, SURVIVED, why, tuple(each.name for each in found))
         return outcome_of(mutant, found, unit_tests(self._tests))
 
     def _run_other_tasks(self, tree: TrialTree, mutant: Mutant) -> list[Found]:
@@ -193,6 +197,12 @@ def private() -> Iterator[None]:
     finally:
         os.environ.clear()
         os.environ.update(before)
+
+
+def must_repeat(one: Found) -> bool:
+    """Returns whether a result is a failure that depends only on the code and the seed."""
+    is_simulated = one.seed is not None and not runs_real_servers(one.task)
+    return one.is_kill and is_simulated and one.verdict != TOO_SLOW
 
 
 def tests_of(mutants: Sequence[Mutant]) -> list[str]:
