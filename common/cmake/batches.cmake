@@ -106,7 +106,7 @@ function(tinykv_join_batch batch member speed)
   target_compile_definitions(${batch} PRIVATE $<TARGET_PROPERTY:${member},COMPILE_DEFINITIONS>)
 endfunction()
 
-# Creates a library that may never get a source file.
+# Creates a library. It stays empty if all its sources go to a large batch.
 function(tinykv_empty_library name speed)
   add_library(${name} STATIC ${CMAKE_CURRENT_FUNCTION_LIST_FILE})
   set_target_properties(${name} PROPERTIES LINKER_LANGUAGE CXX)

@@ -7,7 +7,7 @@ import io
 import os
 from unittest import mock
 
-from tinykv import setup
+from tinykv import git, setup
 from tinykv.console import Failure
 
 from .helpers import ScratchTest
@@ -66,6 +66,14 @@ class SetupTest(ScratchTest):
         with contextlib.redirect_stdout(io.StringIO()) as text:
             setup.ensure({name: f"what {name} is for" for name in names})
         return text.getvalue()
+
+    def test_git_is_installed_when_a_command_needs_it(self) -> None:
+        def install(names: list[str]) -> None:
+            self.program(*names, "#!/bin/sh\necho $1\n")
+
+        self.enterContext(mock.patch.object(setup, "install", install))
+        with contextlib.redirect_stderr(io.StringIO()):
+            self.assertEqual(git.git(self.root, "status").stdout, "status\n")
 
     def test_packages_that_dpkg_does_not_list_are_missing(self) -> None:
         self.assertEqual(setup.missing(["a", "here", "removed", "b"]), ["a", "removed", "b"])

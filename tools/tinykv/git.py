@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
+import shutil
 import subprocess
+import sys
 from pathlib import Path
+
+from . import packages, setup
 
 # Git sets these variables for its hooks. They would make git() use the wrong repository.
 VARIABLES = {"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_PREFIX"}
@@ -14,6 +19,9 @@ def git(
     root: Path, *words: str, text: str = "", **variables: str
 ) -> subprocess.CompletedProcess[str]:
     """Runs git in a folder, with `text` as its input and additional environment variables."""
+    if shutil.which("git") is None:
+        with contextlib.redirect_stdout(sys.stderr):  # The command may print JSON.
+            setup.ensure(packages.GIT)
     environment = {key: value for key, value in os.environ.items() if key not in VARIABLES}
     return subprocess.run(
         ["git", *words],

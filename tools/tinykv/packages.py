@@ -64,6 +64,11 @@ LINT = {
     "clang-format-16": "formatting",
 }
 
+# Each command installs this when it first needs it.
+GIT = {
+    "git": "lists the files of a checkout, and keeps the history of a hand-out",
+}
+
 # Only `./tinykv grade-class` and `./tinykv autograde` need these.
 SANDBOX = {
     "bubblewrap": "isolates the code of a student",
