@@ -41,7 +41,7 @@ namespace {
 // While a store waits for a commit timestamp, readers of the same keys wait, too. After this time,
 // it leaves the commit to the client.
 constexpr Duration kCommitTimestampTimeout = std::chrono::milliseconds(150);
-// Nobody can get other timestamps for the store. So they must arrive from a distant scheduler, too.
+// The store has no fallback for its other timestamps, so it waits for a distant scheduler, too.
 constexpr Duration kTimestampTimeout = std::chrono::milliseconds(1500);
 
 // TxnParts are what a store needs for transactions. storage_chain.h lists their storages, and
