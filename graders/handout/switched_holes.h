@@ -32,16 +32,22 @@ inline void RecordHole(const char* folder, std::string_view hole) {
   if (mkdir(path.c_str(), 0777) != 0 && errno != EEXIST) std::abort();
 }
 
-// Throws NotStarted if `hole` is in TINYKV_OPEN_HOLES, a list of names separated by commas.
+// Returns whether a list of names, separated by commas, has this one. `list` may be null.
+inline bool ListHas(const char* list, std::string_view name) {
+  for (std::string_view rest = list == nullptr ? "" : list; !rest.empty();) {
+    const size_t comma = rest.find(',');
+    if (rest.substr(0, comma) == name) return true;
+    rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
+  }
+  return false;
+}
+
+// Throws NotStarted if `hole` is in the list TINYKV_OPEN_HOLES.
 inline void SwitchedHole(std::string_view hole) {
   static const char* const folder = std::getenv("TINYKV_REACHED_HOLES");
   if (folder != nullptr) RecordHole(folder, hole);
   static const char* const open = std::getenv("TINYKV_OPEN_HOLES");
-  for (std::string_view rest = open == nullptr ? "" : open; !rest.empty();) {
-    const size_t comma = rest.find(',');
-    if (rest.substr(0, comma) == hole) YourCodeHere(hole);
-    rest.remove_prefix(comma == std::string_view::npos ? rest.size() : comma + 1);
-  }
+  if (ListHas(open, hole)) YourCodeHere(hole);
 }
 
 }  // namespace tinykv

@@ -65,6 +65,9 @@ for task in tomllib.load(open("graders/stage1/points.toml", "rb"))["task"]:
         os.mkdir(os.environ["TINYKV_REACHED_HOLES"] + "/" + hole)
     print("ran", task["id"])
     verdict = "not started" if needed & opened else "passed"
+    constant = set(os.environ.get("TINYKV_CONSTANT_HOLES", "").split(","))
+    if needed & constant & set(re.findall(r'HasConstantBody."([^"]+)"', source)):
+        verdict = "wrong"
     tasks.append({{"task": task["id"], "verdict": verdict}})
 passed = [task for task in tasks if task["verdict"] == "passed"]
 report = {{"points": 5 * len(passed), "max_points": 5 * len(tasks), "tasks": tasks}}
@@ -80,6 +83,7 @@ class AblationTest(ScratchTest):
         self.file("stage1-standalone/sums.cc", SOURCE)
         self.file("stage1-standalone/CMakeLists.txt", "tinykv_library(sums SOURCES sums.cc)\n")
         self.file("graders/handout/switched_holes.h", "#pragma once\n")
+        self.file("graders/handout/constant_bodies.h", "#pragma once\n")
         self.file("graders/handout/open.toml", "class = []\n")
         self.file("graders/handout/README.md", "# For you\n")
         self.file("graders/handout/open.md", "\n## Whole classes\n")
@@ -120,7 +124,10 @@ class AblationTest(ScratchTest):
         self.assertEqual((code, report["holds"], report["findings"]), (0, True, []), text)
         runs = [(run["proof"], run["hole"], len(run["open"])) for run in report["runs"]]
         self.assertEqual(
-            runs,
+            [run[1] for run in runs if run[0] == "constants"], [None] * 8 + ["1"] * 4
+        )
+        self.assertEqual(
+            [run for run in runs if run[0] != "constants"],
             [
                 *(("handout", None, 2), ("open", None, 2)),
                 *(("filling", "1-twice", 1), ("filling", "1-thrice", 1)),
@@ -129,6 +136,20 @@ class AblationTest(ScratchTest):
         )
         self.assertIn("  1-twice   o   +\n", text)
         self.assertIn("  1-thrice  o   o\n", text)
+
+    def test_a_task_that_passes_with_a_constant_is_found(self) -> None:
+        script = (self.root / "tinykv").read_text()
+        lax = '(task["id"], os.environ["TINYKV_CONSTANT"]) == ("1-twice", "empty")'
+        self.file("tinykv", script.replace('"wrong"', f'"passed" if {lax} else "stuck"'))
+        code, _, report = self.check(only="constants")
+        self.assertEqual(code, 1)
+        self.assertEqual(
+            report["findings"],
+            [
+                f"the constant 'empty' in {where}: 1-twice is passed, should be failed"
+                for where in ("all parts", "all parts of the open level", "part 1")
+            ],
+        )
 
     def test_a_hole_that_a_task_does_not_name_is_found(self) -> None:
         self.script(twice=["1-thrice"])

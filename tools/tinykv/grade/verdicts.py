@@ -25,6 +25,7 @@ CRASHED = "crashed"
 TOO_SLOW = "too slow"
 NOT_BUILT = "not built"
 NOT_RUN = "not run"
+FAILURES = (WRONG, STUCK, CRASHED, TOO_SLOW)  # The task has found a mistake.
 ALL = (PASSED, NOT_STARTED, WRONG, STUCK, CRASHED, TOO_SLOW, NOT_BUILT, NOT_RUN)
 
 # The verdicts that a grader may report. ./tinykv grade determines the others.

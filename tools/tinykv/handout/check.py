@@ -9,6 +9,8 @@ tree, which is built once. There, a switch before each solution can open the hol
 
 A task that never reaches a hole runs the same way whether the hole is open or not. So each task runs
 once with all holes filled, and then only for the holes that it has reached or names.
+
+In both trees, another switch makes bodies return a constant (constants.py). Then no task may pass.
 """
 
 from __future__ import annotations
@@ -26,12 +28,15 @@ from .. import copies, packages, setup
 from ..console import GREEN, RED, Failure, Step, colour, say
 from ..course import OPEN, Course
 from ..files import listed
-from ..grade import points
+from ..grade import points, verdicts
 from ..grade.points import Task
 from ..gtest_report import Tally
+from ..holes import part_of
 from ..lint.checks import quick_checks, run_checks
 from ..process import follow
 from ..workspace import Workspace, shown
+from . import open_classes
+from .constants import CONSTANT, CONSTANT_HOLES, CONSTANTS, with_constants
 from .tree import (
     TRACK_MANIFEST,
     Tree,
@@ -54,6 +59,7 @@ PROOFS = {
     "stages": "the same for --through 1, 2 and 3",
     "ablation": "with one hole open, exactly the tasks that name it are not started",
     "filling": "with one hole filled, exactly the tasks that need no other hole pass",
+    "constants": "no task passes if the bodies of its part are empty or return a constant",
 }
 
 # The proofs in which all holes are open, with their hand-outs. Each recompiles little of the last.
@@ -64,6 +70,8 @@ LEVELS = {
     "open": [Course(OPEN)],
     "engine": [Course(tracks=("engine",), own_engine=True)],
 }
+# These hand-outs are also graded with constant bodies. The others have no further exercises.
+WITH_CONSTANTS = ("handout", "track", "open")
 
 # This environment variable contains the ids of the open holes, separated by commas.
 OPEN_HOLES = "TINYKV_OPEN_HOLES"
@@ -76,8 +84,12 @@ INSPECT = (
 )
 SEEDS = 8  # The number of seeds for each task.
 
+# With constant bodies, a task may loop and allocate forever. These are the limits of each process.
+LIMITS = ["prlimit", "--cpu=30", f"--data={3 << 30}", "--core=0"]
+
 SIGNS = "+ passed, o not started, . not in its program, ! neither, ? not as expected"
 PASSED, NOT_STARTED = "passed", "not started"
+FAILED = "failed"  # Stands for each of verdicts.FAILURES.
 # The task is not part of the proof, such as a task of the engine for a hole of a stage.
 NOT_IN_IT = "not in its program"
 
@@ -93,20 +105,49 @@ class Options:
 
 @dataclass(frozen=True)
 class Variant:
-    """A hand-out to grade. `hole` is the only open hole, or the only filled one."""
+    """A hand-out to grade. `hole` is the only open hole, or the only filled one.
+
+    With a `constant`, the open holes return it. `hole` is then the only part that is not solved.
+    """
 
     proof: str
     hole: str | None
     open: frozenset[str]
     course: Course = field(default_factory=Course)
+    constant: str | None = None
+
+    @property
+    def level(self) -> str | None:
+        """Its hand-out in LEVELS, or None for the tree with the switches."""
+        if self.hole is not None:
+            return None
+        return next(proof for proof, courses in LEVELS.items() if self.course in courses)
+
+    @property
+    def environment(self) -> dict[str, str]:
+        """The variables that set its switches."""
+        names = ",".join(sorted(self.open))
+        if self.constant:
+            return {CONSTANT_HOLES: names, CONSTANT: self.constant}
+        return {} if self.level else {OPEN_HOLES: names}
+
+    @property
+    def log(self) -> str:
+        """The name of its log."""
+        where = [self.level or self.course.level, self.constant] if self.constant else []
+        return "-".join(filter(None, (self.proof, self.hole, *where)))
 
     def expected(self, task: Task) -> str:
         """Returns the verdict that a task must have."""
+        if self.constant:
+            return FAILED
         return NOT_STARTED if self.open & set(task.holes) else PASSED
 
     def has(self, task: Task) -> bool:
         """Returns whether a task is part of the proof."""
         is_of_track = task.part.startswith("e")
+        if self.hole is not None and self.constant:
+            return task.part == self.hole
         if self.hole is not None:
             # Which holes a whole system reaches depends on its timing.
             return is_of_track == is_exercise_of_track(self.hole) and not task.after
@@ -115,6 +156,11 @@ class Variant:
     @property
     def title(self) -> str:
         """The name of the variant in the output."""
+        if self.constant:
+            where = f"part {self.hole}" if self.hole else "all parts"
+            if self.course != Course():
+                where += f" of the {'track' if self.course.tracks else 'open level'}"
+            return f"the constant '{self.constant}' in {where}"
         return {
             "handout": "all holes open",
             "open": "all classes open",
@@ -145,7 +191,9 @@ def run(workspace: Workspace, options: Options) -> int:
     findings = [*manifest_findings(holes, tasks)]
     if findings:
         raise Failure(f"{points.MANIFEST} and the holes disagree; see above", "\n".join(findings))
-    wanted = [one for one in variants(holes, options.only) if track or not one.course.tracks]
+    classes = [one.id for one in exercises_of(reference, open_classes.MANIFEST)]
+    wanted = [one for one in variants(holes, classes) if options.only in (None, one.proof)]
+    wanted = [one for one in wanted if track or not one.course.tracks]
     wanted = [one for one in wanted if one.course.through < tasks[-1].part[0] or one.proof != "stages"]
     graded = prove(Bench(workspace, reference), wanted, tasks, options.seeds)
     findings += [finding for one in graded for finding in one.findings]
@@ -173,15 +221,28 @@ def is_exercise_of_track(hole: str) -> bool:
     return hole.startswith("E")
 
 
-def variants(holes: Sequence[str], only: str | None) -> list[Variant]:
-    """Returns the hand-outs for all proofs, or for one of them."""
+def variants(holes: Sequence[str], classes: Sequence[str]) -> list[Variant]:
+    """Returns the hand-outs for all proofs. `classes` are the exercises of the open level."""
     every = frozenset(holes)
-    wanted = [Variant(proof, None, every, one) for proof in LEVELS for one in LEVELS[proof]]
+    wanted = []
+    for proof, courses in LEVELS.items():
+        wanted += [Variant(proof, None, every, course) for course in courses]
+        if proof in WITH_CONSTANTS:
+            wanted += constant_variants(None, every.union(classes), courses[0])
+    for part in dict.fromkeys(map(part_of, sorted(holes))):
+        guided = frozenset(hole for hole in holes if part_of(hole) == part)
+        wanted += constant_variants(part, guided, Course())
+        if whole := [one for one in classes if part_of(one) == part]:
+            wanted += constant_variants(part, guided.union(whole), Course(OPEN))
     for hole in holes:
         others = {one for one in holes if is_exercise_of_track(one) == is_exercise_of_track(hole)}
         wanted.append(Variant("filling", hole, frozenset(others - {hole})))
-    wanted += [Variant("ablation", hole, frozenset([hole])) for hole in holes]
-    return [variant for variant in wanted if only in (None, variant.proof)]
+    return wanted + [Variant("ablation", hole, frozenset([hole])) for hole in holes]
+
+
+def constant_variants(part: str | None, holes: frozenset[str], course: Course) -> list[Variant]:
+    """Returns a hand-out for each constant."""
+    return [Variant("constants", part, holes, course, constant) for constant in CONSTANTS]
 
 
 def prove(
@@ -205,7 +266,7 @@ def wrong_verdicts(graded: Graded, tasks: Sequence[Task]) -> list[str]:
     for task in filter(graded.variant.has, tasks):
         verdict = graded.verdicts.get(task.id, "not run")
         expected = graded.variant.expected(task)
-        if verdict != expected:
+        if expected != (FAILED if verdict in verdicts.FAILURES else verdict):
             found.append(f"{graded.variant.title}: {task.id} is {verdict}, should be {expected}")
     return found
 
@@ -226,12 +287,16 @@ class Bench:
         self._switched = Workspace(self._folder / "switched")
         self._reference = reference
         self._origin = origin(workspace)
+        self._course: Course | None = None  # That of the hand-out that is built.
         self._is_switched_ready = False
         self._reached: dict[str, set[str] | None] = {}
 
     def prepare(self, variant: Variant) -> list[str]:
         """Creates the tree for a variant. Returns the problems that it finds."""
-        if variant.proof in LEVELS:
+        if variant.level:
+            if variant.course == self._course:
+                return []
+            self._course = variant.course
             self._lay_out(plain_tree(self._reference, self._origin, variant.course), self._handout)
             lay_out(student_tree(self._reference, self._origin, variant.course), self._released)
             return self._troubles_of_the_handout(variant)
@@ -261,7 +326,7 @@ class Bench:
         if copies.create(self._checkout, workspace.root):
             # Make ninja run CMake again, which must notice that the copy is now a hand-out.
             (workspace.root / "CMakeLists.txt").touch()
-        lay_out(tree, workspace)
+        lay_out(with_constants(tree, self._reference), workspace)
 
     def _troubles_of_the_handout(self, variant: Variant) -> list[str]:
         """Returns all problems of the hand-out except for its points."""
@@ -270,12 +335,12 @@ class Bench:
         # Build everything (no targets) at the guided level. Otherwise, leave out tests of given code.
         graders = [part.program for part in points.load(self._handout).parts]
         stages = [f"{folder.name}/all" for folder in self._handout.root.glob("stage?-*")]
-        targets = {"open": [*stages, *graders], "engine": ["grade-1"]}.get(variant.proof, [])
-        log = f"build-{variant.proof}{variant.course.through}"
+        targets = {"open": [*stages, *graders], "engine": ["grade-1"], "constants": graders}
+        log = f"build-{variant.level}{variant.course.through}"
         with Step(f"building the hand-out with {variant.title}"):
-            if self._tinykv(self._handout, log, build_command(targets)) != 0:
+            if self._tinykv(self._handout, log, build_command(targets.get(variant.proof, []))) != 0:
                 found.append(f"the hand-out does not build; see {self._log(log)}")
-        found += self._flags(self._handout, f"flags-{variant.proof}{variant.course.through}")
+        found += self._flags(self._handout, f"flags-{variant.level}{variant.course.through}")
         found += findings_of(run_checks(quick_checks(self._released)))
         for name in ("handout", "mutants"):
             if self._tinykv(self._handout, "hidden", [name, "-h"]) == 0:
@@ -297,24 +362,23 @@ class Bench:
                     spared[task.id] = PASSED
         if len(spared) == len(tasks):
             return Graded(variant, spared)
-        name = "-".join(filter(None, (variant.proof, variant.hole)))
-        tree = self._handout if variant.proof in LEVELS else self._switched
+        name = variant.log
+        tree = self._handout if variant.level else self._switched
         report = tree.root / REPORT
         report.unlink(missing_ok=True)
         words = ["grade", "--seeds", str(seeds), "--json", REPORT]
         if spared:
             for task in tasks:
                 words += [] if task.id in spared else ["--only", task.id]
-        opened = {} if variant.proof in LEVELS else {OPEN_HOLES: ",".join(sorted(variant.open))}
-        status = self._tinykv(tree, name, words, opened)
+        command = [*(LIMITS if variant.constant else ()), "./tinykv", *words]
+        status = self._logged(tree, name, command, variant.environment)
         try:
             found = json_library.loads(report.read_text(encoding="utf-8"))
-            verdicts = {task["task"]: task["verdict"] for task in found["tasks"]}
-            verdicts |= spared
+            judged = {task["task"]: task["verdict"] for task in found["tasks"]}
         except (OSError, ValueError, KeyError):
             log = self._log(name)
             return Graded(variant, {}, [f"{variant.title}: no report of the graders; see {log}"])
-        graded = Graded(variant, verdicts)
+        graded = Graded(variant, judged | spared)
         if (status == 0) != all(task["verdict"] == PASSED for task in found["tasks"]):
             graded.findings.append(f"{variant.title}: ./tinykv grade exits with {status}")
         if variant.proof in LEVELS and found["points"] != 0:
@@ -410,6 +474,9 @@ def table(
     runs = [one for one in graded if one.variant.proof == proof]
     if not runs:
         return []
+    if proof == "constants":  # A table of so many runs would only repeat the findings.
+        count = sum(run.variant.has(task) for run in runs for task in tasks)
+        return [f"{proof}: {PROOFS[proof]}  ({count} runs of tasks)"]
     width = max(len(task.id) for task in tasks)
     lines = [f"{proof}: {PROOFS[proof]}  ({SIGNS})"]
     if proof not in LEVELS:
@@ -438,6 +505,7 @@ def as_json(tasks: Sequence[Task], graded: Sequence[Graded], findings: Sequence[
             {
                 "proof": one.variant.proof,
                 "hole": one.variant.hole,
+                "constant": one.variant.constant,
                 "open": sorted(one.variant.open),
                 "tasks": [
                     {

@@ -53,9 +53,10 @@ release, they get the new one.
   stages    the same for --through 1, 2 and 3
   ablation  with only one hole open, exactly the tasks that name it are not started
   filling   with only one hole filled, exactly the tasks that need no other hole pass
+  constants no task passes if the bodies of its part are empty or return a constant
 Exits 0 only if all of this holds.
 
---json FILE gets {{"holds": …, "findings": […], "runs": [{{"proof", "hole", "open",
+--json FILE gets {{"holds": …, "findings": […], "runs": [{{"proof", "hole", "constant", "open",
 "tasks": [{{"task", "verdict", "expected"}}]}}]}}.
 
 --check-cluster proves that the default cluster runs every hole of stages 2 to 4. It builds the

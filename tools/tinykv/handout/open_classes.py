@@ -274,12 +274,12 @@ def with_switches(texts: Mapping[str, str], classes: Collection[OpenClass]) -> d
     """Returns the sources with a SwitchedHole() in each function that the exercises empty."""
     changed = emptied(texts, classes)
     switched = {}
-    for one in classes:
-        for name in one.sources:
-            text = texts[name]
-            for function, _ in reversed(list(public_functions(name, texts, changed, [one]))):
-                short = function.name.rpartition("::")[2]
-                if short not in (*one.kept, *one.returns_zero) and not short.startswith("~"):
-                    text = f'{text[: function.body]} SwitchedHole("{one.id}");{text[function.body :]}'
-            switched[name] = text
+    for name in {name for one in classes for name in one.sources}:
+        text = texts[name]
+        owners = [one for one in classes if name in one.sources]
+        for function, one in reversed(list(public_functions(name, texts, changed, owners))):
+            short = function.name.rpartition("::")[2]
+            if short not in (*one.kept, *one.returns_zero) and not short.startswith("~"):
+                text = f'{text[: function.body]} SwitchedHole("{one.id}");{text[function.body :]}'
+        switched[name] = text
     return switched

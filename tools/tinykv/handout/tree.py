@@ -87,6 +87,7 @@ PLACES = {
 # these files contain.
 SWITCH = "graders/handout/switched_holes.h"
 HOLE_INCLUDE = '#include "common/base/your_code_here.h"\n'
+CONSTANT_BODIES = "graders/handout/constant_bodies.h"  # See constants.py.
 
 README = "graders/handout/README.md"
 ABOUT_CLASSES = "graders/handout/open.md"  # The end of the README if the level is open.
@@ -104,7 +105,10 @@ ENGINE_OF_STAGES = f"{TRACK}engine-of-stages.txt"
 OWN_FOLDER = "own/README.md"
 ABOUT_OWN = "graders/handout/own.md"
 
-NOT_COPIED = (SWITCH, ABOUT_CLASSES, ABOUT_TRACK, ABOUT_OWN, TRACK_MANIFEST, open_classes.MANIFEST)
+NOT_COPIED = (
+    *(SWITCH, CONSTANT_BODIES, ABOUT_CLASSES, ABOUT_TRACK, ABOUT_OWN),
+    *(TRACK_MANIFEST, open_classes.MANIFEST),
+)
 
 # The first line of each source file is one of these. It says whether students may edit the file.
 YOURS = "// YOURS, part {part}\n\n"
@@ -285,8 +289,10 @@ def switched_tree(reference: Mapping[str, File], origin_line: str) -> Tree:
     """Returns a student's tree in which an environment variable opens the holes."""
     tree = planned(reference, origin_line, with_switches)
     tree[SWITCH] = reference[SWITCH]
-    track = open_classes.with_switches(texts_of(reference), exercises_of(reference, TRACK_MANIFEST))
-    return with_texts(tree, {name: f'#include "{SWITCH}"\n{text}' for name, text in track.items()})
+    for manifest in (open_classes.MANIFEST, TRACK_MANIFEST):
+        texts = open_classes.with_switches(texts_of(tree), exercises_of(reference, manifest))
+        tree = with_texts(tree, {name: f'#include "{SWITCH}"\n{texts[name]}' for name in texts})
+    return tree
 
 
 def with_switches(text: str) -> str:

@@ -68,8 +68,7 @@ class Found:
     @property
     def is_kill(self) -> bool:
         """Whether the task or test has detected a bug."""
-        failures = (verdicts.WRONG, verdicts.STUCK, verdicts.CRASHED, verdicts.TOO_SLOW)
-        return self.verdict in failures
+        return self.verdict in verdicts.FAILURES
 
 
 class Broken(Exception):
