@@ -17,10 +17,10 @@ from ..console import Failure, Step, UsageError, did_you_mean
 from ..gtest_report import MARKS, excerpt
 from ..process import cores, thread_pool
 from ..workspace import Workspace
-from . import points, stack, task_process, verdicts
+from . import points, stack, task_process, traps, verdicts
 from .guard import Guard
 from .points import Manifest, Part, Task
-from .report import first_error, first_errors
+from .report import first_error, first_errors, is_unexplained_crash
 from .result import Report, TaskResult
 from .verdicts import Judgement
 
@@ -153,7 +153,8 @@ class Grader:
         except Failure as failure:
             output = first_errors(failure.details or str(failure))
             output = relative(output, self._workspace.root)
-            self.compiler_output[program] = output
+            advice = traps.about_compiler_error(self._workspace.root, output)
+            self.compiler_output[program] = "\n\n".join([output, *advice])
             sentence = f"{program} could not be built: {first_error(output)}"
             self._refuse(program, verdicts.NOT_BUILT, sentence)
             return False
@@ -237,6 +238,9 @@ class Grader:
         )
         if judgement.verdict in (verdicts.PASSED, verdicts.NOT_STARTED):
             return result
+        if is_unexplained_crash(result):
+            advice = traps.about_crash(self._workspace, self._options.preset)
+            result = replace(result, advice=advice)
         return replace(
             result,
             stack=stack.readable(ended.stderr, root) if judgement.verdict in WITH_STACK else [],

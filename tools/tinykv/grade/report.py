@@ -144,6 +144,7 @@ def details(task: TaskResult) -> list[str]:
         lines += section("the sanitizer's report:", first(printed, PRINTED_LINES_MAX), width)
     else:
         lines += section("the end of its output:", last(printed, PRINTED_LINES_MAX), width)
+    lines += wrapped(task.advice, "", width)
     if runs_real_servers(task.task) and task.seed is not None:
         lines.append("This task runs real servers, so its seed may not repeat the failure.")
     if task.draws and not task.trace:
@@ -197,12 +198,14 @@ def columns() -> int:
     return min(COLUMNS_MAX, shutil.get_terminal_size((COLUMNS_MAX, 24)).columns)
 
 
+def is_unexplained_crash(task: TaskResult) -> bool:
+    """Returns whether a task has crashed, and not in a check or with an exception."""
+    return task.verdict == verdicts.CRASHED and not task.sentence.startswith(EXPLAINED_CRASHES)
+
+
 def remarks(report: Report) -> list[str]:
     """Returns hints about the run as a whole."""
-    crashed = any(
-        task.verdict == verdicts.CRASHED and not task.sentence.startswith(EXPLAINED_CRASHES)
-        for task in report.tasks
-    )
+    crashed = any(map(is_unexplained_crash, report.tasks))
     if crashed and report.preset in ("release", "debug"):
         return ["these programs have no sanitizers; --preset asan may explain the crash"]
     return []

@@ -30,6 +30,7 @@ class TaskResult:
     events: Sequence[str] = ()
     stack: Sequence[str] = ()  # "FILE:LINE  FUNCTION", innermost first.
     printed: str = ""  # The end of the task's output, or the report of a sanitizer.
+    advice: Sequence[str] = ()  # Possible causes that the stack does not show.
     replay: str | None = None  # The command that repeats the failure.
     note: str = ""  # An additional remark of the task.
     draws: bool = False  # Whether the replay command can draw the run with --trace.
