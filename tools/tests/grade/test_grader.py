@@ -220,6 +220,12 @@ class FailsClosedTest(GradeTest):
         shown = "a.cc: In function 'f':\na.cc:1:2: error: what?"
         self.assertEqual(report.compiler_output, {"grade-1": shown})
 
+    def test_a_trace_is_refused_for_a_part_and_a_task_of_another_one(self) -> None:
+        other = manifest(["x"]).replace('"1"', '"2"').replace("grade-1", "grade-2")
+        self.file(points.MANIFEST, manifest(["passes"]) + other)
+        with self.assertRaisesRegex(UsageError, "take one task"):
+            self.grade(parts=["1"], only=["x"], trace=True)
+
     def test_only_the_programs_of_the_parts_asked_for_are_built(self) -> None:
         other = manifest(["x"]).replace('"1"', '"2"').replace("grade-1", "grade-2")
         self.tasks("passes")

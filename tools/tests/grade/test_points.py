@@ -100,10 +100,12 @@ class ManifestTest(ScratchTest):
         self.assertEqual(chosen([], []), ["2-vote", "1-get"])
         self.assertEqual(chosen(["1"], []), ["1-get"])
         self.assertEqual(chosen([], ["1-get", "2-vote"]), ["2-vote", "1-get"])
+        self.assertEqual(chosen(["1"], ["2-vote"]), ["2-vote", "1-get"])
+        self.assertEqual(chosen(["1", "2"], ["2-vote"]), ["2-vote"])
         for parts, only, complaint in (
             (["3"], [], "no part '3' .parts: 1, 2"),
             ([], ["1-gte"], "no task '1-gte'; did you mean '1-get'?"),
-            (["1"], ["2-vote"], "no task '2-vote' in part 1"),
+            (["1"], ["2-veto"], "no task '2-veto' in part 1"),
         ):
             with self.assertRaisesRegex(UsageError, complaint):
                 chosen(parts, only)

@@ -43,7 +43,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         action="append",
         default=[],
         metavar="TASK",
-        help="grade this task; may be repeated",
+        help="grade this task; may be repeated. If it is not in a PART, it is graded in addition",
     )
     flag(
         "--preset",

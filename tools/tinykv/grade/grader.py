@@ -70,6 +70,8 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
     manifest = points.load(workspace)
     tasks = [one for one in manifest.chosen(options.parts, options.only) if options.seeds_of(one)]
     parts = [part for part in manifest.parts if part.id in [task.part for task in tasks]]
+    if options.only and len(tasks) > len(options.only) and (options.trace or options.history):
+        raise UsageError("--trace and --history take one task: leave out the other parts")
     with_grpc = [part.id for part in parts if part.id != "2a" and not part.id.startswith("e")]
     if options.preset == "nogrpc" and with_grpc:
         raise UsageError(f"part {with_grpc[0]} needs gRPC; with nogrpc, name 2a or e1 to e6")

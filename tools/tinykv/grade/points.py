@@ -54,9 +54,9 @@ class Manifest:
         return [task.id for task in self.tasks if task.part in parts]
 
     def chosen(self, parts: Sequence[str], only: Sequence[str]) -> list[Task]:
-        """Returns the tasks in `only` that belong to `parts`, in order. Empty lists mean all.
+        """Returns the tasks in `only`, in order, and all of `parts` if `only` has none of theirs.
 
-        A stage stands for all its parts.
+        A stage stands for all its parts, and no part for the whole course.
         """
         for part in parts:
             known = [known.id for known in self.parts]
@@ -66,11 +66,12 @@ class Manifest:
                 raise UsageError(f"no part '{part}'{guess} (parts: {', '.join(known)})")
         there = [task for task in self.tasks if not parts or {task.part, task.part[0]} & {*parts}]
         for task in only:
-            if task not in [known.id for known in there]:
+            if task not in [known.id for known in self.tasks]:
                 guess = did_you_mean(task, [known.id for known in there])
                 where = f" in part {' or '.join(parts)}" if parts else ""
                 raise UsageError(f"no task '{task}'{where}{guess} (see {MANIFEST})")
-        return [task for task in there if not only or task.id in only]
+        whole = [] if any(task.id in only for task in there) else there
+        return [task for task in self.tasks if task.id in only or task in whole]
 
 
 # Each stage and each track has one of these files. Together, they are the manifest.
