@@ -7,12 +7,13 @@ import io
 import os
 
 from tinykv.console import Failure
-from tinykv.grade import grader, points
+from tinykv.grade import grader, points, progress
 from tinykv.grade.result import TaskResult
 from tinykv.grade.watch import watch
-from tinykv.workspace import here
+from tinykv.workspace import HANDOUT, here
 
 from ..helpers import ScratchTest
+from .test_grader import GradeTest
 
 
 class NextTaskTest(ScratchTest):
@@ -21,7 +22,7 @@ class NextTaskTest(ScratchTest):
             TaskResult(task.replace("_", "-")[1:], "", "", verdict, 0, 0)
             for task, verdict in verdicts.items()
         ]
-        return grader.next_task(here(), points.load(here()), results)
+        return grader.next_task(here(), points.load(here()), results, {})
 
     def test_a_failure_comes_first_then_an_open_task_then_the_next_one(self):
         found = self.next_after(_2a_log="not started", _2a_vote="wrong")
@@ -36,6 +37,34 @@ class NextTaskTest(ScratchTest):
         for task in points.load(here()).tasks:
             for hole in (None, task.holes[-1]):
                 self.assertIsNotNone(points.chapter_of(here(), task, hole), task.id)
+
+
+class EarlierRunsTest(GradeTest):
+    def setUp(self):
+        super().setUp()
+        self.file(HANDOUT)
+        self.tasks("passes", "not-started", "wrong")
+
+    def next_after(self, task, **options):
+        return self.grade(only=[task], **options).next_task
+
+    def test_a_task_that_has_passed_is_skipped_until_it_fails(self):
+        self.assertEqual(self.next_after("passes"), "not-started")
+        progress.remember(self.workspace, {"not-started": True})
+        self.assertEqual(self.next_after("passes"), "wrong")
+        self.next_after("not-started")
+        self.assertEqual(self.next_after("passes"), "not-started")
+
+    def test_a_single_seed_does_not_finish_a_task(self):
+        progress.remember(self.workspace, {"passes": False})
+        self.assertEqual(self.next_after("passes", seed=2), "passes")
+        self.assertEqual(self.next_after("passes"), "not-started")
+
+    def test_a_damaged_file_is_replaced(self):
+        for text in ("{", "[1]"):
+            self.file(progress.FILE, text)
+            self.assertEqual(self.next_after("passes"), "not-started")
+            self.assertEqual(progress.remember(self.workspace, {}), {"passes": True})
 
 
 class WatchTest(ScratchTest):

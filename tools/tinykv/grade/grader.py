@@ -8,7 +8,7 @@ from __future__ import annotations
 import contextlib
 import io
 import threading
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -17,7 +17,7 @@ from ..console import Failure, Step, UsageError, did_you_mean
 from ..gtest_report import MARKS, excerpt
 from ..process import cores, thread_pool
 from ..workspace import Workspace
-from . import points, stack, task_process, traps, verdicts
+from . import points, progress, stack, task_process, traps, verdicts
 from .guard import Guard
 from .points import Manifest, Part, Task
 from .report import first_error, first_errors, is_unexplained_crash
@@ -81,6 +81,10 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
         results = grader.run(tasks)
     not_started = [task for task in results if task.verdict == verdicts.NOT_STARTED]
     hole = points.first_open_hole(workspace, tasks) if not_started else None
+    following = None
+    if workspace.is_handout:
+        passed = progress.remember(workspace, news_of(options, tasks, results))
+        following = next_task(workspace, manifest, results, passed)
     return Report(
         preset=options.preset,
         seed_base=options.seed_base if options.seed is None else options.seed,
@@ -89,17 +93,40 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
         errors=grader.errors,
         compiler_output=grader.compiler_output,
         first_open_hole=hole,
-        next_task=next_task(workspace, manifest, results) if workspace.is_handout else None,
+        next_task=following,
     )
 
 
-def next_task(workspace: Workspace, manifest: Manifest, results: Sequence[TaskResult]) -> str | None:
-    """Names the first task that fails, or else is not started, or else follows the graded ones."""
+def news_of(
+    options: Options, tasks: Sequence[Task], results: Sequence[TaskResult]
+) -> dict[str, bool]:
+    """Returns whether each task has passed. Omits passes with fewer seeds than usual."""
+    return {
+        task.id: result.verdict == verdicts.PASSED
+        for task, result in zip(tasks, results)
+        if result.verdict != verdicts.PASSED or len(options.seeds_of(task)) >= (task.seeds or 1)
+    }
+
+
+def next_task(
+    workspace: Workspace,
+    manifest: Manifest,
+    results: Sequence[TaskResult],
+    passed: Mapping[str, bool],
+) -> str | None:
+    """Names the first task that fails, or else is not started, or else follows the graded ones.
+
+    `passed` also has earlier runs. A task of these parts that has not passed there comes before
+    the following ones, and one that has passed is skipped.
+    """
     tasks = {task.id: task for task in manifest.tasks}
     left = [result for result in results if result.verdict != verdicts.PASSED]
     left.sort(key=lambda result: result.verdict == verdicts.NOT_STARTED)
     later = list(tasks)[list(tasks).index(results[-1].task) + 1 :] if results else []
-    for task in (tasks[id_] for id_ in [*(result.task for result in left), *later]):
+    later = [id_ for id_ in later if not passed.get(id_)]
+    parts = {tasks[result.task].part for result in results}
+    failed = [id_ for id_ in tasks if tasks[id_].part in parts and not passed.get(id_, True)]
+    for task in (tasks[id_] for id_ in [*(result.task for result in left), *failed, *later]):
         hole = points.first_open_hole(workspace, [task])
         chapter = points.chapter_of(workspace, task, hole and hole.id)
         return f"{task.id}, in {chapter}" if chapter else task.id
