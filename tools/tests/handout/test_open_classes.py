@@ -80,6 +80,12 @@ class OpenClassesTest(unittest.TestCase):
             'status.h"\n#include "common/base/your_code_here.h"\n#include "stage1/other.h"\n', header
         )
 
+    def test_a_header_loses_the_declarations_of_its_private_part(self) -> None:
+        text = HEADER.replace("class Counter {", "struct Secret;\n\nclass Step;\n\nclass Counter {")
+        text = text.replace("int count_;", "Secret* count_;").replace("int number", "Step& step")
+        header = open_classes.emptied(TEXTS | {"stage1/counter.h": text}, [COUNTER])
+        self.assertIn("namespace tinykv {\n\nclass Step;\n\nclass", header["stage1/counter.h"])
+
     def test_a_source_keeps_only_the_heads_of_public_functions(self) -> None:
         source = open_classes.emptied(TEXTS, [COUNTER])["stage1/counter.cc"]
         self.assertEqual(

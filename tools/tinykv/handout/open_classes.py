@@ -105,7 +105,17 @@ def emptied_header(text: str, name: str, one: OpenClass) -> str:
             # Given code includes the header, and is compiled with all warnings.
             code = PARAMETERS.sub(maybe_unused, code, count=1)
             lines[function.first_line - 1 : function.last_line] = without_body(function, code, one.id)
-    return with_include("".join(lines))
+    return with_include(without_unused_declarations("".join(lines)))
+
+
+def without_unused_declarations(header: str) -> str:
+    """Returns a header without the forward declarations that only its private parts have used."""
+
+    def kept(match: re.Match) -> str:
+        is_used = len(re.findall(rf"\b{match['name']}\b", cpp_text.code_of(header))) > 1
+        return match[0] if is_used else ""
+
+    return re.sub(r"^(?:struct|class) (?P<name>\w+);\n\n?", kept, header, flags=re.MULTILINE)
 
 
 def maybe_unused(parameters: re.Match) -> str:
