@@ -31,7 +31,8 @@ ABOUT_THE_COURSE = """\
                  functions and files; graders/handout/open.toml lists the exercises
 --guided PARTS   with --level open: these parts or stages keep their holes, such as 3,4d
 --track engine   adds the parts e1 to e6, in which students write the storage engine
---own-engine     the stages use the student's engine, and the tree lacks the given one
+--own-engine     the stages use the student's engine, and the tree lacks the given one, which is
+                 the solution of the track. Recommended with --track engine
 --through PART   releases the course up to this part or stage, such as 1 or 2a (default: all)
 --solved PARTS   students get the solutions of these parts or stages, such as 1,2"""
 
