@@ -69,10 +69,11 @@ class Course:
             if not new.is_released(part) or (part.startswith("e") and not new.tracks):
                 remedy = f"--through {self.through or 4}" if part[0].isdigit() else "--track engine"
                 raise Failure(f"part {part} is released, and cannot be taken back; add {remedy}")
-            if self._is_open(part) != new._is_open(part):
+            if self.is_open(part) != new.is_open(part):
                 raise Failure(f"students work on part {part}, so its level cannot change")
 
-    def _is_open(self, part: str) -> bool:
+    def is_open(self, part: str) -> bool:
+        """Returns whether students design whole classes in a part of a stage."""
         return self.level == OPEN and part[0] in "234" and not part.startswith(self.guided)
 
     def text(self) -> str:

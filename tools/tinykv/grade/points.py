@@ -78,6 +78,9 @@ class Manifest:
 MANIFEST = "graders/*/points.toml"
 TRACK_EXERCISES = "graders/handout/engine.toml"
 
+# These pages of the book have a heading for each exercise of the open level.
+OPEN_PAGES = ("stage*/open.md", "stage4/latches.md")
+
 # The keys of each table, with the types that a value may have.
 PART_KEYS = {"id": (str,), "title": (str,), "program": (str,)}
 TASK_KEYS = {
@@ -248,8 +251,14 @@ def chapter_of(workspace: Workspace, task: Task, hole: str | None) -> str | None
     """Returns the chapter of the book that explains a hole, or else a task."""
     folder = "engine" if task.part.startswith("e") else f"stage{task.part[0]}"
     book = workspace.root / "docs/book"
+    of_open_level = [file for name in OPEN_PAGES for file in sorted(book.glob(name))]
+    if hole and course.of(workspace).is_open(hole[:2].lower()):
+        for file in of_open_level:
+            if re.search(f"^#.* {hole}(?![\\w-])", file.read_text("utf-8"), re.MULTILINE):
+                return str(file.relative_to(workspace.root))
     # The overview and the page of the open level name everything, so they come last.
     files = sorted((book / folder).glob("*.md"), key=lambda file: (file.stem == "index", file.stem))
+    files = [file for file in files if file not in of_open_level]
     texts = {file: file.read_text("utf-8") for file in [*files, *book.glob("open.md")]}
     for pattern in (f"^#.* {hole}(?![\\w-])", f"`{hole}`", f"`{task.id}`"):
         for file, text in texts.items():
