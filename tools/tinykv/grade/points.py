@@ -54,9 +54,9 @@ class Manifest:
         return [task.id for task in self.tasks if task.part in parts]
 
     def chosen(self, parts: Sequence[str], only: Sequence[str]) -> list[Task]:
-        """Returns the tasks in `only` that belong to `parts`, in order. Empty lists mean all.
+        """Returns the tasks in `only`, in order, and all of `parts` if `only` has none of theirs.
 
-        A stage stands for all its parts.
+        A stage stands for all its parts, and no part for the whole course.
         """
         for part in parts:
             known = [known.id for known in self.parts]
@@ -66,16 +66,20 @@ class Manifest:
                 raise UsageError(f"no part '{part}'{guess} (parts: {', '.join(known)})")
         there = [task for task in self.tasks if not parts or {task.part, task.part[0]} & {*parts}]
         for task in only:
-            if task not in [known.id for known in there]:
+            if task not in [known.id for known in self.tasks]:
                 guess = did_you_mean(task, [known.id for known in there])
                 where = f" in part {' or '.join(parts)}" if parts else ""
                 raise UsageError(f"no task '{task}'{where}{guess} (see {MANIFEST})")
-        return [task for task in there if not only or task.id in only]
+        whole = [] if any(task.id in only for task in there) else there
+        return [task for task in self.tasks if task.id in only or task in whole]
 
 
 # Each stage and each track has one of these files. Together, they are the manifest.
 MANIFEST = "graders/*/points.toml"
 TRACK_EXERCISES = "graders/handout/engine.toml"
+
+# These pages of the book have a heading for each exercise of the open level.
+OPEN_PAGES = ("stage*/open.md", "stage4/latches.md")
 
 # The keys of each table, with the types that a value may have.
 PART_KEYS = {"id": (str,), "title": (str,), "program": (str,)}
@@ -247,8 +251,14 @@ def chapter_of(workspace: Workspace, task: Task, hole: str | None) -> str | None
     """Returns the chapter of the book that explains a hole, or else a task."""
     folder = "engine" if task.part.startswith("e") else f"stage{task.part[0]}"
     book = workspace.root / "docs/book"
+    of_open_level = [file for name in OPEN_PAGES for file in sorted(book.glob(name))]
+    if hole and course.of(workspace).is_open(hole[:2].lower()):
+        for file in of_open_level:
+            if re.search(f"^#.* {hole}(?![\\w-])", file.read_text("utf-8"), re.MULTILINE):
+                return str(file.relative_to(workspace.root))
     # The overview and the page of the open level name everything, so they come last.
     files = sorted((book / folder).glob("*.md"), key=lambda file: (file.stem == "index", file.stem))
+    files = [file for file in files if file not in of_open_level]
     texts = {file: file.read_text("utf-8") for file in [*files, *book.glob("open.md")]}
     for pattern in (f"^#.* {hole}(?![\\w-])", f"`{hole}`", f"`{task.id}`"):
         for file, text in texts.items():
