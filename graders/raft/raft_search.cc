@@ -248,6 +248,10 @@ class Searcher {
       }
     }
     report_.is_complete = queue_.empty();
+    if (!report_.finding && !has_reached_goal_) {
+      report_.finding = Stuck(Concat("there is no order of events in which ", search_.goal.text));
+      report_.finding->program = Concat("case: ", search_.name, "\n");
+    }
     return std::move(report_);
   }
 
@@ -266,6 +270,9 @@ class Searcher {
     }
     if (!seen_.insert(Combine(state.group.Print(), FingerprintOf(left))).second) return;
     ++report_.states;
+    for (PeerId id = 1; id <= state.group.size() && !has_reached_goal_; ++id) {
+      has_reached_goal_ = search_.goal.holds(state.group.member(id).core());
+    }
     queue_.push_back({.state = std::move(state), .step = step, .depth = depth});
   }
 
@@ -349,6 +356,7 @@ class Searcher {
 
   const SearchCase& search_;
   SearchReport report_;
+  bool has_reached_goal_ = !search_.goal.holds;
   std::deque<Waiting> queue_;
   std::vector<Step> steps_;  // Step 0 is the first state.
   std::unordered_set<Fingerprint, FingerprintHash> seen_;

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -29,12 +30,19 @@ struct SearchBudget {
   bool operator==(const SearchBudget&) const = default;
 };
 
+// SearchGoal must hold for a member in at least one state. A group that does nothing is safe, too.
+struct SearchGoal {
+  std::string text = {};  // such as "a member becomes the leader"
+  std::function<bool(const raft::RaftCore& core)> holds = {};
+};
+
 struct SearchCase {
   std::string name = {};
   raft::RaftOptions options = {};
   FeatureFactory features = {};
   std::map<raft::PeerId, raft::StoredState> stored = {};
   SearchBudget budget = {};
+  SearchGoal goal = {};
   // All members begin with the same state, so it is enough to try the first event at peer 1.
   bool is_symmetric = false;
   // In the first state, peer 1 is the leader, and all members have its first entry.

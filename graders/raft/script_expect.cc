@@ -43,6 +43,13 @@ Words MembersOf(const raft::RaftCore& core) {
   return members;
 }
 
+// Returns the numbers of the read requests that a member has served.
+Words ReadsOf(RaftMember member) {
+  Words reads;
+  for (const raft::ReadState& read : member.TakeReads()) reads.push_back(Concat(read.request));
+  return reads;
+}
+
 // Returns the match index or next index of each member except the leader, such as "2=5 3=7".
 Words ProgressOf(const raft::RaftCore& core, raft::Index (raft::Progress::*position)() const) {
   Words progress;
@@ -66,6 +73,7 @@ const std::map<std::string, Observation>& Observations() {
       {"log", [](const RaftMember& m) { return TermsOf(m.core().log()); }},
       {"data", [](const RaftMember& m) { return DataOf(m.core().log()); }},
       {"members", [](const RaftMember& m) { return MembersOf(m.core()); }},
+      {"reads", [](const RaftMember& m) { return ReadsOf(m); }},
       {"match", [](const RaftMember& m) { return ProgressOf(m.core(), &raft::Progress::match); }},
       {"next", [](const RaftMember& m) { return ProgressOf(m.core(), &raft::Progress::next); }},
   };

@@ -106,6 +106,17 @@ absl::Status RunRound(RawStub& stub) {
   return first_error;
 }
 
+// A server that stores nothing needs no resources either.
+Result CheckStores(RawStub& stub) {
+  const auto put = stub.Put("", "last", "value");
+  const auto get = stub.Get("", "last");
+  const auto scan = stub.Scan("", "last", 1);
+  if (put.ok() && get.ok() && scan.ok() && get->value() == "value" && scan->kvs_size() == 1) {
+    return std::nullopt;
+  }
+  return Wrong("after all requests, RawGet and RawScan do not find a key that RawPut has written");
+}
+
 Result Judge(const Resources& before, const Resources& after) {
   const int requests = kRounds * kRequestsInRound;
   if (after.snapshots > 0) {
@@ -141,7 +152,8 @@ Result Run(uint64_t) {
     if (!after.ok()) return Wrong(after.status().ToString());
     if (round == 0) before = after;
   }
-  return Judge(*before, *after);
+  const Result finding = Judge(*before, *after);
+  return finding ? finding : CheckStores(stub);
 }
 
 }  // namespace server_budget

@@ -11,6 +11,8 @@
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage2-raftkv/raftstore/write_command.h"
 
 namespace tinykv::grading {
 namespace kv_apply {
@@ -21,6 +23,8 @@ namespace gen = rc::gen;
 constexpr char kKeys[] = "abclmz";
 constexpr raft::Term kTerm = 6;
 constexpr auto kUnknownCommand = static_cast<raft_cmdpb::AdminCmdType>(78);
+// The handler of this admin command writes the changes of its entry.
+constexpr auto kKnownCommand = static_cast<raft_cmdpb::AdminCmdType>(79);
 
 struct Change {
   bool is_put = true;
@@ -30,7 +34,9 @@ struct Change {
 
 struct Entry {
   std::vector<Change> changes = {};
-  bool is_old = false;  // Its epoch is from before a split.
+  bool is_old = false;           // Its epoch is from before a split.
+  bool has_old_members = false;  // Its epoch is from before a change of the members.
+  bool is_admin = false;
   bool is_noop = false;
   bool is_unknown = false;  // It is an admin command that this store does not know.
 };
@@ -51,7 +57,7 @@ bool IsInRegion(int key) { return KeyOf(key) >= "b" && KeyOf(key) < "m"; }
 
 // Returns true if the entry must be refused when it is applied.
 bool IsRefused(const Entry& entry) {
-  if (entry.is_old || entry.is_unknown) return true;
+  if (entry.is_old || entry.is_unknown || (entry.is_admin && entry.has_old_members)) return true;
   return std::any_of(entry.changes.begin(), entry.changes.end(),
                      [](const Change& change) { return !IsInRegion(change.key); });
 }
@@ -59,7 +65,9 @@ bool IsRefused(const Entry& entry) {
 std::ostream& operator<<(std::ostream& out, const Entry& entry) {
   if (entry.is_noop) return out << "  an empty entry\n";
   if (entry.is_unknown) return out << "  an unknown admin command\n";
-  out << "  a command" << (entry.is_old ? " of an old epoch" : "") << ':';
+  out << (entry.is_admin ? "  an admin command" : "  a command")
+      << (entry.is_old ? ", with an old version" : "")
+      << (entry.has_old_members ? ", with an old conf_ver" : "") << ':';
   for (const Change& change : entry.changes) {
     out << (change.is_put ? " put " : " delete ") << kColumnFamilyNames[change.family] << ' '
         << KeyOf(change.key) << ';';
@@ -85,6 +93,8 @@ rc::Gen<Program> AnyProgram() {
   const auto entry = Build<Entry>(
       Set(&Entry::changes, gen::resize(4, gen::container<std::vector<Change>>(change))),
       Set(&Entry::is_old, gen::weightedElement<bool>({{6, false}, {1, true}})),
+      Set(&Entry::has_old_members, gen::weightedElement<bool>({{4, false}, {1, true}})),
+      Set(&Entry::is_admin, gen::weightedElement<bool>({{4, false}, {1, true}})),
       Set(&Entry::is_noop, gen::weightedElement<bool>({{8, false}, {1, true}})),
       Set(&Entry::is_unknown, gen::weightedElement<bool>({{12, false}, {1, true}})));
   const auto step =
@@ -99,7 +109,14 @@ rc::Gen<Program> AnyProgram() {
 // the engine must contain.
 class Session {
  public:
-  explicit Session(const Program& program) : program_(program), bench_(program.seed, handlers_) {}
+  explicit Session(const Program& program) : program_(program), bench_(program.seed, handlers_) {
+    handlers_[kKnownCommand].apply = [this](const raft::EntryId& id, const auto&,
+                                            raftstore::AppliedRegion& region, auto& effect) {
+      const raft_cmdpb::RaftCmdRequest writes = WritesAt(id.index);
+      TKV_RETURN_IF_ERROR(raftstore::AddWrites(writes, effect.batch));
+      return raftstore::CheckKeys(writes, region.region);
+    };
+  }
 
   Result Run() {
     if (absl::Status status = Begin(); !status.ok()) return Wrong(status.ToString());
@@ -120,6 +137,7 @@ class Session {
     region.region.set_start_key("b");
     region.region.set_end_key("m");
     region.region.mutable_region_epoch()->set_version(2);
+    region.region.mutable_region_epoch()->set_conf_ver(2);
     StartApplier(std::move(region));
     return absl::OkStatus();
   }
@@ -153,16 +171,24 @@ class Session {
     raft::Entry out{.term = kTerm, .index = index};
     if (entry.is_noop) return out;
     raft_cmdpb::RaftCmdRequest command;
-    command.mutable_header()->set_region_id(region_.id());
-    command.mutable_header()->mutable_region_epoch()->set_version(entry.is_old ? 1 : 2);
-    if (entry.is_unknown) {
-      command.mutable_header()->mutable_region_epoch()->set_conf_ver(1);
-      command.mutable_admin_request()->set_cmd_type(kUnknownCommand);
+    if (entry.is_unknown || entry.is_admin) {
+      command.mutable_admin_request()->set_cmd_type(entry.is_unknown ? kUnknownCommand
+                                                                     : kKnownCommand);
     } else {
-      for (const Change& change : entry.changes) AddTo(command, change, index);
+      command = WritesAt(index);
     }
+    command.mutable_header()->set_region_id(region_.id());
+    metapb::RegionEpoch& epoch = *command.mutable_header()->mutable_region_epoch();
+    epoch.set_version(entry.is_old ? 1 : 2);
+    epoch.set_conf_ver(entry.has_old_members ? 1 : 2);
     out.data = command.SerializeAsString();
     return out;
+  }
+
+  raft_cmdpb::RaftCmdRequest WritesAt(size_t index) const {
+    raft_cmdpb::RaftCmdRequest command;
+    for (const Change& change : log_.at(index - 1).changes) AddTo(command, change, index);
+    return command;
   }
 
   static void AddTo(raft_cmdpb::RaftCmdRequest& command, const Change& change, size_t index) {
@@ -226,7 +252,7 @@ class Session {
   }
 
   const Program& program_;
-  const raftstore::AdminHandlers handlers_;
+  raftstore::AdminHandlers handlers_;
   ApplierBench bench_;
   metapb::Region region_;
   std::vector<Entry> log_;

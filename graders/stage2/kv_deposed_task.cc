@@ -1,5 +1,5 @@
-// This part of task 2b-network checks the answer to a command whose leader is deposed before it can
-// append the command to its log. Random faults hardly ever hit this moment.
+// This part of task 2b-network checks the answer to a command whose leader is deposed just before
+// or just after it appends the command to its log. Random faults hardly ever hit these moments.
 #include <chrono>
 #include <map>
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
 #include "graders/cluster/store_process.h"
 #include "graders/sim/sim_clock.h"
@@ -30,26 +31,52 @@ class Scene {
     }
   }
 
-  Result Run() {
+  Result Run(bool is_appended) {
     if (absl::Status status = StartStores(); !status.ok()) return Wrong(status.ToString());
     world_.RunUntil([this] { return LeaderExcept(nullptr) != nullptr; }, kPatience);
     StoreProcess* old = LeaderExcept(nullptr);
     if (old == nullptr) return Stuck("three stores without faults elect no leader");
+    return is_appended ? DeposeAfterAppend(old) : DeposeBeforeAppend(old);
+  }
+
+ private:
+  Result DeposeAfterAppend(StoreProcess* old) {
+    // The others get the entry and commit it, but the store never hears of this.
+    for (const auto& [store, process] : processes_) {
+      if (process != old) world_.network().Cut(store, old->id());
+    }
+    WriteSet writes;
+    writes.Put(ColumnFamily::kDefault, "key", "value");
+    StartCoroutine(AsioExecutor(old->requests()), old->storage().Write(context_, std::move(writes)),
+                   [this](const std::exception_ptr& error, absl::Status status) {
+                     if (error) std::rethrow_exception(error);
+                     answer_ = std::move(status);
+                   });
+    world_.RunUntil([this] { return answer_.has_value(); }, 2 * kPatience);
+    return CheckAnswer(&errorpb::Error::has_stale_command,
+                       "a leader has sent an entry and then hears nothing. It cannot know whether "
+                       "the write is applied, so Write() must answer \"stale command\"");
+  }
+
+  Result DeposeBeforeAppend(StoreProcess* old) {
     // The store gets the command and the messages of the next leader in the same turn.
     old->Hold(StoreActor::kRaft, kPatience);
     old->requests().Post([this, old] { Propose(*old); });
     world_.RunUntil([&] { return LeaderExcept(old) != nullptr; }, kPatience / 2);
     if (LeaderExcept(old) == nullptr) return std::nullopt;
     world_.RunUntil([this] { return answer_.has_value(); }, 2 * kPatience);
-    const auto error = answer_ ? RegionErrorOf(*answer_) : std::nullopt;
-    if (error && error->has_not_leader()) return std::nullopt;
-    return Wrong(
-        Concat("a leader has queued a command and is deposed before ProposeAll(), so it "
-               "must answer \"not leader\", but ",
-               answer_ ? Concat("the answer is: ", MessageOf(*answer_)) : "there is no answer"));
+    return CheckAnswer(&errorpb::Error::has_not_leader,
+                       "a leader has queued a command and is deposed before ProposeAll(), so it "
+                       "must answer \"not leader\"");
   }
 
- private:
+  Result CheckAnswer(bool (errorpb::Error::*is_right)() const, std::string_view rule) const {
+    if (!answer_) return Wrong(Concat(rule, ", but there is no answer"));
+    const auto error = RegionErrorOf(*answer_);
+    if (error && ((*error).*is_right)()) return std::nullopt;
+    return Wrong(Concat(rule, ", but the answer is: ", answer_->ok() ? "OK" : MessageOf(*answer_)));
+  }
+
   absl::Status StartStores() {
     StoreSetup setup{.options = {.cluster_id = 9}, .stores = {1, 2, 3}};
     setup.options.random_seed = seed_;
@@ -90,6 +117,7 @@ class Scene {
   }
 
   const uint64_t seed_;
+  const kvrpcpb::Context context_;
   std::optional<absl::Status> answer_;
   std::map<uint64_t, StoreProcess*> processes_;
   sim::World world_;
@@ -97,6 +125,9 @@ class Scene {
 
 }  // namespace kv_deposed
 
-Result CheckDeposedLeader(uint64_t seed) { return kv_deposed::Scene(seed).Run(); }
+Result CheckDeposedLeader(uint64_t seed) {
+  const Result finding = kv_deposed::Scene(seed).Run(/*is_appended=*/false);
+  return finding ? finding : kv_deposed::Scene(seed).Run(/*is_appended=*/true);
+}
 
 }  // namespace tinykv::grading

@@ -30,8 +30,16 @@ struct Pair {
   int key = 0;
 };
 
+// Past says what the receiver knows of the region before the snapshot.
+enum class Past {
+  kSameKeys,
+  kAllKeys,  // The region has split since.
+  kNothing,  // The receiver is a new peer.
+};
+
 struct Program {
   uint64_t seed = 0;
+  Past past = Past::kSameKeys;
   std::vector<Pair> sent = {};   // what the sender has when the snapshot is taken
   std::vector<Pair> later = {};  // what the sender writes after it has deleted `sent`
   std::vector<Pair> old = {};    // what the receiver has at first
@@ -55,6 +63,8 @@ void Print(std::ostream& out, std::string_view who, const std::vector<Pair>& pai
 
 std::ostream& operator<<(std::ostream& out, const Program& program) {
   out << "the region has the keys from b to before m\n";
+  if (program.past == Past::kAllKeys) out << "at the receiver, it still has all keys\n";
+  if (program.past == Past::kNothing) out << "the receiver does not know the region yet\n";
   Print(out, "the sender has:", program.sent);
   Print(out, "and, after the snapshot was taken:", program.later);
   Print(out, "the receiver has:", program.old);
@@ -75,12 +85,13 @@ rc::Gen<Program> AnyProgram() {
   const auto pair = Build<Pair>(Set(&Pair::family, InRange(0, 3)),
                                 Set(&Pair::key, InRange(0, static_cast<int>(sizeof(kKeys)) - 1)));
   const auto pairs = gen::resize(12, gen::container<std::vector<Pair>>(pair));
-  return Build<Program>(Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
-                        Set(&Program::sent, pairs), Set(&Program::later, pairs),
-                        Set(&Program::old, pairs),
-                        Set(&Program::halt_at_change, InRange<uint32_t>(0, 160)),
-                        Set(&Program::failed_read, InRange<uint32_t>(0, 20)),
-                        Set(&Program::failed_change, InRange<uint32_t>(0, 20)));
+  return Build<Program>(
+      Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
+      Set(&Program::past, gen::element(Past::kSameKeys, Past::kAllKeys, Past::kNothing)),
+      Set(&Program::sent, pairs), Set(&Program::later, pairs), Set(&Program::old, pairs),
+      Set(&Program::halt_at_change, InRange<uint32_t>(0, 160)),
+      Set(&Program::failed_read, InRange<uint32_t>(0, 20)),
+      Set(&Program::failed_change, InRange<uint32_t>(0, 20)));
 }
 
 metapb::Region RegionOfVersion(uint64_t version) {
@@ -136,13 +147,18 @@ class Session {
     lsm::WriteBatch batch;
     raft_serverpb::RegionLocalState local;
     *local.mutable_region() = RegionOfVersion(1);
+    if (program_.past != Past::kSameKeys) {
+      local.mutable_region()->clear_start_key();
+      local.mutable_region()->clear_end_key();
+    }
+    if (program_.past == Past::kNothing) local.mutable_region()->clear_peers();
     raft_serverpb::RaftApplyState state;
     state.set_applied_index(kAppliedBefore);
     batch.Put(raftstore::kMetaFamily, raftstore::RegionStateKey(1), local.SerializeAsString());
     batch.Put(raftstore::kMetaFamily, raftstore::ApplyStateKey(1), state.SerializeAsString());
     TKV_RETURN_IF_ERROR(receiver_.kv().Write({.sync = true}, batch));
     TKV_RETURN_IF_ERROR(Put(receiver_, program_.old, "old"));
-    receiver_.Start({.region = RegionOfVersion(1), .state = state, .applied_term = 5},
+    receiver_.Start({.region = local.region(), .state = state, .applied_term = 5},
                     {.applied =
                          [this](const std::vector<raftstore::Applied>& reports) {
                            is_in_place_ = is_in_place_ || reports.at(0).snapshot;
@@ -231,6 +247,7 @@ class Session {
     KvContent content;
     for (const Pair& pair : program_.old) content[PlaceOf(pair)] = "old";
     if (!is_new) return content;
+    if (program_.past == Past::kAllKeys) content.clear();
     std::erase_if(content, [](const auto& entry) { return IsInRegion(entry.first); });
     for (const Pair& pair : program_.sent) {
       if (IsInRegion(PlaceOf(pair))) content[PlaceOf(pair)] = "sent";

@@ -2,6 +2,7 @@
 // respect the limits of its in-flight windows (progress.h).
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -138,9 +139,30 @@ class Session {
   Result Deliver(size_t i) {
     const Message message = *group_.flight()[i].message;
     done_.push_back(grading::Describe(message));
+    std::optional<raft::Progress> before;
+    if (message.to == kLeader && core().role() == raft::Role::kLeader) {
+      before = core().progress().at(message.from);
+    }
     if (message.to == kLeader) Hear(message);
     group_.Deliver(i);
-    return CheckNew();
+    const Result finding = CheckNew();
+    return finding || !before ? finding : CheckReaction(message, *before);
+  }
+
+  // Checks what the leader does at once with an answer. A later heartbeat would hide a mistake.
+  Result CheckReaction(const Message& answer, const raft::Progress& before) {
+    if (core().role() != raft::Role::kLeader) return Wrong("the leader has stepped down");
+    const raft::Progress& now = core().progress().at(answer.from);
+    if (now.match() < before.match()) {
+      return Wrong(Concat("match of peer ", answer.from, " goes back from ", before.match(), " to ",
+                          now.match()));
+    }
+    const bool is_freed = raft::Is<raft::AppendAck>(answer) && !before.MaySend() && now.MaySend();
+    if (!is_freed || now.next() > core().log().last_index() || sent_[answer.from].messages > 0) {
+      return std::nullopt;
+    }
+    return Stuck(Concat("this answer allows another append to peer ", answer.from,
+                        ", which lacks entry ", now.next(), ", but the leader sends none"));
   }
 
   Result DeliverAll() {

@@ -30,6 +30,12 @@ struct Program {
   std::vector<Step> steps = {};
 };
 
+std::string Encoded(const raft::Progress& progress) {
+  std::string bytes;
+  progress.EncodeTo(bytes);
+  return bytes;
+}
+
 class Session {
  public:
   Session(const Program&, std::vector<std::string>& done) : done_(done) {
@@ -40,12 +46,16 @@ class Session {
     if (step.kind == Step::Kind::kAcknowledge) {
       return Acknowledge(highest_ - std::min(highest_, step.a % 8));
     }
+    const Index match = progress_.match();
     if (step.kind == Step::Kind::kSend) {
       Send(1 + step.a % 3, 10 + step.a);
     } else if (progress_.state() != State::kSnapshot && progress_.next() > progress_.match() + 1) {
-      Interrupt(step.kind);
+      Interrupt(step);
     }
-    return std::nullopt;
+    if (progress_.match() == match && progress_.next() > match) return std::nullopt;
+    return Wrong(Concat("match was ", match, ", and is now ", progress_.match(), "; next is ",
+                        progress_.next(),
+                        ". Only Acknowledge() moves match, and next is above it"));
   }
 
   static Result Finish() { return std::nullopt; }
@@ -65,15 +75,17 @@ class Session {
     }
   }
 
-  void Interrupt(Step::Kind kind) {
+  void Interrupt(const Step& step) {
     window_.clear();
     snapshot_ = 0;
-    if (kind == Step::Kind::kNeedSnapshot) {
+    if (step.kind == Step::Kind::kNeedSnapshot) {
       done_.emplace_back("NeedSnapshot()");
       progress_.NeedSnapshot();
     } else {
-      done_.push_back(Concat("BackOff(", progress_.next() - 1, ", ", progress_.match(), ")"));
-      progress_.BackOff(progress_.next() - 1, progress_.match());
+      // The member may have written the hint before it got the entries up to match.
+      const Index hint = progress_.match() - std::min(progress_.match(), step.a % 3);
+      done_.push_back(Concat("BackOff(", progress_.next() - 1, ", ", hint, ")"));
+      progress_.BackOff(progress_.next() - 1, hint);
     }
   }
 
@@ -90,6 +102,10 @@ class Session {
     }
     if (progress_.next() <= match) {
       return Wrong(Concat("next is ", progress_.next(), ", but must be above match, ", match));
+    }
+    // The search skips states that it takes for known ones.
+    if (has_changed && Encoded(before) == Encoded(progress_)) {
+      return Wrong("match has changed, but EncodeTo() appends the same bytes as before");
     }
     if (Result finding = CheckState(before, index)) return finding;
     return before.state() == State::kReplicate ? CheckWindow() : std::nullopt;

@@ -68,6 +68,7 @@ class Session {
 
   // Processes all Readys. Then the whole log must be on disk, and the committed entries applied.
   Result Finish() {
+    if (Result finding = CheckTakesEntry()) return finding;
     for (int i = 0; i < 10; ++i) {
       if (ready_) {
         if (Result finding = Advance()) return finding;
@@ -79,6 +80,28 @@ class Session {
   }
 
  private:
+  // A member whose log never grows has nothing to store. So it gets one entry that it must take.
+  Result CheckTakesEntry() {
+    const raft::EntryId last = core_->log().last();
+    const raft::Term term = core_->term() + 1;
+    if (is_alone_) {
+      done_.emplace_back("StartElection, unless it leads");
+      if (core_->role() != raft::Role::kLeader) core_->StartElection();
+      if (Result finding = Propose(false)) return finding;
+    } else {
+      const raft::Message append{
+          .from = 10,
+          .to = 1,
+          .term = term,
+          .body =
+              raft::Append{.previous = last, .entries = {{.term = term, .index = last.index + 1}}}};
+      done_.push_back(grading::Describe(append));
+      core_->Step(append);
+    }
+    if (core_->log().last_index() > last.index) return std::nullopt;
+    return Stuck(Concat("the log still ends with entry ", last.index));
+  }
+
   Result Propose(bool is_change) {
     if (!is_alone_ || core_->role() != raft::Role::kLeader) return std::nullopt;
     done_.push_back(is_change ? "Propose with the type kConfChange" : "Propose");
@@ -324,9 +347,9 @@ Result CheckApplyLimit() {
   const size_t bytes = raft::SizeOf(stored.entries.front());
   raft::RaftCore core({.id = 1, .apply_bytes_max = 3 * bytes}, std::move(stored));
   const size_t count = core.TakeReady().committed.size();
-  if (count <= 3) return std::nullopt;
+  if (count >= 1 && count <= 3) return std::nullopt;
   return Wrong(Concat("a Ready hands out ", count, " committed entries of ", bytes,
-                      " bytes each, but options.apply_bytes_max is ", 3 * bytes));
+                      " bytes each; ten are waiting, and options.apply_bytes_max is ", 3 * bytes));
 }
 
 Result RunSeed(uint64_t seed) {

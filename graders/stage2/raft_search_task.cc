@@ -34,11 +34,18 @@ raft::RaftOptions OneEntryAMessage() {
 }
 
 std::vector<SearchCase> Cases() {
+  const SearchGoal leader = {"a member becomes the leader", [](const raft::RaftCore& core) {
+                               return core.role() == raft::Role::kLeader;
+                             }};
+  const SearchGoal commit = {"the proposal is committed", [](const raft::RaftCore& core) {
+                               const raft::Index last = core.log().committed();
+                               return last > 0 && !core.log().At(last).data.empty();
+                             }};
   return {
-
       {.name = "elections: three timeouts",
        .stored = Alike(),
        .budget = {.timeouts = 3},
+       .goal = leader,
        .is_symmetric = true,
        .only_votes = true},
       {.name = "elections: two timeouts, two crashes",
@@ -53,6 +60,7 @@ std::vector<SearchCase> Cases() {
       {.name = "a leader, a proposal, a timeout of another member",
        .stored = Alike(),
        .budget = {.timeouts = 1, .proposals = 1},
+       .goal = commit,
        .begins_with_leader = true},
       {.name = "entries of older terms on single members (figure 8), two timeouts",
        .options = OneEntryAMessage(),

@@ -22,11 +22,18 @@ std::map<raft::PeerId, raft::StoredState> DisksOf(raft::PeerId members, raft::Pe
 }
 
 std::vector<SearchCase> Cases() {
+  const SearchGoal transfer = {"the target becomes the leader", [](const raft::RaftCore& core) {
+                                 return core.id() != 1 && core.role() == raft::Role::kLeader;
+                               }};
+  const SearchGoal change = {"the members change", [](const raft::RaftCore& core) {
+                               return core.id() == 1 && core.members().size() != 3;
+                             }};
   return {
       {.name = "a leader, a transfer, a proposal",
        .features = OnlyTransfers(),
        .stored = DisksOf(3, 3),
        .budget = {.proposals = 1, .transfers = 1},
+       .goal = transfer,
        .begins_with_leader = true},
       {.name = "a leader, a transfer, a timeout of another member",
        .features = OnlyTransfers(),
@@ -38,6 +45,7 @@ std::vector<SearchCase> Cases() {
        .features = OnlyChanges(),
        .stored = DisksOf(3, 4),
        .budget = {.timeouts = 1, .changes = 1},
+       .goal = change,
        .begins_with_leader = true},
   };
 }

@@ -32,7 +32,7 @@ enum class Plan { kAdd, kMoveLeader, kMoveFollower, kTransfer, kRemoveLeader, kR
 struct Step {
   enum class Kind { kReport, kLoseOrder, kGetData, kElect, kSplit, kAddOther, kRemoveNew };
   Kind kind = Kind::kReport;
-  uint64_t value = 0;  // selects the new leader
+  uint64_t value = 0;  // selects the new leader, or the store of the administrator's peer
 };
 
 struct Program {
@@ -48,9 +48,9 @@ rc::Gen<Program> AnyProgram() {
                                                                {5, Kind::kGetData},
                                                                {3, Kind::kElect},
                                                                {2, Kind::kSplit},
-                                                               {1, Kind::kAddOther},
+                                                               {2, Kind::kAddOther},
                                                                {1, Kind::kRemoveNew}})),
-                  Set(&Step::value, InRange<uint64_t>(0, 4)));
+                  Set(&Step::value, InRange<uint64_t>(0, 5)));
   return Build<Program>(
       Set(&Program::plan,
           gen::element(Plan::kMoveLeader, Plan::kMoveFollower, Plan::kAdd, Plan::kTransfer,
@@ -130,10 +130,7 @@ class Session {
         done_.push_back("the region splits");
         break;
       case Step::Kind::kAddOther:
-        if (FindPeer(region_, PeerOn(5).id()) != nullptr) break;
-        Change(AddPeer(region_, PeerOn(5)));
-        is_changed_by_others_ = true;
-        done_.push_back("an administrator adds a peer on store 5");
+        AddOther(1 + step.value);
         break;
       case Step::Kind::kRemoveNew:
         if (FindPeer(region_, PeerOn(4).id()) == nullptr || region_.leader().store_id() == 4) break;
@@ -152,6 +149,16 @@ class Session {
     scheduler::Step step = {};
     std::string reason = {};
   };
+
+  // The store may be one of the plan, but the peer is another one.
+  void AddOther(StoreId store) {
+    if (scheduler::FindPeerOn(region_, store) != nullptr) return;
+    metapb::Peer peer = PeerOn(store);
+    peer.set_id(peer.id() + 1000);
+    Change(AddPeer(region_, peer));
+    is_changed_by_others_ = true;
+    done_.push_back(Concat("an administrator adds peer ", peer.id(), " on store ", store));
+  }
 
   Result Report(bool loses_order) {
     const scheduler::Step step = NextStep(plan_, region_);

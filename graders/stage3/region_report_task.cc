@@ -26,7 +26,16 @@ constexpr char kAllKeys[] = "abcdefgh";
 constexpr size_t kKeys = sizeof(kAllKeys) - 1;
 
 struct Step {
-  enum class Kind { kSplit, kMerge, kChangePeer, kElect, kWrite, kReport, kReportDamaged };
+  enum class Kind {
+    kSplit,
+    kMerge,
+    kChangePeer,
+    kElect,
+    kWrite,
+    kReport,
+    kReportDamaged,
+    kReportMixed
+  };
   Kind kind = Kind::kReport;
   uint64_t region = 0;  // the position among the regions, modulo their number
   uint64_t value = 0;   // the place of a split, the new leader, the age of a report …
@@ -53,6 +62,7 @@ rc::Gen<Program> AnyProgram() {
                                                    {2, Kind::kChangePeer},
                                                    {2, Kind::kElect},
                                                    {2, Kind::kWrite},
+                                                   {2, Kind::kReportMixed},
                                                    {1, Kind::kReportDamaged}})),
       Set(&Step::region, InRange<uint64_t>(0, kKeys)), Set(&Step::value, InRange<uint64_t>(0, 12)));
   return Build<Program>(
@@ -81,8 +91,8 @@ class Session {
     State first;
     metapb::Region& region = *first.report.mutable_region();
     region.set_id(1);
-    region.mutable_region_epoch()->set_version(1);
-    region.mutable_region_epoch()->set_conf_ver(1);
+    region.mutable_region_epoch()->set_version(2);
+    region.mutable_region_epoch()->set_conf_ver(2);
     AddPeer(first);
     AddPeer(first);
     *first.report.mutable_leader() = region.peers(0);
@@ -120,6 +130,8 @@ class Session {
         break;
       case Step::Kind::kReport:
         return Report(past_[past_.size() - 1 - step.value % past_.size()]);
+      case Step::Kind::kReportMixed:
+        return known_.empty() ? Result() : ReportMixed(known_[at % known_.size()], step.value);
       case Step::Kind::kReportDamaged:
         return ReportDamaged(state.report, step.value % 2 == 0);
     }
@@ -201,6 +213,25 @@ class Session {
     return Wrong(Concat("CheckReport() must refuse the report of ", Describe(state),
                         " with kFailedPrecondition, because the scheduler already knows ",
                         Describe(*newer), ", which is newer"));
+  }
+
+  // Reports a known region with one number that is smaller, and others that may be larger. For
+  // example, a deposed leader has applied a split that its successor has not applied yet.
+  Result ReportMixed(const State& known, uint64_t value) {
+    State state = known;
+    metapb::RegionEpoch& epoch = *state.report.mutable_region()->mutable_region_epoch();
+    const auto changed = [value](uint64_t number, uint64_t position) {
+      const uint64_t after_smaller = (position + 3 - value % 3) % 3;
+      return after_smaller == 0 ? number - 1 : number + ((value / 3 & after_smaller) != 0 ? 1 : 0);
+    };
+    epoch.set_version(changed(epoch.version(), 0));
+    epoch.set_conf_ver(changed(epoch.conf_ver(), 1));
+    state.report.set_term(changed(state.report.term(), 2));
+    done_.push_back(Concat("the scheduler gets a report of ", Describe(state)));
+    if (absl::IsFailedPrecondition(CheckReport(state.report, tree_))) return std::nullopt;
+    return Wrong(Concat("CheckReport() must refuse the report of ", Describe(state),
+                        " with kFailedPrecondition, because the scheduler already knows ",
+                        Describe(known), ", and no number may decrease"));
   }
 
   Result ReportDamaged(RegionReport report, bool has_id) {

@@ -37,6 +37,28 @@ Result CheckLongResults() {
   return std::nullopt;
 }
 
+// The producer has all its rows or groups while they are small. Then larger values replace them.
+Result CheckGrowth() {
+  for (const ShopQuery& query :
+       {ShopQuery{.functions = {{tipb::Max, "item"}}, .group_by = {"amount"}},
+        ShopQuery{.order_by = {{"id", true}}, .limit = kRows}}) {
+    int64_t id = 0;
+    const auto next_batch = [&id]() -> std::vector<SqlRow> {
+      if (++id > 2 * kRows) return {};
+      return {
+          {.values = {id, "a", std::string(id > kRows ? kItemBytes : 1, 'x'), id % kRows, 1.5}}};
+    };
+    const absl::Status status = RunQuery(query, next_batch).status();
+    if (absl::IsResourceExhausted(status)) continue;
+    return Wrong(Concat("orders has ", kRows, " rows with short items, and then as many with ",
+                        kItemBytes >> 10, " KiB. ", TextOf(query),
+                        " needs more than Producer::kBytesMax. It must fail with "
+                        "kResourceExhausted, but returns ",
+                        status.ToString()));
+  }
+  return std::nullopt;
+}
+
 Result Check() {
   const std::string table = Concat("orders has ", kRows, " rows, each with a different item of ",
                                    kItemBytes >> 10, " KiB. ");
@@ -61,7 +83,8 @@ Result Check() {
         " needs more than Producer::kBytesMax. It must fail with kResourceExhausted, but returns ",
         status.ToString()));
   }
-  return CheckLongResults();
+  const Result finding = CheckGrowth();
+  return finding ? finding : CheckLongResults();
 }
 
 }  // namespace sql_memory
