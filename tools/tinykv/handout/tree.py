@@ -59,6 +59,7 @@ REFERENCE_ONLY = (
     "docs/marks.md",
     "docs/services.md",
     "graders/handout/",
+    "graders/key/",
     "graders/mutants/",
     "graders/self/",
     # These tests of given code have simple solutions of part 3b.
