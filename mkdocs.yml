@@ -1,4 +1,5 @@
-# The course book as a site:
+# The menu of the course book. In a checkout of the course, `./tinykv book` builds a site from it that needs no network.
+# A plainer site can also be built in a hand-out:
 #
 #   apt-get install --no-install-recommends mkdocs python3-pygments
 #   mkdocs build --strict        # to build/book; or: mkdocs serve
@@ -22,6 +23,7 @@ nav:
   - Grading: grading.md
   - Coroutines and statuses: coroutines.md
   - The open level: open.md
+  - A term of 14 weeks: term.md
   - "Stage 1: standalone":
       - Overview: stage1/index.md
       - The storage: stage1/storage.md
