@@ -6,7 +6,14 @@ import unittest
 from tinykv.workspace import here
 
 # The first version of each action that runs on Node 24, according to its action.yml.
-FIRST_ON_NODE_24 = {"cache": 5, "checkout": 5, "setup-python": 6, "upload-artifact": 6}
+FIRST_ON_NODE_24 = {
+    "cache": 5,
+    "checkout": 5,
+    "deploy-pages": 5,
+    "setup-python": 6,
+    "upload-artifact": 6,
+    "upload-pages-artifact": 5,
+}
 
 
 class WorkflowsTest(unittest.TestCase):

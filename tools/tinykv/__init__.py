@@ -3,7 +3,7 @@
 build, setup, test, update                   modules of the same name
 grade, handout, lint, mutants, soak          packages of the same name; command.py has the flags
 grade-class; kit, autograde                  grade_class/; classroom/
-bench, clients, fuzz, package                product/, which hand-outs lack
+bench, book, clients, fuzz, package          product/, which hand-outs lack
 start                                        handout/start.py
 up, status, down                             cluster/up.py, cluster/status.py, cluster/down.py
 

@@ -70,6 +70,7 @@ COMMANDS = {
         "start": Command("handout.start", "create a folder with the exercises, ready to work in"),
         "handout": Command("handout.command", "generate the tree that students get, or check it"),
         "grade-class": Command("grade_class.command", "grade all submissions of a class"),
+        "book": Command("product.book.command", "build the book as a site that needs no network"),
         "mutants": Command("mutants.command", "test the graders with planted bugs"),
     },
     "Grade in CI": {
@@ -79,7 +80,7 @@ COMMANDS = {
 }
 
 # These commands are missing in a hand-out, and so are those whose module it lacks.
-REFERENCE_ONLY = {"fuzz", "grade-class", "handout", "mutants", "start"}
+REFERENCE_ONLY = {"book", "fuzz", "grade-class", "handout", "mutants", "start"}
 HANDOUT_ONLY = {"autograde", "kit", "submit", "update"}
 
 

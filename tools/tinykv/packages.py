@@ -105,6 +105,11 @@ VENV = {
     "python3-venv": "installs the clients for Python",
 }
 
+# Only `./tinykv book` needs these.
+NPM = {
+    "npm": "downloads the scripts of the book's site",
+}
+
 # Only `./tinykv bench txn --against postgres` needs these.
 POSTGRES = {
     "postgresql": "PostgreSQL, for comparison",

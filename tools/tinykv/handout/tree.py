@@ -48,6 +48,7 @@ REFERENCE_ONLY = (
     ".ci/",
     ".github/ISSUE_TEMPLATE/",
     ".github/pull_request_template.md",
+    ".github/workflows/book.yml",
     ".github/workflows/ci.yml",
     ".github/workflows/nightly.yml",
     ".github/workflows/release.yml",

@@ -31,13 +31,14 @@ PYTHON_PACKAGES = {
 
 MAVEN_COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
 
-# go, pip, cargo and Maven print one of these if they cannot reach a registry. A registry that
+# go, pip, cargo, Maven and npm print one of these if they cannot reach a registry. A registry that
 # answers that a package does not exist is reachable.
 UNREACHABLE = re.compile(
     "no such host|name resolution|Name or service not known|(not|n't) resolve (host|proxy)"
     "|Unknown host|server misbehaving|connection (refused|reset)|Network is unreachable"
     "|No route to host|(not|n't) connect to|Cannot connect to proxy|i/o timeout|timed out"
-    "|handshake timeout|Timeout was reached|Bad Gateway|Service Unavailable|Gateway Time-?out",
+    "|handshake timeout|Timeout was reached|Bad Gateway|Service Unavailable|Gateway Time-?out"
+    "|ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ECONNRESET|ENETUNREACH|ETIMEDOUT",
     re.IGNORECASE,
 )
 

@@ -1,0 +1,163 @@
+"""Tests the site of the book: its pages, its links, and a browser that has no network."""
+
+from __future__ import annotations
+
+import re
+import shutil
+import tempfile
+import unittest
+from pathlib import Path
+
+from tinykv.product.book import command, links, pages
+from tinykv.product.clients.install import Unavailable
+from tinykv.workspace import here
+
+from .browser import needs_browser, visit
+from .helpers import ScratchTest
+
+BOOK = here().root / "docs/book"
+DRAWING = re.compile(r"^ *```mermaid$", re.MULTILINE)
+
+
+class PagesTest(unittest.TestCase):
+    def site(self, chapter: str) -> dict[str, str]:
+        handout = {
+            "docs/book/stage1/raw.md": chapter,
+            "docs/book/assets/mermaid.js": "",
+            "docs/tour/README.md": "[a](../book/stage1/raw.md#x) [b](../ctl.md) ![c](../c.png)",
+            "docs/ctl.md": "",
+            "docs/c.png": "",
+            "lsm/db.h": "",
+        }
+        files = pages.site_files({name: text.encode() for name, text in handout.items()})
+        return {name: content.decode() for name, content in files.items()}
+
+    def test_a_named_page_of_the_manual_joins_the_site_with_its_pictures(self) -> None:
+        self.assertEqual(
+            self.site("See `docs/tour`."),
+            {
+                "stage1/raw.md": "See [`docs/tour`](../manual/tour/index.md).",
+                "manual/tour/index.md": "[a](../../stage1/raw.md#x) b ![c](../c.png)",
+                "manual/c.png": "",
+            },
+        )
+
+    def test_links_to_code_become_text(self) -> None:
+        site = self.site("[`db.h`](../../../lsm/db.h), [lsm](../../../lsm/)")
+        self.assertEqual(site, {"stage1/raw.md": "`db.h`, lsm"})
+
+    def test_other_links_and_code_stay(self) -> None:
+        text = "[a](#b) [c](https://example.org/d#e) `f[0](g)`\n```cpp\nh[0](i); `docs/ctl.md`\n```"
+        self.assertEqual(self.site(text), {"stage1/raw.md": text})
+
+    def test_the_menu_has_every_page_of_the_book(self) -> None:
+        menu = pages.navigation((here().root / "mkdocs.yml").read_text(encoding="utf-8"), [])
+        chapters = [str(page.relative_to(BOOK)) for page in BOOK.rglob("*.md")]
+        self.assertCountEqual(re.findall(r"\S+\.md", menu), chapters)
+
+
+class LinksTest(ScratchTest):
+    def test_dead_links_and_downloads_are_found(self) -> None:
+        self.file("index.html", '<h1 id="top"><a href="https://example.org"><a href="#top">')
+        self.file(
+            "a/b.html",
+            '<a href="../index.html#top"><a href="../index.html#end"><a href="c.html">'
+            '<script src="//example.org/d.js"></script>',
+        )
+        self.assertEqual(
+            list(links.findings(self.root)),
+            [
+                "a/b.html: links to ../index.html#end, which has no such heading",
+                "a/b.html: links to c.html, which is not a file of the site",
+                "a/b.html: needs a network for //example.org/d.js",
+            ],
+        )
+
+
+# This script visits the pages NAMES one after the other. It keeps its results in the window's name.
+TOUR = """<script>(async () => {
+  while (document.querySelector("pre.drawing")) await new Promise((go) => setTimeout(go, 100));
+  const root = document.documentElement;
+  const drawings = document.querySelectorAll("figure.drawing svg").length;
+  const result = JSON.parse(window.name || "{}");
+  const [here, next] = NAMES.slice(Object.keys(result).length);
+  result[here] = {drawings, fits: root.scrollWidth <= root.clientWidth};
+  window.name = JSON.stringify(result);
+  if (next) location.replace(location.href.replace(here, next));
+  else document.body.insertAdjacentHTML("beforeend", `<pre id=result>${window.name}</pre>`);
+})()</script>"""
+
+SEARCH = """<script>(async () => {
+  const find = async (selector) => {
+    for (;; await new Promise((go) => setTimeout(go, 100))) {
+      for (const host of document.body.children) {
+        const found = host.shadowRoot?.querySelector(selector);
+        if (found) return found;
+      }
+    }
+  };
+  const input = await find("input[name=search]");
+  document.querySelector(".md-search__button").click();
+  input.value = "lease";
+  input.dispatchEvent(new Event("input", {bubbles: true}));
+  const first = (await find("a[role=option]")).href;
+  document.body.insertAdjacentHTML("beforeend", `<pre id=result>${JSON.stringify({first})}</pre>`);
+})()</script>"""
+
+
+class SiteTest(ScratchTest):
+    site: Path
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        if shutil.which("npm") is None:
+            raise unittest.SkipTest("npm is not installed")
+        cls.site = Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "site"
+        try:
+            command.build(here(), cls.site)
+        except Unavailable as error:
+            raise unittest.SkipTest(str(error)) from error
+
+    def copy_with(self, script: str) -> Path:
+        """Returns a copy of the site that has a script at the end of each page."""
+        copy = shutil.copytree(self.site, self.root / "site")
+        for page in copy.rglob("*.html"):
+            text = page.read_text(encoding="utf-8").replace("</body>", f"{script}</body>")
+            page.write_text(text, encoding="utf-8")
+        return copy
+
+    def offline(self, page: Path) -> dict:
+        flags = ("--host-resolver-rules=MAP * ~NOTFOUND", "--virtual-time-budget=100000")
+        return visit(self, self.root / "profile", page.as_uri(), *flags, "--window-size=500,900")
+
+    def test_it_has_no_source_and_no_key(self) -> None:
+        files = [path for path in self.site.rglob("*") if path.is_file()]
+        self.assertEqual({path.suffix for path in files} & {".cc", ".h", ".md", ".patch"}, set())
+        for path in files:
+            self.assertNotRegex(path.read_bytes(), rb"SOLUTION \w+-|Key: stage", path)
+
+    def test_the_search_does_not_give_away_folded_answers(self) -> None:
+        index = (self.site / "search.json").read_text(encoding="utf-8")
+        answer = "Deleting an absent key succeeds"
+        self.assertIn(answer, (self.site / "stage1/raw.html").read_text(encoding="utf-8"))
+        self.assertFalse(answer in index or "sequenceDiagram" in index)
+
+    @needs_browser
+    def test_all_drawings_appear_and_fit_a_narrow_window(self) -> None:
+        expected = {
+            str(page.relative_to(BOOK).with_suffix(".html")): {"drawings": count, "fits": True}
+            for page in BOOK.rglob("*.md")
+            if (count := len(DRAWING.findall(page.read_text(encoding="utf-8"))))
+        }
+        names = list(expected)
+        site = self.copy_with(TOUR.replace("NAMES", str(names)))
+        self.assertEqual(self.offline(site / names[0]), expected)
+
+    @needs_browser
+    def test_the_search_works_from_the_folder(self) -> None:
+        found = self.offline(self.copy_with(SEARCH) / "stage1/raw.html")
+        self.assertRegex(found["first"], r"/site/stage2/whole.html.*#how-long-is-a-lease$")
+
+
+if __name__ == "__main__":
+    unittest.main()

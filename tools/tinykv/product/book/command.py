@@ -1,0 +1,132 @@
+"""Builds the course book as a site that needs no network: ./tinykv book."""
+
+from __future__ import annotations
+
+import hashlib
+import shutil
+import sys
+import tarfile
+import tempfile
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from ... import packages
+from ...console import Failure, Step, say
+from ...course import Course
+from ...files import cache_folder
+from ...flags import Parser
+from ...handout import tree
+from ...process import version_of
+from ...workspace import Workspace, shown
+from ..clients import install
+from . import links, pages
+
+HELP = """\
+The site is written to build/book. Open its index.html, or copy the folder to a web server. Search
+and diagrams work without a network. The site has only what a hand-out has, so no solution and no key.
+
+The first run downloads the generator Zensical with pip, and two scripts with npm."""
+
+
+@dataclass(frozen=True)
+class Script:
+    """A file of an npm package that the site includes."""
+
+    package: str
+    version: str
+    file: str
+    sha256: str  # of the package's archive
+
+
+SCRIPTS = (
+    Script(
+        "mermaid",
+        "13.0.0",
+        "dist/mermaid.min.js",
+        "b53f1c4cf2da9c6c17fc1f09c47e5468a53df95b946bf971de53fcd675e0400f",
+    ),
+    # Browsers start no workers for pages from a folder. The search needs this replacement.
+    Script(
+        "iframe-worker",
+        "1.0.4",
+        "shim/index.js",
+        "e8c5d12d87829c503afba01d67772ea9f4aba5b7ae57a0c98e1917711030efbb",
+    ),
+)
+
+
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv book with the flags in `words`."""
+    parser.epilog = HELP
+    parser.parse(words)
+    site = workspace.build("book")
+    try:
+        with Step("building the book"):
+            build(workspace, site)
+    except install.Unavailable as error:
+        raise Failure(f"cannot get the tools for the site: {error}") from error
+    say(f"open {shown(site / 'index.html')}")
+    return 0
+
+
+def build(workspace: Workspace, site: Path) -> None:
+    """Replaces the folder `site`, unless the new site has a fault. Errors: Unavailable, Failure."""
+    settings = workspace.tools / "product" / "book"
+    handout = tree.released_tree(workspace, Course(tracks=("engine",)))
+    files = pages.site_files({name: file.content for name, file in handout.items()})
+    menu = pages.navigation(handout["mkdocs.yml"].content.decode(), files)
+    files |= {f"assets/{path.name}": path.read_bytes() for path in settings.glob("assets/*")}
+    for script in SCRIPTS:
+        files |= files_of(script)
+    with tempfile.TemporaryDirectory(prefix="tinykv-book-") as folder:
+        work = Path(folder)
+        tree.write_tree({n: tree.File(data, 0o644) for n, data in files.items()}, work / "docs")
+        text = (settings / "site.yml").read_text(encoding="utf-8")
+        (work / "mkdocs.yml").write_text(f"{text}\n{menu}", encoding="utf-8")
+        install.run([generator(settings / "requirements.txt"), "build", "--strict"], work)
+        (work / "site" / "404.html").unlink()  # It works only at the root of a server.
+        if findings := list(links.findings(work / "site")):
+            raise Failure("the site would be wrong; see above", "\n".join(findings))
+        shutil.rmtree(site, ignore_errors=True)
+        shutil.copytree(work / "site", site)
+
+
+def generator(requirements: Path) -> Path:
+    """Installs Zensical in a virtual environment, and returns its program."""
+    venv = cache_folder() / "book" / "generator"
+    interpreter = venv / "bin" / "python"
+    if not version_of(interpreter, "-m", "pip", "--version"):
+        install.python_toolchain("zensical")
+        install.run([sys.executable, "-m", "venv", "--clear", venv], Path.cwd())
+    pip = ["-m", "pip", "install", "--only-binary", ":all:", "--requirement", str(requirements)]
+    install.run([interpreter, *pip], venv, downloads=True)
+    return venv / "bin" / "zensical"
+
+
+def files_of(script: Script) -> dict[str, bytes]:
+    """Returns a script and its license by their paths in the site. Downloads its package once."""
+    archive = cache_folder() / "book" / f"{script.package}-{script.version}.tgz"
+
+    def is_intact() -> bool:
+        found = archive.read_bytes() if archive.exists() else b""
+        return hashlib.sha256(found).hexdigest() == script.sha256
+
+    if not is_intact():
+        if shutil.which("npm") is None:
+            install.install_packages(packages.NPM)
+        if shutil.which("npm") is None:
+            raise install.Unavailable("install npm")
+        archive.parent.mkdir(parents=True, exist_ok=True)
+        pack = ["npm", "pack", f"{script.package}@{script.version}"]
+        install.run(pack, archive.parent, downloads=True)
+        if not is_intact():
+            raise Failure(f"{archive} does not have the expected checksum")
+    places = {script.file: f"{script.package}.js", "LICENSE": f"{script.package}-license.txt"}
+    files = {}
+    with tarfile.open(archive) as package:
+        for name, place in places.items():
+            member = package.extractfile(f"package/{name}")
+            assert member is not None
+            files[f"assets/vendor/{place}"] = member.read()
+    return files
