@@ -17,6 +17,7 @@ from .helpers import ScratchTest
 
 BOOK = here().root / "docs/book"
 DRAWING = re.compile(r"^ *```mermaid$", re.MULTILINE)
+PAGES_PER_VISIT = 6  # More could exceed the time limit of a visit on a busy machine.
 
 
 class PagesTest(unittest.TestCase):
@@ -120,7 +121,7 @@ class SiteTest(ScratchTest):
 
     def copy_with(self, script: str) -> Path:
         """Returns a copy of the site that has a script at the end of each page."""
-        copy = shutil.copytree(self.site, self.root / "site")
+        copy = shutil.copytree(self.site, self.root / "site", dirs_exist_ok=True)
         for page in copy.rglob("*.html"):
             text = page.read_text(encoding="utf-8").replace("</body>", f"{script}</body>")
             page.write_text(text, encoding="utf-8")
@@ -149,9 +150,11 @@ class SiteTest(ScratchTest):
             for page in BOOK.rglob("*.md")
             if (count := len(DRAWING.findall(page.read_text(encoding="utf-8"))))
         }
-        names = list(expected)
-        site = self.copy_with(TOUR.replace("NAMES", str(names)))
-        self.assertEqual(self.offline(site / names[0]), expected)
+        found: dict[str, object] = {}
+        for first in range(0, len(expected), PAGES_PER_VISIT):
+            names = list(expected)[first : first + PAGES_PER_VISIT]
+            found |= self.offline(self.copy_with(TOUR.replace("NAMES", str(names))) / names[0])
+        self.assertEqual(found, expected)
 
     @needs_browser
     def test_the_search_works_from_the_folder(self) -> None:

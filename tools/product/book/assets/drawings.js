@@ -12,11 +12,20 @@
 
   async function drawAll() {
     const isDark = document.body.dataset.mdColorScheme === "slate";
+    const text = isDark ? "#e2e4e9" : "#222222";
     mermaid.initialize({
       startOnLoad: false,
       securityLevel: "strict",
       theme: "base",
-      themeVariables: { darkMode: isDark, primaryBorderColor: "#4f6bed", ...(isDark ? DARK : LIGHT) },
+      themeVariables: {
+        ...(isDark ? DARK : LIGHT),
+        darkMode: isDark,
+        primaryBorderColor: "#4f6bed",
+        actorLineColor: "#4f6bed55",
+        primaryTextColor: text,
+        nodeTextColor: text,
+        titleColor: text,
+      },
       fontFamily: getComputedStyle(document.body).fontFamily,
       sequence: { mirrorActors: false, wrap: true, width: 130, actorMargin: 40, diagramMarginX: 10 },
     });
@@ -29,6 +38,7 @@
       svg.style.minWidth = `${svg.viewBox.baseVal.width * SCALE_MIN}px`;
       drawing.element.replaceWith(figure);
       drawing.element = figure;
+      if (/^flowchart T/.test(drawing.text)) figure.scrollLeft = (figure.scrollWidth - figure.clientWidth) / 2;
     }
   }
 

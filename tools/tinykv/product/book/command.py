@@ -24,7 +24,7 @@ from . import links, pages
 
 HELP = """\
 The site is written to build/book. Open its index.html, or copy the folder to a web server. Search
-and diagrams work without a network. The site has only what a hand-out has, so no solution and no key.
+and diagrams work without a network. Like a hand-out, the site has no solution and no key.
 
 The first run downloads the generator Zensical with pip, and two scripts with npm."""
 
