@@ -39,20 +39,24 @@ nav:
       - A replicated store: stage2/store.md
       - Log compaction and snapshots: stage2/snapshots.md
       - Raft scripts: stage2/scripts.md
+      - At the open level: stage2/open.md
   - "Stage 3: many regions":
       - Overview: stage3/index.md
       - Leaders and members: stage3/members.md
       - Splits and moves: stage3/regions.md
       - The scheduler: stage3/scheduler.md
       - Timestamps: stage3/timestamps.md
+      - At the open level: stage3/open.md
   - "Stage 4: transactions":
       - Overview: stage4/index.md
       - Versions: stage4/versions.md
       - Two phases: stage4/commits.md
+      - Latches: stage4/latches.md
       - Locks of others: stage4/locks.md
       - The client: stage4/clients.md
       - SQL next to the data: stage4/sql.md
       - The finale: stage4/finale.md
+      - At the open level: stage4/open.md
   - "Track: the storage engine":
       - Overview: engine/index.md
       - The memtable: engine/memtable.md
