@@ -1,7 +1,9 @@
 #include "graders/raft/raft_script.h"
 
 #include <map>
+#include <memory>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <utility>
 
@@ -10,6 +12,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/script_expect.h"
 #include "graders/raft/script_group.h"
+#include "graders/raft/script_player.h"
 #include "stage2-raftkv/raft/bootstrap.h"
 
 namespace tinykv::grading {
@@ -36,10 +39,10 @@ Line ParseLine(const std::string& raw) {
 }
 
 // ScriptRunner performs the commands of a script.
-class ScriptRunner {
+class ScriptRunner final : public ScriptPlayer {
  public:
-  ScriptRunner(sim::Trace& trace, const FeatureFactory& features)
-      : trace_(trace), features_(features) {}
+  ScriptRunner(sim::Trace& trace, FeatureFactory features)
+      : trace_(trace), features_(std::move(features)) {}
 
   // Performs the command of one line. Errors: kInvalidArgument if the line is invalid;
   // kFailedPrecondition if the group does not meet an expectation.
@@ -49,6 +52,9 @@ class ScriptRunner {
     words.erase(words.begin());
     const auto command = Commands().find(name);
     if (command == Commands().end()) return InvalidArgument("there is no command ", Quote(name));
+    const bool may_be_alone = name == "mend" || name == "deliver" || name == "drop" ||
+                              name == "duplicate" || name == "delay";
+    if (words.empty() && !may_be_alone) return InvalidArgument(Quote(name), " needs arguments");
     if (name == "group" || name == "peer" || name == "spare") {
       return (this->*command->second)(words);
     }
@@ -63,6 +69,18 @@ class ScriptRunner {
     static const std::optional<RaftViolation> none;
     return group_ ? group_->group().violation() : none;
   }
+
+  absl::Status Play(const std::string& text) override {
+    const Line line = ParseLine(text);
+    return line.words.empty() ? absl::OkStatus() : Run(line);
+  }
+
+  const RaftGroup& Started() override {
+    StartAll();
+    return group();
+  }
+
+  const Links& cuts() const override { return cuts_; }
 
  private:
   using Command = absl::Status (ScriptRunner::*)(Words&);
@@ -81,7 +99,7 @@ class ScriptRunner {
         {"crash", &ScriptRunner::Crash},        {"start", &ScriptRunner::Start},
         {"restart", &ScriptRunner::Restart},    {"compact", &ScriptRunner::Compact},
         {"switch", &ScriptRunner::Switch},      {"read", &ScriptRunner::Read},
-        {"expect", &ScriptRunner::Expectation},
+        {"expect", &ScriptRunner::Expectation}, {"delay", &ScriptRunner::Delay},
     };
     return commands;
   }
@@ -234,14 +252,20 @@ class ScriptRunner {
     return Input(words, [](raft::RaftNode& node) { node.BroadcastHeartbeat(); });
   }
 
-  // "tick 1" counts one tick at peer 1, "tick 1 20" counts 20 ticks.
+  // "tick 1" counts one tick at peer 1, "tick 1 20" counts 20 ticks. "tick all" counts one
+  // at each running peer.
   absl::Status Tick(Words& words) {
-    const auto id = TakePeer(words);
+    const bool is_all = words[0] == "all";
+    if (is_all) words.erase(words.begin());
+    const auto id = is_all ? absl::StatusOr<raft::PeerId>(raft::kNone) : TakePeer(words);
     if (!id.ok()) return id.status();
     const auto count = words.empty() ? absl::StatusOr<uint64_t>(1) : ParseNumber(words[0]);
     if (!count.ok()) return count.status();
     for (uint64_t i = 0; i < *count; ++i) {
-      group().Input(*id, [](raft::RaftNode& node) { node.Tick(); });
+      for (raft::PeerId peer = 1; peer <= group().size(); ++peer) {
+        if (!group().IsUp(peer) || (!is_all && peer != *id)) continue;
+        group().Input(peer, [](raft::RaftNode& node) { node.Tick(); });
+      }
     }
     return absl::OkStatus();
   }
@@ -314,14 +338,34 @@ class ScriptRunner {
     return result.ok() ? result : FailedPrecondition("the read is refused: ", MessageOf(result));
   }
 
+  // Removes "first" from the front of `words`. Returns whether it was there.
+  static bool TakeFirst(Words& words) {
+    if (words.empty() || words[0] != "first") return false;
+    words.erase(words.begin());
+    return true;
+  }
+
+  // Returns the positions in flight() of the messages that "[first] PATTERN" selects.
+  // Errors: kFailedPrecondition if there is none.
+  absl::StatusOr<std::vector<size_t>> Select(Words& words) {
+    const bool only_first = TakeFirst(words);
+    TKV_ASSIGN_OR_RETURN(const MessagePattern pattern, MessagePattern::Parse(words));
+    std::vector<size_t> found;
+    for (size_t i = 0; i < group().flight().size(); ++i) {
+      if (pattern.Matches(*group().flight()[i].message)) found.push_back(i);
+    }
+    if (found.empty()) return FailedPrecondition("there is no such message in flight");
+    if (only_first) found.resize(1);
+    return found;
+  }
+
   // Handles "deliver all" and "deliver [first] [unwritten|written] PATTERN".
   absl::Status Deliver(Words& words) {
     if (words == Words{"all"}) {
       if (group_->DeliverAll()) return absl::OkStatus();
       return FailedPrecondition("the members answer each other without end");
     }
-    const bool only_first = !words.empty() && words[0] == "first";
-    if (only_first) words.erase(words.begin());
+    const bool only_first = TakeFirst(words);
     const RaftGroup::CrashPoint crash = TakeCrashPoint(words);
     const auto pattern = MessagePattern::Parse(words);
     if (!pattern.ok()) return pattern.status();
@@ -331,6 +375,11 @@ class ScriptRunner {
   }
 
   absl::Status Drop(Words& words) {
+    if (!words.empty() && words[0] == "first") {
+      TKV_ASSIGN_OR_RETURN(const std::vector<size_t> found, Select(words));
+      group().Drop(found[0]);
+      return absl::OkStatus();
+    }
     if (words == Words{"all"}) words.clear();
     const auto pattern = MessagePattern::Parse(words);
     if (!pattern.ok()) return pattern.status();
@@ -339,14 +388,17 @@ class ScriptRunner {
   }
 
   absl::Status Duplicate(Words& words) {
-    const auto pattern = MessagePattern::Parse(words);
-    if (!pattern.ok()) return pattern.status();
-    const size_t count = group().flight().size();
-    for (size_t i = 0; i < count; ++i) {
-      if (pattern->Matches(*group().flight()[i].message)) group().Duplicate(i);
-    }
-    if (group().flight().size() > count) return absl::OkStatus();
-    return FailedPrecondition("there is no such message in flight");
+    TKV_ASSIGN_OR_RETURN(const std::vector<size_t> found, Select(words));
+    for (const size_t i : found) group().Duplicate(i);
+    return absl::OkStatus();
+  }
+
+  // "delay PATTERN" moves messages behind all others that are in flight.
+  absl::Status Delay(Words& words) {
+    TKV_ASSIGN_OR_RETURN(const std::vector<size_t> found, Select(words));
+    for (const size_t i : found) group().Duplicate(i);
+    for (auto i = found.rbegin(); i != found.rend(); ++i) group().Drop(*i);
+    return absl::OkStatus();
   }
 
   // "send 2->1 Append term 2 prev 3@2 entries 4@2:x commit 3" delivers this message at once.
@@ -366,16 +418,27 @@ class ScriptRunner {
     return absl::OkStatus();
   }
 
-  // "cut 1->2" cuts one direction, "cut 1-2" cuts both.
-  absl::Status Cut(Words& words) {
-    const std::string& link = words.at(0);
+  // Parses "1->2", which is one direction, or "1-2", which is both.
+  static absl::StatusOr<Links> ParseLinks(const std::string& link) {
     const size_t dash = link.find('-');
     const bool one_way = link.find("->") != std::string::npos;
     const auto a = ParseNumber(link.substr(0, dash));
     const auto b = ParseNumber(link.substr(dash + (one_way ? 2 : 1)));
     if (!a.ok() || !b.ok()) return InvalidArgument(Quote(link), " is no link");
-    group_->Cut(*a, *b);
-    if (!one_way) group_->Cut(*b, *a);
+    Links links = {{*a, *b}};
+    if (!one_way) links.emplace(*b, *a);
+    return links;
+  }
+
+  void ApplyCuts() {
+    group_->RepairAll();
+    for (const auto& [from, to] : cuts_) group_->Cut(from, to);
+  }
+
+  absl::Status Cut(Words& words) {
+    TKV_ASSIGN_OR_RETURN(const Links links, ParseLinks(words.at(0)));
+    cuts_.insert(links.begin(), links.end());
+    ApplyCuts();
     return absl::OkStatus();
   }
 
@@ -383,14 +446,19 @@ class ScriptRunner {
     const auto id = ParseNumber(words.at(0));
     if (!id.ok()) return id.status();
     for (const auto& [other, stored] : stored_) {
-      group_->Cut(*id, other);
-      group_->Cut(other, *id);
+      cuts_.emplace(*id, other);
+      cuts_.emplace(other, *id);
     }
+    ApplyCuts();
     return absl::OkStatus();
   }
 
-  absl::Status Repair(Words&) {
-    group_->RepairAll();
+  // "mend 1-2" repairs one link, and "mend" repairs all.
+  absl::Status Repair(Words& words) {
+    const bool is_all = words.empty() || words[0] == "all";
+    TKV_ASSIGN_OR_RETURN(const Links links, is_all ? cuts_ : ParseLinks(words[0]));
+    for (const auto& link : links) cuts_.erase(link);
+    ApplyCuts();
     return absl::OkStatus();
   }
 
@@ -403,7 +471,7 @@ class ScriptRunner {
 
   absl::Status Start(Words& words) {
     const auto id = ParseNumber(words.at(0));
-    if (!id.ok() || group().IsUp(*id))
+    if (!id.ok() || !group().Has(*id) || group().IsUp(*id))
       return InvalidArgument("only a peer that is down can be started");
     group().Start(*id);
     return absl::OkStatus();
@@ -438,9 +506,10 @@ class ScriptRunner {
   absl::Status Expectation(Words& words) { return Expect(*group_, words); }
 
   sim::Trace& trace_;
-  const FeatureFactory& features_;
+  const FeatureFactory features_;
   std::optional<ScriptGroup> group_;
   std::map<raft::PeerId, raft::StoredState> stored_;
+  Links cuts_;
   bool is_started_ = false;
 };
 
@@ -454,6 +523,10 @@ std::string Marked(const std::vector<std::string>& lines, size_t at) {
 std::string WhyOf(const Line& line) { return line.comment.empty() ? "" : ": " + line.comment; }
 
 }  // namespace
+
+std::unique_ptr<ScriptPlayer> NewScriptPlayer(sim::Trace& trace) {
+  return std::make_unique<ScriptRunner>(trace, FeatureFactory());
+}
 
 Result RunScript(const RaftScript& script, sim::Trace& trace, const FeatureFactory& features) {
   std::vector<std::string> lines;

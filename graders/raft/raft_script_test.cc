@@ -28,6 +28,23 @@ TEST(RaftScript, LetsPeersJoinAndLeave) {
               "expect 1 members 1 2 3\nchange 1 remove 2\nexpect 1 not-members 1 3\n"));
 }
 
+TEST(RaftScript, DropsRepeatsAndDelaysSingleMessages) {
+  EXPECT_EQ(SentenceOf("group 3\ncampaign 1\nduplicate first\nexpect message 1->2 x2\n"
+                       "expect message 1->3 x1\ndrop first 1->2\nexpect message 1->2 x1\n"
+                       "delay 1->3\ndeliver first\nexpect 2 term 1\nexpect 3 term 0\n"),
+            "");
+}
+
+TEST(RaftScript, MendsOneLink) {
+  EXPECT_EQ(SentenceOf("group 3\nisolate 1\nmend 1-2\ncampaign 1\ndeliver all\n"
+                       "expect 2 term 1\nexpect 3 term 0\n"),
+            "");
+}
+
+TEST(RaftScript, TicksAtAllRunningPeers) {
+  EXPECT_EQ(SentenceOf("group 3\ncrash 3\ntick all 19\nexpect all candidate\n"), "");
+}
+
 TEST(RaftScript, NamesTheActualState) {
   EXPECT_EQ(SentenceOf("group 3\ncampaign 1\nexpect 1 leader   # it has one vote\n"),
             "\"expect 1 leader\" does not hold: peer 1 is a candidate: it has one vote "
@@ -48,8 +65,9 @@ TEST(RaftScript, MarksTheLine) {
 }
 
 TEST(RaftScript, ReportsAnInvalidScriptAsAMistakeOfTheGrader) {
-  for (const char* line : {"fly 1", "spare 5", "expect 1 happy", "expect 9 leader", "campaign 9",
-                           "deliver Nonsense", "expect message 1->2 Append prev 4"}) {
+  for (const char* line :
+       {"fly 1", "spare 5", "expect 1 happy", "expect 9 leader", "campaign 9", "deliver Nonsense",
+        "change", "start 9", "mend x", "expect message 1->2 Append prev 4"}) {
     const Result finding = RunText(std::string("group 3\n") + line + "\n");
     ASSERT_TRUE(finding) << line;
     EXPECT_EQ(finding->verdict, Verdict::kCrashed) << line;
