@@ -15,6 +15,7 @@
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/offer_trace.h"
 #include "graders/raft/script_group.h"
+#include "graders/raft/search_way.h"
 
 namespace tinykv::grading {
 namespace {
@@ -26,16 +27,7 @@ using raft::PeerId;
 constexpr int kFirstDeliveriesMax = 1000;
 
 struct Action {
-  enum class Kind : uint8_t {
-    kStart,
-    kDeliver,
-    kTimeout,
-    kPropose,
-    kBeat,
-    kCrash,
-    kTransfer,  // `peer` is asked to make `other` the leader
-    kChange,    // `peer` is asked to add `other` to the members, or to remove it
-  };
+  using Kind = SearchEvent::Kind;
   Kind kind = Kind::kStart;
   CrashPoint crash = CrashPoint::kNever;
   PeerId peer = raft::kNone;  // not used by kDeliver
@@ -146,6 +138,12 @@ std::string ToText(const RaftGroup& group, const Action& action) {
   return "?";
 }
 
+SearchEvent EventOf(const RaftGroup& group, const Action& action) {
+  SearchEvent event{.kind = action.kind, .crash = action.crash, .peer = ActorOf(group, action)};
+  if (action.kind == Action::Kind::kDeliver) event.message = group.flight()[action.message].print;
+  return event;
+}
+
 // Choices lists all actions that are possible in a state.
 class Choices {
  public:
@@ -214,6 +212,7 @@ State FirstState(const SearchCase& search) {
   RaftGroup& group = state.group;
   for (const auto& [id, stored] : search.stored) group.Add(stored);
   for (const auto& [id, stored] : search.stored) group.Start(id);
+  if (search.start) group = *search.start;
   if (search.begins_with_leader) {
     DoTo(group, {.kind = Action::Kind::kTimeout, .peer = 1});
     for (int i = 0; i < kFirstDeliveriesMax && !group.flight().empty(); ++i) group.Deliver(0);
@@ -229,7 +228,7 @@ class Searcher {
   SearchReport Run() {
     steps_.push_back({.before = 0, .action = {}});
     State first = FirstState(search_);
-    if (!first.group.flight().empty()) {
+    if (!search_.start && !first.group.flight().empty()) {
       report_.finding =
           Stuck(Concat("after the first election, the members answer each other without end, "
                        "for example with: ",
@@ -278,22 +277,28 @@ class Searcher {
       Do(state, action);
       return std::nullopt;
     });
+    if (thrown && search_.judge != nullptr) return;
     DropLost(search_, state.group);
     if (!thrown && IsSame(from.state, state)) {
-      without_effect_.insert(effect);
+      // A judge needs every state, and the answer may not be in flight yet in another one.
+      if (search_.judge == nullptr) without_effect_.insert(effect);
       return;
     }
     const size_t step = steps_.size();
     steps_.push_back({.before = from.step, .action = action});
     if (thrown) {
       report_.finding = Tell(step, std::move(*thrown));
-    } else if (const auto& violation = state.group.violation()) {
+    } else if (const auto violation = ViolationOf(state.group)) {
       report_.finding = Tell(step, Wrong(Concat(violation->invariant, ": ", violation->sentence)));
     } else {
       Enqueue(std::move(state), step, from.depth + 1);
     }
     // Forget a step that leads to a known state.
     if (!report_.finding && (queue_.empty() || queue_.back().step != step)) steps_.pop_back();
+  }
+
+  std::optional<RaftViolation> ViolationOf(const RaftGroup& group) const {
+    return search_.judge != nullptr ? search_.judge(group) : group.violation();
   }
 
   // Returns a fingerprint that determines the effect of a delivery: the member and the message.
@@ -331,7 +336,9 @@ class Searcher {
     script.Begin("all start");
     script.End();
     std::string program;
+    OfferedWay() = SearchWay{.search = search_};
     for (const Action& action : way) {
+      OfferedWay()->events.push_back(EventOf(script.group(), action));
       const std::string text = ToText(script.group(), action);
       program += text + '\n';
       script.Begin(text);

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,10 @@ struct SearchCase {
   bool only_votes = false;
   // The search stops after this many states.
   uint64_t states_max = 100'000;
+  // If this is set, it is the first state, instead of `stored`. All its members must be running.
+  std::optional<RaftGroup> start = {};
+  // If this is set, it decides which states are wrong. Invariants and exceptions do not count.
+  std::optional<RaftViolation> (*judge)(const RaftGroup& group) = nullptr;
 };
 
 struct SearchReport {
