@@ -37,6 +37,7 @@ nav:
       - A replicated store: stage2/store.md
       - Log compaction and snapshots: stage2/snapshots.md
       - Raft scripts: stage2/scripts.md
+      - The playground: stage2/playground.md
   - "Stage 3: many regions":
       - Overview: stage3/index.md
       - Leaders and members: stage3/members.md

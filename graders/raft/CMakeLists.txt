@@ -152,3 +152,5 @@ tinykv_test(raft_world_test
     transfer_watch_test.cc
   DEPENDS raft_world
   LABELS simulation)
+
+add_subdirectory(play EXCLUDE_FROM_ALL) # only ./tinykv play compiles it

@@ -1,7 +1,7 @@
 """Contains the code of ./tinykv. cli.py finds the module or the package of a command.
 
 build, setup, test, update                   modules of the same name
-grade, handout, lint, mutants, soak          packages of the same name; command.py has the flags
+grade, handout, lint, mutants, play, soak    packages of the same name; command.py has the flags
 grade-class; kit, autograde                  grade_class/; classroom/
 bench, clients, fuzz, package                product/, which hand-outs lack
 start                                        handout/start.py

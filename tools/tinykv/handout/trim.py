@@ -118,7 +118,7 @@ def closure(begin: Iterable[str], next_to: Callable[[str], Iterable[str]]) -> se
 def needed_targets(commands: list[Command], stage: str, programs: Collection[str]) -> set[str]:
     """Returns the graders, the servers and the unit tests up to a stage, with all they need."""
     uses: dict[str, set[str]] = {}
-    wanted = {*programs, "tinykv-ctl"}
+    wanted = {*programs, "tinykv-ctl", *(["raft-play"] if "grade-2a" in programs else [])}
     for one in commands:
         uses.setdefault(one.target or "", set()).update(one.words)
         if one.target and re.match(rf"stage[1-{stage}]-", one.folder) or one.name == "lsm_layer":

@@ -1,0 +1,11 @@
+# raft-play runs the scripts of the playground with the Raft core of this tree.
+tinykv_program(raft-play
+  SOURCES
+    frame.cc
+    main.cc
+    puzzle.cc
+    selector.cc
+    session.cc
+    way_script.cc
+  DEPENDS stage2a_tasks
+  SPEED cold)

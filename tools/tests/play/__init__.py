@@ -1,0 +1,1 @@
+"""Tests of tinykv/play, and of the playground in the book."""

@@ -1,0 +1,1 @@
+"""Serves the playground for Raft: ./tinykv play. graders/raft/play/ has the program behind it."""

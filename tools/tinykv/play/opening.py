@@ -1,0 +1,75 @@
+"""Finds what the page shows first: a file, a script of the graders, or the failure of a task."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from ..console import Failure, Step, UsageError, did_you_mean
+from ..grade.grader import Options, grade
+from ..grade.verdicts import PASSED
+from ..workspace import Workspace
+from .core import Core, reason_of
+from .server import SCRIPT_BYTES_MAX
+from .shelf import SCRIPT_TASKS, scripts_of
+
+SEARCH_TASK = "2a-search"
+SEARCH_SECONDS_MAX = 600
+# The runs of these tasks have clocks and slow disks. No script has these, so the page shows traces.
+TRACE_TASKS = ("2a-network", "2a-crash")
+TASKS = (*SCRIPT_TASKS, SEARCH_TASK, *TRACE_TASKS)
+
+TRACE_BYTES_MAX = 64 << 20
+
+
+def text_of(workspace: Workspace, word: str) -> str:
+    """Returns the text of a file or of a named script. Errors: UsageError, Failure."""
+    path = Path(word)
+    if path.is_file():
+        bytes_max = TRACE_BYTES_MAX if path.suffix == ".html" else SCRIPT_BYTES_MAX
+        if path.stat().st_size > bytes_max:
+            raise Failure(f"{word} is too large; the limit is {bytes_max >> 10} KiB")
+        return path.read_text(encoding="utf-8", errors="replace")
+    named = {name: text for task in scripts_of(workspace).values() for name, text in task.items()}
+    if word not in named:
+        guess = did_you_mean(word, [*named, *TASKS])
+        raise UsageError(f"'{word}' is no file, no script and none of {', '.join(TASKS)}{guess}")
+    return named[word]
+
+
+def failure_of(core: Core, task: str, seed: int | None) -> tuple[str, str]:
+    """Runs one of TASKS. Returns a name and a text for its failure. Errors: Failure without one."""
+    if task in TRACE_TASKS:
+        return task, failed_trace(core, task, seed)
+    with Step(f"running {task}"):
+        return (task, failed_search(core)) if task == SEARCH_TASK else failed_script(core, task)
+
+
+def failed_script(core: Core, task: str) -> tuple[str, str]:
+    """Returns the name and the text of the first script of a task that fails."""
+    for name, text in scripts_of(core.workspace)[task].items():
+        run = core.run("check", text.encode())
+        # Like the task, skip the scripts that need a hole of part 3a.
+        if run.status != 0 and "the hole 3A-" not in run.answer:
+            return name, text
+    raise Failure(f"{task} passes, so there is no failure to open")
+
+
+def failed_search(core: Core) -> str:
+    """Returns the script with the fewest steps to the finding of the search."""
+    run = core.run("search", seconds=SEARCH_SECONDS_MAX)
+    if run.status == 0:
+        return run.answer
+    if run.answer == "passed\n":
+        raise Failure(f"{SEARCH_TASK} passes, so there is no failure to open")
+    raise Failure(f"this failure has no steps: {run.answer.strip() or reason_of(run.status)}")
+
+
+def failed_trace(core: Core, task: str, seed: int | None) -> str:
+    """Returns the trace of the shrunk failure of a simulation."""
+    options = Options(only=[task], preset=core.preset, seed=seed, trace=True)
+    result = grade(core.workspace, options, quiet=False).tasks[0]
+    if result.verdict == PASSED:
+        raise Failure(f"{task} passes, so there is no failure to open")
+    if result.trace is None:
+        raise Failure(f"this failure has no trace: {result.verdict}: {result.sentence}")
+    return text_of(core.workspace, str(core.workspace.root / result.trace))

@@ -1,0 +1,226 @@
+// This file connects the controls to the session. It reads the generated file shelf.js:
+//
+//   shelf.isServed   whether ./tinykv play serves the page; otherwise the cores are WebAssembly
+//   shelf.scripts    the graders' scripts, by task and by name
+//   shelf.puzzles    a list of {name, title, fault, goal, hint, script, solution, fewest}
+//   shelf.opened     {name, text} to show first, if there is one
+"use strict";
+
+const RUN_PAUSE_MS = 350;
+const SCRIPT_BYTES_MAX = 256 << 10;
+const TRACE_BYTES_MAX = 64 << 20;
+
+const ownCore = shelf.isServed ? new ServedCore() : new BrowserCore("reference");
+let session = null;
+let runTimer = null;  // set while the group runs by itself
+let waiting = 0;
+let queue = Promise.resolve();
+
+// Performs `work` after all earlier work, and draws the result.
+function perform(work) {
+  waiting += 1;
+  document.body.setAttribute("aria-busy", "true");
+  queue = queue.then(work).then(draw).catch((error) => {
+    pause();
+    drawStatus("bad", "Error", error.message ?? String(error), error.details);
+  }).finally(() => document.body.setAttribute("aria-busy", String(--waiting > 0)));
+  return queue;
+}
+
+// Like perform(), for a command of the reader. It ends a run, and is ignored if it is impossible.
+function command(isPossible, work) {
+  pause();
+  return perform(() => session?.[isPossible] && work());
+}
+
+// Puts the chosen crash after the first word or words of a command, and resets the choice.
+function withCrash(words) {
+  const point = byId("point").value;
+  byId("point").value = "";
+  return point ? `${words} ${point}` : words;
+}
+
+const view = {
+  member: 1,         // the id of the selected member
+  message: 0,        // the number of the selected message
+  known: new Set(),  // the numbers of the messages that were drawn last time
+  showsHint: false,
+  nextPuzzle: null,
+  onSelect: (id) => perform(() => { view.member = id; }),
+  onLine: (line) => command("canAct", () => session.act(line)),
+  onGoTo: (count) => command("lines", () => session.goTo(count)),
+  onHint: () => perform(() => { view.showsHint = !view.showsHint; }),
+  onNext: () => choose(`puzzle=${view.nextPuzzle.name}`),
+  onSolution: () => command("puzzle", () => session.goTo(0, linesOf(session.puzzle.solution))),
+  onMember: (member, key) => command("canAct", () => actOnMember(member.id, key)),
+  onMessage: (message, verb) => command("canAct", () => actOnMessage(message.number, verb)),
+};
+
+function actOnMember(id, key) {
+  const member = session.frame.members[id - 1];
+  const action = member && actionsOf(session, member)[key];
+  if (!action?.left) return null;
+  view.member = id;
+  return session.act(action.line.replace(/^campaign/, withCrash));
+}
+
+function actOnMessage(number, verb) {
+  const message = session.frame.flight.find((one) => one.number === number);
+  const words = `${verb} first`;
+  return message && session.actOn(message, verb === "deliver" ? withCrash(words) : words);
+}
+
+function selectMessage(offset) {
+  const flight = session?.frame?.flight ?? [];
+  const place = flight.findIndex((one) => one.number === view.message);
+  view.message = flight.at((place + offset) % flight.length)?.number;
+}
+
+function draw() {
+  if (!session) return;
+  const {frame} = session;
+  const focused = document.activeElement?.dataset?.key;
+  if (frame) {
+    if (!frame.flight.some((one) => one.number === view.message)) view.message = frame.flight[0]?.number;
+    drawRing(frame, view);
+    for (const drawPart of [drawLinks, drawMembers, drawFlight]) drawPart(session, view);
+    view.known = new Set(frame.flight.map((one) => one.number));
+  } else {
+    for (const id of ["ring", "links", "members", "flight", "count"]) fill(byId(id));
+  }
+  drawScript(session, view);
+  drawPuzzle(session, view);
+  drawStatus(...statusOf(session));
+  const enabled = {undo: session.canUndo, reset: session.canUndo, redo: session.canRedo,
+                   step: session.canStep, run: session.canStep, save: !session.isRecording,
+                   command: session.canAct};
+  for (const [id, isEnabled] of Object.entries(enabled)) byId(id).disabled = !isEnabled;
+  byId("point-label").hidden = !session.canAct || frame.puzzle?.left.crashes === 0;
+  if (byId("point-label").hidden) byId("point").value = "";
+  byId("whose").textContent = session.isRecording ? "a recorded run" : shelf.isServed ? "runs your code"
+      : session.puzzle ? "runs the reference with one bug" : "runs the reference";
+  if (focused) document.querySelector(`[data-key="${focused}"]`)?.focus({preventScroll: true});
+}
+
+function pause() {
+  clearTimeout(runTimer);
+  runTimer = null;
+  byId("run").textContent = "Run";
+}
+
+function runOrPause() {
+  if (runTimer !== null) return pause();
+  byId("run").textContent = "Pause";
+  const later = (delay) => {
+    const timer = runTimer = setTimeout(async () => {
+      await perform(() => session?.canStep && session.step());
+      if (runTimer !== timer) return;
+      if (session?.canStep) later(session.frame.flight.length ? RUN_PAUSE_MS : RUN_PAUSE_MS / 5);
+      else pause();
+    }, delay);
+  };
+  return later(0);
+}
+
+// Begins a session at the end of a script or a trace. A saved puzzle gets its faulty core again.
+async function begin(name, text, atStart = false) {
+  const isTrace = Recording.isOne(text);
+  if (text.length > (isTrace ? TRACE_BYTES_MAX : SCRIPT_BYTES_MAX)) throw new Error("The file is too large.");
+  const puzzle = shelf.puzzles.find((one) => text.startsWith(one.script));
+  const core = isTrace ? new Recording(text) : puzzle ? new BrowserCore(puzzle.name) : ownCore;
+  const next = new Session(name, core, isTrace ? core.lines : linesOf(text).slice(0, 2001), puzzle);
+  await next.goTo(atStart ? 0 : next.lines.length);
+  session = next;
+  Object.assign(view, {member: 1, showsHint: false,
+                       nextPuzzle: puzzle && shelf.puzzles[shelf.puzzles.indexOf(puzzle) + 1]});
+}
+
+// Maps each entry of the menu, which is also the query of the address, to the beginning of it.
+const choices = new Map();
+
+function fillMenu() {
+  const addGroup = (label, entries) => entries.length && byId("choice").append(
+    html("optgroup", {label}, entries.map(([key, title, start]) => {
+      choices.set(key, start);
+      return html("option", {value: key}, title);
+    })));
+  const {opened} = shelf;
+  addGroup("Opened", opened ? [["opened", opened.name, () => begin(opened.name, opened.text)]] : []);
+  addGroup("New group", [3, 5].map((size) =>
+    [`group=${size}`, `${size} members`, () => begin("session", `group ${size}`)]));
+  addGroup("Puzzles", shelf.puzzles.map(({name, title, script}) =>
+    [`puzzle=${name}`, title, () => begin(name, script)]));
+  for (const [task, scripts] of Object.entries(shelf.scripts)) {
+    addGroup(`Scripts of ${task}`, Object.entries(scripts).map(([name, text]) =>
+      [`script=${task}/${name}`, name, () => begin(name, text, true)]));
+  }
+}
+
+function choose(key) {
+  pause();
+  byId("choice").value = key;
+  history.replaceState(null, "", `?${key}`);
+  return perform(choices.get(key));
+}
+
+function save() {
+  const address = URL.createObjectURL(new Blob([session.text()], {type: "text/plain"}));
+  html("a", {href: address, download: `${session.name}.txt`}).click();
+  setTimeout(() => URL.revokeObjectURL(address), 60_000);
+}
+
+async function openFile(file) {
+  if (file.size > TRACE_BYTES_MAX) throw new Error("The file is too large.");
+  await begin(file.name.replace(/\.\w+$/, ""), await file.text());
+  byId("choice").value = "";
+}
+
+async function rebuild() {
+  drawStatus("", "Compiling your code …");
+  const {error} = await ownCore.rebuild();
+  if (error) throw Object.assign(new Error("your code does not compile."), {details: error});
+  await session.goTo(session.failure?.line ?? session.done);
+}
+
+const controls = {
+  undo: () => command("canUndo", () => session.undo()),
+  redo: () => command("canRedo", () => session.redo()),
+  step: () => command("canStep", () => session.step()),
+  reset: () => view.onGoTo(0),
+  run: runOrPause,
+  save,
+  open: () => byId("file").click(),
+  rebuild: () => command("lines", rebuild),
+};
+
+function onKey(event) {
+  const {key, target} = event;
+  if (event.ctrlKey || event.metaKey || event.altKey || target.matches("input, select")) return;
+  const control = {u: "undo", y: "redo", s: "step", g: "run"}[key];
+  if (control) controls[control]();
+  else if (/^[1-9]$/.test(key)) view.onSelect(Number(key));
+  else if (/^[jk]$/.test(key)) perform(() => selectMessage(key === "j" ? 1 : -1));
+  else if (/^[tphc]$/.test(key)) command("canAct", () => actOnMember(view.member, key));
+  else if (/^[dxrl]$/.test(key)) command("canAct", () => actOnMessage(view.message, MESSAGE_ACTIONS[key]));
+  else return;
+  event.preventDefault();
+}
+
+for (const [id, onclick] of Object.entries(controls)) byId(id).addEventListener("click", onclick);
+document.addEventListener("keydown", onKey);
+byId("choice").addEventListener("change", ({target}) => choose(target.value));
+byId("command").addEventListener("keydown", ({key, target}) => {
+  if (key !== "Enter" || !target.value.trim()) return;
+  view.onLine(target.value.trim());
+  target.value = "";
+});
+byId("file").addEventListener("change", ({target}) => {
+  const [file] = target.files;
+  target.value = "";
+  pause();
+  if (file) perform(() => openFile(file));
+});
+byId("rebuild").hidden = !shelf.isServed;
+byId("book").hidden = !shelf.isInBook;
+fillMenu();
+choose(choices.has(location.search.slice(1)) ? location.search.slice(1) : choices.keys().next().value);

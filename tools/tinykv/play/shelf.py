@@ -1,0 +1,35 @@
+"""Collects the files of the page, and the scripts that it offers."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from pathlib import Path
+
+from ..workspace import Workspace
+
+PAGE = Path(__file__).parent / "page"
+
+# The scripts of these tasks are in these folders. Those of stage 3 need features of the members.
+SCRIPT_TASKS = {
+    "2a-election": "graders/raft/scripts/election",
+    "2a-replication": "graders/raft/scripts/replication",
+}
+
+
+def scripts_of(workspace: Workspace) -> dict[str, dict[str, str]]:
+    """Returns the texts of the scripts by task and by name."""
+    return {
+        task: {
+            file.stem: file.read_text(encoding="utf-8")
+            for file in sorted((workspace.root / folder).glob("*.txt"))
+        }
+        for task, folder in SCRIPT_TASKS.items()
+    }
+
+
+def page_files(workspace: Workspace, settings: Mapping[str, object]) -> dict[str, bytes]:
+    """Returns the files of the page by name. page/play.js describes the settings."""
+    shelf = {"scripts": scripts_of(workspace), "puzzles": [], **settings}
+    files = {file.name: file.read_bytes() for file in sorted(PAGE.iterdir())}
+    return {**files, "shelf.js": f"const shelf = {json.dumps(shelf)};\n".encode()}
