@@ -74,6 +74,13 @@ SANDBOX = {
     "bubblewrap": "isolates the code of a student",
 }
 
+# Only `./tinykv play --site` needs these.
+WEBASSEMBLY = {
+    "emscripten": "compiles the Raft core for browsers",
+    **{name: BUILD[name] for name in ("ninja-build", "nlohmann-json3-dev")},
+    **GIT,
+}
+
 # Only `./tinykv fuzz` needs these.
 FUZZ = {
     "clang-16": "the compiler of the fuzzers",

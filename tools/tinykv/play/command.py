@@ -43,7 +43,18 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help=f"the port on 127.0.0.1 (default: {PORT}, or another one if that is taken)",
     )
     flag("--preset", default="release", choices=PRESETS, help="the build (default: release)")
+    if not workspace.is_handout:
+        flag(
+            "--site",
+            type=Path,
+            metavar="FOLDER",
+            help="add the page and the puzzles to the book's site, with the core as WebAssembly",
+        )
     options = parser.parse(words)
+    if site := getattr(options, "site", None):
+        if options.what or options.check or (options.seed, options.port) != (None, None):
+            parser.error("--site takes no other arguments")
+        return write_site(workspace, site)
     is_task = options.what in opening.TASKS
     if options.check and (options.what is None or is_task):
         parser.error("--check needs a file or the name of a script")
@@ -61,6 +72,15 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         name, text = opening.failure_of(core, options.what, options.seed)
     opened = None if text is None else {"name": name, "text": text}
     return serve(core, page_files(workspace, {"isServed": True, "opened": opened}), options.port)
+
+
+def write_site(workspace: Workspace, site: Path) -> int:
+    """Writes the page that needs no server."""
+    from ..product import playground  # Hand-outs lack this module.
+
+    playground.add_to_site(workspace, site)
+    say(f"open {site / playground.PAGE}")
+    return 0
 
 
 def compile_core(core: Core) -> None:

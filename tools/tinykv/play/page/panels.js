@@ -118,7 +118,7 @@ function drawPuzzle({puzzle, frame}, view) {
 }
 
 // Returns the look, the title, the sentence and the details of the status line.
-function statusOf({frame, failure, puzzle, isRecording, lines}) {
+function statusOf({frame, failure, puzzle, isRecording, lines, canRedo}) {
   if (failure) {
     const titles = {"invalid": "Invalid", "unmet": "Does not hold", "not started": "Not started",
                     "crashed": "Crashed"};
@@ -136,8 +136,8 @@ function statusOf({frame, failure, puzzle, isRecording, lines}) {
     return ["warn", "Almost", `${violation.name} is broken, but no damage is done yet: ${violation.sentence}`];
   }
   if (violation) return ["bad", violation.name, violation.sentence];
-  return isRecording ? ["", "A recording", "you can move through it, but not change it."]
-                     : ["good", "All invariants hold", ""];
+  if (isRecording) return ["", "A recording", "you can move through it, but not change it."];
+  return ["good", "All invariants hold", rules && canRedo ? "Step plays the next line of the script." : ""];
 }
 
 function drawStatus(look, title, sentence, details) {

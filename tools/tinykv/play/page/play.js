@@ -80,6 +80,8 @@ function draw() {
   if (!session) return;
   const {frame} = session;
   const focused = document.activeElement?.dataset?.key;
+  drawPuzzle(session, view);  // These two come first, because they set the height of the lists.
+  drawStatus(...statusOf(session));
   if (frame) {
     if (!frame.flight.some((one) => one.number === view.message)) view.message = frame.flight[0]?.number;
     drawRing(frame, view);
@@ -89,8 +91,6 @@ function draw() {
     for (const id of ["ring", "links", "members", "flight", "count"]) fill(byId(id));
   }
   drawScript(session, view);
-  drawPuzzle(session, view);
-  drawStatus(...statusOf(session));
   const enabled = {undo: session.canUndo, reset: session.canUndo, redo: session.canRedo,
                    step: session.canStep, run: session.canStep, save: !session.isRecording,
                    command: session.canAct};
