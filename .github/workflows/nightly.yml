@@ -28,6 +28,7 @@ jobs:
           - {name: generated mutants, command: mutants --generate --jobs 4 --json report.json}
           - {name: equivalent mutants, command: mutants --generate --equivalent --own-part --jobs 4}
           - {name: holes in the cluster, command: handout --check-cluster}
+          - {name: puzzles, command: play --site build/site}
           - {name: packages, command: package --check}
           - {name: clients, command: clients --all}
           - {name: clients on second solutions, command: clients --solution V05+V06}

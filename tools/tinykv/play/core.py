@@ -75,11 +75,11 @@ class Core:
         }
         if self.preset != "asan":  # The sanitizer reserves terabytes of addresses.
             limits[resource.RLIMIT_AS] = MEMORY_BYTES_MAX
-        command = [str(self.workspace.program(self.preset, TARGET)), mode]
+        words = [str(self.workspace.program(self.preset, TARGET)), mode]
         with (
             tempfile.TemporaryFile() as answer,
             tempfile.TemporaryFile() as printed,
-            subprocess.Popen(command, stdin=subprocess.PIPE, stdout=answer, stderr=printed) as child,
+            subprocess.Popen(words, stdin=subprocess.PIPE, stdout=answer, stderr=printed) as child,
         ):
             try:
                 lower_limits(child.pid, limits)  # The child waits for its script until then.
