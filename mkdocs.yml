@@ -36,8 +36,8 @@ nav:
       - The whole group: stage2/whole.md
       - A replicated store: stage2/store.md
       - Log compaction and snapshots: stage2/snapshots.md
-      - Raft scripts: stage2/scripts.md
       - The playground: stage2/playground.md
+      - Raft scripts: stage2/scripts.md
   - "Stage 3: many regions":
       - Overview: stage3/index.md
       - Leaders and members: stage3/members.md

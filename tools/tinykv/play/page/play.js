@@ -172,7 +172,10 @@ function save() {
 async function openFile(file) {
   if (file.size > TRACE_BYTES_MAX) throw new Error("The file is too large.");
   await begin(file.name.replace(/\.\w+$/, ""), await file.text());
-  byId("choice").value = "";
+  choices.set("file", () => openFile(file));
+  byId("choice").querySelector("[value=file]")?.remove();
+  byId("choice").prepend(html("option", {value: "file"}, file.name));
+  byId("choice").value = "file";
 }
 
 async function rebuild() {
