@@ -155,7 +155,8 @@ class OwnCodeTest(unittest.TestCase):
             source.write_text("no C++")
             reader.click("#rebuild")
             self.assertRegex(reader.status, "(?s)does not compile.*raft_core_replication.cc:1")
-            source.write_text(f"#include <cstdio>\n{text}")
+            # An object from the compiler cache would have the path of an earlier run in its stack.
+            source.write_text(f'#include <cstdio>\nstatic_assert(true, "{self.root}");\n{text}')
             reader.click("#rebuild")
             reader.use("Deliver Heartbeat from 1 to 2")
             self.assertRegex(reader.status, "^Not started: the hole 2A-heartbeat ")
