@@ -38,6 +38,7 @@ nav:
       - The whole group: stage2/whole.md
       - A replicated store: stage2/store.md
       - Log compaction and snapshots: stage2/snapshots.md
+      - The playground: stage2/playground.md
       - Raft scripts: stage2/scripts.md
       - At the open level: stage2/open.md
   - "Stage 3: many regions":

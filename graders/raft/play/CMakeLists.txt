@@ -1,0 +1,15 @@
+# raft-play runs the scripts of the playground with the Raft core of this tree.
+tinykv_program(raft-play
+  SOURCES
+    frame.cc
+    main.cc
+    puzzle.cc
+    selector.cc
+    session.cc
+    way_script.cc
+  DEPENDS stage2a_tasks
+  SPEED cold)
+
+if(TINYKV_PRODUCT)
+  add_subdirectory(product) # the playground of the book, with its puzzles
+endif()
