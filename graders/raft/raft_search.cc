@@ -5,6 +5,7 @@
 #include <iostream>
 #include <memory>
 #include <optional>
+#include <unordered_map>
 #include <unordered_set>
 #include <utility>
 #include <vector>
@@ -278,7 +279,9 @@ class Searcher {
   void Try(const Waiting& from, const Action& action) {
     ++report_.transitions;
     const Fingerprint effect = EffectOf(from.state.group, action);
-    if (without_effect_.contains(effect)) return;
+    if (const auto known = answers_.find(effect); known != answers_.end()) {
+      if (AreInFlight(known->second, from.state.group)) return;
+    }
     State state = from.state;
     Result thrown = Guarded([&]() -> Result {
       Do(state, action);
@@ -287,8 +290,7 @@ class Searcher {
     if (thrown && search_.judge != nullptr) return;
     DropLost(search_, state.group);
     if (!thrown && IsSame(from.state, state)) {
-      // A judge needs every state, and the answer may not be in flight yet in another one.
-      if (search_.judge == nullptr) without_effect_.insert(effect);
+      if (effect != Fingerprint()) answers_[effect] = AnswersTo(action.message, from.state.group);
       return;
     }
     const size_t step = steps_.size();
@@ -313,6 +315,24 @@ class Searcher {
     if (action.kind != Action::Kind::kDeliver || action.crash != CrashPoint::kNever) return {};
     const auto& flying = group.flight()[action.message];
     return Combine(group.PrintOf(flying.message->to), flying.print);
+  }
+
+  // Returns the messages that the delivery of message `i` causes, even if they are in flight.
+  std::vector<Fingerprint> AnswersTo(size_t i, RaftGroup group) const {
+    for (size_t other = group.flight().size(); other > 0; --other) {
+      if (other - 1 != i) group.Drop(other - 1);
+    }
+    group.Deliver(0);
+    DropLost(search_, group);
+    std::vector<Fingerprint> answers;
+    for (const RaftGroup::Flying& flying : group.flight()) answers.push_back(flying.print);
+    return answers;
+  }
+
+  static bool AreInFlight(const std::vector<Fingerprint>& messages, const RaftGroup& group) {
+    return std::ranges::all_of(messages, [&group](const Fingerprint& print) {
+      return std::ranges::count(group.flight(), print, &RaftGroup::Flying::print) > 0;
+    });
   }
 
   // Returns whether an action had no effect, like most messages that arrive again.
@@ -367,7 +387,8 @@ class Searcher {
   std::deque<Waiting> queue_;
   std::vector<Step> steps_;  // Step 0 is the first state.
   std::unordered_set<Fingerprint, FingerprintHash> seen_;
-  std::unordered_set<Fingerprint, FingerprintHash> without_effect_;
+  // The answers to each delivery that does not change its receiver, by EffectOf().
+  std::unordered_map<Fingerprint, std::vector<Fingerprint>, FingerprintHash> answers_;
 };
 
 }  // namespace

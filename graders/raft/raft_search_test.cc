@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 namespace tinykv::grading {
 namespace {
@@ -24,6 +26,46 @@ TEST(RaftSearch, VisitsEveryState) {
   EXPECT_FALSE(report.finding);
   EXPECT_GT(report.states, 100);
   EXPECT_GE(report.transitions, report.states - 1);
+}
+
+using SeenStates = std::set<std::pair<uint64_t, bool>>;
+
+// Visits all states after deliveries and one proposal, and skips no delivery.
+void VisitAll(const RaftGroup& group, bool may_propose, SeenStates& seen) {
+  if (!seen.emplace(group.Print().low, may_propose).second) return;
+  for (size_t i = 0; i < group.flight().size(); ++i) {
+    RaftGroup next = group;
+    next.Deliver(i);
+    VisitAll(next, may_propose, seen);
+  }
+  if (!may_propose || group.member(1).core().role() != raft::Role::kLeader) return;
+  RaftGroup next = group;
+  next.Input(1, [](raft::RaftNode& node) {
+    node.Propose(raft::EntryType::kNormal, {raft::Payload("x")}).IgnoreError();
+  });
+  VisitAll(next, false, seen);
+}
+
+// A message that changes nothing in one state may cause an answer that another state lacks.
+TEST(RaftSearch, SkipsNoStateThatAPlainSearchFinds) {
+  RaftGroup group(raft::RaftOptions{});
+  for (const auto& [id, stored] : Alike()) group.Add(stored);
+  for (const raft::PeerId id : kSearched) group.Start(id);
+  group.Input(1, [](raft::RaftNode& node) { node.StartElection(); });
+  group.KeepMessages();
+  SeenStates seen;
+  VisitAll(group, true, seen);
+  EXPECT_EQ(Search({.budget = {.proposals = 1}, .start = group}).states, seen.size());
+}
+
+TEST(RaftSearch, ReportsAGoalThatNoStateReaches) {
+  const SearchGoal goal = {"a member leads", [](const raft::RaftCore& core) {
+                             return core.role() == raft::Role::kLeader;
+                           }};
+  EXPECT_FALSE(Search({.stored = Alike(), .budget = {.timeouts = 1}, .goal = goal}).finding);
+  const Result finding = Search({.stored = Alike(), .goal = goal}).finding;
+  ASSERT_TRUE(finding);
+  EXPECT_EQ(finding->sentence, "there is no order of events in which a member leads");
 }
 
 TEST(RaftSearch, ReportsThatItHasNotVisitedEveryState) {
