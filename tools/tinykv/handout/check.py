@@ -366,7 +366,8 @@ class Bench:
         tree = self._handout if variant.level else self._switched
         report = tree.root / REPORT
         report.unlink(missing_ok=True)
-        words = ["grade", "--seeds", str(seeds), "--json", REPORT]
+        # A constant must fail with the seeds that give the points. The first failure ends a task.
+        words = ["grade", *([] if variant.constant else ["--seeds", str(seeds)]), "--json", REPORT]
         if spared:
             for task in tasks:
                 words += [] if task.id in spared else ["--only", task.id]
