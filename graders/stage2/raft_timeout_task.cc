@@ -98,15 +98,17 @@ Result CheckRefusal(uint64_t seed) {
     RaftCore undisturbed = core;
     WaitNine(core);
     const raft::RequestVote request{.last = {.index = 9, .term = 4}};
-    core.Step({.from = 2, .to = 1, .term = 5, .body = request});
+    const raft::Term term = 4 + round % 3;  // older than the member's, the same, or newer
+    core.Step({.from = 2, .to = 1, .term = term, .body = request});
     core.Step({.from = 2, .to = 1, .term = 4, .body = raft::Heartbeat{}});
     const uint32_t want = TicksToElection(undisturbed);
     const uint32_t got = kElectionTicks - 1 + TicksToElection(core);
-    if (got == want) continue;
-    return Wrong(Concat("a member that would start an election after ", want,
-                        " ticks does so after ", got,
-                        " if it refuses a vote and a heartbeat of an older term in the meantime: "
-                        "neither may restart the timer"));
+    // A new term may have another timeout, but the ticks so far count.
+    if (got == want || (term > 5 && got < 2 * kElectionTicks)) continue;
+    return Wrong(
+        Concat("a member that would start an election after ", want, " ticks does so after ", got,
+               " if, in term 5, it refuses a vote of term ", term,
+               " and a heartbeat of term 4 in the meantime: neither may restart the timer"));
   }
   return std::nullopt;
 }

@@ -25,6 +25,8 @@ struct Step {
   enum class Kind { kTake, kRenew, kReplace, kReplaceAfterSave };
   Kind kind = Kind::kTake;
   int64_t passed_ms = 0;  // The clock changes by this time before the step.
+  // If this is not 0, the clock is instead this long before the bound. Chance rarely gets so close.
+  int64_t before_bound_ms = 0;
   uint32_t count = 1;
 };
 
@@ -41,6 +43,8 @@ rc::Gen<Program> AnyProgram() {
       Set(&Step::passed_ms, gen::weightedOneOf<int64_t>({{4, gen::element<int64_t>(0, 0, 1)},
                                                          {3, InRange<int64_t>(1, 3100)},
                                                          {1, InRange<int64_t>(-5000, 0)}})),
+      Set(&Step::before_bound_ms,
+          gen::weightedElement<int64_t>({{12, 0}, {2, 1}, {1, 2}, {1, 1000}})),
       Set(&Step::count,
           gen::element<uint32_t>(1, 1, 2, 100, kLogicals - 1, kLogicals, 0, kLogicals + 1)));
   return Build<Program>(
@@ -52,7 +56,9 @@ class Session {
   Session(const Program&, std::vector<std::string>& done) : done_(done) {}
 
   Result Do(const Step& step) {
-    now_ms_ = std::max<int64_t>(now_ms_ + step.passed_ms, 1);
+    now_ms_ =
+        step.before_bound_ms > 0 ? bound_ms_ - step.before_bound_ms : now_ms_ + step.passed_ms;
+    now_ms_ = std::max<int64_t>(now_ms_, 1);
     const std::string clock = Concat("at ", now_ms_, " ms: ");
     switch (step.kind) {
       case Step::Kind::kTake:
