@@ -215,9 +215,10 @@ Task CostTask(std::string id, Workload workload, Costs limits) {
   const auto run = [workload, limits](uint64_t seed) -> Result {
     RequireExercises(Compactions::kOn);
     const auto measurement = std::make_shared<Measurement>();
-    tinykv::grading::OfferTrace([measurement](const std::string& task, uint64_t of, const Result&) {
-      return LevelsPage(task, of, *measurement);
-    });
+    tinykv::grading::OfferTrace(
+        [measurement, limits](const std::string& task, uint64_t of, const Result&) {
+          return LevelsPage(task, of, *measurement, limits);
+        });
     TKV_RETURN_IF_FOUND(Measure(workload, seed, measurement.get()));
     const Costs& costs = measurement->costs;
     tinykv::grading::NoteForReport(Concat(costs.Text(), "; limits: ", limits.Text()));

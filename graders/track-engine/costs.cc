@@ -31,6 +31,22 @@ uint64_t NextKey(Workload workload, uint64_t write, Random& random) {
                 : random.Uniform(kWorkloadKeys);
 }
 
+uint64_t TableBytesOf(const Statistics& statistics) {
+  return statistics.flush_bytes + statistics.compaction_bytes_written;
+}
+
+// Runs one flush or compaction. What it writes counts for the deepest level that has changed.
+void RunOneJob(Engine& engine, Measurement* measurement) {
+  const Statistics before = engine.db->GetStatistics();
+  engine.background.RunOne();
+  const Statistics after = engine.db->GetStatistics();
+  const std::vector<LevelStatistics>& levels = after.levels.front();
+  size_t level = levels.size() - 1;
+  while (level > 0 && levels[level].bytes == before.levels.front()[level].bytes) --level;
+  measurement->written.resize(levels.size());
+  measurement->written[level] += TableBytesOf(after) - TableBytesOf(before);
+}
+
 Result RunWorkload(Engine& engine, Workload workload, uint64_t seed, Measurement* measurement) {
   Random random(seed);
   std::vector<bool> is_written(kWorkloadWrites);
@@ -48,7 +64,7 @@ Result RunWorkload(Engine& engine, Workload workload, uint64_t seed, Measurement
       is_written[number] = true;
     }
     TKV_RETURN_IF_FOUND(ExpectOk(engine.db->Write({.sync = false}, batch), "Write()"));
-    for (int tasks = 0; engine.background.ready_count() > 0; engine.background.RunOne()) {
+    for (int tasks = 0; engine.background.ready_count() > 0; RunOneJob(engine, measurement)) {
       if (++tasks > kCompactionsAfterWriteMax) return Stuck("a compaction is due again and again");
     }
     const Statistics statistics = engine.db->GetStatistics();
@@ -61,9 +77,8 @@ Result RunWorkload(Engine& engine, Workload workload, uint64_t seed, Measurement
       sums.space += 1.0 * level.bytes / live_bytes;
       sums.reads += &level == levels.data() ? level.tables : std::min(level.tables, 1);
     }
-    const uint64_t table_bytes = statistics.flush_bytes + statistics.compaction_bytes_written;
-    measurement->costs = {1.0 * table_bytes / (writes * kPairBytes), sums.space / averaged,
-                          sums.reads / averaged};
+    measurement->costs = {1.0 * TableBytesOf(statistics) / (writes * kPairBytes),
+                          sums.space / averaged, sums.reads / averaged};
   }
   return averaged > 0 ? Result() : Wrong("the counter of flushes does not grow");
 }
@@ -77,18 +92,21 @@ std::string Diagram(const Measurement& measurement, size_t level) {
     most.bytes = std::max(most.bytes, moment.levels[level].bytes);
     most.tables = std::max(most.tables, moment.levels[level].tables);
   }
-  if (most.bytes == 0) return "";
+  const uint64_t written = level < measurement.written.size() ? measurement.written[level] : 0;
+  if (most.bytes == 0 && written == 0) return "";
   std::string outline = Concat("M0 ", static_cast<int>(kHeight));
   for (const Measurement::Moment& moment : measurement.moments) {
-    absl::StrAppendFormat(&outline, "H%.1fV%.1f",
-                          kWidth * moment.user_bytes / measurement.moments.back().user_bytes,
-                          kHeight - kHeight * moment.levels[level].bytes / most.bytes);
+    absl::StrAppendFormat(
+        &outline, "H%.1fV%.1f", kWidth * moment.user_bytes / measurement.moments.back().user_bytes,
+        kHeight - kHeight * moment.levels[level].bytes / std::max<uint64_t>(most.bytes, 1));
   }
   return absl::StrFormat(
-      "<h2>Level %d <small>up to %d KiB and %s</small></h2>\n"
+      "<h2>Level %d <small>up to %d KiB and %s; %d KiB written, which is %.2f of the cost of "
+      "writes</small></h2>\n"
       "<svg viewBox=\"0 0 %.0f %.0f\" role=\"img\" aria-label=\"bytes in level %d over time\">"
       "<path d=\"%sV%.0fZ\"/></svg>\n",
-      level, most.bytes >> 10, Counted(most.tables, "table"), kWidth, kHeight, level, outline,
+      level, most.bytes >> 10, Counted(most.tables, "table"), written >> 10,
+      1.0 * written / measurement.moments.back().user_bytes, kWidth, kHeight, level, outline,
       kHeight);
 }
 
@@ -119,7 +137,8 @@ Result Measure(Workload workload, uint64_t seed, Measurement* measurement) {
   return {};
 }
 
-std::string LevelsPage(const std::string& task, uint64_t seed, const Measurement& measurement) {
+std::string LevelsPage(const std::string& task, uint64_t seed, const Measurement& measurement,
+                       const Costs& limits) {
   const auto& moments = measurement.moments;
   std::string page = absl::StrFormat(
       "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>%s</title>\n"
@@ -127,10 +146,10 @@ std::string LevelsPage(const std::string& task, uint64_t seed, const Measurement
       "auto}"
       "h2{font-size:1em;margin:1em 0 .2em}small{font-weight:400}"
       "svg{width:100%%;fill:#3b82c4;border:solid gray;border-width:0 0 1px 1px}</style>\n"
-      "<h1>%s, seed %d</h1>\n<p>Costs: %s.</p>\n"
+      "<h1>%s, seed %d</h1>\n<p>Costs: %s.<br>Limits: %s.</p>\n"
       "<p>Each diagram shows the bytes in one level, on its own scale. From left to right, users "
       "write %d KiB.</p>\n",
-      task, task, seed, measurement.costs.Text(),
+      task, task, seed, measurement.costs.Text(), limits.Text(),
       moments.empty() ? 0 : moments.back().user_bytes >> 10);
   for (size_t level = 0; !moments.empty() && level < moments.front().levels.size(); ++level) {
     page += Diagram(measurement, level);

@@ -30,7 +30,8 @@ struct Measurement {
     uint64_t user_bytes = 0;
     std::vector<LevelStatistics> levels = {};
   };
-  std::vector<Moment> moments;  // one after each flush, when no compaction is due
+  std::vector<Moment> moments;    // one after each flush, when no compaction is due
+  std::vector<uint64_t> written;  // the bytes of all tables that were written, by level
   Costs costs;
 };
 
@@ -38,6 +39,7 @@ struct Measurement {
 Result Measure(Workload workload, uint64_t seed, Measurement* measurement);
 
 // Returns a web page with one diagram for each level.
-std::string LevelsPage(const std::string& task, uint64_t seed, const Measurement& measurement);
+std::string LevelsPage(const std::string& task, uint64_t seed, const Measurement& measurement,
+                       const Costs& limits);
 
 }  // namespace tinykv::lsm::track
