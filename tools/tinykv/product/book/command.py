@@ -19,14 +19,17 @@ from ...flags import Parser
 from ...handout import tree
 from ...process import version_of
 from ...workspace import Workspace, shown
+from .. import playground
 from ..clients import install
 from . import links, pages
 
 HELP = """\
-The site is written to build/book. Open its index.html, or copy the folder to a web server. Search
-and diagrams work without a network. Like a hand-out, the site has no solution and no key.
+The site is written to build/book. Open its index.html, or copy the folder to a web server. Search,
+diagrams and the playground work without a network. Like a hand-out, the site has no source of a
+solution, and no key.
 
-The first run downloads the generator Zensical with pip, and two scripts with npm."""
+The first run downloads the generator Zensical with pip and two scripts with npm, and installs
+Emscripten."""
 
 
 @dataclass(frozen=True)
@@ -66,6 +69,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
             build(workspace, site)
     except install.Unavailable as error:
         raise Failure(f"cannot get the tools for the site: {error}") from error
+    playground.add_to_site(workspace, site)
     say(f"open {shown(site / 'index.html')}")
     return 0
 
