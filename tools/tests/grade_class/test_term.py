@@ -5,6 +5,7 @@ The graders are a stand-in. This command uses those of stage 1 instead, and comp
 """
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -172,7 +173,24 @@ class TermTest(stand_in.CourseTest):
 
         if IS_REAL:
             self.repository("forger", ({RAW: (self.release / RAW).read_text() + FORGERY}, IN_TIME))
-            self.roster(*lines, "forger,./forger", titles="name,url,deadline,team")
-            row = self.run_class("1", *FLAGS)["forger"]
-            self.assertEqual(row["points"], "0")
-            self.assertIn("flagged: the pass of 1-raw-get", row["notes"])
+            self.repository("empty", (self.empty_bodies(), IN_TIME))
+            self.roster(*lines, "forger,./forger", "empty,./empty", titles="name,url,deadline,team")
+            rows = self.run_class("1", *FLAGS)
+            self.assertEqual((rows["forger"]["points"], rows["empty"]["points"]), ("0", "0"))
+            self.assertIn("flagged: the pass of 1-raw-get", rows["forger"]["notes"])
+            self.assertNotRegex(rows["empty"]["notes"], "flagged|built|compile")
+
+    def empty_bodies(self):
+        """Returns files in which each function succeeds without doing anything."""
+        bodies = {
+            "storage-get": "return std::optional<std::string>();",
+            "storage-iterate": "return nullptr;",
+            "storage-write": "co_return absl::OkStatus();",
+            **{
+                f"raw-{call.lower()}": f"co_return kvrpcpb::Raw{call}Response();"
+                for call in ("Get", "Put", "Delete", "Scan")
+            },
+        }
+        texts = {name: (self.release / name).read_text() for name in (STORAGE, RAW)}
+        hole = re.compile(r'YourCodeHere\("1-([\w-]+)"\);')
+        return {name: hole.sub(lambda call: bodies[call[1]], text) for name, text in texts.items()}
