@@ -20,9 +20,8 @@ class ConstantsTest(unittest.TestCase):
         head = 'asio::awaitable<int> A::f() {\n  YourCodeHere("1-a");\n'
         statement = "co_return Constant<int>::Get();"
         self.assertEqual(self.statement(head + "  co_return 1;\n}\n"), statement)
-        self.assertEqual(
-            self.statement(head + "}\n"), f"return []() -> asio::awaitable<int> {{ {statement} }}();"
-        )
+        in_lambda = f"return []() -> asio::awaitable<int> {{ {statement} }}();"
+        self.assertEqual(self.statement(head + "}\n"), in_lambda)
 
     def test_a_comment_stays_as_it_is(self):
         source = '// YourCodeHere("1-a");\nint f() { return 1; }\n'
