@@ -330,8 +330,9 @@ class Searcher {
   }
 
   static bool AreInFlight(const std::vector<Fingerprint>& messages, const RaftGroup& group) {
-    return std::ranges::all_of(messages, [&group](const Fingerprint& print) {
-      return std::ranges::count(group.flight(), print, &RaftGroup::Flying::print) > 0;
+    return std::all_of(messages.begin(), messages.end(), [&group](const Fingerprint& print) {
+      const auto is_it = [&print](const RaftGroup::Flying& one) { return one.print == print; };
+      return std::any_of(group.flight().begin(), group.flight().end(), is_it);
     });
   }
 
