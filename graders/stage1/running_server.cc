@@ -10,6 +10,21 @@
 #include "common/env/file_system.h"
 
 namespace tinykv::grading {
+namespace {
+
+// The server prints its address at the end of a line. The student's code may print before that.
+absl::StatusOr<std::string> ReadAddress(ChildProcess& server) {
+  while (true) {
+    TKV_ASSIGN_OR_RETURN(const std::string line, server.ReadLine());
+    const size_t port = line.find_last_not_of("0123456789") + 1;
+    constexpr std::string_view kHost = "127.0.0.1:";
+    if (port < line.size() && line.substr(0, port).ends_with(kHost)) {
+      return line.substr(port - kHost.size());
+    }
+  }
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<RunningServer>> RunningServer::Start(
     const std::string& directory, const std::vector<std::string>& flags) {
@@ -19,7 +34,7 @@ absl::StatusOr<std::unique_ptr<RunningServer>> RunningServer::Start(
   arguments.insert(arguments.end(), flags.begin(), flags.end());
   const std::string log = directory + "/log";
   TKV_ASSIGN_OR_RETURN(auto process, ChildProcess::Start(arguments, log));
-  auto address = process->ReadLine();
+  auto address = ReadAddress(*process);
   if (!address.ok()) {
     return Unavailable("the server did not start; its log:\n",
                        ReadFile(PosixFileSystem(), log).value_or("there is none"));
@@ -32,7 +47,16 @@ RunningServer::RunningServer(std::string directory, std::unique_ptr<ChildProcess
                              std::string address)
     : directory_(std::move(directory)),
       process_(std::move(process)),
-      address_(std::move(address)) {}
+      address_(std::move(address)),
+      reader_([this] {
+        while (process_->ReadLine().ok()) {
+        }
+      }) {}
+
+RunningServer::~RunningServer() {
+  process_->Kill();
+  reader_.join();
+}
 
 std::string RunningServer::status_address() const {
   // If the server was started several times in this folder, the last address counts.

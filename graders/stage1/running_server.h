@@ -7,6 +7,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -25,6 +26,8 @@ class RunningServer {
   static absl::StatusOr<std::unique_ptr<RunningServer>> Start(
       const std::string& directory, const std::vector<std::string>& flags = {});
 
+  ~RunningServer();
+
   const std::string& address() const { return address_; }
   // Returns the address of /status and /metrics.
   std::string status_address() const;
@@ -37,6 +40,7 @@ class RunningServer {
   const std::string directory_;
   const std::unique_ptr<ChildProcess> process_;
   const std::string address_;
+  std::thread reader_;  // discards what the student's code prints, so that the pipe never fills
 };
 
 // RawStub sends each request once.

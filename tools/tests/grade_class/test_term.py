@@ -174,11 +174,22 @@ class TermTest(stand_in.CourseTest):
         if IS_REAL:
             self.repository("forger", ({RAW: (self.release / RAW).read_text() + FORGERY}, IN_TIME))
             self.repository("empty", (self.empty_bodies(), IN_TIME))
-            self.roster(*lines, "forger,./forger", "empty,./empty", titles="name,url,deadline,team")
+            self.repository("noisy", (self.with_prints(), IN_TIME))
+            more = [f"{name},./{name}" for name in ("forger", "empty", "noisy")]
+            self.roster(*lines, *more, titles="name,url,deadline,team")
             rows = self.run_class("1", *FLAGS)
             self.assertEqual((rows["forger"]["points"], rows["empty"]["points"]), ("0", "0"))
             self.assertIn("flagged: the pass of 1-raw-get", rows["forger"]["notes"])
             self.assertNotRegex(rows["empty"]["notes"], "flagged|built|compile")
+            self.assertEqual(rows["noisy"]["points"], "100")
+            self.assertNotIn("flagged", rows["noisy"]["notes"])
+
+    def with_prints(self):
+        """Returns a right solution that prints when the program starts, and in each handler."""
+        start = '#include <iostream>\nstatic const bool kSaid{std::cout << "start" << std::endl};\n'
+        text = re.sub(r"request\) \{\n", r'\g<0>std::cout << "request\\n";', self.right[RAW])
+        self.assertEqual(text.count("std::cout"), 4)
+        return {**self.right, RAW: start + text}
 
     def empty_bodies(self):
         """Returns files in which each function succeeds without doing anything."""
