@@ -60,6 +60,7 @@ tinykv_embed(raft_world FUNCTION RaftScriptFiles FILES
   scripts/membership/one-at-a-time.txt
   scripts/membership/removal-commits-no-older-terms.txt
   scripts/membership/removal-commits-waiting-entries.txt
+  scripts/membership/removal-serves-waiting-reads.txt
   scripts/membership/remove-one-after-the-other.txt
   scripts/membership/removed-member-is-quiet.txt
   scripts/membership/removed-member-still-votes.txt

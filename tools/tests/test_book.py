@@ -58,6 +58,12 @@ class BookTest(unittest.TestCase):
         for task in track:
             self.assertEqual({task.id, *task.holes} - named, set())
 
+    def test_the_graders_run_every_script_of_their_folders(self) -> None:
+        folder = here().root / "graders/raft"
+        built = re.findall(r"scripts/\S+\.txt", (folder / "CMakeLists.txt").read_text("utf-8"))
+        scripts = [str(file.relative_to(folder)) for file in folder.glob("scripts/*/*")]
+        self.assertCountEqual(built, scripts)
+
 
 if __name__ == "__main__":
     unittest.main()
