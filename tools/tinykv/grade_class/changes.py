@@ -47,6 +47,8 @@ def record(rows: Sequence[Row], ledger: Ledger, log: Path) -> None:
             elif "run" not in old:
                 reasons = ["it differs from the last grades.csv"]
             reason = [*reasons, "other parts, points or weights"][0]
+            if reasons[:1] == [REASONS["digest"]] and REASONS["penalty"] in reasons:
+                reason += f", with {REASONS['penalty']}"  # It may decide which files are the best.
             name = new.get("name") or old.get("name", id_)
             changes.append([id_, name, old["points"], new["points"], reason])
         entry.mark = new
