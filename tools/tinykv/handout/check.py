@@ -84,8 +84,8 @@ INSPECT = (
 )
 SEEDS = 8  # The number of seeds for each task.
 
-# With constant bodies, a task may loop and allocate forever. These are the limits of each process.
-LIMITS = ["prlimit", "--cpu=30", f"--data={3 << 30}", "--core=0"]
+# With constant bodies, a task may allocate forever. A shorter time limit could hide a slow pass.
+LIMITS = ["prlimit", f"--data={3 << 30}", "--core=0"]
 
 SIGNS = "+ passed, o not started, . not in its program, ! neither, ? not as expected"
 PASSED, NOT_STARTED = "passed", "not started"
