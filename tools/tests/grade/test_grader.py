@@ -169,7 +169,14 @@ class LimitTest(GradeTest):
             task = self.result("passes", limit_seconds=0.001)
         self.assertEqual(task.verdict, "passed")
         self.assertEqual(self.result("passes", limit_seconds=0.001).verdict, "too slow")
-        self.assertGreaterEqual(task_process.seconds_in_queue(os.getpid()), 0)
+        self.assertGreaterEqual(task_process.seconds_in_queue(os.getpgrp()), 0)
+
+    def test_the_wait_of_a_server_that_the_task_has_started_counts(self) -> None:
+        for pid, group, waits in ((7, 7, [1]), (8, 7, [2, 30]), (9, 9, [99])):
+            self.file(f"proc/{pid}/stat", f"{pid} (a) b) S 1 {group} 1")
+            for thread, seconds in enumerate(waits):
+                self.file(f"proc/{pid}/task/{thread}/schedstat", f"5 {seconds * 10**9} 3")
+        self.assertEqual(task_process.seconds_in_queue(7, self.root / "proc"), 30)
 
     def test_limits_grow_with_seeds_and_sanitizers(self) -> None:
         task = points.manifest_of(manifest(["a"], seeds=10, limit_seconds=6)).tasks[0]
@@ -241,6 +248,12 @@ class FailsClosedTest(GradeTest):
         self.assertEqual([task.verdict for task in report.tasks], ["passed", "not run"])
         self.assertIn("has no task pases; did you mean 'passes'?", report.tasks[1].sentence)
         self.assertFalse(report.passed)
+
+    def test_what_a_student_prints_at_the_start_is_no_task(self) -> None:
+        self.file("HANDOUT")
+        self.tasks("passes")
+        with mock.patch.dict(os.environ, FAKE_GRADER="more"):
+            self.assertTrue(self.grade().passed)
 
     def test_a_task_that_the_manifest_lacks_is_an_error(self) -> None:
         self.tasks("passes")

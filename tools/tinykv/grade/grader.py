@@ -196,6 +196,8 @@ class Grader:
         except Failure as failure:
             self._refuse(program, verdicts.NOT_RUN, str(failure))
             return
+        if self._workspace.is_handout:  # The student's static objects may print, too.
+            there = [task for task in wanted if any(word.endswith(task) for word in there)]
         for task in wanted:
             if task not in there:
                 sentence = f"{program} has no task {task}{did_you_mean(task, there)}."

@@ -201,13 +201,16 @@ def started(
 def follow(pid: int, pipes: Pipes, deadline: float, stop: threading.Event) -> bool:
     """Reads the output until the process has ended. Returns whether it exceeded its limit."""
     warned = False
+    waited = 0.0
     while True:
         pipes.read(POLL_SECONDS)
         if has_ended(pid):
             return warned
         if stop.is_set():
             raise Interrupted
-        if time.monotonic() < deadline or time.monotonic() < deadline + seconds_in_queue(pid):
+        if time.monotonic() >= deadline + waited:
+            waited = max(waited, seconds_in_queue(pid))
+        if time.monotonic() < deadline + waited:
             continue
         if warned:
             kill_group(pid)
@@ -215,19 +218,24 @@ def follow(pid: int, pipes: Pipes, deadline: float, stop: threading.Event) -> bo
             continue
         warned = True
         os.kill(pid, signal.SIGABRT)
-        deadline = time.monotonic() + LAST_WORDS_SECONDS
+        deadline = time.monotonic() + LAST_WORDS_SECONDS - waited
 
 
-def seconds_in_queue(pid: int) -> float:
-    """Returns how long a process was ready to run, while other processes used all processors.
+def seconds_in_queue(group: int, proc: Path = Path("/proc")) -> float:
+    """Returns the longest time that a thread of a process group has waited for a processor.
 
-    This time does not count towards the limit, or a busy machine would fail a correct task.
+    This time does not count towards the limit, or a busy machine would fail a correct task. If a
+    task starts servers, their threads wait, while its main thread sleeps.
     """
-    try:
-        _, waited, _ = Path(f"/proc/{pid}/schedstat").read_text().split()
-    except OSError:
-        return 0.0
-    return int(waited) / 1e9
+    longest = 0
+    for process in proc.glob("[0-9]*"):
+        with suppress(OSError):  # The process has ended.
+            if (process / "stat").read_bytes().rpartition(b")")[2].split()[2] != b"%d" % group:
+                continue
+            for thread in list((process / "task").iterdir()):
+                with suppress(OSError):
+                    longest = max(longest, int((thread / "schedstat").read_text().split()[1]))
+    return longest / 1e9
 
 
 def has_ended(pid: int) -> bool:
