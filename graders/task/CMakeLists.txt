@@ -5,6 +5,7 @@ find_package(nlohmann_json REQUIRED)
 
 tinykv_library(grader_task
   SOURCES
+    cost.cc
     crash_stack.cc
     fields.cc
     finding.cc
