@@ -138,7 +138,8 @@ void RaftProcess::StartWrite() {
   observer_.OnReady(*this);
   // Write in the middle of the delay. So a crash can happen before the write, or between the write
   // and the sending of the messages.
-  const Duration delay = Draw(setup_.write_delay_max);
+  const Duration delay =
+      Draw(setup_.write_delay_max) + (member_.ready().must_sync ? setup_.sync_delay : Duration());
   executor_.PostAfter(delay / 2, [this, delay] {
     member_.Write(disk_);
     executor_.PostAfter(delay / 2, [this] { FinishWrite(); });

@@ -43,6 +43,7 @@ class RaftProcess final : public sim::Process {
     Duration write_delay_max = {};
     uint32_t compact_every = 0;  // compact the log after this many entries; 0: never
     FeatureFactory features = {};
+    Duration sync_delay = {};  // A write that must be synced takes this much longer.
   };
   // `disk` survives crashes. `disk` and `observer` must outlive the process.
   RaftProcess(sim::Machine& machine, const Setup& setup, RaftDisk& disk, RaftObserver& observer);

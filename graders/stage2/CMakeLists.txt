@@ -2,6 +2,7 @@
 tinykv_library(stage2a_tasks
   SOURCES
     raft_budget_task.cc
+    raft_cost_task.cc
     raft_flow_task.cc
     raft_follower_task.cc
     raft_log_task.cc
@@ -24,6 +25,7 @@ tinykv_library(stage2bc_tasks
     kv_answers_task.cc
     kv_apply_task.cc
     kv_choice_task.cc
+    kv_cost_task.cc
     kv_deposed_task.cc
     kv_log_task.cc
     kv_save_task.cc

@@ -13,6 +13,7 @@ Task KvCalm();
 Task KvNetwork();
 Task KvCrash();
 Task KvDisk();
+Task KvCost();  // for ./tinykv cost
 // These tasks belong to part 2c.
 Task KvLog();
 Task KvSnapshot();

@@ -6,6 +6,7 @@ int main(int argc, char** argv) {
   return grading::GraderMain(
       {grading::RaftLogTask(), grading::RaftVote(), grading::RaftTimeout(), grading::RaftElection(),
        grading::RaftFollower(), grading::RaftReplication(), grading::RaftReady(),
-       grading::RaftBudget(), grading::RaftSearch(), grading::RaftNetwork(), grading::RaftCrash()},
+       grading::RaftBudget(), grading::RaftSearch(), grading::RaftNetwork(), grading::RaftCrash(),
+       grading::RaftCost()},
       argc, argv);
 }

@@ -5,6 +5,6 @@ int main(int argc, char** argv) {
   namespace grading = tinykv::grading;
   return grading::GraderMain(
       {grading::KvSave(), grading::KvApply(), grading::KvAnswers(), grading::KvCalm(),
-       grading::KvNetwork(), grading::KvCrash(), grading::KvDisk()},
+       grading::KvNetwork(), grading::KvCrash(), grading::KvDisk(), grading::KvCost()},
       argc, argv);
 }

@@ -29,5 +29,7 @@ Task RaftSearch();
 // Defined in raft_sim_tasks.cc:
 Task RaftNetwork();
 Task RaftCrash();
+// Defined in raft_cost_task.cc, for ./tinykv cost:
+Task RaftCost();
 
 }  // namespace tinykv::grading
