@@ -29,6 +29,15 @@ std::string Percent(double fill) {
   return Concat(tenths / 10, '.', tenths % 10, " %");
 }
 
+// Returns whether a store may lose all its peers. Moves may wait then.
+bool HasLeavingPeers(const PlacementScene& scene) {
+  for (StoreId id = 1; id <= scene.stores.size(); ++id) {
+    const bool stays = scene.IsConnected(id) && scene.At(id).state == metapb::Up;
+    if (!stays && (scene.peers.contains(id) || scene.At(id).others_mib > 0)) return true;
+  }
+  return false;
+}
+
 Worth WorthOfMove(const PlacementScene& scene, const PlannedChange& move) {
   if (!scene.peers.contains(move.remove) || !scene.Targets().contains(move.add)) {
     return {"it must move a peer to a store that can take one"};
@@ -42,7 +51,7 @@ Worth WorthOfMove(const PlacementScene& scene, const PlannedChange& move) {
   const double left = scene.FillOf(move.remove, /*with_peer=*/false);
   const double entered = scene.FillOf(move.add, /*with_peer=*/true);
   return {entered > left + kRounding ? "the peer could soon move back" : "",
-          entered < left * 0.95 - kRounding,
+          entered < left * 0.95 - kRounding && !HasLeavingPeers(scene),
           Concat("; the stores would be ", Percent(left), " and ", Percent(entered), " full")};
 }
 
@@ -84,7 +93,16 @@ Result Check(const PlacementScene& scene) {
   const auto move = BalanceRegion(ReportOf(scene), TableOf(scene));
   if (Result found = Judge("BalanceRegion()", move, scene, WorthOfMove)) return found;
   const auto transfer = BalanceLeader(ReportOf(scene), TableOf(scene));
-  return Judge("BalanceLeader()", transfer, scene, WorthOfTransfer);
+  if (Result found = Judge("BalanceLeader()", transfer, scene, WorthOfTransfer)) return found;
+  if (!HasLeavingPeers(scene)) return std::nullopt;
+  // Most scenes require no move, so they would hardly test this promise.
+  PlacementScene calm = scene;
+  for (PlacedStore& store : calm.stores) {
+    store.silence = {};
+    store.state = metapb::Up;
+  }
+  return Judge("if all stores are Up and none is silent, BalanceRegion()",
+               BalanceRegion(ReportOf(calm), TableOf(calm)), calm, WorthOfMove);
 }
 
 Result RunSeed(uint64_t seed) {
