@@ -20,6 +20,7 @@ tinykv_library(stage3c_tasks
     placement_tasks.cc
     region_report_task.cc
     repair_task.cc
+    scheduler_cost_task.cc
     scheduler_group_task.cc
     timestamp_task.cc
   DEPENDS grader_task scheduler_world stage3_fake_cluster)

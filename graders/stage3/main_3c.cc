@@ -6,6 +6,6 @@ int main(int argc, char** argv) {
   return grading::GraderMain(
       {grading::SchedulerReport(), grading::SchedulerStep(), grading::SchedulerRepair(),
        grading::SchedulerBalance(), grading::SchedulerMoves(), grading::SchedulerRecovery(),
-       grading::SchedulerTimestamps(), grading::SchedulerGroup()},
+       grading::SchedulerTimestamps(), grading::SchedulerGroup(), grading::SchedulerCost()},
       argc, argv);
 }

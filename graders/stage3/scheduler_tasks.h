@@ -21,5 +21,7 @@ Task SchedulerRecovery();
 Task SchedulerTimestamps();
 // Defined in scheduler_group_task.cc:
 Task SchedulerGroup();
+// Defined in scheduler_cost_task.cc:
+Task SchedulerCost();
 
 }  // namespace tinykv::grading

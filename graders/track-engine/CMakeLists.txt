@@ -30,7 +30,8 @@ tinykv_program(grade-e2 SOURCES log_tasks.cc DEPENDS track_scripts sim SPEED col
 tinykv_program(grade-e3 SOURCES table_tasks.cc DEPENDS track_scripts SPEED cold)
 tinykv_program(grade-e4 SOURCES iterator_tasks.cc DEPENDS track_scripts ${TINYKV_TRACK}lsm SPEED cold)
 tinykv_program(grade-e5 SOURCES recovery_tasks.cc DEPENDS track_whole_engine SPEED cold)
-tinykv_program(grade-e6 SOURCES compaction_tasks.cc costs.cc DEPENDS track_whole_engine SPEED cold)
+tinykv_program(grade-e6 SOURCES compaction_tasks.cc costs.cc engine_cost_task.cc
+  DEPENDS track_whole_engine SPEED cold)
 
 tinykv_only_on_request(grade-e1 grade-e2 grade-e3 grade-e4 grade-e5 grade-e6 track_scripts track_whole_engine
   watched_list)

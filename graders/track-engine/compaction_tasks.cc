@@ -242,7 +242,8 @@ std::vector<Task> Tasks() {
           CostTask("e6-cost-fair", Workload::kUniform, {12, 2, 8}),
           CostTask("e6-cost-good", Workload::kUniform, {8.3, 1.45, 5.5}),
           CostTask("e6-cost-skewed", Workload::kSkewed, {3.5, 1.5, 5.5}),
-          CostTask("e6-cost-sorted", Workload::kSorted, {1.5, 1.1, 7})};
+          CostTask("e6-cost-sorted", Workload::kSorted, {1.5, 1.1, 7}),
+          EngineCost()};
 }
 
 }  // namespace

@@ -116,20 +116,23 @@ std::string Costs::Text() const {
   return absl::StrFormat("writes %.2f, space %.2f, reads %.2f", writes, space, reads);
 }
 
+Options CostOptions(FileSystem& disk, Executor& background) {
+  return {.file_system = &disk,
+          .background = &background,
+          .memtable_bytes = 64 << 10,
+          .block_bytes = 4 << 10,
+          .table_bytes = 32 << 10,
+          .zstd_level = 0,
+          .level_bytes_base = 256 << 10};
+}
+
 Result Measure(Workload workload, uint64_t seed, Measurement* measurement) {
   // After a failure, Close() might never return. So such an engine stays open.
   static auto& engines = *new std::vector<std::unique_ptr<Engine>>();
   Engine& engine = *engines.emplace_back(std::make_unique<Engine>());
   engine.background.SetStuckHook(
       [] { TKV_CHECK(false && "writers wait for a compaction of level 0, but none is due"); });
-  auto db = DB::Open({.file_system = &engine.disk,
-                      .background = &engine.background,
-                      .memtable_bytes = 64 << 10,
-                      .block_bytes = 4 << 10,
-                      .table_bytes = 32 << 10,
-                      .zstd_level = 0,
-                      .level_bytes_base = 256 << 10},
-                     "db");
+  auto db = DB::Open(CostOptions(engine.disk, engine.background), "db");
   TKV_RETURN_IF_FOUND(ExpectOk(db.status(), "DB::Open()"));
   engine.db = *std::move(db);
   TKV_RETURN_IF_FOUND(RunWorkload(engine, workload, seed, measurement));

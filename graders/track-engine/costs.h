@@ -35,11 +35,17 @@ struct Measurement {
   Costs costs;
 };
 
+// Returns the options of the engine that is measured. Both arguments must outlive it.
+Options CostOptions(FileSystem& disk, Executor& background);
+
 // Runs a workload on a simulated disk.
 Result Measure(Workload workload, uint64_t seed, Measurement* measurement);
 
 // Returns a web page with one diagram for each level.
 std::string LevelsPage(const std::string& task, uint64_t seed, const Measurement& measurement,
                        const Costs& limits);
+
+// Returns the task for ./tinykv cost, which is in engine_cost_task.cc.
+Task EngineCost();
 
 }  // namespace tinykv::lsm::track

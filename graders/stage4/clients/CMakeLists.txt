@@ -26,7 +26,8 @@ tinykv_test(txn_clients_test
 # grade-4d runs the tasks of part 4d.
 tinykv_library(stage4d_tasks
   SOURCES clients_task.cc commit_task.cc committer_checks.cc locks_task.cc run_task.cc scripted_cluster.cc
-  DEPENDS txn_clients)
+    txn_cost_task.cc
+  DEPENDS model_storage txn_clients)
 tinykv_program(grade-4d SOURCES main_4d.cc DEPENDS stage4d_tasks)
 
 # grade-4f runs the finale: transactions on the whole system, simulated and real.

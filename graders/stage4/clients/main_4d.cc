@@ -3,7 +3,7 @@
 
 int main(int argc, char** argv) {
   namespace grading = tinykv::grading;
-  return grading::GraderMain(
-      {grading::TxnCommit(), grading::TxnLocks(), grading::TxnRun(), grading::TxnClients()}, argc,
-      argv);
+  return grading::GraderMain({grading::TxnCommit(), grading::TxnLocks(), grading::TxnRun(),
+                              grading::TxnClients(), grading::TxnCost()},
+                             argc, argv);
 }

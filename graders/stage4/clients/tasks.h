@@ -9,6 +9,7 @@ Task TxnCommit();   // commit_task.cc
 Task TxnLocks();    // locks_task.cc
 Task TxnRun();      // run_task.cc
 Task TxnClients();  // clients_task.cc
+Task TxnCost();     // txn_cost_task.cc
 Task BankServer();  // bank_server_task.cc
 
 }  // namespace tinykv::grading
