@@ -23,6 +23,7 @@ nav:
   - Grading: grading.md
   - Coroutines and statuses: coroutines.md
   - The open level: open.md
+  - The cost ladder: cost.md
   - A term of 14 weeks: term.md
   - "Stage 1: standalone":
       - Overview: stage1/index.md

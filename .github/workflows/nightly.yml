@@ -29,6 +29,7 @@ jobs:
           - {name: equivalent mutants, command: mutants --generate --equivalent --own-part --jobs 4}
           - {name: holes in the cluster, command: handout --check-cluster}
           - {name: puzzles, command: play --site build/site}
+          - {name: top rungs, command: cost --solution V07+V08+V09+V10+V11 --at-least top}
           - {name: packages, command: package --check}
           - {name: clients, command: clients --all}
           - {name: clients on second solutions, command: clients --solution V05+V06}

@@ -50,6 +50,7 @@ COMMANDS = {
             "grade.command", "grade the tasks of the course, and explain each failure"
         ),
         "play": Command("play.command", "steer your Raft code in a browser, message by message"),
+        "cost": Command("cost.command", "measure what a correct solution costs, and show its rung"),
         "update": Command("update", "merge a newer hand-out into your tree, and keep your work"),
         "submit": Command("classroom.submit", "pack your files into a zip file to hand in"),
         "test": Command("test", "build, run the tests and graders; ends with 'N passed, N failed'"),

@@ -12,6 +12,7 @@ import hmac
 import json
 import sys
 
+from ..cost.measure import covered, measure
 from ..grade import export, report
 from ..grade.grader import Options, grade
 from ..grade.guard import Guard
@@ -50,6 +51,9 @@ def main() -> None:
         else:
             graded = grade(here(), Options(parts, seed_base=seed_base, guard=guard), quiet=False)
         report.show(graded)
-    content = {**json.loads(export.as_json(graded)), "flags": guard.flags}
+        # Costs give no points, so they must not use the time of a service that has a limit.
+        measured = [] if seconds else measure(here(), covered(here(), parts), graded, guard)
+    costs = {one.ladder.id: one.as_json() for one in measured}
+    content = {**json.loads(export.as_json(graded)), "flags": guard.flags, "costs": costs}
     text = json.dumps(content, indent=2, ensure_ascii=False) + "\n"
     sys.stdout.buffer.write(signed(text.encode(errors="replace"), secret))

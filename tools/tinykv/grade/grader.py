@@ -203,7 +203,7 @@ class Grader:
                 sentence = f"{program} has no task {task}{did_you_mean(task, there)}."
                 self._refused[task] = Judgement(verdicts.NOT_RUN, sentence)
         for task in dict.fromkeys(there):
-            if task not in wanted:
+            if task not in wanted and not task.startswith(points.COST_PREFIX):
                 self.errors.append(f"{program} has a task {task}, which {points.MANIFEST} lacks")
             elif there.count(task) > 1:
                 self.errors.append(f"{program} has two tasks {task}")

@@ -76,6 +76,8 @@ class Manifest:
 
 # Each stage and each track has one of these files. Together, they are the manifest.
 MANIFEST = "graders/*/points.toml"
+# The manifest lacks the tasks with this prefix. They belong to ./tinykv cost, and give no points.
+COST_PREFIX = "cost-"
 TRACK_EXERCISES = "graders/handout/engine.toml"
 
 # These pages of the book have a heading for each exercise of the open level.

@@ -17,13 +17,25 @@ from pathlib import Path
 from ..classroom import autograde, sandbox
 from ..classroom.marks import total
 from ..console import Failure, UsageError, did_you_mean, say, warn
+from ..cost.ladders import Ladder
+from ..cost.measure import covered
 from ..files import write_atomically
 from ..flags import Parser, seed, whole_number
 from ..grade import points
 from ..grade.report import printable
 from ..process import thread_pool
 from ..workspace import Workspace, shown
-from . import changes, deadlines, earlier, gradebook, platforms, rows, similarity, submissions
+from . import (
+    changes,
+    deadlines,
+    earlier,
+    gradebook,
+    leaderboard,
+    platforms,
+    rows,
+    similarity,
+    submissions,
+)
 from .collection import Collected, Collector
 from .deadlines import Policy, shown_time
 from .gradebook import Row
@@ -72,6 +84,7 @@ def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         if ledger.is_new:
             earlier.take_over(ledger, release, students, policy)
         parts = parts_of(release, read.parts, policy, ledger)
+        ranked = ladders_of(release, parts, read)
         seed_base = first_seed(read.out / "seed-base.txt", read.seed_base)
         announce(policy, students)
         collector = Collector(release, parts, policy, ledger)
@@ -80,7 +93,7 @@ def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         grading.asked = to_grade
         table = grade(grading, collected, policy, read.jobs or 1)
         title = read.assignment or f"TinyKV {' '.join(read.parts or parts)}"
-        return publish(table, grading, title, read.out)
+        return publish(table, grading, ranked, title, read.out)
 
 
 def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
@@ -110,6 +123,7 @@ def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
         about += f"; an id, a name or '{EVERYONE}'; may be repeated"
         flag(name, action="append", default=[], metavar="STUDENT", help=about)
     flag("--assignment", metavar="TITLE", help="its title in Canvas (default: TinyKV PART…)")
+    flag("--leaderboard", action="store_true", help="rank the class by costs, with pseudonyms")
     read = parser.parse(words, is_mixed=True)
     if not Workspace(read.release).is_handout:
         parser.error(f"--release {read.release} is no hand-out")
@@ -148,6 +162,17 @@ def parts_of(release: Workspace, words: Sequence[str], policy: Policy, ledger: L
             say(f"the parts are still {' '.join(parts)}; name others to change that")
         ledger.all_parts = parts
     return parts
+
+
+def ladders_of(release: Workspace, parts: Sequence[str], read: argparse.Namespace) -> list[Ladder]:
+    """Returns the ladders of the leaderboard. One that exists is kept up to date."""
+    if not read.leaderboard and not (read.out / leaderboard.PAGE).exists():
+        return []
+    if not (found := covered(release, parts)) and read.leaderboard:
+        needs = [f"{one.id} needs {' '.join(one.after)}" for one in covered(release, ())]
+        there = ", ".join(needs) or "this release has none"
+        raise UsageError(f"--leaderboard: the parts {' '.join(parts)} complete no ladder; {there}")
+    return found
 
 
 def limits_of(release: Workspace, parts: Sequence[str], read: argparse.Namespace) -> sandbox.Limits:
@@ -229,7 +254,9 @@ def grade(grading: Grading, collected: Sequence[Collected], policy: Policy, jobs
     return [done[one.student.id] for one in collected]
 
 
-def publish(table: Sequence[Row], grading: Grading, title: str, out: Path) -> int:
+def publish(
+    table: Sequence[Row], grading: Grading, ranked: Sequence[Ladder], title: str, out: Path
+) -> int:
     """Writes all files, and prints what needs attention. Returns the exit status."""
     table = similarity.compare(table, grading, out / "code")
     for row in table:
@@ -238,9 +265,15 @@ def publish(table: Sequence[Row], grading: Grading, title: str, out: Path) -> in
     if old := sum(grading.ledger.run(r.run).graders != grading.graders for r in table if r.run):
         warn(f"{old} results are from an earlier release; --regrade {EVERYONE} would replace them")
     changes.record(table, grading.ledger, out / "changes.csv")
+    places: dict[str, str] = {}
+    if ranked:
+        reports = [(r, grading.ledger.run(r.run).graded.report if r.run else "") for r in table]
+        places = leaderboard.publish(reports, ranked, title, out)
+        say(f"{shown(out / leaderboard.PAGE)} names no student, so you can publish it")
     for row in table:
         file = out / "feedback" / f"{gradebook.file_name(row.student)}.txt"
-        write_atomically(file, rows.feedback(row, grading))
+        place = f"\n{places[row.student.id]}\n" if places else ""
+        write_atomically(file, rows.feedback(row, grading) + place)
     write_atomically(out / "grades.csv", gradebook.as_csv(table))
     write_atomically(out / "canvas.csv", platforms.for_canvas(table, title))
     write_atomically(out / "moodle.csv", platforms.for_moodle(table))

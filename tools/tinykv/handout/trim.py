@@ -145,7 +145,7 @@ def needed_code(texts: Mapping[str, str], commands: list[Command]) -> set[str]:
     used = with_folders(code & texts.keys())
     for name in texts:
         folder, base = posixpath.split(name)
-        if base in (CMAKE, "points.toml") and folder in folders:
+        if base in (CMAKE, "points.toml", "costs.toml") and folder in folders:
             code.add(name)
         elif name.endswith("/own/README.md") and posixpath.dirname(folder) in used:
             code.add(name)

@@ -1,0 +1,1 @@
+"""./tinykv cost: the ladders, their measurement, and the command."""
