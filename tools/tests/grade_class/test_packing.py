@@ -175,6 +175,7 @@ class PackingTest(CourseTest):
         self.assertEqual([row["points"] for row in rows.values()], ["", "100", "60", "100"])
         self.assertIn("Canvas marks it as late", rows["libo"]["notes"])
         self.assertEqual([row["ID"] for row in self.table("canvas.csv")], ["", "32", "33", "31"])
+        self.assertEqual({row["SIS User ID"] for row in self.table("canvas.csv")}, {""})
 
     def test_names_that_only_look_like_those_of_canvas_are_different_students(self):
         write(self.root / "class", {f"cs_101_{n}_lab.zip": packed(TREE) for n in (7, 8)})

@@ -24,7 +24,8 @@ def for_canvas(rows: Sequence[Row], title: str) -> str:
     for row in (row for row in rows if row.status == GRADED):
         one = row.student
         # Only Canvas's own number goes into ID. Any other number might belong to someone else.
-        cells = [one.name, one.canvas_id, one.id, one.login or one.email, ""]
+        # The id of an upload is the name of its file.
+        cells = [one.name, one.canvas_id, "" if one.uploads else one.id, one.login or one.email, ""]
         table.append([*map(as_text, cells), row.points])
     return csv_text(table)
 
