@@ -27,8 +27,8 @@ const std::map<std::string, BodyFactory>& Types() {
       {"AppendResponse",
        [](const Pattern& p) -> Body {
          const raft::Index index = p.index.value_or(0);
-         if (p.reject.value_or(false)) return raft::AppendRefusal{.hint = {.index = index}};
-         return raft::AppendAck{.match = index};
+         if (!p.reject.value_or(false)) return raft::AppendAck{.match = index};
+         return raft::AppendRefusal{.rejected = p.rejected.value_or(0), .hint = {.index = index}};
        }},
       {"RequestVote",
        [](const Pattern& p) -> Body {
@@ -42,10 +42,12 @@ const std::map<std::string, BodyFactory>& Types() {
        [](const Pattern& p) -> Body {
          return raft::Snapshot{.last = p.snapshot.value_or(raft::EntryId())};
        }},
-      {"Heartbeat", [](const Pattern&) -> Body { return raft::Heartbeat{}; }},
+      {"Heartbeat",
+       [](const Pattern& p) -> Body { return raft::Heartbeat{.round = p.round.value_or(0)}; }},
       {"HeartbeatResponse",
        [](const Pattern& p) -> Body {
-         return raft::HeartbeatResponse{.commit = p.commit.value_or(0)};
+         return raft::HeartbeatResponse{.commit = p.commit.value_or(0),
+                                        .round = p.round.value_or(0)};
        }},
       {"TransferLeader", [](const Pattern&) -> Body { return raft::TransferLeader{}; }},
       {"TimeoutNow", [](const Pattern&) -> Body { return raft::TimeoutNow{}; }},
@@ -109,6 +111,8 @@ std::optional<absl::Status> ParseField(const std::string& name, const std::strin
   if (name == "term") return SetPart(pattern.term, ParseNumber(value));
   if (name == "commit") return SetPart(pattern.commit, ParseNumber(value));
   if (name == "index") return SetPart(pattern.index, ParseNumber(value));
+  if (name == "rejected") return SetPart(pattern.rejected, ParseNumber(value));
+  if (name == "round") return SetPart(pattern.round, ParseNumber(value));
   if (name == "prev" || name == "last") return SetPart(pattern.position, ParseEntryId(value));
   if (name == "snapshot") return SetPart(pattern.snapshot, ParseEntryId(value));
   if (name == "entries") return SetPart(pattern.entries, ParseEntries(value));
@@ -132,6 +136,8 @@ struct Fields {
   std::optional<raft::Index> commit = {};
   std::optional<raft::EntryId> snapshot = {};
   std::optional<bool> reject = {};
+  std::optional<raft::Index> rejected = {};
+  std::optional<uint64_t> round = {};
 };
 
 Fields FieldsOf(const raft::Message& message) {
@@ -144,9 +150,12 @@ Fields FieldsOf(const raft::Message& message) {
           },
           [](const raft::AppendAck& m) { return Fields{.index = m.match, .reject = false}; },
           [](const raft::AppendRefusal& m) {
-            return Fields{.index = m.hint.index, .reject = true};
+            return Fields{.index = m.hint.index, .reject = true, .rejected = m.rejected};
           },
-          [](const raft::HeartbeatResponse& m) { return Fields{.commit = m.commit}; },
+          [](const raft::Heartbeat& m) { return Fields{.round = m.round}; },
+          [](const raft::HeartbeatResponse& m) {
+            return Fields{.commit = m.commit, .round = m.round};
+          },
           [](const raft::Snapshot& m) { return Fields{.snapshot = m.last}; },
           [](const raft::PreVote& m) { return Fields{.position = m.last}; },
           [](const raft::PreVoteResponse& m) { return Fields{.reject = !m.is_granted}; },
@@ -210,7 +219,8 @@ bool MessagePattern::Matches(const raft::Message& message) const {
          (!type || *type == raft::NameOf(message)) && is(position, fields.position) &&
          is(index, fields.index) &&
          (!entries || (fields.entries != nullptr && SameEntries(*entries, *fields.entries))) &&
-         is(commit, fields.commit) && is(snapshot, fields.snapshot) && is(reject, fields.reject);
+         is(commit, fields.commit) && is(snapshot, fields.snapshot) && is(reject, fields.reject) &&
+         is(rejected, fields.rejected) && is(round, fields.round);
 }
 
 raft::Message MessagePattern::ToMessage() const {

@@ -9,6 +9,8 @@
 //   prev 4@2               Append: the entry before the new ones, here entry 4 of term 2
 //   last 4@2               RequestVote, PreVote: the last entry of the candidate
 //   index 4                AppendResponse: the last entry in both logs, or the hint of a refusal
+//   rejected 4             AppendResponse: the previous entry of the refused append
+//   round 2                Heartbeat, HeartbeatResponse: the round of heartbeats
 //   entries 5@3:x,6@3      Append: exactly these entries; ":x" is their data; "none": no entry
 //   snapshot 4@2           Snapshot: the last included entry
 //   reject, accept         a response that refuses or accepts the request
@@ -38,6 +40,8 @@ struct MessagePattern {
   std::optional<raft::Index> commit = {};
   std::optional<raft::EntryId> snapshot = {};
   std::optional<bool> reject = {};
+  std::optional<raft::Index> rejected = {};
+  std::optional<uint64_t> round = {};
 
   // Parses and removes words from the front of `words`, as long as they belong to a pattern.
   // Errors: kInvalidArgument, which names the word.

@@ -38,6 +38,28 @@ Line ParseLine(const std::string& raw) {
   return line;
 }
 
+// Handles an option of a group such as "seed=7".
+absl::Status SetNumberOption(const std::string& word, raft::RaftOptions& options) {
+  const std::string name = word.substr(0, word.find('='));
+  TKV_ASSIGN_OR_RETURN(const uint64_t number, ParseNumber(word.substr(name.size() + 1)));
+  if (name == "seed") {
+    options.random_seed = number - 1;  // RaftGroup adds the id of each member.
+  } else if (number == 0 || number > (1 << 30)) {
+    return InvalidArgument("the number in ", Quote(word), " is out of range");
+  } else if (name == "heartbeat-ticks" && number < options.election_ticks) {
+    options.heartbeat_ticks = number;
+  } else if (name == "in-flight-messages") {
+    options.flow.in_flight_messages_max = number;
+  } else if (name == "in-flight-bytes") {
+    options.flow.in_flight_bytes_max = number;
+  } else if (name == "message-bytes") {
+    options.flow.message_bytes_max = number;
+  } else {
+    return InvalidArgument("there is no option ", Quote(word));
+  }
+  return absl::OkStatus();
+}
+
 // ScriptRunner performs the commands of a script.
 class ScriptRunner final : public ScriptPlayer {
  public:
@@ -100,6 +122,7 @@ class ScriptRunner final : public ScriptPlayer {
         {"restart", &ScriptRunner::Restart},    {"compact", &ScriptRunner::Compact},
         {"switch", &ScriptRunner::Switch},      {"read", &ScriptRunner::Read},
         {"expect", &ScriptRunner::Expectation}, {"delay", &ScriptRunner::Delay},
+        {"fill", &ScriptRunner::Fill},
     };
     return commands;
   }
@@ -122,6 +145,7 @@ class ScriptRunner final : public ScriptPlayer {
   }
 
   static absl::Status SetOption(const std::string& word, raft::RaftOptions& options) {
+    if (word.find('=') != std::string::npos) return SetNumberOption(word, options);
     if (word == "pre-vote") {
       options.pre_vote = true;
     } else if (word == "check-quorum") {
@@ -172,7 +196,7 @@ class ScriptRunner final : public ScriptPlayer {
 
   static bool IsPeerField(const std::string& word) {
     return word == "boundary" || word == "log" || word == "data" || word == "term" ||
-           word == "vote" || word == "commit";
+           word == "vote" || word == "commit" || word == "members";
   }
 
   static absl::Status SetPeerField(const std::string& name, const Words& values,
@@ -202,6 +226,7 @@ class ScriptRunner final : public ScriptPlayer {
       }
       return absl::OkStatus();
     }
+    if (name == "members") stored.members = {numbers.begin(), numbers.end()};
     if (name == "term") stored.hard_state.term = numbers.at(0);
     if (name == "vote") stored.hard_state.vote = numbers.at(0);
     if (name == "commit") stored.hard_state.commit = numbers.at(0);
@@ -273,6 +298,14 @@ class ScriptRunner final : public ScriptPlayer {
   // "propose 1 x y" proposes two entries at once.
   absl::Status Propose(Words& words) { return DoPropose(words, true); }
   absl::Status RefusePropose(Words& words) { return DoPropose(words, false); }
+
+  // "fill 1 40" proposes an entry with 40 bytes.
+  absl::Status Fill(Words& words) {
+    TKV_ASSIGN_OR_RETURN(const uint64_t bytes, ParseNumber(words.back()));
+    if (words.size() < 2 || bytes > 4096) return InvalidArgument("fill PEER BYTES, up to 4096");
+    words.back().assign(bytes, 'x');
+    return Propose(words);
+  }
 
   absl::Status DoPropose(Words& words, bool wanted) {
     absl::Status result;

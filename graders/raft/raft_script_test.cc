@@ -45,6 +45,23 @@ TEST(RaftScript, TicksAtAllRunningPeers) {
   EXPECT_EQ(SentenceOf("group 3\ncrash 3\ntick all 19\nexpect all candidate\n"), "");
 }
 
+TEST(RaftScript, RunsOneMemberOfALargerGroup) {
+  EXPECT_EQ(SentenceOf("group 1\npeer 1 members 1 10 11\nrestart 1\nexpect 1 members 1 10 11\n"
+                       "send 10->1 Heartbeat term 1 round 7\nexpect message 1->10 round 7\n"
+                       "expect no message round 6\nsend 10->1 Append term 1 prev 4@1\n"
+                       "expect message rejected 4\nexpect no message rejected 3\n"),
+            "");
+}
+
+TEST(RaftScript, TakesLimitsAsNumbers) {
+  EXPECT_EQ(SentenceOf("group 2 in-flight-bytes=3\ncampaign 1\ndeliver all\nfill 1 0\nfill 1 3\n"
+                       "fill 1 1\nexpect 1 data - - xxx x\nexpect message Append x2\n"),
+            "");
+  for (const char* option : {"seed=x", "message-bytes=0", "heartbeat-ticks=10", "wings=2"}) {
+    EXPECT_TRUE(RunText(std::string("group 3 ") + option)) << option;
+  }
+}
+
 TEST(RaftScript, NamesTheActualState) {
   EXPECT_EQ(SentenceOf("group 3\ncampaign 1\nexpect 1 leader   # it has one vote\n"),
             "\"expect 1 leader\" does not hold: peer 1 is a candidate: it has one vote "
