@@ -3,7 +3,9 @@
 #include <algorithm>
 
 #include "common/base/strings.h"
+#include "graders/raft/message_pattern.h"
 #include "graders/raft/raft_group.h"
+#include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 
 namespace tinykv::grading {
@@ -42,7 +44,9 @@ class Case {
     group_.Add(Stored(1, kEntries));
     group_.Add(Stored(1, kEntries));
     group_.Add(third);
+    scene_.Step("three members start");
     for (raft::PeerId id = 1; id <= 3; ++id) group_.Start(id);
+    scene_.Step("member 1 starts an election");
     group_.Input(1, [](raft::RaftNode& node) { node.StartElection(); });
   }
 
@@ -50,17 +54,13 @@ class Case {
   void Deliver(bool answers) {
     for (int i = 0; i < kDeliveriesMax && !group_.flight().empty(); ++i) {
       const Message& message = *group_.flight().front().message;
-      Count(message);
       const bool is_third = message.to == 3 || message.from == 3;
-      if (is_third && !answers) {
-        group_.Drop(0);
-      } else {
-        group_.Deliver(0);
-      }
+      Pass(message, is_third && !answers);
     }
   }
 
   void Beat() {
+    scene_.Step("BroadcastHeartbeat");
     group_.Input(1, [](raft::RaftNode& node) { node.BroadcastHeartbeat(); });
   }
   // Sends heartbeats, and delivers all messages except for the appends to peer 3, which are lost.
@@ -68,15 +68,11 @@ class Case {
     Beat();
     for (int i = 0; i < kDeliveriesMax && !group_.flight().empty(); ++i) {
       const Message& message = *group_.flight().front().message;
-      Count(message);
-      if (message.to == 3 && raft::Is<raft::Append>(message)) {
-        group_.Drop(0);
-      } else {
-        group_.Deliver(0);
-      }
+      Pass(message, message.to == 3 && raft::Is<raft::Append>(message));
     }
   }
   void Propose() {
+    scene_.Step("Propose");
     group_.Input(1, [](raft::RaftNode& node) {
       node.Propose(raft::EntryType::kNormal, {raft::Payload(std::string(kEntryBytes, 'y'))})
           .IgnoreError();
@@ -86,7 +82,10 @@ class Case {
   RaftGroup& group() { return group_; }
   uint64_t entries_sent() const { return entries_sent_; }
   uint64_t appends_sent() const { return appends_sent_; }
-  void ForgetCounts() { entries_sent_ = appends_sent_ = 0; }
+  void ForgetCounts() {
+    scene_.Step("the task begins to count anew");
+    entries_sent_ = appends_sent_ = 0;
+  }
   Result violation() const {
     if (!group_.flight().empty()) {
       return Stuck(Concat("after ", kDeliveriesMax, " messages, there is still one in flight: ",
@@ -97,6 +96,17 @@ class Case {
   }
 
  private:
+  // Delivers or drops `message`, which is the oldest one in flight.
+  void Pass(const Message& message, bool is_lost) {
+    scene_.Step([&] { return Concat(is_lost ? "lost: " : "", Describe(message)); });
+    Count(message);
+    if (is_lost) {
+      group_.Drop(0);
+    } else {
+      group_.Deliver(0);
+    }
+  }
+
   void Count(const Message& message) {
     const auto* append = std::get_if<raft::Append>(&message.body);
     if (message.to != 3 || append == nullptr) return;
@@ -107,6 +117,11 @@ class Case {
   RaftGroup group_;
   uint64_t entries_sent_ = 0;
   uint64_t appends_sent_ = 0;
+  const Scene scene_{[this](Picture& picture) {
+    picture.Add(group_);
+    picture.AddRow({.name = "sent to peer 3",
+                    .facts = Concat("appends: ", appends_sent_, ", entries: ", entries_sent_)});
+  }};
 };
 
 Result CatchUp(const char* who, const raft::StoredState& third, uint64_t missing, uint64_t bound) {

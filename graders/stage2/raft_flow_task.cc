@@ -10,6 +10,7 @@
 #include "common/base/strings.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/raft_group.h"
+#include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
 #include "graders/task/fields.h"
@@ -56,9 +57,15 @@ class Session {
   Session(const Program& program, std::vector<std::string>& done)
       : program_(program), group_(Options(program)), done_(done) {
     for (PeerId id = 1; id <= 3; ++id) group_.Add({.members = {1, 2, 3}});
+    scene_.Step("three members start", {"group"});
     for (PeerId id = 1; id <= 3; ++id) group_.Start(id);
+    scene_.Step("member 1 starts an election", {"campaign 1"});
     group_.Input(kLeader, [](raft::RaftNode& node) { node.StartElection(); });
-    while (!group_.flight().empty() && core().role() != raft::Role::kLeader) group_.Deliver(0);
+    while (!group_.flight().empty() && core().role() != raft::Role::kLeader) {
+      const Message& message = *group_.flight().front().message;
+      scene_.Step([&] { return grading::Describe(message); }, {"deliver first", &message});
+      group_.Deliver(0);
+    }
   }
 
   Result Do(const Step& step) {
@@ -68,11 +75,12 @@ class Session {
     const size_t chosen = step.a % group_.flight().size();
     if (program_.is_calm) return Deliver(FirstOfLink(chosen));
     if (step.kind == Step::Kind::kDeliver) return Deliver(chosen);
-    done_.push_back(Concat(step.kind == Step::Kind::kLose ? "lost: " : "repeated: ",
-                           grading::Describe(*group_.flight()[chosen].message)));
+    const Message& message = *group_.flight()[chosen].message;
     if (step.kind == Step::Kind::kLose) {
+      Note("lost: " + grading::Describe(message), {"drop first", &message});
       group_.Drop(chosen);
     } else {
+      Note("repeated: " + grading::Describe(message), {"duplicate first", &message});
       group_.Duplicate(chosen);
       checked_ = group_.flight().back().number;
     }
@@ -102,6 +110,11 @@ class Session {
   }
 
  private:
+  void Note(std::string text, const SceneMove& move) {
+    scene_.Step(text, move);
+    done_.push_back(std::move(text));
+  }
+
   static raft::RaftOptions Options(const Program& program) {
     raft::RaftOptions options;
     options.flow = program.limits;
@@ -121,7 +134,8 @@ class Session {
   }
 
   Result Propose(uint64_t bytes) {
-    done_.push_back(Concat("Propose ", bytes, " bytes"));
+    const std::string line = Scene::IsWatched() ? Concat("fill 1 ", bytes) : "";
+    Note(Concat("Propose ", bytes, " bytes"), {line});
     group_.Input(kLeader, [bytes](raft::RaftNode& node) {
       node.Propose(raft::EntryType::kNormal, {raft::Payload(std::string(bytes, 'x'))})
           .IgnoreError();
@@ -130,7 +144,7 @@ class Session {
   }
 
   Result Beat() {
-    done_.push_back("BroadcastHeartbeat");
+    Note("BroadcastHeartbeat", {"beat 1"});
     for (auto& [id, sent] : sent_) sent.Forget();
     group_.Input(kLeader, [](raft::RaftNode& node) { node.BroadcastHeartbeat(); });
     return CheckNew();
@@ -138,7 +152,7 @@ class Session {
 
   Result Deliver(size_t i) {
     const Message message = *group_.flight()[i].message;
-    done_.push_back(grading::Describe(message));
+    Note(grading::Describe(message), {"deliver first", &message});
     std::optional<raft::Progress> before;
     if (message.to == kLeader && core().role() == raft::Role::kLeader) {
       before = core().progress().at(message.from);
@@ -233,6 +247,7 @@ class Session {
   std::map<PeerId, Sent> sent_;
   uint64_t checked_ = 0;  // the number of the last message that was checked
   std::vector<std::string>& done_;
+  const Scene scene_{[this](Picture& picture) { picture.Add(group_); }};
 };
 
 std::ostream& operator<<(std::ostream& out, const Program& program) {

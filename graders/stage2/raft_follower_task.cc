@@ -11,6 +11,7 @@
 #include "graders/raft/other_logs.h"
 #include "graders/raft/raft_group.h"
 #include "graders/raft/raft_history.h"
+#include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
 #include "graders/task/fields.h"
@@ -83,15 +84,19 @@ class Session {
                              TermsOf(log_)));
     }
     group_.Add({.hard_state = {.term = term_}, .members = members, .entries = log_});
+    scene_.Step("member 1 starts; the task plays all other peers", {"group"});
     group_.Start(kSelf);
   }
 
   Result Do(const Step& step) {
+    scene_.EndStep();
+    answer_.reset();
+    append_term_ = 0;
     switch (step.kind) {
       case Step::Kind::kVote:
         return Vote(step);
       case Step::Kind::kRestart:
-        done_.push_back("the member crashes, and starts again");
+        Note("the member crashes, and starts again", {"restart 1"});
         group_.Crash(kSelf);
         group_.Start(kSelf);
         return Check();
@@ -107,9 +112,25 @@ class Session {
   static Result Finish() { return std::nullopt; }
 
  private:
+  void Note(std::string text, const SceneMove& move) {
+    scene_.Step(text, move);
+    done_.push_back(std::move(text));
+  }
+
+  void Paint(Picture& picture) const {
+    picture.Add(group_);
+    picture.Add(group_.disk(kSelf));
+    if (answer_) picture.Add(*answer_);
+    if (append_term_ == 0) return;
+    picture.AddRow({.name = Concat("peer ", RaftHistory::LeaderOf(append_term_)),
+                    .facts = Concat("the log of the sender at the end of its term ", append_term_),
+                    .entries = &history_.LogOf(append_term_),
+                    .committed = history_.CommitOf(append_term_)});
+  }
+
   // Gives a message to the member. Returns the answer, if there is one.
   std::optional<Message> Give(const Message& message) {
-    done_.push_back(grading::Describe(message));
+    Note(grading::Describe(message), {"send", &message});
     term_ = std::max(term_, message.term);
     group_.Inject(message);
     group_.Deliver(group_.flight().size() - 1);
@@ -118,6 +139,7 @@ class Session {
       answer = *group_.flight().back().message;
       group_.Drop(group_.flight().size() - 1);
     }
+    if (Scene::IsWatched()) answer_ = answer;
     return answer;
   }
 
@@ -168,6 +190,7 @@ class Session {
     const raft::Append append = history_.AppendOf(term, step.a, step.b % 5, step.c);
     const std::vector<Entry>& theirs = history_.LogOf(term);
     const raft::Index shared = CountShared(log_, theirs);
+    append_term_ = term;
     const auto answer =
         Give({.from = RaftHistory::LeaderOf(term), .to = kSelf, .term = term, .body = append});
     const auto* ack = answer ? std::get_if<raft::AppendAck>(&answer->body) : nullptr;
@@ -276,6 +299,10 @@ class Session {
   std::vector<Entry> log_;
   raft::Index commit_ = 0;
   std::vector<std::string>& done_;
+  // These two are only for the picture of a step.
+  std::optional<Message> answer_;
+  raft::Term append_term_ = 0;  // 0 if the step is no append
+  const Scene scene_{[this](Picture& picture) { Paint(picture); }};
 };
 
 std::ostream& operator<<(std::ostream& out, const Program& program) {

@@ -6,6 +6,7 @@
 
 #include "common/base/strings.h"
 #include "graders/raft/other_logs.h"
+#include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
 #include "graders/task/fields.h"
@@ -59,9 +60,12 @@ std::string Describe(std::optional<Term> term) { return term ? Concat("term ", *
 // Session runs one program.
 class Session {
  public:
-  Session(const Program&, std::vector<std::string>& done) : log_(RaftLog::Stored{}), done_(done) {}
+  Session(const Program&, std::vector<std::string>& done) : log_(RaftLog::Stored{}), done_(done) {
+    scene_.Step("an empty log");
+  }
 
   Result Do(const Step& step) {
+    scene_.EndStep();
     switch (step.kind) {
       case Step::Kind::kAppend:
         return Append(step);
@@ -91,7 +95,20 @@ class Session {
   static Result Finish() { return std::nullopt; }
 
  private:
-  void Note(std::string text) { done_.push_back(std::move(text)); }
+  void Note(std::string text) {
+    scene_.Step(text);
+    done_.push_back(std::move(text));
+  }
+
+  void Paint(Picture& picture) const {
+    picture.Add(log_);
+    picture.AddRow({.name = "expected",
+                    .facts = Concat("commit ", model_.committed, ", stable ", model_.stable,
+                                    ", applied ", model_.applied),
+                    .entries = &model_.entries,
+                    .compacted = model_.last_included,
+                    .committed = model_.committed});
+  }
 
   // Returns an entry of the current term.
   Entry NewEntry(Index index) {
@@ -120,6 +137,10 @@ class Session {
 
     const std::vector<Entry> sent(theirs.begin() + static_cast<ptrdiff_t>(previous), theirs.end());
     const std::optional<Index> got = DoTryAppend({previous, model_.TermOf(previous)}, sent);
+    if (has_news) {
+      model_.entries = theirs;
+      model_.stable = std::min(model_.stable, shared);
+    }
     if (!got && previous < model_.last_included) {
       return Wrong(Concat(Last(), " is refused, but entry ", previous,
                           " is before the last included entry ", model_.last_included,
@@ -130,10 +151,6 @@ class Session {
       return Wrong(Concat(Last(), " returns ", *got,
                           "; the message proves that the logs agree up to ", theirs.size(),
                           ", no less and no more"));
-    }
-    if (has_news) {
-      model_.entries = theirs;
-      model_.stable = std::min(model_.stable, shared);
     }
     return Check();
   }
@@ -238,6 +255,7 @@ class Session {
   Term term_ = 1;  // the newest term
   uint64_t data_ = 0;
   std::vector<std::string>& done_;
+  const Scene scene_{[this](Picture& picture) { Paint(picture); }};
 };
 
 std::ostream& operator<<(std::ostream& out, const Program& program) {
@@ -271,7 +289,8 @@ Result RunSeed(uint64_t seed) {
       if (shorter && shorter->verdict == finding->verdict) return shorter;
     }
   }
-  return finding;
+  // The playground shows the last run.
+  return Scene::IsWatched() ? CheckSteps<Session>(seed, AnyProgram(40)) : finding;
 }
 
 }  // namespace raft_log

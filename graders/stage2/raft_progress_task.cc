@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
 #include "graders/task/fields.h"
@@ -39,7 +40,7 @@ std::string Encoded(const raft::Progress& progress) {
 class Session {
  public:
   Session(const Program&, std::vector<std::string>& done) : done_(done) {
-    done_.push_back(Concat("a Progress begins with next = ", progress_.next()));
+    Note(Concat("a Progress begins with next = ", progress_.next()));
   }
 
   Result Do(const Step& step) {
@@ -61,16 +62,21 @@ class Session {
   static Result Finish() { return std::nullopt; }
 
  private:
+  void Note(std::string text) {
+    scene_.Step(text);
+    done_.push_back(std::move(text));
+  }
+
   void Send(Index entries, size_t bytes) {
     if (progress_.wants_snapshot()) {
       snapshot_ = highest_ += entries;
-      done_.push_back(Concat("SnapshotSent(", snapshot_, ")"));
+      Note(Concat("SnapshotSent(", snapshot_, ")"));
       progress_.SnapshotSent(snapshot_);
     } else if (progress_.MaySend()) {
       const Index last = progress_.next() - 1 + entries;
       highest_ = std::max(highest_, last);
       if (progress_.state() == State::kReplicate) window_[last] = bytes;
-      done_.push_back(Concat("Sent(", last, ", ", bytes, ")"));
+      Note(Concat("Sent(", last, ", ", bytes, ")"));
       progress_.Sent(last, bytes);
     }
   }
@@ -79,18 +85,18 @@ class Session {
     window_.clear();
     snapshot_ = 0;
     if (step.kind == Step::Kind::kNeedSnapshot) {
-      done_.emplace_back("NeedSnapshot()");
+      Note("NeedSnapshot()");
       progress_.NeedSnapshot();
     } else {
       // The member may have written the hint before it got the entries up to match.
       const Index hint = progress_.match() - std::min(progress_.match(), step.a % 3);
-      done_.push_back(Concat("BackOff(", progress_.next() - 1, ", ", hint, ")"));
+      Note(Concat("BackOff(", progress_.next() - 1, ", ", hint, ")"));
       progress_.BackOff(progress_.next() - 1, hint);
     }
   }
 
   Result Acknowledge(Index index) {
-    done_.push_back(Concat("Acknowledge(", index, ")"));
+    Note(Concat("Acknowledge(", index, ")"));
     const raft::Progress before = progress_;
     const bool has_changed = progress_.Acknowledge(index);
     const Index match = progress_.match();
@@ -148,6 +154,7 @@ class Session {
   Index highest_ = 9;               // the last entry that the member may have
   Index snapshot_ = 0;              // the last entry of the snapshot that was sent
   std::map<Index, size_t> window_;  // the bytes of each unanswered append, by its last entry
+  const Scene scene_{[this](Picture& picture) { picture.Add(progress_); }};
 };
 
 std::ostream& operator<<(std::ostream& out, const Program& program) {

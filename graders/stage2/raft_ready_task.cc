@@ -9,6 +9,7 @@
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/raft_history.h"
 #include "graders/raft/raft_member.h"
+#include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/described_program.h"
 #include "graders/task/fields.h"
@@ -43,6 +44,7 @@ class Session {
         disk_({.members = is_alone_ ? raft::Membership{1} : raft::Membership{1, 10, 11, 12, 13}}),
         core_(std::in_place, raft::RaftOptions{.id = 1}, disk_.Load()),
         done_(done) {
+    scene_.Step(is_alone_ ? "a group of one starts an election" : "a follower starts");
     if (is_alone_) core_->StartElection();
   }
 
@@ -80,12 +82,23 @@ class Session {
   }
 
  private:
+  void Note(std::string text) {
+    scene_.Step(text);
+    done_.push_back(std::move(text));
+  }
+
+  void Paint(Picture& picture) const {
+    if (core_) picture.Add(*core_);
+    picture.Add(disk_);
+    if (ready_) picture.Add(*ready_);
+  }
+
   // A member whose log never grows has nothing to store. So it gets one entry that it must take.
   Result CheckTakesEntry() {
     const raft::EntryId last = core_->log().last();
     const raft::Term term = core_->term() + 1;
     if (is_alone_) {
-      done_.emplace_back("StartElection, unless it leads");
+      Note("StartElection, unless it leads");
       if (core_->role() != raft::Role::kLeader) core_->StartElection();
       if (Result finding = Propose(false)) return finding;
     } else {
@@ -95,7 +108,7 @@ class Session {
           .term = term,
           .body =
               raft::Append{.previous = last, .entries = {{.term = term, .index = last.index + 1}}}};
-      done_.push_back(grading::Describe(append));
+      Note(grading::Describe(append));
       core_->Step(append);
     }
     if (core_->log().last_index() > last.index) return std::nullopt;
@@ -104,7 +117,7 @@ class Session {
 
   Result Propose(bool is_change) {
     if (!is_alone_ || core_->role() != raft::Role::kLeader) return std::nullopt;
-    done_.push_back(is_change ? "Propose with the type kConfChange" : "Propose");
+    Note(is_change ? "Propose with the type kConfChange" : "Propose");
     const auto type = is_change ? raft::EntryType::kConfChange : raft::EntryType::kNormal;
     if (!core_->Propose(type, {raft::Payload(Concat('p', ++proposals_))}).ok()) return std::nullopt;
     if (core_->log().At(core_->log().last_index()).type == type) return std::nullopt;
@@ -119,7 +132,7 @@ class Session {
         .to = 1,
         .term = term,
         .body = history_.AppendOf(term, step.b, 1 + step.c % 4, step.b + step.c)};
-    done_.push_back(grading::Describe(append));
+    Note(grading::Describe(append));
     core_->Step(append);
     return std::nullopt;
   }
@@ -138,7 +151,7 @@ class Session {
                                  .term = term,
                                  .body = AppliedState{.index = last}.ToSnapshot(
                                      history_.LogOf(term)[last - 1].term, members)};
-    done_.push_back(grading::Describe(snapshot));
+    Note(grading::Describe(snapshot));
     core_->Step(snapshot);
     return std::nullopt;
   }
@@ -150,7 +163,7 @@ class Session {
         .to = 1,
         .term = 1 + step.b % 6,
         .body = raft::RequestVote{.last = {.index = step.c, .term = step.c % 6}}};
-    done_.push_back(grading::Describe(request));
+    Note(grading::Describe(request));
     core_->Step(request);
     return std::nullopt;
   }
@@ -167,7 +180,7 @@ class Session {
   }
 
   Result Take() {
-    done_.push_back("TakeReady");
+    Note("TakeReady");
     const Index written = Written();
     const Index stable = core_->log().stable();
     if (stable > written) {
@@ -253,7 +266,7 @@ class Session {
   }
 
   Result Advance() {
-    done_.push_back("write, and Advance");
+    Note("write, and Advance");
     disk_.Write(*ready_);
     if (!ready_->committed.empty()) applied_ = ready_->committed.back().index;
     core_->Advance(*ready_);
@@ -264,8 +277,7 @@ class Session {
   // Crashes before or after the Ready is on disk, and starts again.
   Result Crash(const Step& step) {
     const bool is_written = ready_ && step.a % 2 == 0;
-    done_.push_back(is_written ? "write, and crash before Advance; start again"
-                               : "crash; start again");
+    Note(is_written ? "write, and crash before Advance; start again" : "crash; start again");
     if (is_written) disk_.Write(*ready_);
     ready_.reset();
     disk_.applied.index =
@@ -313,6 +325,7 @@ class Session {
   Index applied_ = 0;
   uint64_t proposals_ = 0;
   std::vector<std::string>& done_;
+  const Scene scene_{[this](Picture& picture) { Paint(picture); }};
 };
 
 std::ostream& operator<<(std::ostream& out, const Program& program) {
@@ -346,7 +359,15 @@ Result CheckApplyLimit() {
   }
   const size_t bytes = raft::SizeOf(stored.entries.front());
   raft::RaftCore core({.id = 1, .apply_bytes_max = 3 * bytes}, std::move(stored));
-  const size_t count = core.TakeReady().committed.size();
+  std::optional<raft::Ready> ready;
+  const Scene scene([&](Picture& picture) {
+    picture.Add(core);
+    if (ready) picture.Add(*ready);
+  });
+  scene.Step("a member starts with ten committed entries, of which three fit into a Ready");
+  scene.Step("TakeReady");
+  ready = core.TakeReady();
+  const size_t count = ready->committed.size();
   if (count >= 1 && count <= 3) return std::nullopt;
   return Wrong(Concat("a Ready hands out ", count, " committed entries of ", bytes,
                       " bytes each; ten are waiting, and options.apply_bytes_max is ", 3 * bytes));

@@ -4,6 +4,8 @@
 #include <set>
 
 #include "common/base/strings.h"
+#include "graders/raft/message_pattern.h"
+#include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
 #include "stage2-raftkv/raft/raft_core.h"
 
@@ -21,11 +23,28 @@ RaftCore Member(raft::PeerId id, uint64_t seed) {
   return RaftCore({.id = id, .random_seed = seed}, {.members = {1, 2, 3, 4, 5}});
 }
 
+void Give(RaftCore& core, const Scene& scene, const raft::Message& message) {
+  scene.Step([&] { return Describe(message); }, {"send", &message});
+  core.Step(message);
+}
+
+void StartElection(RaftCore& core, const Scene& scene) {
+  scene.Step("StartElection", {"campaign 1"});
+  core.StartElection();
+}
+
+// `number` counts the ticks since the last other input.
+void Tick(RaftCore& core, const Scene* scene, uint32_t number) {
+  if (scene != nullptr) scene->Step([number] { return Concat("tick ", number); }, {"tick 1"});
+  core.Tick();
+}
+
 // Returns the number of ticks until `core` starts an election, or kNever if it takes too long.
-uint32_t TicksToElection(RaftCore& core) {
+// The ticks are steps of `scene`, unless that is null.
+uint32_t TicksToElection(RaftCore& core, const Scene* scene) {
   const raft::Term before = core.term();
   for (uint32_t ticks = 1; ticks < kNever; ++ticks) {
-    core.Tick();
+    Tick(core, scene, ticks);
     if (core.term() > before) return ticks;
   }
   return kNever;
@@ -34,36 +53,36 @@ uint32_t TicksToElection(RaftCore& core) {
 // Moment is an event after which a member must wait for a whole election timeout.
 struct Moment {
   const char* name;
-  void (*reach)(RaftCore& core);
+  void (*reach)(RaftCore& core, const Scene& scene);
 };
 
-void WaitNine(RaftCore& core) {
-  for (uint32_t i = 1; i < kElectionTicks; ++i) core.Tick();
+void WaitNine(RaftCore& core, const Scene& scene) {
+  for (uint32_t i = 1; i < kElectionTicks; ++i) Tick(core, &scene, i);
 }
 
 constexpr std::array kMoments = {
-    Moment{"its start", [](RaftCore&) {}},
+    Moment{"its start", [](RaftCore&, const Scene&) {}},
     Moment{"its own candidacy",
-           [](RaftCore& core) {
-             WaitNine(core);
-             core.StartElection();
+           [](RaftCore& core, const Scene& scene) {
+             WaitNine(core, scene);
+             StartElection(core, scene);
            }},
     Moment{"its vote for another member",
-           [](RaftCore& core) {
-             WaitNine(core);
-             core.Step({.from = 2, .to = 1, .term = 1, .body = raft::RequestVote{}});
+           [](RaftCore& core, const Scene& scene) {
+             WaitNine(core, scene);
+             Give(core, scene, {.from = 2, .to = 1, .term = 1, .body = raft::RequestVote{}});
            }},
     Moment{"a heartbeat of its leader",
-           [](RaftCore& core) {
-             core.Step({.from = 2, .to = 1, .term = 1, .body = raft::Heartbeat{}});
-             WaitNine(core);
-             core.Step({.from = 2, .to = 1, .term = 1, .body = raft::Heartbeat{}});
+           [](RaftCore& core, const Scene& scene) {
+             Give(core, scene, {.from = 2, .to = 1, .term = 1, .body = raft::Heartbeat{}});
+             WaitNine(core, scene);
+             Give(core, scene, {.from = 2, .to = 1, .term = 1, .body = raft::Heartbeat{}});
            }},
     Moment{"an append of its leader",
-           [](RaftCore& core) {
-             core.Step({.from = 2, .to = 1, .term = 1, .body = raft::Append{}});
-             WaitNine(core);
-             core.Step({.from = 2, .to = 1, .term = 1, .body = raft::Append{}});
+           [](RaftCore& core, const Scene& scene) {
+             Give(core, scene, {.from = 2, .to = 1, .term = 1, .body = raft::Append{}});
+             WaitNine(core, scene);
+             Give(core, scene, {.from = 2, .to = 1, .term = 1, .body = raft::Append{}});
            }},
 };
 
@@ -72,8 +91,15 @@ Result CheckMoment(const Moment& moment, uint64_t seed) {
   std::set<uint32_t> seen;
   for (int round = 0; round < kRounds; ++round) {
     RaftCore core = Member(1, seed * kRounds + static_cast<uint64_t>(round));
-    moment.reach(core);
-    const uint32_t ticks = TicksToElection(core);
+    const Scene scene([&](Picture& picture) {
+      picture.Add(core);
+      std::string facts;
+      for (const uint32_t ticks : seen) facts += Concat(facts.empty() ? "timeouts: " : ", ", ticks);
+      if (!seen.empty()) picture.AddRow({.name = "tries so far", .facts = facts});
+    });
+    scene.Step("one of five members starts", {"group"});
+    moment.reach(core, scene);
+    const uint32_t ticks = TicksToElection(core, &scene);
     if (ticks < kElectionTicks || ticks >= 2 * kElectionTicks) {
       return Wrong(
           Concat("after ", moment.name, ", a member starts an election ",
@@ -96,13 +122,15 @@ Result CheckRefusal(uint64_t seed) {
         {.id = 1, .random_seed = seed * kRounds + static_cast<uint64_t>(round)},
         {.hard_state = {.term = 5}, .members = {1, 2, 3}, .entries = {{.term = 5, .index = 1}}});
     RaftCore undisturbed = core;
-    WaitNine(core);
+    const Scene scene([&](Picture& picture) { picture.Add(core); });
+    scene.Step("one of three members starts", {"group"});
+    WaitNine(core, scene);
     const raft::RequestVote request{.last = {.index = 9, .term = 4}};
     const raft::Term term = 4 + round % 3;  // older than the member's, the same, or newer
-    core.Step({.from = 2, .to = 1, .term = term, .body = request});
-    core.Step({.from = 2, .to = 1, .term = 4, .body = raft::Heartbeat{}});
-    const uint32_t want = TicksToElection(undisturbed);
-    const uint32_t got = kElectionTicks - 1 + TicksToElection(core);
+    Give(core, scene, {.from = 2, .to = 1, .term = term, .body = request});
+    Give(core, scene, {.from = 2, .to = 1, .term = 4, .body = raft::Heartbeat{}});
+    const uint32_t want = TicksToElection(undisturbed, nullptr);
+    const uint32_t got = kElectionTicks - 1 + TicksToElection(core, &scene);
     // A new term may have another timeout, but the ticks so far count.
     if (got == want || (term > 5 && got < 2 * kElectionTicks)) continue;
     return Wrong(
@@ -117,12 +145,20 @@ Result CheckRefusal(uint64_t seed) {
 // first, and not several members in the same tick.
 Result CheckSplit(uint64_t seed) {
   int together = 0;
+  std::array<uint32_t, 5> timeouts = {};
+  const Scene scene([&](Picture& picture) {
+    for (size_t i = 0; i < timeouts.size(); ++i) {
+      picture.AddRow({.name = Concat("member ", i + 1),
+                      .facts = Concat("times out after ", timeouts[i], " ticks")});
+    }
+  });
   for (int round = 0; round < kRounds; ++round) {
+    scene.Step("five new members tick until each one starts an election");
     uint32_t first = kNever;
     int count = 0;
     for (raft::PeerId id = 1; id <= 5; ++id) {
       RaftCore core = Member(id, (seed * kRounds + static_cast<uint64_t>(round)) * 8 + id);
-      const uint32_t ticks = TicksToElection(core);
+      const uint32_t ticks = timeouts[id - 1] = TicksToElection(core, nullptr);
       if (ticks == first) ++count;
       if (ticks < first) count = 1;
       first = std::min(first, ticks);
@@ -138,15 +174,23 @@ Result CheckSplit(uint64_t seed) {
 // Checks that a leader sends heartbeats every `heartbeat_ticks`, and never starts an election.
 Result CheckLeader(uint32_t heartbeat_ticks) {
   RaftCore core({.id = 1, .heartbeat_ticks = heartbeat_ticks}, {.members = {1, 2, 3}});
-  core.StartElection();
-  core.Step({.from = 2, .to = 1, .term = core.term(), .body = raft::Vote{.is_granted = true}});
+  raft::Ready ready;
+  const Scene scene([&](Picture& picture) {
+    picture.Add(core);
+    for (const raft::Message& message : ready.messages) picture.Add(message);
+  });
+  scene.Step("one of three members starts", {"group"});
+  StartElection(core, scene);
+  Give(core, scene,
+       {.from = 2, .to = 1, .term = core.term(), .body = raft::Vote{.is_granted = true}});
   if (core.role() != Role::kLeader)
     return Wrong("a candidate with two of three votes must become the leader");
-  core.Advance(core.TakeReady());
+  ready = core.TakeReady();
+  core.Advance(ready);
   uint32_t last = 0;  // the tick of the last heartbeats; the first ones may come early
   for (uint32_t tick = 1; tick <= 5 * kElectionTicks; ++tick) {
-    core.Tick();
-    const raft::Ready ready = core.TakeReady();
+    Tick(core, &scene, tick);
+    ready = core.TakeReady();
     core.Advance(ready);
     const auto beats = std::count_if(ready.messages.begin(), ready.messages.end(),
                                      [](const auto& m) { return raft::Is<raft::Heartbeat>(m); });

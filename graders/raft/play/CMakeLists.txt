@@ -2,8 +2,11 @@
 tinykv_program(raft-play
   SOURCES
     frame.cc
+    frame_parts.cc
     main.cc
     puzzle.cc
+    recorder.cc
+    scene_picture.cc
     selector.cc
     session.cc
     way_script.cc

@@ -10,6 +10,7 @@
 //                "pattern": "1->2 Append", "delays": 0}],
 //    "puzzle": {"moves": 3, "left": {"timeouts": 1, …}, "damage": {"name": "…", "sentence": "…"}}}
 //
+// "omitted" counts the entries before "log" that it lacks. It is 0 except in recordings.
 // A member that is not running has the role "down", and the state on its disk. "violation",
 // "puzzle" and "damage" may be missing. Numbers above 2^53 are strings.
 #pragma once

@@ -3,6 +3,7 @@
 //   raft-play frame < SCRIPT   prints the state at the end of the script (frame.h)
 //   raft-play check < SCRIPT   runs the script as the graders do, and prints the finding
 //   raft-play search           runs the task 2a-search, and prints its finding as a script
+//   raft-play record           reads "TASK FIRST_SEED SEEDS", and prints the steps (recorder.h)
 //
 // Everything that the core prints goes to standard error. There, "frame" begins the output of each
 // line of the script with the character 30 and the number of the line.
@@ -11,10 +12,12 @@
 #include <cstdio>
 #include <iostream>
 #include <iterator>
+#include <sstream>
 #include <string>
 
 #include "common/base/strings.h"
 #include "graders/raft/play/frame.h"
+#include "graders/raft/play/recorder.h"
 #include "graders/raft/play/way_script.h"
 #include "graders/raft/raft_script.h"
 #include "graders/stage2/tasks.h"
@@ -54,11 +57,27 @@ Answer AnswerSearch() {
   return {.text = ScriptOfWay(*OfferedWay())};
 }
 
-Answer AnswerOf(const std::string& mode) {
+Answer AnswerRecord(std::FILE* answers) {
+  std::istringstream words(ReadScript());
+  std::string id;
+  Seeds seeds;
+  words >> id >> seeds.first >> seeds.count;
+  for (const Task& task :
+       {RaftLogTask(), RaftVote(), RaftTimeout(), RaftFollower(), RaftReady(), RaftBudget()}) {
+    if (task.id != id) continue;
+    const absl::Status status = RecordFailure(task, seeds, answers);
+    return {.text = std::string(status.message()), .status = status.ok() ? 0 : 2};
+  }
+  return {.text = Concat("no task ", Quote(id), " has scenes\n"), .status = 2};
+}
+
+Answer AnswerOf(const std::string& mode, std::FILE* answers) {
+  if (mode == "record") return AnswerRecord(answers);
   if (mode == "frame") return AnswerFrame();
   if (mode == "check") return AnswerCheck();
   if (mode == "search") return AnswerSearch();
-  return {.text = "usage: raft-play frame|check|search; ./tinykv play calls it\n", .status = 2};
+  return {.text = "usage: raft-play frame|check|search|record; ./tinykv play calls it\n",
+          .status = 2};
 }
 
 }  // namespace
@@ -71,7 +90,7 @@ int main(int argc, char** argv) {
   if (answers == nullptr || dup2(STDERR_FILENO, STDOUT_FILENO) < 0) return 2;
   std::setvbuf(stdout, nullptr, _IONBF, 0);
   const grading::GraderChecks checks;
-  const grading::Answer answer = grading::AnswerOf(argc == 2 ? argv[1] : "");
+  const grading::Answer answer = grading::AnswerOf(argc == 2 ? argv[1] : "", answers);
   std::fwrite(answer.text.data(), 1, answer.text.size(), answers);
   return std::fclose(answers) == 0 ? answer.status : 2;
 }

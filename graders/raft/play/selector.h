@@ -18,4 +18,7 @@ struct Selector {
 // Returns a short selector for message `i` of group.flight().
 Selector SelectorOf(const RaftGroup& group, size_t i);
 
+// Returns a pattern with all fields of a message. The data of entries is needed only to send it.
+std::string FullPatternOf(const raft::Message& message, bool with_data);
+
 }  // namespace tinykv::grading

@@ -10,16 +10,13 @@ import unittest
 from collections.abc import Iterator
 from pathlib import Path
 
-from tinykv.course import Course
-from tinykv.handout import tree
-from tinykv.mutants import patches
 from tinykv.workspace import here
 
 from ..browser import needs_browser
 from .reader import Reader, reading
+from .student import CORE, write_student
 
-CORE = "stage2-raftkv/raft/"
-COMMAND = ("./tinykv", "play", "--preset", "nogrpc")
+COMMAND = ("./tinykv", "play")
 FINE = "All invariants hold"
 TWO_VOTES = (
     *("Timeout 1", "Timeout 2"),
@@ -36,12 +33,7 @@ class OwnCodeTest(unittest.TestCase):
     def setUpClass(cls) -> None:
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="tinykv-test-"))
         cls.root = Path(folder).resolve()
-        reference = tree.read_reference(here())
-        handout = tree.plain_tree(reference, tree.origin(here()), Course(through="2"))
-        solved = {name: reference[name] for name in handout if name.startswith(CORE)}
-        tree.write_tree({**handout, **solved}, cls.root)
-        bug = reference["graders/mutants/R52.patch"].content.decode()
-        assert patches.apply(cls.root, bug) is None
+        write_student(cls.root, "R52")
         cls.reader = cls.enterClassContext(reading())
 
     def tearDown(self) -> None:
@@ -119,6 +111,28 @@ class OwnCodeTest(unittest.TestCase):
             self.assertIn("candidate", reader.texts(".member .facts b"))
             reader.press("u")
             self.assertRegex(reader.status, "^A recording")
+
+    def test_a_recording_becomes_a_script_and_follows_a_repair(self) -> None:
+        source = self.root / CORE / "raft_core_election.cc"
+        self.addCleanup(source.write_text, source.read_text())
+        with self.playing("2a-vote") as reader:
+            failure = reader.status
+            self.assertRegex(failure, "^wrong: .* already has the vote of this term")
+            self.assertEqual(reader.texts(".row .facts b"), ["OneVoteATerm", "disk"])
+            reader.press("u")
+            self.assertRegex(reader.status, "^A recording")
+            member = reader.texts(".member .facts")[0]
+            reader.click("#steer")
+            self.assertEqual((reader.status, reader.texts(".member .facts")), (FINE, [member]))
+            reader.press("y", "y")
+            self.assertRegex(reader.status, "^OneVoteATerm")
+            self.assert_grader_agrees(reader)
+            reader.value("choose('opened')")
+            reader.click("#rebuild")
+            self.assertEqual(reader.status, failure)
+            source.write_text((here().root / CORE / source.name).read_text())
+            reader.click("#rebuild")
+            self.assertRegex(reader.status, "^Passed: 2a-vote passes")
 
     def test_bad_lines_are_explained_and_text_stays_text(self) -> None:
         cases = {

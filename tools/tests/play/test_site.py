@@ -62,7 +62,7 @@ class PuzzlesTest(unittest.TestCase):
 class SiteTest(unittest.TestCase):
     site: Path
     reader: Reader
-    core = Core(here(), "nogrpc")
+    core = Core(here(), "release")
 
     @classmethod
     def setUpClass(cls) -> None:

@@ -23,7 +23,7 @@ HELP = """\
 examples:
   ./tinykv play                      begins with three empty members
   ./tinykv play figure-8             opens a script of the graders
-  ./tinykv play 2a-search            runs a task, and opens its failure
+  ./tinykv play 2a-vote              runs a task of part 2a, and opens its failure
   ./tinykv play --check saved.txt    runs a script as the graders do
 
 docs/book/stage2/playground.md explains the page."""
@@ -35,7 +35,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     flag = parser.add_argument
     flag("what", nargs="?", metavar="WHAT", help="a file, the name of a script, or a task")
     flag("--check", action="store_true", help="serve no page; exit with 0 if the script passes")
-    flag("--seed", type=seed, metavar="N", help="with 2a-network or 2a-crash: run only this seed")
+    flag("--seed", type=seed, metavar="N", help="with a random task: run only this seed")
     flag(
         "--port",
         type=whole_number("--port", 0, 65535),
@@ -58,8 +58,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     is_task = options.what in opening.TASKS
     if options.check and (options.what is None or is_task):
         parser.error("--check needs a file or the name of a script")
-    if options.seed is not None and options.what not in opening.TRACE_TASKS:
-        parser.error(f"--seed works only with {' and '.join(opening.TRACE_TASKS)}")
+    if options.seed is not None and options.what not in opening.SEED_TASKS:
+        parser.error(f"--seed works only with {', '.join(opening.SEED_TASKS)}")
     if not (workspace.root / "graders/raft/play").is_dir():
         raise Failure("the playground comes with stage 2, which this tree does not have yet")
     name = Path(options.what or "").stem
@@ -70,8 +70,21 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         return check(core, text or "")
     if is_task:
         name, text = opening.failure_of(core, options.what, options.seed)
-    opened = None if text is None else {"name": name, "text": text}
-    return serve(core, page_files(workspace, {"isServed": True, "opened": opened}), options.port)
+    opened = None if text is None else {"name": name, "text": text, "isTask": is_task}
+    files = page_files(workspace, {"isServed": True, "opened": opened})
+
+    def run_again(_body: bytes) -> dict[str, str]:
+        try:
+            name, text = opening.failure_of(core, options.what, options.seed)
+        except opening.Passes as passes:
+            return {"passed": str(passes)}
+        except Failure as failure:
+            return {"error": str(failure), "details": failure.details}
+        opened = {"name": name, "text": text, "isTask": True}
+        files.update(page_files(workspace, {"isServed": True, "opened": opened}))  # for a reload
+        return {"text": text}
+
+    return serve(core, files, {"again": run_again} if is_task else {}, options.port)
 
 
 def write_site(workspace: Workspace, site: Path) -> int:
@@ -95,8 +108,10 @@ def check(core: Core, script: str) -> int:
     return 0 if run.status == 0 and run.answer else 1
 
 
-def serve(core: Core, files: Mapping[str, bytes], port: int | None) -> int:
-    """Serves the page until Ctrl-C."""
+def serve(
+    core: Core, files: Mapping[str, bytes], more: Mapping[str, Action], port: int | None
+) -> int:
+    """Serves the page, with `more` than the usual actions, until Ctrl-C."""
 
     def rebuild(_body: bytes) -> dict[str, str]:
         try:
@@ -105,7 +120,7 @@ def serve(core: Core, files: Mapping[str, bytes], port: int | None) -> int:
             return {"error": failure.details or str(failure)}
         return {}
 
-    with listening(port, files, {"frame": core.frame, "rebuild": rebuild}) as server:
+    with listening(port, files, {"frame": core.frame, "rebuild": rebuild, **more}) as server:
         say(f"open {server.address} in a browser; Ctrl-C ends the playground")
         with contextlib.suppress(KeyboardInterrupt):
             server.serve_forever()

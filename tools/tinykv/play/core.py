@@ -27,6 +27,7 @@ MARK = re.compile(r"\x1e(\d+)\n")
 ENDLESS = "perhaps it has an endless loop"
 REASONS: dict[int, str] = {
     signal.SIGXCPU: f"the core has used too much processor time; {ENDLESS}",
+    signal.SIGPROF: f"a step has used too much processor time; {ENDLESS}",
     signal.SIGXFSZ: f"the core has printed more than {OUTPUT_BYTES_MAX >> 20} MiB; {ENDLESS}",
     signal.SIGKILL: f"the core was killed, because it did not answer; {ENDLESS}",
 }
@@ -59,12 +60,16 @@ class Core:
         if run.status == 0 and run.answer:
             frame = json.loads(run.answer)
         else:
-            frames = stack.readable(printed, self.workspace.root)
-            own = [line for line in frames if not line.startswith("graders/")]
+            own, printed = self.last_words(printed)
             failure = {"kind": "crashed", "sentence": reason_of(run.status), "stack": own}
             frame = {"lines": int(earlier[-1]) if earlier else 0, "failure": failure}
-            printed = stack.with_own_frames(stack.HEADER.split(printed)[0], self.workspace.root)
         return {**frame, "printed": printed[:PRINTED_SHOWN]}
+
+    def last_words(self, printed: str) -> tuple[list[str], str]:
+        """Splits the output of a crash into the stack in the student's code, and the rest."""
+        frames = stack.readable(printed, self.workspace.root)
+        rest = stack.with_own_frames(stack.HEADER.split(printed)[0], self.workspace.root)
+        return [line for line in frames if not line.startswith("graders/")], rest[:PRINTED_SHOWN]
 
     def run(self, mode: str, script: bytes = b"", seconds: int = SECONDS_MAX) -> Run:
         """Runs a mode of raft-play, with limits for its time, its memory and its output."""

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 from ..console import Failure, Step, UsageError, did_you_mean
 from ..grade.grader import Options, grade
 from ..grade.verdicts import PASSED
 from ..workspace import Workspace
+from . import steps
 from .core import Core, reason_of
 from .server import SCRIPT_BYTES_MAX
 from .shelf import SCRIPT_TASKS, scripts_of
@@ -16,9 +18,18 @@ SEARCH_TASK = "2a-search"
 SEARCH_SECONDS_MAX = 600
 # The runs of these tasks have clocks and slow disks. No script has these, so the page shows traces.
 TRACE_TASKS = ("2a-network", "2a-crash")
-TASKS = (*SCRIPT_TASKS, SEARCH_TASK, *TRACE_TASKS)
+SEED_TASKS = (*steps.TASKS, *TRACE_TASKS)
+TASKS = (*SCRIPT_TASKS, SEARCH_TASK, *SEED_TASKS)
 
 TRACE_BYTES_MAX = 64 << 20
+
+
+class Passes(Failure):
+    """The task has no failure."""
+
+    def __init__(self, task: str, seed: int | None = None) -> None:
+        how = "" if seed is None else f" with seed {seed}"
+        super().__init__(f"{task} passes{how}, so there is no failure to open")
 
 
 def text_of(workspace: Workspace, word: str) -> str:
@@ -32,15 +43,17 @@ def text_of(workspace: Workspace, word: str) -> str:
     named = {name: text for task in scripts_of(workspace).values() for name, text in task.items()}
     if word not in named:
         guess = did_you_mean(word, [*named, *TASKS])
-        raise UsageError(f"'{word}' is no file, no script and none of {', '.join(TASKS)}{guess}")
+        raise UsageError(f"'{word}' is no file, no script and no task of part 2a{guess}")
     return named[word]
 
 
 def failure_of(core: Core, task: str, seed: int | None) -> tuple[str, str]:
-    """Runs one of TASKS. Returns a name and a text for its failure. Errors: Failure without one."""
+    """Runs one of TASKS. Returns a name and a text for its failure. Errors: Passes, Failure."""
     if task in TRACE_TASKS:
         return task, failed_trace(core, task, seed)
     with Step(f"running {task}"):
+        if task in steps.TASKS:
+            return task, failed_steps(core, task, seed)
         return (task, failed_search(core)) if task == SEARCH_TASK else failed_script(core, task)
 
 
@@ -51,7 +64,7 @@ def failed_script(core: Core, task: str) -> tuple[str, str]:
         # Like the task, skip the scripts that need a hole of part 3a.
         if run.status != 0 and "the hole 3A-" not in run.answer:
             return name, text
-    raise Failure(f"{task} passes, so there is no failure to open")
+    raise Passes(task)
 
 
 def failed_search(core: Core) -> str:
@@ -60,8 +73,16 @@ def failed_search(core: Core) -> str:
     if run.status == 0:
         return run.answer
     if run.answer == "passed\n":
-        raise Failure(f"{SEARCH_TASK} passes, so there is no failure to open")
+        raise Passes(SEARCH_TASK)
     raise Failure(f"this failure has no steps: {run.answer.strip() or reason_of(run.status)}")
+
+
+def failed_steps(core: Core, task: str, seed: int | None) -> str:
+    """Returns the recording of the shrunk failure of a task that has scenes."""
+    recording = steps.recorded(core, task, seed)
+    if recording is None:
+        raise Passes(task, seed)
+    return json.dumps(recording, separators=(",", ":"))
 
 
 def failed_trace(core: Core, task: str, seed: int | None) -> str:
@@ -69,7 +90,7 @@ def failed_trace(core: Core, task: str, seed: int | None) -> str:
     options = Options(only=[task], preset=core.preset, seed=seed, trace=True)
     result = grade(core.workspace, options, quiet=False).tasks[0]
     if result.verdict == PASSED:
-        raise Failure(f"{task} passes, so there is no failure to open")
+        raise Passes(task, seed)
     if result.trace is None:
         raise Failure(f"this failure has no trace: {result.verdict}: {result.sentence}")
     return text_of(core.workspace, str(core.workspace.root / result.trace))

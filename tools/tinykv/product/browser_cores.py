@@ -37,7 +37,7 @@ BATCHES = {
     ],
     "play": [
         *(f"graders/raft/play/{name}" for name in ("frame", "puzzle", "selector", "session")),
-        *("graders/raft/play/way_script", f"{FOLDER}/browser"),
+        *("graders/raft/play/frame_parts", "graders/raft/play/way_script", f"{FOLDER}/browser"),
     ],
 }
 

@@ -8,6 +8,7 @@ const textOf = (lines) => lines.map((line) => `${line}\n`).join("");
 class ServedCore {
   frame(lines) { return this.post("frame", textOf(lines)); }
   rebuild() { return this.post("rebuild", ""); }
+  runTaskAgain() { return this.post("again", ""); }
 
   async post(action, body) {
     const answer = await fetch(action, {method: "POST", body}).catch(() => {

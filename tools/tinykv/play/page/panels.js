@@ -19,8 +19,9 @@ function actionsOf(session, {id, role}) {
 
 // `compacted` entries are missing in all logs. Others leave a gap, so that equal indexes line up.
 function logOf(member, compacted) {
-  const gap = Math.min(member.compacted - compacted, 20);
-  const cells = Array.from({length: gap}, () => html("li", {class: "entry gone", title: "compacted"}));
+  const gap = member.omitted ? 0 : Math.min((member.log[0]?.index ?? member.compacted + 1) - 1 - compacted, 20);
+  const cells = Array.from({length: gap}, () => html("li", {class: "entry gone"}));
+  if (member.omitted) cells.push(html("li", {class: "nothing"}, `${member.omitted} more …`));
   for (const {index, term, data} of member.log) {
     const isCommitted = index <= member.commit;
     cells.push(html("li", {class: `entry term-${term % 6}${isCommitted ? " committed" : ""}`,
@@ -29,26 +30,47 @@ function logOf(member, compacted) {
   }
   const nothing = member.compacted ? `compacted up to ${member.compacted}` : "empty log";
   return html("ol", {class: "log"}, cells,
-    !member.log.length && member.term !== undefined && html("li", {class: "nothing"}, nothing));
+    !member.log.length && (member.name || member.term !== undefined) && html("li", {class: "nothing"}, nothing));
+}
+
+// A row of a recording is something besides the members, such as a disk (scene_picture.h).
+function rowOf(row, compacted) {
+  return html("div", {class: "member row"},
+    html("div", {class: "facts"}, html("b", {}, row.name)),
+    row.log && logOf(row, compacted),
+    row.facts && html(row.log ? "small" : "span", {class: row.log ? "progress" : "log"}, row.facts));
+}
+
+// Hides the parts of the page that this session does not use.
+function drawLayout({frame, isRecording, core}) {
+  const hasMembers = !frame || frame.members.length > 0;
+  byId("group").hidden = frame?.members.length < 2;
+  byId("flight-panel").hidden = !hasMembers;
+  byId("command").hidden = isRecording;
+  byId("steer").hidden = !core.scripted;
+  byId("members-title").textContent = hasMembers ? "Members" : "State";
+  byId("script-title").textContent = isRecording ? "Steps" : "Script";
 }
 
 function drawMembers(session, view) {
-  const {members} = session.frame;
-  const compacted = Math.min(...members.map((member) => member.compacted));
+  const {members, rows = []} = session.frame;
+  const compacted = Math.min(...[...members, ...rows].map((one) => one.compacted ?? Infinity));
   fill(byId("members"), members.map((member) => {
     const {id, role, term, vote, progress} = member;
     const facts = [term !== undefined && `term ${term}`, vote && `voted for ${vote}`];
     const buttons = Object.entries(actionsOf(session, member)).map(([key, action]) =>
       button(`${key}${id}`, action.label, session.canAct && action.left > 0,
              () => view.onMember(member, key), {"aria-label": `${action.label} ${id}`, title: key}));
+    const peers = progress.map((one) =>
+      `${one.peer}: match ${one.match}, next ${one.next}${one.facts ? `, ${one.facts}` : ""}`);
+    const details = member.facts ? [member.facts, ...peers].join("\n") : peers.join(" · ");
     return html("div", {class: `member ${role}${id === view.member ? " selected" : ""}`},
       html("span", {class: "badge"}, id),
       html("div", {class: "facts"}, html("b", {}, role), " ", facts.filter(Boolean).join(", ")),
       !session.isRecording && html("span", {class: "buttons"}, buttons),
       logOf(member, compacted),
-      progress.length > 0 && html("small", {class: "progress"},
-        progress.map(({peer, match, next}) => `${peer}: match ${match}, next ${next}`).join(" · ")));
-  }));
+      details && html("small", {class: "progress"}, details));
+  }), rows.map((row) => rowOf(row, compacted)));
 }
 
 const MESSAGE_ACTIONS = {d: "deliver", x: "drop", r: "duplicate", l: "delay"};
@@ -56,11 +78,13 @@ const MESSAGE_LABELS = {d: "Deliver", x: "Drop", r: "Repeat", l: "Delay"};
 
 function drawFlight(session, view) {
   const {frame} = session;
-  byId("count").textContent = counted(frame.flight.length, "message");
+  byId("count").textContent = counted(frame.flight.length, "message")
+      + (frame.unlisted ? `, and ${frame.unlisted} more` : "");
   const rows = frame.flight.map((message, i) => {
     const {number, from, to, text} = message;
     const [type, ...rest] = text.split(" ");
-    const isLost = isCut(frame, from, to) || frame.members[to - 1]?.role === "down";
+    const isLost = isCut(frame, from, to) || frame.members[to - 1]?.role === "down"
+        || (to > frame.members.length && !session.isRecording);
     const buttons = Object.entries(MESSAGE_ACTIONS).map(([key, command]) =>
       button(`${key}-${i}`, MESSAGE_LABELS[key], session.canAct, () => view.onMessage(message, command),
              {"aria-label": `${MESSAGE_LABELS[key]} ${type} from ${from} to ${to}`, title: key}));
@@ -86,7 +110,7 @@ function drawLinks(session, view) {
 }
 
 function drawScript(session, view) {
-  const failed = session.failure?.line ?? 0;
+  const failed = session.failure?.line ?? (session.isRecording && session.isOver ? session.done : 0);
   const rows = session.lines.map((line, i) => {
     const classes = [i >= session.done && "later", i + 1 === session.done && "last",
                      i + 1 === failed && "failed", !isCommand(line) && "comment"];
@@ -118,7 +142,7 @@ function drawPuzzle({puzzle, frame}, view) {
 }
 
 // Returns the look, the title, the sentence and the details of the status line.
-function statusOf({frame, failure, puzzle, isRecording, lines, canRedo}) {
+function statusOf({frame, failure, puzzle, isRecording, lines, canRedo, canSteer}) {
   if (failure) {
     const titles = {"invalid": "Invalid", "unmet": "Does not hold", "not started": "Not started",
                     "crashed": "Crashed"};
@@ -135,7 +159,11 @@ function statusOf({frame, failure, puzzle, isRecording, lines, canRedo}) {
   if (violation && rules) {
     return ["warn", "Almost", `${violation.name} is broken, but no damage is done yet: ${violation.sentence}`];
   }
-  if (violation) return ["bad", violation.name, violation.sentence];
+  if (violation) {
+    const look = violation.name === "not started" ? "warn" : "bad";
+    return [look, violation.name, violation.sentence, violation.stack?.join("\n")];
+  }
+  if (canSteer) return ["", "A recording", "the task fails in the last step. Steer lets you go on from here."];
   if (isRecording) return ["", "A recording", "you can move through it, but not change it."];
   return ["good", "All invariants hold", rules && canRedo ? "Step plays the next line of the script." : ""];
 }

@@ -3,7 +3,7 @@
 //   shelf.isServed   whether ./tinykv play serves the page; otherwise the cores are WebAssembly
 //   shelf.scripts    the graders' scripts, by task and by name
 //   shelf.puzzles    a list of {name, title, fault, goal, hint, script, solution, fewest}
-//   shelf.opened     {name, text} to show first, if there is one
+//   shelf.opened     {name, text, isTask} to show first, if there is one
 "use strict";
 
 const RUN_PAUSE_MS = 350;
@@ -45,6 +45,7 @@ const view = {
   message: 0,        // the number of the selected message
   known: new Set(),  // the numbers of the messages that were drawn last time
   showsHint: false,
+  notice: null,      // replaces the status line once
   nextPuzzle: null,
   onSelect: (id) => perform(() => { view.member = id; }),
   onLine: (line) => command("canAct", () => session.act(line)),
@@ -81,7 +82,9 @@ function draw() {
   const {frame} = session;
   const focused = document.activeElement?.dataset?.key;
   drawPuzzle(session, view);  // These two come first, because they set the height of the lists.
-  drawStatus(...statusOf(session));
+  drawStatus(...view.notice ?? statusOf(session));
+  view.notice = null;
+  drawLayout(session);
   if (frame) {
     if (!frame.flight.some((one) => one.number === view.message)) view.message = frame.flight[0]?.number;
     drawRing(frame, view);
@@ -93,11 +96,12 @@ function draw() {
   drawScript(session, view);
   const enabled = {undo: session.canUndo, reset: session.canUndo, redo: session.canRedo,
                    step: session.canStep, run: session.canStep, save: !session.isRecording,
-                   command: session.canAct};
+                   command: session.canAct, steer: session.canSteer};
   for (const [id, isEnabled] of Object.entries(enabled)) byId(id).disabled = !isEnabled;
   byId("point-label").hidden = !session.canAct || frame.puzzle?.left.crashes === 0;
   if (byId("point-label").hidden) byId("point").value = "";
-  byId("whose").textContent = session.isRecording ? "a recorded run" : shelf.isServed ? "runs your code"
+  byId("whose").textContent = session.isRecording ? `a recording of ${session.core.title}`
+      : shelf.isServed ? "runs your code"
       : session.puzzle ? "runs the reference with one bug" : "runs the reference";
   if (focused) document.querySelector(`[data-key="${focused}"]`)?.focus({preventScroll: true});
 }
@@ -122,13 +126,13 @@ function runOrPause() {
   return later(0);
 }
 
-// Begins a session at the end of a script or a trace. A saved puzzle gets its faulty core again.
+// Begins a session at the end of a script or a recording. A saved puzzle gets its faulty core again.
 async function begin(name, text, atStart = false) {
-  const isTrace = Recording.isOne(text);
-  if (text.length > (isTrace ? TRACE_BYTES_MAX : SCRIPT_BYTES_MAX)) throw new Error("The file is too large.");
+  const Kind = Recording.kindOf(text);
+  if (text.length > (Kind ? TRACE_BYTES_MAX : SCRIPT_BYTES_MAX)) throw new Error("The file is too large.");
   const puzzle = shelf.puzzles.find((one) => text.startsWith(one.script));
-  const core = isTrace ? new Recording(text) : puzzle ? new BrowserCore(puzzle.name) : ownCore;
-  const next = new Session(name, core, isTrace ? core.lines : linesOf(text).slice(0, 2001), puzzle);
+  const core = Kind ? new Kind(text) : puzzle ? new BrowserCore(puzzle.name) : ownCore;
+  const next = new Session(name, core, Kind ? core.lines : linesOf(text).slice(0, 2001), puzzle);
   await next.goTo(atStart ? 0 : next.lines.length);
   session = next;
   Object.assign(view, {member: 1, showsHint: false,
@@ -172,23 +176,46 @@ function save() {
 async function openFile(file) {
   if (file.size > TRACE_BYTES_MAX) throw new Error("The file is too large.");
   await begin(file.name.replace(/\.\w+$/, ""), await file.text());
-  choices.set("file", () => openFile(file));
-  byId("choice").querySelector("[value=file]")?.remove();
-  byId("choice").prepend(html("option", {value: "file"}, file.name));
-  byId("choice").value = "file";
+  addChoice("file", file.name, () => openFile(file));
+}
+
+// Puts the present session at the top of the menu.
+function addChoice(key, title, start) {
+  choices.set(key, start);
+  byId("choice").querySelector(`[value=${key}]`)?.remove();
+  byId("choice").prepend(html("option", {value: key}, title));
+  byId("choice").value = key;
+}
+
+// Leaves a recording for a script with the same steps, at the same place.
+async function steer({name, core, done}) {
+  const next = new Session(name, ownCore, core.scriptOf(core.scripted));
+  await next.goTo(core.scriptOf(done).length);
+  session = next;
+  addChoice("steered", `${name} as a script`, () => steer({name, core, done}));
 }
 
 async function rebuild() {
   drawStatus("", "Compiling your code …");
   const {error} = await ownCore.rebuild();
   if (error) throw Object.assign(new Error("your code does not compile."), {details: error});
-  await session.goTo(session.failure?.line ?? session.done);
+  if (session.isRecording && byId("choice").value === "opened" && shelf.opened.isTask) await recordAgain();
+  else await session.goTo(session.failure?.line ?? session.done);
+}
+
+async function recordAgain() {
+  drawStatus("", `Running ${session.name} …`);
+  const {text, passed, error, details} = await ownCore.runTaskAgain();
+  if (error) throw Object.assign(new Error(error), {details});
+  if (passed) view.notice = ["won", "Passed", `${passed}. The page still shows the old run.`];
+  else await begin(session.name, shelf.opened.text = text);
 }
 
 const controls = {
   undo: () => command("canUndo", () => session.undo()),
   redo: () => command("canRedo", () => session.redo()),
   step: () => command("canStep", () => session.step()),
+  steer: () => command("canSteer", () => steer(session)),
   reset: () => view.onGoTo(0),
   run: runOrPause,
   save,

@@ -23,6 +23,7 @@ class Session {
     return Boolean(this.frame?.puzzle ? this.frame.puzzle.damage : this.frame?.violation);
   }
   get canAct() { return Boolean(this.frame) && !this.isOver && !this.isRecording; }
+  get canSteer() { return this.isRecording && this.done <= this.core.scripted; }
   get canUndo() { return this.done > this.first || Boolean(this.failure && this.frame); }
   get canRedo() { return !this.isOver && !this.failure && this.nextLine() >= 0; }
 
