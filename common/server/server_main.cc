@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 #include <sys/stat.h>
@@ -237,9 +238,25 @@ class Process final : public RunningServer {
   StatusServer status_server_;
 };
 
+// Returns the name for the help, the version and errors. It differs from that of the build if the
+// program's file has its installed name. The name of a link to the file does not count.
+std::string ShownName(const ServerProgram& program) {
+  constexpr std::pair<std::string_view, std::string_view> kInstalledNames[] = {
+      {"stage3-server", "tinykv-raw-server"},
+      {"stage4-server", "tinykv-server"},
+      {"tinyscheduler-server", "tinykv-scheduler"}};
+  std::error_code error;  // Without /proc, the path is empty.
+  const std::string file = std::filesystem::read_symlink("/proc/self/exe", error).filename();
+  for (const auto& [built, installed] : kInstalledNames) {
+    // Linux appends " (deleted)" after an upgrade has replaced the file.
+    if (program.name == built && file.starts_with(installed)) return std::string(installed);
+  }
+  return program.name;
+}
+
 // Prints why the program ends, and returns `exit_status`.
 int Fail(const ServerProgram& program, const absl::Status& status, int exit_status) {
-  PrintErrorLine(Concat(program.name, ": ", MessageOf(status)));
+  PrintErrorLine(Concat(ShownName(program), ": ", MessageOf(status)));
   return exit_status;
 }
 
@@ -247,7 +264,7 @@ int Fail(const ServerProgram& program, const absl::Status& status, int exit_stat
 // override earlier ones.
 absl::StatusOr<ProgramAction> ReadConfig(const ServerProgram& program, int argc, char** argv,
                                          ServerConfig* server) {
-  const ProgramDescription description = {program.name, program.purpose};
+  const ProgramDescription description = {ShownName(program), program.purpose};
   if (const char* level = std::getenv("LOG_LEVEL")) server->log_level = level;
   Config config;
   AddServerKeys(config, server);

@@ -20,6 +20,8 @@ constexpr char kChangeRegion[] = "regions change from stage 3 on";
 constexpr char kStoreToStore[] = "messages between stores come with stage 2";
 constexpr char kTransactions[] = "transactions come with stage 4";
 constexpr char kCoprocessor[] = "the coprocessor is the last part of stage 4";
+constexpr char kScheduler[] =
+    "this is a scheduler; use the address of a store, or start one if there is no store yet";
 
 std::string NotServedHere(const char* rpc, const char* comes_with) {
   return Concat(rpc, " is not served here: ", comes_with);
@@ -29,9 +31,11 @@ std::string NotServedHere(const char* rpc, const char* comes_with) {
 
 std::vector<Rpc> TinyKvRpcs(const TinyKvHandlers& handlers, HandlerRunner& runner) {
   std::vector<Rpc> rpcs;
+  // Only a scheduler has a region that can change, but no keys for clients.
+  const bool is_scheduler = handlers.change_region && !handlers.raw_get && !handlers.kv_get;
   const auto serve = [&](const char* name, const char* comes_with, const auto& handler) {
-    return handler ? runner.Serve(name, handler)
-                   : runner.Refuse(name, NotServedHere(name, comes_with));
+    if (handler) return runner.Serve(name, handler);
+    return runner.Refuse(name, NotServedHere(name, is_scheduler ? kScheduler : comes_with));
   };
   const auto add = [&](const char* name, Role role, const char* comes_with, const auto& handler) {
     rpcs.push_back({Concat(kPathPrefix, name), role, serve(name, comes_with, handler)});

@@ -195,8 +195,11 @@ ExitCode RunCommand(Session& session, const Arguments& arguments) {
   session.deadline.Begin();
   session.explain = arguments.uses_data ? arguments.explain : nullptr;
   const bool may_redirect = arguments.uses_data && arguments.find_stores != nullptr;
+  session.first_error = absl::OkStatus();
   const std::string stores = may_redirect ? arguments.find_stores(session) : "";
   const absl::Status error = std::exchange(session.first_error, {});
+  // After other errors, the command may still succeed in the time that is left.
+  if (absl::IsFailedPrecondition(error)) return session.Fail(error);
   if (!error.ok() && session.deadline.IsOver()) return session.Fail(error);
   const std::vector<std::string> silent = std::exchange(session.silent_addresses, {});
   if (stores.empty() && silent.empty()) return arguments.run(session, arguments);

@@ -55,6 +55,11 @@ std::string FindStoresOfScheduler(Session& session) {
   schedulerpb::GetAllStoresRequest request;
   request.set_exclude_tombstone_stores(true);
   const auto all = AskScheduler(session, &SchedulerRpcs::GetAllStores, request);
+  session.first_error = all.status();
+  if (all.ok() && all->stores().empty()) {
+    session.first_error = FailedPrecondition(
+        "there is no store yet; start one with --cluster.scheduler ", session.options.address);
+  }
   constexpr int kEnough = 16;  // Each store names the others.
   std::string addresses;
   for (int i = 0; all.ok() && i < std::min(all->stores_size(), kEnough); ++i) {
