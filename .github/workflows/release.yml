@@ -27,7 +27,11 @@ jobs:
           for image in debian:12 debian:13; do
             docker run --rm -v "$PWD/build/packages:/packages:ro" "$image" sh -ec '
               tar -xf /packages/*.tar.gz -C /opt --strip-components 1
-              for program in /opt/bin/*; do "$program" --version; done'
+              for program in /opt/bin/*; do "$program" --version; done
+              PATH=/opt/bin:$PATH && cd "$(mktemp -d)"
+              tinykv up --tls
+              tinykv-ctl put greeting hello
+              tinykv down'
           done
       - name: Attach them
         env:

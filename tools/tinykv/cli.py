@@ -10,7 +10,7 @@ import os
 import re
 import signal
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import NoReturn
@@ -87,11 +87,16 @@ HANDOUT_ONLY = {"autograde", "kit", "submit", "update"}
 
 def main(words: Sequence[str]) -> int:
     """Runs the command that `words` name, and returns the exit status of the script."""
+    return exit_status_of(lambda: dispatch(here(), list(words)))
+
+
+def exit_status_of(work: Callable[[], int]) -> int:
+    """Runs `work`, and turns its failures and interrupts into a message and an exit status."""
     sys.stdout.reconfigure(errors="replace")
     sys.stderr.reconfigure(errors="replace")
     signal.signal(signal.SIGTERM, interrupt)
     try:
-        return dispatch(here(), list(words))
+        return work()
     except Failure as failure:
         report(failure)
         return failure.exit_code
@@ -122,13 +127,18 @@ def dispatch(workspace: Workspace, words: list[str]) -> int:
     if words[0] == "--version":
         say(f"tinykv {version(workspace)}")
         return 0
-    name, rest = words[0], words[1:]
     known = {name: found for group in commands(workspace).values() for name, found in group.items()}
+    return run(workspace, "./tinykv", known, words)
+
+
+def run(workspace: Workspace, script: str, known: Mapping[str, Command], words: list[str]) -> int:
+    """Runs one of the `known` commands. `script` is what the user has typed before the words."""
+    name, rest = words[0], words[1:]
     if name not in known:
         guess = did_you_mean(name, list(known))
-        raise UsageError(f"unknown command '{name}'{guess} (./tinykv -h lists all commands)")
+        raise UsageError(f"unknown command '{name}'{guess} ({script} -h lists all commands)")
     summary = known[name].summary
-    parser = Parser(prog=f"./tinykv {name}", description=f"{summary[0].upper()}{summary[1:]}.")
+    parser = Parser(prog=f"{script} {name}", description=f"{summary[0].upper()}{summary[1:]}.")
     module = importlib.import_module(f".{known[name].module}", __package__)
     return module.command(workspace, parser, rest)
 

@@ -91,6 +91,7 @@ FUZZ = {
 # Only `./tinykv package` needs these.
 DEB = {
     "patchelf": "lets the programs of the archive find their libraries",
+    "python3": "the archive has a copy, which runs up, status and down",
     "debhelper": "makes Debian packages",
     "build-essential": "dpkg-buildpackage requires it",
 }

@@ -245,6 +245,23 @@ class ClusterTest(RunningTest):
                 self.up()
         self.assert_nothing_left()
 
+    def test_an_interrupt_right_after_the_spawn_ends_the_server_too(self) -> None:
+        spawn, children = server.spawn, []
+
+        def spawn_and_interrupt(plan):
+            children.append(spawn(plan))
+            self.addCleanup(children[0].kill)
+            signal.raise_signal(signal.SIGINT)
+            return children[0]
+
+        self.addCleanup(signal.signal, signal.SIGINT, signal.getsignal(signal.SIGINT))
+        signal.signal(signal.SIGINT, signal.default_int_handler)  # A background job ignores it.
+        with mock.patch.object(server, "spawn", spawn_and_interrupt):
+            with self.assertRaises(KeyboardInterrupt):
+                self.up()
+        self.assertIsNotNone(children[0].poll())
+        self.assert_nothing_left()
+
     def test_the_configuration_file_says_where_a_server_is(self) -> None:
         config = self.file(
             "a.toml",

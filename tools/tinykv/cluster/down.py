@@ -19,6 +19,9 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
 
 def down(workspace: Workspace) -> int:
     """Stops all servers and keeps their data. Returns 0 even if nothing runs."""
+    if not workspace.state.exists():  # The lock would create it.
+        say("nothing is up")
+        return 0
     with state.lock(workspace):
         sql.stop(workspace)
         cluster = state.load(workspace)

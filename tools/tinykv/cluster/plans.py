@@ -8,7 +8,7 @@ from pathlib import Path
 from ..console import UsageError
 from ..solution import state_of
 from ..workspace import Workspace
-from . import address as addresses, scheduled, security
+from . import address as addresses, installed, scheduled, security
 from .address import Address
 from .group import NUMBER_MAX, STORES_DEFAULT, Group, pairs, settings, words
 from .server import Plan, check_config
@@ -56,12 +56,16 @@ class Options:
 
 def newest(workspace: Workspace) -> int:
     """Returns the newest stage of this tree. A hand-out does not have all stages."""
+    if installed.ROOT:
+        return TRANSACTIONS
     there = [stage for stage, source in SOURCES.items() if (workspace.root / source).is_file()]
     return max(there, default=min(SOURCES))
 
 
 def check(options: Options) -> None:
     """Rejects impossible options before anything is built."""
+    if installed.ROOT and SERVERS.get(options.stage) not in installed.NAMES:
+        raise UsageError(f"--stage {options.stage}: must be 4, or 3 for only raw keys")
     if options.stage not in SERVERS:
         there = ", ".join(str(stage) for stage in SERVERS)
         raise UsageError(f"--stage {options.stage}: unknown stage; this tree has {there}")
@@ -168,7 +172,8 @@ def needs_raw_port(workspace: Workspace, options: Options) -> bool:
     is_set = isinstance(table, dict) and "raw_port_offset" in table
     if is_set or configured.get("tikv_protocol") is False:
         return False
-    return options.stage == 4 and (workspace.root / "stage4-txn/product/raw").is_dir()
+    is_product = bool(installed.ROOT) or (workspace.root / "stage4-txn/product/raw").is_dir()
+    return options.stage == 4 and is_product
 
 
 def store_group(workspace: Workspace, program: Path, options: Options) -> Group:
@@ -222,7 +227,7 @@ def revival(program: Path, member: Member) -> Plan:
     flags.pop("--cluster.join", None)
     status = addresses.parse(member.status_address, "status address")
     if member.role == "scheduler":
-        program = program.with_name(scheduled.PROGRAM)
+        program = program.with_name(installed.name_of(scheduled.PROGRAM))
     return Plan(program, words(flags), status, Path(member.log), member.number, role=member.role)
 
 

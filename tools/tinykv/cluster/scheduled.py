@@ -6,7 +6,7 @@ import dataclasses
 from pathlib import Path
 
 from ..console import Failure, UsageError
-from . import address as addresses, security
+from . import address as addresses, installed, security
 from .address import Address
 from .group import NUMBER_MAX, STORES_DEFAULT, Group, nth, pairs
 from .server import Plan
@@ -30,7 +30,7 @@ def scheduler_group(stores: Group, listen: Address | None) -> Group:
     """Returns the schedulers for a group of stores."""
     listen = listen or addresses.parse(LISTEN_DEFAULT, "--scheduler-listen")
     status = Address(listen.host, listen.port + STATUS_PORT_OFFSET)
-    program = stores.program.with_name(PROGRAM)
+    program = stores.program.with_name(installed.name_of(PROGRAM))
     return dataclasses.replace(
         stores,
         role="scheduler",
@@ -59,7 +59,7 @@ def plans(
     if known and schedulers not in (None, len(known)):
         raise Failure(
             f"the cluster in {stores.data} has {len(known)} scheduler(s), not {schedulers}; "
-            "docs/operating.md explains how to add one"
+            f"{installed.document('operating.md')} explains how to add one"
         )
     numbers = known or list(range(1, (schedulers or 1) + 1))
     where = ",".join(str(group.address(number).reachable) for number in numbers)
@@ -105,7 +105,7 @@ def free_number(taken: list[int]) -> int:
     for number in range(1, NUMBER_MAX + 1):
         if number not in taken:
             return number
-    raise Failure(f"there are {NUMBER_MAX} stores, and ./tinykv up cannot start more")
+    raise Failure(f"there are {NUMBER_MAX} stores, and {installed.script()} up cannot start more")
 
 
 def store_plan(stores: Group, number: int, scheduler: str) -> Plan:

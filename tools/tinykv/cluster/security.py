@@ -11,7 +11,7 @@ from pathlib import Path
 from ..console import Failure, UsageError
 from ..process import capture
 from ..workspace import Workspace
-from . import arguments
+from . import arguments, installed
 
 # All servers share one certificate with this name.
 STORE = "store"
@@ -61,7 +61,8 @@ def create(folder: Path, stage: int, hosts: Iterable[str] = ()) -> dict[str, str
 
 def make_certificate(folder: Path, name: str, more: Sequence[str]) -> None:
     """Creates the files NAME.crt and NAME.key. `more` has further arguments for openssl."""
-    command = ["openssl", "req", "-x509", "-config", "/dev/null", "-days", str(VALID_DAYS)]
+    openssl = str(installed.ROOT / "libexec" / "openssl") if installed.ROOT else "openssl"
+    command = [openssl, "req", "-x509", "-config", "/dev/null", "-days", str(VALID_DAYS)]
     command += ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc"]
     command += ["-subj", f"/CN={name}", "-out", f"{name}.crt", "-keyout", f"{name}.key", *more]
     status, output = capture(command, cwd=folder)

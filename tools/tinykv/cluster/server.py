@@ -15,7 +15,7 @@ from pathlib import Path
 
 from ..console import Failure, warn
 from ..workspace import shown
-from . import address as addresses, security
+from . import address as addresses, installed, security
 from .address import Address
 from .state import Member, birth
 
@@ -107,7 +107,7 @@ def wait_until_serving(plan: Plan, child: subprocess.Popen, log_begin: int) -> d
         if answer and answer.get("status") in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
             raise Failure(
                 f"{plan.name} does not show its status: {answer.get('error')}; give the role read "
-                "to the name in its own certificate, or start it without ./tinykv"
+                f"to the name in its own certificate, or start it without {installed.script()}"
             )
         if answer and answer.get("pid") == child.pid:
             if answer.get("serving") or was_removed(answer):

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import shutil
+import signal
 import subprocess
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from ..console import Step, warn
@@ -32,15 +34,34 @@ def start(workspace: Workspace, running: Cluster, wanted: Sequence[Plan]) -> Clu
                 cluster = start_group(workspace, cluster, group, started)
         return cluster
     except BaseException:
-        server.abandon([child for _, child, _ in started])
-        if running.members:
-            state.save(workspace, running)
-        else:
-            state.remove(workspace)
-        for plan, _, _ in started:
-            if plan.new_data is not None:
-                shutil.rmtree(plan.new_data, ignore_errors=True)
+        with uninterrupted():
+            server.abandon([child for _, child, _ in started])
+            if running.members:
+                state.save(workspace, running)
+            else:
+                state.remove(workspace)
+            for plan, _, _ in started:
+                if plan.new_data is not None:
+                    shutil.rmtree(plan.new_data, ignore_errors=True)
         raise
+
+
+@contextlib.contextmanager
+def uninterrupted() -> Iterator[None]:
+    """Delays Ctrl-C and the like until the end of the block. REQUIRES: this is the main thread."""
+    arrived: list[int] = []
+    # A mask would be simpler, but the servers would inherit it.
+    handlers = {
+        number: signal.signal(number, lambda number, _: arrived.append(number))
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+    }
+    try:
+        yield
+    finally:
+        for number, handler in handlers.items():
+            signal.signal(number, handler)
+        for waiting in arrived:
+            signal.raise_signal(waiting)
 
 
 def start_group(
@@ -51,10 +72,11 @@ def start_group(
     new: list[Started] = []
     for plan in wanted:
         log_begin = server.prepare_log(plan.log)
-        new.append((plan, server.spawn(plan), log_begin))
-        started.append(new[-1])
-        members.append(server.new_member(plan, new[-1][1]))
-        state.save(workspace, dataclasses.replace(running, members=members))
+        with uninterrupted():  # No server may run without a record.
+            new.append((plan, server.spawn(plan), log_begin))
+            started.append(new[-1])
+            members.append(server.new_member(plan, new[-1][1]))
+            state.save(workspace, dataclasses.replace(running, members=members))
     for plan, child, log_begin in new:
         with Step(f"starting {plan.name}") as step:
             answer = server.wait_until_serving(plan, child, log_begin)

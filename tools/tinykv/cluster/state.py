@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import json
+import os
 from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
@@ -13,6 +14,7 @@ from ..console import Failure, warn
 from ..files import write_atomically
 from ..process import stat_fields
 from ..workspace import Workspace, shown
+from . import installed
 
 
 @dataclass(frozen=True)
@@ -97,6 +99,13 @@ def load(workspace: Workspace) -> Cluster | None:
         ) from error
 
 
+def was_moved(workspace: Workspace, cluster: Cluster) -> bool:
+    """Returns whether the servers were started while the state folder was at another place."""
+    folders = [folder for member in cluster.members[:1] for folder in Path(member.log).parents]
+    places = [folder for folder in folders if folder.name == workspace.state.name]
+    return bool(places) and not (os.path.exists(places[0]) and places[0].samefile(workspace.state))
+
+
 def save(workspace: Workspace, cluster: Cluster) -> None:
     """Writes the servers to .tinykv/cluster.json, atomically."""
     file = path(workspace)
@@ -117,6 +126,7 @@ def lock(workspace: Workspace) -> Iterator[None]:
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            warn("waiting for another ./tinykv up or down in this checkout")
+            place = "folder" if installed.ROOT else "checkout"
+            warn(f"waiting for another {installed.script()} up or down in this {place}")
             fcntl.flock(file, fcntl.LOCK_EX)
         yield

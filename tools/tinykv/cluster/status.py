@@ -7,11 +7,12 @@ import json
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..console import GREEN, RED, colour, duration, say
+from ..console import GREEN, RED, colour, duration, say, warn
 from ..flags import Parser
 from ..solution import LAST_STAGE, text_of
 from ..workspace import Workspace, shown
 from . import address as addresses, leader, server, sql, state
+from .installed import script, title
 from .state import Cluster, Member
 
 HELP = """\
@@ -32,6 +33,8 @@ Exits 0 if the servers accept requests, else 1.
 # The number of log lines to print for each store that has died.
 STORE_LOG_LINES = 5
 
+MOVED = "this folder was moved or copied while its servers ran, and they use the old paths"
+
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv status with the flags in `words`."""
@@ -47,9 +50,11 @@ def status(workspace: Workspace, as_json: bool) -> int:
         if as_json:
             say(json.dumps({"state": "stopped", "stage": None, "servers": []}))
         else:
-            say("nothing is up; start a server with ./tinykv up")
+            say(f"nothing is up; start a server with {script()} up")
         return 1
     checks = [(member, *condition(member)) for member in cluster.members]
+    if state.was_moved(workspace, cluster) and any(member.alive() for member in cluster.members):
+        warn(f"{MOVED}; run {script()} down, then start them again")
     verdict = worst([found for _, found, _ in checks])
     if as_json:
         servers = [
@@ -113,11 +118,11 @@ def print_cluster(
     # If there is a scheduler, there are many regions with different leaders.
     who = "" if cluster.schedulers else f", store-{leads} leads"
     if verdict == "serving" and leads:
-        say(f"stage {cluster.stage} is {colour('serving', GREEN)}{who}")
+        say(f"{title(cluster.stage)} is {colour('serving', GREEN)}{who}")
     elif leads:
-        say(f"stage {cluster.stage} is serving {colour('with servers missing', RED)}{who}")
+        say(f"{title(cluster.stage)} is serving {colour('with servers missing', RED)}{who}")
     else:
-        say(f"stage {cluster.stage} {colour('has no leader', RED)} and does not serve")
+        say(f"{title(cluster.stage)} {colour('has no leader', RED)} and does not serve")
     for member, found, report in checks:
         print_member(member, found, report)
     if cluster.members[0].data:
@@ -129,7 +134,7 @@ def print_cluster(
 def up_command(cluster: Cluster) -> str:
     """Returns the command that starts a cluster again."""
     if not cluster.solution:
-        return "./tinykv up"
+        return f"{script()} up"
     stage = "" if cluster.stage == LAST_STAGE else f" --stage {cluster.stage}"
     return f"./tinykv up{stage} --solution {text_of(cluster.solution)}"
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import os
+import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -11,13 +12,14 @@ from .. import build, solution as solutions
 from ..console import Failure, UsageError, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import address as addresses, copies, owner, plans, scheduled, security, sql, state
+from . import address as addresses, copies, installed, owner, plans, scheduled, security, sql, state
 from .address import Address
 from .group import STORES_DEFAULT, remember_cluster_id
+from .installed import script, title
 from .plans import Options
 from .start import revive, start
 from .state import Cluster
-from .status import describe_all, up_command
+from .status import MOVED, describe_all, up_command
 
 HELP = f"""\
 A flag overrides the configuration file. Without --stage, the command uses the stage that
@@ -33,35 +35,45 @@ status page is two ports above. The addresses of scheduler 2 are ten ports highe
 In stage 4, TiKV's raw clients use the port after that of --scheduler-listen.
 """
 
+HELP_OF_ARCHIVE = f"""\
+Without flags, up restarts dead servers as they were, also after a reboot. After down, repeat the
+flags of the first start. A flag overrides the configuration file.
+
+The addresses are those of store 1, by default {plans.FIRST_STORE_LISTEN_DEFAULT} and {plans.FIRST_STORE_STATUS_LISTEN_DEFAULT}.
+Store 2 uses the ports after them, and so on. The data is in DIR/store-1, DIR/store-2 …
+
+The scheduler uses the port of --scheduler-listen, TiKV's raw clients the next one, and the
+dashboard the one after that. The ports of scheduler 2 are ten higher, and so on.
+"""
+
 
 def add_flags(workspace: Workspace, parser: Parser) -> None:
     """Adds the flags of ./tinykv up to `parser`."""
-    parser.epilog = HELP
+    parser.epilog = HELP_OF_ARCHIVE if installed.ROOT else HELP
     flag = parser.add_argument
-    newest = plans.newest(workspace)
-    flag(
-        "--stage",
-        type=int,
-        metavar="N",
-        help=f"the stage whose server to start (default: the newest one, {newest})",
-    )
+    stage = f"the stage whose server to start (default: the newest one, {plans.newest(workspace)})"
+    from_2, from_3, in_4 = ", from stage 2 on", ", from stage 3 on", ", in stage 4"
+    if installed.ROOT:
+        stage = "4 for transactions (default), or 3 for only raw keys"
+        from_2 = from_3 = in_4 = ""
+    flag("--stage", type=int, metavar="N", help=stage)
     flag(
         "--stores",
         type=int,
         metavar="N",
-        help=f"number of stores, from stage 2 on (default: {STORES_DEFAULT})",
+        help=f"number of stores{from_2} (default: {STORES_DEFAULT})",
     )
     flag(
         "--schedulers",
         type=int,
         metavar="N",
-        help="number of schedulers, from stage 3 on: 1 or 3, or 0 for a cluster without a "
+        help=f"number of schedulers{from_3}: 1 or 3, or 0 for a cluster without a "
         "scheduler (default: 1)",
     )
     flag(
         "--standalone",
         action="store_true",
-        help="start a whole database in one process, in stage 4",
+        help=f"start a whole database in one process{in_4}",
     )
     flag(
         "--add-store",
@@ -102,7 +114,10 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv up with the flags in `words`."""
     add_flags(workspace, parser)
-    solutions.add_flag(workspace, parser)
+    if installed.ROOT:
+        parser.set_defaults(solution=None)
+    else:
+        solutions.add_flag(workspace, parser)
     arguments = parser.parse(words)
     if not arguments.add_store:
         program = None if arguments.sql is None else Path(os.path.abspath(arguments.sql))
@@ -164,7 +179,9 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
     plans.check(options)
     with state.lock(workspace):
         cluster = state.load(workspace)
-        if cluster and any(member.alive() for member in cluster.members):
+        is_running = cluster and any(member.alive() for member in cluster.members)
+        if cluster and (is_running or resumes(workspace, cluster, options)):
+            check_place(workspace, cluster)
             check_same(cluster, options)
             if all(member.alive() for member in cluster.members):
                 return already_up(cluster)
@@ -181,7 +198,7 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
         is_protected = settings.get("ca") or settings.get("users_file")
         may_ask = not is_protected or security.folder_of(workspace).exists()
         copies.wait_for(cluster, client_command(workspace, cluster) if may_ask else [])
-    say(f"stage {options.stage} is up")
+    say(f"{title(options.stage)} is up")
     describe_all(cluster)
     if raw := scheduled.raw_addresses(cluster):
         say(f"TiKV's raw clients use {','.join(raw)}")
@@ -189,8 +206,20 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
     return 0
 
 
+def resumes(workspace: Workspace, cluster: Cluster, options: Options) -> bool:
+    """Returns whether servers that have all died get their old flags again, as after a reboot.
+
+    This holds for the archive's `up` without flags. In a checkout, that means the defaults.
+    """
+    has_served = all(member.address for member in cluster.members)
+    is_plain = bool(installed.ROOT) and options == Options(stage=cluster.stage)
+    return is_plain and has_served and not state.was_moved(workspace, cluster)
+
+
 def death_of(cluster: Cluster, options: Options) -> str:
     """Returns the warning for a cluster whose servers have all died."""
+    if installed.ROOT:
+        return "the servers had died; starting them without their old flags"
     if cluster.solution == (options.solution or ""):
         return f"the server of stage {cluster.stage} had died; starting it again"
     return f"the cluster with {solutions.described(cluster.solution)} had died; starting another"
@@ -216,10 +245,11 @@ def add_store(workspace: Workspace, program: Path | None = None) -> int:
     with state.lock(workspace):
         cluster = state.load(workspace)
         if cluster is None or not all(member.alive() for member in cluster.members):
-            raise Failure("--add-store needs a running cluster; first run: ./tinykv up")
+            raise Failure(f"--add-store needs a running cluster; first run: {script()} up")
+        check_place(workspace, cluster)
         if not cluster.schedulers:
             raise Failure(
-                f"--add-store: stage {cluster.stage} is up without a scheduler, which would move "
+                f"--add-store: {title(cluster.stage)} is up without a scheduler, which would move "
                 "data to the new store"
             )
         program = program or built(workspace, cluster, with_scheduler=False)
@@ -233,7 +263,7 @@ def add_store(workspace: Workspace, program: Path | None = None) -> int:
 def default_stage(workspace: Workspace) -> int:
     """Returns the stage to start if the user names none."""
     cluster = state.load(workspace)
-    if cluster and any(member.alive() for member in cluster.members):
+    if cluster and (installed.ROOT or any(member.alive() for member in cluster.members)):
         return cluster.stage
     return plans.newest(workspace)
 
@@ -241,6 +271,8 @@ def default_stage(workspace: Workspace) -> int:
 def built(workspace: Workspace, cluster: Cluster, with_scheduler: bool) -> Path:
     """Builds the servers of a cluster and the client. Returns the path of the store's server."""
     stage = cluster.stage
+    if program := installed.program(plans.SERVERS[stage]):
+        return program
     if not (workspace.root / plans.SOURCES[stage]).is_file():
         raise UsageError(f"--stage {stage}: this tree has no server for that stage yet")
     name = plans.SERVERS[stage]
@@ -250,26 +282,30 @@ def built(workspace: Workspace, cluster: Cluster, with_scheduler: bool) -> Path:
     return tree.program("release", name)
 
 
+def check_place(workspace: Workspace, cluster: Cluster) -> None:
+    """Raises a Failure if the running servers have paths that are no longer those of this folder."""
+    if state.was_moved(workspace, cluster):
+        raise Failure(f"{MOVED}; first run: {script()} down")
+
+
 def check_same(cluster: Cluster, options: Options) -> None:
     """Raises a Failure if the options contradict the servers that run."""
+    remedy = f"first run: {script()} down"
     if cluster.stage != options.stage:
-        raise Failure(
-            f"stage {cluster.stage} is up, not stage {options.stage}; first run: ./tinykv down"
-        )
+        raise Failure(f"stage {cluster.stage} is up, not stage {options.stage}; {remedy}")
     if options.solution not in (None, cluster.solution):
         raise Failure(
-            f"stage {cluster.stage} is up with {solutions.described(cluster.solution)}; "
-            "first run: ./tinykv down"
+            f"stage {cluster.stage} is up with {solutions.described(cluster.solution)}; {remedy}"
         )
     for member in cluster.members:
         if member.address == "":
             raise Failure(
                 f"an earlier up was interrupted and left {member.name} (pid {member.pid}) behind; "
-                "first run: ./tinykv down"
+                f"{remedy}"
             )
     first = cluster.stores[0]
     if options.tls and security.scheme_of(first.flags) != "https":
-        raise Failure(f"stage {cluster.stage} is up without TLS; first run: ./tinykv down")
+        raise Failure(f"{title(cluster.stage)} is up without TLS; {remedy}")
     data = str(Path(first.data).parent) if cluster.stage >= 2 else first.data
     asked = {
         "--data": (options.data, data),
@@ -283,15 +319,17 @@ def check_same(cluster: Cluster, options: Options) -> None:
     for flag, (wanted, running) in asked.items():
         if wanted is not None and str(wanted) != running:
             raise Failure(
-                f"stage {cluster.stage} is up with {flag} {running}, not {wanted}; "
-                "first run: ./tinykv down"
+                f"{title(cluster.stage)} is up with {flag} {running}, not {wanted}; {remedy}"
             )
 
 
 def already_up(cluster: Cluster) -> int:
     """Prints what runs. A second `up` changes nothing."""
-    say(f"stage {cluster.stage} is up already, with the programs of its start;")
-    say(f"after a change of the code: ./tinykv down, then {up_command(cluster)}")
+    if installed.ROOT:
+        say("the cluster is up already, with the programs and the settings of its start")
+    else:
+        say(f"stage {cluster.stage} is up already, with the programs of its start;")
+        say(f"after a change of the code: ./tinykv down, then {up_command(cluster)}")
     describe_all(cluster)
     return 0
 
@@ -299,7 +337,7 @@ def already_up(cluster: Cluster) -> int:
 def suggest(workspace: Workspace, cluster: Cluster) -> None:
     """Prints some commands that the user can paste."""
     words = client_command(workspace, cluster)
-    client = words[0] if client_finds(workspace) else " ".join(words)
+    client = shlex.join(words[:1] if client_finds(workspace) else words)
     tls = security.folder_of(workspace)
     say("try")
     say(f"  {client} put hello world")
@@ -307,18 +345,18 @@ def suggest(workspace: Workspace, cluster: Cluster) -> None:
     say(f"  {client} {'cluster' if cluster.stage >= 2 else 'scan'}")
     if cluster.schedulers:
         say(f"  {client} store list")
-        say("  ./tinykv up --add-store")
+        say(f"  {script()} up --add-store")
     if tls.exists() and client_finds(workspace):
-        say(f"  {client} {' '.join(as_user(tls, 'reader'))} put hello world    # is refused")
-    say("stop it with ./tinykv down")
+        say(f"  {client} {shlex.join(as_user(tls, 'reader'))} put hello world    # is refused")
+    say(f"stop it with {script()} down")
 
 
 def client_command(workspace: Workspace, cluster: Cluster) -> list[str]:
     """Returns tinykv-ctl, and the flags with which it reaches a cluster as its administrator."""
-    program = solutions.tree_of(workspace, cluster.solution).program("release", "tinykv-ctl")
+    tree = solutions.tree_of(workspace, cluster.solution)
+    program = installed.program("tinykv-ctl") or tree.program("release", "tinykv-ctl")
     reachable = [addresses.parse(m.address, "address").reachable for m in cluster.stores]
-    path = shown(program) if "/" in shown(program) else f"./{program.name}"
-    words = [path, "--address", ",".join(map(str, reachable))]
+    words = [installed.typed(program), "--address", ",".join(map(str, reachable))]
     if (tls := security.folder_of(workspace)).exists():
         words += ["--tls-ca", shown(tls / "ca.crt"), *as_user(tls, "admin")]
     return words

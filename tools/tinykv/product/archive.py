@@ -14,7 +14,10 @@ import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 
+from ..handout.trim import LINK
 from ..process import output_of
+from ..workspace import Workspace
+from . import interpreter
 
 # A library of glibc works only with the system's own loader.
 GLIBC = re.compile(r"(ld-linux[\w-]*|lib(c|m|dl|rt|pthread|resolv))\.so")
@@ -29,30 +32,94 @@ STATIC = (
     "nlohmann-json3-dev",
 )
 
+# up --tls makes its certificates with this program.
+OPENSSL = Path("/usr/bin/openssl")
 
-def make(programs: Mapping[str, Path], documents: list[Path], version: str, folder: Path) -> Path:
+# The archive has these files of docs/, and those that the Debian package of the store has.
+MORE_DOCS = (
+    *("clients.md", "early-stages.md", "sql.md", "dashboard.png", "example-config.toml"),
+    *("grafana-dashboard.json", "prometheus.yml", "prometheus-alerts.yml"),
+)
+
+# The units and the examples are those of the Debian packages, with the paths of README.md.
+PATHS = {
+    r"/usr/bin/": "/opt/tinykv/bin/",
+    r"/usr/share/doc/[\w-]+/examples/": "/opt/tinykv/docs/",
+    r"man:\S+": "file:/opt/tinykv/README.md",
+}
+
+
+def make(workspace: Workspace, programs: Mapping[str, Path], version: str, folder: Path) -> Path:
     """Writes the archive into `folder`, and returns its path. `programs` maps names to files."""
     name = f"tinykv-{version}-linux-{platform.machine()}"
     with tempfile.TemporaryDirectory(prefix="tinykv-archive-") as scratch:
         root = Path(scratch) / name
-        for part in ("bin", "lib", "licenses"):
-            (root / part).mkdir(parents=True)
-        for document in documents:
-            shutil.copy(document, root)
-        for program, built in programs.items():
-            copy = shutil.copy(built, root / "bin" / program)
-            output_of(["strip", "--strip-debug", copy])
-            # Unlike a RUNPATH, an RPATH also holds for the libraries that libraries need.
-            output_of(["patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", copy])
-        libraries = {found for built in programs.values() for found in libraries_of(built)}
-        for library in libraries:
-            shutil.copy(library, root / "lib")
-        for package in {*map(package_of, libraries), *STATIC}:
-            shutil.copy(Path("/usr/share/doc", package, "copyright"), root / "licenses" / package)
+        add_libraries(add_programs(workspace, programs, root), root)
+        add_documents(workspace, root)
         archive = folder / f"{name}.tar.gz"
         with tarfile.open(archive, "w:gz") as tar:
             tar.add(root, name, filter=without_owner)
     return archive
+
+
+def add_programs(
+    workspace: Workspace, programs: Mapping[str, Path], root: Path
+) -> dict[Path, Path]:
+    """Copies all programs to `root`. Maps each copy of machine code to its source."""
+    copies = {root / "bin" / name: built for name, built in programs.items()}
+    copies[root / "libexec" / "openssl"] = OPENSSL
+    for copy, file in copies.items():
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(file, copy)
+    shutil.copy(workspace.tools / "packaging/archive/tinykv", root / "bin")
+    return copies | interpreter.add(workspace.tools, root)
+
+
+def add_libraries(copies: Mapping[Path, Path], root: Path) -> None:
+    """Adds the libraries and the licenses for the result of add_programs()."""
+    ours = {copy for copy in copies if copy.parent == root / "bin"}
+    for copy in ours:
+        output_of(["strip", "--strip-debug", copy])
+    for copy in (*ours, *(root / "libexec").iterdir()):
+        # Unlike a RUNPATH, an RPATH also holds for libraries, and for the modules of Python.
+        output_of(["patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", copy])
+    libraries = {found for file in copies.values() for found in libraries_of(file)}
+    for library in libraries:
+        shutil.copy(library, root / "lib")
+    theirs = libraries | {file for copy, file in copies.items() if copy not in ours}
+    (root / "licenses").mkdir()
+    for package in {*map(package_of, theirs), *STATIC}:
+        shutil.copy(Path("/usr/share/doc", package, "copyright"), root / "licenses" / package)
+
+
+def add_documents(workspace: Workspace, root: Path) -> None:
+    """Adds the README, the manual for operators, the examples and the units."""
+    packaging = workspace.tools / "packaging"
+    listed = (packaging / "debian/tinykv-server.docs").read_text(encoding="utf-8").split()
+    files = {
+        ".": [workspace.root / "LICENSE", packaging / "archive/README.md"],
+        "docs": [workspace.root / "docs" / Path(name).name for name in (*listed, *MORE_DOCS)],
+        "examples": [*packaging.glob("*.toml"), packaging / "archive/up.toml"],
+        "systemd": [*packaging.glob("debian/*.service")],
+    }
+    for folder, sources in files.items():
+        (root / folder).mkdir(parents=True, exist_ok=True)
+        for source in sources:
+            shutil.copy(source, root / folder)
+    for file in (*root.glob("examples/*"), *root.glob("systemd/*")):
+        text = file.read_text(encoding="utf-8")
+        for pattern, path in PATHS.items():
+            text = re.sub(pattern, path, text)
+        file.write_text(text, encoding="utf-8")
+    for page in root.glob("docs/*.md"):
+        page.write_text(without_dead_links(page), encoding="utf-8")
+
+
+def without_dead_links(page: Path) -> str:
+    """Returns the text of a page, in which links to missing files are plain text."""
+    text = page.read_text(encoding="utf-8")
+    text = text.replace("../tools/packaging/archive/", "../")
+    return LINK.sub(lambda m: m[0] if (page.parent / m["path"]).exists() else m["text"], text)
 
 
 def libraries_of(program: Path) -> list[Path]:
@@ -62,14 +129,15 @@ def libraries_of(program: Path) -> list[Path]:
 
 
 def package_of(library: Path) -> str:
-    """Returns the Debian package of a library."""
+    """Returns the Debian package of a library or a program."""
     # Packages list a file under /lib or under /usr/lib, which are the same folder.
     pattern = f"*/{library.parent.name}/{library.resolve().name}"
     return output_of(["dpkg-query", "--search", pattern]).partition(":")[0]
 
 
 def without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
-    """Returns a member of the archive without the account that has made it."""
+    """Returns a member of the archive without the account and the umask that have made it."""
+    member.mode = 0o755 if member.mode & 0o100 else 0o644
     member.uid = member.gid = 0
     member.uname = member.gname = "root"
     return member

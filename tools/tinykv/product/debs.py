@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .. import build, packages, setup
+from ..cluster import installed
 from ..console import Failure, Step, say
 from ..flags import Parser
 from ..process import output_of
@@ -16,9 +17,7 @@ from . import archive
 
 # Maps the installed name of each program to its target.
 PROGRAMS = {
-    "tinykv-server": "stage4-server",
-    "tinykv-raw-server": "stage3-server",
-    "tinykv-scheduler": "tinyscheduler-server",
+    **{name: target for target, name in installed.NAMES.items()},
     "tinykv-ctl": "tinykv-ctl",
 }
 
@@ -49,8 +48,7 @@ def make_archive(workspace: Workspace, folder: Path) -> Path:
     targets = {**PROGRAMS, "tinykv-dev": "tinykv-dev"}
     programs = {name: workspace.program("release", target) for name, target in targets.items()}
     version = output_of([programs["tinykv-ctl"], "--version"]).split()[1]
-    documents = [workspace.root / name for name in ("LICENSE", "docs/install.md")]
-    return archive.make(programs, documents, version, folder)
+    return archive.make(workspace, programs, version, folder)
 
 
 def make(workspace: Workspace) -> list[Path]:

@@ -1,0 +1,65 @@
+"""Copies launcher.py and the system's Python into the archive, so that its users need no Python."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+
+from ..cluster.installed import INTERPRETER
+from ..process import output_of
+from . import launcher
+
+# The Python that runs this code may be another one, whose license dpkg does not know.
+PYTHON = Path("/usr/bin/python3")
+
+# The archive has the whole standard library except these parts, because a module may import
+# another one only in a rare case. It has only the compiled modules that the launcher loads.
+UNUSED = (
+    *("__pycache__", "config-*", "*-packages", "lib-dynload", "sitecustomize.py", "EXTERNALLY-*"),
+    *("asyncio", "distutils", "ensurepip", "idlelib", "lib2to3", "pydoc*", "test", "tkinter"),
+    *("turtle*", "unittest", "venv", "xml*"),
+)
+
+# Prints the files of os, and of the modules that the launcher loads. The arguments are the folder
+# of the package tinykv, and the modules to import.
+LIST_MODULES = """
+import importlib, json, os, sys
+sys.path.insert(0, sys.argv[1])
+for name in sys.argv[2:]:
+    importlib.import_module(name)
+files = {getattr(module, "__file__", None) for module in sys.modules.values()} - {None}
+print(json.dumps([os.__file__, sorted(files)]))
+"""
+
+# Compiles the files in the arguments. The results stay valid if a copy changes the files' times.
+COMPILE = """
+import py_compile, sys
+mode = py_compile.PycInvalidationMode.CHECKED_HASH
+for file in sys.argv[1:]:
+    py_compile.compile(file, doraise=True, invalidation_mode=mode)
+"""
+
+
+def add(tools: Path, root: Path) -> dict[Path, Path]:
+    """Copies the files into the archive at `root`. Maps each copy of machine code to its source."""
+    commands = [f"tinykv.{command.module}" for command in launcher.COMMANDS.values()]
+    # Each connection needs the codec idna.
+    modules = [launcher.__name__, *commands, "encodings.idna"]
+    python: list[str | Path] = [PYTHON, "-I", "-S", "-B", "-c"]
+    landmark, loaded = json.loads(output_of([*python, LIST_MODULES, tools, *modules]))
+    standard = Path(landmark).parent
+    # Python looks for lib/python3.N/os.py in the parents of its own file.
+    library = root / "lib" / standard.name
+    shutil.copytree(standard, library, ignore=shutil.ignore_patterns(*UNUSED))
+    (library / "lib-dynload").mkdir()
+    copies = {root / INTERPRETER: PYTHON.resolve()}
+    for file in map(Path, loaded):
+        base = tools if file.is_relative_to(tools) else standard
+        copies[library / file.relative_to(base)] = file
+    for copy, file in copies.items():
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(file, copy)
+    sources = [copy.relative_to(root) for copy in copies if copy.suffix == ".py"]
+    output_of([*python, COMPILE, *sources], root)
+    return {copy: file for copy, file in copies.items() if copy.suffix != ".py"}
