@@ -40,6 +40,7 @@ add_subdirectory(lsm)  # compares storage engines
 if(TINYKV_SANITIZE)
   return()  # Measurements under a sanitizer mean nothing.
 endif()
+add_subdirectory(apps)  # compares databases
 tinykv_server(tinykv-bench
   SOURCES calls.cc cluster_bench.cc main.cc pgbench.cc raft_bench.cc region_bench.cc region_cluster.cc
     scheduler_bench.cc server_bench.cc serve.cc timestamp_bench.cc txn_bench.cc txn_calls.cc txn_systems.cc

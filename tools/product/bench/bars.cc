@@ -201,7 +201,7 @@ std::string ToTxnBars(const std::vector<Row>& rows) {
   compare("history", "at once", "compacted", "times the time after a compaction", time,
           {.is_maximum = true, .bar = 1.2});
   const auto etcd = [](const Row& row, const Row&) { return ResultOf(row, "times_etcd"); };
-  compare("txn-1", "tinykv", "etcd", "times etcd's rate", etcd, {.is_maximum = false, .bar = 1.5});
+  compare("txn-1", "tinykv", "etcd", "times etcd's rate", etcd, {.is_maximum = false, .bar = 2});
   compare("txn-256", "tinykv", "etcd", "times etcd's rate", etcd, {.is_maximum = false, .bar = 3});
   return lines;
 }

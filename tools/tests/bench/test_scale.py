@@ -20,8 +20,13 @@ class ScaleTest(ScratchTest):
             self.assertEqual(scale.bench(state, BIN / "stage4-server", scale.parse(words)), 0)
         _, last = json.loads(file.read_text())["rows"]
         self.assertGreater(last["peak_bytes"], 1 << 20)
+        self.assertEqual(last["regions"], 1)
         self.assertLessEqual(last["read_p50_ms"], last["read_p99_ms"])
         self.assertEqual(list(state.iterdir()), [])
+
+    def test_the_slowest_load_is_compared_with_the_first(self):
+        loads = [scale.Load(rate, 5.0, 2.0, 1.0, 0.1, 0.2, 0, 37) for rate in (100, 69, 90)]
+        self.assertRegex(scale.loads_text(loads), r"(?s) regions\n.* 37\n.*slowest .* 0\.69 .*MISSED$")
 
     def test_a_missed_target_is_named(self):
         loads = [scale.Load(rate, 5.0, 2.0, 1.0, 0.1, 0.2, 0) for rate in (100, 70)]

@@ -14,6 +14,7 @@ from ...console import Failure, UsageError, say
 from ...flags import Parser
 from ...workspace import Workspace
 from . import cluster, headline, idle, loading, lsm, regions, restore, scale, scheduler, transactions
+from .apps import command as apps
 
 PROGRAM = "tinykv-bench"
 LSM_PROGRAM = "lsm-bench"
@@ -22,6 +23,8 @@ HELP = """\
 usage: ./tinykv bench WHAT [--against NAMES] [--json FILE] [FLAGS]
 
 Builds a benchmark and runs it. WHAT is
+  apps       the transactions, scans and loads of applications, next to PostgreSQL, MongoDB, etcd
+             and an older TinyKV, without and with a network delay
   etcd       the default cluster and raw keys through the client library, next to current etcd
   server     raw gets and puts over gRPC, next to an empty call to the same server
   cluster    puts and gets on three stores of stage 2, next to an empty call; with --against
@@ -72,6 +75,8 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         return 0
     if not words or words[0].startswith("-"):
         raise UsageError("which benchmark? Try ./tinykv bench etcd, or see ./tinykv bench -h")
+    if words[0] == "apps":
+        return apps.bench(workspace, words[1:])
     if words[0] == "lsm":
         return compare_engines(workspace, words[1:])
     if words[0] == "ycsb":

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import contextlib
 import hashlib
+import json
 import os
 import random
 import shutil
@@ -17,7 +18,7 @@ from pathlib import Path
 from ...cluster import scheduled
 from ...cluster.group import Group
 from ...console import Failure, Step
-from ...process import capture
+from ...process import capture, output_of
 from .cluster import NODES, free_addresses, launch
 
 CTL = "tinykv-ctl"
@@ -65,6 +66,11 @@ class Client:
                 raise Failure(f"{name} has failed", output)
             step.result(f"{row.rate:,.0f} records/s")
         return row
+
+    def count_regions(self) -> int:
+        """Returns the number of regions."""
+        lines = output_of([*self.words, "--json", "region", "list"]).splitlines()
+        return sum(line.startswith("{") and "region" in json.loads(line) for line in lines)
 
     def digest(self) -> str:
         """Returns a hash of all keys and values."""

@@ -45,7 +45,11 @@ def other_user() -> Mapping[str, object]:
     """Returns the arguments for subprocess.Popen. PostgreSQL refuses to run as root."""
     if os.geteuid() != 0:
         return {}
-    return {"user": "postgres", "group": "postgres", "extra_groups": []}
+    try:
+        account = pwd.getpwnam("postgres")
+    except KeyError:  # Only the system's package creates this user.
+        account = pwd.getpwnam("nobody")
+    return {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": []}
 
 
 def start(
@@ -55,29 +59,44 @@ def start(
 
     Passes the child process to `watch` at once.
     """
+    create(programs, folder)
+    return serve(programs, folder, SETTINGS, watch)
+
+
+def create(programs: Path, folder: Path) -> None:
+    """Creates `folder` with a new database."""
     folder.mkdir()
     user = other_user()
     if user:
-        account = pwd.getpwnam("postgres")
-        os.chown(folder, account.pw_uid, account.pw_gid)
+        os.chown(folder, user["user"], user["group"])
         folder.parent.chmod(0o711)  # The server must be able to reach its folder.
     data = folder / "data"
     words = ["--pgdata", data, "--username=postgres", "--auth=trust", "--encoding=UTF8"]
     run([programs / "initdb", *words, "--no-locale", "--no-sync"], folder, user)
-    settings = [word for pair in SETTINGS.items() for word in ("-c", "=".join(pair))]
+
+
+def serve(
+    programs: Path,
+    folder: Path,
+    settings: Mapping[str, str],
+    watch: Callable[[subprocess.Popen], object],
+) -> subprocess.Popen:
+    """Like start(), for the database that is in `folder`. With a port, it uses TCP."""
+    words = [word for pair in settings.items() for word in ("-c", "=".join(pair))]
     log = folder / "postgres.log"
     with log.open("ab") as output:
         child = subprocess.Popen(
-            [programs / "postgres", "-D", data, "-k", folder, *settings],
+            [programs / "postgres", "-D", folder / "data", "-k", folder, *words],
             cwd=folder,
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=output,
             start_new_session=True,
-            **user,
+            **other_user(),
         )
     watch(child)
-    wait(child, programs, folder, log)
+    where = [settings["listen_addresses"], "-p", settings["port"]] if "port" in settings else [folder]
+    wait(child, [programs / "pg_isready", "-q", "-h", *where], log)
     return child
 
 
@@ -90,10 +109,10 @@ def run(command: list, folder: Path, user: Mapping[str, object]) -> None:
         raise Failure(f"{Path(command[0]).name} has failed", result.stdout + result.stderr)
 
 
-def wait(child: subprocess.Popen, programs: Path, folder: Path, log: Path) -> None:
+def wait(child: subprocess.Popen, is_ready: list, log: Path) -> None:
     """Waits until the server accepts connections."""
     deadline = time.monotonic() + START_SECONDS_MAX
-    while subprocess.run([programs / "pg_isready", "-q", "-h", folder], check=False).returncode:
+    while subprocess.run(is_ready, check=False).returncode:
         if child.poll() is not None or time.monotonic() > deadline:
             raise Failure("PostgreSQL has not started", server.tail(log))
         time.sleep(server.POLL_SECONDS)

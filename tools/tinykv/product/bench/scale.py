@@ -30,6 +30,7 @@ DELETED_VALUE_BYTES = 4000
 KEEP_SECONDS = 10
 
 RATE_RATIO_MIN = 0.8
+SLOWEST_RATIO_MIN = 0.7
 WRITTEN_RATIO_MAX = 6
 SPACE_RATIO_MAX = 0.1
 SPACE_SECONDS_MAX = 300
@@ -46,6 +47,7 @@ class Load:
     read_p50_ms: float
     read_p99_ms: float
     peak_bytes: int  # of the largest store, since its start
+    regions: int = 0  # after the load
 
 
 @dataclass(frozen=True)
@@ -87,15 +89,7 @@ def bench(state: Path, server: Path, options: argparse.Namespace) -> int:
     with contextlib.ExitStack() as stack:
         folder = temporary_folder(state, stack)
         if options.only != "space":
-            files = [folder / f"records-{number}.tsv" for number in range(options.loads)]
-            # Do this first, or the stores could catch up between the loads.
-            for seed, file in enumerate(files, 1):
-                write_records(file, options.records, seed)
-            with new_cluster(server, folder / "loads", flags) as client:
-                loads = [
-                    measure_load(client, files[: number + 1], options.records)
-                    for number in range(options.loads)
-                ]
+            loads = measure_loads(server, folder, flags, options.loads, options.records)
             say(loads_text(loads))
             content["rows"] = [asdict(load) for load in loads]
         if options.only != "loads":
@@ -107,6 +101,18 @@ def bench(state: Path, server: Path, options: argparse.Namespace) -> int:
     if options.json:
         write_atomically(options.json, json.dumps(content, indent=2) + "\n")
     return 0
+
+
+def measure_loads(
+    server: Path, folder: Path, flags: Sequence[str], count: int, records: int
+) -> list[Load]:
+    """Loads `count` files into a new cluster, whose stores have `flags`."""
+    files = [folder / f"records-{number}.tsv" for number in range(count)]
+    # Do this first, or the stores could catch up between the loads.
+    for seed, file in enumerate(files, 1):
+        write_records(file, records, seed)
+    with new_cluster(server, folder / "loads", flags) as client:
+        return [measure_load(client, files[: number + 1], records) for number in range(count)]
 
 
 def measure_load(client: Client, files: Sequence[Path], records: int) -> Load:
@@ -125,6 +131,7 @@ def measure_load(client: Client, files: Sequence[Path], records: int) -> Load:
         read_p50_ms=1000 * latencies[len(latencies) // 2],
         read_p99_ms=1000 * latencies[len(latencies) * 99 // 100],
         peak_bytes=max(map(usage.peak_memory_bytes, client.stores)),
+        regions=client.count_regions(),
     )
 
 
@@ -188,24 +195,34 @@ def verdict(is_met: bool) -> str:
     return "met" if is_met else "MISSED"
 
 
-def loads_text(loads: Sequence[Load]) -> str:
-    """Returns a table of the loads, and whether they meet the targets."""
-    lines = ["load  records/s  written/loaded  read p50 ms  read p99 ms  peak MiB"]
+def loads_table(loads: Sequence[Load]) -> str:
+    """Returns a table of the loads."""
+    lines = ["load  records/s  written/loaded  read p50 ms  read p99 ms  peak MiB  regions"]
     lines += [
         f"{number:4} {load.records_per_second:10,.0f} {load.written_per_byte:15.1f} "
-        f"{load.read_p50_ms:12.2f} {load.read_p99_ms:12.2f} {load.peak_bytes / 2**20:9.0f}"
+        f"{load.read_p50_ms:12.2f} {load.read_p99_ms:12.2f} {load.peak_bytes / 2**20:9.0f} "
+        f"{load.regions:8}"
         for number, load in enumerate(loads, 1)
     ]
+    return "\n".join(lines)
+
+
+def loads_text(loads: Sequence[Load]) -> str:
+    """Returns a table of the loads, and whether they meet the targets."""
     rate = loads[-1].records_per_second / loads[0].records_per_second
+    slowest = min(load.records_per_second for load in loads) / loads[0].records_per_second
     written = loads[-1].written_per_byte
     seconds = sum(load.store_seconds for load in loads)
-    lines += [
+    lines = [
+        loads_table(loads),
         f"the last load has {rate:.2f} of the rate of the first; at least {RATE_RATIO_MIN}: "
         f"{verdict(rate >= RATE_RATIO_MIN)}",
         f"a store writes {written:.1f} bytes for each of its bytes; at most {WRITTEN_RATIO_MAX}: "
         f"{verdict(written <= WRITTEN_RATIO_MAX)}",
         f"flushes and compactions take {sum(load.engine_seconds for load in loads):.0f} of the "
         f"stores' {seconds:.0f} processor seconds",
+        f"the slowest load has {slowest:.2f} of the rate of the first; at least "
+        f"{SLOWEST_RATIO_MIN}: {verdict(slowest >= SLOWEST_RATIO_MIN)}",
     ]
     return "\n".join(lines)
 

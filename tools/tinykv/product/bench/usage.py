@@ -8,6 +8,8 @@ from collections import defaultdict
 from collections.abc import Iterable
 from pathlib import Path
 
+from ...process import stat_fields
+
 
 def field(pid: int, file: str, name: str) -> int:
     """Returns the number after `name` in a file that has lines such as "name: 12"."""
@@ -22,6 +24,17 @@ def bytes_written(pid: int) -> int:
 def peak_memory_bytes(pid: int) -> int:
     """Returns the largest resident size so far."""
     return field(pid, "status", "VmHWM") * 1024
+
+
+def family_seconds(pids: Iterable[int]) -> float:
+    """Returns the processor time of some processes and their children, also of those that ended."""
+    parents, ticks = set(pids), 0
+    for pid in (int(name) for name in os.listdir("/proc") if name.isdigit()):
+        with contextlib.suppress(OSError):
+            fields = stat_fields(pid)
+            if pid in parents or int(fields[1]) in parents:
+                ticks += sum(map(int, fields[11:15]))
+    return ticks / os.sysconf("SC_CLK_TCK")
 
 
 def thread_seconds(pids: Iterable[int]) -> dict[str, float]:

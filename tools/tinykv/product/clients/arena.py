@@ -99,6 +99,16 @@ class Arena:
         self._start(store_plans)
         self.wait_until_healthy()
 
+    @property
+    def stores(self) -> list[str]:
+        """The addresses of the stores."""
+        return list(self._stores)
+
+    @property
+    def pids(self) -> list[int]:
+        """The process ids of the running servers."""
+        return [child.pid for _, child, _ in self._running.values()]
+
     def connect(self, program: Sequence[str | Path], *more: str) -> Driver:
         """Starts a driver, and returns when it is connected."""
         self._drivers += 1

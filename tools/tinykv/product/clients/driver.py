@@ -46,6 +46,11 @@ class Driver:
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
 
+    @property
+    def pid(self) -> int:
+        """The id of the process."""
+        return self._child.pid
+
     def __call__(self, *words: object) -> list[str]:
         """Runs a command and returns the words of its answer. Errors: those of receive()."""
         self.send(*words)

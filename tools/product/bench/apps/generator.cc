@@ -1,0 +1,142 @@
+#include "tools/product/bench/apps/generator.h"
+
+#include <algorithm>
+#include <atomic>
+#include <exception>
+#include <utility>
+
+#include "common/base/status.h"
+#include "common/env/wait_for.h"
+
+namespace tinykv::bench::apps {
+namespace {
+
+constexpr size_t kLoadRecords = 100;  // A transaction of etcd has at most 128 operations.
+constexpr uint32_t kLoadClients = 4;
+constexpr uint32_t kCheckRecords = 5000;
+
+// After a conflict, the peers get the same pauses as our library makes by default.
+constexpr Duration kPauseMin = std::chrono::milliseconds(2);
+constexpr Duration kPauseMax = std::chrono::milliseconds(100);
+constexpr Duration kConflictTimeMax = std::chrono::seconds(60);
+
+struct Client {
+  Session& session;
+  Executor& timers;
+  Random random;
+  uint64_t commits = 0;
+  std::vector<uint32_t> latencies_us = {};
+};
+
+asio::awaitable<absl::Status> Perform(Client& client, std::variant<Work, KeyRange> operation) {
+  if (const KeyRange* range = std::get_if<KeyRange>(&operation)) {
+    TKV_CO_ASSIGN_OR_RETURN(const Records records, co_await client.session.Scan(*range));
+    if (records.size() == range->limit) co_return absl::OkStatus();
+    co_return DataLoss("a scan has found ", records.size(), " of ", range->limit, " rows");
+  }
+  const Duration deadline = SystemClock().Now() + kConflictTimeMax;
+  for (Duration limit = kPauseMin;; limit = std::min(2 * limit, kPauseMax)) {
+    absl::Status status = co_await client.session.Commit(std::get<Work>(operation));
+    if (status.ok()) ++client.commits;
+    if (!absl::IsAborted(status) || SystemClock().Now() > deadline) co_return status;
+    const Duration pause(client.random.Between(limit.count() / 2, limit.count()));
+    co_await SleepFor(client.timers, pause);
+  }
+}
+
+// Starts an operation. `done` gets "" or the error.
+void StartOperation(Client& client, std::variant<Work, KeyRange> operation, Done done) {
+  StartCoroutine(InlineExecutor(), Perform(client, std::move(operation)),
+                 [done = std::move(done)](std::exception_ptr error, absl::Status status) mutable {
+                   if (error != nullptr) std::rethrow_exception(error);
+                   done(status.ok() ? "" : status.ToString());
+                 });
+}
+
+}  // namespace
+
+Generator::Generator(System& system)
+    : system_(system), timers_(MakeThreadExecutor({.threads = 1, .name = "pauses"})) {}
+
+absl::Status Generator::SetClients(uint32_t clients) {
+  while (sessions_.size() < clients) {
+    TKV_ASSIGN_OR_RETURN(auto session, system_.Connect());
+    sessions_.push_back(std::move(session));
+  }
+  sessions_.resize(clients);
+  return absl::OkStatus();
+}
+
+absl::Status Generator::Load(const Workload& workload) {
+  TKV_RETURN_IF_ERROR(SetClients(kLoadClients));
+  std::vector<Client> clients;
+  for (const auto& session : sessions_) clients.push_back({*session, *timers_, seeds_.Fork()});
+  const Records records = workload.InitialRecords();
+  std::atomic<size_t> next = 0;
+  const auto start = [&](uint32_t slot, Done done) {
+    const size_t first = next.fetch_add(kLoadRecords);
+    const size_t end = std::min(first + kLoadRecords, records.size());
+    const auto compute = [&records, first, end](const Values&) {
+      return Writes{.inserts = Records(records.data() + first, records.data() + end)};
+    };
+    StartOperation(clients[slot], Work{.compute = compute}, std::move(done));
+  };
+  const uint64_t calls = (records.size() + kLoadRecords - 1) / kLoadRecords;
+  const LoadResult all = RunLoad({.in_flight = kLoadClients, .calls = calls}, SystemClock(), start);
+  return all.errors == 0 ? system_.FinishLoad() : Internal(all.first_error);
+}
+
+absl::StatusOr<LoadResult> Generator::Run(const Workload& workload, RunTimes times) {
+  if (sessions_.empty()) return FailedPrecondition("there are no clients");
+  std::vector<Client> clients;
+  for (const auto& session : sessions_) clients.push_back({*session, *timers_, seeds_.Fork()});
+  const Clock& clock = SystemClock();
+  const Duration begin = clock.Now() + times.warm_up;
+  const Duration end = begin + times.measured;
+  std::atomic<bool> has_failed = false;
+  const auto start = [&](uint32_t slot, Done done) {
+    auto note = [&, slot, began = clock.Now(), done = std::move(done)](std::string error) mutable {
+      const Duration now = clock.Now();
+      if (!error.empty()) has_failed = true;
+      if (now >= begin && now < end) {
+        clients[slot].latencies_us.push_back((now - began) / std::chrono::microseconds(1));
+      }
+      done(std::move(error));
+    };
+    StartOperation(clients[slot], workload.Next(clients[slot].random), std::move(note));
+  };
+  const LoadResult all = RunLoad({.in_flight = static_cast<uint32_t>(clients.size()),
+                                  .duration = Duration::zero(),
+                                  .goes_on = [&] { return !has_failed && clock.Now() < end; }},
+                                 clock, start);
+  if (all.errors > 0) return Internal(all.first_error);
+  LoadResult result;
+  for (const Client& client : clients) {
+    commits_[&workload] += client.commits;
+    std::ranges::copy(client.latencies_us, std::back_inserter(result.latencies_us));
+  }
+  std::ranges::sort(result.latencies_us);
+  result.operations = result.latencies_us.size();
+  result.seconds = std::chrono::duration<double>(times.measured).count();
+  return result;
+}
+
+absl::Status Generator::Check(const Workload& workload) {
+  TKV_RETURN_IF_ERROR(SetClients(1));
+  const auto read = [this](Key start, Key end, const Visit& visit) -> absl::Status {
+    while (start < end) {
+      const KeyRange range = {.start = start, .end = end, .limit = kCheckRecords};
+      TKV_ASSIGN_OR_RETURN(const Records page,
+                           WaitFor(InlineExecutor(), sessions_[0]->Scan(range)));
+      for (const Record& record : page) {
+        if (record.key < start || record.key >= end) return DataLoss("a scan has left its range");
+        TKV_RETURN_IF_ERROR(visit(record));
+      }
+      start = page.empty() ? end : page.back().key + 1;
+    }
+    return absl::OkStatus();
+  };
+  return workload.Check(read, commits_[&workload]);
+}
+
+}  // namespace tinykv::bench::apps

@@ -1,0 +1,49 @@
+// Generator runs workloads on one system. Each client starts an operation when its last one has
+// ended. The clients keep their sessions between the runs, so that their caches are warm.
+//
+// Thread-safety: none. The methods block.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "common/env/executor.h"
+#include "tools/product/bench/apps/system.h"
+#include "tools/product/bench/apps/workload.h"
+#include "tools/product/bench/load.h"
+
+namespace tinykv::bench::apps {
+
+struct RunTimes {
+  Duration warm_up = {};
+  Duration measured = {};
+};
+
+class Generator {
+ public:
+  // `system` must outlive the generator, and so must all workloads.
+  explicit Generator(System& system);
+
+  // Opens or closes sessions until there are `clients`.
+  absl::Status SetClients(uint32_t clients);
+
+  absl::Status Load(const Workload& workload);
+
+  // Runs all clients, and returns the operations that have ended in the measured time. A latency
+  // includes the repetitions after conflicts. Errors: the first other error of an operation.
+  absl::StatusOr<LoadResult> Run(const Workload& workload, RunTimes times);
+
+  // Checks the data against all commits of this workload. Errors: those of Workload::Check().
+  absl::Status Check(const Workload& workload);
+
+ private:
+  System& system_;
+  const std::unique_ptr<Executor> timers_;
+  std::vector<std::unique_ptr<Session>> sessions_;
+  std::map<const Workload*, uint64_t> commits_;
+  Random seeds_{1};
+};
+
+}  // namespace tinykv::bench::apps

@@ -1,0 +1,101 @@
+// A System is a database under test. All systems store the same records, and run the same
+// transactions: read some records at once, compute in the client, and write and commit.
+//
+// All coroutines run on InlineExecutor().
+#pragma once
+
+#include <asio/awaitable.hpp>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+
+namespace tinykv::bench::apps {
+
+using Key = uint64_t;  // less than 2^63
+
+struct Record {
+  Key key = 0;
+  std::string value = {};
+};
+using Records = std::vector<Record>;
+using Values = std::map<Key, std::string>;
+
+struct Writes {
+  Records updates = {};
+  Records inserts = {};
+};
+
+// Work describes one transaction. No key occurs twice in it.
+struct Work {
+  std::vector<Key> changed = {};    // These keys are read, and then updated.
+  std::vector<Key> unchanged = {};  // These keys are only read. It is empty if `changed` is.
+  std::function<absl::StatusOr<Writes>(const Values& read)> compute = nullptr;
+
+  std::vector<Key> AllKeys() const {
+    std::vector<Key> keys = changed;
+    keys.insert(keys.end(), unchanged.begin(), unchanged.end());
+    return keys;
+  }
+};
+
+struct KeyRange {
+  Key start = 0;
+  Key end = 0;  // the first key after the range
+  uint32_t limit = 0;
+};
+
+// A Session belongs to one client. It must not outlive its System.
+//
+// Thread-safety: none.
+class Session {
+ public:
+  virtual ~Session() = default;
+
+  // Returns when a majority of the servers has synced the transaction.
+  // Errors: kAborted after a conflict; the caller may then repeat the call.
+  virtual asio::awaitable<absl::Status> Commit(const Work& work) = 0;
+
+  // Returns the first records of the range, in order.
+  virtual asio::awaitable<absl::StatusOr<Records>> Scan(KeyRange range) = 0;
+};
+
+// Thread-safety: none. The methods block.
+class System {
+ public:
+  virtual ~System() = default;
+
+  // Sets up new servers. Errors: kUnavailable if they are not ready; the caller should try again.
+  virtual absl::Status Prepare() { return absl::OkStatus(); }
+  // Does what the system's manual recommends after a load.
+  virtual absl::Status FinishLoad() { return absl::OkStatus(); }
+
+  virtual absl::StatusOr<std::unique_ptr<Session>> Connect() = 0;
+};
+
+// These functions take the addresses of all servers. For the peers, the first one is the leader.
+using Addresses = std::vector<std::string>;
+absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const Addresses& addresses);
+absl::StatusOr<std::unique_ptr<System>> OpenPostgres(const Addresses& addresses);
+absl::StatusOr<std::unique_ptr<System>> OpenMongoDb(const Addresses& addresses);
+absl::StatusOr<std::unique_ptr<System>> OpenEtcd(const Addresses& addresses);
+
+// In TinyKV and etcd, a key has 16 hexadecimal digits.
+inline std::string TextOfKey(Key key) {
+  std::string text(16, '0');
+  for (size_t i = text.size(); key != 0; key >>= 4) text[--i] = "0123456789abcdef"[key & 15];
+  return text;
+}
+inline Key KeyOfText(std::string_view text) {
+  Key key = 0;
+  for (const char digit : text) key = key << 4 | (digit <= '9' ? digit - '0' : digit - 'a' + 10);
+  return key;
+}
+
+}  // namespace tinykv::bench::apps

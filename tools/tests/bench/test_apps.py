@@ -1,0 +1,95 @@
+"""Tests the flags, the search and the report of ./tinykv bench apps, without servers."""
+
+import contextlib
+import io
+import os
+import unittest
+from unittest import mock
+
+from tinykv.console import Failure, UsageError
+from tinykv.product.bench.apps import command, delay, report, rounds
+from tinykv.product.bench.apps.job import GENERATOR, Result, Sample
+
+from ..helpers import ScratchTest
+
+
+class SearchTest(unittest.TestCase):
+    def test_a_peak_between_two_steps_is_found(self):
+        rates = {16: 5, 32: 6, 64: 8, 128: 9, 256: 7}
+        self.assertEqual(rounds.best_clients((16, 64, 256), 1024, rates.__getitem__), 128)
+
+    def test_the_search_goes_past_the_last_step_but_not_past_the_limit(self):
+        self.assertEqual(rounds.best_clients((4, 16), 1024, float), 32)
+        self.assertEqual(rounds.best_clients((4, 16, 64), 20, float), 20)
+
+    def test_one_at_a_time_needs_no_search(self):
+        self.assertEqual(rounds.best_clients((1,), 1024, self.fail), 1)
+
+
+class ReportTest(unittest.TestCase):
+    def test_won_lost_and_skipped_peers_all_have_a_line(self):
+        rates = {"tinykv": (400, 800, 900), "postgres": (100, 100, 300), "etcd": (800, 800, 1800)}
+        samples = {name: [Sample(64, rate) for rate in own] for name, own in rates.items()}
+        ours, postgres, mongodb, etcd = report.table([Result("rows", 0, samples, 1)]).split("\n")[2:]
+        self.assertEqual(ours.split(), ["tinykv", "64", "800"])
+        self.assertRegex(postgres, r"postgres +64 +100 +4\.00  at least 4: met$")
+        self.assertRegex(mongodb, r"mongodb +at least 1: not measured$")
+        self.assertRegex(etcd, r"etcd +64 +800 +0\.50  at least 3: MISSED$")
+
+    def test_a_lower_latency_is_better(self):
+        for p50_ms, verdict in ((6, "met"), (7, "MISSED")):
+            samples = {"tinykv": [Sample(1, 1, p50_ms)], "older": [Sample(1, 1, 10)]}
+            _, older = report.lines_of(Result("transfer", 1, samples, 2))
+            self.assertEqual((older["ratio"], older["verdict"]), (p50_ms / 10, verdict))
+
+    def test_a_peer_that_has_finished_nothing_is_not_beaten(self):
+        samples = {"tinykv": [Sample(1, 5)], "postgres": [Sample(1, 0)]}
+        _, postgres = report.lines_of(Result("scan", 0, samples, 1))
+        self.assertEqual(postgres["verdict"], "not measured")
+
+
+class FlagsTest(ScratchTest):
+    def setUp(self):
+        super().setUp()
+        for name in (*command.SERVERS, GENERATOR):
+            folder = self.program(name, "#!/bin/sh\necho version 1.0\n").parent
+        self.enterContext(mock.patch.dict(os.environ, PATH=str(folder)))
+        self.enterContext(mock.patch("tinykv.product.bench.postgres.PROGRAMS", self.root))
+        self.enterContext(mock.patch("resource.setrlimit"))
+        self.measure = self.enterContext(mock.patch.object(delay, "measure", return_value=(0, [])))
+        self.programs = f"--programs={folder}"
+
+    def bench(self, *words):
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            self.assertEqual(command.bench(self.workspace, [self.programs, *words]), 0)
+        return output.getvalue()
+
+    def test_bad_flags_are_refused_before_anything_starts(self):
+        for word, message in (
+            ("--only=order", "did you mean 'orders'"),
+            ("--against=mysql", "'mysql' is none of"),
+            ("--delays=0,-1", "whole number"),
+            (f"--older={self.root}", "lacks stage4-server"),
+            (f"--json={self.root}/missing/rows.json", "does not exist"),
+        ):
+            with self.subTest(word), self.assertRaisesRegex(UsageError, message):
+                self.bench(word)
+        self.measure.assert_not_called()
+
+    def test_what_is_missing_is_skipped_visibly(self):
+        output = self.bench("--only=scan,transfer")
+        for skipped in ("postgres: PATH has no postgres", "older: ", "the delay: unshare"):
+            self.assertEqual(output.count(f"skipped {skipped}"), 2)  # at once, and in the report
+
+    def test_what_is_named_must_exist(self):
+        self.program("mongod", "#!/bin/sh\necho db version v7.0.1\n")
+        with self.assertRaisesRegex(Failure, "no mongod of version 8"):
+            self.bench("--only=row", "--against=mongodb")
+        with self.assertRaisesRegex(Failure, "--delays: unshare is missing"):
+            self.bench("--delays=1")
+
+    def test_the_loads_run_once(self):
+        with mock.patch.object(delay, "obstacle", return_value=""):
+            self.bench("--only=row,loads", "--against=none")
+        runs = [(call.args[0].rows, call.args[2]) for call in self.measure.call_args_list]
+        self.assertEqual(runs, [(["row", "loads"], 0), (["row"], 1)])

@@ -1,0 +1,131 @@
+"""Runs ./tinykv bench apps with real servers and little data."""
+
+import contextlib
+import io
+import json
+import shutil
+import unittest
+
+from tinykv.console import Failure
+from tinykv.process import output_of
+from tinykv.product.bench import transactions
+from tinykv.product.bench.apps import command, delay, peers
+from tinykv.product.bench.apps.job import GENERATOR, Job
+from tinykv.product.bench.apps.subjects import Generated
+
+from ..bad_day.cluster import BIN
+from ..helpers import ScratchTest
+
+JOB = Job(
+    rows=(),
+    generator=BIN / GENERATOR,
+    programs=BIN,
+    others={},
+    client_go=(),
+    seconds=1,
+    rounds=1,
+    clients_max=4,
+    keys=1000,
+    warehouses=1,
+    records=1000,
+)
+
+# These are the numbers of the tables in tools/product/bench/apps/orders.cc.
+WAREHOUSE, DISTRICT, CUSTOMER, ITEM, STOCK, ORDER, NEW_ORDER, LINE, HISTORY = range(1, 10)
+
+
+@unittest.skipUnless((BIN / GENERATOR).exists(), "needs ./tinykv build")
+class ServersTest(ScratchTest):
+    def setUp(self):
+        super().setUp()
+        self.enterContext(contextlib.redirect_stdout(io.StringIO()))
+        self.stack = self.enterContext(contextlib.ExitStack())
+
+    def exercise(self, system, servers):
+        """Runs all workloads briefly, with conflicts, and checks their data."""
+        subject = Generated(JOB, system, servers, self.root, self.stack)
+        for workload in ("rows", "orders"):
+            subject.load(workload)
+            subject.measure(workload, JOB.clients_max, 0.1, ())
+            subject.check(workload)
+        subject.measure("scans", 1, 0.01, ())
+        return subject
+
+
+class CheckTest(ServersTest):
+    def ctl(self, *words):
+        return output_of([BIN / "tinykv-ctl", "--address", self.address, *words])
+
+    def first_record(self, table):
+        output = self.ctl("--json", "scan", f"{table:02x}", "--prefix", "--limit=1")
+        lines = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
+        return (lines[0]["key"], lines[0]["value"]) if lines and "key" in lines[0] else None
+
+    def test_each_kind_of_damage_is_found(self):
+        store = transactions.start_one_store(BIN / "stage4-server", self.root, self.stack)
+        self.address = str(store.address)
+        subject = self.exercise("tinykv", peers.Servers([self.address], store.pids))
+        for _ in range(100):  # A busy machine may need more time for an order and a payment.
+            if self.first_record(ORDER) and self.first_record(HISTORY):
+                break
+            subject.measure("orders", 1, 0.1, ())
+        for table, damaged, message in (
+            (WAREHOUSE, "1,", "1: a warehouse has the payments of its districts"),
+            (DISTRICT, None, '"[1-9]: '),
+            (CUSTOMER, "1,", "a customer has paid"),
+            (ITEM, None, "were loaded, but"),
+            (STOCK, "50,-1,", "a stock has sold"),
+            (STOCK, "junk", "invalid value"),
+            (ORDER, "1,99,", "4: orders have all their lines"),
+            (NEW_ORDER, None, "2: a district knows its last new order|3: new orders have no gaps"),
+            (LINE, None, "4: orders have all their lines"),
+            (HISTORY, None, "8: a warehouse has the payments of its history"),
+            (0, "1000000,", "updates, but [0-9]+ were committed"),
+            (0, None, "999 rows instead of 1000"),
+        ):
+            key, value = self.first_record(table)
+            self.ctl(*(["delete", key] if damaged is None else ["put", key, damaged]))
+            with self.subTest(table=table), self.assertRaisesRegex(Failure, message):
+                subject.check("orders" if table else "rows")
+            self.ctl("put", key, value)
+        subject.check("orders")
+        subject.check("rows")
+        # A generator that has committed nothing must notice the orders, although they are consistent.
+        other = Generated(JOB, "tinykv", peers.Servers([self.address], []), self.root, self.stack)
+        with self.assertRaisesRegex(Failure, ": 0 orders and payments were committed, but"):
+            other.check("orders")
+
+
+class PeersTest(ServersTest):
+    def run_peer(self, name):
+        if shutil.which(peers.PROGRAMS[name]) is None:
+            self.skipTest(f"PATH has no {peers.PROGRAMS[name]}")
+        try:
+            program = peers.find(name)
+        except Failure as failure:
+            self.skipTest(str(failure))
+        subject = self.exercise(name, peers.start(name, program, self.root, self.stack, 4))
+        with self.assertRaisesRegex(Failure, "etcd: .*updates, but|duplicate key"):
+            subject.load("rows")  # etcd overwrites the rows, and the others must report the error.
+            subject.check("rows")
+
+    def test_postgres(self):
+        self.run_peer("postgres")
+
+    def test_mongodb(self):
+        self.run_peer("mongodb")
+
+    def test_etcd(self):
+        self.run_peer("etcd")
+
+
+class CommandTest(ServersTest):
+    def test_two_builds_are_compared_and_nothing_is_left(self):
+        delay_ms = 0 if delay.obstacle() else 1  # The command fails unless packets are delayed.
+        file = self.root / "rows.json"
+        words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", f"--delays={delay_ms}"]
+        self.assertEqual(command.bench(self.workspace, [*words, "--only=transfer", "--rounds=1"]), 0)
+        ours, older = json.loads(file.read_text())["rows"]
+        self.assertEqual((ours["regions"], ours["delay_ms"]), (2, delay_ms))
+        self.assertEqual(older["ratio"], ours["p50_ms"] / older["p50_ms"])
+        self.assertEqual(list(self.workspace.state.iterdir()), [])

@@ -1,0 +1,1 @@
+"""./tinykv bench apps: measures what applications do, next to other databases."""

@@ -1,0 +1,151 @@
+"""Finds and starts the other databases. Each syncs a commit on a majority before it answers."""
+
+from __future__ import annotations
+
+import shutil
+import socket
+import subprocess
+from contextlib import ExitStack
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from ....cluster import server
+from ....console import Failure
+from ....process import output_of, version_of
+from ...clients.arena import wait_for
+from .. import etcd, postgres
+from ..cluster import NODES, end, free_addresses
+from .job import ETCD, MONGODB, POSTGRES
+
+PROGRAMS = {POSTGRES: "postgres", MONGODB: "mongod", ETCD: "etcd"}
+VERSIONS_MIN = {POSTGRES: 14, MONGODB: 8, ETCD: 3}
+PACKAGES = {POSTGRES: "postgresql", MONGODB: "mongodb", ETCD: "etcd"}
+
+# These follow the manual's chapters "Server Configuration" and "WAL Configuration". The data fits
+# into the buffers, and a run causes no checkpoint.
+POSTGRES_SETTINGS = {
+    "fsync": "on",
+    "synchronous_commit": "on",
+    "shared_buffers": "1GB",
+    "max_wal_size": "8GB",
+    "checkpoint_timeout": "30min",
+    "wal_keep_size": "1GB",
+    # Each statement is planned once, and uses the index.
+    "plan_cache_mode": "force_generic_plan",
+    "random_page_cost": "1.1",
+    "enable_seqscan": "off",
+    "enable_bitmapscan": "off",
+    "jit": "off",
+    "unix_socket_directories": "",
+}
+SPARE_CONNECTIONS = 20
+
+# The production notes ask for a smaller cache if servers share a machine. Diagnostics, the log of
+# slow operations and compression would only cost processor time.
+MONGODB_FLAGS = (
+    "--replSet=bench",
+    "--wiredTigerCacheSizeGB=1",
+    "--oplogSize=2048",
+    "--networkMessageCompressors=disabled",
+    "--setParameter=diagnosticDataCollectionEnabled=false",
+    "--slowms=60000",
+    "--quiet",
+    "--nounixsocket",
+)
+# The manual's page on TCMalloc recommends this.
+PROCESSOR_CACHES = ("env", "GLIBC_TUNABLES=glibc.pthread.rseq=0")
+
+
+@dataclass(frozen=True)
+class Servers:
+    """The running servers of a system. The first address is that of the leader."""
+
+    addresses: list[str]
+    pids: list[int]
+
+
+def find(name: str) -> Path:
+    """Returns the server of a peer, preferably from $PATH. Errors: Failure with the remedy."""
+    found: str | Path | None = shutil.which(PROGRAMS[name])
+    if found is None and name == ETCD:
+        return etcd.install()
+    if found is None and name == POSTGRES and (folders := postgres.installed(postgres.PROGRAMS)):
+        found = folders[-1] / PROGRAMS[name]
+    if found is None or version_of(found, "--version") < (VERSIONS_MIN[name],):
+        raise Failure(
+            f"PATH has no {PROGRAMS[name]} of version {VERSIONS_MIN[name]} or later; install it, "
+            f"for example conda-forge's package {PACKAGES[name]}"
+        )
+    return Path(found).resolve()
+
+
+def start(name: str, program: Path, folder: Path, stack: ExitStack, clients: int) -> Servers:
+    """Starts three servers of a peer in `folder`. `stack` ends them."""
+    if name == POSTGRES:
+        return start_postgres(program, folder, stack, clients, NODES)
+    return (start_mongodb if name == MONGODB else start_etcd)(program, folder, stack)
+
+
+def start_postgres(
+    program: Path, folder: Path, stack: ExitStack, clients: int, count: int
+) -> Servers:
+    """Starts a primary and `count` - 1 standbys."""
+    addresses = free_addresses(count)
+    folders = [folder / f"postgres-{number}" for number in range(1, count + 1)]
+    postgres.create(program.parent, folders[0])
+    for standby in folders[1:]:
+        output_of(["cp", "-a", folders[0], standby])
+        (standby / "data" / "standby.signal").touch()
+    shared = {
+        **POSTGRES_SETTINGS,
+        "max_connections": str(clients + SPARE_CONNECTIONS),
+        "synchronous_standby_names": "ANY 1 (*)" if count > 1 else "",
+        "primary_conninfo": f"host={addresses[0].host} port={addresses[0].port} user=postgres",
+    }
+    pids = []
+    for address, home in zip(addresses, folders, strict=True):
+        settings = {**shared, "listen_addresses": address.host, "port": str(address.port)}
+        watch = partial(stack.callback, postgres.end)
+        pids.append(postgres.serve(program.parent, home, settings, watch).pid)
+    return Servers(list(map(str, addresses)), pids)
+
+
+def start_mongodb(program: Path, folder: Path, stack: ExitStack) -> Servers:
+    """Starts the members of a replica set, and waits until they listen. app-bench initiates it."""
+    addresses = free_addresses(NODES)
+    children: list[subprocess.Popen[bytes]] = []
+    plans = []
+    prefix = PROCESSOR_CACHES if allows_processor_caches() else ()
+    for number, address in enumerate(addresses, 1):
+        data = folder / f"mongodb-{number}"
+        data.mkdir()
+        flags = [f"--dbpath={data}", f"--bind_ip={address.host}", f"--port={address.port}"]
+        log = data.with_suffix(".log")
+        plans.append(server.Plan(program, [*flags, *MONGODB_FLAGS], address, log, prefix=prefix))
+        children.append(server.spawn(plans[-1]))
+        stack.callback(end, children[-1])
+    for plan, child in zip(plans, children, strict=True):
+        wait_for("MongoDB listens", partial(listens, plan, child))
+    return Servers(list(map(str, addresses)), [child.pid for child in children])
+
+
+def allows_processor_caches() -> bool:
+    """Returns whether MongoDB supports its allocator's per-CPU caches on this kernel."""
+    return version_of("uname", "-r") < (6, 19)  # See MongoDB's issue SERVER-121912.
+
+
+def listens(plan: server.Plan, child: subprocess.Popen[bytes]) -> bool:
+    """Returns whether a server accepts connections. Errors: Failure if it has ended."""
+    if child.poll() is not None:
+        raise server.ended(plan, child, 0)
+    with socket.socket() as probe:
+        return probe.connect_ex((plan.status_address.host, plan.status_address.port)) == 0
+
+
+def start_etcd(program: Path, folder: Path, stack: ExitStack) -> Servers:
+    """Starts three servers of etcd, and waits for their leader."""
+    nodes = etcd.start(program, folder, free_addresses(2 * NODES), partial(stack.callback, end))
+    leader = etcd.wait_for_leader(nodes)
+    nodes.sort(key=lambda node: node.number != leader)
+    return Servers([str(node.client) for node in nodes], [node.child.pid for node in nodes])

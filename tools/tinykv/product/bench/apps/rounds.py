@@ -1,0 +1,147 @@
+"""Starts the systems of each row, and measures them in turn."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import ExitStack
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from ....cluster import plans
+from ....console import Step, say
+from ...clients.arena import Arena
+from .. import scale, transactions
+from ..cluster import temporary_folder
+from . import peers
+from .job import FIRST_LOAD, OLDER, OURS, PEERS, POSTGRES, ROWS, Job, Result, Sample
+from .subjects import Accounts, Generated, Subject, Transfers
+
+LOADS = 10
+LOAD_FLAGS = ("--memory-bytes", "400MiB")  # The data must outgrow the memory.
+
+
+def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float]) -> int:
+    """Tries each number of clients, and then half and twice the best. Returns the fastest."""
+    steps = sorted({min(clients, most) for clients in ladder})
+    if len(steps) == 1:
+        return steps[0]
+    rates = {clients: rate(clients) for clients in steps}
+    best = max(rates, key=rates.__getitem__)
+    for clients in (max(1, best // 2), min(2 * best, most)):
+        if clients not in rates:
+            rates[clients] = rate(clients)
+    return max(rates, key=rates.__getitem__)
+
+
+@dataclass(frozen=True)
+class Rounds:
+    """Measures the rows of a job in the network of this process."""
+
+    job: Job
+    state: Path  # The data is in temporary folders below it.
+    delay_ms: int = 0
+    relay: Sequence[int] = ()  # has the process that delays the packets, if there is one
+
+    def run(self) -> list[Result]:
+        """Returns the results of all rows. Leaves no server and no data."""
+        results = []
+        for names, measure in (
+            (("row", "rows", "orders"), self._clusters),
+            (("transfer", "accounts"), self._versions),
+            (("scan",), self._single_servers),
+            (("loads",), self._loads),
+        ):
+            if wanted := [name for name in names if name in self.job.rows]:
+                with ExitStack() as stack:
+                    results += measure(wanted, temporary_folder(self.state, stack), stack)
+        return results
+
+    def _clusters(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
+        job = self.job
+        with Step(f"starting {OURS}"):
+            arena = Arena(job.programs, "txn", folder, stack)
+            servers = peers.Servers(arena.stores, arena.pids)
+            subjects = {OURS: Generated(job, OURS, servers, folder, stack)}
+        for peer in (peer for peer in PEERS if peer in job.others):
+            with Step(f"starting {peer}"):
+                servers = peers.start(peer, job.others[peer], folder, stack, job.clients_max)
+                subjects[peer] = Generated(job, peer, servers, folder, stack)
+        return self._rows(names, subjects, lambda: len(arena.regions()))
+
+    def _versions(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
+        builds = {OURS: self.job.programs}
+        if OLDER in self.job.others:
+            builds[OLDER] = self.job.others[OLDER]
+        arenas = {}
+        for build, programs in builds.items():
+            with Step(f"starting {build}"):
+                arenas[build] = Arena(programs, "txn", folder / build, stack)
+
+        def subject(name: str, build: str) -> Subject:
+            if name == "accounts":
+                return Accounts(self.job, arenas[build])
+            return Transfers(builds[build], arenas[build], stack)
+
+        results = []
+        for name in names:
+            subjects = {build: subject(name, build) for build in builds}
+            results += self._rows([name], subjects, lambda: len(arenas[OURS].regions()))
+        return results
+
+    def _single_servers(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
+        job = self.job
+        store = transactions.start_one_store(job.programs / plans.SERVERS[4], folder, stack)
+        servers = peers.Servers([str(store.address)], list(store.pids))
+        subjects = {OURS: Generated(job, OURS, servers, folder, stack)}
+        if program := job.others.get(POSTGRES):
+            with Step(f"starting one server of {POSTGRES}"):
+                servers = peers.start_postgres(program, folder, stack, job.clients_max, 1)
+                subjects[POSTGRES] = Generated(job, POSTGRES, servers, folder, stack)
+        return self._rows(names, subjects, lambda: 1)
+
+    def _loads(self, names: list[str], folder: Path, _stack: ExitStack) -> list[Result]:
+        server = self.job.programs / plans.SERVERS[4]
+        loads = scale.measure_loads(server, folder, LOAD_FLAGS, LOADS, self.job.records)
+        say(scale.loads_table(loads))
+        rates = [load.records_per_second for load in loads]
+        samples = {OURS: [Sample(1, min(rates))], FIRST_LOAD: [Sample(1, rates[0])]}
+        return [Result(names[0], self.delay_ms, samples, loads[-1].regions)]
+
+    def _rows(
+        self, names: list[str], subjects: Mapping[str, Subject], regions: Callable[[], int]
+    ) -> list[Result]:
+        """Loads the data of each workload, measures its rows, and checks the data."""
+        results = []
+        for workload in dict.fromkeys(ROWS[name].workload for name in names):
+            own = [name for name in names if ROWS[name].workload == workload]
+            with Step(f"loading the data of {own[0]}"):
+                for subject in subjects.values():
+                    subject.load(workload)
+            for name in own:
+                with Step(f"measuring {name}") as step:
+                    samples = self._samples(name, subjects)
+                    rates = (f"{key} {one[-1].ops_per_second:,.0f}/s" for key, one in samples.items())
+                    step.result(", ".join(rates))
+                results.append(Result(name, self.delay_ms, samples, regions()))
+            with Step(f"checking the data of {own[0]}") as step:
+                for subject in subjects.values():
+                    subject.check(workload)
+                step.result("consistent")
+        return results
+
+    def _samples(self, name: str, subjects: Mapping[str, Subject]) -> dict[str, list[Sample]]:
+        row, job = ROWS[name], self.job
+
+        def rate(subject: Subject, clients: int) -> float:
+            return subject.measure(row.workload, clients, job.seconds / 2, ()).ops_per_second
+
+        best = {
+            key: best_clients(row.clients, job.clients_max, partial(rate, subject))
+            for key, subject in subjects.items()
+        }
+        samples: dict[str, list[Sample]] = {key: [] for key in subjects}
+        for _ in range(job.rounds):
+            for key, one in subjects.items():
+                samples[key].append(one.measure(row.workload, best[key], job.seconds, self.relay))
+        return samples

@@ -1,0 +1,195 @@
+"""Puts a load on one running system, and measures its speed and its processor time."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import json
+import statistics
+import subprocess
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from ....console import Failure
+from ...clients.arena import CTL, WAIT_SECONDS_MAX, Arena
+from ...clients.driver import CallFailed, Driver
+from ..usage import family_seconds
+from .job import Job, Sample
+from .peers import Servers
+
+# With many clients, the first operations take long to end.
+WARM_UP_MS = 200
+CLIENTS_PER_WARM_UP_MS = 2
+
+PREPARE_POLL_SECONDS = 0.25
+LOAD_SECONDS_MAX = 1200.0
+
+
+class Subject:
+    """A system with its load generator."""
+
+    def __init__(self, generator: int, servers: Sequence[int]) -> None:
+        """Takes the ids of the processes."""
+        self._generator = generator
+        self._servers = servers
+
+    def measure(self, workload: str, clients: int, seconds: float, relay: Sequence[int]) -> Sample:
+        """Runs a workload. `relay` has the process that delays the packets, if there is one."""
+        self._connect(clients)
+        groups = ([self._generator], self._servers, relay)
+        before = [family_seconds(pids) for pids in groups]
+        begin = time.monotonic()
+        sample = self._run(workload, clients, seconds)
+        elapsed = time.monotonic() - begin
+        generator, servers, delay = (
+            (family_seconds(pids) - used) / elapsed
+            for pids, used in zip(groups, before, strict=True)
+        )
+        return replace(sample, generator_cores=generator, server_cores=servers, delay_cores=delay)
+
+    def load(self, workload: str) -> None:
+        """Writes the data that a workload needs."""
+
+    def check(self, workload: str) -> None:
+        """Errors: Failure if the data is not what the commits of a workload must have left."""
+
+    def _connect(self, clients: int) -> None:
+        pass
+
+    def _run(self, workload: str, clients: int, seconds: float) -> Sample:
+        raise NotImplementedError
+
+
+class Generated(Subject):
+    """A system under the load of app-bench."""
+
+    def __init__(
+        self, job: Job, system: str, servers: Servers, folder: Path, stack: contextlib.ExitStack
+    ) -> None:
+        """Starts the generator, and returns when the servers are ready."""
+        sizes = [f"--rows={job.keys}", f"--warehouses={job.warehouses}"]
+        command: list[str | Path] = [job.generator, "generate", system, *servers.addresses, *sizes]
+        self._system = system
+        self._driver = Driver(command, folder / f"generator-{system}.log")
+        stack.callback(self._driver.kill)
+        super().__init__(self._driver.pid, servers.pids)
+        self._driver.receive()
+        deadline = time.monotonic() + WAIT_SECONDS_MAX
+        while (answer := self._ask("prepare")) != ["ready"]:
+            if time.monotonic() > deadline:
+                raise Failure(f"{system} is not ready: {' '.join(answer)}")
+            time.sleep(PREPARE_POLL_SECONDS)
+
+    def load(self, workload: str) -> None:
+        self._ask("load", workload, seconds=LOAD_SECONDS_MAX)
+
+    def check(self, workload: str) -> None:
+        self._ask("check", workload, seconds=LOAD_SECONDS_MAX)
+
+    def _connect(self, clients: int) -> None:
+        self._ask("clients", clients)
+
+    def _run(self, workload: str, clients: int, seconds: float) -> Sample:
+        warm_up_ms = WARM_UP_MS + clients // CLIENTS_PER_WARM_UP_MS
+        words = ("run", workload, warm_up_ms, round(1000 * seconds))
+        return Sample(clients, *map(float, self._ask(*words, seconds=seconds + WAIT_SECONDS_MAX)))
+
+    def _ask(self, *words: object, seconds: float = WAIT_SECONDS_MAX) -> list[str]:
+        self._driver.send(*words)
+        try:
+            return self._driver.receive(seconds)
+        except CallFailed as failure:
+            raise Failure(f"{self._system}: {failure}") from None
+
+
+class Accounts(Subject):
+    """A cluster under the load of ./tinykv bench contention, which also checks the sum."""
+
+    ACCOUNTS = 8
+
+    def __init__(self, job: Job, arena: Arena) -> None:
+        self._driver = arena.connect(job.client_go)
+        super().__init__(self._driver.pid, arena.pids)
+
+    def load(self, workload: str) -> None:
+        self._run(workload, 1, 1)  # This also opens the connections.
+
+    def _run(self, workload: str, clients: int, seconds: float) -> Sample:
+        [text] = self._driver("contend", "pessimistic", clients, self.ACCOUNTS, round(seconds))
+        answer = json.loads(text)
+        return Sample(clients, answer["ops_per_second"], answer["p50_ms"])
+
+
+class Transfers(Subject):
+    """Moves money from one region to another, in a session of tinykv-ctl.
+
+    The library decides how to commit, so an older TinyKV must be measured with its own. Each build
+    has it in tinykv-ctl, which leaves its options at their defaults.
+    """
+
+    ACCOUNTS = 200  # in each region
+    BOUNDARY = "b"
+
+    def __init__(self, programs: Path, arena: Arena, stack: contextlib.ExitStack) -> None:
+        self._arena = arena
+        self._pairs = [(f"a/{n:04}", f"{self.BOUNDARY}/{n:04}") for n in range(self.ACCOUNTS)]
+        self._next = itertools.cycle(self._pairs)
+        self._commits = 0
+        command: list[str | Path] = [programs / CTL, "--address", ",".join(arena.stores), "txn"]
+        pipe = subprocess.PIPE
+        self._child = stack.enter_context(
+            subprocess.Popen(command, stdin=pipe, stdout=pipe, stderr=subprocess.STDOUT)
+        )
+        stack.callback(self._child.kill)
+        super().__init__(self._child.pid, arena.pids)
+
+    def load(self, workload: str) -> None:
+        self._arena.split(self.BOUNDARY)
+        self._send(["begin"], "began")
+        puts = [f"put {key} 0" for pair in self._pairs for key in pair]
+        self._send([*puts, "commit"], "committed")
+        self._balances([key for pair in self._pairs for key in pair])  # This waits for the locks.
+        self._send(["rollback"], "rolled")
+
+    def check(self, workload: str) -> None:
+        if self.BOUNDARY not in [region["start"] for region in self._arena.regions()]:
+            raise Failure("the regions of the transfers have merged; use fewer --seconds")
+        balances = self._balances([key for pair in self._pairs for key in pair])
+        self._send(["rollback"], "rolled")
+        paid, received = -sum(balances[::2]), sum(balances[1::2])
+        if not paid == received == self._commits:
+            raise Failure(f"{self._commits} transfers have paid {paid}, and {received} has arrived")
+
+    def _run(self, workload: str, clients: int, seconds: float) -> Sample:
+        begin = time.monotonic() + WARM_UP_MS / 1000
+        latencies = []
+        while (began := time.monotonic()) < begin + seconds or len(latencies) < 2:
+            source, target = next(self._next)
+            first, second = self._balances([source, target])
+            puts = [f"put {source} {first - 1}", f"put {target} {second + 1}"]
+            self._send([*puts, "commit"], "committed")
+            self._commits += 1
+            if began >= begin:
+                latencies.append(1000 * (time.monotonic() - began))
+        percentiles = statistics.quantiles(latencies, n=100, method="inclusive")
+        return Sample(1, 1000 / statistics.mean(latencies), percentiles[49], percentiles[98])
+
+    def _balances(self, keys: Sequence[str]) -> list[int]:
+        """Begins a transaction, and reads one key after the other."""
+        self._send(["begin", *(f"get {key}" for key in keys)], "began")
+        return [int(self._answer(tuple("-0123456789"))) for _ in keys]
+
+    def _send(self, lines: Sequence[str], expected: str) -> None:
+        assert self._child.stdin is not None
+        self._child.stdin.write("".join(f"{line}\n" for line in lines).encode())
+        self._child.stdin.flush()
+        self._answer(expected)
+
+    def _answer(self, beginning: str | tuple[str, ...]) -> str:
+        assert self._child.stdout is not None
+        line: str = self._child.stdout.readline().decode(errors="replace")
+        if not line.startswith(beginning):
+            raise Failure(f"a transfer has failed: {line.strip() or f'{CTL} has ended'}")
+        return line
