@@ -82,8 +82,8 @@ class FlagsTest(ScratchTest):
             self.assertEqual(output.count(f"skipped {skipped}"), 2)  # at once, and in the report
 
     def test_what_is_named_must_exist(self):
-        self.program("mongod", "#!/bin/sh\necho db version v7.0.1\n")
-        with self.assertRaisesRegex(Failure, "no mongod of version 8"):
+        self.program("mongod", "#!/bin/sh\necho db version v6.0.1\n")
+        with self.assertRaisesRegex(Failure, "no mongod of version 7"):
             self.bench("--only=row", "--against=mongodb")
         with self.assertRaisesRegex(Failure, "--delays: unshare is missing"):
             self.bench("--delays=1")

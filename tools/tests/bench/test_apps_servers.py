@@ -71,7 +71,7 @@ class CheckTest(ServersTest):
             subject.measure("orders", 1, 0.1, ())
         for table, damaged, message in (
             (WAREHOUSE, "1,", "1: a warehouse has the payments of its districts"),
-            (DISTRICT, None, '"[1-9]: '),
+            (DISTRICT, "0,-1,0,", "1: a warehouse has|2: a district knows"),
             (CUSTOMER, "1,", "a customer has paid"),
             (ITEM, None, "were loaded, but"),
             (STOCK, "50,-1,", "a stock has sold"),
@@ -105,8 +105,8 @@ class PeersTest(ServersTest):
         except Failure as failure:
             self.skipTest(str(failure))
         subject = self.exercise(name, peers.start(name, program, self.root, self.stack, 4))
-        with self.assertRaisesRegex(Failure, "etcd: .*updates, but|duplicate key"):
-            subject.load("rows")  # etcd overwrites the rows, and the others must report the error.
+        with self.assertRaisesRegex(Failure, "updates, but|duplicate key"):
+            subject.load("rows")  # A peer either refuses this, or overwrites the rows.
             subject.check("rows")
 
     def test_postgres(self):

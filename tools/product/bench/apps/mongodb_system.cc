@@ -17,6 +17,7 @@ constexpr uint32_t kOpMsg = 2013;
 constexpr size_t kMongoHeaderBytes = 5 * 4 + 1;
 constexpr char kUuidSubtype = 4;
 constexpr int64_t kWriteConflict = 112;
+constexpr int64_t kBulkWriteWireVersion = 25;  // MongoDB 8.0
 constexpr char kDatabase[] = "bench";
 constexpr char kCollection[] = "records";
 
@@ -59,17 +60,21 @@ Bson FindCommand(const std::vector<Key>& keys) {
   return command.Document("filter", Bson().Document("_id", Bson().Array("$in", list)));
 }
 
-Bson UpdateCommand(const Records& records) {
+// Returns one command, in which inserts are upserts.
+Bson UpdateCommand(const Writes& writes) {
   Bson updates;
-  for (const Record& record : records) {
-    updates.Push(Bson()
-                     .Document("q", Bson().Int("_id", record.key))
-                     .Document("u", Bson().Document("$set", Bson().Bytes("value", record.value))));
+  for (const Records* records : {&writes.updates, &writes.inserts}) {
+    for (const Record& record : *records) {
+      updates.Push(Bson()
+                       .Document("q", Bson().Int("_id", record.key))
+                       .Document("u", Bson().Document("$set", Bson().Bytes("value", record.value)))
+                       .Bool("upsert", records == &writes.inserts));
+    }
   }
   return Bson().Text("update", kCollection).Array("updates", updates).Text("$db", kDatabase);
 }
 
-// Returns updates and inserts as one command, which needs MongoDB 8.
+// Returns one command with real inserts.
 Bson BulkWriteCommand(const Writes& writes) {
   Bson operations;
   for (const Record& record : writes.updates) {
@@ -126,7 +131,8 @@ Bson InitiateCommand(const Addresses& addresses) {
 class MongoSession final : public Session {
  public:
   // `number` must differ from that of all other sessions.
-  MongoSession(Socket socket, uint64_t number) : socket_(std::move(socket)) {
+  MongoSession(Socket socket, uint64_t number, bool has_bulk_write)
+      : socket_(std::move(socket)), has_bulk_write_(has_bulk_write) {
     id_.Bytes("id", TextOfKey(number), kUuidSubtype);
   }
 
@@ -141,7 +147,8 @@ class MongoSession final : public Session {
       for (Record& record : records) values[record.key] = std::move(record.value);
     }
     TKV_CO_ASSIGN_OR_RETURN(const Writes writes, work.compute(values));
-    Bson write = writes.inserts.empty() ? UpdateCommand(writes.updates) : BulkWriteCommand(writes);
+    Bson write = has_bulk_write_ && !writes.inserts.empty() ? BulkWriteCommand(writes)
+                                                            : UpdateCommand(writes);
     absl::StatusOr<Reply> reply = co_await RunInTransaction(std::move(write));
     if (reply.ok()) reply = co_await RunInTransaction(CommitCommand());
     co_return reply.status();
@@ -184,6 +191,7 @@ class MongoSession final : public Session {
   }
 
   Socket socket_;
+  const bool has_bulk_write_;
   Bson id_;
   uint32_t requests_ = 0;
   uint64_t transaction_ = 0;
@@ -201,10 +209,11 @@ class MongoSystem final : public System {
     if (!is_initiated_)
       TKV_RETURN_IF_ERROR(Ask(addresses_[0], InitiateCommand(addresses_)).status());
     is_initiated_ = true;
+    const Bson hello = Bson().Int("hello", 1).Text("$db", "admin");
+    TKV_ASSIGN_OR_RETURN(wire_version_, Ask(addresses_[0], hello, "maxWireVersion"));
     for (const std::string& address : addresses_) {
       const char* role = address == addresses_[0] ? "isWritablePrimary" : "secondary";
-      TKV_ASSIGN_OR_RETURN(const int64_t has_role,
-                           Ask(address, Bson().Int("hello", 1).Text("$db", "admin"), role));
+      TKV_ASSIGN_OR_RETURN(const int64_t has_role, Ask(address, hello, role));
       if (has_role == 0) return Unavailable(address, " has not joined the replica set");
     }
     const Bson create = Bson()
@@ -216,7 +225,8 @@ class MongoSystem final : public System {
 
   absl::StatusOr<std::unique_ptr<Session>> Connect() override {
     TKV_ASSIGN_OR_RETURN(Socket socket, Socket::Connect(addresses_[0]));
-    return std::make_unique<MongoSession>(std::move(socket), ++sessions_);
+    return std::make_unique<MongoSession>(std::move(socket), ++sessions_,
+                                          wire_version_ >= kBulkWriteWireVersion);
   }
 
  private:
@@ -224,13 +234,14 @@ class MongoSystem final : public System {
   static absl::StatusOr<int64_t> Ask(const std::string& address, const Bson& command,
                                      std::string_view field = "ok") {
     TKV_ASSIGN_OR_RETURN(Socket socket, Socket::Connect(address));
-    MongoSession session(std::move(socket), 0);
+    MongoSession session(std::move(socket), 0, /*has_bulk_write=*/false);
     TKV_ASSIGN_OR_RETURN(const Reply reply, WaitFor(InlineExecutor(), session.Run(command)));
     return FieldOf(reply, field).Number();
   }
 
   const Addresses addresses_;
   bool is_initiated_ = false;
+  int64_t wire_version_ = 0;
   uint64_t sessions_ = 0;
 };
 

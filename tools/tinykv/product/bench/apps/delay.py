@@ -36,7 +36,7 @@ SETUP = f"""
 PATH=$PATH:/usr/sbin:/sbin
 ip link set lo up
 ip tuntap add dev {DEVICE} mode tun
-ip link set {DEVICE} mtu 65535 txqueuelen 65536 up
+ip link set {DEVICE} mtu 65535 txqueuelen 10000 up
 settings=/proc/sys/net/ipv4/conf
 echo 1 > $settings/{DEVICE}/route_localnet
 echo 1 > $settings/{DEVICE}/accept_local

@@ -19,7 +19,7 @@ from ..cluster import NODES, end, free_addresses
 from .job import ETCD, MONGODB, POSTGRES
 
 PROGRAMS = {POSTGRES: "postgres", MONGODB: "mongod", ETCD: "etcd"}
-VERSIONS_MIN = {POSTGRES: 14, MONGODB: 8, ETCD: 3}
+VERSIONS_MIN = {POSTGRES: 14, MONGODB: 7, ETCD: 3}
 PACKAGES = {POSTGRES: "postgresql", MONGODB: "mongodb", ETCD: "etcd"}
 
 # These follow the manual's chapters "Server Configuration" and "WAL Configuration". The data fits
@@ -39,7 +39,7 @@ POSTGRES_SETTINGS = {
     "jit": "off",
     "unix_socket_directories": "",
 }
-SPARE_CONNECTIONS = 20
+SPARE_CONNECTIONS = 100  # A standby needs at least as many as initdb has chosen.
 
 # The production notes ask for a smaller cache if servers share a machine. Diagnostics, the log of
 # slow operations and compression would only cost processor time.

@@ -129,7 +129,7 @@ class Transfers(Subject):
     has it in tinykv-ctl, which leaves its options at their defaults.
     """
 
-    ACCOUNTS = 200  # in each region
+    ACCOUNTS = 50  # in each region
     BOUNDARY = "b"
 
     def __init__(self, programs: Path, arena: Arena, stack: contextlib.ExitStack) -> None:
