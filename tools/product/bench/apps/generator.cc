@@ -18,12 +18,12 @@ constexpr uint32_t kCheckRecords = 5000;
 // After a conflict, the peers get the same pauses as our library makes by default.
 constexpr Duration kPauseMin = std::chrono::milliseconds(2);
 constexpr Duration kPauseMax = std::chrono::milliseconds(100);
-constexpr Duration kConflictTimeMax = std::chrono::seconds(60);
 
 struct Client {
   Session& session;
   Executor& timers;
   Random random;
+  Duration end = {};  // After this time, a conflict ends a transaction.
   uint64_t commits = 0;
   std::vector<uint32_t> latencies_us = {};
 };
@@ -34,22 +34,21 @@ asio::awaitable<absl::Status> Perform(Client& client, std::variant<Work, KeyRang
     if (records.size() == range->limit) co_return absl::OkStatus();
     co_return DataLoss("a scan has found ", records.size(), " of ", range->limit, " rows");
   }
-  const Duration deadline = SystemClock().Now() + kConflictTimeMax;
   for (Duration limit = kPauseMin;; limit = std::min(2 * limit, kPauseMax)) {
     absl::Status status = co_await client.session.Commit(std::get<Work>(operation));
     if (status.ok()) ++client.commits;
-    if (!absl::IsAborted(status) || SystemClock().Now() > deadline) co_return status;
+    if (!absl::IsAborted(status) || SystemClock().Now() >= client.end) co_return status;
     const Duration pause(client.random.Between(limit.count() / 2, limit.count()));
     co_await SleepFor(client.timers, pause);
   }
 }
 
-// Starts an operation. `done` gets "" or the error.
-void StartOperation(Client& client, std::variant<Work, KeyRange> operation, Done done) {
+void StartOperation(Client& client, std::variant<Work, KeyRange> operation,
+                    absl::AnyInvocable<void(const absl::Status&)> done) {
   StartCoroutine(InlineExecutor(), Perform(client, std::move(operation)),
                  [done = std::move(done)](std::exception_ptr error, absl::Status status) mutable {
                    if (error != nullptr) std::rethrow_exception(error);
-                   done(status.ok() ? "" : status.ToString());
+                   done(status);
                  });
 }
 
@@ -79,7 +78,10 @@ absl::Status Generator::Load(const Workload& workload) {
     const auto compute = [&records, first, end](const Values&) {
       return Writes{.inserts = Records(records.data() + first, records.data() + end)};
     };
-    StartOperation(clients[slot], Work{.compute = compute}, std::move(done));
+    StartOperation(clients[slot], Work{.compute = compute},
+                   [done = std::move(done)](const absl::Status& status) mutable {
+                     done(status.ok() ? "" : status.ToString());
+                   });
   };
   const uint64_t calls = (records.size() + kLoadRecords - 1) / kLoadRecords;
   const LoadResult all = RunLoad({.in_flight = kLoadClients, .calls = calls}, SystemClock(), start);
@@ -88,20 +90,22 @@ absl::Status Generator::Load(const Workload& workload) {
 
 absl::StatusOr<LoadResult> Generator::Run(const Workload& workload, RunTimes times) {
   if (sessions_.empty()) return FailedPrecondition("there are no clients");
-  std::vector<Client> clients;
-  for (const auto& session : sessions_) clients.push_back({*session, *timers_, seeds_.Fork()});
   const Clock& clock = SystemClock();
   const Duration begin = clock.Now() + times.warm_up;
   const Duration end = begin + times.measured;
+  std::vector<Client> clients;
+  for (const auto& session : sessions_) clients.push_back({*session, *timers_, seeds_.Fork(), end});
   std::atomic<bool> has_failed = false;
   const auto start = [&](uint32_t slot, Done done) {
-    auto note = [&, slot, began = clock.Now(), done = std::move(done)](std::string error) mutable {
+    auto note = [&, slot, began = clock.Now(),
+                 done = std::move(done)](const absl::Status& status) mutable {
       const Duration now = clock.Now();
-      if (!error.empty()) has_failed = true;
-      if (now >= begin && now < end) {
+      if (status.ok() && now >= begin && now < end) {
         clients[slot].latencies_us.push_back((now - began) / std::chrono::microseconds(1));
       }
-      done(std::move(error));
+      if (status.ok() || absl::IsAborted(status)) return done("");
+      has_failed = true;
+      done(status.ToString());
     };
     StartOperation(clients[slot], workload.Next(clients[slot].random), std::move(note));
   };

@@ -67,6 +67,15 @@ class Client:
             step.result(f"{row.rate:,.0f} records/s")
         return row
 
+    def wait_until_settled(self) -> None:
+        """Returns when a new cluster has all its copies and features."""
+        deadline = time.monotonic() + WAIT_SECONDS_MAX
+        # A note, too, has output: it says that the format level has not risen yet.
+        while (answer := capture([*self.words, "--json", "doctor"])) != (0, ""):
+            if time.monotonic() > deadline:
+                raise Failure("the new cluster has a problem", answer[1])
+            time.sleep(POLL_SECONDS)
+
     def count_regions(self) -> int:
         """Returns the number of regions."""
         lines = output_of([*self.words, "--json", "region", "list"]).splitlines()
@@ -107,12 +116,7 @@ def new_cluster(server: Path, folder: Path, flags: Sequence[str] = ()) -> Iterat
         with Step("starting a cluster") as step:
             launch([scheduler], stack)
             started = launch([replace(one, flags=[*one.flags, *flags]) for one in stores], stack)
-            deadline = time.monotonic() + WAIT_SECONDS_MAX
-            # A note, too, has output: it says that the format level has not risen yet.
-            while (answer := capture([*client.words, "--json", "doctor"])) != (0, ""):
-                if time.monotonic() > deadline:
-                    raise Failure("the new cluster has a problem", answer[1])
-                time.sleep(POLL_SECONDS)
+            client.wait_until_settled()
             step.result(f"{NODES} stores have a copy")
         yield replace(client, stores=[child.pid for _, child, _ in started])
     shutil.rmtree(folder)

@@ -27,7 +27,7 @@ SERVERS = (plans.SERVERS[4], scheduled.PROGRAM, CTL)
 NUMBERS = (
     ("--seconds", 1, 1, 30, "duration of a round"),
     ("--rounds", 3, 1, 100, "number of rounds"),
-    ("--clients-max", 1024, 1, 8192, "the highest concurrency"),
+    ("--clients-max", 2048, 1, 8192, "the highest concurrency"),
     ("--keys", 100_000, 1000, 10_000_000, "size of the table of row, rows and scan"),
     ("--warehouses", 16, 1, 1000, "warehouses of orders"),
     ("--records", 1_000_000, 1000, 100_000_000, "records of each of the loads"),
@@ -170,7 +170,7 @@ def publish(
     """Prints the results of each delay, and writes them to `file`."""
     lines = []
     for delay_ms, (round_trip, results) in runs.items():
-        say(f"\n{delay_ms} ms of delay; the measured round trip is {round_trip:.2f} ms")
+        say(f"\n{delay_ms} ms of delay; the measured round trip is {round_trip:.3f} ms")
         say(report.table(results))
         for result in results:
             lines += [{**line, "round_trip_ms": round_trip} for line in report.lines_of(result)]

@@ -117,7 +117,7 @@ def measure(job: Job, state: Path, delay_ms: int) -> tuple[float, list[Result]]:
 def announced_round_trip(delay_ms: int) -> float:
     """Measures and prints the round trip. Errors: Failure if packets are not delayed."""
     measured = round_trip_ms()
-    say(f"with {delay_ms} ms of delay in each direction, a round trip takes {measured:.2f} ms")
+    say(f"with {delay_ms} ms of delay in each direction, a round trip takes {measured:.3f} ms")
     if measured < 2 * delay_ms:
         raise Failure("the packets are not delayed; use --delays 0")
     return measured

@@ -10,9 +10,10 @@ from pathlib import Path
 
 from ....cluster import plans
 from ....console import Step, say
-from ...clients.arena import Arena
+from ...clients.arena import CTL, Arena
 from .. import scale, transactions
 from ..cluster import temporary_folder
+from ..loading import Client
 from . import peers
 from .job import FIRST_LOAD, OLDER, OURS, PEERS, POSTGRES, ROWS, Job, Result, Sample
 from .subjects import Accounts, Generated, Subject, Transfers
@@ -32,6 +33,13 @@ def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float])
         if clients not in rates:
             rates[clients] = rate(clients)
     return max(rates, key=rates.__getitem__)
+
+
+def default_cluster(programs: Path, folder: Path, stack: ExitStack) -> Arena:
+    """Starts a cluster, and waits for its format level, which decides how it commits."""
+    arena = Arena(programs, "txn", folder, stack)
+    Client([programs / CTL, "--address", ",".join(arena.stores)]).wait_until_settled()
+    return arena
 
 
 @dataclass(frozen=True)
@@ -60,7 +68,7 @@ class Rounds:
     def _clusters(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
         job = self.job
         with Step(f"starting {OURS}"):
-            arena = Arena(job.programs, "txn", folder, stack)
+            arena = default_cluster(job.programs, folder, stack)
             servers = peers.Servers(arena.stores, arena.pids)
             subjects = {OURS: Generated(job, OURS, servers, folder, stack)}
         for peer in (peer for peer in PEERS if peer in job.others):
@@ -76,7 +84,7 @@ class Rounds:
         arenas = {}
         for build, programs in builds.items():
             with Step(f"starting {build}"):
-                arenas[build] = Arena(programs, "txn", folder / build, stack)
+                arenas[build] = default_cluster(programs, folder / build, stack)
 
         def subject(name: str, build: str) -> Subject:
             if name == "accounts":
