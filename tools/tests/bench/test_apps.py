@@ -30,7 +30,8 @@ class ReportTest(unittest.TestCase):
     def test_won_lost_and_skipped_peers_all_have_a_line(self):
         rates = {"tinykv": (400, 800, 900), "postgres": (100, 100, 300), "etcd": (800, 800, 1800)}
         samples = {name: [Sample(64, rate) for rate in own] for name, own in rates.items()}
-        ours, postgres, mongodb, etcd = report.table([Result("rows", 0, samples, 1)]).split("\n")[2:]
+        table = report.table([Result("rows", 0, samples, 1)])
+        ours, postgres, mongodb, etcd = table.split("\n")[2:]
         self.assertEqual(ours.split(), ["tinykv", "64", "800"])
         self.assertRegex(postgres, r"postgres +64 +100 +4\.00  at least 4: met$")
         self.assertRegex(mongodb, r"mongodb +at least 1: not measured$")

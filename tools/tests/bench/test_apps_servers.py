@@ -90,7 +90,7 @@ class CheckTest(ServersTest):
             self.ctl("put", key, value)
         subject.check("orders")
         subject.check("rows")
-        # A generator that has committed nothing must notice the orders, although they are consistent.
+        # The orders are consistent, but another generator has not committed them.
         other = Generated(JOB, "tinykv", peers.Servers([self.address], []), self.root, self.stack)
         with self.assertRaisesRegex(Failure, ": 0 orders and payments were committed, but"):
             other.check("orders")
@@ -124,7 +124,8 @@ class CommandTest(ServersTest):
         delay_ms = 0 if delay.obstacle() else 1  # The command fails unless packets are delayed.
         file = self.root / "rows.json"
         words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", f"--delays={delay_ms}"]
-        self.assertEqual(command.bench(self.workspace, [*words, "--only=transfer", "--rounds=1"]), 0)
+        words += ["--only=transfer", "--rounds=1"]
+        self.assertEqual(command.bench(self.workspace, words), 0)
         ours, older = json.loads(file.read_text())["rows"]
         self.assertEqual((ours["regions"], ours["delay_ms"]), (2, delay_ms))
         self.assertEqual(older["ratio"], ours["p50_ms"] / older["p50_ms"])

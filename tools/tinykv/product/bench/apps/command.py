@@ -92,8 +92,8 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
         wanted = [0]
         note(notes, f"skipped the delay: {obstacle}")
     job = plan(workspace, options, notes)
-    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))  # Each client needs a socket.
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)  # Each client needs a socket.
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     runs: dict[int, tuple[float, list[Result]]] = {}
     try:
         for delay_ms in wanted:

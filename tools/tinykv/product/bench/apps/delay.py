@@ -21,7 +21,7 @@ from pathlib import Path
 from .... import cli
 from ....console import Failure, say
 from ....ports import HOST
-from ....process import capture, output_of
+from ....process import capture
 from ....workspace import here
 from ...clients.driver import Driver
 from ..cluster import temporary_folder

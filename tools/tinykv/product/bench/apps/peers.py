@@ -106,8 +106,10 @@ def start_postgres(
     pids = []
     for address, home in zip(addresses, folders, strict=True):
         settings = {**shared, "listen_addresses": address.host, "port": str(address.port)}
-        watch = partial(stack.callback, postgres.end)
-        pids.append(postgres.serve(program.parent, home, settings, watch).pid)
+        child = postgres.serve(
+            program.parent, home, settings, lambda child: stack.callback(postgres.end, child)
+        )
+        pids.append(child.pid)
     return Servers(list(map(str, addresses)), pids)
 
 
@@ -145,7 +147,8 @@ def listens(plan: server.Plan, child: subprocess.Popen[bytes]) -> bool:
 
 def start_etcd(program: Path, folder: Path, stack: ExitStack) -> Servers:
     """Starts three servers of etcd, and waits for their leader."""
-    nodes = etcd.start(program, folder, free_addresses(2 * NODES), partial(stack.callback, end))
+    addresses = free_addresses(2 * NODES)
+    nodes = etcd.start(program, folder, addresses, lambda child: stack.callback(end, child))
     leader = etcd.wait_for_leader(nodes)
     nodes.sort(key=lambda node: node.number != leader)
     return Servers([str(node.client) for node in nodes], [node.child.pid for node in nodes])

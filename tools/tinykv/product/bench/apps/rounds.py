@@ -129,8 +129,8 @@ class Rounds:
             for name in own:
                 with Step(f"measuring {name}") as step:
                     samples = self._samples(name, subjects)
-                    rates = (f"{key} {one[-1].ops_per_second:,.0f}/s" for key, one in samples.items())
-                    step.result(", ".join(rates))
+                    rates = {key: own[-1].ops_per_second for key, own in samples.items()}
+                    step.result(", ".join(f"{key} {rate:,.0f}/s" for key, rate in rates.items()))
                 results.append(Result(name, self.delay_ms, samples, regions()))
             with Step(f"checking the data of {own[0]}") as step:
                 for subject in subjects.values():

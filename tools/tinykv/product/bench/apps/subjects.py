@@ -164,7 +164,7 @@ class Transfers(Subject):
 
     def _run(self, workload: str, clients: int, seconds: float) -> Sample:
         begin = time.monotonic() + WARM_UP_MS / 1000
-        latencies = []
+        latencies: list[float] = []
         while (began := time.monotonic()) < begin + seconds or len(latencies) < 2:
             source, target = next(self._next)
             first, second = self._balances([source, target])
