@@ -59,7 +59,7 @@ COMMANDS = {
             "soak.command", "inject faults into a loaded cluster, and check every answer"
         ),
         "clients": Command(
-            "product.clients.command", "test a cluster with TiKV's clients, under faults"
+            "product.clients.command", "test a cluster with client libraries, under faults"
         ),
         "check-history": Command("history", "check what clients have seen with adya and Porcupine"),
         "fuzz": Command("product.fuzz", "search for invalid inputs that crash TinyKV"),

@@ -67,8 +67,7 @@ class Examples(unittest.TestCase):
 
     def test_the_examples_install_the_tested_versions(self) -> None:
         [package] = install.PYTHON_PACKAGES["tikv-client"]
-        for program in ("hello.py", "benchmark.py"):
-            self.assertIn(package, examples.read(here(), program).installation)
+        self.assertIn(package, examples.read(here(), "benchmark.py").installation)
         version = examples.read(here(), "hello.go").installation.rpartition("@")[2]
         module = (install.sources(here(), "go") / "go.mod").read_text(encoding="utf-8")
         self.assertIn(f"client-go/v2 {version}\n", module)

@@ -15,11 +15,15 @@ from ..git import git
 from ..lint.checks import Check, analyse
 from ..process import capture, version_of
 from ..workspace import Workspace
-from .clients import install
+from .clients import install, own_client
 
 RELEASE = "30b629e"
 
-PYTHON_TOOLS = ("ruff==0.17.8", "mypy==2.5.0")
+PYTHON_TOOLS = (
+    *("ruff==0.17.8", "mypy==2.5.0"),
+    # mypy needs the types of what our client for Python imports.
+    *("types-grpcio==1.85.0.20261028", "types-protobuf==7.37.0.20261227", own_client.PYTEST),
+)
 
 
 def added_since(workspace: Workspace, release: str) -> list[str] | None:

@@ -1,12 +1,76 @@
-"""Lets ./tinykv clients call the two clients from PyPI. ../README.md describes the commands.
+"""Lets ./tinykv clients call the clients for Python. ../README.md describes the commands.
 
-Usage: driver.py tikv-client|tikv-python raw|txn ADDRESS
+Usage: driver.py tinykv-client|tikv-client|tikv-python raw|txn ADDRESS [FOLDER_OF_CERTIFICATES]
 """
 
 import os
 import sys
 
 NONE = b"-"  # Stands for a missing value or for the open end of a range.
+
+
+def tinykv_database(address, folder=None):
+    """Returns a database of our own package."""
+    from tinykv_client import Database, Tls
+
+    names = ("ca.crt", "writer.crt", "writer.key")
+    return Database(address, tls=folder and Tls(*(f"{folder}/{name}" for name in names)))
+
+
+def tinykv_raw(*where):
+    """Returns the raw commands of our own package. It has no calls for batches."""
+    raw = tinykv_database(*where).raw
+
+    def swap(key, expected, value):
+        result = raw.compare_and_swap(key, expected, value)
+        return [result.is_swapped, result.previous]
+
+    def batch_put(*words):
+        for key, value in paired(words).items():
+            raw.put(key, value)
+
+    def batch_delete(*keys):
+        for key in keys:
+            raw.delete(key)
+
+    return {
+        "get": lambda key: [raw.get(key)],
+        "put": raw.put,
+        "delete": raw.delete,
+        "batch-get": lambda *keys: flat((k, v) for k in keys if (v := raw.get(k)) is not None),
+        "batch-put": batch_put,
+        "batch-delete": batch_delete,
+        "scan": lambda start, end, limit: flat(raw.scan(start, end, limit=int(limit))),
+        "swap": swap,
+        "put-ttl": lambda key, value, seconds: raw.put(key, value, ttl=int(seconds)),
+        "ttl": lambda key: [raw.ttl(key)],
+    }
+
+
+def tinykv_txn(*where):
+    """Returns the transactional commands of our own package."""
+    database = tinykv_database(*where)
+
+    def begin(pessimistic):
+        txn = database.transaction()
+
+        def lock(*keys):
+            for key in keys:
+                (txn.get_for_update if pessimistic else txn.lock)(key)
+
+        def commit():
+            txn.commit()
+
+        def scan(start, end, limit, reverse=False):
+            return flat(txn.scan(start, end, limit=int(limit), reverse=reverse))
+
+        commands.update(put=txn.put, delete=txn.delete, lock=lock, scan=scan)
+        commands.update(get=lambda key: [txn.get(key)], commit=commit, rollback=txn.rollback)
+        commands["batch-get"] = lambda *keys: flat(txn.get_many(keys).items())
+        commands["scan-reverse"] = lambda *words: scan(*words, reverse=True)
+
+    commands = {"begin": lambda: begin(False), "begin-pessimistic": lambda: begin(True)}
+    return commands
 
 
 def tikv_python(address):
@@ -103,13 +167,15 @@ def answer(words):
     sys.stdout.buffer.flush()
 
 
-def main(package, mode, address):
+def main(package, mode, *where):
     connect = {
+        ("tinykv-client", "raw"): tinykv_raw,
+        ("tinykv-client", "txn"): tinykv_txn,
         ("tikv-python", "raw"): tikv_python,
         ("tikv-client", "raw"): tikv_client_raw,
         ("tikv-client", "txn"): tikv_client_txn,
     }
-    commands = connect[package, mode](address)
+    commands = connect[package, mode](*where)
     answer([b"ok"])
     for line in sys.stdin.buffer:
         name, *words = line.removesuffix(b"\n").split(b" ")

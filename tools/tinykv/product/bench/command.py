@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ... import build
-from ..clients import contention, ycsb
+from ..clients import contention, python_bench, ycsb
 from ...cluster import plans, scheduled
 from ...console import Failure, UsageError, say
 from ...flags import Parser
@@ -35,6 +35,7 @@ Builds a benchmark and runs it. WHAT is
              --against etcd,postgres also next to three servers of etcd and one of PostgreSQL
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
   contention pessimistic transactions of client-go on a few accounts, next to optimistic ones
+  python     transactions of our client for Python, next to tikv-client from PyPI
   restore    backup and restore on the default cluster, next to load
   scale      ten large loads into the default cluster, and its disk space after a deletion
   tso        timestamps of a scheduler with three members
@@ -78,6 +79,8 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         return ycsb.bench(workspace, words[1:])
     if words[0] == "contention":
         return contention.bench(workspace, words[1:])
+    if words[0] == "python":
+        return python_bench.bench(workspace, words[1:])
     if words[0] == "restore":
         options = restore.parse(words[1:])
         build.build(workspace, "release", [loading.CTL, plans.SERVERS[4], scheduled.PROGRAM])

@@ -68,12 +68,13 @@ class Arena:
         stack: contextlib.ExitStack,
         tls: bool = False,
         raw_port: bool = False,
+        stage: int | None = None,
     ) -> None:
         """Starts the servers from the folder `programs`. Their data and logs are in `folder`.
 
         With `raw_port`, the cluster has transactions, and the drivers use its port for raw keys.
         """
-        stage = STAGES["txn" if raw_port else mode]
+        stage = stage or STAGES["txn" if raw_port else mode]
         self.mode = mode
         self.folder = folder
         self.certificates = folder / "tls" if tls else None

@@ -1,4 +1,4 @@
-"""./tinykv clients: tests real clusters with the clients that were written for TiKV."""
+"""./tinykv clients: tests real clusters with TiKV's clients, and with ours for Python."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from ... import solution
 from ...console import GREEN, RED, Failure, Step, UsageError, colour, did_you_mean, duration, say
 from ...flags import Parser
 from ...workspace import Workspace, shown
-from . import calls, examples, install, loads, ycsb
+from . import calls, examples, install, loads, own_client, ycsb
 from .arena import Arena, add_programs_flag, find_programs
 from .install import Command, Unavailable
 
@@ -32,6 +32,7 @@ class Test:
     run: Callable[[Workspace, Arena, Command], str]
     tls: bool = False
     raw_port: bool = False
+    stage: int | None = None  # By default, the first one that serves the mode.
 
 
 @dataclass(frozen=True)
@@ -42,6 +43,7 @@ class Client:
     install: Callable[[Workspace], Command]
     tests: Sequence[Test]
     by_default: bool = True
+    needs_raw_port: bool = True  # for raw keys in a cluster with transactions
 
 
 @dataclass(frozen=True)
@@ -98,7 +100,24 @@ def example(program: str) -> Test:
     return Test(program, "txn", lambda workspace, arena, _: examples.test(workspace, arena, program))
 
 
+OWN_RAW_TEST = library(
+    "raw", calls.reverse_scans, calls.scans_of_keys, calls.range_deletes, calls.checksums
+)
+# The client chooses the number of phases by itself, and does not tell it.
+NOT_IN_OWN_TXN = calls.scans_of_keys, calls.inserts, calls.one_phase_commits, calls.async_commits
+
 CLIENTS = {
+    own_client.NAME: Client(
+        "our own client for Python",
+        own_client.driver,
+        [
+            OWN_RAW_TEST,
+            replace(OWN_RAW_TEST, name="raw in stage 4", stage=4),
+            library("txn", *NOT_IN_OWN_TXN),
+            library("txn", *NOT_IN_OWN_TXN, tls=True),
+        ],
+        needs_raw_port=False,
+    ),
     "client-go": Client(
         "TiKV's client for Go",
         partial(install.go, name="go"),
@@ -131,7 +150,6 @@ CLIENTS = {
                 calls.live_secondary_locks,
                 calls.passing_readers,  # Its reads cannot name the locks to pass.
             ),
-            example("hello.py"),
         ],
     ),
     "tikv-python": Client(
@@ -175,7 +193,7 @@ CLIENTS = {
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv clients with the flags in `words`."""
     lines = [
-        f"  {name:<12} {client.summary}{'' if client.by_default else ' (not by default)'}"
+        f"  {name:<13} {client.summary}{'' if client.by_default else ' (not by default)'}"
         for name, client in CLIENTS.items()
     ]
     parser.epilog = "\n".join(["clients:", *lines])
@@ -211,7 +229,7 @@ def test_client(workspace: Workspace, programs: Path, name: str) -> list[str]:
     tests = list(client.tests)
     if workspace.is_handout:  # Only the product runs the examples, and has a raw port.
         tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != "docs/clients.md"]
-    else:
+    elif client.needs_raw_port:
         tests += [at_raw_port(test) for test in tests if test.mode == "raw"]
     try:
         with Step(f"installing {name}"):
@@ -241,7 +259,9 @@ def run_test(workspace: Workspace, programs: Path, test: Test, program: Command)
         removal.callback(shutil.rmtree, folder)
         try:
             with contextlib.ExitStack() as processes:
-                arena = Arena(programs, test.mode, folder, processes, test.tls, test.raw_port)
+                arena = Arena(
+                    programs, test.mode, folder, processes, test.tls, test.raw_port, test.stage
+                )
                 try:
                     return test.run(workspace, arena, program)
                 finally:

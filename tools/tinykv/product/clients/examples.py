@@ -18,7 +18,6 @@ from .arena import Arena
 
 # The document of each program. If the program is not next to it, the document contains it.
 DOCUMENTS = {
-    "hello.py": "docs/clients.md",
     "hello.go": "docs/clients.md",
     "benchmark.py": "docs/examples/README.md",
 }

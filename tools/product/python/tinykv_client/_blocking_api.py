@@ -1,0 +1,302 @@
+"""The classes for threads. They only check arguments, and run the coroutines of the protocol."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from typing import Concatenate, ParamSpec, TypeVar
+
+from ._changes import Changes, Commit
+from ._channels import Tls
+from ._cluster import DEFAULT_ADDRESS, DEFAULT_LOCK_TTL, DEFAULT_TIMEOUT, Connection, Options
+from ._errors import ConflictError
+from ._keys import Data, Pair, Range
+from ._raw import Raw, RawCursor, Swap
+from ._reads import Cursor, Moment, Reader, timestamp_at
+from ._runtime import finish
+from ._transaction import DEFAULT_LOCK_WAIT, Retries, Txn
+
+T = TypeVar("T")
+P = ParamSpec("P")
+
+
+def _pairs_of(cursor: Cursor | RawCursor) -> Iterator[Pair]:
+    while (page := finish(cursor.next_page())) is not None:
+        yield from page
+
+
+class Snapshot:
+    """The data of one timestamp. Threads can share it."""
+
+    def __init__(self, reader: Reader) -> None:
+        self._reader = reader
+
+    @property
+    def timestamp(self) -> int:
+        """The timestamp of the data. `timestamp >> 18` is its time in milliseconds since 1970."""
+        return self._reader.timestamp
+
+    def get(self, key: Data) -> bytes | None:
+        """Returns the value, or None if the key does not exist."""
+        return finish(self._reader.get(key))
+
+    def get_many(self, keys: Iterable[Data]) -> dict[bytes, bytes]:
+        """Returns those keys that exist, with their values, in the order of `keys`."""
+        return finish(self._reader.get_many(keys))
+
+    def scan(
+        self,
+        start: Data | None = None,
+        end: Data | None = None,
+        *,
+        prefix: Data | None = None,
+        limit: int | None = None,
+        reverse: bool = False,
+    ) -> Iterator[Pair]:
+        """Returns the pairs from `start` on and before `end` whose keys begin with `prefix`.
+
+        An empty `end` is no end. The iterator reads one page at a time. In a transaction, it shows
+        the writes that were made before this call.
+        """
+        return _pairs_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
+
+    def keep(self) -> None:
+        """Keeps this data readable for as long as the current data, which is usually 10 minutes.
+
+        A longer reader repeats the call. It needs the role admin.
+        """
+        finish(self._reader.keep())
+
+
+class BufferedWrites:
+    """The methods of transactions that make no call, and so are the same with asyncio."""
+
+    _txn: Txn
+
+    @property
+    def commit_timestamp(self) -> int | None:
+        """The result of commit(), or None unless that has succeeded."""
+        return self._txn.commit_timestamp
+
+    def put(self, key: Data, value: Data) -> None:
+        """Sets the value of a key."""
+        self._txn.put(key, value)
+
+    def delete(self, key: Data) -> None:
+        """Deletes a key, which need not exist."""
+        self._txn.delete(key)
+
+    def lock(self, key: Data) -> None:
+        """Makes the commit fail if another transaction has written `key` since this one began.
+
+        Lock a key that you only read, if your writes are wrong as soon as it changes.
+        """
+        self._txn.lock(key)
+
+
+class Transaction(Snapshot, BufferedWrites):
+    """Reads a snapshot and its own writes, and buffers these until the commit.
+
+    A with statement commits it, or rolls it back after an exception. Only one thread may use it at
+    a time.
+    """
+
+    def __init__(self, txn: Txn) -> None:
+        super().__init__(txn)
+        self._txn = txn
+
+    def __enter__(self) -> Transaction:
+        return self
+
+    def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
+        finish(self._txn.leave(error))
+
+    def get_for_update(self, key: Data, *, wait: float = DEFAULT_LOCK_WAIT) -> bytes | None:
+        """Locks a key until the transaction ends, and returns its newest value or the own write.
+
+        The value may be newer than the snapshot, which the other reads still show. If another
+        transaction has the key for `wait` seconds, raises LockTimeoutError. After any Error, the
+        transaction has lost all its locks, and its other calls raise the same error.
+        """
+        return finish(self._txn.get_for_update(key, wait))
+
+    def commit(self) -> int:
+        """Writes everything atomically. Returns the commit timestamp, or the snapshot's if there
+        are no writes.
+
+        If an answer is lost, it tries for one more timeout to learn the outcome, and then raises
+        OutcomeUnknownError. A commit that is interrupted or cancelled may also have succeeded.
+        """
+        return finish(self._txn.commit())
+
+    def rollback(self) -> None:
+        """Discards the writes and releases the locks. After the end, it does nothing."""
+        finish(self._txn.rollback())
+
+
+class ChangeStream:
+    """An endless iterator over commits, without gaps or duplicates. Only one thread may use it.
+
+    After an error, the stream is where it was, and can be used again.
+    """
+
+    def __init__(self, changes: Changes) -> None:
+        self._changes = changes
+
+    @property
+    def timestamp(self) -> int:
+        """All commits up to this timestamp have been returned. watch(after=...) continues here."""
+        return self._changes.timestamp
+
+    def poll(self, timeout: float = 0) -> Commit | None:
+        """Returns the next commit, or None if there is none within `timeout` seconds."""
+        return finish(self._changes.poll(timeout))
+
+    def __iter__(self) -> ChangeStream:
+        return self
+
+    def __next__(self) -> Commit:
+        return finish(self._changes.next())
+
+
+class RawKeys:
+    """Keys without transactions. They are separate from the keys of transactions.
+
+    After a lost answer, a write is repeated. So it may take effect twice, or late.
+    """
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+
+    def get(self, key: Data) -> bytes | None:
+        """Returns the value, or None if the key does not exist."""
+        return finish(self._raw().get(key))
+
+    def put(self, key: Data, value: Data, *, ttl: int | None = None) -> None:
+        """Sets a value, which expires after `ttl` seconds unless that is None."""
+        finish(self._raw().put(key, value, ttl))
+
+    def delete(self, key: Data) -> None:
+        """Deletes a key, which need not exist."""
+        finish(self._raw().delete(key))
+
+    def ttl(self, key: Data) -> int | None:
+        """Returns the remaining seconds, 0 if the key never expires, or None if it is missing."""
+        return finish(self._raw().ttl(key))
+
+    def compare_and_swap(
+        self, key: Data, expected: Data | None, value: Data | None, *, ttl: int | None = None
+    ) -> Swap:
+        """Writes `value` only if the key has the value `expected`. None stands for no key."""
+        return finish(self._raw().compare_and_swap(key, expected, value, ttl))
+
+    def scan(
+        self,
+        start: Data | None = None,
+        end: Data | None = None,
+        *,
+        prefix: Data | None = None,
+        limit: int | None = None,
+    ) -> Iterator[Pair]:
+        """Does what Snapshot.scan() does, but each page shows its own moment."""
+        return _pairs_of(RawCursor(self._raw(), Range.of(start, end, prefix), limit))
+
+    def _raw(self) -> Raw:
+        cluster = self._connection.cluster()
+        return Raw(cluster, cluster.blocking)
+
+
+class Database:
+    """A cluster. All threads of a program should share one. The first request connects.
+
+    Keys and values are bytes, or str, which is stored as UTF-8. Reads return bytes.
+    """
+
+    def __init__(
+        self,
+        address: str | Sequence[str] = DEFAULT_ADDRESS,
+        *,
+        timeout: float = DEFAULT_TIMEOUT,
+        lock_ttl: float = DEFAULT_LOCK_TTL,
+        tls: Tls | None = None,
+        token: str | None = None,
+    ) -> None:
+        """`address` is HOST:PORT of a scheduler or a store, or a list of them, also with commas.
+
+        A request gives up after `timeout` seconds. The time begins again with each page of a scan
+        and each part of a commit. If this process dies or stalls, others may remove its locks
+        after `lock_ttl` seconds.
+        """
+        self._connection = Connection(Options.of(address, timeout, lock_ttl, tls, token))
+        self.raw = RawKeys(self._connection)
+
+    def __enter__(self) -> Database:
+        return self
+
+    def __exit__(self, *_exception: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Waits until the locks of ended transactions are removed, and closes the connections."""
+        self._connection.close()
+
+    def transaction(self) -> Transaction:
+        """Begins a transaction. It sees all that have ended before."""
+        cluster = self._connection.cluster()
+        return Transaction(finish(Txn.begin(cluster, cluster.blocking)))
+
+    def run(
+        self,
+        function: Callable[Concatenate[Transaction, P], T],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> T:
+        """Calls `function(txn, *args, **kwargs)`, commits, and returns the function's result.
+
+        After a conflict, it begins again, until the timeout. So the function must have no other
+        effects than its writes. It never begins again after an OutcomeUnknownError.
+        """
+        retries = Retries()
+        while True:
+            txn = self.transaction()
+            try:
+                with txn:
+                    result = function(txn, *args, **kwargs)
+                    if inspect.iscoroutine(result):
+                        result.close()
+                        raise TypeError("an async function needs AsyncDatabase.run()")
+                    return result
+            except ConflictError as conflict:
+                finish(retries.pause_after(conflict, txn._txn))
+
+    def snapshot(self, at: Moment | None = None) -> Snapshot:
+        """Returns the data of now, of a timestamp, of a datetime, or of a timedelta ago."""
+        cluster = self._connection.cluster()
+        timestamp = finish(timestamp_at(cluster, cluster.blocking, at))
+        return Snapshot(Reader(cluster, cluster.blocking, timestamp))
+
+    def watch(
+        self,
+        start: Data | None = None,
+        end: Data | None = None,
+        *,
+        prefix: Data | None = None,
+        after: Moment | None = None,
+    ) -> ChangeStream:
+        """Returns the commits in a range that come after a moment, by default after this call."""
+        cluster, keys = self._connection.cluster(), Range.of(start, end, prefix)
+        timestamp = finish(timestamp_at(cluster, cluster.blocking, after))
+        return ChangeStream(Changes(cluster, cluster.blocking, keys, timestamp))
+
+    def get(self, key: Data) -> bytes | None:
+        """Reads one key from a new snapshot."""
+        return self.snapshot().get(key)
+
+    def put(self, key: Data, value: Data) -> None:
+        """Sets one key in a transaction of its own."""
+        self.run(Transaction.put, key, value)
+
+    def delete(self, key: Data) -> None:
+        """Deletes one key in a transaction of its own."""
+        self.run(Transaction.delete, key)

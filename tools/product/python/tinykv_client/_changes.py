@@ -1,0 +1,116 @@
+"""Reads what transactions have committed in a range, in the order of their commits."""
+
+from __future__ import annotations
+
+import heapq
+import time
+from collections import deque
+from dataclasses import dataclass
+
+from . import _messages as pb
+from ._cluster import Cluster, checked_seconds
+from ._keys import Range, decode, encode
+from ._locks import error_of
+from ._reads import Reader
+from ._runtime import Runtime
+
+_IDLE_SECONDS = 0.05
+# A stream holds about this much at most, unless one transaction is larger.
+_BUFFER_BYTES_MAX = 64 << 20
+_BYTES_PER_CHANGE = 128  # This is about what Python needs besides the key and the value.
+
+
+@dataclass(frozen=True)
+class Commit:
+    """What one transaction has written in the watched range. A deleted key has the value None."""
+
+    timestamp: int
+    changes: dict[bytes, bytes | None]
+
+
+def _bytes_of(key: bytes, value: bytes | None) -> int:
+    return _BYTES_PER_CHANGE + len(key) + len(value or b"")
+
+
+class _Buffer:
+    """Collects the changes up to `until`. If they are too large, it drops the latest commits."""
+
+    def __init__(self, until: int) -> None:
+        self.until = until
+        self._commits: dict[int, dict[bytes, bytes | None]] = {}
+        self._latest: list[int] = []  # a heap of the negated timestamps
+        self._size_bytes = 0
+
+    def add(self, change: pb.Change) -> None:
+        timestamp, key = change.commit_version, change.key
+        if timestamp > self.until:
+            return
+        if timestamp not in self._commits:
+            self._commits[timestamp] = {}
+            heapq.heappush(self._latest, -timestamp)
+        value = self._commits[timestamp][key] = change.value if change.HasField("value") else None
+        self._size_bytes += _bytes_of(key, value)
+        while self._size_bytes > _BUFFER_BYTES_MAX and len(self._commits) > 1:
+            dropped = -heapq.heappop(self._latest)
+            self._size_bytes -= sum(_bytes_of(*pair) for pair in self._commits.pop(dropped).items())
+            self.until = dropped - 1
+
+    def commits(self) -> list[Commit]:
+        return [Commit(timestamp, self._commits[timestamp]) for timestamp in sorted(self._commits)]
+
+
+class Changes:
+    """A change stream. After an error, it is where it was. Thread-safety: none."""
+
+    def __init__(self, cluster: Cluster, runtime: Runtime, keys: Range, after: int) -> None:
+        self._cluster = cluster
+        self._runtime = runtime
+        self._keys = keys
+        self._read_until = after
+        self._ready: deque[Commit] = deque()
+
+    @property
+    def timestamp(self) -> int:
+        """All commits up to this timestamp have been returned, and no later one."""
+        return self._ready[0].timestamp - 1 if self._ready else self._read_until
+
+    async def poll(self, timeout: float) -> Commit | None:
+        end = time.monotonic() + checked_seconds("timeout", timeout, 0)
+        while not self._ready:
+            await self._read()
+            if not self._ready:
+                if (remaining := end - time.monotonic()) <= 0:
+                    return None
+                await self._runtime.sleep(min(remaining, _IDLE_SECONDS))
+        return self._ready.popleft()
+
+    async def next(self) -> Commit:
+        while (commit := await self.poll(60)) is None:
+            pass
+        return commit
+
+    async def _read(self) -> None:
+        cluster, end = self._cluster, self._keys.end
+        job = cluster.job(self._runtime)
+        # Each transaction that commits before this timestamp has written its versions or its locks.
+        buffer = _Buffer(await cluster.scheduler.timestamp(job))
+        reader = Reader(cluster, self._runtime, buffer.until)
+        request = pb.ChangesRequest(start_key=self._keys.start, end_key=end, after=self._read_until)
+        while not end or request.start_key < end:
+            request.until = buffer.until
+            reader.name_passed_locks(request.context)
+            bound = encode(request.start_key)
+            page, route = await cluster.router.call(job, pb.KV_CHANGES, request, bound)
+            if page.HasField("error"):
+                raise error_of(page.error)
+            if page.locks:
+                await reader.clear(job, page.locks)
+                continue
+            for change in page.changes:
+                buffer.add(change)
+            request.start_key = page.next_key or decode(route.end)
+            request.start_version = page.next_version if page.next_key else 0
+            if not request.start_key:
+                break
+            job.renew()
+        self._ready, self._read_until = deque(buffer.commits()), buffer.until

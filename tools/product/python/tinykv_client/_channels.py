@@ -1,0 +1,184 @@
+"""Makes single calls of gRPC, without retries."""
+
+from __future__ import annotations
+
+import os
+import re
+import ssl
+import threading
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import grpc
+
+from ._errors import AccessDeniedError, ClosedError, Error, RefusedError, UnavailableError
+
+Code = grpc.StatusCode
+
+_OPTIONS = (
+    # The servers limit the size of messages.
+    ("grpc.max_receive_message_length", -1),
+    ("grpc.keepalive_time_ms", 10_000),
+    ("grpc.http2.max_pings_without_data", 0),
+    # By default, gRPC waits for up to two minutes before it tries a restarted server.
+    ("grpc.initial_reconnect_backoff_ms", 100),
+    ("grpc.max_reconnect_backoff_ms", 1000),
+    ("grpc.use_local_subchannel_pool", 1),
+    ("grpc.enable_http_proxy", 0),
+    # The client must know about each attempt that may have arrived.
+    ("grpc.enable_retries", 0),
+    # The thread that reads a stream also waits for it, instead of a further thread.
+    ("SingleThreadedUnaryStream", 1),
+)
+
+_ADDRESS = re.compile(r"(\[[0-9a-fA-F:.]+\]|[\w.-]+):(?P<port>[0-9]{1,5})")
+
+_DENIED = (Code.PERMISSION_DENIED, Code.UNAUTHENTICATED)
+_REFUSED = (*_DENIED, Code.INVALID_ARGUMENT, Code.FAILED_PRECONDITION, Code.UNIMPLEMENTED)
+# Only the text tells that gRPC has not sent a request, or has not passed it to the handler.
+_NOT_CONNECTED = ("failed to connect to all addresses", "DNS resolution failed", "errors resolving")
+_TOO_LARGE = "message larger than max"
+
+
+@dataclass(frozen=True)
+class Tls:
+    """The PEM files for TLS: the certificate authority, and the user's certificate and key."""
+
+    ca: str | os.PathLike[str]
+    certificate: str | os.PathLike[str] | None = None
+    key: str | os.PathLike[str] | None = None
+
+
+class Failure(Exception):
+    """One attempt has got no response. Callers never see this exception."""
+
+    def __init__(self, address: str, code: grpc.StatusCode, text: str) -> None:
+        super().__init__(address, code, text)
+        self.code = code
+        self.message = f"{address}: {text or code.name}"
+        self.is_not_connected = code == Code.UNAVAILABLE and text.startswith(_NOT_CONNECTED)
+        self.is_final = code in _REFUSED or (code == Code.RESOURCE_EXHAUSTED and _TOO_LARGE in text)
+
+    @property
+    def may_have_arrived(self) -> bool:
+        return not (self.is_final or self.is_not_connected)
+
+    @property
+    def is_denial(self) -> bool:
+        return self.code in _DENIED
+
+    def as_error(self) -> Error:
+        if self.is_denial:
+            return AccessDeniedError(self.message)
+        return RefusedError(self.message) if self.is_final else UnavailableError(self.message)
+
+
+def is_address(text: str) -> bool:
+    """Returns whether `text` is HOST:PORT."""
+    match = _ADDRESS.fullmatch(text)
+    return match is not None and 0 < int(match["port"]) < 2**16
+
+
+def _credentials_of(tls: Tls) -> grpc.ChannelCredentials:
+    """Reads the files. It checks them first, because gRPC would only fail to connect."""
+    if (tls.certificate is None) != (tls.key is None):
+        raise ValueError("Tls needs both a certificate and a key, or neither")
+    paths = (tls.ca, tls.key, tls.certificate)
+    contents = [None if path is None else Path(path).read_bytes() for path in paths]
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    try:
+        context.load_verify_locations(tls.ca)
+        if tls.certificate is not None:
+            context.load_cert_chain(tls.certificate, tls.key, password="")
+    except ssl.SSLError as error:
+        raise ValueError(f"{tls} does not name matching PEM files: {error}") from None
+    return grpc.ssl_channel_credentials(*contents)
+
+
+def _metadata_of(token: str) -> tuple[tuple[str, str], ...]:
+    if not isinstance(token, str) or not re.fullmatch(r"[ -~]+", token.strip()):
+        raise ValueError("the token must be a str of printable ASCII characters")
+    return (("authorization", f"Bearer {token.strip()}"),)
+
+
+class Channels:
+    """The connections to all servers. Requests and responses are bytes.
+
+    The calls raise Failure, or ClosedError if nothing was sent. Thread-safety: safe.
+    """
+
+    def __init__(self, tls: Tls | None, token: str | None) -> None:
+        if tls is not None and not isinstance(tls, Tls):
+            raise TypeError(f"tls must be a Tls, not {type(tls).__name__}")
+        self._credentials = None if tls is None else _credentials_of(tls)
+        self._metadata = None if token is None else _metadata_of(token)
+        self._lock = threading.Lock()
+        self._channels: dict[str, grpc.Channel] = {}
+        self._stubs: dict[tuple[str, str], Any] = {}
+        self.is_closed = False
+
+    def call(self, address: str, path: str, body: bytes, timeout: float) -> bytes:
+        """Blocks until the response is there."""
+        try:
+            response: bytes = self._stub(address, path)(body, timeout, self._metadata)
+        except (grpc.RpcError, ValueError) as error:
+            raise self._failure(address, error) from None
+        return response
+
+    def stream(self, address: str, path: str, body: bytes, timeout: float) -> Iterator[bytes]:
+        """Does the same for a call with several responses."""
+        try:
+            yield from self._stub(address, path, is_stream=True)(body, timeout, self._metadata)
+        except (grpc.RpcError, ValueError) as error:
+            raise self._failure(address, error) from None
+
+    def start(
+        self,
+        address: str,
+        path: str,
+        body: bytes,
+        timeout: float,
+        done: Callable[[bytes | Failure], None],
+    ) -> None:
+        """Returns at once. A thread of gRPC calls `done`, which must not block."""
+
+        def finish(call: grpc.Future[bytes]) -> None:
+            error = call.exception()
+            done(call.result() if error is None else self._failure(address, error))
+
+        try:
+            call = self._stub(address, path).future(body, timeout, self._metadata)
+        except (grpc.RpcError, ValueError) as error:
+            raise self._failure(address, error) from None
+        call.add_done_callback(finish)
+
+    def close(self) -> None:
+        with self._lock:
+            self.is_closed = True
+            channels, self._channels, self._stubs = self._channels, {}, {}
+        for channel in channels.values():
+            channel.close()
+
+    def _failure(self, address: str, error: Exception) -> Failure:
+        if isinstance(error, grpc.RpcError):
+            return Failure(address, error.code(), error.details() or "")
+        return Failure(address, Code.CANCELLED, str(error))  # Another thread closed the channel.
+
+    def _stub(self, address: str, path: str, is_stream: bool = False) -> Any:
+        if (stub := self._stubs.get((address, path))) is not None:
+            return stub
+        with self._lock:
+            if self.is_closed:
+                raise ClosedError("the database is closed")
+            if address not in self._channels:
+                self._channels[address] = self._connect(f"dns:///{address}")
+            channel = self._channels[address]
+            make = channel.unary_stream if is_stream else channel.unary_unary
+            return self._stubs.setdefault((address, path), make(path))
+
+    def _connect(self, target: str) -> grpc.Channel:
+        if self._credentials is None:
+            return grpc.insecure_channel(target, _OPTIONS)
+        return grpc.secure_channel(target, self._credentials, _OPTIONS)

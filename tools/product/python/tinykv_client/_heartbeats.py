@@ -1,0 +1,113 @@
+"""Keeps the locks of running transactions alive."""
+
+from __future__ import annotations
+
+import threading
+import time
+import weakref
+from functools import partial
+
+from . import _messages as pb
+from ._batches import call_for
+from ._errors import Error
+from ._job import Job
+from ._router import Router
+from ._runtime import Runtime, finish
+from ._workers import LOG, Workers
+
+_BEATS_PER_TTL = 3
+_TICKS_PER_BEAT = 4
+# A beat does not wait for the last one, which may hang at a store that has failed.
+_OPEN_BEATS_MAX = 3
+_THREADS_MAX = 32
+_WAITING_MAX = 10_000
+
+
+class Lease:
+    """The lifetime of a transaction's locks. Heartbeats end when the last reference to it does."""
+
+    def __init__(self, start: int, began: float, primary: bytes, ttl: float) -> None:
+        """`began` is the moment of the timestamp `start` on the monotonic clock, or earlier."""
+        self.start = start
+        self.primary = primary
+        self.last_beat = time.monotonic()
+        self.open_beats: list[None] = []  # Unlike a number, a list can be changed atomically.
+        self._began = began
+        self._ttl = ttl
+
+    @property
+    def ttl_ms(self) -> int:
+        """The time to live of a lock that is taken now. It counts from the start timestamp."""
+        return int((time.monotonic() - self._began + self._ttl) * 1000)
+
+
+class Heartbeats:
+    """Its threads run only while there are leases. Thread-safety: safe."""
+
+    def __init__(self, router: Router, runtime: Runtime, ttl: float) -> None:
+        self._router = router
+        self._runtime = runtime
+        self._ttl = ttl
+        self._lock = threading.Lock()
+        self._leases: dict[int, weakref.ref[Lease]] = {}
+        self._is_ticking = False
+        self._closed = threading.Event()
+        self._timer = Workers("timer", 1, 1)
+        self._senders = Workers("heartbeats", _THREADS_MAX, _WAITING_MAX)
+
+    def begin(self, start: int, began: float, primary: bytes) -> Lease:
+        lease = Lease(start, began, primary, self._ttl)
+        with self._lock:
+            self._leases[start] = weakref.ref(lease)
+            if not self._is_ticking:
+                self._is_ticking = self._timer.submit(self._tick)
+        return lease
+
+    def end(self, start: int) -> None:
+        with self._lock:
+            self._leases.pop(start, None)
+
+    def has(self, start: int) -> bool:
+        return start in self._leases
+
+    def close(self) -> None:
+        self._closed.set()
+        self._timer.end_idle_threads()
+        self._senders.end_idle_threads()
+
+    def _tick(self) -> None:
+        while not self._closed.wait(self._ttl / _BEATS_PER_TTL / _TICKS_PER_BEAT):
+            if not self._start_beats():
+                return
+
+    def _start_beats(self) -> bool:
+        """Returns whether there are still leases."""
+        with self._lock:
+            leases = [lease for weak in self._leases.values() if (lease := weak()) is not None]
+            self._leases = {lease.start: weakref.ref(lease) for lease in leases}
+            self._is_ticking = bool(leases)
+        now = time.monotonic()
+        for lease in leases:
+            is_due = now - lease.last_beat >= self._ttl / _BEATS_PER_TTL
+            if is_due and len(lease.open_beats) < _OPEN_BEATS_MAX:
+                lease.last_beat = now
+                lease.open_beats.append(None)
+                if not self._senders.submit(partial(self._beat, lease)):
+                    lease.open_beats.pop()
+                    LOG.warning("no thread is free for a heartbeat of transaction %d", lease.start)
+        return bool(leases)
+
+    def _beat(self, lease: Lease) -> None:
+        request = pb.TxnHeartBeatRequest(
+            primary_lock=lease.primary, start_version=lease.start, advise_lock_ttl=lease.ttl_ms
+        )
+        job = Job(self._runtime, self._ttl)
+        try:
+            # The lock may be missing because it is not taken yet. If it is lost, the commit fails.
+            if self.has(lease.start):
+                finish(call_for(self._router, job, pb.KV_TXN_HEART_BEAT, request, [lease.primary]))
+        except Error as error:
+            if self.has(lease.start) and not self._closed.is_set():
+                LOG.warning("transaction %d may lose its locks: %s", lease.start, error)
+        finally:
+            lease.open_beats.pop()

@@ -1,0 +1,75 @@
+"""Decides how long the attempts of an operation take, and when it gives up."""
+
+from __future__ import annotations
+
+import random
+import time
+from typing import Any
+
+from ._channels import Code, Failure
+from ._errors import Error
+from ._protobuf import Method
+from ._runtime import Runtime
+
+# An attempt that hangs leaves time for other servers. After a timeout, the next one gets more time.
+ATTEMPT_SECONDS = 2.5
+_ATTEMPT_SHARE = 4
+_ATTEMPT_SECONDS_MIN = 0.05
+
+_PAUSE_SECONDS_MIN = 0.002
+_PAUSE_SECONDS_MAX = 0.1
+_HASTY_ATTEMPTS_MAX = 3
+
+# It leaves the application's generator alone, and differs between forked processes.
+_RANDOM = random.SystemRandom()
+
+
+class Job:
+    """One operation with all its attempts. Thread-safety: none."""
+
+    def __init__(self, runtime: Runtime, timeout: float) -> None:
+        self.runtime = runtime
+        self.timeout = timeout
+        # A request with one of these methods has got no clear answer, and may take effect.
+        self.unanswered: set[Method[Any, Any]] = set()
+        self._attempt_seconds = min(ATTEMPT_SECONDS, timeout / _ATTEMPT_SHARE)
+        self.renew()
+
+    def renew(self) -> None:
+        """Lets the time begin again, after a part of the work is done."""
+        self._began = time.monotonic()
+        self._pause_seconds = _PAUSE_SECONDS_MIN
+        self._hasty_attempts = 0
+
+    @property
+    def elapsed(self) -> float:
+        return time.monotonic() - self._began
+
+    @property
+    def attempt_timeout(self) -> float:
+        return max(min(self._attempt_seconds, self.timeout - self.elapsed), _ATTEMPT_SECONDS_MIN)
+
+    async def pause(self, reason: Error, *, is_hasty: bool = False) -> None:
+        """Waits before the next attempt. Raises `reason` if the time is over.
+
+        `is_hasty` says that the next attempt will probably succeed without a pause.
+        """
+        remaining = self.timeout - self.elapsed
+        if remaining > 0 and is_hasty and self._hasty_attempts < _HASTY_ATTEMPTS_MAX:
+            self._hasty_attempts += 1
+            return
+        pause = _RANDOM.uniform(self._pause_seconds / 2, self._pause_seconds)
+        if pause >= remaining:
+            reason.args = (f"gave up after {self.elapsed:.3g} s: {reason}",)
+            raise reason from None
+        self._hasty_attempts = 0
+        self._pause_seconds = min(2 * self._pause_seconds, _PAUSE_SECONDS_MAX)
+        await self.runtime.sleep(pause)
+
+    async def pause_after(self, failure: Failure) -> None:
+        """Does the same, but raises at once if no other attempt can succeed."""
+        if failure.is_final:
+            raise failure.as_error() from None
+        if failure.code == Code.DEADLINE_EXCEEDED:
+            self._attempt_seconds = min(1.5 * self._attempt_seconds, self.timeout)
+        await self.pause(failure.as_error())

@@ -1,0 +1,225 @@
+"""Reads keys and ranges at a timestamp."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections import deque
+from collections.abc import Iterable
+from datetime import datetime, timedelta
+
+from . import _messages as pb
+from ._batches import Keys, call_for, send_all, split
+from ._cluster import Cluster
+from ._errors import AccessDeniedError, RefusedError
+from ._job import Job
+from ._keys import Data, Pair, Range, as_key, decode, encode, just_before
+from ._locks import locks_in
+from ._regions import Route
+from ._runtime import LOGICAL_BITS, Runtime
+
+Moment = int | datetime | timedelta
+Write = tuple[bytes, bytes | None]  # A value of None deletes the key.
+
+_FIRST_PAGE_PAIRS = 64
+_PAGE_PAIRS_MAX = 4096
+_PAGE_BYTES = 2 << 20
+
+
+async def timestamp_at(cluster: Cluster, runtime: Runtime, at: Moment | None) -> int:
+    """Returns the timestamp of a moment that is not in the future. None means now."""
+    if isinstance(at, bool) or not isinstance(at, Moment | None):
+        raise TypeError(f"expected a timestamp, a datetime or a timedelta, not {at!r}")
+    now = await cluster.scheduler.timestamp(cluster.job(runtime))
+    if at is None:
+        return now
+    if isinstance(at, timedelta):
+        timestamp = now - (at // timedelta(milliseconds=1) << LOGICAL_BITS)
+    elif isinstance(at, datetime):
+        timestamp = (int(at.timestamp() * 1000) + 1 << LOGICAL_BITS) - 1
+        if at.timestamp() <= time.time():
+            timestamp = min(timestamp, now)  # The scheduler's clock may be behind ours.
+    else:
+        timestamp = at
+    if not 0 <= timestamp <= now:
+        raise ValueError(f"{at!r} is in the future or before 1970; the timestamp is now {now}")
+    return timestamp
+
+
+class Reader:
+    """The data of one timestamp. Thread-safety: safe."""
+
+    def __init__(self, cluster: Cluster, runtime: Runtime, timestamp: int) -> None:
+        self.cluster = cluster
+        self.runtime = runtime
+        self.timestamp = timestamp
+        self._passed: set[int] = set()  # These transactions can only commit after `timestamp`.
+
+    async def get(self, key: Data) -> bytes | None:
+        key = as_key(key)
+        job = self.cluster.job(self.runtime)
+        request = pb.GetRequest(key=key, version=self.timestamp)
+        while True:
+            self.name_passed_locks(request.context)
+            response, _ = await self.cluster.router.call(job, pb.KV_GET, request, encode(key))
+            if not response.HasField("error"):
+                return None if response.not_found else response.value
+            await self.clear(job, locks_in([response.error]))
+
+    async def get_many(self, keys: Iterable[Data]) -> dict[bytes, bytes]:
+        wanted = checked_keys(keys)
+        found: dict[bytes, bytes] = {}
+
+        async def read(job: Job, batch: Keys) -> None:
+            try:
+                await self._read_batch(job, batch, found)
+            except RefusedError as error:  # The response may be too large. The error has no code.
+                if len(batch) == 1 or isinstance(error, AccessDeniedError):
+                    raise
+                await read(job, batch[: len(batch) // 2])
+                await read(job, batch[len(batch) // 2 :])
+
+        if wanted:
+            job, router = self.cluster.job(self.runtime), self.cluster.router
+            await send_all(router, job, await split(router, job, sorted(wanted)), read)
+        return {key: found[key] for key in wanted if key in found}
+
+    def scan(self, keys: Range, limit: int | None, is_reverse: bool) -> Cursor:
+        return Cursor(self, keys, PageSizes(limit), is_reverse, [])
+
+    async def keep(self) -> None:
+        oldest = await self.cluster.scheduler.keep(self.cluster.job(self.runtime), self.timestamp)
+        if oldest > self.timestamp:
+            raise RefusedError(f"the data of timestamp {self.timestamp} may already be deleted")
+
+    def name_passed_locks(self, context: pb.Context) -> None:
+        if self._passed:
+            context.passed_locks[:] = list(self._passed)
+
+    async def clear(self, job: Job, locks: list[pb.LockInfo]) -> None:
+        """Returns when a request that has met these locks should be repeated."""
+        await self.cluster.locks.clear_for_read(job, locks, self.timestamp, self._passed)
+
+    async def _read_batch(self, job: Job, keys: Keys, found: dict[bytes, bytes]) -> None:
+        while True:
+            request = pb.BatchGetRequest(keys=keys, version=self.timestamp)
+            self.name_passed_locks(request.context)
+            response = await call_for(self.cluster.router, job, pb.KV_BATCH_GET, request, keys)
+            pairs, locks = _pairs_and_locks(response.pairs)
+            found.update(pairs)
+            if not locks:
+                return job.renew()
+            await self.clear(job, locks)
+            keys = [lock.key for lock in locks]
+
+
+def checked_keys(keys: Iterable[Data]) -> list[bytes]:
+    """Returns each key once, in the order of the caller."""
+    if isinstance(keys, Data):
+        raise TypeError("expected several keys, such as a list, and not a single one")
+    return list(dict.fromkeys(map(as_key, keys)))
+
+
+def _pairs_and_locks(found: Iterable[pb.KvPair]) -> tuple[list[Pair], list[pb.LockInfo]]:
+    pairs, errors = [], []
+    for pair in found:
+        if pair.HasField("error"):
+            errors.append(pair.error)
+        else:
+            pairs.append((pair.key, pair.value))
+    return pairs, locks_in(errors)
+
+
+class PageSizes:
+    """Counts the pairs of a scan, and chooses pages that are neither too small nor too large."""
+
+    def __init__(self, limit: int | None) -> None:
+        if isinstance(limit, bool) or not isinstance(limit, int | None):
+            raise TypeError(f"limit must be an int, not {type(limit).__name__}")
+        if limit is not None and limit < 0:
+            raise ValueError(f"limit must not be negative, but is {limit}")
+        self.remaining = sys.maxsize if limit is None else min(limit, sys.maxsize)
+        self.pairs = _FIRST_PAGE_PAIRS
+
+    def adapt_to(self, page: list[Pair]) -> None:
+        if page:
+            size_bytes = sum(len(key) + len(value) for key, value in page)
+            fitting = max(_PAGE_BYTES * len(page) // size_bytes, 1)
+            self.pairs = min(fitting, 8 * self.pairs, _PAGE_PAIRS_MAX)
+
+    def take(self, page: list[Pair]) -> list[Pair]:
+        """Returns the pairs that are within the limit."""
+        del page[self.remaining :]
+        self.remaining -= len(page)
+        return page
+
+
+class Cursor:
+    """Reads a range page by page. Thread-safety: none."""
+
+    def __init__(
+        self, reader: Reader, keys: Range, sizes: PageSizes, is_reverse: bool, writes: list[Write]
+    ) -> None:
+        """`writes` are those of the transaction in the range, sorted by key."""
+        self._reader = reader
+        self._rest: Range | None = None if keys.is_empty else keys
+        self._sizes = sizes
+        self._is_reverse = is_reverse
+        self._writes = deque(reversed(writes) if is_reverse else writes)
+
+    async def next_page(self) -> list[Pair] | None:
+        """Returns None at the end. A page may be empty."""
+        rest = self._rest
+        if rest is None or self._sizes.remaining == 0:
+            return None
+        page, is_full, route = await self._read(rest)
+        self._sizes.adapt_to(page)
+        if self._is_reverse:
+            edge = page[-1][0] if is_full else decode(route.start)
+            rest = Range(rest.start, edge)
+        else:
+            edge = page[-1][0] + b"\0" if is_full else decode(route.end)
+            rest = Range(edge, rest.end)
+        self._rest = rest if edge and not rest.is_empty else None
+        return self._sizes.take(self._with_writes(page, edge) if self._writes else page)
+
+    async def _read(self, rest: Range) -> tuple[list[Pair], bool, Route]:
+        """Returns pairs of one region, whether it may have more, and that region."""
+        reader, sizes = self._reader, self._sizes
+        job = reader.cluster.job(reader.runtime)
+        request = pb.ScanRequest(
+            start_key=rest.start,
+            end_key=rest.end,
+            reverse=self._is_reverse,
+            version=reader.timestamp,
+            limit=min(sizes.pairs, sizes.remaining + len(self._writes)),
+        )
+        bound = encode(rest.start)
+        if self._is_reverse:
+            bound = just_before(rest.end) if rest.end else b"\xff" * 16
+        while True:
+            reader.name_passed_locks(request.context)
+            response, route = await reader.cluster.router.call(job, pb.KV_SCAN, request, bound)
+            if self._is_reverse and not rest.end and route.end:
+                bound = route.end  # This was not the last region.
+                continue
+            try:
+                page, locks = _pairs_and_locks(response.pairs)
+            except RefusedError:  # The response may be too large. The error has no code.
+                if request.limit == 1:
+                    raise
+                request.limit = sizes.pairs = max(request.limit // 8, 1)
+                continue
+            if not locks:
+                return page, len(page) == request.limit, route
+            await reader.clear(job, locks)
+
+    def _with_writes(self, page: list[Pair], edge: bytes) -> list[Pair]:
+        """Applies the writes that come before the rest of the range, which begins at `edge`."""
+        pairs: dict[bytes, bytes | None] = dict(page)
+        writes = self._writes
+        while writes and (self._rest is None or (writes[0][0] >= edge) == self._is_reverse):
+            key, value = writes.popleft()
+            pairs[key] = value
+        merged = [(key, value) for key, value in pairs.items() if value is not None]
+        return sorted(merged, reverse=self._is_reverse)

@@ -1,0 +1,154 @@
+"""Sends a request to the leader of its region, and repeats it until it is answered."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Sequence
+from functools import partial
+from typing import Any
+
+from . import _messages as pb
+from ._channels import Failure, is_address
+from ._errors import UnavailableError
+from ._job import Job
+from ._protobuf import Method, Request, Response
+from ._regions import Peer, Regions, Route
+from ._scheduler import Scheduler
+
+_REGIONS_PER_LOOKUP = 64
+
+
+class SeveralRegions(Exception):
+    """The keys of a request no longer belong to one region. Callers never see this exception."""
+
+
+class Router:
+    """Its bounds are keys in the form that regions have. Thread-safety: safe."""
+
+    def __init__(self, seeds: Sequence[str], scheduler: Scheduler) -> None:
+        self._seeds = seeds
+        self._scheduler = scheduler
+        self._regions = Regions()
+        self._addresses: dict[int, str] = {}  # of the stores, by their ids
+        self._turns = itertools.count()
+
+    async def call(
+        self,
+        job: Job,
+        method: Method[Request, Response],
+        request: Request,
+        bound: bytes,
+        last_bound: bytes = b"",
+    ) -> tuple[Response, Route]:
+        """Returns a response without a region error, and the region that has sent it.
+
+        Raises SeveralRegions if `last_bound` lies beyond the region of `bound`.
+        """
+        body = request.SerializeToString()
+        while True:
+            route = self._regions.find(bound)
+            if route is None or route.is_doubted:
+                route = await self.locate(job, bound)
+            if route.end and last_bound >= route.end:
+                raise SeveralRegions
+            peer = route.leader
+            if (address := self._addresses.get(peer.store_id)) is None:
+                route.pass_over(peer)
+                await job.pause(UnavailableError(f"store {peer.store_id} has no known address"))
+                continue
+            try:
+                answer = await job.runtime.call(
+                    address, method, peer.context + body, job.attempt_timeout
+                )
+            except Failure as failure:
+                if failure.may_have_arrived:
+                    job.unanswered.add(method)
+                if not failure.is_final:
+                    route.pass_over(peer)
+                await job.pause_after(failure)
+                continue
+            response: Any = method.response.FromString(answer)
+            if not response.HasField("region_error"):
+                route.failures = 0
+                return response, route
+            error: pb.RegionError = response.region_error
+            if error.HasField("stale_command"):
+                job.unanswered.add(method)  # The next leader may still apply the command.
+            is_hasty = self._learn_from(error, route, peer)
+            reason = error.message or error.server_is_busy.reason or "the region has changed"
+            await job.pause(UnavailableError(f"{address}: {reason}"), is_hasty=is_hasty)
+
+    async def locate(self, job: Job, bound: bytes) -> Route:
+        """Returns the route of a bound, from the cache if possible."""
+        while (route := self._regions.find(bound)) is None or route.is_doubted:
+            try:
+                await job.runtime.shared("regions", partial(self._look_up, job, bound))
+                failure = None
+            except Failure as caught:
+                failure = caught
+            if (route := self._regions.find(bound)) is not None:
+                route.failures = 0  # Without news, the old peers are the best guess.
+                break
+            if failure is not None:
+                await self._scheduler.pause_after(job, failure)
+            else:
+                await job.pause(UnavailableError("no server knows the region"), is_hasty=True)
+        return route
+
+    def _learn_from(self, error: pb.RegionError, route: Route, asked: Peer) -> bool:
+        """Changes the routes after an error. Returns whether they are probably right now."""
+        if error.not_leader.HasField("leader"):
+            store_id = error.not_leader.leader.store_id
+            if store_id not in self._addresses and is_address(error.not_leader.leader_address):
+                self._addresses[store_id] = error.not_leader.leader_address
+            if (leader := route.peer_on(store_id)) is None:
+                route.doubt()
+            else:
+                route.leader = leader
+            return True
+        if error.HasField("epoch_not_match"):
+            # After a split, the store that has answered probably leads both halves.
+            for region in error.epoch_not_match.current_regions:
+                self._regions.learn(region, asked.store_id)
+            if self._regions.find(route.start) is not route:
+                return True
+        route.pass_over(asked)
+        return False
+
+    async def _look_up(self, job: Job, bound: bytes) -> None:
+        """Asks the scheduler for a region, and a store if that does not help. Raises Failure."""
+        old = self._regions.find(bound)
+        try:
+            await self._ask_scheduler(job, bound, needs_stores=old is not None)
+        except Failure as failure:
+            if failure.is_denial or not await self._ask_store(job):
+                raise
+        else:
+            if self._regions.find(bound) is None:
+                await self._ask_store(job)
+
+    async def _ask_scheduler(self, job: Job, bound: bytes, needs_stores: bool) -> None:
+        make = partial(pb.ScanRegionsRequest, start_key=bound, limit=_REGIONS_PER_LOOKUP)
+        found = await self._scheduler.ask(job, pb.SCAN_REGIONS, make)
+        stores = {peer.store_id for region in found.regions for peer in region.peers}
+        if needs_stores or not stores or not stores <= self._addresses.keys():
+            make_other = partial(pb.GetAllStoresRequest, exclude_tombstone_stores=True)
+            answer = await self._scheduler.ask(job, pb.GET_ALL_STORES, make_other)
+            self._addresses = {s.id: s.address for s in answer.stores if is_address(s.address)}
+        for region, leader in zip(found.regions, found.leaders, strict=True):
+            self._regions.learn(region, leader.store_id)
+
+    async def _ask_store(self, job: Job) -> bool:
+        """Learns the regions of the next store. Returns whether it has answered."""
+        addresses = list(self._addresses.values()) or self._seeds
+        address = addresses[next(self._turns) % len(addresses)]
+        try:
+            answer = await job.runtime.call(address, pb.STORE_STATUS, b"", job.attempt_timeout)
+        except Failure:
+            return False  # The caller reports the problem of the scheduler.
+        status = pb.StoreStatusResponse.FromString(answer)
+        named = {store.id: store.address for store in status.stores if is_address(store.address)}
+        self._addresses = self._addresses | named | {status.store_id: address}
+        for peer in status.peers:
+            self._regions.learn(peer.region, peer.leader_store_id)
+        return True

@@ -1,0 +1,140 @@
+"""Tests transactions that meet each other."""
+
+import gc
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+import tinykv_client as tkv
+
+from .tools import Network, locked_keys, lose_answer, lose_request, split, wait_until
+
+
+def write_both(txn, value="new"):
+    txn.put("a", value)
+    txn.put("z", value)
+
+
+def test_the_second_writer_of_a_key_has_a_conflict(db):
+    for prepare in (lambda txn: txn.put("a", "late"), lambda txn: txn.lock("a")):
+        txn = db.transaction()
+        prepare(txn)
+        txn.put("b", "late")
+        db.put("a", "first")
+        assert pytest.raises(tkv.ConflictError, txn.commit).value.key == b"a"
+    assert dict(db.snapshot().scan()) == {b"a": b"first"}
+
+
+@pytest.mark.parametrize("read", [tkv.Transaction.get, tkv.Transaction.get_for_update])
+def test_threads_lose_no_increment(db, connect, address, read):
+    def increment(txn, keys):
+        for key in keys:
+            txn.put(key, str(int(read(txn, key) or 0) + 1))
+
+    split(address, "m")
+    databases = [db, connect()]
+    orders = ["za", *["az"] * 8]
+    with ThreadPoolExecutor(6) as pool:
+        list(pool.map(lambda n: databases[n % 2].run(increment, orders[n % 9]), range(90)))
+    assert db.snapshot().get_many(["a", "z"]) == {b"a": b"90", b"z": b"90"}
+
+
+def test_run_ends_after_its_timeout_and_leaves_foreign_conflicts_alone(db, connect):
+    def always_loses(txn):
+        txn.put("a", "lost")
+        db.put("a", "won")
+
+    def raises(txn):
+        calls.append(txn)
+        raise tkv.ConflictError("of another transaction")
+
+    with pytest.raises(tkv.ConflictError, match="gave up"):
+        connect(timeout=2).run(always_loses)
+    calls = []
+    pytest.raises(tkv.ConflictError, db.run, raises)
+    assert len(calls) == 1
+
+
+def test_get_for_update_reads_the_newest_value_unless_the_key_was_written(db):
+    first, second = db.transaction(), db.transaction()
+    second.put("a", "from the snapshot")
+    db.put("a", "newest")
+    pytest.raises(tkv.ConflictError, second.get_for_update, "a")
+    assert (first.get_for_update("a"), first.get("a")) == (b"newest", None)
+    with pytest.raises(tkv.LockTimeoutError), db.transaction() as third:
+        third.put("b", "1")
+        pytest.raises(tkv.LockTimeoutError, third.get_for_update, "a", wait=0)
+    first.rollback()
+    with db.transaction() as txn:
+        txn.put("a", "free at once")
+    assert db.get("b") is None
+
+
+def test_a_deadlock_ends_one_transaction(db):
+    def take(txn, key):
+        try:
+            txn.get_for_update(key, wait=60)
+            return txn.commit() > 0
+        except tkv.DeadlockError:
+            return False
+
+    first, second = db.transaction(), db.transaction()
+    first.get_for_update("a")
+    second.get_for_update("b")
+    with ThreadPoolExecutor(2) as pool:
+        assert sorted(pool.map(take, (first, second), "ba")) == [False, True]
+
+
+def test_locks_live_as_long_as_their_transaction(db, connect):
+    owner = connect(lock_ttl=1.5)
+    kept, dropped = owner.transaction(), owner.transaction()
+    kept.get_for_update("a")
+    dropped.get_for_update("b")
+    del dropped
+    gc.collect()
+    db.run(lambda txn: txn.get_for_update("b", wait=60))
+    pytest.raises(tkv.LockTimeoutError, db.transaction().get_for_update, "a", wait=1.5)
+    kept.put("a", "1")
+    kept.commit()
+
+
+def test_readers_pass_a_slow_commit_which_stays_alive(db, connect, address):
+    split(address, "m")
+    db.run(write_both, "old")
+    writer, may_commit = connect(lock_ttl=1.5), threading.Event()
+    network = Network(writer)
+    network.once("KvCommit", lambda send: may_commit.wait(60) and send())
+    stream = db.watch()
+    with ThreadPoolExecutor(1) as pool, writer.transaction() as txn:
+        write_both(txn)
+        commit = pool.submit(txn.commit)
+        try:
+            wait_until(lambda: "KvCommit" in network.calls)
+            time.sleep(2)
+            assert db.get("z") == b"old"
+            assert dict(db.snapshot().scan()) == {b"a": b"old", b"z": b"old"}
+            assert stream.poll() is None
+            during = db.snapshot()
+            assert during.get_many(["a", "z"]) == {b"a": b"old", b"z": b"old"}
+        finally:
+            may_commit.set()
+        assert commit.result() > during.timestamp
+    assert (during.get("z"), db.get("z")) == (b"old", b"new")
+    assert next(stream) == tkv.Commit(txn.commit_timestamp, {b"a": b"new", b"z": b"new"})
+
+
+@pytest.mark.parametrize("rule, value", [(lose_request, None), (lose_answer, b"new")])
+def test_others_end_the_locks_of_a_dead_client(db, connect, address, rule, value):
+    split(address, "m", "n")
+    many = [f"z{number}" for number in range(50)]
+    dead = connect(timeout=1, lock_ttl=0.1)
+    Network(dead).once("KvCommit", rule, then=lose_request)
+    with pytest.raises(tkv.OutcomeUnknownError), dead.transaction() as txn:
+        for key in ["a", "m1", "m2", *many]:
+            txn.put(key, "new")
+    assert "m1" in locked_keys(address)
+    assert db.get("m1") == value
+    db.put("m2", "later")
+    assert [found for _, found in db.snapshot().scan("z")] == ([value] * 50 if value else [])
+    assert locked_keys(address) == []

@@ -1,0 +1,77 @@
+"""Builds the wheel, installs it, and runs the other tests of this folder on it."""
+
+import os
+import re
+import subprocess
+import sys
+import tomllib
+import unittest
+import zipfile
+from pathlib import Path
+
+from tinykv.files import is_of_product
+from tinykv.process import version_of
+from tinykv.product.clients import install, own_client
+from tinykv.workspace import here
+
+SOURCE = own_client.source(here())
+PROJECT = tomllib.loads((SOURCE / "pyproject.toml").read_text())["project"]
+DEV = here().program("release", "tinykv-dev")
+
+
+class PackageTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        try:
+            libraries = [*own_client.NEWEST_LIBRARIES, own_client.PYTEST]
+            cls.python = own_client.installed(here(), libraries=libraries)
+        except install.Unavailable as reason:
+            raise unittest.SkipTest(str(reason)) from None
+
+    def run_pytest(self, python, *words):
+        if not DEV.exists():
+            self.skipTest("needs ./tinykv build")
+        command = [python, "-m", "pytest", "-q", "-rs", "-p", "no:cacheprovider", *words]
+        done = subprocess.run(
+            command,
+            cwd=Path(__file__).parent,
+            env=os.environ | {"TINYKV_DEV": str(DEV)},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=900,
+        )
+        self.assertEqual(done.returncode, 0, done.stdout[-20_000:])
+        if skipped := re.findall(r"^SKIPPED .*", done.stdout, re.MULTILINE):
+            self.skipTest(f"the rest has passed: {skipped}")
+
+    def test_the_messages_are_those_of_proto(self):
+        generated = subprocess.check_output([self.python, SOURCE / "generate_messages.py"])
+        is_same = generated == (SOURCE / "tinykv_client" / "_messages.py").read_bytes()
+        remedy = f"cd {SOURCE} && {self.python} generate_messages.py > tinykv_client/_messages.py"
+        self.assertTrue(is_same, f"proto/ has changed; run: {remedy}")
+
+    def test_the_wheel_has_one_package_with_types_and_the_manual(self):
+        header = (here().root / "common/base/version.h").read_text()
+        version = re.search(r'kVersion\[\] = "(.+)"', header)
+        wheel = own_client.wheel(here())
+        self.assertEqual(wheel.name, f"tinykv_client-{version[1]}-py3-none-any.whl")
+        with zipfile.ZipFile(wheel) as files:
+            folders = {name.partition("/")[0] for name in files.namelist()}
+            self.assertEqual(folders, {"tinykv_client", f"tinykv_client-{version[1]}.dist-info"})
+            self.assertIn("tinykv_client/py.typed", files.namelist())
+            manual = files.read("tinykv_client/README.md")
+        self.assertEqual(manual, (SOURCE / "README.md").read_bytes())
+        self.assertTrue(is_of_product(str((SOURCE / "README.md").relative_to(here().root))))
+
+    def test_with_the_newest_libraries(self):
+        self.run_pytest(self.python, "-o", "python_files=*_test.py")
+
+    def test_with_the_oldest_libraries(self):
+        base = "python3.10" if version_of("python3.10", "--version") else None
+        if base is None and sys.version_info >= (3, 13):
+            self.skipTest("the oldest grpcio has no wheel for this Python; install python3.10")
+        libraries = [line.replace(">=", "==") for line in PROJECT["dependencies"]]
+        name = f"{own_client.NAME}-oldest"
+        python = own_client.installed(here(), name, [*libraries, own_client.PYTEST], base)
+        self.run_pytest(python, "data_test.py", "asyncio_test.py", "process_test.py")

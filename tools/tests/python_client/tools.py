@@ -1,0 +1,80 @@
+"""Helps the tests to split regions, to see locks, and to lose messages."""
+
+import json
+import os
+import subprocess
+import time
+from pathlib import Path
+
+from tinykv_client._channels import Code, Failure
+
+ROOT = Path(__file__).resolve().parents[3]
+SOURCE = ROOT / "tools/product/python"
+BIN = Path(os.environ.get("TINYKV_DEV", ROOT / "build/release/bin/tinykv-dev")).parent
+
+
+def wait_until(holds):
+    end = time.monotonic() + 60
+    while not holds():
+        assert time.monotonic() < end
+        time.sleep(0.02)
+
+
+def ctl(address, *words, check=True):
+    command = [BIN / "tinykv-ctl", "--address", address, "--json", *map(str, words)]
+    done = subprocess.run(command, capture_output=True, text=True, check=check)
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def split(address, *keys):
+    def is_bound(key):
+        last = [one for one in ctl(address, "region", "list") if one["start"] <= key][-1]
+        if last["start"] != key:
+            ctl(address, "region", "split", last["region"], key, check=False)
+        return last["start"] == key
+
+    for key in keys:
+        wait_until(lambda key=key: is_bound(key))
+
+
+def locked_keys(address):
+    return [lock["key"] for lock in ctl(address, "locks") if "key" in lock]
+
+
+def lose_request(_send):
+    raise Failure("the test", Code.UNAVAILABLE, "the request is lost")
+
+
+def lose_answer(send):
+    send()
+    raise Failure("the test", Code.UNAVAILABLE, "the answer is lost")
+
+
+class Network:
+    """Stands between one database and its servers, for all blocking calls.
+
+    A rule gets a function that sends the request, and returns the answer.
+    """
+
+    def __init__(self, db):
+        self.calls = []
+        self.rules = {}  # by the name of the call; "*" is for all others
+        channels = db._connection.cluster().channels
+        self._call, channels.call = channels.call, self._intercept
+
+    def once(self, name, rule, then=None):
+        """Applies `rule` to the next such call, and `then` to all calls after it."""
+
+        def apply(send):
+            del self.rules[name]
+            if then:
+                self.rules["*"] = then
+            return rule(send)
+
+        self.rules[name] = apply
+
+    def _intercept(self, address, path, body, timeout):
+        name = path.rpartition("/")[2]
+        self.calls.append(name)
+        rule = self.rules.get(name) or self.rules.get("*") or (lambda send: send())
+        return rule(lambda: self._call(address, path, body, max(timeout, 10)))

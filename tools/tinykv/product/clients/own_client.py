@@ -1,0 +1,62 @@
+"""Builds the wheel of our own client for Python, and installs it in build/clients."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Sequence
+from functools import cache
+from pathlib import Path
+
+from ...process import version_of
+from ...workspace import Workspace
+from . import install
+
+NAME = "tinykv-client"
+
+NEWEST_LIBRARIES = ("grpcio==1.86.1", "protobuf==7.37.1")
+PYTEST = "pytest==9.2.0"
+
+
+def source(workspace: Workspace) -> Path:
+    """Returns the folder of the package."""
+    return workspace.tools / "product" / "python"
+
+
+def interpreter_of(workspace: Workspace, name: str, base: str | None = None) -> Path:
+    """Returns the interpreter of a virtual environment, after creating it from `base`."""
+    venv = install.output(workspace) / name
+    interpreter = venv / "bin" / "python"
+    if not version_of(interpreter, "-m", "pip", "--version"):
+        creator = base or install.python_toolchain(NAME)
+        install.run([creator, "-m", "venv", "--clear", venv], workspace.root)
+    return interpreter
+
+
+@cache
+def wheel(workspace: Workspace) -> Path:
+    """Builds the wheel from the files as they are now. Errors: Unavailable; Failure."""
+    folder = install.output(workspace) / f"{NAME}-wheel"
+    shutil.rmtree(folder, ignore_errors=True)
+    pip: install.Command = [interpreter_of(workspace, NAME), "-m", "pip", "wheel", "--no-deps"]
+    install.run([*pip, "--wheel-dir", folder, source(workspace)], workspace.root, downloads=True)
+    return next(folder.glob("*.whl"))
+
+
+def installed(
+    workspace: Workspace,
+    name: str = NAME,
+    libraries: Sequence[str] = NEWEST_LIBRARIES,
+    base: str | None = None,
+) -> Path:
+    """Installs the wheel and `libraries` in a virtual environment, and returns its interpreter."""
+    interpreter = interpreter_of(workspace, name, base)
+    pip: install.Command = [interpreter, "-m", "pip", "install", "--only-binary", ":all:"]
+    install.run([*pip, *libraries], workspace.root, downloads=True)
+    # The version stays the same while the files change.
+    install.run([*pip, "--force-reinstall", "--no-deps", wheel(workspace)], workspace.root)
+    return interpreter
+
+
+def driver(workspace: Workspace) -> install.Command:
+    """Installs the client, and returns the command of its driver."""
+    return [installed(workspace), install.sources(workspace, "python") / "driver.py", NAME]
