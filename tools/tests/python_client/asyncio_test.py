@@ -74,6 +74,25 @@ def test_tasks_share_requests_and_get_their_own_answers(address):
     asyncio.run(db.close())
 
 
+def test_tasks_that_need_one_key_take_turns(address):
+    async def increment(txn):
+        attempts.append(txn)
+        txn.put("hot", str(int(await txn.get("hot") or 0) + 1))
+
+    async def repeat(db):
+        for _ in range(3):
+            await db.run(increment)
+
+    async def main():
+        async with tkv.AsyncDatabase(address, timeout=600) as db:
+            await asyncio.gather(*(repeat(db) for _ in range(30)))
+            return await db.get("hot")
+
+    attempts = []
+    assert asyncio.run(main()) == b"90"
+    assert len(attempts) <= 2 * 90 + 10
+
+
 def test_a_lost_batch_of_commits_is_not_reported_as_failed(db, address):
     async def main():
         async with tkv.AsyncDatabase(address) as writer:

@@ -100,6 +100,7 @@ class FaultsTest(ClusterTest):
         # This client gives up early, so that some of its outcomes are unknown.
         hasty = tkv.Database(self.schedulers[1].address, timeout=0.5, lock_ttl=1)
         with tkv.Database(self.scheduler.address, lock_ttl=1) as db, hasty:
+            db.delete("a")  # begin() has written it.
             stream = db.watch()
             with ThreadPoolExecutor(5) as pool:
                 clients = [pool.submit(asyncio.run, run_tasks())]
@@ -119,6 +120,8 @@ class FaultsTest(ClusterTest):
         found = [element for value in lists.values() for element in json.loads(value)]
         self.assertEqual(len(found), len(set(found)))
         self.assertEqual(set(found) - load.elements("info"), load.elements("ok"))
+        for server in [*self.stores, *self.schedulers]:
+            server.kill()
         self.check_with_adya(load.events)
 
     def cause_faults(self, load):

@@ -1,6 +1,8 @@
 import pytest
 from tinykv_client import Database
 
+collect_ignore = ["test_package.py"]  # That file starts pytest.
+
 
 @pytest.fixture
 def db(tinykv_db):

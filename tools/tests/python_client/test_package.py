@@ -65,7 +65,7 @@ class PackageTest(unittest.TestCase):
         self.assertTrue(is_of_product(str((SOURCE / "README.md").relative_to(here().root))))
 
     def test_with_the_newest_libraries(self):
-        self.run_pytest(self.python, "-o", "python_files=*_test.py")
+        self.run_pytest(self.python)
 
     def test_with_the_oldest_libraries(self):
         base = "python3.10" if version_of("python3.10", "--version") else None

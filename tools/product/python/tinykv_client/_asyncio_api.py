@@ -14,7 +14,8 @@ from ._errors import ConflictError
 from ._keys import Data, Pair, Range
 from ._raw import Raw, RawCursor, Swap
 from ._reads import Cursor, Moment, Reader, timestamp_at
-from ._transaction import DEFAULT_LOCK_WAIT, Retries, Txn
+from ._retries import Retries
+from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
 T = TypeVar("T")
 P = ParamSpec("P")
@@ -199,14 +200,16 @@ class AsyncDatabase:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> T:
-        retries = Retries()
-        while True:
-            txn = await self.transaction()
-            try:
-                async with txn:
-                    return await function(txn, *args, **kwargs)
-            except ConflictError as conflict:
-                await retries.pause_after(conflict, txn._txn)
+        with Retries() as retries:
+            while True:
+                txn = await self.transaction()
+                try:
+                    async with txn:
+                        result = await function(txn, *args, **kwargs)
+                        retries.check_turn(txn._txn)
+                        return result
+                except ConflictError as conflict:
+                    await retries.wait_after(conflict, txn._txn)
 
     async def snapshot(self, at: Moment | None = None) -> AsyncSnapshot:
         cluster = self._connection.cluster()

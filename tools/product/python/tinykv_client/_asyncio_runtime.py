@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Callable, Sequence
+from concurrent.futures import Future
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -99,6 +100,10 @@ class AsyncioRuntime:
 
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
+
+    async def wait_for(self, event: Future[None], timeout: float) -> None:
+        if not event.done():
+            await asyncio.wait([asyncio.wrap_future(event)], timeout=timeout)
 
     async def in_parallel(self, work: Work, count: int) -> None:
         await asyncio.gather(*(work() for _ in range(count)))

@@ -13,8 +13,9 @@ from ._errors import ConflictError
 from ._keys import Data, Pair, Range
 from ._raw import Raw, RawCursor, Swap
 from ._reads import Cursor, Moment, Reader, timestamp_at
+from ._retries import Retries
 from ._runtime import finish
-from ._transaction import DEFAULT_LOCK_WAIT, Retries, Txn
+from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
 T = TypeVar("T")
 P = ParamSpec("P")
@@ -257,18 +258,19 @@ class Database:
         After a conflict, it begins again, until the timeout. So the function must have no other
         effects than its writes. It never begins again after an OutcomeUnknownError.
         """
-        retries = Retries()
-        while True:
-            txn = self.transaction()
-            try:
-                with txn:
-                    result = function(txn, *args, **kwargs)
-                    if inspect.iscoroutine(result):
-                        result.close()
-                        raise TypeError("an async function needs AsyncDatabase.run()")
-                    return result
-            except ConflictError as conflict:
-                finish(retries.pause_after(conflict, txn._txn))
+        with Retries() as retries:
+            while True:
+                txn = self.transaction()
+                try:
+                    with txn:
+                        result = function(txn, *args, **kwargs)
+                        if inspect.iscoroutine(result):
+                            result.close()
+                            raise TypeError("an async function needs AsyncDatabase.run()")
+                        retries.check_turn(txn._txn)
+                        return result
+                except ConflictError as conflict:
+                    finish(retries.wait_after(conflict, txn._txn))
 
     def snapshot(self, at: Moment | None = None) -> Snapshot:
         """Returns the data of now, of a timestamp, of a datetime, or of a timedelta ago."""

@@ -19,6 +19,7 @@ from ._locks import Locks
 from ._router import Router
 from ._runtime import BlockingRuntime, Runtime, finish
 from ._scheduler import Scheduler
+from ._turns import Turns
 from ._workers import LOG, Workers
 
 DEFAULT_ADDRESS = "127.0.0.1:2379"
@@ -82,6 +83,7 @@ class Cluster:
         self.router = Router(options.seeds, self.scheduler)
         self.heartbeats = Heartbeats(self.router, self.blocking, options.lock_ttl)
         self.locks = Locks(self.router, self.scheduler, self.heartbeats.has)
+        self.turns = Turns()
         self.has_encoded_bounds = False  # Raw requests find this out.
         self.is_inherited = False  # It belongs to the parent of this process.
         _OPEN.add(self)

@@ -49,7 +49,9 @@ class Job:
     def attempt_timeout(self) -> float:
         return max(min(self._attempt_seconds, self.timeout - self.elapsed), _ATTEMPT_SECONDS_MIN)
 
-    async def pause(self, reason: Error, *, is_hasty: bool = False) -> None:
+    async def pause(
+        self, reason: Error, *, is_hasty: bool = False, seconds_max: float = _PAUSE_SECONDS_MAX
+    ) -> None:
         """Waits before the next attempt. Raises `reason` if the time is over.
 
         `is_hasty` says that the next attempt will probably succeed without a pause.
@@ -63,7 +65,7 @@ class Job:
             reason.args = (f"gave up after {self.elapsed:.3g} s: {reason}",)
             raise reason from None
         self._hasty_attempts = 0
-        self._pause_seconds = min(2 * self._pause_seconds, _PAUSE_SECONDS_MAX)
+        self._pause_seconds = min(2 * self._pause_seconds, seconds_max)
         await self.runtime.sleep(pause)
 
     async def pause_after(self, failure: Failure) -> None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 import threading
 import time
 from collections.abc import Callable, Coroutine
+from concurrent.futures import Future, wait
 from typing import Any, Protocol, TypeVar
 
 from . import _messages as pb
@@ -35,6 +36,9 @@ class Runtime(Protocol):
         """Makes one attempt to get a timestamp that is newer than this call."""
 
     async def sleep(self, seconds: float) -> None: ...
+
+    async def wait_for(self, event: Future[None], timeout: float) -> None:
+        """Returns when `event` is done, or after the timeout."""
 
     async def in_parallel(self, work: Work, count: int) -> None:
         """Runs `work` between 1 and `count` times at once. It must raise no Exception."""
@@ -90,6 +94,9 @@ class BlockingRuntime:
 
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
+
+    async def wait_for(self, event: Future[None], timeout: float) -> None:
+        wait([event], timeout)
 
     async def in_parallel(self, work: Work, count: int) -> None:
         ended = threading.Semaphore(0)

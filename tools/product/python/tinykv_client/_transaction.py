@@ -56,6 +56,14 @@ class Txn(Reader):
         began = time.monotonic()
         return Txn(cluster, runtime, await cluster.scheduler.timestamp(cluster.job(runtime)), began)
 
+    @property
+    def has_locks(self) -> bool:
+        return self._lease is not None
+
+    def keys(self) -> list[bytes]:
+        """Returns the keys that a commit would lock."""
+        return [*self._values, *self._locked.difference(self._values)]
+
     async def get(self, key: Data) -> bytes | None:
         self._check_open()
         key = as_key(key)
@@ -118,7 +126,7 @@ class Txn(Reader):
         # From here on, a rollback of single keys could destroy a part of a committed transaction.
         held, self._to_release = self._to_release, set()
         try:
-            keys = sorted([*self._values, *self._locked.difference(self._values)])
+            keys = sorted(self.keys())
             locked_at = {key: timestamp for key, (_, timestamp) in self._newest.items()}
             writes = Writes(keys, self._values, locked_at)
             committer = Committer(self.cluster, self._lease_for(keys[0]), writes)
@@ -236,17 +244,3 @@ def _is_reachable_after(error: Exception) -> bool:
 def _deadlock(key: bytes, cycle: Iterable[pb.LockWait]) -> DeadlockError:
     waits = [f"transaction {w.waiter} waits for {w.owner} at key {quote(w.key)}" for w in cycle]
     return DeadlockError(f"deadlock: {'; '.join(waits)}", key)
-
-
-class Retries:
-    """Decides whether run() calls its function again. The time begins at the first conflict."""
-
-    def __init__(self) -> None:
-        self._job: Job | None = None
-
-    async def pause_after(self, conflict: ConflictError, txn: Txn) -> None:
-        """Raises `conflict` if it belongs to another transaction, or if the time is over."""
-        if conflict is not txn.failure:
-            raise conflict
-        self._job = self._job or txn.cluster.job(txn.runtime)
-        await self._job.pause(conflict)

@@ -1,0 +1,55 @@
+"""Queues in which the transactions of one database wait for keys."""
+
+from __future__ import annotations
+
+import threading
+from collections import deque
+from collections.abc import Callable, Iterable
+from concurrent.futures import Future
+
+
+class Turn:
+    """A place in the queues of some keys. The turn has come when it is the first in all of them."""
+
+    def __init__(self, turns: Turns, keys: set[bytes]) -> None:
+        self.keys = keys
+        self.has_come: Future[None] = Future()
+        self._turns = turns
+
+    def end(self) -> None:
+        """Leaves the queues. It may be called at any time, and again."""
+        self._turns.leave(self)
+
+
+class Turns:
+    """A turn joins all its queues at once, so turns cannot deadlock. Thread-safety: safe."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._queues: dict[bytes, deque[Turn]] = {}  # None of them is empty.
+
+    def join(self, keys: set[bytes]) -> Turn:
+        turn = Turn(self, keys)
+        with self._lock:
+            for key in keys:
+                self._queues.setdefault(key, deque()).append(turn)
+            self._start_if_first(turn)
+        return turn
+
+    def leave(self, turn: Turn) -> None:
+        with self._lock:
+            keys, turn.keys = turn.keys, set()
+            for key in keys:
+                self._queues[key].remove(turn)
+                if not self._queues[key]:
+                    del self._queues[key]
+            for key in keys & self._queues.keys():
+                self._start_if_first(self._queues[key][0])
+
+    def find_taken(self, keys: Callable[[], Iterable[bytes]]) -> bytes | None:
+        """Returns one of the keys that has a queue. It calls `keys` only if there is any."""
+        return next(filter(self._queues.__contains__, keys()), None) if self._queues else None
+
+    def _start_if_first(self, turn: Turn) -> None:
+        if not turn.has_come.done() and all(self._queues[key][0] is turn for key in turn.keys):
+            turn.has_come.set_result(None)
