@@ -51,7 +51,7 @@ class Committer:
         self._start = lease.start
         self._writes = writes
         self._batches: list[Keys] = []
-        self._touched: dict[bytes, Keys] = {}  # These batches may have locks. See _prewrite().
+        self._touched: dict[bytes, Keys] = {}  # These batches, by first key, may have locks.
         self._is_at_once = False
         self._committed_at = 0  # The store has chosen this timestamp in a one-phase commit.
 
@@ -103,6 +103,8 @@ class Committer:
                         raise ConflictError(text, lock.key)
                 await job.pause(error_of(errors[0]), is_hasty=not running)
             may_have_locks = True
+            if keys[0] <= self._lease.primary <= keys[-1]:
+                self._lease.is_held = True
         finally:
             if may_have_locks or pb.KV_PREWRITE in job.unanswered:
                 # A batch comes before its parts, so it remains if both begin with the same key.

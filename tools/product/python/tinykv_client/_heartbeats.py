@@ -30,6 +30,8 @@ class Lease:
         """`began` is the moment of the timestamp `start` on the monotonic clock, or earlier."""
         self.start = start
         self.primary = primary
+        # Beats begin when the primary key is locked. Earlier ones would only add to a store's load.
+        self.is_held = False
         self.last_beat = time.monotonic()
         self.open_beats: list[None] = []  # Unlike a number, a list can be changed atomically.
         self._began = began
@@ -88,13 +90,14 @@ class Heartbeats:
             self._is_ticking = bool(leases)
         now = time.monotonic()
         for lease in leases:
-            is_due = now - lease.last_beat >= self._ttl / _BEATS_PER_TTL
+            is_due = lease.is_held and now - lease.last_beat >= self._ttl / _BEATS_PER_TTL
             if is_due and len(lease.open_beats) < _OPEN_BEATS_MAX:
                 lease.last_beat = now
                 lease.open_beats.append(None)
                 if not self._senders.submit(partial(self._beat, lease)):
                     lease.open_beats.pop()
-                    LOG.warning("no thread is free for a heartbeat of transaction %d", lease.start)
+                    LOG.warning("transactions may lose their locks: too many heartbeats wait")
+                    break
         return bool(leases)
 
     def _beat(self, lease: Lease) -> None:
@@ -103,7 +106,7 @@ class Heartbeats:
         )
         job = Job(self._runtime, self._ttl)
         try:
-            # The lock may be missing because it is not taken yet. If it is lost, the commit fails.
+            # The answer does not matter: if the lock is lost, the commit finds that out.
             if self.has(lease.start):
                 finish(call_for(self._router, job, pb.KV_TXN_HEART_BEAT, request, [lease.primary]))
         except Error as error:

@@ -205,6 +205,7 @@ class Txn(Reader):
                 running = await cluster.locks.resolve(job, locks_in([response.error]))
                 owner = running[0].lock_version if running else 0
             elif not owner:
+                lease.is_held = True
                 return response
             if owner and time.monotonic() >= until:
                 raise lock_timeout(key, owner)
