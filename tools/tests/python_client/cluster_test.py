@@ -120,8 +120,12 @@ class FaultsTest(ClusterTest):
         found = [element for value in lists.values() for element in json.loads(value)]
         self.assertEqual(len(found), len(set(found)))
         self.assertEqual(set(found) - load.elements("info"), load.elements("ok"))
-        for server in [*self.stores, *self.schedulers]:
-            server.kill()
+        for scheduler in self.schedulers:
+            scheduler.kill()
+        with tkv.Database(self.addresses()) as db:  # The stores tell it the regions.
+            self.assertEqual(list(db.raw.scan()), [])
+        for store in self.stores:
+            store.kill()
         self.check_with_adya(load.events)
 
     def cause_faults(self, load):

@@ -93,7 +93,9 @@ def demonstrate(db: Database, address: str, jobs: int) -> None:
     try:
         while seen < jobs:
             # A result shows that a worker has started. Otherwise, kills could prevent all work.
-            seen += len(next(results).changes)
+            if (first := results.poll(60)) is None:
+                sys.exit("no worker has finished a job for a minute")
+            seen += len(first.changes)
             until = time.monotonic() + KILL_SECONDS
             while (left := until - time.monotonic()) > 0 and (commit := results.poll(left)):
                 seen += len(commit.changes)

@@ -5,6 +5,8 @@
             txn.put("city", "Suzhou")
         print(db.get("city"))
 
+Failures of background work are warnings of the logger tinykv_client.
+
 The protocol is written once, as coroutines. _runtime.py explains how threads run them.
 """
 
