@@ -1,5 +1,5 @@
-# Attaches the archive of programs and the Debian packages to a tag. They are made on the oldest
-# supported Debian, and the archive is tried on both versions first.
+# Attaches the archive of programs, the Debian packages and the Python client's wheel to a tag. The
+# programs are made on the oldest supported Debian, and the archive is tried on both versions first.
 name: release
 
 on:
@@ -33,9 +33,12 @@ jobs:
               tinykv-ctl put greeting hello
               tinykv down'
           done
+      - name: Make the wheel
+        run: python3 -m pip wheel --no-deps --wheel-dir "$RUNNER_TEMP/wheel" ./tools/product/python
       - name: Attach them
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
           gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --verify-tag --notes ""
-          gh release upload "$GITHUB_REF_NAME" --clobber build/packages/*.tar.gz build/packages/*.deb
+          gh release upload "$GITHUB_REF_NAME" --clobber build/packages/*.tar.gz build/packages/*.deb \
+            "$RUNNER_TEMP"/wheel/*.whl

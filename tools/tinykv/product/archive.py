@@ -106,6 +106,7 @@ def add_documents(workspace: Workspace, root: Path) -> None:
         (root / folder).mkdir(parents=True, exist_ok=True)
         for source in sources:
             shutil.copy(source, root / folder)
+    shutil.copy(workspace.tools / "product/python/README.md", root / "docs/python.md")
     for file in (*root.glob("examples/*"), *root.glob("systemd/*")):
         text = file.read_text(encoding="utf-8")
         for pattern, path in PATHS.items():
@@ -119,6 +120,7 @@ def without_dead_links(page: Path) -> str:
     """Returns the text of a page, in which links to missing files are plain text."""
     text = page.read_text(encoding="utf-8")
     text = text.replace("../tools/packaging/archive/", "../")
+    text = text.replace("../tools/product/python/README.md", "python.md")
     return LINK.sub(lambda m: m[0] if (page.parent / m["path"]).exists() else m["text"], text)
 
 
