@@ -36,7 +36,8 @@ class NextTaskTest(ScratchTest):
     def test_each_task_and_each_hole_has_a_chapter(self):
         for task in points.load(here()).tasks:
             for hole in (None, task.holes[-1]):
-                self.assertIsNotNone(points.chapter_of(here(), task, hole), task.id)
+                chapter = points.chapter_of(here(), task, hole)
+                self.assertNotIn(chapter, (None, "docs/book/stage2/playground.md"), task.id)
 
 
 class EarlierRunsTest(GradeTest):

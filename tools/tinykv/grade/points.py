@@ -258,8 +258,9 @@ def chapter_of(workspace: Workspace, task: Task, hole: str | None) -> str | None
         for file in of_open_level:
             if re.search(f"^#.* {hole}(?![\\w-])", file.read_text("utf-8"), re.MULTILINE):
                 return str(file.relative_to(workspace.root))
-    # The overview and the page of the open level name everything, so they come last.
-    files = sorted((book / folder).glob("*.md"), key=lambda file: (file.stem == "index", file.stem))
+    # The overview, the playground and the page of the open level name everything, so they come last.
+    late = ("index", "playground")
+    files = sorted((book / folder).glob("*.md"), key=lambda file: (file.stem in late, file.stem))
     files = [file for file in files if file not in of_open_level]
     texts = {file: file.read_text("utf-8") for file in [*files, *book.glob("open.md")]}
     for pattern in (f"^#.* {hole}(?![\\w-])", f"`{hole}`", f"`{task.id}`"):
