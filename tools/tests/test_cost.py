@@ -76,7 +76,8 @@ class CostTest(ScratchTest):
 
     def report(self, figures, task=None, cost=None):
         passed = {"verdict": "passed", "note": json.dumps(figures)}
-        self.file("finished.json", json.dumps({"1-put": task or passed, "cost-toy": cost or passed}))
+        ends = {"1-put": task or passed, "cost-toy": cost or passed}
+        self.file("finished.json", json.dumps(ends))
 
     def run_command(self, *words):
         out, self.said = io.StringIO(), io.StringIO()
@@ -137,9 +138,10 @@ class CostTest(ScratchTest):
 
     def test_an_open_hole_is_named_before_anything_runs(self):
         self.file("a.cc", '  YourCodeHere("1-get");\n')
-        with self.assertRaisesRegex(Failure, "only a finished part"):
-            self.cost()
-        self.assertIn("the hole 1-get is open, at a.cc:1", self.said.getvalue())
+        for words in ((), ("TOY",)):
+            with self.assertRaisesRegex(Failure, "only a finished part"):
+                self.cost(*words)
+            self.assertIn("the hole 1-get is open, at a.cc:1", self.said.getvalue())
 
     def test_mistakes_are_named(self):
         with self.assertRaisesRegex(UsageError, "did you mean 'toy'"):

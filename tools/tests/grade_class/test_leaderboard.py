@@ -43,7 +43,8 @@ class LeaderboardTest(stand_in.CourseTest):
         return [(rank, "+".join(students.get(name, ["ours"])), rung) for rank, name, rung in rows]
 
     def test_it_ranks_correct_solutions_and_names_no_student(self):
-        work = {"alice": costing(12), "bruno": costing(3), "carla": costing(12, "\n"), "dario": HALF}
+        work = {"alice": costing(12), "bruno": costing(3), "carla": costing(12, "\n")}
+        work["dario"] = HALF
         self.hand_in(**work, forger=costing(1, "ptrace"), garbler=costing("nan"))
         marks = self.points("--leaderboard")
         self.assertEqual([marks[name] for name in work], ["100", "100", "100", "60"])

@@ -12,6 +12,7 @@ import hmac
 import json
 import sys
 
+from ..cost import table
 from ..cost.measure import covered, measure
 from ..grade import export, report
 from ..grade.grader import Options, grade
@@ -53,6 +54,7 @@ def main() -> None:
         report.show(graded)
         # Costs give no points, so they must not use the time of a service that has a limit.
         measured = [] if seconds else measure(here(), covered(here(), parts), graded, guard)
+        table.show([one for one in measured if one.failure not in graded.tasks])
     costs = {one.ladder.id: one.as_json() for one in measured}
     content = {**json.loads(export.as_json(graded)), "flags": guard.flags, "costs": costs}
     text = json.dumps(content, indent=2, ensure_ascii=False) + "\n"

@@ -55,6 +55,7 @@ def measure(
     chosen: Sequence[Ladder],
     graded: Report | None,
     guard: Guard | None = None,
+    preset: str = Options.preset,
 ) -> list[Measured]:
     """Measures each ladder whose tasks have passed in `graded`. Without a report, measures all.
 
@@ -64,10 +65,14 @@ def measure(
     failed = [one for one in (graded.tasks if graded else ()) if one.verdict != verdicts.PASSED]
     failures = {ladder.id: [one for one in failed if one.part in ladder.after] for ladder in chosen}
     tasks = tuple(ladder.task for ladder in chosen if not failures[ladder.id])
-    grader = Grader(workspace, Options(guard=guard), Manifest(manifest.parts, tasks))
+    grader = Grader(workspace, Options(preset=preset, guard=guard), Manifest(manifest.parts, tasks))
     if not graded:
         grader.prepare([part for part in manifest.parts if part.id in {t.part for t in tasks}])
-    results = {result.task: result for result in grader.run(tasks)} if tasks else {}
+    flags = "--unchecked" if preset == Options.preset else f"--unchecked --preset {preset}"
+    results = {
+        one.task: replace(one, replay=f"./tinykv cost {name_of(one)} {flags}", draws=False)
+        for one in (grader.run(tasks, "measuring the costs") if tasks else ())
+    }
     return [
         Measured(ladder, failure=failures[ladder.id][0])
         if failures[ladder.id]
@@ -76,9 +81,13 @@ def measure(
     ]
 
 
+def name_of(result: TaskResult) -> str:
+    """Returns the ladder of a task."""
+    return result.task.removeprefix(points.COST_PREFIX)
+
+
 def read(ladder: Ladder, result: TaskResult) -> Measured:
     """Returns the figures in the note of a task."""
-    result = replace(result, replay=f"./tinykv cost {ladder.id} --unchecked", draws=False)
     if result.verdict != verdicts.PASSED:
         return Measured(ladder, failure=result)
     values, bounds = {}, {}

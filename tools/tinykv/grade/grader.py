@@ -155,10 +155,10 @@ class Grader:
         for program in built:
             self._compare(program)
 
-    def run(self, tasks: Sequence[Task]) -> list[TaskResult]:
+    def run(self, tasks: Sequence[Task], title: str = "") -> list[TaskResult]:
         """Runs several tasks in parallel."""
         total = len(tasks)
-        title = f"grading {total} task{'s' if total != 1 else ''}"
+        title = title or f"grading {total} task{'s' if total != 1 else ''}"
         with Step(title) as step, thread_pool(cores(), self._stop) as pool:
             futures = [pool.submit(self._result, task) for task in tasks]
             results = []

@@ -24,7 +24,7 @@ NAMES = "pseudonyms.csv"
 KEY = "results/leaderboard-key.txt"
 
 COLOURS = ("Amber", "Blue", "Coral", "Gold", "Green", "Indigo", "Red", "Silver", "Teal", "Violet")
-ANIMALS = ("Badger", "Crane", "Falcon", "Gecko", "Heron", "Lynx", "Otter", "Puffin", "Tapir", "Wren")
+ANIMALS = ("Badger", "Crane", "Falcon", "Gecko", "Heron", "Lynx", "Otter", "Owl", "Tapir", "Wren")
 
 
 @dataclass(frozen=True)
@@ -108,9 +108,10 @@ def table_of(ladder: Ladder, places: Sequence[Place]) -> list[str]:
     units = "".join(f"<th>{escape(one.unit)}" for one in ladder.figures)
     return [
         f"<h2>{escape(ladder.id)}: {escape(ladder.title)}</h2>",
-        f"<table><thead><tr><th>rank<th>name<th>rung<th>score{units}</thead>",
+        '<div style="overflow-x:auto"><table>',
+        f"<thead><tr><th>rank<th>name<th>rung<th>score{units}</thead>",
         *rows,
-        "</table>",
+        "</table></div>",
     ]
 
 
@@ -127,7 +128,7 @@ def publish(
         '<meta name="viewport" content="width=device-width">',
         f"<title>Leaderboard</title><style>{STYLE}</style><h1>Leaderboard: {escape(title)}</h1>",
         "<p>Only correct solutions are listed. The rung counts first, and then the score: the mean "
-        "cost as a multiple of the reference's. <code>./tinykv cost</code> prints your figures.</p>",
+        "cost as a multiple of the reference's. Lower is better.</p>",
         *(line for ladder in chosen for line in table_of(ladder, places[ladder.id])),
     ]
     write_atomically(out / PAGE, "\n".join([*lines, "</html>\n"]))
