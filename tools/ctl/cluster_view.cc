@@ -101,6 +101,11 @@ std::string StateText(const metapb::Store& store, const schedulerpb::StoreStatus
   if (store.state() == metapb::Tombstone) return "removed";
   const bool is_offline = store.state() == metapb::Offline;
   if (status.is_dead()) return is_offline ? "offline, dead" : "dead";
+  // This is StoreLimits::silence_max, so the dashboard shows the same state.
+  constexpr uint64_t kSilentSecondsMin = 30;
+  if (status.silent_seconds() >= kSilentSecondsMin || status.stats().is_stopping()) {
+    return is_offline ? "offline, silent" : "silent";
+  }
   return Concat(is_offline ? "offline" : "up", status.stats().is_busy() ? ", busy" : "");
 }
 

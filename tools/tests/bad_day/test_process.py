@@ -143,6 +143,8 @@ class HandoverTest(ClusterTest):
         self.wait_until(lambda: self.first_store()["state"] == "silent")
         # Without the last report, this would take 30 s.
         self.assertLess(self.first_store()["silent_seconds"], 30)
+        (listed,) = self.objects("--address", self.scheduler.address, "store", "list")
+        self.assertEqual(listed["state"], "silent")
 
     def first_store(self):
         cluster = json.loads(self.scheduler.page("/cluster")).get("cluster") or {}
