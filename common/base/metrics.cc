@@ -30,7 +30,7 @@ class Page final : public MetricSink {
     Add(prometheus::MetricType::Gauge, name, help, labels).gauge.value = value;
   }
   void Histogram(std::string_view name, std::string_view help, const LatencyHistogram& histogram,
-                 const Labels& labels) {
+                 const Labels& labels) override {
     auto& out = Add(prometheus::MetricType::Histogram, name, help, labels).histogram;
     for (size_t i = 0; i < LatencyHistogram::kBuckets; ++i) {
       out.sample_count += histogram.count(i);
@@ -131,17 +131,21 @@ uint64_t Metrics::Sum(std::string_view name) const {
   return sum;
 }
 
-std::string Metrics::Text() const {
-  Page page;
+void Metrics::Read(MetricSink& sink) const {
   MutexLock lock(state_->mutex);
   for (const auto& series : state_->counters) {
-    page.Counter(series.name, series.help, static_cast<double>(series.metric.value()),
+    sink.Counter(series.name, series.help, static_cast<double>(series.metric.value()),
                  series.labels);
   }
   for (const auto& series : state_->latencies) {
-    page.Histogram(series.name, series.help, series.metric, series.labels);
+    sink.Histogram(series.name, series.help, series.metric, series.labels);
   }
-  for (const auto& [id, collect] : state_->collectors) collect(page);
+  for (const auto& [id, collect] : state_->collectors) collect(sink);
+}
+
+std::string Metrics::Text() const {
+  Page page;
+  Read(page);
   return std::move(page).Text();
 }
 

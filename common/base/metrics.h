@@ -64,6 +64,10 @@ class MetricSink {
                        const Labels& labels) = 0;
   virtual void Gauge(std::string_view name, std::string_view help, double value,
                      const Labels& labels) = 0;
+  virtual void Histogram(std::string_view /*name*/, std::string_view /*help*/,
+                         const LatencyHistogram& /*histogram*/, const Labels& /*labels*/) {}
+  // Returns false if collectors should leave out the numbers that are costly to get.
+  virtual bool wants_details() const { return true; }
 
   void Counter(std::string_view name, std::string_view help, double value) {
     Counter(name, help, value, {});
@@ -94,13 +98,16 @@ class Metrics {
   LatencyHistogram& AddLatency(std::string_view name, std::string_view help,
                                const Labels& labels = {});
 
-  // Registers `collect`. Each call of Text() then calls it, on the thread of that call, to get more
-  // numbers. `collect` must not call this Metrics. The destructor of the result removes `collect`,
-  // after it has waited for a running call.
+  // Registers `collect`. Each call of Read() or Text() then calls it, on the thread of that call,
+  // to get more numbers. `collect` must not call this Metrics. The destructor of the result removes
+  // `collect`, after it has waited for a running call.
   [[nodiscard]] std::unique_ptr<Registration> AddCollector(Collect collect);
 
   // Returns the sum of all counters with this name.
   uint64_t Sum(std::string_view name) const;
+
+  // Passes all metrics to `sink`, which must not call this Metrics.
+  void Read(MetricSink& sink) const;
 
   // Returns all metrics in the text format 0.0.4 of Prometheus.
   std::string Text() const;

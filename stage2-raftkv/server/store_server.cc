@@ -490,6 +490,7 @@ std::vector<Monitor::Finding> StoreServer::Examine() const {
 void StoreServer::Collect(MetricSink& sink) {
   CollectEngineMetrics(raft_->GetStatistics(), sink, raft_names_);
   CollectEngineMetrics(kv_->GetStatistics(), sink, kv_names_);
+  if (!sink.wants_details()) return;  // The store's actor would have to list all regions.
   check_handler_->Collect(sink);
   sink.Gauge("tinykv_store_stopped",
              "1 if an error has stopped the store, else 0; /status says which.",

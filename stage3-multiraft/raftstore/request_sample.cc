@@ -78,6 +78,25 @@ std::optional<std::string> RequestSample::FindSplitKey(const metapb::Region& reg
   return best;
 }
 
+RequestSample::HotKey RequestSample::FindHotKey() {
+  constexpr size_t kSamplesMin = 5;
+  MutexLock lock(mutex_);
+  Advance();
+  const SortedKeys all = last_.keys;
+  SortedKeys most;
+  // Scans from the beginning have the empty key.
+  for (auto run = std::upper_bound(all.begin(), all.end(), ""); run != all.end();) {
+    const SortedKeys same(
+        run, std::find_if(run, all.end(), [run](const std::string& key) { return key != *run; }));
+    if (same.size() > most.size()) most = same;
+    run += static_cast<std::ptrdiff_t>(same.size());
+  }
+  if (most.size() < kSamplesMin) most = {};
+  return {.key = most.empty() ? "" : most.front(),
+          .rate = RateFor(most, last_.noted, all),
+          .rate_of_all = RateFor(all, last_.noted, all)};
+}
+
 void RequestSample::Advance() {
   const int64_t ended = (clock_.Now() - start_) / kWindow;
   start_ += ended * kWindow;

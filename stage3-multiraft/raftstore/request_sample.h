@@ -53,6 +53,14 @@ class RequestSample {
   // the region is not split, because the requests would soon go to only one of the parts.
   std::optional<std::string> FindSplitKey(const metapb::Region& region, uint64_t rate_max);
 
+  struct HotKey {
+    std::string key = {};  // empty if no key was sampled often enough
+    uint64_t rate = 0;
+    uint64_t rate_of_all = 0;
+  };
+  // Returns the key with the most requests in the last window.
+  HotKey FindHotKey();
+
  private:
   struct Window {
     uint64_t noted = 0;                  // the number of calls of Note()

@@ -43,6 +43,17 @@ class RequestSampleTest : public testing::Test {
   RequestSample sample_{clock_, /*seed=*/1};
 };
 
+TEST_F(RequestSampleTest, FindsAHotKeyOnlyIfThereIsOne) {
+  RunWindow([](int i) { return i % 4 == 0 ? AnyKey(i) : "150"; });
+  const RequestSample::HotKey hot = sample_.FindHotKey();
+  EXPECT_EQ(hot.key, "150");
+  EXPECT_NEAR(static_cast<int>(hot.rate), 120, 20);
+  EXPECT_NEAR(static_cast<int>(hot.rate_of_all), 160, 2);
+  RunWindow([](int i) { return i % 2 == 0 ? std::to_string(i) : ""; });
+  EXPECT_EQ(sample_.FindHotKey().key, "");
+  EXPECT_EQ(sample_.FindHotKey().rate, 0u);
+}
+
 TEST_F(RequestSampleTest, MeasuresTheRateOfEachRegion) {
   EXPECT_NEAR(RunWindow(AnyKey), 100, 1) << "one of 16 is noted";
   EXPECT_NEAR(Rate(RangeOf("", "")), 160, 2);

@@ -43,7 +43,7 @@ absl::StatusOr<LockWaits::Ticket> LockWaits::Join(Wish wish, const KeyList& keys
     queue.owner = wish.owner;
     queue.order.emplace(start, ticket);
     const bool is_next = queue.order.begin()->first == start;
-    waiters_[ticket].wish = std::move(wish);
+    waiters_[ticket] = {.wish = std::move(wish), .joined = clock_.Now()};
     Settle(at);
     // Without its turns, a request for several busy keys might never find all of them free.
     if (is_next) return ticket;
@@ -98,6 +98,8 @@ std::optional<lockpb::Deadlock> LockWaits::Leave(Ticket ticket) {
     Settle(queue);
   }
   if (waiter.deadlock) ++deadlocks_;
+  ++ended_waits_;
+  wait_nanoseconds_ += (clock_.Now() - waiter.joined).count();
   return std::move(waiter.deadlock);
 }
 

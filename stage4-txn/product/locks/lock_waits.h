@@ -83,10 +83,14 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   kvextpb::LockWaitsResponse List() const;
   size_t waiting() const;
   uint64_t deadlocks() const { return deadlocks_; }
+  // Return the number of the waits that have ended, and their total time.
+  uint64_t ended_waits() const { return ended_waits_; }
+  Duration wait_time() const { return Duration(wait_nanoseconds_); }
 
  private:
   struct Waiter {
     Wish wish = {};
+    Duration joined{0};
     bool is_woken = false;  // It has left its queue.
     std::optional<lockpb::Deadlock> deadlock = std::nullopt;
     absl::AnyInvocable<void(bool)> resume = nullptr;
@@ -132,6 +136,8 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   const size_t waiters_max_;
   std::atomic<bool> is_idle_ = true;
   std::atomic<uint64_t> deadlocks_ = 0;
+  std::atomic<uint64_t> ended_waits_ = 0;
+  std::atomic<int64_t> wait_nanoseconds_ = 0;
 
   mutable Mutex mutex_;
   uint64_t last_id_ ABSL_GUARDED_BY(mutex_) = 0;

@@ -45,6 +45,10 @@ void StoreLocks::Collect(TxnHandlers& handlers, MetricSink& sink) {
   const LockWaits& waits = PessimisticLocks::Of(handlers).waits();
   sink.Gauge("tinykv_txn_lock_waiters", "Requests that wait for a lock of another transaction.",
              static_cast<double>(waits.waiting()));
+  sink.Counter("tinykv_txn_lock_waits_total", "Waits for a lock that have ended.",
+               static_cast<double>(waits.ended_waits()));
+  sink.Counter("tinykv_txn_lock_wait_seconds_total", "Time spent in waits for a lock.",
+               std::chrono::duration<double>(waits.wait_time()).count());
   sink.Counter("tinykv_txn_deadlocks_total", "Requests for locks that have ended in a deadlock.",
                static_cast<double>(waits.deadlocks()));
 }
