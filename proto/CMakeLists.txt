@@ -83,6 +83,7 @@ foreach(package schedulerpb tinykvpb etcdserverpb lockpb ${care})
 endforeach()
 if(TINYKV_PRODUCT)
   tinykv_generate(product/rangepb pb --cpp_out=${gen}/proto)
+  tinykv_generate(product/loadpb pb --cpp_out=${gen}/proto)
 endif()
 tinykv_includes(proto DEPENDS raft_proto_includes tinykv_grpc)
 
@@ -95,7 +96,7 @@ tinykv_messages(cluster_stub_proto cold FILES schedulerpb.grpc etcdserverpb.grpc
 tinykv_messages(lock_proto warm FILES lockpb lockpb.grpc DEPENDS cluster_proto)
 set_target_properties(lock_proto PROPERTIES EXCLUDE_FROM_ALL ON)
 if(TINYKV_PRODUCT AND PROJECT_IS_TOP_LEVEL)
-  tinykv_messages(range_proto cold FILES rangepb DEPENDS cluster_proto)
+  tinykv_messages(range_proto cold FILES rangepb loadpb DEPENDS cluster_proto)
   tinykv_messages(care_proto cold FILES carepb carepb.grpc DEPENDS cluster_proto)
 endif()
 # tinykvpb has a service but no messages, so no code refers to its descriptor. Without this option,

@@ -150,6 +150,8 @@ tinykv_library(stage3_scheduler_program
 tinykv_embed(stage3_scheduler_program
   FUNCTION DashboardFiles
   FILES
+    extras/dashboard/busy_ranges.js
+    extras/dashboard/causes.js
     extras/dashboard/charts.js
     extras/dashboard/dashboard.css
     extras/dashboard/dashboard.js
@@ -157,6 +159,8 @@ tinykv_embed(stage3_scheduler_program
     extras/dashboard/icon.svg
     extras/dashboard/index.html
     extras/dashboard/key_map.js
+    extras/dashboard/members.js
+    extras/dashboard/speed.js
     extras/dashboard/stores.js
     extras/dashboard/text.js
     extras/dashboard/tip.js)
@@ -173,6 +177,7 @@ add_dependencies(stage3_program_test stage3-server tinyscheduler-server)
 tinykv_test(scheduler_program_test
   SOURCES server/scheduler_program_test.cc
   DEPENDS child_process stage3_scheduler_program common_client PkgConfig::HTTPLIB
+  WITH_PRODUCT
   LABELS server)
 target_compile_definitions(scheduler_program_test
   PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:tinyscheduler-server>")

@@ -19,8 +19,16 @@ tinykv_library(stage3_deadlocks
   SOURCES deadlocks/deadlock_service.cc deadlocks/wait_graph.cc
   DEPENDS common_server lock_proto)
 tinykv_library(stage3_care
-  SOURCES check_in.cc raw_port/raw_port.cc scheduler_care.cc
-  DEPENDS stage3_checks stage3_deadlocks stage3_ranges common_client
+  SOURCES
+    check_in.cc
+    load/load_board.cc
+    load/load_meter.cc
+    load/load_reporter.cc
+    load/load_service.cc
+    load/process_usage.cc
+    raw_port/raw_port.cc
+    scheduler_care.cc
+  DEPENDS stage3_checks stage3_cluster_json stage3_deadlocks stage3_ranges common_client
   SPEED cold)
 tinykv_test(stage3_care_test
   SOURCES
@@ -28,5 +36,6 @@ tinykv_test(stage3_care_test
     recovery/rebuild_plan_test.cc
     checks/record_file_test.cc
     checks/roster_test.cc
-  DEPENDS stage3_checks sim
+    load/load_test.cc
+  DEPENDS stage3_care sim
   LABELS stage3)

@@ -9,9 +9,11 @@
 #include "stage3-multiraft/product/checks/care_client.h"
 #include "stage3-multiraft/product/checks/registrar.h"
 #include "stage3-multiraft/product/deadlocks/deadlock_service.h"
+#include "stage3-multiraft/product/load/load_service.h"
 #include "stage3-multiraft/product/merges/merge_policy.h"
 #include "stage3-multiraft/product/ranges/scheduler_services.h"
 #include "stage3-multiraft/product/raw_port/raw_port.h"
+#include "stage3-multiraft/scheduler/service/etcd_calls.h"
 #include "stage3-multiraft/server/call_runner.h"
 #include "stage3-multiraft/server/care.h"
 
@@ -57,6 +59,7 @@ class ServedRegistrar final : public SchedulerCare {
       AddRawPort(parts, offset);
     }
     AddRangeCalls(parts);
+    load_.emplace(parts, config_, actor_, *caller_);
     self_.set_cluster_id(parts.group_id);
     self_.set_store_id(config_.cluster.store_id);
     self_.set_format_level_max(kFormatLevelMax);
@@ -80,6 +83,10 @@ class ServedRegistrar final : public SchedulerCare {
     if (level <= closed_level_ && !scheduler_->IsActive()) return absl::OkStatus();
     return LevelError(level, feature, level <= registrar_.expected_level());
   }
+  scheduler::SafePointOfLeader safe_point_of_leader() override {
+    return [this] { return ranges::AskLeaderForSafePoint(*scheduler_, actor_, *caller_); };
+  }
+  std::vector<StatusPage> Pages() override { return load_->Pages(); }
   scheduler::MergePolicy merge_policy() override {
     return MakeMergePolicy({.bytes_max = config_.scheduler.merge_region_bytes,
                             .delay = config_.scheduler.merge_delay,
@@ -173,6 +180,7 @@ class ServedRegistrar final : public SchedulerCare {
   std::map<StoreId, CareClient> clients_;   // Only asking_ uses them.
   std::unique_ptr<Metrics::Registration> collector_;
   std::optional<ranges::ClusterCaller> caller_;
+  std::optional<load::LoadService> load_;
   const std::unique_ptr<Executor> splitting_ = MakeThreadExecutor({.name = "splits"});
   std::unique_ptr<Executor> asking_ = MakeThreadExecutor({.name = "members"});
 };

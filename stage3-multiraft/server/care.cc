@@ -12,6 +12,10 @@ std::unique_ptr<SchedulerCare> MakeSchedulerCare(const ServerConfig&, Executor&,
   return std::make_unique<SchedulerCare>();
 }
 
+std::unique_ptr<LoadReporter> StartLoadReporter(const LoadReporter::Parts&) { return nullptr; }
+
+void CollectProcessMetrics(MetricSink&) {}
+
 void ExtendStore(raftstore::Extensions&, const ServerConfig&, std::function<uint32_t()>) {}
 
 void ExtendTikvService(TikvService&, const TikvStoreParts&) {}

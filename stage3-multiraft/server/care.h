@@ -9,11 +9,13 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "common/base/metrics.h"
 #include "common/config/server_config.h"
 #include "common/server/server.h"
+#include "common/server/status_server.h"
 #include "stage2-raftkv/raftstore/store.h"
 #include "stage3-multiraft/scheduler/scheduler_core.h"
 
@@ -23,6 +25,9 @@ class CallRunner;
 class RegionChanges;
 class Storage;
 class TikvService;
+namespace raftstore {
+class RequestSample;
+}  // namespace raftstore
 namespace scheduler {
 class Leadership;
 class Scheduler;
@@ -92,12 +97,40 @@ class SchedulerCare {
   virtual absl::Status CheckFormatLevel(uint32_t /*level*/, std::string_view /*feature*/) const {
     return absl::OkStatus();
   }
+  // Returns a function for Range() of etcd_calls.h, or null.
+  virtual std::function<asio::awaitable<absl::StatusOr<uint64_t>>()> safe_point_of_leader() {
+    return nullptr;
+  }
+  // Returns more routes for the dashboard. REQUIRES: started.
+  virtual std::vector<StatusPage> Pages() { return {}; }
   virtual scheduler::MergePolicy merge_policy() { return {}; }
   // See Leadership::Environment::check_records.
   virtual absl::Status CheckRecords(scheduler::Leadership&, bool /*for_ids*/) {
     return absl::OkStatus();
   }
 };
+
+// A LoadReporter tells the dashboard what a store does, until it is destroyed.
+//
+// Thread-safety: safe.
+class LoadReporter {
+ public:
+  // All references must outlive the reporter. `config` names a scheduler.
+  struct Parts {
+    const ServerConfig& config;
+    const Server& server;
+    const Metrics& metrics;
+    raftstore::RequestSample& requests;
+    StoreId store_id = 0;
+    bool has_transactions = false;
+  };
+
+  virtual ~LoadReporter() = default;
+};
+
+std::unique_ptr<LoadReporter> StartLoadReporter(const LoadReporter::Parts& parts);
+// Reports the processor time and the memory of this process.
+void CollectProcessMetrics(MetricSink& sink);
 
 // `config` names a scheduler. All arguments must outlive the result.
 std::unique_ptr<StoreCare> MakeStoreCare(const ServerConfig& config, const Server& server,

@@ -190,7 +190,14 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   if (scheduler_ != nullptr) {
     StartReporter(metrics, server.monitor());
     server.AddRpc(SchedulerFinder(scheduler_->connection()));
+    load_reporter_ = StartLoadReporter({.config = config_,
+                                        .server = server,
+                                        .metrics = metrics,
+                                        .requests = observed_->requests,
+                                        .store_id = store().id(),
+                                        .has_transactions = has_transactions_});
   }
+  process_metrics_ = metrics.AddCollector(CollectProcessMetrics);
   upkeep_ = MakeThreadExecutor({.threads = 1, .name = "upkeep"});
   upkeep_->Post(
       [this, &upkeep = *upkeep_, &monitor = server.monitor()] { DoUpkeep(upkeep, monitor); });
@@ -214,6 +221,7 @@ nlohmann::json RegionServer::Status() {
 
 absl::Status RegionServer::Close() {
   upkeep_.reset();
+  load_reporter_.reset();
   reporter_.reset();
   members_file_.reset();
   scheduler_.reset();  // The store gets no more orders.

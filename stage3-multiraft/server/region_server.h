@@ -82,6 +82,8 @@ class RegionServer : public StoreServer {
   std::optional<RegionChanges> changes_;
   std::unique_ptr<Executor> reporting_;
   std::unique_ptr<raftstore::Reporter> reporter_;
+  std::unique_ptr<LoadReporter> load_reporter_;  // may be null
+  std::unique_ptr<Metrics::Registration> process_metrics_;
   std::unique_ptr<Executor> upkeep_;
 };
 

@@ -201,6 +201,46 @@ TEST_F(SchedulerServer, AnswersTheCallsOfEtcdThatTinySqlNeeds) {
   EXPECT_EQ(members.members(0).client_urls(0), "http://" + places_[1].address);
 }
 
+#ifdef TINYKV_PRODUCT
+TEST_F(SchedulerServer, EachMemberTellsTheCurrentSafePointOrNone) {
+  StartNewCluster();
+  const auto ask = [this](int member) {
+    etcdserverpb::RangeRequest key;
+    key.set_key("/tidb/store/gcworker/saved_safe_point");
+    etcdserverpb::RangeResponse response;
+    grpc::ClientContext context;
+    const grpc::Status status =
+        etcdserverpb::KV::Stub(ChannelTo(member)).Range(&context, key, &response);
+    if (status.error_code() == grpc::StatusCode::UNAVAILABLE) return std::string("unavailable");
+    return response.kvs().empty() ? status.error_message() : response.kvs(0).value();
+  };
+  const auto raise = [this](uint64_t safe_point) {
+    schedulerpb::UpdateGCSafePointRequest request;
+    request.set_safe_point(safe_point);
+    Call(&Stub::UpdateGCSafePoint, request);
+  };
+  // Returns the first answer of a member. An election may delay it.
+  const auto answer_of = [&](int member) {
+    std::string answer;
+    EXPECT_TRUE(Eventually([&] { return (answer = ask(member)) != "unavailable"; }));
+    return answer;
+  };
+  raise(70);
+  for (const int member : {1, 2, 3}) EXPECT_EQ(answer_of(member), "70");
+
+  const int follower = FindLeader() % 3 + 1;
+  End(follower, SIGKILL);
+  raise(80);
+  for (const int member : {1, 2, 3}) {
+    if (member != follower) End(member, SIGKILL);
+  }
+  Start(follower);
+  EXPECT_EQ(ask(follower), "unavailable") << "its own copy is old";
+  Start(follower % 3 + 1);
+  EXPECT_EQ(answer_of(follower), "80");
+}
+#endif
+
 TEST_F(SchedulerServer, ShowsTheClusterInABrowser) {
   StartNewCluster();
   EXPECT_EQ(Bootstrap(4), schedulerpb::OK);

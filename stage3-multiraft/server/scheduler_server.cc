@@ -82,7 +82,7 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
                                         .clock = SystemClock(),
                                         .actor = *actor_,
                                         .monitor = server.monitor()});
-  InstallScheduler(server, *scheduler_, group_.storage(), runner_);
+  InstallScheduler(server, *scheduler_, group_.storage(), runner_, care_->safe_point_of_leader());
   if (serves_pd_) InstallPd(server, *scheduler_, runner_, *actor_);
   care_->Start({.scheduler = *scheduler_,
                 .runner = runner_,
@@ -94,7 +94,10 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
   scheduler_->Start();
   dashboard_.emplace(config_.cluster.store_id, *scheduler_, *actor_, SystemClock());
   dashboard_->Start();
-  collector_ = metrics.AddCollector([this](MetricSink& sink) { dashboard_->Collect(sink); });
+  collector_ = metrics.AddCollector([this](MetricSink& sink) {
+    dashboard_->Collect(sink);
+    CollectProcessMetrics(sink);
+  });
   Greet(*actor_);
   return absl::OkStatus();
 }
@@ -103,6 +106,12 @@ nlohmann::json SchedulerServer::Status() {
   nlohmann::json status = group_.Status();
   status["scheduler"] = {{"cluster_id", cluster_id_}, {"leads", scheduler_->IsActive()}};
   return status;
+}
+
+std::vector<StatusPage> SchedulerServer::Pages() {
+  std::vector<StatusPage> pages = dashboard_->Pages();
+  for (StatusPage& page : care_->Pages()) pages.push_back(std::move(page));
+  return pages;
 }
 
 absl::Status SchedulerServer::Close() {

@@ -44,7 +44,7 @@ class SchedulerServer : public StageParts {
 
   absl::Status Health() override { return group_.Health(); }
   nlohmann::json Status() override;
-  std::vector<StatusPage> Pages() override { return dashboard_->Pages(); }
+  std::vector<StatusPage> Pages() override;
   void HandOver(Duration timeout) override { group_.HandOver(timeout); }
   absl::Status Close() override;
 

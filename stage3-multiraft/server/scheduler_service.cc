@@ -67,13 +67,15 @@ Rpc::Unary ServeMembers(scheduler::Scheduler& scheduler, CallRunner& runner) {
 }
 
 void InstallScheduler(Server& server, scheduler::Scheduler& scheduler, Storage& records,
-                      CallRunner& runner) {
+                      CallRunner& runner, const scheduler::SafePointOfLeader& ask_leader) {
   AddLeaderCalls(server, scheduler, runner);
   AddStreams(server, scheduler, runner);
   server.AddRpc({PathOf("GetMembers"), Role::kRead, ServeMembers(scheduler, runner)});
   server.AddRpc({"/etcdserverpb.KV/Range", Role::kRead,
                  runner.Unary<etcdserverpb::RangeRequest, etcdserverpb::RangeResponse>(
-                     [&](const auto& request) { return scheduler::Range(records, request); })});
+                     [&records, ask_leader](const auto& request) {
+                       return scheduler::Range(records, request, ask_leader);
+                     })});
   server.AddRpc({"/etcdserverpb.Cluster/MemberList", Role::kRead,
                  runner.Unary<etcdserverpb::MemberListRequest, etcdserverpb::MemberListResponse>(
                      [&](const auto&) { return scheduler::MemberList(scheduler); })});

@@ -3,15 +3,17 @@
 
 #include "common/server/server.h"
 #include "common/storage/storage.h"
+#include "stage3-multiraft/scheduler/service/etcd_calls.h"
 #include "stage3-multiraft/scheduler/service/scheduler.h"
 #include "stage3-multiraft/server/call_runner.h"
 
 namespace tinykv {
 
 // Adds the service schedulerpb.Scheduler, and the part of etcd's API that TinySQL needs. `records`
-// is the storage of the scheduler. All other arguments must outlive `server`.
+// is the storage of the scheduler. For `ask_leader`, see scheduler::Range(). All other arguments
+// must outlive `server`.
 void InstallScheduler(Server& server, scheduler::Scheduler& scheduler, Storage& records,
-                      CallRunner& runner);
+                      CallRunner& runner, const scheduler::SafePointOfLeader& ask_leader = nullptr);
 
 // Return the rpcs Tso and GetMembers, which other services have, too.
 Rpc::Stream ServeTimestamps(scheduler::Scheduler& scheduler, CallRunner& runner);

@@ -23,9 +23,8 @@ FLAGS = (
 )
 
 
-def visit(test: unittest.TestCase, profile: Path, address: str, *flags: str) -> dict:
-    """Opens a page, and returns the object that it has written as JSON into an element with the ID
-    "result". The browser must not report any error."""
+def document_at(test: unittest.TestCase, profile: Path, address: str, *flags: str) -> str:
+    """Returns the HTML of a page after its scripts have run. The browser must report no error."""
     answer = subprocess.run(
         [BROWSER, *FLAGS.split(), *flags, f"--user-data-dir={profile}", address],
         capture_output=True,
@@ -34,6 +33,14 @@ def visit(test: unittest.TestCase, profile: Path, address: str, *flags: str) -> 
         check=False,
     )
     test.assertEqual(re.findall(r":CONSOLE.*", answer.stderr), [])
-    found = re.search(r'<pre id="result">(.*?)</pre>', answer.stdout, re.DOTALL)
-    test.assertIsNotNone(found, answer.stderr)
+    test.assertIn("<html", answer.stdout, answer.stderr)
+    return answer.stdout
+
+
+def visit(test: unittest.TestCase, profile: Path, address: str, *flags: str) -> dict:
+    """Opens a page, and returns the object that it has written as JSON into an element with the ID
+    "result". The browser must not report any error."""
+    document = document_at(test, profile, address, *flags)
+    found = re.search(r'<pre id="result">(.*?)</pre>', document, re.DOTALL)
+    test.assertIsNotNone(found, document)
     return json.loads(html.unescape(found[1]))

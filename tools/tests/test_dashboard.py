@@ -29,7 +29,7 @@ const text = (selector) => texts(selector).join("|");
 while (text("#verdict") === "loading") await new Promise((done) => setTimeout(done, 10));
 const result = document.createElement("pre");
 result.id = "result";
-result.textContent = JSON.stringify((() => { READ })());
+result.textContent = JSON.stringify(await (async () => { READ })());
 document.body.append(result);
 """
 
@@ -111,9 +111,9 @@ class DashboardFilesTest(unittest.TestCase):
 
 
 @needs_browser
-class DashboardTest(ScratchTest):
+class PageTest(ScratchTest):
     def read(self, script: str, answers: dict[str, dict]) -> dict:
-        """Opens the page, and returns what `script` returns. `answers` has /cluster and /history."""
+        """Opens the page, and returns what `script` returns. `answers` has JSON by route."""
         files = {f"/{path.name}": path.read_bytes() for path in PAGE_FILES}
         player = b'<script type="module" src="player.js"></script>'
         files["/"] = files["/index.html"] + player
@@ -139,12 +139,15 @@ class DashboardTest(ScratchTest):
         # The page never stops to ask for news, so end after one second of its time.
         return visit(self, self.root / "browser", address, "--virtual-time-budget=1000")
 
-    def read_cluster(self, script: str, shown: dict) -> dict:
-        """Opens the page of the leading scheduler."""
+    def read_cluster(self, script: str, shown: dict, more: dict | None = None) -> dict:
+        """Opens the page of the leading scheduler. `more` has the answers of the product."""
         members = [{"id": 1, "url": "http://127.0.0.1:2379"}]
         view = {"self": 1, "leader": 1, "members": members, "age": 1, "cluster": shown}
-        return self.read(script, {"cluster": view, "history": history(len(shown["stores"]))})
+        answers = {"cluster": view, "history": history(len(shown["stores"])), **(more or {})}
+        return self.read(script, answers)
 
+
+class DashboardTest(PageTest):
     def test_it_shows_a_healthy_cluster(self) -> None:
         seen = self.read_cluster(
             """return {title: document.title, verdict: text("#verdict"), summary: text("#summary"),
@@ -212,6 +215,26 @@ class DashboardTest(ScratchTest):
         self.assertEqual(seen["tip"], f"{evil} … end")
         self.assertEqual(seen["place"], f"{evil} · {evil}")
 
+    def test_the_legend_has_the_colours_of_the_cells(self) -> None:
+        stores = [store(i) for i in (2, 1, 3)] + [store(4, state="silent"), store(5)]
+        shown = cluster([""], stores)
+        shown["ranges"][0]["stores"] = [[2, 1, 0, 0], [1, 1, 1, 0], [3, 1, 0, 1], [4, 1, 0, 0]]
+        seen = self.read_cluster(
+            """const map = document.querySelector("canvas").getContext("2d");
+               const column = [...map.getImageData(300, 0, 1, 150).data];
+               return ["follows", "leads", "lags", "silent", "none"].map((name, row) => {
+                 const brush = document.createElement("canvas").getContext("2d");
+                 brush.fillStyle = getComputedStyle(all(`.legend .${name}`)[0]).backgroundColor;
+                 brush.fillRect(0, 0, 1, 1);
+                 const at = 4 * (38 + 24 * row);
+                 return [name, [...brush.getImageData(0, 0, 1, 1).data], column.slice(at, at + 4)];
+               });""",
+            shown,
+        )
+        for name, legend, cell in seen:
+            self.assertLessEqual(max(abs(a - b) for a, b in zip(legend, cell)), 2, name)
+        self.assertEqual(len({tuple(legend) for _, legend, _ in seen}), 5)
+
     def test_another_member_leads_to_the_leader(self) -> None:
         members = [{"id": i, "url": f"http://10.0.0.{i}:2379"} for i in (1, 2, 3)]
         view = {"self": 2, "leader": 3, "members": members, "age": 0}
@@ -224,6 +247,25 @@ class DashboardTest(ScratchTest):
         self.assertEqual((seen["verdict"], seen["isEmpty"]), ("follows", True))
         self.assertIn("Scheduler 3 leads.", seen["finding"])
         self.assertEqual(seen["link"], f"http://10.0.0.3:{seen['port']}/")
+
+    def test_a_follower_opens_only_a_page_that_the_browser_can_reach(self) -> None:
+        seen = self.read(
+            """const {Members} = await import("./members.js");
+               window.setTimeout = () => {};
+               const follow = (host, own, leader) => new Members(
+                   {self: 1, leader: 2, members: [{id: 1, url: "http://127.0.0.1:1"},
+                                                  {id: 2, url: `http://${host}:2`}]},
+                   [{id: 1, address: own}, {id: 2, address: leader}]).follow();
+               return [follow("127.0.0.2", location.host, "127.0.0.2:9"),
+                       follow("127.0.0.2", "scheduler-1:2381", "127.0.0.2:9"),
+                       follow("other", location.host, "127.0.0.1:9")]
+                   .map((p) => [p.textContent.split(". ")[2], p.querySelector("a")?.href]);""",
+            {"cluster": {"self": 1, "leader": 0, "members": [], "age": 0}},
+        )
+        direct, mapped, private = seen
+        self.assertEqual(direct, ["Its page opens now.", "http://127.0.0.2:9/"])
+        self.assertEqual(mapped, ["Open its page", "http://127.0.0.2:9/"])
+        self.assertEqual(private, ["It serves its page only on its own machine, at 127.0.0.1:9", None])
 
 
 if __name__ == "__main__":

@@ -56,6 +56,7 @@ Cluster::Cluster(const Plan& plan, Coverage& coverage)
   network_.on_success = [this](const Call& call) {
     if (call.path().ends_with("/Snapshot")) Note(Feature::kSnapshot);
     if (call.path().ends_with("/KvGC")) Note(Feature::kGarbageCollection);
+    if (call.path() == "/loadpb.Dashboard/Report") loads_reported_[call.client().name()] = Now();
   };
   AddSchedulers();
   while (stores_.size() < plan.stores) AddStore();
@@ -94,6 +95,11 @@ bool Cluster::HasFullDisk() const {
   return std::ranges::any_of(std::vector(stores_), [](Host* store) {
     return store->disk().space().available < Plan::kReserveBytes;
   });
+}
+
+bool Cluster::HasReportedLoad(Host& store, Duration since) const {
+  const auto last = loads_reported_.find(store.process().name());
+  return last != loads_reported_.end() && last->second >= since;
 }
 
 bool Cluster::HasStoreAt(const std::string& address) const {

@@ -6,6 +6,7 @@
 
 #include <deque>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -53,6 +54,8 @@ class Cluster {
   uint64_t ingested_tables() const { return ingested_tables_; }
   // Returns whether a store has less free space than its reserve.
   bool HasFullDisk() const;
+  // Returns whether a scheduler has accepted the load of a running store since this time.
+  bool HasReportedLoad(Host& store, Duration since) const;
 
   // Returns options with the addresses of all stores, and a new seed.
   ClientOptions OptionsOfClient();
@@ -79,6 +82,7 @@ class Cluster {
   std::vector<Host*> schedulers_;
   size_t stores_added_ = 0;
   uint64_t ingested_tables_ = 0;
+  std::map<std::string, Duration> loads_reported_;  // the last time, by the name of the process
 };
 
 }  // namespace tinykv::simulation

@@ -4,8 +4,11 @@
 #include <set>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "common/client/cluster_status.h"
 #include "common/client/raw_client.h"
+#include "stage3-multiraft/product/ranges/cluster_caller.h"
+#include "stage3-multiraft/scheduler/service/etcd_calls.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -105,6 +108,35 @@ absl::Status CheckWarningOfFullDisk(Cluster& cluster) {
   const absl::Status findings = RunCtl(cluster, "doctor");
   if (absl::StrContains(findings.message(), "the disk is full")) return absl::OkStatus();
   return Unavailable("the doctor says: ", findings.ok() ? "no problem" : MessageOf(findings));
+}
+
+absl::Status CheckLoads(Cluster& cluster) {
+  for (Host* store : cluster.stores()) {
+    if (cluster.HasReportedLoad(*store, cluster.Now() - std::chrono::seconds(15))) continue;
+    return Unavailable(store->name(), " does not report its load");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckSafePoints(Cluster& cluster) {
+  ranges::ClusterCaller caller(cluster.OptionsOfClient());
+  for (Host* member : cluster.schedulers()) {
+    schedulerpb::GetGCSafePointRequest question;
+    schedulerpb::GetGCSafePointResponse before;
+    const char* const path = "/schedulerpb.Scheduler/GetGCSafePoint";
+    TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), caller.AskScheduler(path, question, before)));
+    etcdserverpb::RangeRequest request;
+    request.set_key(scheduler::kEtcdSafePointKey);
+    etcdserverpb::RangeResponse response;
+    TKV_RETURN_IF_ERROR(
+        WaitFor(InlineExecutor(), caller.Send(member->address(), "/etcdserverpb.KV/Range", request,
+                                              response, std::chrono::seconds(5))));
+    const std::string text = response.kvs().empty() ? "0" : response.kvs(0).value();
+    if (uint64_t told = 0; !absl::SimpleAtoi(text, &told) || told < before.safe_point()) {
+      Found(member->name(), " tells the safe point ", text, " after ", before.safe_point());
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckHealth(Cluster& cluster) {

@@ -23,6 +23,12 @@ absl::Status CheckSpace(Cluster& cluster);
 // The doctor reports a full disk if there is one.
 absl::Status CheckWarningOfFullDisk(Cluster& cluster);
 
+// The dashboard has a recent load of each store.
+absl::Status CheckLoads(Cluster& cluster);
+
+// Each member of the scheduler answers etcd's read of the safe point. An old answer is a finding.
+absl::Status CheckSafePoints(Cluster& cluster);
+
 // All servers pass gRPC's health checks, and the doctor finds no problem.
 absl::Status CheckHealth(Cluster& cluster);
 

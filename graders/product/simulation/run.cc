@@ -86,6 +86,8 @@ class Run {
     if (plan_.Has(Feature::kMerge)) Reach("merge", [this] { return CheckMerges(cluster_); });
     Reach("keep three copies", [this] { return CheckCopies(cluster_); });
     Reach("remove a lost store", [this] { return RemoveLostStore(); });
+    Reach("report the loads", [this] { return CheckLoads(cluster_); });
+    Reach("read the safe point", [this] { return CheckSafePoints(cluster_); });
     Reach("get healthy", [this] { return CheckHealth(cluster_); });
   }
 

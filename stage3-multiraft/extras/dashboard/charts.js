@@ -10,7 +10,7 @@ const BOTTOM = 22; // for the times
 const NAME_HEIGHT = 14;
 const NAMES_MAX = 8; // With more lines, only the highest and the lowest one have names.
 
-function shape(tag, attributes, text = "") {
+export function shape(tag, attributes, text = "") {
   const made = document.createElementNS("http://www.w3.org/2000/svg", tag);
   for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, value);
   made.textContent = text;
@@ -27,6 +27,7 @@ function pathOf(xs, ys) {
       return;
     }
     path += `${pen}${xs[i].toFixed(1)} ${y.toFixed(1)}`;
+    if (pen === "M") path += "h0"; // A single point becomes a dot.
     pen = "L";
   });
   return path;

@@ -99,6 +99,10 @@ int64_t SecondsOf(Duration time) {
   return std::chrono::duration_cast<std::chrono::seconds>(time).count();
 }
 
+std::string KeyText(const std::string& key, bool is_encoded) {
+  return TextOf(is_encoded ? KeyAtBound(key).value_or(key) : key);
+}
+
 Json ToJson(const ClusterSummary& cluster, Duration now) {
   const auto operation = [now](const EndedOperator& ended) { return ToJson(ended, now); };
   const auto range = [is_encoded = HasEncodedBounds(cluster)](const RangeSummary& found) {

@@ -2,6 +2,8 @@
 import {LineChart, sparkline} from "./charts.js";
 import {findingsOf} from "./findings.js";
 import {KeyMap} from "./key_map.js";
+import {Members} from "./members.js";
+import {showSpeed} from "./speed.js";
 import {showStores} from "./stores.js";
 import {bytes, count, counted, duration, element, operatorText, short} from "./text.js";
 
@@ -19,13 +21,17 @@ const leaders = new LineChart(at("leaders"), 10, short);
 const data = new LineChart(at("data"), 2, bytes);
 
 let history = null;
+let loadHistory = null;
+let pages = [];
 let historyTime = 0;
 let answerTime = 0;
 
 // ---- Requests ----------------------------------------------------------------------------------
 
-async function ask(path) {
+// Returns `missing`, if it is given, for a route that the scheduler lacks, as in a hand-out.
+async function ask(path, missing = undefined) {
   const response = await fetch(path, {signal: AbortSignal.timeout(TIMEOUT)});
+  if (response.status === 404 && missing !== undefined) return missing;
   if (!response.ok) throw new Error(`${path}: ${response.status}`);
   return response.json();
 }
@@ -33,12 +39,15 @@ async function ask(path) {
 async function refresh() {
   try {
     const answer = await ask("cluster");
-    if (answer.cluster && Date.now() - historyTime >= HISTORY_INTERVAL) {
-      history = await ask("history");
+    const load = answer.cluster ? await ask("load", null) : null;
+    const isDue = Date.now() - historyTime >= HISTORY_INTERVAL;
+    if (answer.members.length > 1 && (isDue || !answer.cluster)) pages = await ask("pages", []);
+    if (answer.cluster && isDue) {
+      [history, loadHistory] = await Promise.all([ask("history"), load && ask("load-history")]);
       historyTime = Date.now();
     }
     answerTime = Date.now();
-    show(answer);
+    show(answer, load);
   } catch (error) {
     console.debug(error);
     const time = answerTime ? ` for ${duration((Date.now() - answerTime) / 1000)}` : "";
@@ -52,6 +61,7 @@ async function refresh() {
 function showVerdict(className, text) {
   at("verdict").className = `pill ${className}`;
   at("verdict").textContent = text;
+  at("slow").hidden = true;
 }
 
 function showFindings(findings) {
@@ -70,45 +80,21 @@ function showTrouble(verdict, text) {
   showFindings([{level: "bad", text}]);
 }
 
-// Returns the address of another member's page. The members tell each other only where they serve
-// clients. So this assumes that the two ports of each member have the same distance.
-function pageOf(member, self) {
-  const page = new URL(member.url);
-  page.port = Number(page.port) + Number(location.port || 80) - Number(new URL(self.url).port);
-  return page.href;
-}
-
-function linkTo(member, self, text) {
-  const link = element("a", "", text);
-  link.href = pageOf(member, self);
-  return link;
-}
-
-function showMembers(members, self, leader) {
-  at("members").replaceChildren(...members.map((member) => {
-    const text = `Scheduler ${member.id}${member === leader ? " (leads)" : ""}`;
-    return member === self ? element("b", "", text) : linkTo(member, self, text);
-  }));
-}
-
-function show({cluster, age, members, ...ids}) {
-  const self = members.find(({id}) => id === ids.self);
-  const leader = members.find(({id}) => id === ids.leader);
-  showMembers(members, self, leader);
+function show({cluster, age, ...answer}, load) {
+  const members = new Members(answer, pages);
+  at("members").replaceChildren(...members.links());
   if (age > AGE_MAX) {
     return showTrouble("hangs", `The scheduler hangs. This was its state ${duration(age)} ago.`);
   }
   document.body.classList.remove("stale");
   at("cluster").hidden = !cluster;
   at("summary").textContent = "";
-  if (cluster) return showCluster(cluster);
+  if (cluster) return showCluster(cluster, load);
   showVerdict("", "follows");
-  if (!leader) {
+  if (!members.leader || members.leader === members.self) {
     return showFindings([{level: "warn", text: "No scheduler leads. Most of them must run."}]);
   }
-  const text = `Scheduler ${leader.id} leads. Only the leader knows the cluster. `;
-  const link = linkTo(leader, self, "Open its page");
-  at("findings").replaceChildren(element("p", "finding note", text, link));
+  at("findings").replaceChildren(members.follow());
 }
 
 // ---- The cluster -------------------------------------------------------------------------------
@@ -120,7 +106,7 @@ function verdictOf(cluster, findings) {
   return cluster.is_complete ? ["good", "healthy"] : ["", "starting"];
 }
 
-function showCluster(cluster) {
+function showCluster(cluster, load) {
   const {stores, regions, ranges, replicas} = cluster;
   const findings = findingsOf(cluster);
   at("title").textContent = document.title = `Cluster ${cluster.id}`;
@@ -137,6 +123,7 @@ function showCluster(cluster) {
   const hasMany = stores.length > COLOURS;
   const colours = new Map(stores.map(({id}, i) => [id, `store-${hasMany ? 0 : i}`]));
   showTiles(cluster);
+  at("slow").hidden = !showSpeed(cluster, load, loadHistory, colours);
   map.show(cluster, colours);
   showStores(at("stores"), cluster, colours);
   showHistory(colours);

@@ -11,8 +11,8 @@ const ROW_MIN = 3;
 const ROW_MAX = 24;
 const ROW_NAMED = 12; // A lower row has no name.
 const KEY_WIDTH = 150;
-const FOLLOWER_WEIGHT = 0.3;
-const PAINTS = ["track", "dim", "faint", "bad", "down", "lagging"]; // names in dashboard.css
+const FOLLOWER_WEIGHT = 0.3; // The legend in dashboard.css has this number, too.
+const PAINTS = ["track", "dim", "faint", "bad", "down", "lagging", "accent"]; // in dashboard.css
 
 // KeyMap draws on a canvas, because there are up to 20,000 cells.
 export class KeyMap {
@@ -60,8 +60,7 @@ export class KeyMap {
     this.brush.font = "12px system-ui, sans-serif";
     this.brush.textBaseline = "middle";
     const style = getComputedStyle(this.place);
-    const names = [...new Set(this.colours.values()), ...PAINTS];
-    this.paints = new Map(names.map((name) => [name, style.getPropertyValue(`--${name}`)]));
+    this.paints = new Map(PAINTS.map((name) => [name, style.getPropertyValue(`--${name}`)]));
   }
 
   fill(colour, x, y, width, height, alpha = 1) {
@@ -100,7 +99,7 @@ export class KeyMap {
     });
   }
 
-  // A store's cell is the darker, the more regions of the column it leads. Followers count less.
+  // A store's cell is the stronger, the more regions of the column it leads. Followers count less.
   drawRanges() {
     const {ranges, stores} = this.cluster;
     const states = new Map(stores.map(({id, state}) => [id, state]));
@@ -118,7 +117,7 @@ export class KeyMap {
           this.fill("down", x, top, width, height, peers / range.regions);
           continue;
         }
-        this.fill(this.colours.get(id), x, top, width, height, weightOf(cell, range) / weightMax);
+        this.fill("accent", x, top, width, height, weightOf(cell, range) / weightMax);
         const part = Math.ceil((lagging / range.regions) * height);
         this.fill("lagging", x, top + height - part, width, part);
       }

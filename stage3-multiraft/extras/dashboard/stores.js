@@ -10,7 +10,7 @@ const STATES = {
 };
 
 // Returns a number with a bar that compares it with those of other stores.
-function meter(text, part, colour) {
+export function meter(text, part, colour) {
   const bar = element("i", colour);
   bar.style.width = percent(Math.min(1, part));
   return element("div", "meter", element("span", "", text), element("div", "track", bar));
@@ -23,8 +23,12 @@ function diskOf(store) {
   return meter(text, fill, fill > 0.9 ? "bad" : fill > 0.8 ? "warn" : "plain");
 }
 
+export function storeName(id, colour) {
+  return element("b", "", element("i", `dot ${colour}`), `Store ${id}`);
+}
+
 function nameOf(store, colour) {
-  const name = element("b", "", element("i", `dot ${colour}`), `Store ${store.id}`);
+  const name = storeName(store.id, colour);
   const place = [store.address, store.location].filter(Boolean).join(" · ");
   return element("div", "", name, element("span", "dim", place));
 }
@@ -50,7 +54,10 @@ function columnsOf(stores, colours) {
 }
 
 export function showStores(table, {stores}, colours) {
-  const columns = columnsOf(stores, colours);
+  showTable(table, columnsOf(stores, colours), stores);
+}
+
+export function showTable(table, columns, stores) {
   const head = element("tr", "", ...columns.map(([title]) => element("th", "", title)));
   const rows = stores.map((store) => element("tr", "", ...columns.map(([title, cellOf]) => {
     const cell = element("td", "", cellOf(store));

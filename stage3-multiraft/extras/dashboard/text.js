@@ -26,6 +26,19 @@ export function short(value) {
   return value.toFixed(value < 99.95 ? 1 : 0) + units[unit];
 }
 
+// Returns a number of events per second. A small one keeps a decimal.
+export function rate(value) {
+  return value > 0 && value < 9.95 ? String(Math.max(0.1, Number(value.toFixed(1)))) : short(value);
+}
+
+// Returns a short time with two or three digits: "80 µs", "1.5 ms", "240 ms" or "2.1 s".
+export function milliseconds(value) {
+  if (value === 0) return "0";
+  if (value < 0.9995) return `${Math.round(value * 1000)} µs`;
+  const [number, unit] = value < 999.5 ? [value, "ms"] : [value / 1000, "s"];
+  return `${Number(number.toFixed(number < 9.95 ? 1 : 0))} ${unit}`;
+}
+
 export function bytes(value) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
   let unit = 0;

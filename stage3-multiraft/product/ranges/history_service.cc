@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "common/base/address.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
 #include "stage3-multiraft/product/ranges/deleted_ranges.h"
@@ -27,6 +28,11 @@ constexpr int kLevelAttempts = 100;
 constexpr Duration kLevelInterval = std::chrono::milliseconds(25);
 
 constexpr Duration kMarkInterval = std::chrono::milliseconds(200);
+
+// client-go waits 5 s for the safe point. An election takes about one.
+constexpr Duration kSafePointTimeout = std::chrono::seconds(2);
+constexpr Duration kSafePointAttemptTimeout = std::chrono::seconds(1);
+constexpr Duration kSafePointRetryInterval = std::chrono::milliseconds(100);
 
 // Makes a change with a function of holds.h.
 template <typename Request, typename Response, auto Change>
@@ -180,6 +186,32 @@ Answer<DeletionResponse> NoteBreak(const SchedulerParts& parts, const DeletionRe
 }
 
 }  // namespace
+
+Answer<uint64_t> AskLeaderForSafePoint(scheduler::Scheduler& scheduler, Executor& actor,
+                                       ClusterCaller& caller) {
+  const Duration deadline = SystemClock().Now() + kSafePointTimeout;
+  const schedulerpb::GetMembersRequest question;
+  while (true) {
+    TKV_CO_ASSIGN_OR_RETURN(const auto members, co_await scheduler.GetMembers(question));
+    absl::Status status = Unavailable("no member leads");
+    if (members.has_leader()) {
+      schedulerpb::GetGCSafePointRequest request;
+      request.mutable_header()->set_cluster_id(members.header().cluster_id());
+      schedulerpb::GetGCSafePointResponse response;
+      const std::string address = AddressInUrl(members.leader().client_urls(0));
+      // Followers refuse this call, so it cannot go round in a circle. Older leaders know it, too.
+      const std::string path = "/schedulerpb.Scheduler/GetGCSafePoint";
+      status = co_await caller.Send(address, path, request, response, kSafePointAttemptTimeout);
+      if (status.ok()) status = StatusOfHeader(response.header());
+      if (status.ok()) co_return response.safe_point();
+    }
+    if (SystemClock().Now() >= deadline) {
+      co_return Unavailable("the leading scheduler does not tell the safe point: ",
+                            MessageOf(status));
+    }
+    co_await SleepFor(actor, kSafePointRetryInterval);
+  }
+}
 
 void InstallHistory(const SchedulerParts& parts, bool serves_pd) {
   using rangepb::AdvanceRequest, rangepb::AdvanceResponse;

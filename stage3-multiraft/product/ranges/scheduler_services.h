@@ -28,6 +28,11 @@ struct SchedulerParts {
 // Adds rangepb.History. With `serves_pd`, also adds PD's and etcd's calls for the safe point.
 void InstallHistory(const SchedulerParts& parts, bool serves_pd);
 
+// Returns the safe point of the leading member, which confirms with a majority that it still leads.
+// Waits for an election. REQUIRES: it runs on `actor`. Errors: kUnavailable if no leader answers.
+scheduler::Answer<uint64_t> AskLeaderForSafePoint(scheduler::Scheduler& scheduler, Executor& actor,
+                                                  ClusterCaller& caller);
+
 // Adds PD's calls that split and scatter regions, and the one with which clients look for services.
 void InstallPlacement(const SchedulerParts& parts);
 

@@ -7,16 +7,22 @@
 namespace tinykv::scheduler {
 
 Answer<etcdserverpb::RangeResponse> Range(Storage& storage,
-                                          const etcdserverpb::RangeRequest& request) {
+                                          const etcdserverpb::RangeRequest& request,
+                                          SafePointOfLeader ask_leader) {
   if (!request.range_end().empty()) {
     co_return Unimplemented("the scheduler serves only single keys of etcd's API");
   }
   const kvrpcpb::Context context;
   const auto reader = co_await storage.Reader(context);
-  TKV_CO_RETURN_IF_ERROR(reader.status());
+  if (ask_leader == nullptr) TKV_CO_RETURN_IF_ERROR(reader.status());
   etcdserverpb::RangeResponse response;
   if (request.key() != kEtcdSafePointKey) co_return response;
-  TKV_CO_ASSIGN_OR_RETURN(const uint64_t safe_point, LoadNumber(**reader, kSafePointKey));
+  uint64_t safe_point = 0;
+  if (reader.ok()) {
+    TKV_CO_ASSIGN_OR_RETURN(safe_point, LoadNumber(**reader, kSafePointKey));
+  } else {
+    TKV_CO_ASSIGN_OR_RETURN(safe_point, co_await ask_leader());
+  }
   if (safe_point == 0) co_return response;
   etcdserverpb::KeyValue& pair = *response.add_kvs();
   pair.set_key(request.key());

@@ -7,6 +7,7 @@ import re
 import shutil
 import ssl
 import subprocess
+import urllib.error
 import urllib.request
 from unittest import mock
 
@@ -77,7 +78,7 @@ class CertificateTest(ClusterTest):
         text = "".join((self.root / f"{name}.crt").read_text() for name in names)
         self.file("next", text).rename(self.root / "trusted.crt")
 
-    def start(self, ca_ends=365 * DAY, ends=365 * DAY):
+    def start(self, ca_ends=365 * DAY, ends=365 * DAY, more_flags=()):
         self.issue("ca", ends=ca_ends)
         self.issue("ann", "ca")
         self.issue("store", "ca", ends=ends)
@@ -85,22 +86,31 @@ class CertificateTest(ClusterTest):
         self.install("store")
         flags = ["--security.ca", self.root / "trusted.crt", "--security.store-names", "store"]
         flags += ["--security.certificate", self.root / "used.crt"]
-        flags += ["--security.key", self.root / "used.key"]
+        flags += ["--security.key", self.root / "used.key", *more_flags]
         self.begin_scheduler(flags=flags)
         self.store = self.add_store(*flags)
         self.insist("put", "a", "1")
 
-    def page(self, path):
+    def page(self, path, server=None, user="ann"):
         context = ssl.create_default_context(cafile=self.root / "trusted.crt")
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-        context.load_cert_chain(self.root / "ann.crt", self.root / "ann.key")
+        context.load_cert_chain(self.root / f"{user}.crt", self.root / f"{user}.key")
         handlers = urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context)
-        url = f"https://{self.store.status}{path}"
+        url = f"https://{(server or self.store).status}{path}"
         with urllib.request.build_opener(*handlers).open(url, timeout=SECONDS_MAX) as answer:
             return answer.read().decode()
 
     def doctor_says(self, text):
         return text in self.ctl("doctor").stdout
+
+    def test_only_users_see_the_load(self):
+        self.start(more_flags=["--security.users-file", self.file("users", "ann write\n")])
+        self.wait_until(lambda: json.loads(self.page("/load", self.scheduler))["stores"])
+        self.assertIn(self.scheduler.status, self.page("/pages", self.scheduler))
+        self.issue("stranger", "ca")
+        for path in ("/load", "/load-history", "/pages"):
+            with self.assertRaisesRegex(urllib.error.HTTPError, "40[13]"):
+                self.page(path, self.scheduler, "stranger")
 
     def test_servers_warn_weeks_ahead_until_both_are_renewed(self):
         self.start(ca_ends=25 * DAY, ends=20 * DAY)

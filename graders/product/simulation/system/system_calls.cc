@@ -21,6 +21,7 @@
 #include "common/server/process_output.h"
 #include "common/server/server_main.h"
 #include "graders/product/simulation/system/process.h"
+#include "stage3-multiraft/product/load/process_usage.h"
 
 using tinykv::Duration;
 using tinykv::simulation::Process;
@@ -51,6 +52,7 @@ void PrepareProcess() {}
 void PrintLine(const std::string& /*text*/) {}
 void PrintErrorLine(const std::string& text) { log::Warning("ends", {{"reason", text}}); }
 void FlushOutput() {}
+load::ProcessUsage load::ReadProcessUsage() { return {}; }
 void ConnectionWatch::Start() {}
 absl::Status StatusServer::Start(const std::string& /*listen*/) { return absl::OkStatus(); }
 

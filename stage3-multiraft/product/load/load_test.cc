@@ -1,0 +1,179 @@
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+#include <nlohmann/json.hpp>
+
+#include "common/base/key_codec.h"
+#include "common/env/temporary_directory.h"
+#include "stage3-multiraft/product/load/load_board.h"
+#include "stage3-multiraft/product/load/load_meter.h"
+#include "stage3-multiraft/scheduler/scheduler_test_util.h"
+
+namespace tinykv::load {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+TEST(LoadMeter, CountsTheRequestsOfApplicationsInTheLastTwoPeriods) {
+  Metrics metrics;
+  const auto answer = [&](const char* method, const char* outcome, Duration time) {
+    metrics.AddCounter("tinykv_requests_total", "", {{"method", method}, {"outcome", outcome}})
+        .Add();
+    metrics.AddLatency("tinykv_request_seconds", "", {{"method", method}}).Observe(time);
+  };
+  double syncs = 0;
+  const auto collector = metrics.AddCollector([&](MetricSink& sink) {
+    EXPECT_FALSE(sink.wants_details());
+    sink.Counter("tinykv_engine_wal_syncs_total", "", syncs);
+    sink.Counter("tinykv_engine_wal_sync_seconds_total", "", syncs / 4);
+  });
+  LoadMeter meter(metrics, {.processor_time = seconds(100)}, seconds(0));
+  answer("KvGet", "ok", milliseconds(1));
+  answer("KvGC", "error", seconds(9));
+  EXPECT_EQ(meter.Measure({}, seconds(5)).requests(), 1u);
+  answer("KvPrewrite", "region_error", milliseconds(2));
+  answer("KvLock", "error", seconds(1));
+  syncs = 8;
+  const loadpb::Load load = meter.Measure({.processor_time = seconds(103)}, seconds(10));
+  EXPECT_EQ(load.period_micros(), 10'000'000u);
+  EXPECT_EQ(load.requests(), 3u);
+  EXPECT_EQ(load.errors(), 1u);
+  EXPECT_EQ(load.retries(), 1u);
+  EXPECT_EQ(load.reads(10), 1u);
+  EXPECT_EQ(load.writes(11), 1u);
+  EXPECT_EQ(load.writes(20), 0u) << "a request for a lock is no write";
+  EXPECT_EQ(load.sync_micros(), 250'000u);
+  EXPECT_EQ(load.processor_micros(), 3'000'000u);
+  EXPECT_EQ(meter.Measure({}, seconds(15)).requests(), 2u);
+  EXPECT_EQ(meter.Measure({}, seconds(20)).requests(), 0u);
+}
+
+TEST(ProcessUsage, HasTheLowestLimitsOfAllGroups) {
+  const TemporaryDirectory root;
+  std::filesystem::create_directories(root.path() + "/a/b");
+  std::ofstream(root.path() + "/a/cpu.max") << "150000 100000\n";
+  std::ofstream(root.path() + "/a/memory.max") << "max\n";
+  std::ofstream(root.path() + "/a/b/cpu.max") << "max 100000\n";
+  std::ofstream(root.path() + "/a/b/memory.max") << "4096\n";
+  ProcessUsage usage = {.processors = 8, .memory_bytes_max = 1 << 30};
+  ApplyGroupLimits(root.path(), "/a/b", usage);
+  EXPECT_EQ(usage.processors, 1.5);
+  EXPECT_EQ(usage.memory_bytes_max, 4096u);
+}
+
+class LoadBoardTest : public testing::Test {
+ protected:
+  static constexpr StoreId kStores = 120;
+
+  LoadBoardTest() {
+    for (StoreId id = 1; id <= kStores; ++id) core_.SetStore(scheduler::RecordOf(id), now_);
+  }
+
+  // Returns a load with writes that all belong to one bucket.
+  static loadpb::Load Writes(int bucket, uint64_t count) {
+    loadpb::Load load;
+    load.set_period_micros(10'000'000);
+    load.mutable_writes()->Resize(bucket, 0);
+    load.add_writes(count);
+    load.set_has_transactions(true);
+    return load;
+  }
+  void Note(StoreId store, const loadpb::Load& load) {
+    EXPECT_TRUE(board_.Note(core_, store, load, now_).ok());
+  }
+  void Report(scheduler::RegionId id, uint64_t requests, const std::string& prefix = "k") {
+    const auto key = [&](uint64_t i) {
+      return EncodeBytes(prefix + std::to_string(1'000'000 + i));
+    };
+    const scheduler::RegionReport report =
+        scheduler::ReportOf({.id = id, .start = key(id), .end = key(id + 1), .requests = requests});
+    EXPECT_TRUE(core_.OnRegionReport(report, now_).ok());
+  }
+  void AddPoint() {
+    board_.AddPoint(core_, now_);
+    now_ += LoadBoard::kPointInterval;
+  }
+
+  Duration now_{0};
+  scheduler::IdRange ids_{1'000'000};
+  scheduler::SchedulerCore core_{{}, ids_};
+  LoadBoard board_;
+};
+
+TEST_F(LoadBoardTest, JoinsTheHistogramsOfTheStores) {
+  Note(1, Writes(10, 980));
+  loadpb::Load slow = Writes(18, 20);
+  slow.set_hot_key("a");
+  slow.set_hot_key_accesses_per_second(30);
+  slow.set_accesses_per_second(40);
+  Note(2, slow);
+  const nlohmann::json now = board_.Present(now_);
+  EXPECT_EQ(now["cluster"]["writes"], 100);
+  EXPECT_NEAR(now["cluster"]["write_p50_ms"], 0.77, 0.01);
+  EXPECT_NEAR(now["cluster"]["write_p99_ms"], 196.6, 0.1);
+  EXPECT_EQ(now["cluster"]["read_p50_ms"].dump(), "null");
+  EXPECT_EQ(now["stores"][1]["writes"], 2);
+  EXPECT_EQ(now["hot_key"].dump(), R"({"key":"a","per_second":30,"share":0.75,"store":2})");
+  EXPECT_EQ(board_.Present(seconds(16)).dump(), R"({"cluster":{},"hot_key":null,"stores":[]})");
+}
+
+TEST_F(LoadBoardTest, RefusesBadReports) {
+  const auto note = [&](StoreId store, const loadpb::Load& load) {
+    return board_.Note(core_, store, load, now_).code();
+  };
+  EXPECT_EQ(note(kStores + 1, Writes(1, 1)), absl::StatusCode::kNotFound);
+  EXPECT_EQ(note(1, {}), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(note(1, Writes(27, 1)), absl::StatusCode::kInvalidArgument);
+  loadpb::Load large = Writes(1, 1);
+  large.set_hot_key(std::string(1 << 20, 'k'));
+  EXPECT_EQ(note(1, large), absl::StatusCode::kInvalidArgument);
+  EXPECT_EQ(board_.Present(now_)["stores"].size(), 0u);
+}
+
+TEST_F(LoadBoardTest, RemembersRangesAndStoresThatHaveGoneQuiet) {
+  Note(2, Writes(1, 1));
+  Report(7, 900);
+  for (int i = 0; i < 4; ++i) {
+    Note(1, Writes(1, 1));
+    if (i == 3) Report(8, 5);
+    AddPoint();
+  }
+  const nlohmann::json past = board_.Past(now_);
+  EXPECT_EQ(past["ages"].dump(), "[40,30,20,10]");
+  EXPECT_EQ(past["stores"][1]["sync_ms"].dump(), "[0.0,0.0,null,null]");
+  EXPECT_EQ(past["ranges"][0]["start"], "k1000008");
+  EXPECT_EQ(past["ranges"][0]["requests"].dump(), "[null,null,null,5]");
+  EXPECT_EQ(past["ranges"][1]["requests"].dump(), "[900,900,900,null]");
+}
+
+TEST_F(LoadBoardTest, HasALimitedSize) {
+  const std::string prefix(100, '\0');
+  for (scheduler::RegionId id = 1; id <= 100'000; ++id) Report(id, id % 50'000 + 1, prefix);
+  for (StoreId id = 1; id <= kStores; ++id) Note(id, Writes(10, 1000));
+  AddPoint();
+  EXPECT_EQ(board_.Past(now_)["ranges"].size(), 5u);
+  EXPECT_EQ(board_.Past(now_)["ranges"][0]["requests"][0], 50'000);
+  EXPECT_EQ(board_.Past(now_)["stores"].size(), 100u);
+  EXPECT_LT(board_.Past(now_).dump().size(), 15'000u);
+  EXPECT_LT(board_.Present(now_).dump().size(), 60'000u);
+}
+
+TEST_F(LoadBoardTest, ForgetsAfterAnHour) {
+  for (scheduler::RegionId id = 1; id <= 400; ++id) {
+    Note(1, Writes(1, 1));
+    Report(id, id);
+    AddPoint();
+  }
+  const nlohmann::json past = board_.Past(now_);
+  EXPECT_EQ(past["ages"].size(), 360u);
+  EXPECT_EQ(past["ranges"].size(), 8u);
+  board_.Clear();
+  EXPECT_EQ(board_.Past(now_).dump(), R"({"ages":[],"cluster":{},"ranges":[],"stores":[]})");
+}
+
+}  // namespace
+}  // namespace tinykv::load

@@ -1,0 +1,110 @@
+"""Tests what the dashboard says about speed, in a real browser with chosen answers.
+
+bad_day/test_slowness.py does the same with a real cluster.
+"""
+
+import json
+
+from .test_dashboard import PageTest, cluster, store
+
+CALM = {
+    **dict.fromkeys(("errors", "retries", "conflicts", "deadlocks"), 0),
+    **{"lock_waits": 0, "lock_waiters": 0},
+    **{"requests": 300, "reads": 200, "writes": 100, "prewrites": 50},
+    **{"read_p50_ms": 0.08, "read_p90_ms": 0.2, "read_p99_ms": 0.9},
+    **{"write_p50_ms": 2, "write_p90_ms": 3, "write_p99_ms": 7.5},
+}
+MACHINE = {
+    **{"sync_ms": 1, "write_stalls": 0, "processors": 4, "processors_used": 0.5},
+    **{"processors_awaited": 0, "memory_bytes": 1 << 30, "memory_limit_bytes": 8 << 30},
+}
+SLOW_WRITES = {"write_p50_ms": 200, "write_p99_ms": 1500}
+SLOW_READS = {"read_p99_ms": 120}
+HOT_KEY = {"key": "counter", "store": 2, "share": 0.8, "per_second": 900}
+
+
+def load(together=None, second=None, hot_key=None):
+    """Returns /load of two stores. The arguments change the cluster and the second store."""
+    stores = [{"id": 1, **CALM, **MACHINE}, {"id": 2, **CALM, **MACHINE, **(second or {})}]
+    return {"cluster": CALM | (together or {}), "stores": stores, "hot_key": hot_key}
+
+
+def past(start="a"):
+    stores = [{"id": i, **{name: [None, 1] for name in MACHINE}} for i in (1, 2)]
+    busy = [{"region": 7, "start": start, "end": "", "store": 2, "requests": [None, 900]}]
+    series = {name: [value, value] for name, value in CALM.items()}
+    return {"ages": [10, 0], "cluster": series, "stores": stores, "ranges": busy}
+
+
+# Each case has the answer to /load, the level of the first sentence, and parts of all sentences.
+CASES = [
+    (load(), "good", ["99% of the reads within 900 µs, and of the writes within 7.5 ms"]),
+    (load({"reads": 0, "writes": 0}), "good", ["get no reads or writes"]),
+    (load(hot_key=HOT_KEY), "good", ["Nothing points"]),
+    (load(second={"sync_ms": 90}), "good", ["Nothing points", "store 2 has a slow disk"]),
+    (
+        load(SLOW_WRITES | {"conflicts": 25}, {"sync_ms": 190}),
+        "warn",
+        [
+            "Writes are slow: half take over 200 ms, and 1% over 1.5 s. The likely cause is that"
+            " store 2 has a slow disk: a sync takes 190 ms.",
+            "50% of the attempts to commit meet a conflict",
+        ],
+    ),
+    (load(SLOW_WRITES, {"write_stalls": 3}), "warn", ["store 2 holds writes back"]),
+    (load(SLOW_READS, {"sync_ms": 90}), "warn", ["Check the network", "slow disk"]),
+    (load(SLOW_READS, hot_key=HOT_KEY), "warn", ["a hot key: “counter” on store 2 gets 80%"]),
+    (load(second=SLOW_READS | {"processors_used": 3.8}), "warn", ["store 2 uses 95% of its proc"]),
+    (load(SLOW_WRITES, {"processors_awaited": 2, "sync_ms": 50}), "warn", ["other programs use"]),
+    (load(SLOW_READS, {"memory_bytes": 15 << 29}), "warn", ["uses 7.5 GiB of its 8.0 GiB"]),
+    (
+        load({"lock_waits": 40, "lock_waiters": 4}, hot_key=HOT_KEY),
+        "warn",
+        ["40 requests per second wait 100 ms for a lock. The likely cause is a hot key: “counter”"],
+    ),
+    (load({"deadlocks": 2}), "warn", ['2 deadlocks per second. "tinykv-ctl locks"']),
+    (load({"errors": 30, "retries": 150}), "warn", ["10% of the requests fail", "repeat 50%"]),
+]
+
+
+class SpeedTest(PageTest):
+    def read_speed(self, script, now, before):
+        shown = cluster([""], [store(1), store(2), store(3)])
+        return self.read_cluster(script, shown, {"load": now, "load-history": before})
+
+    def test_it_names_the_likely_cause(self):
+        loads = json.dumps([case[0] for case in CASES])
+        script = f"""return {loads}.map((await import("./causes.js")).causesOf);"""
+        seen = self.read_speed(script, load(), past())
+        for found, (_, level, parts) in zip(seen, CASES, strict=True):
+            self.assertEqual((found[0]["level"], len(found)), (level, len(parts)), found)
+            for sentence, part in zip(found, parts, strict=True):
+                self.assertIn(part, sentence["text"])
+
+    def test_it_shows_the_figures_and_keeps_keys_as_text(self):
+        evil = "<img src=x onerror='document.title=1'>"
+        waits = {"lock_waits": 2.5, "lock_waiters": 1}
+        seen = self.read_speed(
+            """return {row: texts("#loads tr:nth-child(2) td"), high: texts(".high"),
+                       slow: !all("#slow")[0].hidden, missing: text("#missing"),
+                       lines: all("#speed .line").length, cells: all(".strip rect").length,
+                       keys: [text(".cause"), text("#hot"), text(".keys b")],
+                       images: all("main img").length};""",
+            load(waits, waits, HOT_KEY | {"key": evil}),
+            past(evil),
+        )
+        times = ["80 µs / 900 µs", "2 ms / 7.5 ms"]
+        machine = ["1 ms", "0.50 of 4", "1.0 GiB of 8.0 GiB"]
+        self.assertEqual(seen["row"], ["Store 2", *times, "0", "0", "2.5", *machine])
+        self.assertEqual((seen["high"], seen["slow"]), (["2.5"], True))
+        self.assertIn("lack 1 store", seen["missing"])
+        self.assertEqual((seen["lines"], seen["cells"], seen["images"]), (16, 1, 0))
+        self.assertEqual([evil in text for text in seen["keys"]], [True] * 3)
+
+    def test_it_shows_no_speed_while_all_stores_are_old(self):
+        seen = self.read_speed(
+            """return {verdict: text("#verdict"), hidden: all("#speed")[0].hidden};""",
+            {"cluster": {}, "stores": [], "hot_key": None},
+            {"ages": [], "cluster": {}, "stores": [], "ranges": []},
+        )
+        self.assertEqual(seen, {"verdict": "healthy", "hidden": True})
