@@ -22,7 +22,7 @@ _BYTES_PER_CHANGE = 128  # This is about what Python needs besides the key and t
 
 @dataclass(frozen=True)
 class Commit:
-    """What one transaction has written in the watched range. A deleted key has the value None."""
+    """The writes of one transaction in the watched range. A deleted key has the value None."""
 
     timestamp: int
     changes: dict[bytes, bytes | None]
