@@ -94,6 +94,7 @@ void InstallTikvCalls(const StoreParts& parts, const CallTargets& to) {
   service.Add("KvCommit", kWrite, Bound(txn, TikvCommit));
   service.Add("KvBatchRollback", kWrite, Bound(txn, &TxnHandlers::KvBatchRollback));
   service.Add("KvTxnHeartBeat", kWrite, Bound(txn, &TxnHandlers::KvTxnHeartBeat));
+  service.Refuse("KvCheckSecondaryLocks", kNoAsyncCommit);
   service.AddByRole<lockpb::CheckTxnStatusRequest, lockpb::CheckTxnStatusResponse>(
       "KvCheckTxnStatus",
       std::bind_front(TikvCheckStatusPatiently, std::ref(txn), std::ref(to.timers)),
