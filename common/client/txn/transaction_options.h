@@ -41,9 +41,8 @@ struct TransactionOptions {
   Duration read_wait_max = std::chrono::milliseconds(50);
 
   // A small transaction in several regions is committed as soon as its keys are locked, and its
-  // second phase runs in the background. But readers cannot pass these locks. No server allows
-  // this yet.
-  bool async_commit = false;
+  // second phase runs in the background. But readers cannot pass these locks.
+  bool async_commit = true;
 };
 
 }  // namespace tinykv
