@@ -12,7 +12,6 @@
 
 namespace tinykv::txn {
 
-class AsyncCommits;
 class LargeData;
 
 // All members must outlive the requests.
@@ -23,8 +22,7 @@ struct CallTargets {
   RawAccess& raw;
   Executor& timers;
   StatusHandler ask_primary;   // sends a request to the region of its primary key
-  LargeData* large = nullptr;  // null in a hand-out, like the next member
-  AsyncCommits* async = nullptr;
+  LargeData* large = nullptr;  // null in a hand-out
 };
 
 void InstallTinyKvCalls(Server& server, const CallTargets& to);

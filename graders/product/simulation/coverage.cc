@@ -18,8 +18,6 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "restore",
                                                                    "range deletion",
                                                                    "split on request",
-                                                                   "async commit",
-                                                                   "abandoned commit",
                                                                    "deadlock",
                                                                    "ingestion",
                                                                    "garbage collection",

@@ -25,8 +25,6 @@ enum class Feature {
   kRestore,
   kRangeDeletion,
   kPlacement,
-  kAsyncCommit,
-  kAbandonedCommit,  // Its client has reported an async commit, and then left all locks behind.
   // Servers do these.
   kDeadlock,
   kIngestion,
