@@ -28,16 +28,17 @@ of --at-least."""
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv cost with the flags in `words`."""
-    known = ladders.load(workspace, points.load(workspace))
+    manifest = points.load(workspace)
+    known = ladders.load(workspace, manifest)
     read = parse(workspace, parser, words, known)
     to_stdout = read.json == Path("-")
     if read.json and not to_stdout:
         read.json.write_text("")  # If the command fails, no old result remains.
     with contextlib.redirect_stdout(sys.stderr) if to_stdout else contextlib.nullcontext():
         asked = named(known, read.ladders)
-        chosen = finished(workspace, asked or known)
+        chosen = finished(workspace, manifest, asked or known)
         tree = solution.prepared(workspace, read.solution)
-        needed = dict.fromkeys(task.part for one in chosen for task in one.needs(points.load(tree)))
+        needed = dict.fromkeys(task.part for one in chosen for task in one.needs(manifest))
         options = Options(list(needed), preset=read.preset)
         graded = None if read.unchecked else grade(tree, options, quiet=False)
         results = measure(tree, chosen, graded, preset=read.preset)
@@ -84,11 +85,12 @@ def named(known: Sequence[Ladder], words: Sequence[str]) -> list[Ladder]:
     return [one for one in known if set(names[one.id]) & set(words)]
 
 
-def finished(workspace: Workspace, known: Sequence[Ladder]) -> list[Ladder]:
+def finished(
+    workspace: Workspace, manifest: points.Manifest, known: Sequence[Ladder]
+) -> list[Ladder]:
     """Returns the ladders without open holes, and names the others. Errors: Failure."""
     if not known:
         raise Failure("no part of this hand-out has a ladder yet; the first one is part 2a")
-    manifest = points.load(workspace)
     holes = {one.id: points.first_open_hole(workspace, one.needs(manifest)) for one in known}
     for name, hole in holes.items():
         if hole:
