@@ -29,7 +29,7 @@ if(TINYKV_PRODUCT)
   add_subdirectory(product)
 endif()
 
-set(txn_product product/locking.cc product/pessimistic_locks.cc)
+set(txn_product product/async_commit.cc product/locking.cc product/pessimistic_locks.cc)
 list(TRANSFORM txn_product PREPEND ../)
 add_subdirectory(txn)  # transactions
 

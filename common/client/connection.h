@@ -222,6 +222,7 @@ class Connection::Operation {
     } else if constexpr (kAnswersRawWrite<Response>) {
       if (!result.ok()) result = NothingWritten(result.status());
     } else if constexpr (std::is_same_v<Response, kvrpcpb::PrewriteResponse>) {
+      if (result.ok()) result->set_is_only_copy(!result->errors().empty());
       if (!result.ok()) result = WithRefusedMark(result.status());
     }
     Done<Response> done = std::move(done_);

@@ -107,7 +107,7 @@ struct ServerConfig {
   // Scheduler configures tinyscheduler-server.
   struct Scheduler {
     Duration max_store_down_time = std::chrono::minutes(30);
-    uint64_t format_level_max = 3;
+    uint64_t format_level_max = 4;
     uint64_t merge_region_bytes = 16 << 20;  // 0 for no merges
     Duration merge_delay = std::chrono::minutes(10);
     uint64_t raw_port_offset = 0;  // 0 for no raw port

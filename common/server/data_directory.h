@@ -17,7 +17,7 @@
 namespace tinykv {
 
 // A new directory has format 1. It gets a higher one with the format level of its cluster.
-inline constexpr int kDataFormatMax = 3;
+inline constexpr int kDataFormatMax = 4;
 
 // Locks the directory `path` for a server of `stage`. Creates the directory if it is missing. If it
 // is empty, writes the file IDENTITY; otherwise, checks that file. No other server can use the

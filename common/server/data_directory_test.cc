@@ -77,9 +77,9 @@ TEST_F(DataDirectoryTest, OfAnotherStageIsRefused) {
 }
 
 TEST_F(DataDirectoryTest, OfAnotherFormatIsRefusedWhateverElseItSays) {
-  Write("IDENTITY", "tinykv data directory\nformat 4\nsomething new\n");
+  Write("IDENTITY", "tinykv data directory\nformat 5\nsomething new\n");
   EXPECT_EQ(Refusal(1),
-            "has format 4, and this server knows formats up to 3; use the server that made it, or "
+            "has format 5, and this server knows formats up to 4; use the server that made it, or "
             "choose another with --data");
 }
 

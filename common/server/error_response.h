@@ -81,7 +81,10 @@ void SetError(Response& response, const absl::Status& error) {
 template <typename Request>
 bool LeavesCommitOpen(const Request& request, const absl::Status& status) {
   if constexpr (requires { request.try_one_pc(); }) {
-    return request.try_one_pc() && !status.ok() && MayTakeEffect(status);
+    const bool may_commit = request.try_one_pc() || request.use_async_commit();
+    return may_commit && !status.ok() && MayTakeEffect(status);
+  } else if constexpr (std::is_same_v<Request, kvrpcpb::PrewriteRequest>) {
+    return request.use_async_commit() && !status.ok() && MayTakeEffect(status);
   } else {
     return std::is_same_v<Request, kvrpcpb::CommitRequest> && !status.ok() && MayTakeEffect(status);
   }

@@ -12,6 +12,7 @@ constexpr char kShortValueTag = 'v';
 constexpr char kMinCommitTag = 'm';
 constexpr char kTxnSizeTag = 's';
 constexpr char kForUpdateTag = 'f';
+constexpr char kAsyncTag = 'a';
 
 void PutNumber(std::string* out, char tag, uint64_t number) {
   if (number == 0) return;
@@ -23,6 +24,27 @@ bool GetNumber(std::string_view* input, char tag, uint64_t* number) {
   if (!input->starts_with(tag)) return true;
   input->remove_prefix(1);
   return GetOrdered64(input, number) && *number != 0;
+}
+
+void PutAsync(std::string* out, const LockRecord& lock) {
+  if (!lock.is_async) return;
+  out->push_back(kAsyncTag);
+  PutVarint64(out, lock.secondaries.size());
+  for (const std::string& key : lock.secondaries) PutLengthPrefixed(out, key);
+}
+
+bool GetAsync(std::string_view* input, LockRecord* lock) {
+  if (!input->starts_with(kAsyncTag)) return true;
+  input->remove_prefix(1);
+  lock->is_async = true;
+  uint64_t count = 0;
+  if (!GetVarint64(input, &count)) return false;
+  for (; count > 0; --count) {
+    std::string_view key;
+    if (!GetLengthPrefixed(input, &key)) return false;
+    lock->secondaries.emplace_back(key);
+  }
+  return lock->min_commit_ts != 0 && !lock->is_pessimistic();
 }
 
 void PutShortValue(std::string* out, const std::optional<std::string>& value) {
@@ -59,6 +81,7 @@ std::string Encode(const LockRecord& lock) {
   PutNumber(&out, kMinCommitTag, lock.min_commit_ts);
   PutNumber(&out, kTxnSizeTag, lock.txn_size);
   PutNumber(&out, kForUpdateTag, lock.for_update_ts);
+  PutAsync(&out, lock);
   PutShortValue(&out, lock.short_value);
   return out;
 }
@@ -78,7 +101,7 @@ absl::StatusOr<LockRecord> DecodeLock(std::string_view bytes) {
       !GetLengthPrefixed(&bytes, &primary) ||
       !GetNumber(&bytes, kMinCommitTag, &lock.min_commit_ts) ||
       !GetNumber(&bytes, kTxnSizeTag, &lock.txn_size) ||
-      !GetNumber(&bytes, kForUpdateTag, &lock.for_update_ts) ||
+      !GetNumber(&bytes, kForUpdateTag, &lock.for_update_ts) || !GetAsync(&bytes, &lock) ||
       !GetShortValue(bytes, &lock.short_value) ||
       (lock.is_pessimistic() && lock.kind != RecordKind::kLock)) {
     return DataLoss("the lock is damaged, or a newer version of TinyKV has written it");

@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 
@@ -43,9 +44,17 @@ struct LockRecord {
   uint64_t min_commit_ts = 0;  // the lowest commit timestamp; readers may raise it unless it is 0
   uint64_t txn_size = 0;       // the number of keys that the transaction locks in the region
   uint64_t for_update_ts = 0;  // The key had no later commit when it got a pessimistic lock.
+  // If all keys have async locks, the transaction is committed at their largest min_commit_ts.
+  bool is_async = false;
+  std::vector<std::string> secondaries = {};  // all other keys; only in an async primary lock
 
   // A pessimistic lock only reserves the key for a later prewrite. Its kind is kLock.
   bool is_pessimistic() const { return for_update_ts != 0; }
+  // Returns the primary key if this is the lock of `key`. A reader may get an async primary lock
+  // without that key (stage4-txn/txn/extras/read_view.h).
+  std::string primary_at(const std::string& key) const {
+    return is_async && primary.empty() ? key : primary;
+  }
 
   bool operator==(const LockRecord&) const = default;
 };

@@ -56,6 +56,21 @@ TEST(Records, KeepTheOptionalFieldsOfALock) {
   EXPECT_TRUE(absl::IsDataLoss(DecodeLock('\1' + bytes.substr(1)).status()));  // a pessimistic put
 }
 
+TEST(Records, KeepTheSecondariesOfAnAsyncLock) {
+  LockRecord lock{.start = kStart, .primary = "pk", .min_commit_ts = 1};
+  const std::string plain = Encode(lock);
+  lock.is_async = true;
+  EXPECT_EQ(Encode(lock), plain + 'a' + '\0');
+  lock.secondaries = {"x", "yz"};
+  lock.short_value = "w";
+  const std::string bytes = plain + "a\2\1x\2yzv\1w";
+  EXPECT_EQ(Encode(lock), bytes);
+  EXPECT_EQ(*DecodeLock(bytes), lock);
+  EXPECT_TRUE(absl::IsDataLoss(DecodeLock(plain + "a\2\1x").status()));
+  lock.min_commit_ts = 0;
+  EXPECT_TRUE(absl::IsDataLoss(DecodeLock(Encode(lock)).status()));
+}
+
 // Every proper beginning of a record is damaged, and so is a record with more bytes or an unknown
 // kind.
 TEST(Records, RefuseDamagedBytes) {

@@ -11,6 +11,7 @@
 #include "stage4-txn/server/set_once.h"
 
 #ifdef TINYKV_PRODUCT
+#include "stage4-txn/product/async/async_commits.h"
 #include "stage4-txn/product/locks/pessimistic_locks.h"
 #include "stage4-txn/product/scale/large_data.h"
 #endif
@@ -45,7 +46,9 @@ void InstallTinyKvCalls(Server& server, const CallTargets& to) {
   TxnHandlers& txn = to.handlers;
   auto prewrite = Bound(txn, &TxnHandlers::KvPrewrite);
   auto changes = Bound(txn, &TxnHandlers::KvChanges);
+  auto roll_back = Bound(txn, &TxnHandlers::KvBatchRollback);
 #ifdef TINYKV_PRODUCT
+  roll_back = Bound(*to.async, &AsyncCommits::KvBatchRollback);
   prewrite = to.large->WithThreadsForLoads(std::move(prewrite));
   changes = to.large->WithCheckForBreaks(std::move(changes));
   PessimisticLocks& locks = PessimisticLocks::Of(txn);
@@ -65,7 +68,7 @@ void InstallTinyKvCalls(Server& server, const CallTargets& to) {
   SetOnce(table.coprocessor, GuardedRead(to, Bound(to.coprocessor, &sql::Coprocessor::Handle)));
   SetOnce(table.kv_prewrite, std::move(prewrite));
   SetOnce(table.kv_commit, Bound(txn, &TxnHandlers::KvCommit));
-  SetOnce(table.kv_batch_rollback, Bound(txn, &TxnHandlers::KvBatchRollback));
+  SetOnce(table.kv_batch_rollback, std::move(roll_back));
   SetOnce(table.kv_txn_heart_beat, Bound(txn, &TxnHandlers::KvTxnHeartBeat));
   SetOnce(table.kv_check_txn_status, Bound(txn, &TxnHandlers::KvCheckTxnStatus));
   SetOnce(table.kv_resolve_lock, Bound(txn, &TxnHandlers::CheckAndResolveLock));
@@ -92,7 +95,6 @@ void InstallTikvCalls(const StoreParts& parts, const CallTargets& to) {
   service.Add("KvScanLock", kRead, Bound(txn, TikvScanLock));
   service.Add("KvPrewrite", kWrite, Bound(txn, TikvPrewrite));
   service.Add("KvCommit", kWrite, Bound(txn, TikvCommit));
-  service.Add("KvBatchRollback", kWrite, Bound(txn, &TxnHandlers::KvBatchRollback));
   service.Add("KvTxnHeartBeat", kWrite, Bound(txn, &TxnHandlers::KvTxnHeartBeat));
   service.AddByRole<lockpb::CheckTxnStatusRequest, lockpb::CheckTxnStatusResponse>(
       "KvCheckTxnStatus",
@@ -105,6 +107,9 @@ void InstallTikvCalls(const StoreParts& parts, const CallTargets& to) {
       "KvResolveLock", std::bind_front(TikvResolveLock, std::ref(txn), to.ask_primary),
       std::bind_front(TikvResolveLockForReader, resolve_for_reader));
 #ifdef TINYKV_PRODUCT
+  service.Add("KvBatchRollback", kWrite, Bound(*to.async, &AsyncCommits::TikvRollBack));
+  service.Add("KvCheckSecondaryLocks", kWrite,
+              Bound(*to.async, &AsyncCommits::CheckSecondaryLocks));
   PessimisticLocks& locks = PessimisticLocks::Of(txn);
   service.Add("KvPessimisticLock", kWrite, Bound(locks, &PessimisticLocks::LockKeys));
   service.Add("KVPessimisticRollback", kWrite, Bound(locks, &PessimisticLocks::UnlockKeys));
@@ -112,6 +117,8 @@ void InstallTikvCalls(const StoreParts& parts, const CallTargets& to) {
   parts.add_store_calls(service);      // SplitRegion, and the refusals of what TinyKV lacks
   to.large->deleter().AddTo(service);  // KvDeleteRange and UnsafeDestroyRange
 #else
+  service.Add("KvBatchRollback", kWrite, Bound(txn, &TxnHandlers::KvBatchRollback));
+  service.Refuse("KvCheckSecondaryLocks", kNoAsyncCommit);
   service.Refuse("KvPessimisticLock", kNoPessimisticLocks);
   service.Refuse("KVPessimisticRollback", kNoPessimisticLocks);
   service.Refuse("KvDeleteRange",

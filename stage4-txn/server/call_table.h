@@ -12,6 +12,7 @@
 
 namespace tinykv::txn {
 
+class AsyncCommits;
 class LargeData;
 
 // All members must outlive the requests.
@@ -22,7 +23,8 @@ struct CallTargets {
   RawAccess& raw;
   Executor& timers;
   StatusHandler ask_primary;   // sends a request to the region of its primary key
-  LargeData* large = nullptr;  // null in a hand-out
+  LargeData* large = nullptr;  // null in a hand-out, like the next member
+  AsyncCommits* async = nullptr;
 };
 
 void InstallTinyKvCalls(Server& server, const CallTargets& to);

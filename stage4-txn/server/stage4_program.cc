@@ -23,6 +23,8 @@
 #include "stage4-txn/txn/txn_handlers.h"
 
 #ifdef TINYKV_PRODUCT
+#include "stage3-multiraft/product/upgrades/format_level.h"
+#include "stage4-txn/product/async/async_commits.h"
 #include "stage4-txn/product/locks/store_locks.h"
 #include "stage4-txn/product/scale/large_data.h"
 #include "stage4-txn/product/scale/unchanged_regions.h"
@@ -91,6 +93,7 @@ class TxnParts {
                                 .ask_primary = AskPrimary()};
 #ifdef TINYKV_PRODUCT
     targets.large = &large_;
+    targets.async = &async_;
 #endif
     txn::InstallTinyKvCalls(parts.server, targets);
     if (config_.tikv_protocol && parts.store != nullptr) txn::InstallTikvCalls(parts, targets);
@@ -126,6 +129,7 @@ class TxnParts {
   void Collect(MetricSink& sink) {
 #ifdef TINYKV_PRODUCT
     txn::StoreLocks::Collect(handlers_, sink);
+    async_.Collect(sink);
 #endif
     sink.Counter("tinykv_txn_conflicts_total",
                  "Prewrites that have met a lock or a later write of another transaction.",
@@ -147,6 +151,10 @@ class TxnParts {
   txn::VerifiedCalls verified_;
 #ifdef TINYKV_PRODUCT
   txn::LargeData large_{parts_, storages_, handlers_, verified_, *cluster_};
+  txn::AsyncCommits async_{{.handlers = handlers_,
+                            .cluster = *cluster_,
+                            .check_format = std::bind_front(
+                                parts_.check_level, care::kLevelOfAsyncCommit, "async commit")}};
 #endif
   const std::unique_ptr<RawAccess> raw_;
   const std::unique_ptr<Executor> queries_ =

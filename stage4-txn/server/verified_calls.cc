@@ -21,6 +21,7 @@ VerifiedCalls::CheckStatusForReader(const kvrpcpb::CheckTxnStatusRequest& reques
   const absl::StatusOr<uint64_t> now = co_await cluster_.Timestamp();
   if (!now.ok()) co_return ServerIsBusy(MessageOf(now.status()));
   kvrpcpb::CheckTxnStatusRequest question = request;
+  question.clear_force_sync_commit();  // It could roll back a committed transaction.
   // A reader must not delay a commit into the future. The largest timestamp delays nothing.
   const uint64_t caller = request.caller_start_ts();
   if (caller > *now && caller != UINT64_MAX) question.clear_caller_start_ts();

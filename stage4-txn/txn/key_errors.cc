@@ -8,10 +8,11 @@ kvrpcpb::KeyError LockedError(const LockedKey& locked) {
   kvrpcpb::KeyError error;
   kvrpcpb::LockInfo& info = *error.mutable_locked();
   info.set_key(locked.key);
-  info.set_primary_lock(locked.lock.primary);
+  info.set_primary_lock(locked.lock.primary_at(locked.key));
   info.set_lock_version(locked.lock.start);
   info.set_lock_ttl(locked.lock.ttl_ms);
   info.set_min_commit_ts(locked.lock.min_commit_ts);
+  info.set_is_async(locked.lock.is_async);
   return error;
 }
 

@@ -36,12 +36,13 @@ PrewriteRules LockingRulesOf(const kvrpcpb::PrewriteRequest& request) {
 bool HasMetPessimisticLock(const KeyRefusal& refusal) { return refusal.lock.is_pessimistic(); }
 
 // Returns the first primary among the keys of `request` whose lock forbids the commit. A
-// transaction that has changed its primary may have several.
+// transaction that has changed its primary may have several. An async lock counts like a primary.
 absl::StatusOr<std::optional<LockedKey>> PrimaryThatForbids(const MvccReader& reader,
                                                             const kvrpcpb::CommitRequest& request) {
   for (const std::string& key : request.keys()) {
     TKV_ASSIGN_OR_RETURN(auto lock, reader.GetLock(key));
-    if (!lock || lock->start != request.start_version() || lock->primary != key) continue;
+    if (!lock || lock->start != request.start_version()) continue;
+    if (lock->primary != key && !lock->is_async) continue;
     if (lock->is_pessimistic() || request.commit_version() < lock->min_commit_ts) {
       return LockedKey{key, *std::move(lock)};
     }
@@ -128,6 +129,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewri
   }
   kvrpcpb::PrewriteResponse response;
   response.set_commit_version(result.commit_timestamp);
+  response.set_min_commit_ts(result.min_commit_ts);
   for (KeyRefusal& refusal : result.refusals) {
     // With these rules, all other refusals are conflicts.
     if (!refusal.error) refusal.error = ConflictError(refusal.key, request, refusal.version.commit);
@@ -149,7 +151,15 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
   const uint64_t minimum = request.min_commit_ts();
   if (minimum == kAfterAllCommits) co_return InvalidArgument("min_commit_ts is too large");
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
-  OnePhaseStorage storage(collected_, locks_.get(), commits_, commit_timestamp_, request);
+  std::unique_ptr<AsyncPrewrite> async;
+  if (async_extension_ != nullptr && request.use_async_commit() && request.key_count() == 0) {
+    // A client without a fallback would never succeed in a store that is far from the scheduler.
+    const TimestampSource& source = rules.needs_async_commit ? new_timestamp_ : commit_timestamp_;
+    const AsyncExtension::PrewriteParts parts = {request, rules, commits_, source};
+    TKV_CO_ASSIGN_OR_RETURN(async, co_await async_extension_->BeginPrewrite(parts));
+  }
+  OnePhaseStorage storage(async ? *async : this->storage(), locks_.get(), commits_,
+                          commit_timestamp_, request);
   storage.plan() = {.must_commit = rules.needs_one_phase,
                     .commit_min = minimum,
                     .commit_max = rules.max_commit_ts};
@@ -166,6 +176,7 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
     TKV_ASSIGN_OR_RETURN(WriteSet optimistic, decide(reader));
     TKV_ASSIGN_OR_RETURN(WriteSet writes, prewriter.Complete(reader, std::move(optimistic)));
     TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, writes));
+    if (async) TKV_RETURN_IF_ERROR(async->CheckEarlier(reader, writes));
     return KeepVersions(reader, std::move(writes));
   };
   CommandRunner runner(storage, latches_);
@@ -181,6 +192,9 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
   if (!result.refusals.empty() && (result.refusals[0].reason == KeyRefusal::Reason::kLocked ||
                                    result.refusals[0].reason == KeyRefusal::Reason::kConflict)) {
     conflicts_.fetch_add(1, std::memory_order_relaxed);
+  }
+  if (async && result.refusals.empty()) {
+    TKV_CO_ASSIGN_OR_RETURN(result.min_commit_ts, async->MinCommitTimestamp());
   }
   co_return result;
 }
@@ -219,10 +233,18 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
 
 asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvBatchRollback(
     const kvrpcpb::BatchRollbackRequest& request) {
+  static constexpr auto kAlways = [](const MvccReader&) -> absl::StatusOr<bool> { return true; };
+  return KvBatchRollbackIf(request, kAlways);
+}
+
+asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> TxnHandlers::KvBatchRollbackIf(
+    const kvrpcpb::BatchRollbackRequest& request, RollbackCondition is_allowed) {
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
   for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
-  const auto around = [](const MvccReader& reader,
-                         CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
+  const auto around = [&](const MvccReader& reader,
+                          CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
+    TKV_ASSIGN_OR_RETURN(const bool goes_on, is_allowed(reader));
+    if (!goes_on) return WriteSet();
     TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
     return KeepVersions(reader, std::move(writes));
   };

@@ -8,6 +8,7 @@
 //   2. A transaction may change its primary key until it prewrites. So the primary in a pessimistic
 //      lock never decides a transaction, and TinyKV's protocol never shows such a lock.
 //   3. No primary commits below its min_commit_ts.
+// It adds async commit with an AsyncExtension.
 //
 // Thread-safety: safe.
 #pragma once
@@ -30,6 +31,7 @@
 #include "proto/kvrpcpb.pb.h"
 #include "stage4-txn/txn/command_runner.h"
 #include "stage4-txn/txn/commands.h"
+#include "stage4-txn/txn/extras/async_extension.h"
 #include "stage4-txn/txn/extras/collected_storage.h"
 #include "stage4-txn/txn/extras/command_storage.h"
 #include "stage4-txn/txn/extras/lock_extension.h"
@@ -144,6 +146,11 @@ class TxnHandlers final {
   asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> KvScanLockInDetail(
       const kvrpcpb::ScanLockRequest& request, std::string end_key, size_t limit);
 
+  // Does what KvBatchRollback() does, unless `is_allowed` returns false under the latches.
+  using RollbackCondition = absl::FunctionRef<absl::StatusOr<bool>(const MvccReader& reader)>;
+  asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> KvBatchRollbackIf(
+      const kvrpcpb::BatchRollbackRequest& request, RollbackCondition is_allowed);
+
   // Errors: kInvalidArgument if `safe_point` is above that of the cluster.
   asio::awaitable<absl::Status> CheckSafePoint(uint64_t safe_point);
   // Errors: those of TimestampLimit::Check().
@@ -161,6 +168,11 @@ class TxnHandlers final {
   Storage& storage() { return collected_; }
   // Returns null if there are no pessimistic locks.
   LockExtension* locks() { return locks_.get(); }
+  // Returns null if there is no async commit.
+  AsyncExtension* async_extension() { return async_extension_; }
+  // KvBatchRollback() knows no async locks, so a server must then use the handlers of `extension`,
+  // which must outlive the requests. REQUIRES: no request has begun.
+  void set_async_extension(AsyncExtension& extension) { async_extension_ = &extension; }
 
   // Returns how many prewrites have met a lock or a later write of another transaction.
   uint64_t conflicts() const { return conflicts_.load(std::memory_order_relaxed); }
@@ -188,6 +200,7 @@ class TxnHandlers final {
   PendingCommits commits_{executor_};
   Latches latches_{executor_};
   const std::unique_ptr<LockExtension> locks_;  // may be null
+  AsyncExtension* async_extension_ = nullptr;   // may be null
   CommandStorage command_storage_{collected_, locks_.get()};
   CommandRunner command_runner_{command_storage_, latches_};
   // These two members are for KvResolveLock(). They keep the invariants above.

@@ -8,6 +8,7 @@
 
 #include "common/base/mutex.h"
 #include "common/base/status.h"
+#include "common/client/product/async_commit.h"
 #include "common/client/product/pessimistic_locks.h"
 #include "common/client/txn/services.h"
 
@@ -20,6 +21,10 @@ class ProductLocking final : public ClientLocking {
 
   std::unique_ptr<HeldLocks> NewLocks(Transaction& txn) override {
     return NewPessimisticLocks(services_, txn);
+  }
+
+  std::shared_ptr<TimedCommit> NewCommit(const Transaction& txn, Duration end) override {
+    return NewAsyncCommit(services_, txn, end);
   }
 
   asio::awaitable<absl::Status> ResolveOrPass(Services& services, kvrpcpb::LockInfo lock,

@@ -42,6 +42,7 @@ asio::awaitable<absl::Status> LockResolver::ResolveOne(const kvrpcpb::LockInfo& 
 }
 
 void LockResolver::Remember(uint64_t start, uint64_t commit) {
+  if (commit == 0 && start == doubted_) return;
   MutexLock lock(memory_.mutex);
   if (!memory_.ends.try_emplace(start, End{.commit = commit}).second) return;
   memory_.remembered.push_back(start);

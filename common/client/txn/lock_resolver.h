@@ -6,6 +6,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -70,6 +71,10 @@ class LockResolver {
   // timestamp, or 0 if it was rolled back. REQUIRES: this can't change any more.
   void Remember(uint64_t start, uint64_t commit);
 
+  // Makes Remember() ignore a rollback of this transaction, in this object only. An async commit
+  // can succeed after its Committer has given up.
+  void DoubtRollbackOf(uint64_t start) { doubted_ = start; }
+
   // Returns what Remember() has recorded, unless it was too long ago.
   std::optional<uint64_t> Recall(uint64_t start) const;
 
@@ -98,6 +103,7 @@ class LockResolver {
   Cluster& cluster_;
   const std::unique_ptr<Memory> own_memory_;  // null if another resolver owns it
   Memory& memory_;
+  std::atomic<uint64_t> doubted_ = 0;
 };
 
 }  // namespace tinykv

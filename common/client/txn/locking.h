@@ -1,5 +1,5 @@
-// ClientLocking is what the product adds to the transactions of the course: pessimistic locks, and
-// reads that pass the locks of running transactions.
+// ClientLocking is what the product adds to the transactions of the course: pessimistic locks,
+// async commit, and reads that pass the locks of running transactions.
 //
 // common/client/product/ implements these interfaces. Hand-outs lack that folder, and no exercise
 // needs them.
@@ -20,6 +20,7 @@
 namespace tinykv {
 
 struct Services;
+class TimedCommit;
 class Transaction;
 
 // HeldLocks are the pessimistic locks of one transaction. They stay alive until Commit(), and are
@@ -53,6 +54,11 @@ class ClientLocking {
 
   // `txn` must outlive all calls of the result.
   virtual std::unique_ptr<HeldLocks> NewLocks(Transaction& txn) = 0;
+
+  // Returns the operation for a commit that ends at the time `end`, or null for an ordinary one.
+  virtual std::shared_ptr<TimedCommit> NewCommit(const Transaction& /*txn*/, Duration /*end*/) {
+    return nullptr;
+  }
 
   // Implements Services::SettleOrPass() for a read that uses `services`, and began `waited` ago.
   virtual asio::awaitable<absl::Status> ResolveOrPass(Services& services, kvrpcpb::LockInfo lock,

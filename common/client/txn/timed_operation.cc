@@ -33,74 +33,17 @@ LockedKeys LockedKeysOf(const Transaction& txn) {
   return locked;
 }
 
-// TimedCommit also knows whether a store may have a trace of the transaction. If none has, the
-// transaction needs no rollback, and its outcome is known even if the stores refuse all writes.
-class TimedCommit final : public TimedOperation {
- public:
-  TimedCommit(Services& shared, const Transaction& txn, Duration end)
-      : TimedOperation(shared, end),
-        start_(txn.timestamp()),
-        locked_(LockedKeysOf(txn)),
-        traces_(txn.locks() != nullptr ? 1 : 0) {}
-
- protected:
-  asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override {
-    if (traces_ == 0) {
-      std::optional<TxnResponse> known = AnswerToRollback(request);
-      if (known) co_return *std::move(known);
-    }
-    if (auto* const prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request)) {
-      ++traces_;
-      MarkLockedKeys(*prewrite);
-    }
-    absl::StatusOr<TxnResponse> response =
-        co_await TimedOperation::Send(std::move(keys), std::move(request));
-    if (response.ok()) {
-      if (IsProgress(*response)) Renew();
-      co_return response;
-    }
-    absl::Status error = response.status();
-    if (TakeRefusedMark(error)) --traces_;
-    co_return error;
+bool IsProgress(const TxnResponse& response) {
+  if (const auto* prewrite = std::get_if<kvrpcpb::PrewriteResponse>(&response)) {
+    return prewrite->errors().empty();
   }
-
- private:
-  // Students write their own Committer, which need not know pessimistic locks.
-  void MarkLockedKeys(kvrpcpb::PrewriteRequest& request) const {
-    if (locked_.empty() || request.start_version() != start_) return;
-    for (kvrpcpb::Mutation& mutation : *request.mutable_mutations()) {
-      const auto found = locked_.find(mutation.key());
-      if (found != locked_.end()) mutation.set_for_update_ts(found->second);
-    }
-  }
-
-  // Returns the answer of a successful rollback, if `request` is one of this transaction.
-  std::optional<TxnResponse> AnswerToRollback(const TxnRequest& request) const {
-    const auto* check = std::get_if<kvrpcpb::CheckTxnStatusRequest>(&request);
-    if (check != nullptr && check->lock_ts() == start_) return kvrpcpb::CheckTxnStatusResponse();
-    const auto* rollback = std::get_if<kvrpcpb::BatchRollbackRequest>(&request);
-    if (rollback == nullptr || rollback->start_version() != start_) return std::nullopt;
-    return kvrpcpb::BatchRollbackResponse();
-  }
-
-  static bool IsProgress(const TxnResponse& response) {
-    if (const auto* prewrite = std::get_if<kvrpcpb::PrewriteResponse>(&response)) {
-      return prewrite->errors().empty();
-    }
-    const auto* commit = std::get_if<kvrpcpb::CommitResponse>(&response);
-    return commit != nullptr && !commit->has_error() && commit->min_commit_ts() == 0;
-  }
-
-  const uint64_t start_;
-  const LockedKeys locked_;  // a copy, because a commit may outlive its transaction
-  // Counts the requests that may have locked or committed keys, or may still do so.
-  std::atomic<int64_t> traces_;
-};
+  const auto* commit = std::get_if<kvrpcpb::CommitResponse>(&response);
+  return commit != nullptr && !commit->has_error() && commit->min_commit_ts() == 0;
+}
 
 // Returns a committer that keeps its operation alive, because it continues in the background.
-std::shared_ptr<Committer> NewTimedCommitter(Services& services, const Transaction& txn,
-                                             Duration end) {
-  const auto operation = std::make_shared<TimedCommit>(services, txn, end);
+std::shared_ptr<Committer> NewTimedCommitter(const std::shared_ptr<TimedCommit>& operation,
+                                             const Transaction& txn) {
   return {std::make_unique<Committer>(operation->services(), txn).release(),
           [operation](Committer* committer) { std::default_delete<Committer>()(committer); }};
 }
@@ -137,10 +80,60 @@ asio::awaitable<absl::StatusOr<TxnResponse>> TimedOperation::Send(KeySpan keys,
   return shared_.cluster.SendUntil(std::move(keys), std::move(request), end);
 }
 
+TimedCommit::TimedCommit(Services& shared, const Transaction& txn, Duration end)
+    : TimedOperation(shared, end),
+      start_(txn.timestamp()),
+      locked_(LockedKeysOf(txn)),
+      traces_(txn.locks() != nullptr ? 1 : 0) {}
+
+asio::awaitable<absl::StatusOr<TxnResponse>> TimedCommit::Forward(KeySpan keys, TxnRequest request,
+                                                                  bool* is_refused) {
+  if (traces_ == 0) {
+    std::optional<TxnResponse> known = AnswerToRollback(request);
+    if (known) co_return *std::move(known);
+  }
+  if (auto* const prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request)) {
+    ++traces_;
+    MarkLockedKeys(*prewrite);
+  }
+  absl::StatusOr<TxnResponse> response =
+      co_await TimedOperation::Send(std::move(keys), std::move(request));
+  if (response.ok()) {
+    if (IsProgress(*response)) Renew();
+    co_return response;
+  }
+  absl::Status error = response.status();
+  if (TakeRefusedMark(error)) {
+    --traces_;
+    if (is_refused != nullptr) *is_refused = true;
+  }
+  co_return error;
+}
+
+void TimedCommit::MarkLockedKeys(kvrpcpb::PrewriteRequest& request) const {
+  if (locked_.empty() || request.start_version() != start_) return;
+  for (kvrpcpb::Mutation& mutation : *request.mutable_mutations()) {
+    const auto found = locked_.find(mutation.key());
+    if (found != locked_.end()) mutation.set_for_update_ts(found->second);
+  }
+}
+
+std::optional<TxnResponse> TimedCommit::AnswerToRollback(const TxnRequest& request) const {
+  const auto* check = std::get_if<kvrpcpb::CheckTxnStatusRequest>(&request);
+  if (check != nullptr && check->lock_ts() == start_) return kvrpcpb::CheckTxnStatusResponse();
+  const auto* rollback = std::get_if<kvrpcpb::BatchRollbackRequest>(&request);
+  if (rollback == nullptr || rollback->start_version() != start_) return std::nullopt;
+  return kvrpcpb::BatchRollbackResponse();
+}
+
 asio::awaitable<absl::StatusOr<uint64_t>> CommitUntil(Services& services, const Transaction& txn,
                                                       Duration end) {
-  const std::shared_ptr<Committer> committer = NewTimedCommitter(services, txn, end);
+  std::shared_ptr<TimedCommit> operation;
+  if (services.locking != nullptr) operation = services.locking->NewCommit(txn, end);
+  if (operation == nullptr) operation = std::make_shared<TimedCommit>(services, txn, end);
+  const std::shared_ptr<Committer> committer = NewTimedCommitter(operation, txn);
   absl::StatusOr<uint64_t> result = co_await committer->CommitAtOnce();
+  result = co_await operation->Conclude(std::move(result));
   if (result.ok() || MayHaveCommitted(result.status())) co_return result;
   co_return NothingWritten(result.status());
 }

@@ -13,6 +13,10 @@
 
 #include <atomic>
 #include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include <asio/awaitable.hpp>
@@ -55,6 +59,43 @@ class TimedOperation : public Cluster {
   Services& shared_;
   std::atomic<Duration> end_;
   Services services_;
+};
+
+// TimedCommit also knows whether a store may have a trace of the transaction. If none has, the
+// transaction needs no rollback, and its outcome is known even if the stores refuse all writes.
+//
+// Thread-safety: safe.
+class TimedCommit : public TimedOperation {
+ public:
+  TimedCommit(Services& shared, const Transaction& txn, Duration end);
+
+  // Returns the result of the commit, given that of its Committer.
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> Conclude(absl::StatusOr<uint64_t> result) {
+    co_return result;
+  }
+
+ protected:
+  asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override {
+    return Forward(std::move(keys), std::move(request), nullptr);
+  }
+  // Implements Send(). Sets `*is_refused` if a prewrite has failed without a trace. It may be null.
+  asio::awaitable<absl::StatusOr<TxnResponse>> Forward(KeySpan keys, TxnRequest request,
+                                                       bool* is_refused);
+
+  uint64_t start() const { return start_; }
+
+ private:
+  // Students write their own Committer, which need not know pessimistic locks.
+  void MarkLockedKeys(kvrpcpb::PrewriteRequest& request) const;
+  // Returns the answer of a successful rollback, if `request` is one of this transaction.
+  std::optional<TxnResponse> AnswerToRollback(const TxnRequest& request) const;
+
+  const uint64_t start_;
+  // The for_update_ts of each key with a pessimistic lock. This is a copy, because a commit may
+  // outlive its transaction.
+  const std::map<std::string, uint64_t> locked_;
+  // Counts the requests that may have locked or committed keys, or may still do so.
+  std::atomic<int64_t> traces_;
 };
 
 // Commits `txn` with a Committer, and gives up at the time `end`. The deadline begins again

@@ -39,6 +39,10 @@ struct TransactionOptions {
   // A read waits about this long for a transaction that is committing. Then it passes the lock, and
   // that transaction commits with a later timestamp.
   Duration read_wait_max = std::chrono::milliseconds(50);
+
+  // A small transaction in several regions is committed as soon as its keys are locked, and its
+  // second phase runs in the background. But readers cannot pass these locks.
+  bool async_commit = true;
 };
 
 }  // namespace tinykv

@@ -9,6 +9,7 @@ tinykv_test(simulation_test
     clients/tables.cc
     clients/tikv_client.cc
     clients/tikv_regions.cc
+    clients/tikv_resolver.cc
     cluster.cc
     coverage.cc
     faults.cc

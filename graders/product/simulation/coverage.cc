@@ -18,6 +18,8 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "restore",
                                                                    "range deletion",
                                                                    "split on request",
+                                                                   "async commit",
+                                                                   "abandoned commit",
                                                                    "deadlock",
                                                                    "ingestion",
                                                                    "garbage collection",

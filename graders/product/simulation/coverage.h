@@ -25,6 +25,8 @@ enum class Feature {
   kRestore,
   kRangeDeletion,
   kPlacement,
+  kAsyncCommit,
+  kAbandonedCommit,  // Its client has reported an async commit, and then left all locks behind.
   // Servers do these.
   kDeadlock,
   kIngestion,

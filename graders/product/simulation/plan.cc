@@ -98,6 +98,9 @@ Plan Plan::Draw(uint64_t seed) {
   }
   DrawFlags(random, plan);
   plan.has_only_tikv_clients = plan.Has(Feature::kTikv) && random.OneIn(2);
+  if (random.Percent(75)) plan.features.insert(Feature::kAsyncCommit);
+  // Clients also ask for async commit while the format level does not allow it yet.
+  if (random.OneIn(20)) plan.scheduler_flags.emplace_back("--scheduler.format-level-max=3");
   return plan;
 }
 

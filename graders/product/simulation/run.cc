@@ -7,6 +7,7 @@
 
 #include "common/client/cluster_status.h"
 #include "graders/product/simulation/clients/mirror.h"
+#include "graders/product/simulation/clients/txn_client.h"
 #include "graders/product/simulation/goals.h"
 #include "graders/product/simulation/operator.h"
 
@@ -30,6 +31,8 @@ class Run {
       operator_.Delete(start, end);
       data.erase(data.lower_bound(start), data.lower_bound(end));
     }
+    Reach("return the space of deleted data", [this] { return FreeSpace(); });
+    if (plan_.Has(Feature::kAsyncCommit)) KeepAbandonedCommit(data);
     ReachGoalsWithoutTables();
     if (const auto key = FirstDifference(data, ReadEverything())) {
       Found("key ", Quote(*key), " has changed although no client has written it");
@@ -77,8 +80,19 @@ class Run {
     Insist(cluster_, goal, check, /*pause=*/std::chrono::seconds(3));
   }
 
+  // A garbage collection does not know async commit, and rolls back the locks that it finds alive.
+  void KeepAbandonedCommit(Pairs& data) {
+    const Pairs written = {{"a/abandoned", "first"}, {"z/abandoned", "last"}};
+    Reach("keep an abandoned async commit", [&]() -> absl::Status {
+      const absl::Status committed = AbandonAsyncCommit(cluster_, {written.begin(), written.end()});
+      Thread::Sleep(std::chrono::seconds(2));
+      TKV_RETURN_IF_ERROR(RunCtl(cluster_, "gc run --before 1s"));
+      return committed;
+    });
+    data.insert(written.begin(), written.end());
+  }
+
   void ReachGoalsWithoutTables() {
-    Reach("return the space of deleted data", [this] { return FreeSpace(); });
     Reach("remove all locks", [this] {
       TKV_RETURN_IF_ERROR(CollectGarbage());
       return CheckNoLocks(cluster_);

@@ -31,7 +31,6 @@ constexpr char kNoObservers[] = "TinyKV finds locks only with KvScanLock";
 constexpr Lacking kLacking[] = {
     {"KvFlush", 37, ErrorField::kRegionError, kNoPipelining},
     {"KvBufferBatchGet", 38, ErrorField::kRegionError, kNoPipelining},
-    {"KvCheckSecondaryLocks", 33, ErrorField::kRegionError, "TinyKV has no async commit"},
     {"KvGC", 11, ErrorField::kRegionError, "TinyKV deletes versions when the safe point rises"},
     {"KvImport", 5, ErrorField::kSecond, "TinyKV imports data only with tinykv-ctl load"},
     {"KvFlashbackToVersion", 35, ErrorField::kSecond, kNoFlashback},

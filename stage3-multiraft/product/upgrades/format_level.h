@@ -26,6 +26,7 @@ inline constexpr uint32_t kLevelOfMerges = 3;
 inline constexpr uint32_t kLevelOfLockFields = 3;
 inline constexpr uint32_t kLevelOfRawKeys = 3;  // next to transactions
 inline constexpr uint32_t kLevelOfHistory = 3;  // named holds and deleted ranges
+inline constexpr uint32_t kLevelOfAsyncCommit = 4;
 
 // While the level rises, the servers take their steps at this interval, because clients may wait.
 inline constexpr std::chrono::milliseconds kRisingInterval{50};

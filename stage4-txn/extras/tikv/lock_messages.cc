@@ -31,13 +31,14 @@ lockpb::ContextAdditions AdditionsOf(const kvrpcpb::Context& context) {
 lockpb::LockInfo InfoOf(const std::string& key, const LockRecord& lock) {
   lockpb::LockInfo info;
   info.set_key(key);
-  info.set_primary_lock(lock.primary);
+  info.set_primary_lock(lock.primary_at(key));
   info.set_lock_version(lock.start);
   info.set_lock_ttl(lock.ttl_ms);
   info.set_txn_size(lock.txn_size);
   info.set_lock_type(LockTypeOf(lock));
   info.set_lock_for_update_ts(lock.for_update_ts);
   info.set_min_commit_ts(lock.min_commit_ts);
+  info.set_use_async_commit(lock.is_async);
   return info;
 }
 

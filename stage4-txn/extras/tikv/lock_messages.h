@@ -22,6 +22,9 @@ inline constexpr char kNoPessimisticLocks[] =
     "TinyKV has no pessimistic transactions; begin an optimistic one, and repeat it after a "
     "conflict";
 
+// A store without an AsyncExtension has this text for clients that cannot do without one.
+inline constexpr char kNoAsyncCommit[] = "TinyKV has no async commit; switch it off in the client";
+
 lockpb::ContextAdditions AdditionsOf(const kvrpcpb::Context& context);
 lockpb::LockInfo InfoOf(const std::string& key, const LockRecord& lock);
 lockpb::KeyError LockedBy(const std::string& key, const LockRecord& lock);

@@ -118,7 +118,8 @@ ResolveAnswer ResolveVerified(TxnHandlers& handlers, const StatusHandler& ask_pr
         co_await locks->Unlock(request.context(), std::move(found.pessimistic), is_own));
   }
   if (found.prewritten.empty()) co_return kvrpcpb::ResolveLockResponse();
-  if (request.commit_version() == 0) {
+  // client-go may have found all async locks, but only the primary's store can commit them.
+  if (request.commit_version() == 0 || found.prewritten.front().lock.is_async) {
     TKV_CO_ASSIGN_OR_RETURN(const uint64_t end,
                             co_await EndAtPrimary(ask_primary, found.prewritten.front().lock));
     request.set_commit_version(end);

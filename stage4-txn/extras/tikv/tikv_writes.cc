@@ -20,10 +20,17 @@ constexpr Duration kFirstPushPause = std::chrono::milliseconds(4);
 constexpr Duration kLastPushPause = std::chrono::milliseconds(32);
 constexpr uint64_t kYoungMillisMax = 1000;
 
-absl::Status CheckPrewriteOptions(const lockpb::PrewriteRequest& request) {
-  // Such a client would report the transaction as committed, and never send a commit timestamp.
-  if (request.use_async_commit() && request.min_commit_ts() == 0) {
-    return InvalidArgument("TinyKV has no async commit; switch it off in the client");
+// Returns whether the client would report a commit even if the store declined async commit.
+bool NeedsAsyncCommit(const lockpb::PrewriteRequest& request) {
+  return request.use_async_commit() && request.min_commit_ts() == 0;
+}
+
+absl::Status CheckPrewriteOptions(TxnHandlers& handlers, const lockpb::PrewriteRequest& request) {
+  if (request.for_update_ts() != 0 && handlers.locks() == nullptr) {
+    return InvalidArgument(kNoPessimisticLocks);
+  }
+  if (NeedsAsyncCommit(request) && handlers.async_extension() == nullptr) {
+    return InvalidArgument(kNoAsyncCommit);
   }
   if (request.skip_constraint_check()) {
     return InvalidArgument("TinyKV always checks for conflicts; switch skip_constraint_check off");
@@ -69,7 +76,8 @@ absl::StatusOr<std::vector<KeyRule>> KeyRulesOf(const lockpb::PrewriteRequest& r
 absl::StatusOr<kvrpcpb::Op> PrewrittenOpOf(const tikvpb::Mutation& mutation) {
   if (mutation.op() == tikvpb::Put || mutation.op() == tikvpb::Insert) return kvrpcpb::Put;
   if (mutation.op() == tikvpb::Del) return kvrpcpb::Del;
-  if (mutation.op() == tikvpb::Lock) return kvrpcpb::Lock;
+  if (mutation.op() == tikvpb::Lock || mutation.op() == tikvpb::CheckNotExists)
+    return kvrpcpb::Lock;
   return InvalidArgument(
       "key ", Quote(mutation.key()), ": operation ", int{mutation.op()},
       " is not Put, Del, Lock, Insert or CheckNotExists; TinyKV has no shared locks");
@@ -154,7 +162,10 @@ lockpb::CheckTxnStatusResponse TikvStatusOf(const kvrpcpb::CheckTxnStatusRespons
   response.set_commit_version(status.commit_version());
   response.set_action(status.is_pushed() ? lockpb::MinCommitTSPushed
                                          : static_cast<lockpb::Action>(status.action()));
-  if (status.lock_ttl() != 0) *response.mutable_lock_info() = InfoOf(key, lock);
+  if (status.lock_ttl() == 0) return response;
+  *response.mutable_lock_info() = InfoOf(key, lock);
+  for (const std::string& other : lock.secondaries)
+    response.mutable_lock_info()->add_secondaries(other);
   return response;
 }
 
@@ -170,10 +181,7 @@ lockpb::CheckTxnStatusResponse TxnNotFound(const lockpb::CheckTxnStatusRequest& 
 
 TikvAnswer<lockpb::PrewriteResponse> TikvPrewrite(TxnHandlers& handlers,
                                                   const lockpb::PrewriteRequest& request) {
-  if (request.for_update_ts() != 0 && handlers.locks() == nullptr) {
-    co_return InvalidArgument(kNoPessimisticLocks);
-  }
-  TKV_CO_RETURN_IF_ERROR(CheckPrewriteOptions(request));
+  TKV_CO_RETURN_IF_ERROR(CheckPrewriteOptions(handlers, request));
   TKV_CO_ASSIGN_OR_RETURN(const std::vector<KeyRule> key_rules, KeyRulesOf(request));
   kvrpcpb::PrewriteRequest prewrite;
   *prewrite.mutable_context() = request.context();
@@ -188,9 +196,14 @@ TikvAnswer<lockpb::PrewriteResponse> TikvPrewrite(TxnHandlers& handlers,
   if (request.max_commit_ts() != 0) rules.max_commit_ts = request.max_commit_ts();
   // Only the clients that limit the commit timestamp expect that a one-phase commit may not happen.
   rules.needs_one_phase = request.min_commit_ts() == 0 && request.max_commit_ts() == 0;
+  // client-go expects two phases after a one-phase commit that has not happened.
+  prewrite.set_use_async_commit(request.use_async_commit() && !request.try_one_pc());
+  if (prewrite.use_async_commit()) *prewrite.mutable_secondaries() = request.secondaries();
+  rules.needs_async_commit = prewrite.use_async_commit() && NeedsAsyncCommit(request);
   for (int i = 0; i < request.mutations_size(); ++i) {
     const tikvpb::Mutation& mutation = request.mutations(i);
-    if (mutation.op() == tikvpb::CheckNotExists) {
+    // The Rust client lists such a key among the secondaries, so it needs a lock.
+    if (mutation.op() == tikvpb::CheckNotExists && !rules.needs_async_commit) {
       rules.only_checked.emplace_back(mutation.key(), key_rules[i]);
       continue;
     }
@@ -205,9 +218,20 @@ TikvAnswer<lockpb::PrewriteResponse> TikvPrewrite(TxnHandlers& handlers,
   TKV_CO_ASSIGN_OR_RETURN(const auto result, co_await handlers.KvPrewriteInDetail(prewrite, rules));
   lockpb::PrewriteResponse response;
   response.set_one_pc_commit_ts(result.commit_timestamp);
+  response.set_min_commit_ts(result.min_commit_ts);
   for (const KeyRefusal& one : result.refusals)
     *response.add_errors() = PrewriteErrorOf(one, request);
   KeepDecisiveError(response);
+  // client-go does not list the keys that it only checks. So all its locks may be there already,
+  // and the failure that it is about to report needs a rollback first.
+  if (prewrite.use_async_commit() && prewrite.mutations().empty() && !response.errors().empty() &&
+      !response.errors(0).has_locked() && handlers.async_extension() != nullptr) {
+    TKV_CO_ASSIGN_OR_RETURN(const uint64_t commit,
+                            co_await handlers.async_extension()->GiveUp(request.primary_lock(),
+                                                                        request.start_version()));
+    if (commit != 0) response.clear_errors();
+    response.set_min_commit_ts(commit);
+  }
   co_return response;
 }
 
@@ -233,6 +257,7 @@ TikvAnswer<lockpb::CheckTxnStatusResponse> TikvCheckStatus(
     TxnHandlers& handlers, const lockpb::CheckTxnStatusRequest& request) {
   kvrpcpb::CheckTxnStatusRequest question = QuestionOf(request);
   question.set_met_pessimistic_lock(request.resolving_pessimistic_lock());
+  question.set_force_sync_commit(request.force_sync_commit());
   const StatusProtocol protocol =
       request.verify_is_primary() ? StatusProtocol::kTikv : StatusProtocol::kOlderTikv;
   TKV_CO_ASSIGN_OR_RETURN(const auto status,

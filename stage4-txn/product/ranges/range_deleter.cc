@@ -196,7 +196,8 @@ absl::Status RangeDeleter::Resolve(const kvrpcpb::Context& leader, const kvrpcpb
   question.set_primary_key(lock.primary_lock());
   question.set_lock_ts(lock.lock_version());
   question.set_met_lock_ttl(lock.lock_ttl());
-  question.set_current_ts(erasure.until);
+  // An async commit may have been acknowledged although its primary is locked, so it must end now.
+  question.set_current_ts(lock.is_async() ? kAfterAllCommits : erasure.until);
   const auto answer = Await(parts_.cluster.Call(KeySpan(lock.primary_lock()), question));
   TKV_RETURN_IF_ERROR(BusyIfUnavailable(answer.status()));
   if (answer->has_error()) return StatusOf(answer->error());

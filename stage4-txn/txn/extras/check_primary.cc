@@ -1,5 +1,5 @@
 // This file has the code around HandleCheckStatus(). It verifies the primary key, knows pessimistic
-// locks, and moves the commit of a running transaction behind a reader.
+// and async locks, and moves the commit of a running transaction behind a reader.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -11,6 +11,10 @@
 
 namespace tinykv::txn {
 namespace {
+
+// client-go ends an expired async commit itself, and expects to find the lock unchanged. The Rust
+// client sends the same request, but only waits. So the store takes over after this time.
+constexpr uint64_t kAsyncGraceMillis = 2000;
 
 // LockRole says what the transaction's lock at the key of a status check tells about it.
 enum class LockRole {
@@ -56,6 +60,9 @@ class StatusReview {
     if (role == LockRole::kStale) return EndAtStaleLock();
     TKV_ASSIGN_OR_RETURN(WriteSet rollback, decide(reader));
     if (rollback.empty()) return own && role == LockRole::kPrimary ? Push(*own) : WriteSet();
+    if (own && own->is_async && role == LockRole::kPrimary && !request_.force_sync_commit()) {
+      return SpareAsyncLock(*own);
+    }
     if (own && !own->is_pessimistic()) {
       if (role == LockRole::kPrimary) return rollback;
       return Overrule(DetailedTxnStatus::Finding::kWrongKey);
@@ -75,6 +82,8 @@ class StatusReview {
   }
 
   bool has_lock() const { return status_.lock.has_value(); }
+  // Returns an expired async lock, whose secondaries decide the transaction, or else null.
+  const LockRecord* undecided() const { return is_undecided_ ? &*status_.lock : nullptr; }
 
   DetailedTxnStatus Finish(kvrpcpb::CheckTxnStatusResponse decided) {
     if (!is_overruled_) status_.response = std::move(decided);
@@ -95,6 +104,14 @@ class StatusReview {
     return Overrule(DetailedTxnStatus::Finding::kAnswered);
   }
 
+  WriteSet SpareAsyncLock(const LockRecord& lock) {
+    const uint64_t age_ms =
+        MillisecondsOf(std::max(request_.current_ts(), lock.start)) - MillisecondsOf(lock.start);
+    is_undecided_ = protocol_ != StatusProtocol::kTikv || age_ms - lock.ttl_ms >= kAsyncGraceMillis;
+    status_.response.set_lock_ttl(std::max<uint64_t>(lock.ttl_ms, 1));
+    return Overrule(DetailedTxnStatus::Finding::kAnswered);
+  }
+
   WriteSet EndAtStaleLock() {
     const std::optional<LockRecord> stale = std::exchange(status_.lock, std::nullopt);
     if (MayStillLock(request_, protocol_)) return KeepRunning();
@@ -107,6 +124,11 @@ class StatusReview {
 
   // Lets the reader pass a running transaction, if that is possible.
   WriteSet Push(LockRecord& lock) {
+    // The client of an async lock may have reported its commit timestamp already.
+    if (lock.is_async) {
+      is_pushed_ = caller_ != 0 && caller_ < lock.min_commit_ts;
+      return {};
+    }
     // A reader of the newest value only needs to know that the transaction is not committed yet. A
     // writer that has sent no minimum would not repeat its commit.
     is_pushed_ = caller_ == kAfterAllCommits || (caller_ != 0 && lock.min_commit_ts != 0);
@@ -125,6 +147,7 @@ class StatusReview {
   DetailedTxnStatus status_;
   bool is_overruled_ = false;
   bool is_pushed_ = false;
+  bool is_undecided_ = false;
 };
 
 }  // namespace
@@ -166,7 +189,13 @@ asio::awaitable<absl::StatusOr<DetailedTxnStatus>> TxnHandlers::KvCheckTxnStatus
   };
   const Command command(command_runner_, request.context(), around);
   TKV_CO_ASSIGN_OR_RETURN(auto decided, co_await HandleCheckStatus(request, command));
-  co_return review.Finish(std::move(decided));
+  if (review.undecided() == nullptr) co_return review.Finish(std::move(decided));
+  if (async_extension_ == nullptr) co_return FailedPrecondition("this store has no async commit");
+  TKV_CO_RETURN_IF_ERROR(
+      co_await async_extension_->CommitIfComplete(request.context(), *review.undecided()));
+  kvrpcpb::CheckTxnStatusRequest again = request;
+  again.set_force_sync_commit(true);
+  co_return co_await KvCheckTxnStatusInDetail(again, protocol);
 }
 
 }  // namespace tinykv::txn

@@ -29,16 +29,17 @@ struct PrewriteRules {
   std::vector<KeyRule> mutations = {};  // one for each mutation, or none if all have the defaults
   std::vector<std::pair<std::string, KeyRule>> only_checked = {};  // keys that get no lock
   uint64_t txn_size = 0;
-  uint64_t max_commit_ts = kAfterAllCommits;  // for a one-phase commit
+  uint64_t max_commit_ts = kAfterAllCommits;  // for a one-phase or an async commit
   bool needs_one_phase = false;               // The client has no second phase.
   // In these cases, the prewrite rolls its transaction back, and reports a conflict. No late copy
   // of the request can succeed after that.
   bool ends_if_lock_is_lost = false;
   bool ends_at_pessimistic_lock = false;
   uint64_t for_update_ts =
-      kAfterAllCommits;        // The transaction has taken its locks up to this time.
-  bool is_optimistic = false;  // It is an error if the transaction has a pessimistic lock.
-  bool asserts_always = true;  // Otherwise, only keys with a check for conflicts are asserted.
+      kAfterAllCommits;             // The transaction has taken its locks up to this time.
+  bool is_optimistic = false;       // It is an error if the transaction has a pessimistic lock.
+  bool asserts_always = true;       // Otherwise, only keys with a check for conflicts are asserted.
+  bool needs_async_commit = false;  // The client would take ordinary locks for a commit.
 };
 
 // KeyRefusal says why a prewrite has failed at a key.
@@ -62,6 +63,7 @@ struct KeyRefusal {
 struct DetailedPrewrite {
   std::vector<KeyRefusal> refusals = {};
   uint64_t commit_timestamp = 0;  // after a one-phase commit
+  uint64_t min_commit_ts = 0;     // if all keys have async locks
 };
 
 }  // namespace tinykv::txn

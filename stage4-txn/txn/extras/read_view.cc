@@ -1,6 +1,8 @@
 #include "stage4-txn/txn/extras/read_view.h"
 
 #include <algorithm>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -9,6 +11,7 @@
 #include "common/base/coding.h"
 #include "common/base/key_codec.h"
 #include "common/storage/txn_records.h"
+#include "stage4-txn/txn/extras/committed.h"
 
 namespace tinykv::txn {
 namespace {
@@ -18,6 +21,7 @@ namespace {
 constexpr int kIsolationField = 7;
 constexpr int kResolvedLocksField = 13;
 constexpr uint64_t kReadCommitted = 1;
+constexpr uint64_t kCheckTimestamp = 2;
 
 class PassedLocks {
  public:
@@ -32,15 +36,33 @@ class PassedLocks {
   bool Has(std::string_view storage_key, std::string_view record) const {
     const absl::StatusOr<LockRecord> lock = DecodeLock(record);
     if (!lock.ok()) return false;  // The read reports the damage.
-    // Only the commit of the primary is checked against the minimum.
-    return has_all_ || lock->is_pessimistic() || std::ranges::binary_search(starts_, lock->start) ||
-           (lock->min_commit_ts > timestamp_ && storage_key == EncodeBytes(lock->primary));
+    if (isolation_ == kReadCommitted || lock->is_pessimistic() ||
+        std::ranges::binary_search(starts_, lock->start)) {
+      return true;
+    }
+    if (lock->min_commit_ts <= timestamp_) return false;
+    // An async lock may be a later commit already, which this isolation level must report.
+    if (lock->is_async) return isolation_ != kCheckTimestamp;
+    // Among ordinary locks, only the commit of the primary is checked against the minimum.
+    return storage_key == EncodeBytes(lock->primary);
+  }
+
+  // Returns the record that the read gets instead of a lock that it may not pass, if any.
+  std::optional<std::string> Replacement(std::string_view storage_key,
+                                         std::string_view record) const {
+    if (timestamp_ != kAfterAllCommits) return std::nullopt;
+    absl::StatusOr<LockRecord> lock = DecodeLock(record);
+    if (!lock.ok() || !lock->is_async || storage_key != EncodeBytes(lock->primary)) {
+      return std::nullopt;
+    }
+    lock->primary.clear();
+    return Encode(*lock);
   }
 
  private:
   void Add(const google::protobuf::UnknownField& field) {
     if (field.type() == google::protobuf::UnknownField::TYPE_VARINT) {
-      if (field.number() == kIsolationField) has_all_ = field.varint() == kReadCommitted;
+      if (field.number() == kIsolationField) isolation_ = field.varint();
       if (field.number() == kResolvedLocksField) starts_.push_back(field.varint());
     } else if (field.type() == google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED &&
                field.number() == kResolvedLocksField) {
@@ -51,7 +73,7 @@ class PassedLocks {
 
   const uint64_t timestamp_;
   std::vector<uint64_t> starts_;
-  bool has_all_ = false;
+  uint64_t isolation_ = 0;
 };
 
 class LockIterator final : public StorageIterator {
@@ -85,16 +107,18 @@ class LockIterator final : public StorageIterator {
     SkipWith(&StorageIterator::Prev);
   }
   std::string_view key() const override { return all_->key(); }
-  std::string_view value() const override { return all_->value(); }
+  std::string_view value() const override { return replacement_ ? *replacement_ : all_->value(); }
   absl::Status status() const override { return all_->status(); }
 
  private:
   void SkipWith(void (StorageIterator::*step)()) {
     while (all_->Valid() && passed_.Has(all_->key(), all_->value())) (*all_.*step)();
+    replacement_ = all_->Valid() ? passed_.Replacement(all_->key(), all_->value()) : std::nullopt;
   }
 
   const std::unique_ptr<StorageIterator> all_;
   const PassedLocks& passed_;
+  std::optional<std::string> replacement_;
 };
 
 class ReadView final : public StorageReader {
@@ -108,9 +132,9 @@ class ReadView final : public StorageReader {
   absl::StatusOr<std::optional<std::string>> Get(ColumnFamily family,
                                                  std::string_view key) override {
     auto found = all_->Get(family, key);
-    if (family == ColumnFamily::kLock && found.ok() && *found && passed_.Has(key, **found)) {
-      found->reset();
-    }
+    if (family != ColumnFamily::kLock || !found.ok() || !*found) return found;
+    if (passed_.Has(key, **found)) return std::nullopt;
+    if (auto replacement = passed_.Replacement(key, **found)) return replacement;
     return found;
   }
 

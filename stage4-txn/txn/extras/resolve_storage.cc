@@ -26,7 +26,7 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ResolveStorage::
   TKV_CO_ASSIGN_OR_RETURN(auto reader, co_await collected_.Reader(context));
   // A read at this timestamp passes only pessimistic locks.
   if (has_locks_)
-    reader = WithoutPassedLocks(std::move(reader), kvrpcpb::Context(), kAfterAllCommits);
+    reader = WithoutPassedLocks(std::move(reader), kvrpcpb::Context(), kAfterAllCommits - 1);
   co_return reader;
 }
 

@@ -69,7 +69,8 @@ absl::Status SpareUnwrittenKeys(const MvccReader& reader, WriteSet& writes) {
 absl::Status RefuseEarlyCommits(const MvccReader& reader, const WriteSet& writes) {
   for (const Modify& modify : writes.modifies()) {
     TKV_ASSIGN_OR_RETURN(const auto ended, LockEndedBy(reader, modify));
-    if (!ended || ended->lock.is_pessimistic() || ended->lock.primary != ended->key) continue;
+    if (!ended || ended->lock.is_pessimistic()) continue;
+    if (ended->lock.primary != ended->key && !ended->lock.is_async) continue;
     TKV_ASSIGN_OR_RETURN(const VersionKey version, DecodeVersionKey(modify.key));
     // A rollback has the start timestamp.
     if (version.timestamp != ended->lock.start && version.timestamp < ended->lock.min_commit_ts) {

@@ -25,7 +25,8 @@ absl::Status TagLocks(const LockTags& tags, WriteSet& writes);
 // Removes the write records of keys that have only a pessimistic lock. Such a lock just disappears.
 absl::Status SpareUnwrittenKeys(const MvccReader& reader, WriteSet& writes);
 
-// Errors: kAborted if `writes` commit a prewritten primary below its min_commit_ts.
+// Errors: kAborted if `writes` commit a prewritten primary or an async lock below its
+// min_commit_ts.
 absl::Status RefuseEarlyCommits(const MvccReader& reader, const WriteSet& writes);
 
 // Returns the error for a commit that is too early.

@@ -23,20 +23,47 @@ constexpr auto kValues = static_cast<lsm::ColumnFamilyId>(ColumnFamily::kDefault
 constexpr auto kLocks = static_cast<lsm::ColumnFamilyId>(ColumnFamily::kLock);
 constexpr auto kWrites = static_cast<lsm::ColumnFamilyId>(ColumnFamily::kWrite);
 
-// Returns the commit timestamp of a lock's transaction, or 0 if it is not committed.
-absl::StatusOr<uint64_t> CommitOf(lsm::DB& kv, const txn::LockRecord& lock) {
-  const auto versions =
-      kv.NewIterator({.lower_bound = EncodeBytes(lock.primary),
-                      .upper_bound = txn::Encode(txn::VersionKey{lock.primary, lock.start})},
-                     kWrites);
+// Returns the timestamp at which the transaction `start` has committed `key`, or 0.
+absl::StatusOr<uint64_t> CommitAt(lsm::DB& kv, const std::string& key, uint64_t start) {
+  const auto versions = kv.NewIterator(
+      {.lower_bound = EncodeBytes(key), .upper_bound = txn::Encode(txn::VersionKey{key, start})},
+      kWrites);
   for (versions->SeekToFirst(); versions->Valid(); versions->Next()) {
     TKV_ASSIGN_OR_RETURN(const auto version, txn::DecodeVersionKey(versions->key()));
     TKV_ASSIGN_OR_RETURN(const auto write, txn::DecodeWrite(versions->value()));
-    if (write.start == lock.start && write.kind != txn::RecordKind::kRollback)
-      return version.timestamp;
+    if (write.start == start && write.kind != txn::RecordKind::kRollback) return version.timestamp;
   }
   TKV_RETURN_IF_ERROR(versions->status());
   return 0;
+}
+
+absl::StatusOr<std::optional<txn::LockRecord>> AsyncLockAt(lsm::DB& kv, const std::string& key,
+                                                           uint64_t start) {
+  TKV_ASSIGN_OR_RETURN(const auto bytes, kv.Get({}, kLocks, EncodeBytes(key)));
+  if (!bytes) return std::nullopt;
+  TKV_ASSIGN_OR_RETURN(txn::LockRecord lock, txn::DecodeLock(*bytes));
+  if (lock.start != start || !lock.is_async) return std::nullopt;
+  return lock;
+}
+
+// Returns the commit timestamp of a lock's transaction, or 0 if this store knows of no commit. Adds
+// the keys on which the answer depends to `asked`.
+absl::StatusOr<uint64_t> CommitOf(lsm::DB& kv, const txn::LockRecord& lock,
+                                  std::vector<std::string>& asked) {
+  asked.push_back(lock.primary);
+  TKV_ASSIGN_OR_RETURN(const auto primary, AsyncLockAt(kv, lock.primary, lock.start));
+  if (!primary) return CommitAt(kv, lock.primary, lock.start);
+  uint64_t commit = primary->min_commit_ts;
+  bool is_complete = true;
+  for (const std::string& key : primary->secondaries) {
+    asked.push_back(key);
+    TKV_ASSIGN_OR_RETURN(const uint64_t committed, CommitAt(kv, key, lock.start));
+    if (committed != 0) return committed;
+    TKV_ASSIGN_OR_RETURN(const auto secondary, AsyncLockAt(kv, key, lock.start));
+    is_complete = is_complete && secondary.has_value();
+    if (secondary) commit = std::max(commit, secondary->min_commit_ts);
+  }
+  return is_complete ? commit : 0;
 }
 
 // Returns the pair of a write record if it is the newest put of its key. `decided` is the last key
@@ -176,16 +203,20 @@ absl::StatusOr<std::unique_ptr<lsm::DB>> StoppedStore::OpenEngine(const std::str
 }
 
 absl::Status StoppedStore::FinishTransactions() {
+  const auto is_here = [this](const std::string& key) {
+    return std::ranges::any_of(
+        regions_, [&](const metapb::Region& region) { return Contains(region, EncodeBytes(key)); });
+  };
   const auto locks = kv_->NewIterator({}, kLocks);
   for (locks->SeekToFirst(); locks->Valid(); locks->Next()) {
     TKV_ASSIGN_OR_RETURN(const txn::LockRecord lock, txn::DecodeLock(locks->value()));
     if (lock.is_pessimistic()) continue;  // It never becomes a version.
-    const auto has_primary = [&](const metapb::Region& region) {
-      return Contains(region, EncodeBytes(lock.primary));
-    };
-    if (std::ranges::none_of(regions_, has_primary)) ++undecided_;
-    TKV_ASSIGN_OR_RETURN(const uint64_t commit, CommitOf(*kv_, lock));
-    if (commit == 0) continue;
+    std::vector<std::string> asked;
+    TKV_ASSIGN_OR_RETURN(const uint64_t commit, CommitOf(*kv_, lock, asked));
+    if (commit == 0) {
+      if (!std::ranges::all_of(asked, is_here)) ++undecided_;
+      continue;
+    }
     std::string key(locks->key());
     PutDescending64(&key, commit);
     lsm::WriteBatch batch;

@@ -37,7 +37,7 @@ class StoppedStore {
   // transactions. This object must outlive the result.
   absl::StatusOr<KeyAccess::PageSource> Scan(const KeySpan& range,
                                              std::optional<ColumnFamily> family, int64_t now_ms);
-  // Returns how many locks Scan() has ignored, because their primary key is on another store.
+  // Returns how many locks Scan() has ignored, because only another store can decide them.
   uint64_t undecided() const { return undecided_; }
 
   // Returns a message with the paths that the user knows.
@@ -45,7 +45,7 @@ class StoppedStore {
 
  private:
   absl::StatusOr<std::unique_ptr<lsm::DB>> OpenEngine(const std::string& name);
-  // Commits the locks whose primary key is committed.
+  // Commits the locks whose transaction is committed.
   absl::Status FinishTransactions();
 
   const std::string directory_;

@@ -23,12 +23,12 @@ class UpgradeTest(ClusterTest):
 
     def test_the_level_waits_for_the_setting_and_for_all_servers(self):
         self.begin(flags=["--scheduler.format-level-max", "1"])
-        self.wait_for_note("level is 1 of 3, and waits for the setting scheduler.format_level_max")
+        self.wait_for_note("level is 1 of 4, and waits for the setting scheduler.format_level_max")
         self.assertEqual(self.last.returncode, 0)
         silent = self.stores[2].id()
         self.stores[2].kill()
         self.scheduler.kill()
-        self.scheduler.words[self.scheduler.words.index("--scheduler.format-level-max") + 1] = "3"
+        self.scheduler.words[self.scheduler.words.index("--scheduler.format-level-max") + 1] = "4"
         self.scheduler.start()
         self.wait_for_note(f"waits for store {silent}\n")
         self.assertEqual(self.formats(), {"format 1"})
@@ -36,8 +36,8 @@ class UpgradeTest(ClusterTest):
 
         self.stores[2].start()
         self.wait_for_highest_level()
-        self.assertEqual(self.formats(), {"format 3"})
-        self.assertIn("\ntinykv_scheduler_format_level 3", self.scheduler.page("/metrics"))
+        self.assertEqual(self.formats(), {"format 4"})
+        self.assertIn("\ntinykv_scheduler_format_level 4", self.scheduler.page("/metrics"))
         self.add_store()
         self.insist("store", "offline", silent)
         self.wait_until(lambda: any("a learner votes now" in one.log() for one in self.stores))
@@ -102,4 +102,4 @@ class UpgradeTest(ClusterTest):
             server.programs = old
             server.start()
             self.assertEqual(server.process.wait(60), 1)
-            self.assertIn("has format 3", server.log())
+            self.assertIn("has format 4", server.log())

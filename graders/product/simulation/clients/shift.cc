@@ -56,6 +56,7 @@ std::shared_ptr<Database> OpenDatabase(Cluster& cluster, TransactionOptions opti
   ClientOptions client = cluster.OptionsOfClient();
   client.batches_requests = cluster.random().OneIn(3);
   options.seed = client.seed;
+  options.async_commit = cluster.plan().Has(Feature::kAsyncCommit) && !cluster.random().OneIn(4);
   return Database::Open(client, options).value();
 }
 

@@ -1,6 +1,7 @@
-// This client follows client-go. A pessimistic transaction waits for a lock as long as its owner
-// lives, so only the servers can end a deadlock.
+// This client follows client-go, except where TikvKind says otherwise. A pessimistic transaction
+// waits for a lock as long as its owner lives, so only the servers can end a deadlock.
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "common/storage/timestamp.h"
 #include "graders/product/simulation/clients/shift.h"
 #include "graders/product/simulation/clients/tikv_regions.h"
+#include "graders/product/simulation/clients/tikv_resolver.h"
 #include "graders/product/simulation/clients/txn_client.h"
 #include "proto/lockpb.pb.h"
 
@@ -16,12 +18,14 @@ namespace tinykv::simulation {
 namespace {
 
 constexpr uint64_t kLockTtlMillis = 3000;
-constexpr Duration kLockPause = std::chrono::milliseconds(100);
+constexpr uint64_t kAbandonedTtlMillis = 3'600'000;
 constexpr int kOptimisticWaitsMax = 10;
 
 class TikvClient final : public TxnClient {
  public:
-  explicit TikvClient(Cluster& cluster) : cluster_(cluster), regions_(cluster), beats_(cluster) {
+  // If `abandons` is true, the client does nothing after an async commit.
+  TikvClient(Cluster& cluster, TikvKind kind, bool abandons)
+      : cluster_(cluster), kind_(kind), abandons_(abandons), regions_(cluster), beats_(cluster) {
     Beat(*heart_);
   }
 
@@ -96,8 +100,14 @@ class TikvClient final : public TxnClient {
     std::set<std::string> keys = locked_;
     for (const auto& [key, value] : writes) keys.insert(key);
     prewritten_ = keys;
+    is_async_ = cluster_.plan().Has(Feature::kAsyncCommit) && kind_ != TikvKind::kOld &&
+                (abandons_ || !cluster_.random().OneIn(4));
+    async_commit_ = 0;
     TKV_ASSIGN_OR_RETURN(uint64_t commit, Prewrite(std::move(keys), writes));
-    if (commit == 0) {
+    if (commit == 0 && is_async_) {
+      commit = async_commit_;
+      FinishAsyncCommit(writes);
+    } else if (commit == 0) {
       TKV_ASSIGN_OR_RETURN(commit, CommitPrimary());
       // Readers finish what is left.
       for (const std::string& key : prewritten_) {
@@ -112,7 +122,8 @@ class TikvClient final : public TxnClient {
   // Other clients remove the locks that an error leaves behind.
   void End() override {
     primary_.clear();
-    for (const std::string& key : std::exchange(locked_, {})) Unlock(key, start_).IgnoreError();
+    for (const std::string& key : std::exchange(locked_, {}))
+      resolver_.Unlock(key, start_).IgnoreError();
     for (const std::string& key : std::exchange(prewritten_, {})) {
       kvrpcpb::BatchRollbackRequest request;
       request.set_start_version(start_);
@@ -145,39 +156,8 @@ class TikvClient final : public TxnClient {
   // Removes the lock that `error` names if its transaction has ended, and otherwise pauses.
   absl::Status Settle(const lockpb::KeyError& error) {
     if (!error.has_locked()) return Conflict("", error.ShortDebugString());
-    const lockpb::LockInfo& lock = error.locked();
-    const bool is_pessimistic = lock.lock_type() == tikvpb::PessimisticLock;
     TKV_ASSIGN_OR_RETURN(const uint64_t now, Now());
-    lockpb::CheckTxnStatusRequest request;
-    request.set_primary_key(lock.primary_lock());
-    request.set_lock_ts(lock.lock_version());
-    request.set_current_ts(lock.lock_ttl() == 0 ? UINT64_MAX : now);
-    request.set_rollback_if_not_exist(MillisecondsOf(now - lock.lock_version()) >= lock.lock_ttl());
-    request.set_resolving_pessimistic_lock(is_pessimistic);
-    request.set_verify_is_primary(true);
-    TKV_ASSIGN_OR_RETURN(const auto status, regions_.Ask<lockpb::CheckTxnStatusResponse>(
-                                                lock.primary_lock(), "KvCheckTxnStatus", request));
-    if (status.error().has_txn_not_found() || status.lock_ttl() != 0) {
-      Thread::Sleep(kLockPause);
-      return absl::OkStatus();
-    }
-    if (is_pessimistic) return Unlock(lock.key(), lock.lock_version());
-    if (status.has_error()) return Conflict(lock.key(), status.error().ShortDebugString());
-    tikvpb::ResolveLockRequest resolve;
-    resolve.set_start_version(lock.lock_version());
-    resolve.set_commit_version(status.commit_version());
-    if (cluster_.random().OneIn(2)) resolve.add_keys(lock.key());
-    TKV_ASSIGN_OR_RETURN(const auto resolved, regions_.Ask<kvrpcpb::ResolveLockResponse>(
-                                                  lock.key(), "KvResolveLock", resolve));
-    return resolved.has_error() ? StatusOf(resolved.error()) : absl::OkStatus();
-  }
-
-  absl::Status Unlock(const std::string& key, uint64_t start) {
-    lockpb::PessimisticRollbackRequest request;
-    request.set_start_version(start);
-    request.set_for_update_ts(UINT64_MAX);
-    request.add_keys(key);
-    return regions_.Ask<lockpb::PrewriteResponse>(key, "KVPessimisticRollback", request).status();
+    return resolver_.Settle(error.locked(), now);
   }
 
   // Returns a request with those of `keys` that come before `end`.
@@ -206,27 +186,85 @@ class TikvClient final : public TxnClient {
     return request;
   }
 
+  void AskForAsyncCommit(lockpb::PrewriteRequest& request) {
+    request.set_use_async_commit(true);
+    for (const std::string& key : prewritten_) {
+      if (key != primary_) request.add_secondaries(key);
+    }
+    if (kind_ == TikvKind::kRust) request.clear_min_commit_ts();
+    // A store then falls back to two phases, even if others have not.
+    if (kind_ == TikvKind::kGo && cluster_.random().OneIn(20)) request.set_max_commit_ts(start_);
+    if (abandons_) request.set_lock_ttl(kAbandonedTtlMillis);
+  }
+
   // Prewrites one region after the other. Returns the timestamp of a one-phase commit, or 0.
   absl::StatusOr<uint64_t> Prewrite(std::set<std::string> keys, const Writes& writes) {
-    const bool tries_one_phase = cluster_.random().OneIn(2);
+    const bool tries_one_phase = !abandons_ && cluster_.random().OneIn(is_async_ ? 5 : 2);
+    bool may_be_committed = false;
+    const auto give_up = [&](const absl::Status& reason) {
+      return may_be_committed ? LeaveOpen(reason) : reason;
+    };
     for (int errors = 0, waits = 0; !keys.empty();) {
-      TKV_ASSIGN_OR_RETURN(const auto route, regions_.Find(*keys.begin()));
-      lockpb::PrewriteRequest request = PrewriteOf(keys, route.end, writes);
-      request.set_try_one_pc(tries_one_phase &&
+      const auto route = regions_.Find(*keys.begin());
+      if (!route.ok()) return give_up(route.status());
+      lockpb::PrewriteRequest request = PrewriteOf(keys, route->end, writes);
+      request.set_try_one_pc(tries_one_phase && !may_be_committed &&
                              std::cmp_equal(request.mutations_size(), prewritten_.size()));
-      const auto got = regions_.Send<lockpb::PrewriteResponse>(route, "KvPrewrite", request);
+      if (is_async_) AskForAsyncCommit(request);
+      const auto got = regions_.Send<lockpb::PrewriteResponse>(*route, "KvPrewrite", request);
       if (!got.ok()) {
         if (request.try_one_pc() && MayHaveArrived(got.status())) return LeaveOpen(got.status());
-        if (++errors == TikvRegions::kAttemptsMax) return got.status();
+        may_be_committed = may_be_committed || (is_async_ && MayHaveArrived(got.status()));
+        if (++errors == TikvRegions::kAttemptsMax) return give_up(got.status());
       } else if (got->errors().empty()) {
         if (got->one_pc_commit_ts() != 0) return got->one_pc_commit_ts();
+        if (is_async_) TKV_RETURN_IF_ERROR(NoteAsyncLocks(request, got->min_commit_ts()));
         for (const tikvpb::Mutation& mutation : request.mutations()) keys.erase(mutation.key());
+        // A client may also die between two regions.
+        if (is_async_ && !keys.empty() && !abandons_ && cluster_.random().OneIn(20)) {
+          return LeaveOpen(absl::CancelledError());
+        }
       } else {
-        TKV_RETURN_IF_ERROR(Settle(got->errors(0)));
-        if (for_update_ == 0 && ++waits == kOptimisticWaitsMax) return Conflict("", "is locked");
+        if (const auto status = Settle(got->errors(0)); !status.ok()) return give_up(status);
+        if (for_update_ == 0 && ++waits == kOptimisticWaitsMax) {
+          return give_up(Conflict("", "is locked"));
+        }
       }
     }
     return 0;
+  }
+
+  absl::Status NoteAsyncLocks(const lockpb::PrewriteRequest& request, uint64_t minimum) {
+    async_commit_ = std::max(async_commit_, minimum);
+    is_async_ = minimum != 0;
+    if (is_async_ || kind_ != TikvKind::kRust) return absl::OkStatus();
+    if (!request.try_one_pc()) Found("a store has declined async commit for the Rust client");
+    return absl::AbortedError("the one-phase commit has failed");
+  }
+
+  // Ends a transaction whose keys all have async locks. The keys may be committed in any order.
+  void FinishAsyncCommit(const Writes& writes) {
+    cluster_.Note(Feature::kAsyncCommit);
+    if (abandons_) return;
+    const bool dies = cluster_.random().OneIn(10);
+    if (dies) CheckNewestValue(writes);
+    if (dies) cluster_.Note(Feature::kAbandonedCommit);
+    for (const std::string& key : prewritten_) {
+      if (!dies || cluster_.random().OneIn(4)) CommitKey(key, async_commit_).IgnoreError();
+    }
+  }
+
+  // A read at the largest timestamp may pass an ordinary primary lock, but not an async one.
+  void CheckNewestValue(const Writes& writes) {
+    lockpb::GetRequest request;
+    request.set_key(primary_);
+    request.set_version(UINT64_MAX);
+    request.set_need_commit_ts(true);
+    const auto got = regions_.Ask<lockpb::GetResponse>(primary_, "KvGet", request);
+    if (!got.ok() || got->has_error() || got->not_found() || !writes.contains(primary_)) return;
+    if (got->commit_ts() < async_commit_) {
+      Found("a read of the newest value of ", primary_, " misses the commit at ", async_commit_);
+    }
   }
 
   absl::StatusOr<uint64_t> CommitPrimary() {
@@ -259,13 +297,18 @@ class TikvClient final : public TxnClient {
   }
 
   Cluster& cluster_;
+  const TikvKind kind_;
+  const bool abandons_;
   const std::shared_ptr<Database> timestamps_ = OpenDatabase(cluster_);
   TikvRegions regions_;
   TikvRegions beats_;
+  TikvResolver resolver_{cluster_, regions_, kind_};
 
   uint64_t start_ = 0;
-  uint64_t for_update_ = 0;  // 0 in an optimistic transaction
-  std::string primary_;      // empty while the transaction can have no lock
+  uint64_t for_update_ = 0;    // 0 in an optimistic transaction
+  std::string primary_;        // empty while the transaction can have no lock
+  bool is_async_ = false;      // All locks so far are async.
+  uint64_t async_commit_ = 0;  // their largest min_commit_ts
   // These keys may have a lock of the transaction.
   std::set<std::string> locked_;
   std::set<std::string> prewritten_;
@@ -276,7 +319,18 @@ class TikvClient final : public TxnClient {
 }  // namespace
 
 std::unique_ptr<TxnClient> OpenTikvClient(Cluster& cluster) {
-  return std::make_unique<TikvClient>(cluster);
+  using enum TikvKind;
+  constexpr std::array kKinds = {kGo, kGo, kRust, kOld};
+  const TikvKind kind = kKinds[cluster.random().Uniform(kKinds.size())];
+  return std::make_unique<TikvClient>(cluster, kind, /*abandons=*/false);
+}
+
+absl::Status AbandonAsyncCommit(Cluster& cluster, const TxnClient::Writes& writes) {
+  TikvClient client(cluster, TikvKind::kGo, /*abandons=*/true);
+  TKV_RETURN_IF_ERROR(client.Begin().status());
+  absl::Status committed = client.Commit(writes).status();
+  client.End();
+  return committed;
 }
 
 }  // namespace tinykv::simulation

@@ -36,7 +36,10 @@ class TxnClient {
   virtual void End() = 0;
 };
 
-// Returns a client that behaves as TiKV's client-go does with its longest timeouts.
+// Returns a client that behaves as one of TiKV's clients does with its longest timeouts.
 std::unique_ptr<TxnClient> OpenTikvClient(Cluster& cluster);
+
+// Commits `writes` as client-go does with async commit, and leaves locks that live for an hour.
+absl::Status AbandonAsyncCommit(Cluster& cluster, const TxnClient::Writes& writes);
 
 }  // namespace tinykv::simulation

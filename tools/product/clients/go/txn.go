@@ -17,6 +17,7 @@ type txnDriver struct {
 	client     *txnkv.Client
 	txn        *transaction.KVTxn
 	isOnePhase bool
+	isAsync    bool
 	committer  transaction.CommitterProbe // Runs the phases of a commit one by one.
 }
 
@@ -83,7 +84,8 @@ func (d *txnDriver) begin(command string) error {
 	}
 	d.isOnePhase = command == "begin-one-phase"
 	txn.SetEnable1PC(d.isOnePhase)
-	txn.SetEnableAsyncCommit(command == "begin-async")
+	d.isAsync = command == "begin-async"
+	txn.SetEnableAsyncCommit(d.isAsync)
 	txn.SetPessimistic(command == "begin-pessimistic")
 	d.txn = txn
 	return nil
@@ -97,6 +99,9 @@ func (d *txnDriver) commit() error {
 	if err == nil && d.isOnePhase && !(transaction.TxnProbe{KVTxn: d.txn}).GetCommitter().IsOnePC() {
 		return errors.New("the commit has needed two phases")
 	}
+	if err == nil && d.isAsync && !(transaction.TxnProbe{KVTxn: d.txn}).IsAsyncCommit() {
+		return errors.New("the store has declined async commit")
+	}
 	return err
 }
 
@@ -106,6 +111,9 @@ func (d *txnDriver) prewrite(primary []byte, ttlMilliseconds uint64) (err error)
 	}
 	d.committer.SetPrimaryKey(primary)
 	d.committer.SetLockTTL(ttlMilliseconds)
+	if d.isAsync {
+		d.committer.SetUseAsyncCommit()
+	}
 	return d.committer.PrewriteAllMutations(ctx)
 }
 

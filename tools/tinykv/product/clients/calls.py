@@ -239,15 +239,9 @@ def one_phase_commits(scene: Scene) -> None:
 
 
 def async_commits(scene: Scene) -> None:
-    """Checks that an async commit either works, or fails with an error that names it."""
+    """The driver for Go reports an error if the commit has needed two phases."""
     changes = {"k1": "1", "k9": "2"}
-    try:
-        write(scene.first, changes, "begin-async")
-    except CallFailed as failure:
-        if "async" not in failure.error.lower():
-            raise Failure(f"the error should contain 'async': {failure}") from None
-        abandon(scene.first)
-        changes = {}
+    write(scene.first, changes, "begin-async")
     wait_for_data(scene, changes)
 
 
@@ -294,6 +288,16 @@ def dead_clients(scene: Scene) -> None:
             wanted = [value] if reader[0] == "get" else ["k9", value]
             retry(lambda: scene.reader().expect(reader, wanted))
             wait_for_data(scene, changes if is_committed else {})
+
+
+def dead_async_clients(scene: Scene) -> None:
+    """Kills a client after it has locked all keys with async commit. Readers must see its writes."""
+    changes = {"k1": "1", "k4": None, "k9": "2"}
+    writer = scene.connect_go()
+    stage(writer, changes, "begin-async")
+    writer("prewrite", "k1", LOCK_TTL_MS)
+    writer.kill()
+    wait_for_data(scene, changes)
 
 
 def live_primary_locks(scene: Scene) -> None:
@@ -352,6 +356,7 @@ CHECKS: dict[str, Sequence[Check]] = {
         pessimistic_commits,
         passing_readers,
         dead_clients,
+        dead_async_clients,
         live_primary_locks,
         live_secondary_locks,
     ),

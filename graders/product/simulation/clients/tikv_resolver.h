@@ -1,0 +1,46 @@
+// TikvResolver ends the transactions whose locks a client of TiKV's protocol has met.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "graders/product/simulation/clients/tikv_regions.h"
+#include "proto/lockpb.pb.h"
+
+namespace tinykv::simulation {
+
+enum class TikvKind {
+  kGo,    // It ends an expired async commit itself.
+  kRust,  // It waits for the store to do so, and cannot fall back from its own async commits.
+  kOld,   // It knows no async commit, and rolls back a transaction if one of its locks has expired.
+};
+
+class TikvResolver {
+ public:
+  TikvResolver(Cluster& cluster, TikvRegions& regions, TikvKind kind)
+      : cluster_(cluster), regions_(regions), kind_(kind) {}
+
+  // Removes `lock` if its transaction has ended at the timestamp `now`, and otherwise pauses.
+  absl::Status Settle(const lockpb::LockInfo& lock, uint64_t now);
+
+  // Removes a pessimistic lock.
+  absl::Status Unlock(const std::string& key, uint64_t start);
+
+ private:
+  // End is a commit timestamp, 0 after a rollback, or nothing while the transaction is running.
+  using End = std::optional<uint64_t>;
+
+  absl::StatusOr<End> CheckStatus(const lockpb::LockInfo& lock, uint64_t now, bool is_forced);
+  absl::StatusOr<End> CheckSecondaries(const lockpb::LockInfo& lock,
+                                       const lockpb::LockInfo& primary, uint64_t now);
+  absl::StatusOr<End> CleanUp(const lockpb::LockInfo& lock);
+
+  Cluster& cluster_;
+  TikvRegions& regions_;
+  const TikvKind kind_;
+};
+
+}  // namespace tinykv::simulation
