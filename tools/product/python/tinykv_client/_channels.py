@@ -103,10 +103,20 @@ def _metadata_of(token: str) -> tuple[tuple[str, str], ...]:
     return (("authorization", f"Bearer {token.strip()}"),)
 
 
+_Line = tuple[str, bool]  # an address, and whether the channel is that of the main thread
+
+
+def _line_to(address: str) -> _Line:
+    return address, threading.current_thread() is threading.main_thread()
+
+
 class Channels:
     """The connections to all servers. Requests and responses are bytes.
 
     The calls raise Failure, or ClosedError if nothing was sent. Thread-safety: safe.
+
+    A signal handler runs in the main thread. If it raises inside of grpcio, this thread may keep
+    the lock of a channel forever. So it has channels of its own, and gives them up then.
     """
 
     def __init__(self, tls: Tls | None, token: str | None) -> None:
@@ -115,8 +125,8 @@ class Channels:
         self._credentials = None if tls is None else _credentials_of(tls)
         self._metadata = None if token is None else _metadata_of(token)
         self._lock = threading.Lock()
-        self._channels: dict[str, grpc.Channel] = {}
-        self._stubs: dict[tuple[str, str], Any] = {}
+        self._channels: dict[_Line, grpc.Channel] = {}
+        self._stubs: dict[tuple[_Line, str], Any] = {}
         self.is_closed = False
 
     def call(self, address: str, path: str, body: bytes, timeout: float) -> bytes:
@@ -125,6 +135,9 @@ class Channels:
             response: bytes = self._stub(address, path)(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
+        except BaseException as error:
+            self._give_up(address, error)
+            raise
         return response
 
     def stream(self, address: str, path: str, body: bytes, timeout: float) -> Iterator[bytes]:
@@ -133,6 +146,9 @@ class Channels:
             yield from self._stub(address, path, is_stream=True)(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
+        except BaseException as error:
+            self._give_up(address, error)
+            raise
 
     def start(
         self,
@@ -152,6 +168,9 @@ class Channels:
             call = self._stub(address, path).future(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
+        except BaseException as error:
+            self._give_up(address, error)
+            raise
         call.add_done_callback(finish)
 
     def close(self) -> None:
@@ -166,17 +185,26 @@ class Channels:
             return Failure(address, error.code(), error.details() or "")
         return Failure(address, Code.CANCELLED, str(error))  # Another thread closed the channel.
 
+    def _give_up(self, address: str, error: BaseException) -> None:
+        """Forgets the channel of an interrupted call. To close it, a thread would need its lock."""
+        line = _line_to(address)
+        if line[1] and not isinstance(error, GeneratorExit):
+            with self._lock:
+                self._channels.pop(line, None)
+                self._stubs = {key: stub for key, stub in self._stubs.items() if key[0] != line}
+
     def _stub(self, address: str, path: str, is_stream: bool = False) -> Any:
-        if (stub := self._stubs.get((address, path))) is not None:
+        line = _line_to(address)
+        if (stub := self._stubs.get((line, path))) is not None:
             return stub
         with self._lock:
             if self.is_closed:
                 raise ClosedError("the database is closed")
-            if address not in self._channels:
-                self._channels[address] = self._connect(f"dns:///{address}")
-            channel = self._channels[address]
+            if line not in self._channels:
+                self._channels[line] = self._connect(f"dns:///{address}")
+            channel = self._channels[line]
             make = channel.unary_stream if is_stream else channel.unary_unary
-            return self._stubs.setdefault((address, path), make(path))
+            return self._stubs.setdefault((line, path), make(path))
 
     def _connect(self, target: str) -> grpc.Channel:
         if self._credentials is None:
