@@ -62,7 +62,8 @@ double LimitOf(const Tree& tree, int level) {
   }
   const auto last = static_cast<double>(TotalBytes(tree.levels.back()));
   const double step = std::max(2.0, std::pow(last / base, 1.0 / (tree.last_level() - 1)));
-  return std::max(base, last / std::pow(step, tree.last_level() - level));
+  // Early merges keep smaller levels in shape.
+  return std::max(2 * base, last / std::pow(step, tree.last_level() - level));
 }
 
 double ScoreOf(const Tree& tree, int level) {

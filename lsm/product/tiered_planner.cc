@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lsm/db/lost_keys.h"
+#include "lsm/product/early_merges.h"
 #include "lsm/product/output_size.h"
 #include "lsm/product/tiered_picker.h"
 
@@ -57,6 +58,8 @@ TieredPlanner::TieredPlanner(PlannerHost host, Environment environment)
       environment_(std::move(environment)),
       watches_(options_.column_families.size()),
       scans_before_(watches_.size()),
+      credit_bytes_(watches_.size()),
+      may_work_early_(watches_.size()),
       sweeps_(watches_.size()),
       lacks_space_(watches_.size()) {
   if (!environment_.free_bytes) environment_.free_bytes = std::numeric_limits<uint64_t>::max;
@@ -111,16 +114,20 @@ double TieredPlanner::Score(ColumnFamilyId column_family, const Levels& levels) 
   const double tiered = TieredScore({options_, levels});
   MutexLock lock(mutex_);
   const double score = lacks_space_[column_family] && MayWait(levels) ? 0 : tiered;
-  return sweeps_[column_family].empty() ? score : std::max(score, 1.0);
+  const bool has_other_work = may_work_early_[column_family] || !sweeps_[column_family].empty();
+  return has_other_work ? std::max(score, 1.0) : score;
 }
 
 PlannedCompaction TieredPlanner::Pick(ColumnFamilyId column_family, const Levels& levels) {
   const Tree tree = {options_, levels, environment_.free_bytes()};
   const std::vector<SequenceNumber> snapshots = host_.snapshots.Sequences();
-  PlannedCompaction plan = PickTiered(tree);
+  PlannedCompaction plan = PickForWrites(column_family, tree);
   const bool lacks_space =
       plan.compaction && MayWait(levels) && !OutputFits(tree, *plan.compaction, snapshots);
-  if (lacks_space) plan = {};
+  if (lacks_space) {
+    plan = {};
+    may_work_early_[column_family] = false;
+  }
   MutexLock lock(mutex_);
   lacks_space_[column_family] = lacks_space;
   auto& sweeps = sweeps_[column_family];
@@ -134,6 +141,30 @@ PlannedCompaction TieredPlanner::Pick(ColumnFamilyId column_family, const Levels
     mutex_.Lock();
     plan.is_optional = true;
     if (!plan.compaction) sweeps.erase(first);
+  }
+  return plan;
+}
+
+PlannedCompaction TieredPlanner::PickForWrites(ColumnFamilyId column_family, const Tree& tree) {
+  int64_t& credit = credit_bytes_[column_family];
+  const bool is_behind =
+      std::cmp_greater_equal(LoadOfLevel0(tree.levels), options_.l0_compact_tables);
+  if (may_work_early_[column_family] && !is_behind && DamagedTables(tree.levels).empty()) {
+    if (auto move = FillGaps(tree)) return {std::move(move)};
+    std::optional<Compaction> column = credit > 0 ? MergeOfColumn(tree) : std::nullopt;
+    if (column && InputFits(tree, *column)) {
+      credit -= static_cast<int64_t>(TotalBytes(InputsOf(*column)));
+      return {.compaction = column, .cuts = ColumnBounds(tree, *column), .is_optional = true};
+    }
+  }
+  may_work_early_[column_family] = false;
+  PlannedCompaction plan = PickTiered(tree);
+  if (!plan.compaction || plan.compaction->trivial_move) return plan;
+  if (plan.cuts.empty()) plan.cuts = ColumnBounds(tree, *plan.compaction);
+  if (const Compaction::Input& first = plan.compaction->inputs.front(); first.level == 0) {
+    // Credit that was not used is lost, because it would allow a burst.
+    credit = std::min<int64_t>(credit, 0) + static_cast<int64_t>(EarlyBytesFor(tree));
+    may_work_early_[column_family] = true;
   }
   return plan;
 }

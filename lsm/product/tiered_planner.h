@@ -1,6 +1,6 @@
 // TieredPlanner is the planner of the product's servers. While much is written, it rewrites as
-// little as it can (tiered_picker.h). It also starts sweeps (sweep.h), which run when nothing else
-// is due:
+// little as it can (tiered_picker.h), and spreads the large merges over time (early_merges.h). It
+// also starts sweeps (sweep.h), which run when nothing else is due:
 //   1. when scans have wasted more time on deleted entries than it takes to drop them;
 //   2. when the database is idle, or is scanned much more than written;
 //   3. from time to time, for tables that are mostly deleted;
@@ -66,6 +66,8 @@ class TieredPlanner final : public Planner {
   void WatchDiskSpace();
   // Returns whether a compaction can be put off without stalling the writers.
   bool MayWait(const Levels& levels) const;
+  // Returns the next compaction that writes make necessary, or an early one.
+  PlannedCompaction PickForWrites(ColumnFamilyId column_family, const Tree& tree);
   void BeginReclaim();
   void ClearScannedRanges();
   void EndPeriod();
@@ -84,6 +86,12 @@ class TieredPlanner final : public Planner {
   uint64_t written_bytes_ = 0;
   uint64_t period_bytes_ = 0;           // written in this period
   std::vector<uint64_t> scans_before_;  // this period, by column family
+
+  // Early merges may rewrite as many bytes as leave level 0. These are the bytes that remain, by
+  // column family. Only Pick() uses them.
+  std::vector<int64_t> credit_bytes_;
+  // Says for each column family whether Pick() should look for early work.
+  std::vector<std::atomic<bool>> may_work_early_;
 
   Mutex mutex_;
   // Each column family runs its sweeps in the order of their goals. Only Pick() changes or removes

@@ -1,5 +1,7 @@
 #include "lsm/product/tiered_planner.h"
 
+#include <numeric>
+
 #include "lsm/db/db_test_util.h"
 #include "lsm/product/tiered_picker.h"
 #include "lsm/table_writer.h"
@@ -122,6 +124,24 @@ TEST_F(TieredPlannerTest, RewritesLessThanLeveledCompaction) {
   Open();
   Fill(keys);
   EXPECT_LT(tiered, Rewritten() * 2 / 3);
+}
+
+TEST_F(TieredPlannerTest, SpreadsTheMergeOfAllLevelsOverTime) {
+  options_.memtable_bytes = 18 << 10;
+  Open();
+  constexpr uint64_t kKeysOfLoad = 1100;  // Each load is about one merge of level 0.
+  constexpr uint64_t kLoads = 16;
+  std::vector<uint64_t> rewritten;
+  for (uint64_t i = 0; i < kLoads * kKeysOfLoad; ++i) {
+    ASSERT_TRUE(TryPut(TieredKey(i * 381'977 % 1'000'003), value_, {.sync = false}).ok());
+    background_.RunUntilIdle();
+    if ((i + 1) % kKeysOfLoad == 0) rewritten.push_back(Rewritten());
+  }
+  std::adjacent_difference(rewritten.begin(), rewritten.end(), rewritten.begin());
+  const uint64_t load_bytes = Size() / kLoads;
+  // One merge of all levels would rewrite more than ten loads.
+  EXPECT_LT(std::ranges::max(rewritten), 6 * load_bytes) << testing::PrintToString(rewritten);
+  EXPECT_EQ(ScanForward().size(), kLoads * kKeysOfLoad);
 }
 
 TEST_F(TieredPlannerTest, RewritesOverlappingIngestionsAboutTwice) {
