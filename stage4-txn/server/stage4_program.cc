@@ -103,6 +103,9 @@ class TxnParts {
   void Close() {
     garbage_.reset();
     raw_->Close();
+#ifdef TINYKV_PRODUCT
+    txn::StoreLocks::Close(handlers_);
+#endif
   }
 
  private:
@@ -116,7 +119,9 @@ class TxnParts {
   }
 
 #ifdef TINYKV_PRODUCT
-  txn::TxnHandlers::MakeLocks LocksOfProduct() { return locks_.Maker(AskPrimary()); }
+  txn::TxnHandlers::MakeLocks LocksOfProduct() {
+    return locks_.Maker(AskPrimary(), *storages_.locks);
+  }
   txn::VerifiedCalls::Collector CollectorOfProduct() {
     return std::bind_front(&txn::UnchangedRegions::Collect, storages_.unchanged,
                            std::bind_front(&txn::TxnHandlers::KvGC, &handlers_));

@@ -5,6 +5,7 @@
 
 #ifdef TINYKV_PRODUCT
 #include "stage3-multiraft/product/upgrades/format_level.h"
+#include "stage4-txn/product/locks/memory_locks.h"
 #include "stage4-txn/product/ranges/history_calls.h"
 #include "stage4-txn/product/scale/ingesting_storage.h"
 #include "stage4-txn/product/scale/unchanged_regions.h"
@@ -60,6 +61,7 @@ StorageChain MakeStorageChain(const StoreParts& parts) {
   // Without a scheduler, nothing changes old versions.
   if (parts.store != nullptr)
     chain.history = AddOnTop<HistoryGuard>(chain, BreaksOfScheduler(parts));
+  chain.locks = AddOnTop<MemoryLocks>(chain);
 #endif
   return chain;
 }

@@ -6,16 +6,17 @@
 //                          prewrite it is a OnePhaseStorage, which may write versions at once.
 //     2. CollectedStorage  knows the safe point, below which versions may be gone.
 //     3. RecentCommits     remembers the last commits for change streams.
-//   In MakeStorageChain(), and only in the product (product/ranges/, product/scale/):
-//     4. HistoryGuard      knows where old versions were deleted or restored.
-//     5. UnchangedRegions  lets garbage collection skip regions without writes.
-//     6. IngestingStorage  turns a large one-phase commit into sorted tables.
+//   In MakeStorageChain(), and only in the product (product/locks/, ranges/, scale/):
+//     4. MemoryLocks       adds the pessimistic locks that are not stored yet.
+//     5. HistoryGuard      knows where old versions were deleted or restored.
+//     6. UnchangedRegions  lets garbage collection skip regions without writes.
+//     7. IngestingStorage  turns a large one-phase commit into sorted tables.
 //   In StoreServer::client_storage() of the earlier stages:
-//     7. AddressingStorage adds the leader's address to the error "not leader".
-//     8. SampledStorage    samples the keys, so that a busy region can be split.
-//     9. RaftStorage       replicates.
+//     8. AddressingStorage adds the leader's address to the error "not leader".
+//     9. SampledStorage    samples the keys, so that a busy region can be split.
+//    10. RaftStorage       replicates.
 //
-// A store without a scheduler lacks 4, 6 and 8.
+// A store without a scheduler lacks 5, 7 and 9.
 #pragma once
 
 #include <memory>
@@ -28,11 +29,13 @@ namespace tinykv::txn {
 
 class HistoryGuard;
 class IngestingStorage;
+class MemoryLocks;
 class UnchangedRegions;
 
 struct StorageChain {
   Storage* top = nullptr;  // the storage for TxnHandlers
   // These are null if the store lacks them.
+  MemoryLocks* locks = nullptr;
   HistoryGuard* history = nullptr;
   UnchangedRegions* unchanged = nullptr;
   IngestingStorage* ingesting = nullptr;

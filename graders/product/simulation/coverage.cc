@@ -21,6 +21,7 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "async commit",
                                                                    "abandoned commit",
                                                                    "deadlock",
+                                                                   "lock handover",
                                                                    "ingestion",
                                                                    "garbage collection",
                                                                    "flush or compaction",

@@ -29,6 +29,7 @@ enum class Feature {
   kAbandonedCommit,  // Its client has reported an async commit, and then left all locks behind.
   // Servers do these.
   kDeadlock,
+  kHandover,  // A transaction has got a lock that another one had.
   kIngestion,
   kGarbageCollection,
   kNewTable,

@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
+#include "common/base/key_codec.h"
 #include "common/client/cluster_status.h"
 #include "common/client/raw_client.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
@@ -87,6 +88,26 @@ absl::Status CheckNoLocks(Cluster& cluster) {
   const std::unique_ptr<RawClient> client = RawClient::Open(cluster.OptionsOfClient()).value();
   TKV_ASSIGN_OR_RETURN(const auto locks, client->Records().Scan("", 1, ColumnFamily::kLock));
   return locks.empty() ? absl::OkStatus() : Unavailable(Quote(locks.front().key), " is locked");
+}
+
+absl::Status CheckHandover(Cluster& cluster, Database& database) {
+  const std::string key = "handover/contended";
+  const auto lock = [](Transaction& txn, const std::string& locked) {
+    return WaitFor(InlineExecutor(), txn.GetForUpdate(locked)).status();
+  };
+  TKV_ASSIGN_OR_RETURN(auto first, WaitFor(InlineExecutor(), database.Begin()));
+  TKV_ASSIGN_OR_RETURN(const auto next, WaitFor(InlineExecutor(), database.Begin()));
+  TKV_RETURN_IF_ERROR(lock(*first, key));
+  TKV_RETURN_IF_ERROR(lock(*next, "handover/primary"));  // Heartbeats would store this lock.
+  const auto timer = MakeThreadExecutor({.name = "first"});
+  timer->PostAfter(std::chrono::milliseconds(700), [ended = std::move(first)] {});
+  TKV_RETURN_IF_ERROR(lock(*next, key));
+  Thread::Sleep(std::chrono::seconds(1));
+  const std::unique_ptr<RawClient> client = RawClient::Open(cluster.OptionsOfClient()).value();
+  TKV_ASSIGN_OR_RETURN(const auto stored,
+                       client->Records().Scan(EncodeBytes(key), 1, ColumnFamily::kLock));
+  if (!stored.empty() && stored.front().key == EncodeBytes(key)) return absl::OkStatus();
+  return Unavailable("the lock of ", Quote(key), " is not stored");
 }
 
 absl::Status CheckSpace(Cluster& cluster) {

@@ -17,6 +17,9 @@ absl::Status CheckMerges(Cluster& cluster);
 
 absl::Status CheckNoLocks(Cluster& cluster);
 
+// A transaction waits for a key, gets its lock, and has it in the storage a second later.
+absl::Status CheckHandover(Cluster& cluster, Database& database);
+
 // The stores use no more space than a few keys need. REQUIRES: the tables are deleted.
 absl::Status CheckSpace(Cluster& cluster);
 

@@ -33,6 +33,10 @@ class Run {
     }
     Reach("return the space of deleted data", [this] { return FreeSpace(); });
     if (plan_.Has(Feature::kAsyncCommit)) KeepAbandonedCommit(data);
+    if (plan_.Has(Feature::kPessimistic)) {
+      Reach("store a lock that was handed over",
+            [this] { return CheckHandover(cluster_, *OpenDatabase(cluster_)); });
+    }
     ReachGoalsWithoutTables();
     if (const auto key = FirstDifference(data, ReadEverything())) {
       Found("key ", Quote(*key), " has changed although no client has written it");

@@ -57,6 +57,7 @@ class Locker {
   // Returns the locks to write. Returns none if the request has failed, or has got a ticket.
   absl::StatusOr<WriteSet> Attempt(StorageReader& reader, bool may_wait) {
     reader_ = &reader;
+    renews_ = false;
     TKV_ASSIGN_OR_RETURN(const int free, CountFreeKeys(may_wait));
     const bool is_blocked = free < request_.mutations_size();
     WriteSet writes;
@@ -90,6 +91,8 @@ class Locker {
 
   std::optional<LockWaits::Ticket> TakeTicket() { return std::exchange(ticket_, std::nullopt); }
   const std::vector<std::string>& keys() const { return keys_; }
+  // Returns whether the last attempt has met a lock of its own transaction.
+  bool renews() const { return renews_; }
 
  private:
   // Returns the number of keys before the first one at which another transaction has the lock or
@@ -144,6 +147,7 @@ class Locker {
     TKV_ASSIGN_OR_RETURN(const auto own, reader.GetLock(key));
     TKV_ASSIGN_OR_RETURN(const History history, reader.GetHistory(key, start_));
     if (history.own || (own && !own->is_pessimistic())) return TooLate(key, history);
+    renews_ = renews_ || own.has_value();
     TKV_ASSIGN_OR_RETURN(const CommitSummary last, ReadLastCommit(*reader_, key));
     const auto conflict = [&] {
       return ErrorOf(
@@ -212,6 +216,7 @@ class Locker {
   std::string awaited_;  // the last key for whose lock the request has waited
   std::optional<LockWaits::Ticket> ticket_;
   bool is_expected_again_ = false;
+  bool renews_ = false;
   size_t bytes_ = 0;
   lockpb::PessimisticLockResponse response_;
 };
@@ -236,7 +241,11 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Lock
 
   const auto decide = [&](const MvccReader&) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(handlers_.CheckLockAt(request.start_version()));
-    return locker.Attempt(*reader, /*may_wait=*/clock.Now() < deadline);
+    TKV_ASSIGN_OR_RETURN(WriteSet locks, locker.Attempt(*reader, clock.Now() < deadline));
+    const bool is_in_memory =
+        handovers_ && !locks.empty() && !locker.renews() &&
+        handovers_->Take(*reader, locker.keys(), request.start_version(), locks);
+    return is_in_memory ? WriteSet() : std::move(locks);
   };
   CommandRunner runner(storage, parts_.latches);
   absl::Status status;

@@ -17,6 +17,13 @@ constexpr size_t kKeptKeysMax = 64;
 
 }  // namespace
 
+bool LockWaits::IsContended(const KeyList& keys) const {
+  if (IsIdle()) return false;
+  MutexLock lock(mutex_);
+  const Queues& queues = queues_;
+  return std::ranges::any_of(keys, [&](const std::string& key) { return queues.contains(key); });
+}
+
 bool LockWaits::MustYield(const std::string& key, uint64_t start) const {
   if (IsIdle()) return false;
   MutexLock lock(mutex_);
@@ -101,6 +108,14 @@ std::optional<lockpb::Deadlock> LockWaits::Leave(Ticket ticket) {
   ++ended_waits_;
   wait_nanoseconds_ += (clock_.Now() - waiter.joined).count();
   return std::move(waiter.deadlock);
+}
+
+void LockWaits::ForgetOwner(const std::string& key, uint64_t start) {
+  MutexLock lock(mutex_);
+  const auto queue = queues_.find(key);
+  if (queue == queues_.end() || queue->second.owner != start) return;
+  queue->second.owner = 0;
+  Settle(queue);
 }
 
 void LockWaits::EndTurns(const KeyList& keys, uint64_t start) {

@@ -54,11 +54,13 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   LockWaits(Executor& executor, const Clock& clock, DetectDeadlocks detect, size_t waiters_max)
       : executor_(executor), clock_(clock), detect_(std::move(detect)), waiters_max_(waiters_max) {}
 
-  // REQUIRES (for the next five methods): the caller holds the latches of the keys. So no change of
+  // REQUIRES (for the next six methods): the caller holds the latches of the keys. So no change of
   // an owner gets lost between the read of a lock and Join().
 
   // Returns true only if there are no queues.
   bool IsIdle() const { return is_idle_; }
+  // Returns whether one of the keys has a queue.
+  bool IsContended(const KeyList& keys) const;
   // Returns whether an older transaction than `start` has the turn.
   bool MustYield(const std::string& key, uint64_t start) const;
   // Adds a request to the queue of one of its `keys`. Leave() must follow. If the request is not
@@ -74,6 +76,8 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   asio::awaitable<bool> Wait(Ticket ticket, Duration timeout);
   // Removes the request. Returns the deadlock that has ended its wait, if any.
   std::optional<lockpb::Deadlock> Leave(Ticket ticket);
+  // Wakes the next transaction if `start` is the owner of `key`, because it has lost the lock.
+  void ForgetOwner(const std::string& key, uint64_t start);
   // Gives the turns that `start` has at `keys` to the next transactions.
   void EndTurns(const KeyList& keys, uint64_t start);
 

@@ -138,16 +138,18 @@ class LocksTest : public testing::Test {
   StatusHandler AskPrimary() {
     return [this](const auto& request) { return store_->KvCheckTxnStatus(request); };
   }
-  std::unique_ptr<Handlers> NewStore() {
+  std::unique_ptr<Handlers> NewStore(MemoryLocks* memory = nullptr) {
+    Storage& top = memory != nullptr ? *memory : static_cast<Storage&>(storage_);
     return std::make_unique<Handlers>(
-        storage_, executor_, TxnLimits(),
+        top, executor_, TxnLimits(),
         SchedulerAnswers{.new_timestamp = [this] { return NewTimestamp(); },
                          .safe_point = [this] { return SafePoint(); }},
         Locks::With({.clock = clock_,
                      .detect = [this](const auto& request) { return Detect(request); },
                      .ask_primary = AskPrimary(),
                      .check_format = [this] { return format_; },
-                     .waiters_max = 8}));
+                     .waiters_max = 8,
+                     .memory = memory}));
   }
 
   std::string context_;  // the ContextAdditions of all requests

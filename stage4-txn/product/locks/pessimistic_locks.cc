@@ -80,7 +80,14 @@ PessimisticLocks::PessimisticLocks(const TxnHandlers::LockParts& parts, LockEnvi
     : parts_(parts),
       environment_(std::move(environment)),
       waits_(std::make_shared<LockWaits>(parts.executor, environment_.clock,
-                                         DetectorOf(environment_), environment_.waiters_max)) {}
+                                         DetectorOf(environment_), environment_.waiters_max)) {
+  if (environment_.memory == nullptr) return;
+  handovers_.emplace(Handovers::Parts{.memory = *environment_.memory,
+                                      .waits = *waits_,
+                                      .latches = parts_.latches,
+                                      .executor = parts_.executor,
+                                      .monitor = environment_.monitor});
+}
 
 PessimisticLocks::Answer<kvextpb::LockResponse> PessimisticLocks::KvLock(
     const kvextpb::LockRequest& request) {

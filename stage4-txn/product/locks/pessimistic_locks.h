@@ -8,11 +8,13 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "proto/lockpb.pb.h"
 #include "stage4-txn/extras/tikv/lock_messages.h"
+#include "stage4-txn/product/locks/handovers.h"
 #include "stage4-txn/product/locks/lock_waits.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
@@ -28,6 +30,9 @@ struct LockEnvironment {
   // This must be less than the calls that a server or one stream may have. Otherwise the waiting
   // requests could shut out the commit that they wait for.
   size_t waiters_max = 512;
+  // This is the storage of the handlers. If it is null, all locks go through Raft.
+  MemoryLocks* memory = nullptr;
+  Monitor& monitor = Monitor::None();
 };
 
 class PessimisticLocks final : public LockExtension {
@@ -65,6 +70,8 @@ class PessimisticLocks final : public LockExtension {
   void SetOwner(const std::string& key, uint64_t owner) override { waits_->SetOwner(key, owner); }
 
   const LockWaits& waits() const { return *waits_; }
+  // Returns null if no locks are kept in memory.
+  Handovers* handovers() { return handovers_ ? &*handovers_ : nullptr; }
 
  private:
   // Returns the result of check_format. While that is about to change, waits until `deadline`.
@@ -81,6 +88,7 @@ class PessimisticLocks final : public LockExtension {
   const LockEnvironment environment_;
   const Duration started_ = environment_.clock.Now();
   const std::shared_ptr<LockWaits> waits_;
+  std::optional<Handovers> handovers_;
 };
 
 }  // namespace tinykv::txn

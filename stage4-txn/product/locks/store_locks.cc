@@ -25,14 +25,16 @@ StoreLocks::StoreLocks(const StoreParts& parts) : parts_(parts) {
   detecting_ = MakeThreadExecutor({.name = "deadlocks"});
 }
 
-TxnHandlers::MakeLocks StoreLocks::Maker(StatusHandler ask_primary) {
+TxnHandlers::MakeLocks StoreLocks::Maker(StatusHandler ask_primary, MemoryLocks& memory) {
   const size_t calls_max = parts_.config.limits.requests_in_flight;
   LockEnvironment environment = {
       .clock = SystemClock(),
       .ask_primary = std::move(ask_primary),
       .check_format =
           std::bind_front(parts_.check_level, care::kLevelOfLockFields, "a pessimistic lock"),
-      .waiters_max = std::min<size_t>(kBatchedCallsMax, calls_max) / 2};
+      .waiters_max = std::min<size_t>(kBatchedCallsMax, calls_max) / 2,
+      .memory = &memory,
+      .monitor = monitor_};
   if (scheduler_) {
     environment.detect = [this](const lockpb::DetectRequest& request) {
       return ranges::RunOn(*detecting_, [this, &request] { return Detect(request); });
@@ -51,6 +53,11 @@ void StoreLocks::Collect(TxnHandlers& handlers, MetricSink& sink) {
                std::chrono::duration<double>(waits.wait_time()).count());
   sink.Counter("tinykv_txn_deadlocks_total", "Requests for locks that have ended in a deadlock.",
                static_cast<double>(waits.deadlocks()));
+  const MemoryLocks& memory = PessimisticLocks::Of(handlers).handovers()->memory();
+  sink.Counter("tinykv_txn_lock_handovers_total", "Requests that got their locks without Raft.",
+               static_cast<double>(memory.groups()));
+  sink.Gauge("tinykv_txn_locks_in_memory", "Pessimistic locks that are not stored yet.",
+             static_cast<double>(memory.size()));
 }
 
 absl::StatusOr<lockpb::DetectResponse> StoreLocks::Detect(const lockpb::DetectRequest& request) {

@@ -17,8 +17,12 @@ class StoreLocks {
   // `parts` must outlive this object.
   explicit StoreLocks(const StoreParts& parts);
 
-  // Returns the last argument for TxnHandlers. This object must outlive them and their executor.
-  TxnHandlers::MakeLocks Maker(StatusHandler ask_primary);
+  // Returns the last argument for TxnHandlers, whose storage is `memory`. This object must outlive
+  // them and their executor.
+  TxnHandlers::MakeLocks Maker(StatusHandler ask_primary, MemoryLocks& memory);
+
+  // Stops the work in the background.
+  static void Close(TxnHandlers& handlers) { PessimisticLocks::Of(handlers).handovers()->Close(); }
 
   static void Collect(TxnHandlers& handlers, MetricSink& sink);
 

@@ -102,6 +102,7 @@ class SharedKeys final : public Workload {
     absl::Status status = Read(client, txn, is_pessimistic);
     if (status.ok()) status = Write(client, txn);
     running_.erase(Process::Current().name());
+    std::erase_if(owners_, [&](const auto& owner) { return owner.second == *start; });
     if (const Duration time = cluster_.Now() - began_at; time > std::chrono::seconds(6)) {
       cluster_.Log(
           Concat("a transaction took ", time / std::chrono::seconds(1), " s: ", status.ToString()));
@@ -127,9 +128,14 @@ class SharedKeys final : public Workload {
     for (uint64_t reads = random_.Between(1, 3); reads > 0; --reads) {
       const std::string key = AnyKey();
       if (!read.insert(key).second) continue;
+      const bool is_taken = owners_.contains(key);
       TKV_ASSIGN_OR_RETURN(auto value, is_pessimistic ? client.GetForUpdate(key) : client.Get(key));
       txn.steps.push_back({.key = key, .value = std::move(value), .is_for_update = is_pessimistic});
-      if (is_pessimistic) txn.steps.push_back({.kind = StepKind::kLock, .key = key});
+      if (is_pessimistic) {
+        txn.steps.push_back({.kind = StepKind::kLock, .key = key});
+        owners_[key] = txn.start;
+        if (is_taken) cluster_.Note(Feature::kHandover);
+      }
       // The application thinks, and sometimes for longer than a lock lives by itself.
       Rest(cluster_, std::chrono::milliseconds(random_.OneIn(100) ? 5000 : 50));
     }
@@ -228,6 +234,7 @@ class SharedKeys final : public Workload {
   check::Moment moment_ = 0;
   std::deque<RecordedTxn> txns_;
   std::map<std::string, uint64_t> running_;  // the start of the transaction of each client
+  std::map<std::string, uint64_t> owners_;   // the start timestamps, by locked key
 
   Host* historian_ = nullptr;
   bool is_over_ = false;

@@ -1,0 +1,66 @@
+#include "stage4-txn/product/locks/handovers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "common/base/check.h"
+#include "common/base/key_codec.h"
+#include "common/base/status.h"
+#include "stage4-txn/txn/command_runner.h"
+
+namespace tinykv::txn {
+namespace {
+
+constexpr Monitor::Job kStoreLocksJob = {
+    .name = "store_locks",
+    .trouble = "cannot store pessimistic locks, so their transactions may fail",
+    .remedy = "start all stores, and check their disks"};
+
+}  // namespace
+
+bool Handovers::Take(const StorageReader& reader, const std::vector<std::string>& keys,
+                     uint64_t start, const WriteSet& locks) {
+  if (!parts_.waits.IsContended(keys)) return false;
+  kvrpcpb::Context context = reader.context();
+  const uint64_t id = parts_.memory.Hold(context, locks);
+  if (id == 0) return false;
+  Group group = {.id = id, .start = start, .context = std::move(context), .keys = {}};
+  for (const Modify& modify : locks.modifies()) {
+    std::string_view encoded = modify.key;
+    TKV_CHECK(GetEncodedBytes(&encoded, &group.keys.emplace_back()));
+    parts_.waits.SetOwner(group.keys.back(), start);
+  }
+  parts_.executor.PostAfter(kMemoryTime, [link = link_, group = std::move(group)]() mutable {
+    MutexLock lock(link->mutex);
+    if (link->owner == nullptr || !link->owner->memory().Has(group.id)) return;
+    link->owner->background_.Start(link->owner->Store(std::move(group)));
+  });
+  return true;
+}
+
+void Handovers::Close() {
+  MutexLock lock(link_->mutex);
+  link_->owner = nullptr;
+}
+
+asio::awaitable<absl::Status> Handovers::Store(Group group) {
+  const auto decide = [&](const MvccReader& reader) -> absl::StatusOr<WriteSet> {
+    WriteSet writes;
+    for (const std::string& key : group.keys) {
+      TKV_ASSIGN_OR_RETURN(const auto lock, reader.GetLock(key));
+      if (!lock || lock->start != group.start || !lock->is_pessimistic()) continue;
+      writes.Put(ColumnFamily::kLock, EncodeBytes(key), Encode(*lock));
+    }
+    return writes;
+  };
+  CommandRunner runner(parts_.memory, parts_.latches);
+  const absl::Status status = co_await runner.Run(group.context, group.keys, decide);
+  parts_.monitor.Report(kStoreLocksJob, status);
+  const std::vector<std::string> lost = parts_.memory.Drop(group.id);
+  for (const std::string& key : group.keys) {
+    if (std::ranges::count(lost, EncodeBytes(key)) > 0) parts_.waits.ForgetOwner(key, group.start);
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace tinykv::txn
