@@ -1,6 +1,5 @@
 #include "common/base/key_codec.h"
 
-#include <algorithm>
 #include <bit>
 #include <cstring>
 
@@ -12,35 +11,55 @@ static_assert(std::endian::native == std::endian::little, "numbers are swapped")
 constexpr size_t kGroupBytes = 8;
 constexpr uint8_t kMarkerOfFullGroup = 0xff;
 
+size_t EncodedSize(std::string_view bytes) {
+  return (bytes.size() / kGroupBytes + 1) * (kGroupBytes + 1);
+}
+
 }  // namespace
 
 std::string EncodeBytes(std::string_view bytes) {
-  const size_t size = (bytes.size() / kGroupBytes + 1) * (kGroupBytes + 1);
   std::string out;
-  out.reserve(size + sizeof(uint64_t));  // A timestamp often follows.
-  out.resize(size);
-  for (char* group = out.data();; group += kGroupBytes + 1) {
-    const size_t missing = kGroupBytes - bytes.copy(group, kGroupBytes);
-    group[kGroupBytes] = static_cast<char>(kMarkerOfFullGroup - missing);
-    if (missing > 0) return out;
-    bytes.remove_prefix(kGroupBytes);
+  out.reserve(EncodedSize(bytes) + sizeof(uint64_t));  // A timestamp often follows.
+  PutEncodedBytes(&out, bytes);
+  return out;
+}
+
+void PutEncodedBytes(std::string* out, std::string_view bytes) {
+  const size_t begin = out->size();
+  out->resize(begin + EncodedSize(bytes));
+  char* group = out->data() + begin;
+  for (; bytes.size() >= kGroupBytes; bytes.remove_prefix(kGroupBytes), group += kGroupBytes + 1) {
+    std::memcpy(group, bytes.data(), kGroupBytes);
+    group[kGroupBytes] = static_cast<char>(kMarkerOfFullGroup);
   }
+  const size_t missing = kGroupBytes - bytes.copy(group, kGroupBytes);
+  group[kGroupBytes] = static_cast<char>(kMarkerOfFullGroup - missing);
 }
 
 bool GetEncodedBytes(std::string_view* input, std::string* bytes) {
   bytes->clear();
-  bytes->reserve(input->size() / (kGroupBytes + 1) * kGroupBytes);
-  while (input->size() > kGroupBytes) {
-    const std::string_view group = input->substr(0, kGroupBytes);
-    const size_t missing = kMarkerOfFullGroup - static_cast<uint8_t>((*input)[kGroupBytes]);
-    if (missing > kGroupBytes) return false;
-    const std::string_view zeros = group.substr(kGroupBytes - missing);
-    if (std::any_of(zeros.begin(), zeros.end(), [](char c) { return c != '\0'; })) return false;
-    bytes->append(group.substr(0, kGroupBytes - missing));
-    input->remove_prefix(kGroupBytes + 1);
-    if (missing > 0) return true;
+  // Find the last group first, so that the result needs no more memory than its size.
+  size_t last = 0;
+  const auto marker = [&] { return static_cast<uint8_t>((*input)[last + kGroupBytes]); };
+  while (last + kGroupBytes < input->size() && marker() == kMarkerOfFullGroup) {
+    last += kGroupBytes + 1;
   }
-  return false;
+  if (last + kGroupBytes >= input->size()) return false;
+  const size_t missing = kMarkerOfFullGroup - marker();
+  if (missing > kGroupBytes) return false;
+  const size_t rest = kGroupBytes - missing;
+  uint64_t group = 0;
+  std::memcpy(&group, input->data() + last, kGroupBytes);
+  if (group >> (8 * rest) != 0) return false;  // The padding must consist of zeros.
+  const size_t full_groups = last / (kGroupBytes + 1);
+  bytes->resize(full_groups * kGroupBytes + rest);
+  for (size_t i = 0; i < full_groups; ++i) {
+    std::memcpy(bytes->data() + i * kGroupBytes, input->data() + i * (kGroupBytes + 1),
+                kGroupBytes);
+  }
+  std::memcpy(bytes->data() + full_groups * kGroupBytes, &group, rest);
+  input->remove_prefix(last + kGroupBytes + 1);
+  return true;
 }
 
 void PutOrdered64(std::string* out, uint64_t value) {

@@ -15,6 +15,8 @@
 namespace tinykv {
 
 std::string EncodeBytes(std::string_view bytes);
+// Appends the same bytes to `out`.
+void PutEncodedBytes(std::string* out, std::string_view bytes);
 
 // The Get functions remove an encoded value from the beginning of `input`. They return false if
 // `input` begins with something else. `input` is then unspecified.

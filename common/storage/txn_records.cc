@@ -60,7 +60,7 @@ bool GetShortValue(std::string_view input, std::optional<std::string>* value) {
   input.remove_prefix(1);
   std::string_view bytes;
   if (!GetLengthPrefixed(&input, &bytes) || !input.empty()) return false;
-  *value = std::string(bytes);
+  value->emplace(bytes);
   return true;
 }
 

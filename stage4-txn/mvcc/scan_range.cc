@@ -1,4 +1,5 @@
 // This file has the functions around the scanners: bounds, seeks, and the size of a result.
+#include <algorithm>
 #include <utility>
 
 #include "common/base/key_codec.h"
@@ -10,10 +11,12 @@ namespace {
 
 // In a table, a seek takes as long as 80 steps, and in a memtable as 15.
 constexpr int kStepsMax = 32;
+constexpr size_t kReservedPairsMax = 1024;
 
 template <typename Scanner>
 absl::StatusOr<std::vector<Pair>> ReadAll(Scanner scanner, size_t limit) {
   std::vector<Pair> pairs;
+  pairs.reserve(std::min(limit, kReservedPairsMax));
   size_t bytes = 0;
   while (pairs.size() < limit) {
     TKV_ASSIGN_OR_RETURN(std::optional<Pair> pair, scanner.Next());
@@ -34,7 +37,11 @@ IterateOptions BoundsOf(const KeyRange& range) {
 }
 
 void SkipTo(StorageIterator& iterator, const VersionKey& target) {
-  const std::string key = Encode(target);
+  // A scan calls this for each key, so it reuses the memory.
+  thread_local std::string key;
+  key.clear();
+  PutEncodedBytes(&key, target.key);
+  PutDescending64(&key, target.timestamp);
   for (int step = 0; step < kStepsMax; ++step) {
     if (!iterator.Valid() || iterator.key() >= key) return;
     iterator.Next();

@@ -13,7 +13,7 @@
 namespace tinykv {
 namespace {
 
-constexpr uint32_t kPagePairsMax = 512;
+constexpr uint32_t kPagePairsMax = 1024;
 
 // Returns the first key after `key`.
 std::string After(const std::string& key) { return key + '\0'; }
@@ -127,7 +127,11 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadRange(Range range)
       if (!is_last) (range.is_reverse ? part.start : part.end) = next;
       AddWrites(part, page);
     }
-    std::move(page.begin(), page.end(), std::back_inserter(found));
+    if (found.empty()) {
+      found = std::move(page);
+    } else {
+      found.insert(found.end(), std::move_iterator(page.begin()), std::move_iterator(page.end()));
+    }
     if (is_last) break;
     (range.is_reverse ? range.end : range.start) = std::move(next);
   }
@@ -153,6 +157,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
     absl::Status result = response.status();
     if (response.ok()) {
       Page page;
+      page.reserve(response->pairs_size());
       LockQuota quota;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (pair.has_error()) {
