@@ -9,6 +9,7 @@
 //   Read(bytes, add)     calls add(id, method, request) for each request of a batch, or fails
 //   CanAnswer(status)    returns false if this result of a call must end the stream
 //   Add(answer, batch)   adds a BatchAnswer to the Responses
+// If no call keeps a thread busy for long, it may also have the constant kHasShortCalls.
 //
 // Thread-safety: safe.
 #pragma once
@@ -56,17 +57,22 @@ class BatchStream final : public Rpc::StreamReactor {
     Calls calls;
     const absl::Status parsed = ok ? ParseCalls(calls) : absl::OkStatus();
     Steps steps;
+    bool reads_later = false;
     {
       MutexLock lock(mutex_);
-      is_reading_ = false;
       if (!end_ && (!ok || !parsed.ok())) end_ = ToGrpc(parsed);
       if (end_) calls.clear();
       calls_ += calls.size();
+      // In gRPC 1.51, a read before the response would send a window update of its own.
+      is_reading_ = reads_later = calls.size() == 1 && requires { Protocol::kHasShortCalls; };
       steps = NextSteps();
     }
     Take(steps);  // Another thread can start the next batch meanwhile.
-    const Burst burst;
-    for (std::unique_ptr<Call>& call : calls) call.release()->Start();
+    {
+      const Burst burst;
+      for (std::unique_ptr<Call>& call : calls) call.release()->Start();
+    }
+    if (reads_later) ReadOn();
   }
 
   void OnWriteDone(bool ok) override {
@@ -99,6 +105,16 @@ class BatchStream final : public Rpc::StreamReactor {
     bool writes = false;
     std::optional<grpc::Status> end = std::nullopt;
   };
+
+  void ReadOn() {
+    Steps steps;
+    {
+      MutexLock lock(mutex_);
+      is_reading_ = false;
+      steps = NextSteps();
+    }
+    Take(steps);
+  }
 
   absl::Status ParseCalls(Calls& calls) {
     const auto add = [&](uint64_t id, int method, std::string_view request) {

@@ -10,8 +10,11 @@
 namespace tinykv {
 namespace {
 
+constexpr uint64_t kPingId = 0;
 // A larger request gains little from a batch, and would delay the others.
 constexpr size_t kBatchedRequestBytesMax = 16 << 10;
+// A read of many keys takes long, and its response may be large.
+constexpr size_t kBatchedKeysBytesMax = 1 << 10;
 // The store can work on these calls while the client makes the next ones.
 constexpr int kCallsOfFullBatch = 64;
 // An open stream needs a timer, and keeps the store from closing an idle connection.
@@ -23,7 +26,7 @@ CallStream::CallStream(tinykvpb::TinyKv::Stub& stub, const Clock& clock)
     : clock_(clock), last_use_(clock.Now()) {
   stub.async()->BatchCalls(&context_, this);
   AddHold();  // Writes also start outside of gRPC's callbacks.
-  AddPart({.id = 0, .code = kvextpb::CallBatch::Ping}, writing_);
+  AddPart({.id = kPingId, .code = kvextpb::CallBatch::Ping}, writing_);
   Write();
   StartRead(&received_);
   StartCall();
@@ -31,15 +34,18 @@ CallStream::CallStream(tinykvpb::TinyKv::Stub& stub, const Clock& clock)
 
 CallStream::~CallStream() {
   context_.TryCancel();
+  Read();  // Its failure ends the stream.
   MutexLock lock(mutex_);
   while (state_ != State::kEnded) ended_.Wait(mutex_);
 }
 
 CallStream::Added CallStream::Add(kvextpb::CallBatch::Method method, Shortcuts::Call& call) {
   const size_t size = call.request.ByteSizeLong();
-  if (size > kBatchedRequestBytesMax) return Added::kNo;
+  const bool reads_keys = method == kvextpb::CallBatch::KvBatchGet;
+  if (size > (reads_keys ? kBatchedKeysBytesMax : kBatchedRequestBytesMax)) return Added::kNo;
   MutexLock lock(mutex_);
-  if (state_ != State::kOpen || waiting_.size() >= kCallBatchCallsMax ||
+  if (state_ != State::kOpen || (reads_keys && method > last_method_) ||
+      waiting_.size() >= kCallBatchCallsMax ||
       next_.bodies().size() > kCallBatchRequestBytesMax / 2) {
     return Added::kNo;
   }
@@ -76,17 +82,23 @@ bool CallStream::Tick() {
     cancels = state_ >= State::kClosing && (waiting_.empty() || has_unsent);
   }
   if (cancels) context_.TryCancel();
+  Read();
   for (auto& [id, call] : late) call.done({grpc::DEADLINE_EXCEEDED, ""});
   return true;
 }
 
-void CallStream::OnWriteDone(bool ok) { Continue(&CallStream::is_writing_, ok); }
+void CallStream::OnWriteDone(bool ok) {
+  if (ok) Read();
+  Continue(&CallStream::is_writing_, ok);
+}
 
 void CallStream::OnReadDone(bool ok) {
-  if (!ok) return Continue(nullptr, false);
-  const kvextpb::CallBatch batch = std::move(received_);
-  StartRead(&received_);  // Another thread can deliver the next batch meanwhile.
-  if (!Deliver(batch).ok()) context_.TryCancel();
+  if (ok) {
+    const kvextpb::CallBatch batch = std::move(received_);
+    if (Deliver(batch).ok()) return;
+    context_.TryCancel();
+  }
+  Continue(&CallStream::is_reading_, false);
 }
 
 void CallStream::OnDone(const grpc::Status& status) {
@@ -108,15 +120,21 @@ absl::Status CallStream::Deliver(const kvextpb::CallBatch& batch) {
   TKV_ASSIGN_OR_RETURN(const std::vector<BatchPart> parts, PartsOf(batch));
   std::vector<std::pair<BatchPart, Waiting>> answered;
   answered.reserve(parts.size());
+  bool reads = false;
   {
     MutexLock lock(mutex_);
     state_ = std::max(state_, State::kOpen);
     for (const BatchPart& part : parts) {
-      if (auto call = waiting_.extract(part.id)) {
+      if (part.id == kPingId && part.code == grpc::OK && part.body.size() == 1) {
+        last_method_ = static_cast<uint8_t>(part.body[0]);
+      } else if (auto call = waiting_.extract(part.id)) {
         answered.emplace_back(part, std::move(call.mapped()));
       }
     }
+    // If the stream is broken, the failure of this read releases it.
+    reads = is_reading_ = !waiting_.empty() || state_ > State::kOpen;
   }
+  if (reads) StartRead(&received_);  // Another thread can deliver the next batch meanwhile.
   const Burst burst;
   for (auto& [part, call] : answered) {
     if (part.code > grpc::OK && part.code <= grpc::UNAUTHENTICATED) {
@@ -136,14 +154,22 @@ void CallStream::Continue(bool CallStream::*busy, bool ok) {
   bool releases = false;
   {
     MutexLock lock(mutex_);
-    if (busy != nullptr) this->*busy = false;
+    this->*busy = false;
     if (!ok) state_ = std::max(state_, State::kBroken);
     writes = TakeBatch();
-    releases = state_ == State::kBroken && !is_writing_ && !is_deferred_;
+    releases = state_ == State::kBroken && !is_writing_ && !is_deferred_ && !is_reading_;
     if (releases) state_ = State::kReleased;
   }
   if (writes) Write();
   if (releases) RemoveHold();
+}
+
+void CallStream::Read() {
+  {
+    MutexLock lock(mutex_);
+    if (state_ >= State::kBroken || std::exchange(is_reading_, true)) return;
+  }
+  StartRead(&received_);
 }
 
 bool CallStream::TakeBatch() {

@@ -6,6 +6,9 @@
 // The stream takes calls only after the store has answered a ping. So a store that is old, down or
 // refuses this client gets single rpcs, whose errors say exactly what has happened.
 //
+// gRPC 1.51 sends a window update for each read that follows a message without a write in between.
+// So a stream without calls reads again only after its next write, or at its next tick.
+//
 // Thread-safety: safe.
 #pragma once
 
@@ -55,9 +58,10 @@ class CallStream final : public grpc::ClientBidiReactor<kvextpb::CallBatch, kvex
 
   // Ends the calls that `batch` answers.
   absl::Status Deliver(const kvextpb::CallBatch& batch);
-  // Clears the member `busy`, unless it is null. Then starts the next write, or lets a broken
-  // stream end.
+  // Clears the member `busy`. Then starts the next write, or lets a broken stream end.
   void Continue(bool CallStream::*busy, bool ok);
+  // Starts a read, unless one is running or the stream is broken.
+  void Read();
   // Moves the next batch to `writing_`, if it can be written now.
   bool TakeBatch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -70,7 +74,9 @@ class CallStream final : public grpc::ClientBidiReactor<kvextpb::CallBatch, kvex
   CondVar ended_;
   State state_ ABSL_GUARDED_BY(mutex_) = State::kOpening;
   bool is_writing_ ABSL_GUARDED_BY(mutex_) = true;
+  bool is_reading_ ABSL_GUARDED_BY(mutex_) = true;
   bool is_deferred_ ABSL_GUARDED_BY(mutex_) = false;  // The next write waits for a Burst.
+  int last_method_ ABSL_GUARDED_BY(mutex_) = kvextpb::CallBatch::KvCommit;  // that the store knows
   uint64_t last_id_ ABSL_GUARDED_BY(mutex_) = 0;
   Duration last_use_ ABSL_GUARDED_BY(mutex_);
   std::string scratch_ ABSL_GUARDED_BY(mutex_);

@@ -26,6 +26,7 @@ std::optional<kvextpb::CallBatch::Method> BatchMethodOf(const google::protobuf::
   using Batch = kvextpb::CallBatch;
   static const std::pair<const google::protobuf::Descriptor*, Batch::Method> kMethods[] = {
       {kvrpcpb::GetRequest::descriptor(), Batch::KvGet},
+      {kvrpcpb::BatchGetRequest::descriptor(), Batch::KvBatchGet},
       {kvrpcpb::PrewriteRequest::descriptor(), Batch::KvPrewrite},
       {kvrpcpb::CommitRequest::descriptor(), Batch::KvCommit},
       {kvrpcpb::RawGetRequest::descriptor(), Batch::RawGet},

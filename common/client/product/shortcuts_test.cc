@@ -128,6 +128,20 @@ TEST_F(ShortcutsTest, AnErrorEndsOnlyItsCall) {
   EXPECT_EQ(Send("").Wait(), grpc::OK);  // Both messages are empty.
 }
 
+TEST_F(ShortcutsTest, OnlyAReadOfFewKeysIsBatched) {
+  Open();
+  EXPECT_EQ(Send("k", hours(1), CallBatch::KvBatchGet).Wait(), grpc::UNIMPLEMENTED);
+  StreamedGet& many = gets_.emplace_back(std::string(2000, 'k'));
+  EXPECT_FALSE(Offer(*stream_, many, hours(1), CallBatch::KvBatchGet));
+}
+
+TEST_F(ShortcutsTest, AStreamWithoutCallsNoticesItsEndAtATick) {
+  Open();
+  server_.Shutdown(Duration::zero());
+  while (stream_->Tick()) std::this_thread::yield();
+  EXPECT_FALSE(Offer(*stream_, gets_.emplace_back("k")));
+}
+
 TEST_F(ShortcutsTest, ATimeoutEndsTheCallAndThenTheStream) {
   Open();
   StreamedGet& late = Send("hold", std::chrono::seconds(1));

@@ -11,6 +11,7 @@ namespace {
 
 struct CallBatches {
   using Responses = kvextpb::CallBatch;
+  static constexpr bool kHasShortCalls = true;
 
   static absl::Status Read(grpc::ByteBuffer& bytes, const auto& add) {
     if (bytes.Length() > kCallBatchRequestBytesMax) {
@@ -32,7 +33,10 @@ struct CallBatches {
     grpc::Slice whole;  // SerializeMessage() writes one piece.
     if (!answer.status.ok()) {
       AddPart({answer.id, answer.status.error_code(), answer.status.error_message()}, batch);
-    } else if (answer.response.TrySingleSlice(&whole).ok() || answer.method == Responses::Ping) {
+    } else if (answer.method == Responses::Ping) {
+      constexpr char kLastMethod = Responses::Method_MAX;
+      AddPart({answer.id, grpc::OK, std::string_view(&kLastMethod, 1)}, batch);
+    } else if (answer.response.TrySingleSlice(&whole).ok()) {
       const std::string_view body(reinterpret_cast<const char*>(whole.begin()), whole.size());
       AddPart({answer.id, grpc::OK, body}, batch);
     } else {
