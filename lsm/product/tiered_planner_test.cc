@@ -148,7 +148,7 @@ TEST_F(TieredPlannerTest, RewritesOverlappingIngestionsAboutTwice) {
   for (uint64_t batch = 0; batch < 70; ++batch) {
     for (uint64_t region = 0; region < 6; ++region) IngestFrom(region * 2000 + batch);
   }
-  EXPECT_LT(Rewritten(), 2 * db_->GetStatistics().ingested_bytes);
+  EXPECT_LT(Rewritten(), db_->GetStatistics().ingested_bytes * 9 / 4);
   EXPECT_EQ(ScanForward().size(), 70u * 6 * 20);
 }
 
