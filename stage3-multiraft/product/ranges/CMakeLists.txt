@@ -8,4 +8,7 @@ tinykv_library(stage3_ranges
   SOURCES history_service.cc placement_service.cc split_region.cc store_calls.cc
   DEPENDS stage3_caller stage3_history stage3_region_changes stage3_tikv
   SPEED cold)
-tinykv_test(stage3_history_test SOURCES deleted_ranges_test.cc holds_test.cc DEPENDS stage3_history LABELS stage3)
+tinykv_test(stage3_history_test
+  SOURCES cluster_caller_test.cc deleted_ranges_test.cc holds_test.cc
+  DEPENDS common_server stage3_caller stage3_history
+  LABELS stage3)

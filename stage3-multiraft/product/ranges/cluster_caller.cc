@@ -16,6 +16,17 @@ using Rpcs = SchedulerConnection::Rpcs;
 // A member that hangs must not hold up a call for much longer than an election takes.
 constexpr Duration kFirstAttemptTimeout = std::chrono::seconds(2);
 constexpr Duration kLeaderSearchTimeout = 3 * kFirstAttemptTimeout;
+constexpr Duration kOpenCheckInterval = std::chrono::seconds(1);
+
+// Cancels a running call once `check_open` fails. A stopping server waits for its handlers.
+void CancelWhenClosed(Executor& timers, std::function<absl::Status()> check_open,
+                      const std::weak_ptr<grpc::ClientContext>& call) {
+  timers.PostAfter(kOpenCheckInterval, [&timers, check = std::move(check_open), call] {
+    const std::shared_ptr<grpc::ClientContext> context = call.lock();
+    if (context == nullptr) return;
+    check().ok() ? CancelWhenClosed(timers, check, call) : context->TryCancel();
+  });
+}
 
 ClientOptions ForScheduler(ClientOptions options, Executor& timers) {
   options.deadline = std::min(options.deadline, kLeaderSearchTimeout);
@@ -36,16 +47,18 @@ asio::awaitable<absl::Status> ClusterCaller::Send(std::string address, std::stri
   using Done = absl::AnyInvocable<void(grpc::Status)>;
   TKV_CO_RETURN_IF_ERROR(CheckStoreAddress(address));
   grpc::TemplatedGenericStub<Message, Message> stub(ChannelTo(address));
-  grpc::ClientContext context;
+  const auto context = std::make_shared<grpc::ClientContext>();
   const Duration now = SystemClock().Now();
   timeout = std::min(timeout, EndOfCall(options_, now) - now);
-  SetDeadline(context, timeout);
+  SetDeadline(*context, timeout);
+  if (check_open_) CancelWhenClosed(*timers_, check_open_, context);
   const grpc::Status status = co_await AwaitCallback<grpc::Status>([&](Done done) {
     // gRPC needs a function that can be copied.
     const auto shared = std::make_shared<Done>(std::move(done));
-    stub.UnaryCall(&context, path, grpc::StubOptions(), &request, &response,
+    stub.UnaryCall(context.get(), path, grpc::StubOptions(), &request, &response,
                    [shared](grpc::Status result) { (*shared)(std::move(result)); });
   });
+  if (!status.ok() && check_open_) TKV_CO_RETURN_IF_ERROR(check_open_());
   const Attempt attempt = {.address = address, .timeout = timeout};
   co_return StatusOfAttempt(attempt, status, nullptr);
 }

@@ -32,7 +32,7 @@ class ClusterCaller {
   };
 
   // `options.address` names the scheduler or a store. If it is malformed, all calls fail.
-  // An error of `check_open`, which may be null, ends the attempts of AtLeaderOf().
+  // An error of `check_open`, which may be null, ends all calls and their attempts.
   explicit ClusterCaller(const ClientOptions& options,
                          std::function<absl::Status()> check_open = nullptr);
 
