@@ -20,6 +20,12 @@ template <typename T>
 void AppendPart(std::string* out, T part) {
   out->append(std::to_string(part));
 }
+// Without this, a value of a protobuf enum would become a character.
+template <typename T>
+  requires(std::is_enum_v<T>)
+void AppendPart(std::string* out, T part) {
+  out->append(std::to_string(static_cast<std::underlying_type_t<T>>(part)));
+}
 }  // namespace internal
 
 // Concatenates strings, characters and numbers. Example: Concat("region ", id, " moved").

@@ -8,6 +8,11 @@
 namespace tinykv {
 namespace {
 
+TEST(Concat, PrintsAnEnumAsItsNumber) {
+  enum Command { kSplit = 10 };
+  EXPECT_EQ(Concat("command ", kSplit), "command 10");
+}
+
 TEST(Concat, TakesStringsCharactersAndNumbers) {
   EXPECT_EQ(Concat("a", std::string("b"), std::string_view("c"), 'd', -1, uint64_t{18}),
             "abcd-118");
