@@ -33,6 +33,10 @@ CallStream::CallStream(tinykvpb::TinyKv::Stub& stub, const Clock& clock)
 }
 
 CallStream::~CallStream() {
+  {
+    MutexLock lock(mutex_);
+    state_ = std::max(state_, State::kClosing);  // From now on, each read is followed by another.
+  }
   context_.TryCancel();
   Read();  // Its failure ends the stream.
   MutexLock lock(mutex_);
