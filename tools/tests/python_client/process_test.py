@@ -87,12 +87,14 @@ for number in itertools.count():
         break
     except KeyboardInterrupt:
         pass
-print(number)
+db.close()
+print(number, len(os.listdir("/proc/self/fd")))
 """
     program = start(code, address)
     output, errors = program.communicate(timeout=100)
     assert program.returncode == 0, errors
-    assert int(output) > 20
+    interrupts, descriptors = map(int, output.split())
+    assert descriptors < 20 < interrupts
     assert locked_keys(address) == []
 
 

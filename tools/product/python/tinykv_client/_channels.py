@@ -116,7 +116,7 @@ class Channels:
     The calls raise Failure, or ClosedError if nothing was sent. Thread-safety: safe.
 
     A signal handler runs in the main thread. If it raises inside of grpcio, this thread may keep
-    the lock of a channel forever. So it has channels of its own, and gives them up then.
+    the lock of a channel forever. It can take that lock again, so it has channels of its own.
     """
 
     def __init__(self, tls: Tls | None, token: str | None) -> None:
@@ -127,6 +127,7 @@ class Channels:
         self._lock = threading.Lock()
         self._channels: dict[_Line, grpc.Channel] = {}
         self._stubs: dict[tuple[_Line, str], Any] = {}
+        self._interrupted: set[_Line] = set()
         self.is_closed = False
 
     def call(self, address: str, path: str, body: bytes, timeout: float) -> bytes:
@@ -135,8 +136,8 @@ class Channels:
             response: bytes = self._stub(address, path)(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
-        except BaseException as error:
-            self._give_up(address, error)
+        except BaseException:
+            self._note_interrupt(address)
             raise
         return response
 
@@ -146,8 +147,10 @@ class Channels:
             yield from self._stub(address, path, is_stream=True)(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
-        except BaseException as error:
-            self._give_up(address, error)
+        except GeneratorExit:
+            raise
+        except BaseException:
+            self._note_interrupt(address)
             raise
 
     def start(
@@ -168,8 +171,8 @@ class Channels:
             call = self._stub(address, path).future(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
-        except BaseException as error:
-            self._give_up(address, error)
+        except BaseException:
+            self._give_up(address)
             raise
         call.add_done_callback(finish)
 
@@ -177,18 +180,22 @@ class Channels:
         with self._lock:
             self.is_closed = True
             channels, self._channels, self._stubs = self._channels, {}, {}
-        for channel in channels.values():
-            channel.close()
+        for line, channel in channels.items():
+            if line not in self._interrupted or line == _line_to(line[0]):
+                channel.close()
 
     def _failure(self, address: str, error: Exception) -> Failure:
         if isinstance(error, grpc.RpcError):
             return Failure(address, error.code(), error.details() or "")
         return Failure(address, Code.CANCELLED, str(error))  # Another thread closed the channel.
 
-    def _give_up(self, address: str, error: BaseException) -> None:
-        """Forgets the channel of an interrupted call. To close it, a thread would need its lock."""
-        line = _line_to(address)
-        if line[1] and not isinstance(error, GeneratorExit):
+    def _note_interrupt(self, address: str) -> None:
+        if (line := _line_to(address))[1]:
+            self._interrupted.add(line)
+
+    def _give_up(self, address: str) -> None:
+        """Forgets the main thread's channel, because gRPC's thread for futures needs its lock."""
+        if (line := _line_to(address))[1]:
             with self._lock:
                 self._channels.pop(line, None)
                 self._stubs = {key: stub for key, stub in self._stubs.items() if key[0] != line}
