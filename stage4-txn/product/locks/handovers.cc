@@ -1,11 +1,13 @@
 #include "stage4-txn/product/locks/handovers.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "common/base/check.h"
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/storage/region_error.h"
 #include "stage4-txn/txn/command_runner.h"
 
 namespace tinykv::txn {
@@ -15,6 +17,18 @@ constexpr Monitor::Job kStoreLocksJob = {
     .name = "store_locks",
     .trouble = "cannot store pessimistic locks, so their transactions may fail",
     .remedy = "start all stores, and check their disks"};
+
+// If `status` says that the region of `context` has another epoch, sets it and returns true.
+bool FollowSplit(const absl::Status& status, kvrpcpb::Context& context) {
+  const std::optional<errorpb::Error> error = RegionErrorOf(status);
+  if (!error) return false;
+  for (const metapb::Region& region : error->epoch_not_match().current_regions()) {
+    if (region.id() != context.region_id()) continue;
+    *context.mutable_region_epoch() = region.region_epoch();
+    return true;
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -54,7 +68,10 @@ asio::awaitable<absl::Status> Handovers::Store(Group group) {
     return writes;
   };
   CommandRunner runner(parts_.memory, parts_.latches);
-  const absl::Status status = co_await runner.Run(group.context, group.keys, decide);
+  absl::Status status = co_await runner.Run(group.context, group.keys, decide);
+  if (FollowSplit(status, group.context)) {
+    status = co_await runner.Run(group.context, group.keys, decide);
+  }
   parts_.monitor.Report(kStoreLocksJob, status);
   const std::vector<std::string> lost = parts_.memory.Drop(group.id);
   for (const std::string& key : group.keys) {

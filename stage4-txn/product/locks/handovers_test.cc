@@ -58,6 +58,20 @@ TEST_F(Handover, IsStoredSoonAndThenSurvivesAnElection) {
   EXPECT_TRUE(IsLockedBy20());
 }
 
+TEST_F(Handover, IsStoredAfterASplitThatLeavesItsKeyInTheRegion) {
+  HandOver();
+  errorpb::Error split;
+  split.mutable_epoch_not_match()->add_current_regions()->mutable_region_epoch()->set_version(2);
+  storage_.SetPause([&](auto, const kvrpcpb::Context& context) {
+    using Call = grading::ModelStorage::Call;
+    const bool is_stale = context.region_epoch().version() != 2;
+    storage_.Fail(is_stale ? Call::kReader : Call::kIterator, RegionErrorStatus(split), 1000);
+    return SleepFor(executor_, Duration(0));
+  });
+  Pass(101);
+  EXPECT_EQ(storage_.seen().writes.size(), writes_ + 1);
+}
+
 TEST_F(Handover, DoesNotComeBackAfterAnotherLeader) {
   HandOver();
   storage_.ChangeLeaderTwice();
