@@ -22,7 +22,7 @@ void AppendPart(std::string* out, T part) {
 }
 // Without this, a value of a protobuf enum would become a character.
 template <typename T>
-  requires(std::is_enum_v<T>)
+  requires(std::is_enum_v<T> && sizeof(T) > 1)
 void AppendPart(std::string* out, T part) {
   out->append(std::to_string(static_cast<std::underlying_type_t<T>>(part)));
 }
