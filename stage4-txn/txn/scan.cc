@@ -29,7 +29,6 @@ absl::StatusOr<kvrpcpb::ScanResponse> Scan(StorageReader& reader,
                            range, {.limit = limit, .is_reverse = request.reverse()},
                            [&](const LockedKey& locked) { return BlocksRead(locked, timestamp); }));
   kvrpcpb::ScanResponse response;
-  response.mutable_pairs()->Reserve(static_cast<int>(pairs.size()));
   auto pair = pairs.begin();
   auto lock = locks.begin();
   const auto is_pair_next = [&] {
