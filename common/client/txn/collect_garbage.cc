@@ -1,5 +1,6 @@
 #include "common/client/txn/collect_garbage.h"
 
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -10,6 +11,7 @@ namespace tinykv {
 namespace {
 
 constexpr uint32_t kLocksPerRequest = 256;
+constexpr Duration kLongSearch = std::chrono::seconds(1);
 
 // Removes the lock. If its transaction has not ended, rolls it back, whatever the ttl is.
 asio::awaitable<absl::Status> Remove(Services& services, kvrpcpb::LockInfo lock) {
@@ -56,15 +58,31 @@ asio::awaitable<absl::Status> RemoveLocks(Services& services, uint64_t safe_poin
   co_return absl::OkStatus();
 }
 
+// Before its first deletion, a store searches all regions for locks. This takes about as long as
+// our own search, which is `search_time`. In a large cluster, that exceeds the deadline of a call.
+asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> DeleteInRegion(Services& services,
+                                                                    kvrpcpb::GCRequest request,
+                                                                    Duration search_time,
+                                                                    const std::stop_token& stop) {
+  const Duration end = services.clock.Now() + 2 * search_time;
+  const KeySpan start(request.start_key());
+  while (true) {
+    TKV_CO_RETURN_IF_ERROR(CheckRunning(stop));
+    const bool is_last = services.clock.Now() >= end;
+    auto response = co_await services.cluster.Call(start, request);
+    if (response.ok() || is_last || search_time < kLongSearch) co_return response;
+    RetrySchedule schedule = services.NewSchedule();
+    TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(response.status(), schedule));
+  }
+}
+
 asio::awaitable<absl::Status> DeleteVersions(Services& services, uint64_t safe_point,
-                                             const std::stop_token& stop) {
+                                             Duration search_time, const std::stop_token& stop) {
   kvrpcpb::GCRequest request;
   request.set_safe_point(safe_point);
   do {
-    TKV_CO_RETURN_IF_ERROR(CheckRunning(stop));
-    const KeySpan start(request.start_key());
     TKV_CO_ASSIGN_OR_RETURN(const kvrpcpb::GCResponse response,
-                            co_await services.cluster.Call(start, request));
+                            co_await DeleteInRegion(services, request, search_time, stop));
     if (response.has_error()) co_return StatusOf(response.error());
     request.set_start_key(response.next_key());
     request.set_start_version(response.next_version());
@@ -88,8 +106,9 @@ asio::awaitable<absl::Status> CollectGarbage(Services& services, uint64_t wanted
   if (safe_point == before && safe_point < wanted) co_return absl::OkStatus();  // It is held.
   // Only the records at the primary key say whether a lock must be committed. So remove all locks
   // of the cluster before the first record.
+  const Duration began = services.clock.Now();
   TKV_CO_RETURN_IF_ERROR(co_await RemoveLocks(services, safe_point, stop));
-  co_return co_await DeleteVersions(services, safe_point, stop);
+  co_return co_await DeleteVersions(services, safe_point, services.clock.Now() - began, stop);
 }
 
 }  // namespace tinykv
