@@ -111,6 +111,15 @@ class WatchedWorld {
   size_t during_writes_ = 0;
 };
 
+std::string LinesOf(const std::vector<Change>& changes) {
+  std::string lines;
+  for (const Change& change : changes) {
+    lines += Concat(change.timestamp, ' ', change.key, ' ',
+                    change.value ? Quote(*change.value, SIZE_MAX) : "deleted", '\n');
+  }
+  return lines;
+}
+
 TEST(ChangeStream, ReturnsEachChangeOnceAndInOrderDespiteFaults) {
   constexpr uint64_t kSeeds = 500;
   size_t during_writes = 0;
@@ -119,7 +128,7 @@ TEST(ChangeStream, ReturnsEachChangeOnceAndInOrderDespiteFaults) {
     const std::string start = seed % 2 == 0 ? "" : "b";
     const std::string end = seed % 3 == 0 ? "dc" : "";
     const std::vector<Change> received = world.Run(start, end);
-    ASSERT_TRUE(received == world.Committed(start, end)) << "seed " << seed;
+    ASSERT_EQ(LinesOf(received), LinesOf(world.Committed(start, end))) << "seed " << seed;
     during_writes += world.during_writes();
   }
   EXPECT_GT(during_writes, kSeeds * 5);

@@ -35,7 +35,8 @@ void SimRegions::SplitOrMerge(const std::string& key) {
     Region& left = std::prev(found)->second;
     if (left.leader.store_id() != found->second.leader.store_id()) return;
     left.region.set_end_key(region.end_key());
-    left.term = std::max(left.term, found->second.term);
+    // A real merge makes a new region, so no region gains keys within a term.
+    left.term = std::max(left.term, found->second.term) + 1;
     Renew(left.region);
     regions_.erase(found);
     return;
