@@ -88,7 +88,7 @@ class Run {
   void KeepAbandonedCommit(Pairs& data) {
     const Pairs written = {{"a/abandoned", "first"}, {"z/abandoned", "last"}};
     Reach("keep an abandoned async commit", [&]() -> absl::Status {
-      const absl::Status committed = AbandonAsyncCommit(cluster_, {written.begin(), written.end()});
+      absl::Status committed = AbandonAsyncCommit(cluster_, {written.begin(), written.end()});
       Thread::Sleep(std::chrono::seconds(2));
       TKV_RETURN_IF_ERROR(RunCtl(cluster_, "gc run --before 1s"));
       return committed;

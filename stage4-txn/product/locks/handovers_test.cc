@@ -7,8 +7,8 @@ namespace {
 
 class Handover : public LocksTest {
  protected:
-  Handover() { store_ = NewStore(&memory_); }
-  ~Handover() override { store_.reset(); }
+  void SetUp() override { store_ = NewStore(&memory_); }
+  void TearDown() override { store_.reset(); }
 
   // Transaction 20 waits for key "a", and gets it from transaction 10.
   void HandOver() {

@@ -20,8 +20,9 @@ constexpr size_t kKeptKeysMax = 64;
 bool LockWaits::IsContended(const KeyList& keys) const {
   if (IsIdle()) return false;
   MutexLock lock(mutex_);
-  const Queues& queues = queues_;
-  return std::ranges::any_of(keys, [&](const std::string& key) { return queues.contains(key); });
+  size_t contended = 0;
+  for (const std::string& key : keys) contended += queues_.count(key);
+  return contended > 0;
 }
 
 bool LockWaits::MustYield(const std::string& key, uint64_t start) const {
