@@ -43,7 +43,7 @@ Committer::Committer(Services& services, const Transaction& txn)
 asio::awaitable<absl::Status> Committer::Prewrite() {
   if (is_prewritten_) co_return absl::OkStatus();
   prewrite_began_ = services_.clock.Now();
-  if (!is_at_once_) KeepAlive();
+  StartTimer();
   co_return co_await ForBatches(keys_,
                                 [this](Keys keys) { return PrewriteBatch(std::move(keys)); });
 }
@@ -172,12 +172,9 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
     mutation.set_key(std::move(key));
     mutation.set_value(write.value);
   }
-  if (std::cmp_less(request.mutations_size(), keys_.size())) KeepAlive();
   while (!has_failed_) {
-    auto answer = co_await services_.cluster.Call(span, request);
-    // A one-phase commit leaves no lock, so it needs no timer.
-    if (!answer.ok() || answer->commit_version() == 0) KeepAlive();
-    TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::PrewriteResponse response, std::move(answer));
+    TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::PrewriteResponse response,
+                            co_await services_.cluster.Call(span, request));
     if (response.commit_version() != 0) committed_at_ = response.commit_version();
     if (response.errors().empty()) co_return absl::OkStatus();
     const absl::Status result = co_await SettleAll(std::move(*response.mutable_errors()));
@@ -218,15 +215,9 @@ bool Committer::MayWaitFor(const kvrpcpb::LockInfo& lock) const {
          services_.clock.Now() - prewrite_began_ < services_.options.lock_wait_max;
 }
 
-void Committer::KeepAlive() {
-  if (is_kept_alive_.exchange(true)) return;
-  StartTimer(services_.clock.Now() - prewrite_began_);
-}
-
-void Committer::StartTimer(Duration elapsed) {
-  const Duration delay = std::max(services_.options.lock_ttl / 2 - elapsed, Duration::zero());
+void Committer::StartTimer() {
   // Most transactions have ended before.
-  services_.executor.PostAfter(delay, [weak = weak_from_this()] {
+  services_.executor.PostAfter(services_.options.lock_ttl / 2, [weak = weak_from_this()] {
     if (auto self = weak.lock()) self->services_.background.Start(HeartBeat(self));
   });
 }

@@ -103,10 +103,7 @@ class Committer : public std::enable_shared_from_this<Committer> {
   static asio::awaitable<absl::Status> RollBack(std::shared_ptr<Committer> self, Keys locked);
   // Extends the life of the primary's lock, again and again, until this object is destroyed.
   static asio::awaitable<absl::Status> HeartBeat(std::shared_ptr<Committer> self);
-  // Starts the heartbeats, unless they have started.
-  void KeepAlive();
-  // Plans the next heartbeat. The lock was last extended `elapsed` ago.
-  void StartTimer(Duration elapsed = {});
+  void StartTimer();
   // Returns how long a lock must live from now on. This counts from the start timestamp.
   uint64_t LockTtl() const;
 
@@ -120,12 +117,11 @@ class Committer : public std::enable_shared_from_this<Committer> {
   const std::string primary_;
   const LockResolver::Live live_{services_.resolver, start_};
   Duration prewrite_began_ = {};
-  std::atomic<bool> has_failed_ = false;     // whether a key can't be locked
-  std::atomic<bool> is_kept_alive_ = false;  // whether the heartbeats have started
-  bool is_at_once_ = false;                  // whether stores may commit in one phase
-  bool is_passable_ = false;                 // whether readers may pass the locks
-  bool is_prewritten_ = false;               // whether Prewrite() has succeeded
-  std::atomic<bool> has_conflict_ = false;   // Stores will refuse all prewrites from now on.
+  std::atomic<bool> has_failed_ = false;    // whether a key can't be locked
+  bool is_at_once_ = false;                 // whether stores may commit in one phase
+  bool is_passable_ = false;                // whether readers may pass the locks
+  bool is_prewritten_ = false;              // whether Prewrite() has succeeded
+  std::atomic<bool> has_conflict_ = false;  // Stores will refuse all prewrites from now on.
   // The commit timestamp if the store or CommitPrimary() has chosen it, or else 0.
   std::atomic<uint64_t> committed_at_ = 0;
   Mutex mutex_;

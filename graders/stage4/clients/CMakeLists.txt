@@ -46,6 +46,6 @@ target_compile_definitions(database_server_test
 add_dependencies(database_server_test stage4-server)
 
 tinykv_test(lock_resolver_test
-  SOURCES lock_resolver_test.cc scripted_cluster.cc
+  SOURCES committer_test.cc lock_resolver_test.cc scripted_cluster.cc
   DEPENDS txn_clients
   LABELS stage4)
