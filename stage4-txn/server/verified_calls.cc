@@ -74,6 +74,9 @@ asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> VerifiedCalls::CollectGarba
   if (wanted > collected_) {
     // One search is enough only below the safe point, where no new locks can appear.
     TKV_CO_RETURN_IF_ERROR(co_await handlers_.CheckSafePoint(wanted));
+    // In a large cluster, the caller repeats its request long before the search has ended.
+    const std::shared_ptr<const uint64_t> search = BeginSearch(wanted);
+    if (search == nullptr) co_return ServerIsBusy("the store is searching for old locks");
     const auto is_any = [](const kvrpcpb::LockInfo&) { return true; };
     TKV_CO_ASSIGN_OR_RETURN(const auto left, co_await FindLock(wanted, is_any));
     if (left) {
@@ -85,6 +88,14 @@ asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> VerifiedCalls::CollectGarba
     }
   }
   co_return co_await delete_versions_(request);
+}
+
+std::shared_ptr<const uint64_t> VerifiedCalls::BeginSearch(uint64_t safe_point) {
+  MutexLock lock(mutex_);
+  if (const auto running = search_.lock(); running && *running >= safe_point) return nullptr;
+  auto search = std::make_shared<const uint64_t>(safe_point);
+  search_ = search;
+  return search;
 }
 
 asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::LockInfo>>> VerifiedCalls::FindLock(

@@ -11,6 +11,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -18,6 +19,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "common/base/mutex.h"
 #include "common/client/txn/cluster.h"
 #include "common/client/txn/lock_resolver.h"
 #include "common/storage/storage.h"
@@ -52,7 +54,8 @@ class VerifiedCalls {
       const kvrpcpb::ResolveLockRequest& request);
 
   // Handles KvGC. Errors: kFailedPrecondition if some region has a lock from the safe point or
-  // before, because the request could delete the record that says how its transaction has ended.
+  // before, because the request could delete the record that says how its transaction has ended;
+  // "server is busy" while an earlier request still searches for such locks.
   asio::awaitable<absl::StatusOr<kvrpcpb::GCResponse>> CollectGarbage(
       const kvrpcpb::GCRequest& request);
 
@@ -63,6 +66,9 @@ class VerifiedCalls {
   enum class Trace { kNone, kPessimisticLock, kLockOrRecord };
   using IsWanted = absl::FunctionRef<bool(const kvrpcpb::LockInfo& lock)>;
 
+  // Marks a search for locks up to `safe_point` as running, until the result is destroyed. Returns
+  // null if a running search covers these locks.
+  std::shared_ptr<const uint64_t> BeginSearch(uint64_t safe_point);
   // Searches all regions for a lock whose start timestamp is at most `start_max`.
   asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::LockInfo>>> FindLock(uint64_t start_max,
                                                                              IsWanted is_wanted);
@@ -75,6 +81,8 @@ class VerifiedCalls {
   const Collector delete_versions_;
   LockResolver resolver_;
   std::atomic<uint64_t> collected_ = 0;  // The cluster has no locks up to this start timestamp.
+  Mutex mutex_;
+  std::weak_ptr<const uint64_t> search_ ABSL_GUARDED_BY(mutex_);  // its safe point, if one runs
 };
 
 // Makes a server of your own use `calls`, which must outlive it. REQUIRES: InstallTxn() was called.

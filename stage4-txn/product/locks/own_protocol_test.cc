@@ -15,8 +15,14 @@ class OneStore final : public Cluster {
   asio::awaitable<absl::StatusOr<uint64_t>> Timestamp() override { co_return now_; }
   std::vector<Keys> GroupByRegion(Keys keys) override { return {keys}; }
 
+  // Makes each search take 10 ms.
+  void SlowDown(Executor& executor) { executor_ = &executor; }
+  int searches() const { return searches_; }
+
  private:
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan, TxnRequest request) override {
+    ++searches_;
+    if (executor_ != nullptr) co_await SleepFor(*executor_, std::chrono::milliseconds(10));
     const auto& search = std::get<kvrpcpb::ScanLockRequest>(request);
     TKV_CO_ASSIGN_OR_RETURN(const auto locks, co_await handlers_.KvScanLock(search));
     co_return TxnResponse(locks);
@@ -24,6 +30,8 @@ class OneStore final : public Cluster {
 
   TxnHandlers& handlers_;
   const uint64_t& now_;
+  Executor* executor_ = nullptr;
+  int searches_ = 0;
 };
 
 TEST_F(OwnProtocol, LocksAKeyAndReturnsItsNewestValue) {
@@ -210,6 +218,30 @@ TEST_F(OwnProtocol, CollectsPessimisticLocksUpToTheSafePoint) {
   EXPECT_HAS(Call(&Handlers::KvScanLock, "max_version: 30"), R"(key: "c")");
   EXPECT_HAS(*Lock("a", 10), "too old");
   EXPECT_HAS(Put("a", 10), "too old");
+}
+
+TEST_F(OwnProtocol, RepeatedRequestsToCollectGarbageShareOneSearch) {
+  OneStore cluster(*store_, timestamp_);
+  cluster.SlowDown(executor_);
+  VerifiedCalls verified(storage_, *store_, cluster);
+  const VerifiedCalls::Collector collect =
+      std::bind_front(&VerifiedCalls::CollectGarbage, &verified);
+  safe_point_ = 20;
+  const Reply first = Start(collect, "safe_point: 10");
+  EXPECT_HAS(Call(collect, "safe_point: 10"), "region error");
+  Pass(20);
+  EXPECT_EQ(*first, "");
+  EXPECT_EQ(Call(collect, "safe_point: 10"), "");
+  EXPECT_EQ(cluster.searches(), 1);
+
+  // A search that has failed does not prevent the next one.
+  ASSERT_EQ(Put("a", 30), "");
+  safe_point_ = 30;
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    const Reply refused = Start(collect, "safe_point: 30");
+    Pass(20);
+    EXPECT_HAS(*refused, "still locks");
+  }
 }
 
 TEST_F(OwnProtocol, LetsAReaderWithoutTheWriteRolePassButNotDecide) {
