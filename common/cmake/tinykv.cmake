@@ -49,6 +49,9 @@ if(TINYKV_SANITIZE STREQUAL "address")
   # pointer-overflow), which AddressSanitizer covers, and vptr, because there are no casts between classes.
   set(TINYKV_SANITIZE_FLAGS -fsanitize=address,undefined -fno-sanitize=null,object-size,pointer-overflow,vptr
       -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  # g++ may inline Asio's operator new for a coroutine, but not its operator delete. It then takes them for a mismatch.
+  # AddressSanitizer finds real ones.
+  target_compile_options(tinykv_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 elseif(TINYKV_SANITIZE STREQUAL "thread")
   set(TINYKV_SANITIZE_FLAGS -fsanitize=thread -fno-omit-frame-pointer)
   # ThreadSanitizer does not support fences. Asio does not need them, because its locks order all accesses.
