@@ -128,6 +128,17 @@ class FaultsTest(ClusterTest):
             store.kill()
         self.check_with_adya(load.events)
 
+    def test_a_request_before_the_first_store_waits_for_it(self):
+        self.begin_scheduler()
+        self.insist("--address", self.scheduler.address, "tso")
+        with tkv.Database(self.scheduler.address, timeout=5) as db:
+            pytest.raises(tkv.UnavailableError, db.raw.get, "a").match("there is no store yet")
+        with tkv.Database(self.scheduler.address, timeout=120) as db, ThreadPoolExecutor() as pool:
+            put = pool.submit(db.put, "a", "1")
+            self.add_store()
+            put.result()
+            self.assertEqual(db.get("a"), b"1")
+
     def cause_faults(self, load):
         load.wait_for_progress()
         self.split(*GROUPS[1:])

@@ -16,6 +16,7 @@ from ._regions import Peer, Regions, Route
 from ._scheduler import Scheduler
 
 _REGIONS_PER_LOOKUP = 64
+_NO_STORE = "there is no store yet; start one with the scheduler's address in --cluster.scheduler"
 
 
 class SeveralRegions(Exception):
@@ -92,7 +93,8 @@ class Router:
             if failure is not None:
                 await self._scheduler.pause_after(job, failure)
             else:
-                await job.pause(UnavailableError("no server knows the region"), is_hasty=True)
+                reason = "no server knows the region" if self._addresses else _NO_STORE
+                await job.pause(UnavailableError(reason), is_hasty=True)
         return route
 
     def _learn_from(self, error: pb.RegionError, route: Route, asked: Peer) -> bool:
@@ -147,6 +149,8 @@ class Router:
         except Failure:
             return False  # The caller reports the problem of the scheduler.
         status = pb.StoreStatusResponse.FromString(answer)
+        if status.cluster_id >> 63 and not status.has_transactions:
+            return False  # This is a scheduler. Its region has no keys of clients.
         named = {store.id: store.address for store in status.stores if is_address(store.address)}
         self._addresses = self._addresses | named | {status.store_id: address}
         for peer in status.peers:
