@@ -52,7 +52,7 @@ absl::Status CheckIdentity(std::string_view text, int stage) {
   }
   if (*owner != stage) {
     return FailedPrecondition("belongs to stage ", *owner, ", and this is stage ", stage,
-                              "; choose another with --data, or remove it");
+                              "; use a server of that stage, or choose another with --data");
   }
   return absl::OkStatus();
 }

@@ -72,7 +72,8 @@ TEST_F(DataDirectoryTest, IsHeldByOneServerAtATime) {
 TEST_F(DataDirectoryTest, OfAnotherStageIsRefused) {
   ASSERT_TRUE(Claim(2).ok());
   EXPECT_EQ(Refusal(1),
-            "belongs to stage 2, and this is stage 1; choose another with --data, or remove it");
+            "belongs to stage 2, and this is stage 1; use a server of that stage, or choose "
+            "another with --data");
   EXPECT_EQ(Claim(1).status().code(), absl::StatusCode::kFailedPrecondition);
 }
 
