@@ -13,7 +13,9 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from tinykv.cluster import installed, server, state
+from tinykv.cluster import installed, last_flags, server, state
+from tinykv.cluster.plans import Options
+from tinykv.console import Failure
 from tinykv.ports import HOST, free_ports
 from tinykv.product import archive, debs, launcher
 from tinykv.workspace import Workspace, here
@@ -92,10 +94,50 @@ class ProgramsTest(ScratchTest):
         found = self.output("tinykv-ctl", "--deadline", "2m", "scan")
         self.assertEqual(found.split()[:4], ["before", "kept", "during", "kept"])
 
+    def test_a_later_start_keeps_the_flags(self):
+        self.output(*self.up, "--tls", "--stores", "1", "--data", "my data")
+        self.put("first")
+        self.kill("")
+        self.output("tinykv", "up", "--config", self.file("wrong.toml", "="), status=2)
+        self.folder = self.folder.rename(self.root / "moved")
+        text = self.output("tinykv", "up", "--config", self.archive / "examples/up.toml")
+        self.assertIn("as at the last start: --tls --data my data --listen", text)
+        self.assertIn(f"https://{HOST}:{self.port + 8}/", text)
+        self.output("tinykv", "down")
+        self.assertNotIn("empty cluster", self.output("tinykv", "up"))
+        self.assertEqual(self.output("tinykv-ctl", "--deadline", "2m", "get", "first"), "kept\n")
+
+        self.output("tinykv", "down")
+        self.assertIn("creates a new, empty cluster", self.output("tinykv", "up", "--standalone"))
+        self.output("tinykv", "down")
+        self.assertIn("data     .tinykv/standalone/", self.output("tinykv", "up"))
+
+    def test_down_in_a_copy_leaves_the_original_alone(self):
+        self.output(*self.up, "--stores", "1")
+        original, self.folder = self.folder, self.root / "copy"
+        shutil.copytree(original, self.folder, ignore=shutil.ignore_patterns("data"))
+        try:
+            self.assertIn(f"is a copy of {original}", self.output("tinykv", "down"))
+            self.assertIn("nothing is up", self.output("tinykv", "status", status=1))
+        finally:
+            self.folder = original
+        self.assertIn("the cluster is serving", self.output("tinykv", "status"))
+
+    def test_closing_the_terminal_during_up_leaves_no_server(self):
+        # The tests may run under nohup.
+        self.addCleanup(signal.signal, signal.SIGHUP, signal.signal(signal.SIGHUP, signal.SIG_DFL))
+        with self.start(*self.up) as process:
+            next(line for line in process.stdout if line.startswith("starting scheduler-1"))
+            members = state.load(Workspace(self.folder)).members
+            process.send_signal(signal.SIGHUP)
+            self.assertIn("interrupted", process.stdout.read())
+        self.assertEqual([member.name for member in members if member.alive()], [])
+        self.assertIn("nothing is up", self.output("tinykv", "status", status=1))
+
     def test_a_port_in_use_leaves_no_server_and_no_data(self):
         with socket.create_server((HOST, self.port)):
             text = self.output(*self.up, status=1)
-        self.assertRegex(text, f"tinykv-scheduler: .*{self.port}")
+        self.assertRegex(text, f"tinykv-scheduler: .*{self.port}.* with --scheduler-listen")
         self.assertEqual(list(self.folder.glob(".tinykv/*/data/*")), [])
         self.assertIn("nothing is up", self.output("tinykv", "status", status=1))
 
@@ -103,7 +145,8 @@ class ProgramsTest(ScratchTest):
         self.assertEqual(self.output("tinykv", "down"), "nothing is up\n")
         self.assertIn("did you mean 'status'?", self.output("tinykv", "stauts", status=2))
         self.assertIn("must be 4, or 3", self.output("tinykv", "up", "--stage", "2", status=2))
-        self.assertNotIn("--solution", self.output("tinykv", "up", "-h"))
+        for command in ("up", "status"):
+            self.assertNotIn("--solution", self.output("tinykv", command, "-h"))
         self.assertRegex(self.output("tinykv", "--version"), r"^tinykv \d")
         self.assertEqual(list(self.folder.iterdir()), [])
 
@@ -152,6 +195,47 @@ class DocumentsTest(ScratchTest):
         self.assertIn(self.root / "bin/tinykv-server", wanted)
         self.assertEqual([path for path in wanted if not path.exists()], [])
 
+    def test_commands_need_no_checkout(self):
+        archive.add_documents(here(), self.root)
+        text = "".join(page.read_text() for page in self.root.glob("docs/*.md"))
+        of_checkout = r"(?m)\./tinykv (?:up|down|status|dev)|build/release/bin/|^stage[34]-server"
+        self.assertEqual(re.findall(of_checkout, text), [])
+        self.assertIn("\ntinykv-scheduler --data", text)
+        self.assertIn("`tinykv-server` (`stage4-server`)", text)
+        self.assertTrue((self.root / "examples/job_queue.py").exists())
+
+
+class LastFlagsTest(ScratchTest):
+    def setUp(self):
+        super().setUp()
+        self.enterContext(mock.patch.object(installed, "ROOT", self.root / "archive"))
+        self.enterContext(mock.patch.object(last_flags, "say"))
+        self.enterContext(mock.patch.object(last_flags, "warn"))
+        self.place = Workspace(self.root)
+        self.place.state.mkdir(exist_ok=True)
+
+    def after(self, last, **flags):
+        last_flags.save(self.place, Options(**{"stage": 4, **last}))
+        return last_flags.added_to(self.place, Options(**{"stage": 4, **flags}))
+
+    def test_new_flags_win(self):
+        self.assertEqual(self.after({"tls": True}, insecure=True), Options(4, insecure=True))
+        alone = {"stores": 1, "schedulers": 0, "data": self.root / "one"}
+        self.assertEqual(self.after(alone), Options(4, **alone))
+        self.assertEqual(self.after(alone, stores=3), Options(4, stores=3))
+        self.assertEqual(self.after({"data": self.root / "one"}, stage=3), Options(3))
+
+    def test_the_data_tells_the_number_of_servers_with_a_scheduler(self):
+        last = {"stores": 3, "schedulers": 3, "data": Path("/elsewhere")}
+        self.assertEqual(self.after(last), Options(4, data=Path("/elsewhere")))
+        self.assertEqual(self.after(last, stores=4), Options(4, 4, data=Path("/elsewhere")))
+
+    def test_a_damaged_file_is_refused(self):
+        for text in ("", "[]", '{"tls": "no"}', '{"data": 1}', '{"listen": "x"}', '{"other": 1}'):
+            last_flags.path(self.place).write_text(text)
+            with self.subTest(text), self.assertRaisesRegex(Failure, "flags.json is damaged"):
+                last_flags.load(self.place)
+
 
 class FolderTest(ScratchTest):
     def found(self):
@@ -171,3 +255,10 @@ class FolderTest(ScratchTest):
             self.assertEqual(self.found(), self.root / "a/b")
         self.file("tools/tinykv/cli.py")
         self.assertEqual(self.found(), self.root / "a/b")
+
+    def test_only_the_owner_starts_servers(self):
+        self.file(".tinykv/cluster.json")
+        with mock.patch.object(os, "geteuid", return_value=os.geteuid() + 1):
+            launcher.check(Workspace(self.root), writes=False)
+            with self.assertRaisesRegex(Failure, "run up as that user"):
+                launcher.check(Workspace(self.root), writes=True)

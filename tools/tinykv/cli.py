@@ -96,6 +96,8 @@ def exit_status_of(work: Callable[[], int]) -> int:
     sys.stdout.reconfigure(errors="replace")
     sys.stderr.reconfigure(errors="replace")
     signal.signal(signal.SIGTERM, interrupt)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # nohup ignores it.
+        signal.signal(signal.SIGHUP, interrupt)
     try:
         return work()
     except Failure as failure:
@@ -116,7 +118,7 @@ def exit_status_of(work: Callable[[], int]) -> int:
 
 
 def interrupt(_number: int, _frame: object) -> NoReturn:
-    """Handles SIGTERM like Ctrl-C, so that commands clean up before they end."""
+    """Handles SIGTERM and SIGHUP like Ctrl-C, so that commands clean up before they end."""
     raise KeyboardInterrupt
 
 

@@ -23,8 +23,14 @@ def down(workspace: Workspace) -> int:
         say("nothing is up")
         return 0
     with state.lock(workspace):
-        sql.stop(workspace)
         cluster = state.load(workspace)
+        if cluster and (original := state.original_of(workspace, cluster)):
+            say(f"this folder is a copy of {original}; its servers stay as they are")
+            sql.path(workspace).unlink(missing_ok=True)
+            state.remove(workspace)
+            security.remove(workspace)
+            return 0
+        sql.stop(workspace)
         if cluster is None:
             say("nothing is up")
             return 0

@@ -54,7 +54,7 @@ def plans(
     if stores.known() and not known:
         raise Failure(
             f"the cluster in {stores.data} has no scheduler; start it with --schedulers 0, or "
-            "create another one with --data"
+            f"create another one with --data. If it had one, see {installed.document('recovery.md')}"
         )
     if known and schedulers not in (None, len(known)):
         raise Failure(

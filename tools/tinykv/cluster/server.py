@@ -129,7 +129,11 @@ def was_removed(report: dict) -> bool:
 def ended(plan: Plan, child: subprocess.Popen, log_begin: int) -> Failure:
     """Returns the reason why a started server has ended."""
     words = last_words(plan.program.name, log_since(plan.log, log_begin), child.returncode)
-    return Failure(f"{plan.name}: {words}", words.details) if plan.number else words
+    if not plan.number:
+        return words
+    flags = "--scheduler-listen" if plan.role == "scheduler" else "--listen and --status-listen"
+    hint = f" with {flags}" if str(words).endswith("choose another port") else ""
+    return Failure(f"{plan.name}: {words}{hint}", words.details)
 
 
 def status_url(where: Address, flags: Sequence[str]) -> str:

@@ -99,11 +99,27 @@ def load(workspace: Workspace) -> Cluster | None:
         ) from error
 
 
+def place_of_start(workspace: Workspace, cluster: Cluster) -> Path:
+    """Returns where the state folder was when the servers were started."""
+    folders = [folder for member in cluster.members[:1] for folder in Path(member.log).parents]
+    return next((one for one in folders if one.name == workspace.state.name), workspace.state)
+
+
 def was_moved(workspace: Workspace, cluster: Cluster) -> bool:
     """Returns whether the servers were started while the state folder was at another place."""
-    folders = [folder for member in cluster.members[:1] for folder in Path(member.log).parents]
-    places = [folder for folder in folders if folder.name == workspace.state.name]
-    return bool(places) and not (os.path.exists(places[0]) and places[0].samefile(workspace.state))
+    place = place_of_start(workspace, cluster)
+    return not (os.path.exists(place) and place.samefile(workspace.state))
+
+
+def original_of(workspace: Workspace, cluster: Cluster) -> Path | None:
+    """If this folder is a copy of one that still has some of these servers, returns that one."""
+    if not was_moved(workspace, cluster):
+        return None
+    original = Workspace(place_of_start(workspace, cluster).parent)
+    theirs = load(original) if os.access(path(original), os.R_OK) else None
+    processes = {(member.pid, member.born) for member in (theirs.members if theirs else [])}
+    is_shared = any((member.pid, member.born) in processes for member in cluster.members)
+    return original.root if is_shared else None
 
 
 def save(workspace: Workspace, cluster: Cluster) -> None:

@@ -11,11 +11,13 @@ from ..console import GREEN, RED, colour, duration, say, warn
 from ..flags import Parser
 from ..solution import LAST_STAGE, text_of
 from ..workspace import Workspace, shown
-from . import address as addresses, leader, server, sql, state
+from . import address as addresses, installed, leader, server, sql, state
 from .installed import script, title
 from .state import Cluster, Member
 
-HELP = """\
+HELP_ON_SOLUTION = "  solution only after up --solution: the path or the name of the solution\n"
+
+HELP = f"""\
 Exits 0 if the servers accept requests, else 1.
 
 --json prints one object:
@@ -24,7 +26,7 @@ Exits 0 if the servers accept requests, else 1.
            failed (runs, but an error has stopped it), crashed or stopped; with several
            servers, the worst of their states
   stage    the stage that is up, or null
-  solution only after up --solution: the path or the name of the solution
+{HELP_ON_SOLUTION}\
   servers  for each server: name (the program, or store-N or scheduler-N), pid, address,
            status_address, data, log, state, and report, its answer to GET /status
            (null if there is none)
@@ -38,7 +40,7 @@ MOVED = "this folder was moved or copied while its servers ran, and they use the
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv status with the flags in `words`."""
-    parser.epilog = HELP
+    parser.epilog = HELP.replace(HELP_ON_SOLUTION, "") if installed.ROOT else HELP
     parser.add_argument("--json", action="store_true", help="print JSON")
     return status(workspace, parser.parse(words).json)
 
@@ -129,6 +131,8 @@ def print_cluster(
         print_folders(cluster)
     if verdict == "crashed":
         say(f"restart the dead servers with {up_command(cluster)}; their data is kept")
+    if any(found == "starting" for _, found, _ in checks):
+        say(f"unless up still runs, it was interrupted; then run {script()} down, and start again")
 
 
 def up_command(cluster: Cluster) -> str:

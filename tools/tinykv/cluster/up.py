@@ -12,7 +12,8 @@ from .. import build, solution as solutions
 from ..console import Failure, UsageError, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
-from . import address as addresses, copies, installed, owner, plans, scheduled, security, sql, state
+from . import address as addresses, copies, installed, last_flags, owner, plans, scheduled
+from . import security, sql, state
 from .address import Address
 from .group import STORES_DEFAULT, remember_cluster_id
 from .installed import script, title
@@ -36,8 +37,9 @@ In stage 4, TiKV's raw clients use the port after that of --scheduler-listen.
 """
 
 HELP_OF_ARCHIVE = f"""\
-Without flags, up restarts dead servers as they were, also after a reboot. After down, repeat the
-flags of the first start. A flag overrides the configuration file.
+Without flags, up restarts dead servers as they were. After down or a reboot, a flag that you leave
+out has its value of the last start, from .tinykv/flags.json. A flag overrides the configuration
+file.
 
 The addresses are those of store 1, by default {plans.FIRST_STORE_LISTEN_DEFAULT} and {plans.FIRST_STORE_STATUS_LISTEN_DEFAULT}.
 Store 2 uses the ports after them, and so on. The data is in DIR/store-1, DIR/store-2 …
@@ -53,7 +55,11 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
     flag = parser.add_argument
     stage = f"the stage whose server to start (default: the newest one, {plans.newest(workspace)})"
     from_2, from_3, in_4 = ", from stage 2 on", ", from stage 3 on", ", in stage 4"
+    listen = f"{plans.LISTEN_DEFAULT}; for a cluster see below"
+    status_listen = f"{plans.STATUS_LISTEN_DEFAULT}; for a cluster see below"
     if installed.ROOT:
+        listen = plans.FIRST_STORE_LISTEN_DEFAULT
+        status_listen = plans.FIRST_STORE_STATUS_LISTEN_DEFAULT
         stage = "4 for transactions (default), or 3 for only raw keys"
         from_2 = from_3 = in_4 = ""
     flag("--stage", type=int, metavar="N", help=stage)
@@ -84,13 +90,12 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
     flag(
         "--listen",
         metavar="HOST:PORT",
-        help=f"address for clients (default: {plans.LISTEN_DEFAULT}; for a cluster see below)",
+        help=f"address for clients (default: {listen})",
     )
     flag(
         "--status-listen",
         metavar="HOST:PORT",
-        help="address of the status page and the metrics "
-        f"(default: {plans.STATUS_LISTEN_DEFAULT}; for a cluster see below)",
+        help=f"address of the status page and the metrics (default: {status_listen})",
     )
     flag(
         "--scheduler-listen",
@@ -188,10 +193,12 @@ def up(workspace: Workspace, options: Options, program: Path | None = None) -> i
             program = program or built(workspace, cluster, bool(cluster.schedulers))
             cluster = revive(workspace, cluster, program)
         else:
+            options = last_flags.added_to(workspace, options)
             if cluster:
                 warn(death_of(cluster, options))
                 state.remove(workspace)
             cluster = start_all(workspace, options, program)
+            last_flags.save(workspace, options)
     if cluster.schedulers:
         # If the user's own settings protect the cluster, this script has no client's credentials.
         settings = security.settings_of(cluster.stores[0].flags)
@@ -219,7 +226,7 @@ def resumes(workspace: Workspace, cluster: Cluster, options: Options) -> bool:
 def death_of(cluster: Cluster, options: Options) -> str:
     """Returns the warning for a cluster whose servers have all died."""
     if installed.ROOT:
-        return "the servers had died; starting them without their old flags"
+        return "the servers had died; starting them again"
     if cluster.solution == (options.solution or ""):
         return f"the server of stage {cluster.stage} had died; starting it again"
     return f"the cluster with {solutions.described(cluster.solution)} had died; starting another"
@@ -265,7 +272,8 @@ def default_stage(workspace: Workspace) -> int:
     cluster = state.load(workspace)
     if cluster and (installed.ROOT or any(member.alive() for member in cluster.members)):
         return cluster.stage
-    return plans.newest(workspace)
+    last = last_flags.load(workspace)
+    return last.stage if last else plans.newest(workspace)
 
 
 def built(workspace: Workspace, cluster: Cluster, with_scheduler: bool) -> Path:

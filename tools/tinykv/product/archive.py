@@ -14,6 +14,7 @@ import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 
+from ..cluster import installed
 from ..handout.trim import LINK
 from ..process import output_of
 from ..workspace import Workspace
@@ -46,6 +47,16 @@ PATHS = {
     r"/usr/bin/": "/opt/tinykv/bin/",
     r"/usr/share/doc/[\w-]+/examples/": "/opt/tinykv/docs/",
     r"man:\S+": "file:/opt/tinykv/README.md",
+}
+
+# The manual is written for a checkout. In the archive, its commands have these forms.
+COMMANDS = {
+    r"\./tinykv (?=up|status|down)": "tinykv ",
+    r"\./tinykv dev": "tinykv-dev",
+    r"build/release/bin/": "",
+    r"/usr/bin/(?=tinykv)": "/opt/tinykv/bin/",
+    # A name in parentheses is that of the build, and one in a path is that of the original TinyKV.
+    **{rf"(?<!\(`)(?<!/){built}": name for built, name in installed.NAMES.items()},
 }
 
 
@@ -108,12 +119,17 @@ def add_documents(workspace: Workspace, root: Path) -> None:
             shutil.copy(source, root / folder)
     shutil.copy(workspace.tools / "product/python/README.md", root / "docs/python.md")
     for file in (*root.glob("examples/*"), *root.glob("systemd/*")):
-        text = file.read_text(encoding="utf-8")
-        for pattern, path in PATHS.items():
-            text = re.sub(pattern, path, text)
-        file.write_text(text, encoding="utf-8")
+        file.write_text(replaced(file.read_text(encoding="utf-8"), PATHS), encoding="utf-8")
+    shutil.copy(workspace.tools / "product/python/examples/job_queue.py", root / "examples")
     for page in root.glob("docs/*.md"):
-        page.write_text(without_dead_links(page), encoding="utf-8")
+        page.write_text(replaced(without_dead_links(page), COMMANDS), encoding="utf-8")
+
+
+def replaced(text: str, replacements: Mapping[str, str]) -> str:
+    """Returns `text`, in which the matches of each pattern are replaced."""
+    for pattern, replacement in replacements.items():
+        text = re.sub(pattern, replacement, text)
+    return text
 
 
 def without_dead_links(page: Path) -> str:

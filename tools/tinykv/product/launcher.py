@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 from .. import cli
-from ..cluster import installed, state
+from ..cluster import installed, last_flags, state
 from ..console import Failure, say, warn
 from ..process import output_of
 from ..workspace import Workspace, shown
@@ -70,7 +70,8 @@ def has_own_cluster(workspace: Workspace) -> bool:
     if not os.path.exists(workspace.state) or workspace.state.stat().st_uid != os.geteuid():
         return False
     has_data = any(workspace.state.glob("stage*/data/*")) or any(workspace.state.glob("standalone"))
-    return (has_data or state.path(workspace).exists()) and not is_checkout(workspace)
+    has_started = state.path(workspace).exists() or last_flags.path(workspace).exists()
+    return (has_data or has_started) and not is_checkout(workspace)
 
 
 def is_checkout(workspace: Workspace) -> bool:
@@ -85,6 +86,9 @@ def check(workspace: Workspace, writes: bool) -> None:
     folder = workspace.state if os.path.exists(workspace.state) else workspace.root
     if writes and not os.access(folder, os.W_OK):
         raise Failure(f"cannot write to {folder}; run this in a folder of your own, for the data")
+    # The owner could neither stop servers of another user, nor open the files that they write.
+    if writes and folder == workspace.state and folder.stat().st_uid != os.geteuid():
+        raise Failure(f"{folder} belongs to user {folder.stat().st_uid}; run up as that user")
 
 
 def main() -> int:

@@ -1,0 +1,100 @@
+"""Lets `up` of the archive keep the flags of its last start, also after `down` or a reboot.
+
+Without them, it would serve the data without TLS, or create an empty cluster in another folder. In a
+checkout, a flag that is left out has its default.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+from pathlib import Path
+from typing import Any
+
+from ..console import Failure, say, warn
+from ..files import write_atomically
+from ..workspace import Workspace, shown
+from . import address as addresses, installed, plans
+from .plans import Options
+
+PATHS = ("data", "config")
+ADDRESSES = ("listen", "status_listen", "scheduler_listen")
+PLAIN = {"stage": int, "stores": int, "schedulers": int, "tls": bool, "insecure": bool}
+# These options choose a cluster. The others say how it runs.
+CHOICE = ("stage", "stores", "schedulers", "data")
+
+
+def path(workspace: Workspace) -> Path:
+    """Returns the path of the file with the flags."""
+    return workspace.state / "flags.json"
+
+
+def given(options: Options) -> dict[str, Any]:
+    """Returns the stage, and the other options that are set."""
+    values = {name: getattr(options, name) for name in (*PLAIN, *PATHS, *ADDRESSES)}
+    return {name: value for name, value in values.items() if value is not None and value is not False}
+
+
+def save(workspace: Workspace, options: Options) -> None:
+    """Remembers the options with which a cluster has started."""
+    if not installed.ROOT:
+        return
+    if options.has_scheduler:  # Servers come and go, so the data folders tell their numbers.
+        options = dataclasses.replace(options, stores=None, schedulers=None)
+    values = given(options)
+    for name in PATHS:  # The folder may be moved.
+        if name in values and values[name].is_relative_to(workspace.root):
+            values[name] = values[name].relative_to(workspace.root)
+    write_atomically(path(workspace), json.dumps(values, indent=2, default=str) + "\n")
+
+
+def load(workspace: Workspace) -> Options | None:
+    """Returns the options of the last start, or None if there was none."""
+    if not installed.ROOT or not path(workspace).exists():
+        return None
+    try:
+        values = json.loads(path(workspace).read_text(encoding="utf-8-sig"))
+        for name, value in values.items():
+            if name in PATHS:
+                values[name] = workspace.root / value
+            elif name in ADDRESSES:
+                values[name] = addresses.parse(value, name)
+            elif type(value) is not PLAIN.get(name):
+                raise ValueError(f"{name} is unknown, or has a wrong value")
+        return Options(**{"stage": plans.TRANSACTIONS, **values})
+    except (ValueError, TypeError, AttributeError, Failure) as error:
+        raise Failure(
+            f"{shown(path(workspace))} is damaged ({error}); delete it, and repeat the flags of the "
+            "last start"
+        ) from error
+
+
+def added_to(workspace: Workspace, options: Options) -> Options:
+    """Returns `options`, with the values of the last start for flags that are left out."""
+    last = load(workspace)
+    if last is None:
+        return options
+    new = given(options)
+    kept = {name: value for name, value in given(last).items() if name not in new}
+    choice = ("stage", "data") if last.has_scheduler else CHOICE
+    if any(name in new and new[name] != getattr(last, name) for name in choice):
+        kept = {name: value for name, value in kept.items() if name not in CHOICE}
+    if options.tls or options.insecure:
+        kept = {name: value for name, value in kept.items() if name not in ("tls", "insecure")}
+    if kept.get("schedulers", options.schedulers) == 0:
+        kept.pop("scheduler_listen", None)
+    if kept:
+        flags = " ".join(flag_text(name, value) for name, value in kept.items())
+        say(f"as at the last start: {flags} (delete {shown(path(workspace))} to forget this)")
+    result = dataclasses.replace(options, **kept)
+    plans.check(result)
+    data = plans.data_of(workspace, result)
+    if not any(data.glob("*-[1-9]")):
+        warn(f"{shown(data)} has no data, so this creates a new, empty cluster")
+    return result
+
+
+def flag_text(name: str, value: object) -> str:
+    """Returns an option as the user would type it."""
+    flag = "--" + name.replace("_", "-")
+    return flag if value is True else f"{flag} {shown(value) if isinstance(value, Path) else value}"
