@@ -121,6 +121,7 @@ ExitCode RunCluster(Session& session, const Arguments& /*arguments*/) {
   } else {
     PrintText(session, *cluster);
   }
+  NoteGroupOfScheduler(session, *cluster);
   if (!cluster->IsWhole()) return ExitCode::kNotFound;
   const absl::Status scheduler = CheckScheduler(session, *cluster);
   if (!scheduler.ok()) session.err << "tinykv-ctl: " << MessageOf(scheduler) << '\n';

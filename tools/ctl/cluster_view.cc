@@ -28,6 +28,13 @@ bool IsScheduler(const kvrpcpb::StoreStatusResponse& status) {
   return status.cluster_id() >> 63 != 0 && !status.has_transactions();  // docs/formats/store.md
 }
 
+void NoteGroupOfScheduler(const Session& session, const ClusterStatus& cluster) {
+  const auto is_member = [](const StoreCondition& one) { return IsScheduler(one.status); };
+  if (session.json || std::ranges::none_of(cluster.stores, is_member)) return;
+  session.err << "tinykv-ctl: these are the scheduler's members; for the regions with data, give "
+                 "--address a store from: store list\n";
+}
+
 std::string FindStoresOfScheduler(Session& session) {
   if (session.has_transactions) return "";
   // Give up early. The command itself then waits for the servers, and reports the error.

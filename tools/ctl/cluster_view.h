@@ -22,6 +22,9 @@ absl::StatusOr<ClusterStatus> ReadRegions(const Session& session);
 // Returns whether a server is a member of the scheduler, and has no data of clients.
 bool IsScheduler(const kvrpcpb::StoreStatusResponse& status);
 
+// Tells the user if `cluster` is the Raft group of the scheduler, which looks like one with data.
+void NoteGroupOfScheduler(const Session& session, const ClusterStatus& cluster);
+
 // Returns the addresses of the stores if the session has those of schedulers. Otherwise returns "".
 std::string FindStoresOfScheduler(Session& session);
 

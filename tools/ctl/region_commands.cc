@@ -252,6 +252,7 @@ ExitCode RunRegionList(Session& session, const Arguments& /*arguments*/) {
   } else {
     PrintKeySpace(session, *cluster, space);
   }
+  NoteGroupOfScheduler(session, *cluster);
   return space.IsWhole() ? ExitCode::kOk : ExitCode::kNotFound;
 }
 

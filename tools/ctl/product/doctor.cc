@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <thread>
 
 #include <nlohmann/json.hpp>
 
@@ -19,6 +20,8 @@ constexpr size_t kKeyColumns = 24;
 // The scheduler writes about three entries per second.
 constexpr uint64_t kMemberLagMax = 15;
 constexpr Duration kCallTimeMin = std::chrono::milliseconds(100);
+constexpr Duration kPassingTime = std::chrono::milliseconds(700);
+constexpr int kLooksMax = 4;
 constexpr char kNoStore[] = "no store answers";
 
 struct Finding {
@@ -26,6 +29,7 @@ struct Finding {
   std::string remedy;
   bool is_outage = false;  // It makes requests fail.
   bool is_note = false;    // It is worth knowing, but no problem.
+  bool may_pass = false;   // Each split or election causes it for a moment.
 };
 
 std::string NamesOfStores(const std::set<StoreId>& stores) {
@@ -233,9 +237,12 @@ class Examination {
       by_problem[FindingOf(region).problem].push_back(&region);
     }
     by_problem.erase("");
+    const auto works = [](const StoreCondition& store) { return TroubleOf(store).empty(); };
     for (const auto& [problem, regions] : by_problem) {
       const metapb::Region& first = regions.front()->region;
       Finding& finding = findings_.emplace_back(FindingOf(*regions.front()));
+      finding.may_pass = std::ranges::all_of(cluster_.stores, works) &&
+                         (finding.is_outage || !MissingOf(cluster_, *regions.front()).empty());
       finding.problem = Concat(
           "region ", first.id(), " (", RangeText(first.start_key(), first.end_key(), kKeyColumns),
           ")", regions.size() == 1 ? " has " : Concat(" and ", regions.size() - 1, " more have "),
@@ -284,12 +291,26 @@ absl::StatusOr<std::vector<Finding>> Examine(const Session& session) {
   return Examination(session.With(session.client, options), std::move(cluster)).Run();
 }
 
+// The stores create a new region one after the other, and must then elect its leader. That is no
+// outage. So this looks again while all stores work, and the deadline leaves time for it.
+absl::StatusOr<std::vector<Finding>> ExaminePatiently(const Session& session) {
+  for (int looks = 1;; ++looks) {
+    const Duration began = SystemClock().Now();
+    auto findings = Examine(session);
+    if (!findings.ok() || looks == kLooksMax) return findings;
+    const Duration now = SystemClock().Now();
+    const bool has_time = now + 2 * (kPassingTime + now - began) < session.deadline.limit().end();
+    if (!has_time || std::ranges::none_of(*findings, &Finding::may_pass)) return findings;
+    std::this_thread::sleep_for(kPassingTime);
+  }
+}
+
 }  // namespace
 
 ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
-  const auto findings = Examine(session);
+  const auto findings = ExaminePatiently(session);
   if (!findings.ok()) return session.Fail(findings.status());
-  for (const auto& [problem, remedy, is_outage, is_note] : *findings) {
+  for (const auto& [problem, remedy, is_outage, is_note, may_pass] : *findings) {
     if (session.json) {
       session.PrintJson(
           {{is_note ? "note" : "problem", problem}, {"remedy", remedy}, {"is_outage", is_outage}});

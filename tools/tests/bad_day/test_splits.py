@@ -32,6 +32,15 @@ class SplitsTest(ClusterTest):
     def regions(self):
         return self.objects("region", "list")
 
+    def test_doctor_takes_no_split_for_an_outage(self):
+        self.begin()
+        for key in "bcde":
+            self.ctl("region", "split", self.regions()[-1]["region"], key)
+            self.assertNotIn("no majority", self.ctl("--deadline", "2m", "doctor").stdout)
+        self.assertGreater(len(self.regions()), 1)
+        shown = self.ctl("--address", self.scheduler.address, "region", "list")
+        self.assertIn("these are the scheduler's members", shown.stderr)
+
     def test_keys_of_any_shape_split_by_size_and_on_request(self):
         self.begin_alone("--cluster.region-bytes", "512KiB")
         self.load(shape(n) for shape in SHAPES.values() for n in range(1100))
