@@ -121,6 +121,7 @@ class LoadReporter {
     const Server& server;
     const Metrics& metrics;
     raftstore::RequestSample& requests;
+    raftstore::RequestSample& contention;  // has a key for each conflict and each wait for a lock
     StoreId store_id = 0;
     bool has_transactions = false;
   };

@@ -107,6 +107,7 @@ Rpc SchedulerFinder(const SchedulerConnection& scheduler) {
 struct RegionServer::Observations {
   raftstore::LedRegions regions;
   raftstore::RequestSample requests{SystemClock(), std::random_device()()};
+  raftstore::RequestSample contention{SystemClock(), std::random_device()()};
   std::unique_ptr<StoreCare> care = std::make_unique<StoreCare>();
 };
 
@@ -194,6 +195,7 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
                                         .server = server,
                                         .metrics = metrics,
                                         .requests = observed_->requests,
+                                        .contention = observed_->contention,
                                         .store_id = store().id(),
                                         .has_transactions = has_transactions_});
   }
@@ -233,6 +235,8 @@ const raftstore::LedRegions& RegionServer::led_regions() const { return observed
 
 const StoreCare& RegionServer::care() const { return *observed_->care; }
 StoreCare& RegionServer::care() { return *observed_->care; }
+
+void RegionServer::NoteContention(std::string_view key) { observed_->contention.Note(key); }
 
 void RegionServer::AddTikvCalls(TikvService& service) {
   ExtendTikvService(service, {.store = store(),

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <optional>
+#include <string_view>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -55,6 +56,8 @@ class RegionServer : public StoreServer {
   StoreCare& care();
   // See ExtendTikvService(). REQUIRES: Start() has succeeded.
   void AddTikvCalls(TikvService& service);
+  // Tells the dashboard that a transaction has met another one at `key`. Thread-safety: safe.
+  void NoteContention(std::string_view key);
 
  private:
   struct Observations;

@@ -201,7 +201,8 @@ class ClusterStore final : public RegionServer {
         .format_level = [this] { return care().format_level(); },
         .add_store_calls = [this](TikvService& service) { AddTikvCalls(service); },
         .care = &care(),
-        .commit_timestamp = [this] { return commit_timestamps_->Get(); }};
+        .commit_timestamp = [this] { return commit_timestamps_->Get(); },
+        .note_contention = [this](std::string_view key) { NoteContention(key); }};
     const RawAccess::Parts raw = {
         .config = config,
         .store = *this,

@@ -30,6 +30,7 @@ struct StoreParts {
   std::function<void(TikvService&)> add_store_calls = nullptr;
   StoreCare* care = nullptr;
   TimestampSource commit_timestamp = nullptr;  // see SchedulerAnswers
+  std::function<void(std::string_view key)> note_contention = nullptr;
 };
 
 }  // namespace tinykv::txn

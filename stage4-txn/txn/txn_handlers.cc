@@ -192,6 +192,7 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
   if (!result.refusals.empty() && (result.refusals[0].reason == KeyRefusal::Reason::kLocked ||
                                    result.refusals[0].reason == KeyRefusal::Reason::kConflict)) {
     conflicts_.fetch_add(1, std::memory_order_relaxed);
+    if (locks_ != nullptr) locks_->NoteConflict(result.refusals[0].key);
   }
   if (async && result.refusals.empty()) {
     TKV_CO_ASSIGN_OR_RETURN(result.min_commit_ts, async->MinCommitTimestamp());

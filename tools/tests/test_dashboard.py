@@ -198,6 +198,28 @@ class DashboardTest(PageTest):
             seen["findings"],
         )
 
+    def test_it_shows_servers_that_have_just_died(self) -> None:
+        stores = [store(1), store(2), store(3, is_stalled=True, trouble="does not check in")]
+        members = [{"id": i, "url": f"http://10.0.0.{i}:2379"} for i in (1, 2, 3)]
+        view = {"self": 1, "leader": 1, "members": members, "age": 1}
+        seen = self.read(
+            """return [text("#verdict"), texts(".tile b")[0], text("#stores .pill"),
+                       texts(".finding").map((finding) => finding.split(".")[0])];""",
+            {
+                "cluster": view | {"cluster": cluster([""], stores)},
+                "history": history(3),
+                "pages": [{"id": 1, "address": "10.0.0.1:2381"}, {"id": 2, "address": None}],
+            },
+        )
+        findings = ["Store 3 does not check in", "Scheduler 2 does not answer"]
+        self.assertEqual(seen, ["degraded", "2 of 3", "up|up|stalled", findings])
+
+    def test_keys_show_readable_utf8_as_text(self) -> None:
+        others = [r"\\xc3\xa9", r"\xc3", r"\x00\xff", r"\xe2\x80\xae", r"\xef\xbb\xbf\xc3\xa9"]
+        keys = json.dumps([r"a/\xe8\xae\xa2\xe5\x8d\x95/caf\xc3\xa9", *others])
+        script = f"""return {keys}.map((await import("./text.js")).keyText);"""
+        self.assertEqual(self.read_cluster(script, cluster([""], [])), ["a/订单/café", *others])
+
     def test_data_of_clients_is_never_markup(self) -> None:
         evil = "<img src=x onerror='document.title=1'><script>document.title = 2</script>"
         stores = [store(i, address=evil, location=evil) for i in (1, 2, 3)]

@@ -18,15 +18,17 @@ MACHINE = {
     **{"sync_ms": 1, "write_stalls": 0, "processors": 4, "processors_used": 0.5},
     **{"processors_awaited": 0, "memory_bytes": 1 << 30, "memory_limit_bytes": 8 << 30},
 }
+STARVED = MACHINE | {"processors_awaited": 2, "sync_ms": 50}
 SLOW_WRITES = {"write_p50_ms": 200, "write_p99_ms": 1500}
 SLOW_READS = {"read_p99_ms": 120}
 HOT_KEY = {"key": "counter", "store": 2, "share": 0.8, "per_second": 900}
+CONTENDED = {"key": "stock", "store": 1, "share": 0.9}
 
 
-def load(together=None, second=None, hot_key=None):
+def load(together=None, second=None, hot_key=None, **more):
     """Returns /load of two stores. The arguments change the cluster and the second store."""
     stores = [{"id": 1, **CALM, **MACHINE}, {"id": 2, **CALM, **MACHINE, **(second or {})}]
-    return {"cluster": CALM | (together or {}), "stores": stores, "hot_key": hot_key}
+    return {"cluster": CALM | (together or {}), "stores": stores, "hot_key": hot_key, **more}
 
 
 def past(start="a"):
@@ -55,12 +57,31 @@ CASES = [
     (load(SLOW_READS, {"sync_ms": 90}), "warn", ["Check the network", "slow disk"]),
     (load(SLOW_READS, hot_key=HOT_KEY), "warn", ["a hot key: “counter” on store 2 gets 80%"]),
     (load(second=SLOW_READS | {"processors_used": 3.8}), "warn", ["store 2 uses 95% of its proc"]),
-    (load(SLOW_WRITES, {"processors_awaited": 2, "sync_ms": 50}), "warn", ["other programs use"]),
+    (load(SLOW_WRITES, {"processors_awaited": 2, "sync_ms": 3}), "warn", ["other programs use"]),
+    (
+        load(SLOW_WRITES, {"processors_awaited": 2, "sync_ms": 20}),
+        "warn",
+        ["store 2 has a slow disk", "other programs use"],
+    ),
+    (
+        load(SLOW_WRITES, stores=[{"id": i, **CALM, **STARVED} for i in (1, 2)]),
+        "warn",
+        ["like 1 other, waits for processors"],
+    ),
+    (load(SLOW_WRITES | {"writes": 0.2}, {"sync_ms": 190}), "warn", ["store 2 has a slow disk"]),
+    (load({"writes": 0.2, "write_p50_ms": 30}), "good", ["Nothing points"]),
+    (load({"retries": 200}, unavailable=1), "warn", ["regions cannot serve them"]),
     (load(SLOW_READS, {"memory_bytes": 15 << 29}), "warn", ["uses 7.5 GiB of its 8.0 GiB"]),
     (
-        load({"lock_waits": 40, "lock_waiters": 4}, hot_key=HOT_KEY),
+        load({"lock_waits": 40, "lock_waiters": 4}, hot_key=HOT_KEY, contended_key=CONTENDED),
         "warn",
-        ["40 requests per second wait 100 ms for a lock. The likely cause is a hot key: “counter”"],
+        ["40 requests per second wait 100 ms for a lock. The likely cause is a hot key: “stock”"],
+    ),
+    (load({"conflicts": 25}, hot_key=HOT_KEY), "warn", ['meet a conflict. "tinykv-ctl locks"']),
+    (
+        load({"lock_waits": 10, "lock_waiters": 5}, contended_key=CONTENDED),
+        "warn",
+        ["5 requests wait for a lock, for 500 ms or longer. The key “stock” on store 1 has 90%"],
     ),
     (load({"deadlocks": 2}), "warn", ['2 deadlocks per second. "tinykv-ctl locks"']),
     (load({"errors": 30, "retries": 150}), "warn", ["10% of the requests fail", "repeat 50%"]),
@@ -90,7 +111,7 @@ class SpeedTest(PageTest):
                        lines: all("#speed .line").length, cells: all(".strip rect").length,
                        keys: [text(".cause"), text("#hot"), text(".keys b")],
                        images: all("main img").length};""",
-            load(waits, waits, HOT_KEY | {"key": evil}),
+            load(waits, waits, HOT_KEY | {"key": evil}, contended_key=CONTENDED | {"key": evil}),
             past(evil),
         )
         times = ["80 µs / 900 µs", "2 ms / 7.5 ms"]

@@ -18,7 +18,7 @@ function stripOf(range, ages, max) {
     const index = Math.floor(((event.clientX - left) / width) * ages.length);
     const at = Math.max(0, Math.min(ages.length - 1, index));
     const requests = range.requests[at];
-    const text = requests === null ? "not among the busiest" : `${short(requests)} requests/s`;
+    const text = requests === null ? "not among the busiest" : `${short(requests)} accesses/s`;
     showTip(event, strip.closest("section"), `${duration(ages[at])} ago`,
         [{text: keyRange(range)}, {text}]);
   });
@@ -45,7 +45,7 @@ export function showBusyRanges(place, past) {
         now === null ? element("span", "dim", "earlier") : element("span", "", `${short(now)}/s`));
   });
   const times = element("div", "times", element("span", "", `${duration(ages[0])} ago`),
-      element("span", "", element("i", "scale"), `0 to ${short(max)} requests/s`),
+      element("span", "", element("i", "scale"), `0 to ${short(max)} accesses/s`),
       element("span", "", "now"));
   place.replaceChildren(...rows, element("div", "range", element("div", "keys"), times));
 }

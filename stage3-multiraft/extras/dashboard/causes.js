@@ -1,5 +1,5 @@
 // This module says why requests are slow, from the answer to /load.
-import {bytes, counted, milliseconds, percent, rate} from "./text.js";
+import {bytes, counted, keyText, milliseconds, percent, rate} from "./text.js";
 
 // Requests are slow if half of them, or one in a hundred, take this long.
 const SLOW_MEDIAN_MS = 25;
@@ -7,23 +7,31 @@ const SLOW_TAIL_MS = 100;
 const RATE_MIN = 0.5; // Fewer events per second are chance.
 const SLOW_SYNC_MS = 20;
 const SLOW_STARVED_SYNC_MS = 100; // The time of a sync includes the waits for a processor.
+const SYNC_FACTOR_MAX = 4; // A store that waits for processors syncs this much slower than others.
 const FULL = 0.9; // of the processors or of the memory
 const AWAITED_MAX = 0.5; // So many threads of a store may wait for a processor, on average.
 const WAITERS_MAX = 0.5; // So many requests may wait for a lock, on average.
 const CONFLICTS_MAX = 0.1; // of the prewrites
 const ERRORS_MAX = 0.05; // of the requests
 const RETRIES_MAX = 0.2;
-const HOT_SHARE = 0.3; // of all accesses
+const LONG_WAIT_MS = 400; // Clients repeat a longer wait, so the stores do not see its real length.
+const HOT_SHARE = 0.3; // of all accesses, or of all conflicts and waits
 const HOT_RATE = 100; // Without conflicts, a key with fewer accesses per second does no harm.
 
-// `kind` is "read" or "write".
+// `kind` is "read" or "write". Few requests count only if most of them are very slow.
 export function isSlow(figures, kind) {
-  return figures[`${kind}s`] >= RATE_MIN &&
-      (figures[`${kind}_p50_ms`] >= SLOW_MEDIAN_MS || figures[`${kind}_p99_ms`] >= SLOW_TAIL_MS);
+  const [median, tail] = [50, 99].map((part) => figures[`${kind}_p${part}_ms`]);
+  if (figures[`${kind}s`] < RATE_MIN) return figures[`${kind}s`] > 0 && median >= SLOW_TAIL_MS;
+  return median >= SLOW_MEDIAN_MS || tail >= SLOW_TAIL_MS;
 }
 
-export const hasSlowDisk = (store) =>
-  store.sync_ms >= (isStarved(store) ? SLOW_STARVED_SYNC_MS : SLOW_SYNC_MS);
+export function hasSlowDisk(store, stores) {
+  if (store.sync_ms < SLOW_SYNC_MS) return false;
+  const others = Math.max(0, ...stores.filter((one) => one !== store).map((one) => one.sync_ms));
+  const standsOut = others > 0 && store.sync_ms >= SYNC_FACTOR_MAX * others;
+  return standsOut || store.sync_ms >= SLOW_STARVED_SYNC_MS || !isStarved(store);
+}
+
 export const hasFullMemory = ({memory_bytes: used, memory_limit_bytes: limit}) =>
   limit > 0 && used >= FULL * limit;
 export const hasFullProcessors = ({processors_used: used, processors}) =>
@@ -35,7 +43,8 @@ export const hasErrors = ({errors, requests}) =>
   errors >= Math.max(RATE_MIN, ERRORS_MAX * requests);
 
 // Returns sentences, the most likely cause first. Each has a level and a text. The level of the
-// first one is "warn" if applications are slowed down.
+// first one is "warn" if applications are slowed down. `load` may also have the number of the
+// regions that are `unavailable`.
 export function causesOf(load) {
   const slowness = slownessOf(load);
   const isWriting = slowness?.kind === "write";
@@ -47,7 +56,11 @@ export function causesOf(load) {
     text: i === 0 ? `${slowness.text} The likely cause is that ${cause}. ${advice}` :
         `Also, ${cause}. ${advice}`,
   }));
-  found.push(...contention(load), ...refusals(load.cluster));
+  if (load.unavailable > 0) {
+    const text = "Requests fail or wait, because regions cannot serve them. The findings say why.";
+    found.unshift({level: "warn", text});
+  }
+  found.push(...contention(load), ...refusals(load));
   if (slowness && found.length === 0) found.push(unexplained(slowness, load));
   if (found.length === 0) found.push(allWell(load.cluster));
   for (const {cause, isRisk} of machines.filter((one) => !blamed.includes(one))) {
@@ -78,7 +91,7 @@ function machineCauses(stores) {
     return [describe(found[0], `store ${found[0].id}${more}`)];
   };
   return [
-    ...worst(hasSlowDisk, (store) => store.sync_ms, (store, name) => ({
+    ...worst((store) => hasSlowDisk(store, stores), (store) => store.sync_ms, (store, name) => ({
       cause: `${name} has a slow disk: a sync takes ${milliseconds(store.sync_ms)}`,
       advice: "Check the disk, and what else uses it.",
       onlyWrites: true,
@@ -112,15 +125,21 @@ function isStarved(store) {
       !hasFullProcessors(store);
 }
 
-function hotKeyText(hot) {
-  return `“${hot.key}” on store ${hot.store} gets ${percent(hot.share)} of all accesses`;
+function placeOf({key, store}) {
+  return `“${keyText(key)}” on store ${store}`;
 }
 
-function contention({cluster, hot_key: hot}) {
+function contention({cluster, contended_key: contended}) {
   const symptoms = [];
-  if (hasLockWaits(cluster)) {
-    const wait = milliseconds((1000 * cluster.lock_waiters) / Math.max(cluster.lock_waits, 0.001));
-    symptoms.push(`${rate(cluster.lock_waits)} requests per second wait ${wait} for a lock`);
+  const wait = (1000 * cluster.lock_waiters) / Math.max(cluster.lock_waits, 0.001);
+  const hasLongWaits = hasLockWaits(cluster) && wait >= LONG_WAIT_MS;
+  if (hasLongWaits) {
+    const waiters = Math.round(cluster.lock_waiters);
+    const who = `${counted(waiters, "request")} ${waiters === 1 ? "waits" : "wait"}`;
+    symptoms.push(`${who} for a lock, for ${milliseconds(wait)} or longer`);
+  } else if (hasLockWaits(cluster)) {
+    const who = `${rate(cluster.lock_waits)} requests per second`;
+    symptoms.push(`${who} wait ${milliseconds(wait)} for a lock`);
   }
   if (hasConflicts(cluster)) {
     const part = percent(Math.min(1, cluster.conflicts / cluster.prewrites));
@@ -130,21 +149,28 @@ function contention({cluster, hot_key: hot}) {
     symptoms.push(`there are ${rate(cluster.deadlocks)} deadlocks per second`);
   }
   if (symptoms.length === 0) return [];
-  const cause = hot?.share >= HOT_SHARE ?
-      `The likely cause is a hot key: ${hotKeyText(hot)}. Spread its writes over several keys.` :
-      '"tinykv-ctl locks" names the locked keys. Keep transactions short.';
+  const cause = contentionCause(contended, hasLongWaits);
   const text = `Transactions hinder each other: ${symptoms.join(", and ")}. ${cause}`;
   return [{level: "warn", text}];
 }
 
-function refusals(cluster) {
+function contentionCause(contended, hasLongWaits) {
+  if (!contended || contended.share < HOT_SHARE) {
+    return '"tinykv-ctl locks" names the locked keys. Keep transactions short.';
+  }
+  const where = `${placeOf(contended)} has ${percent(contended.share)} of the conflicts and waits`;
+  if (!hasLongWaits) return `The likely cause is a hot key: ${where}. Spread its writes.`;
+  return `The key ${where}. "tinykv-ctl locks" shows who holds it. Keep transactions short.`;
+}
+
+function refusals({cluster, unavailable}) {
   const part = (some) => percent(some / cluster.requests);
   return [
     hasErrors(cluster) && {
       level: "warn",
       text: `${part(cluster.errors)} of the requests fail. The clients get the reasons.`,
     },
-    cluster.retries >= Math.max(RATE_MIN, RETRIES_MAX * cluster.requests) && {
+    !unavailable && cluster.retries >= Math.max(RATE_MIN, RETRIES_MAX * cluster.requests) && {
       level: "warn",
       text: `Clients must repeat ${part(cluster.retries)} of their requests. The likely cause is ` +
           "that regions split or change their leaders, or that a store is too busy.",
@@ -154,7 +180,8 @@ function refusals(cluster) {
 
 function unexplained(slowness, {hot_key: hot}) {
   const cause = hot?.share >= HOT_SHARE && hot.per_second >= HOT_RATE ?
-      `The likely cause is a hot key: ${hotKeyText(hot)}. No split can spread one key.` :
+      `The likely cause is a hot key: ${placeOf(hot)} gets ${percent(hot.share)} of all ` +
+          "accesses. No split can spread one key." :
       "No disk, processor or lock explains it. Check the network between the servers, and " +
           "whether the requests are large.";
   return {level: "warn", text: `${slowness.text} ${cause}`};

@@ -66,6 +66,7 @@ Json ToJson(StoreId id, const StoreSummary& store) {
           {"state", kStateNames.at(static_cast<size_t>(store.state))},
           {"silent_seconds", SecondsOf(store.silence)},
           {"is_busy", stats.is_busy()},
+          {"is_stalled", store.info.health.is_stalled},
           {"trouble", store.info.health.trouble},
           {"disk_bytes", stats.capacity()},
           {"free_bytes", stats.available()},

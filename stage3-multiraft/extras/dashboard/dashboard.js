@@ -1,6 +1,6 @@
 // This module keeps the page up to date.
 import {LineChart, sparkline} from "./charts.js";
-import {findingsOf} from "./findings.js";
+import {answers, findingsOf} from "./findings.js";
 import {KeyMap} from "./key_map.js";
 import {Members} from "./members.js";
 import {showSpeed} from "./speed.js";
@@ -23,6 +23,7 @@ const data = new LineChart(at("data"), 2, bytes);
 let history = null;
 let loadHistory = null;
 let pages = [];
+let lastAnswer = null;
 let historyTime = 0;
 let answerTime = 0;
 
@@ -47,9 +48,12 @@ async function refresh() {
       historyTime = Date.now();
     }
     answerTime = Date.now();
+    lastAnswer = answer;
     show(answer, load);
   } catch (error) {
     console.debug(error);
+    // Nobody is known to lead, so each link may continue to the leader.
+    if (lastAnswer) showMembers(new Members({...lastAnswer, leader: 0}, pages));
     const time = answerTime ? ` for ${duration((Date.now() - answerTime) / 1000)}` : "";
     showTrouble("does not answer", `This scheduler has not answered${time}. ${OTHERS}`);
   }
@@ -80,20 +84,25 @@ function showTrouble(verdict, text) {
   showFindings([{level: "bad", text}]);
 }
 
+function showMembers(members) {
+  at("members").replaceChildren(...members.links());
+}
+
 function show({cluster, age, ...answer}, load) {
   const members = new Members(answer, pages);
-  at("members").replaceChildren(...members.links());
+  showMembers(members);
   if (age > AGE_MAX) {
     return showTrouble("hangs", `The scheduler hangs. This was its state ${duration(age)} ago.`);
   }
   document.body.classList.remove("stale");
   at("cluster").hidden = !cluster;
   at("summary").textContent = "";
-  if (cluster) return showCluster(cluster, load);
-  showVerdict("", "follows");
+  if (cluster) return showCluster(cluster, load, members);
   if (!members.leader || members.leader === members.self) {
-    return showFindings([{level: "warn", text: "No scheduler leads. Most of them must run."}]);
+    showVerdict("bad", "no leader");
+    return showFindings([{level: "bad", text: "No scheduler leads. Most of them must run."}]);
   }
+  showVerdict("", "follows");
   at("findings").replaceChildren(members.follow());
 }
 
@@ -106,9 +115,9 @@ function verdictOf(cluster, findings) {
   return cluster.is_complete ? ["good", "healthy"] : ["", "starting"];
 }
 
-function showCluster(cluster, load) {
+function showCluster(cluster, load, members) {
   const {stores, regions, ranges, replicas} = cluster;
-  const findings = findingsOf(cluster);
+  const findings = findingsOf(cluster, members.silent);
   at("title").textContent = document.title = `Cluster ${cluster.id}`;
   at("cluster").hidden = stores.length === 0;
   showVerdict(...verdictOf(cluster, findings));
@@ -118,8 +127,9 @@ function showCluster(cluster, load) {
     at("summary").textContent = `${which} ${counted(replicas, "working peer")}.`;
   }
   const perColumn = Math.round(regions / Math.max(1, ranges.length));
-  at("columns").textContent =
-      regions > ranges.length ? `Each column has about ${counted(perColumn, "region")}.` : "";
+  const crowding = perColumn > 1 ? `Each column has about ${count(perColumn)} regions.` :
+      "Some columns have two regions.";
+  at("columns").textContent = regions > ranges.length ? crowding : "";
   const hasMany = stores.length > COLOURS;
   const colours = new Map(stores.map(({id}, i) => [id, `store-${hasMany ? 0 : i}`]));
   showTiles(cluster);
@@ -131,7 +141,7 @@ function showCluster(cluster, load) {
 }
 
 function showTiles({stores, regions, bytes: size, operators}) {
-  const up = stores.filter(({state}) => state === "up" || state === "leaving");
+  const up = stores.filter(answers);
   const requests = up.reduce((total, store) => total + store.requests_per_second, 0);
   const lagging = stores.reduce((total, store) => total + store.lagging, 0);
   const tiles = [

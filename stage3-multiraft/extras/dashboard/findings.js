@@ -5,19 +5,25 @@ const FILL_MAX = 0.9; // A store with a fuller disk gets no new peers.
 const START_SECONDS = 60; // After this time, all regions should have reported to a new leader.
 const LEVELS = ["bad", "warn", "note"];
 
-// Returns the findings, the worst ones first. Each has a level and a text.
-export function findingsOf(cluster) {
+// Returns the findings, the worst ones first. Each has a level and a text. `silentMembers` has the
+// ids of the schedulers that do not answer.
+export function findingsOf(cluster, silentMembers = []) {
   if (cluster.stores.length === 0) {
     return [{level: "note", text: "The cluster has no stores yet. Start the first one."}];
   }
   const stores = cluster.stores.map((store) => storeFinding(store, cluster));
-  const found = [...regionFindings(cluster), ...stores].filter(Boolean);
+  const members = silentMembers.map((id) => ({
+    level: "warn",
+    text: `Scheduler ${id} does not answer. Start it, because most schedulers must run.`,
+  }));
+  const found = [...regionFindings(cluster), ...stores, ...members].filter(Boolean);
   return found.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
 }
 
 function regionFindings(cluster) {
   const {stores, replicas, unavailable, too_few_peers: weak} = cluster;
   const inService = stores.filter(({state}) => state === "up").length;
+  const remedy = stores.some(isSilent) ? "Start the silent ones, or add a store." : "Add a store.";
   return [
     unavailable > 0 && {
       level: "bad",
@@ -28,7 +34,7 @@ function regionFindings(cluster) {
     inService < replicas && {
       level: "warn",
       text: `Each region should have ${counted(replicas, "peer")}, but only ` +
-          `${counted(inService, "store")} can take them. Add a store.`,
+          `${counted(inService, "store")} can take them. ${remedy}`,
     },
     cluster.stores_left_out > 0 && {
       level: "note",
@@ -52,6 +58,11 @@ function startFinding({leads_seconds: leads}) {
 
 function isSilent({state}) {
   return state === "silent" || state === "dead";
+}
+
+// A stalled store is noticed long before it counts as silent.
+export function answers(store) {
+  return !isSilent(store) && !store.is_stalled;
 }
 
 // Returns undefined if the store needs no attention.

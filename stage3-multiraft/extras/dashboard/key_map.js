@@ -1,6 +1,7 @@
 // This module draws where the regions are. It has a column for each range of keys, and a row for
 // each store.
-import {bytes, count, counted, keyRange} from "./text.js";
+import {answers} from "./findings.js";
+import {bytes, count, counted, keyRange, keyText} from "./text.js";
 import {showTip} from "./tip.js";
 
 const LEFT = 74; // for the names of the stores
@@ -102,7 +103,7 @@ export class KeyMap {
   // A store's cell is the stronger, the more regions of the column it leads. Followers count less.
   drawRanges() {
     const {ranges, stores} = this.cluster;
-    const states = new Map(stores.map(({id, state}) => [id, state]));
+    const answering = new Set(stores.filter(answers).map(({id}) => id));
     const weights = ranges.flatMap((range) => range.stores.map((cell) => weightOf(cell, range)));
     const weightMax = weights.reduce((a, b) => Math.max(a, b), 0);
     const height = this.row - 1;
@@ -113,7 +114,7 @@ export class KeyMap {
         const [id, peers, , lagging] = cell;
         const top = this.rows.get(id);
         if (top === undefined) continue; // The store was removed.
-        if (["silent", "dead"].includes(states.get(id))) {
+        if (!answering.has(id)) {
           this.fill("down", x, top, width, height, peers / range.regions);
           continue;
         }
@@ -133,7 +134,8 @@ export class KeyMap {
     places.forEach((index, i) => {
       const [x] = this.columnAt(index);
       const [next] = i + 1 < labels ? this.columnAt(places[i + 1]) : [width - 30];
-      this.write("faint", this.elide(ranges[index].start || "start", next - x - 14), x, y);
+      const key = keyText(ranges[index].start) || "start";
+      this.write("faint", this.elide(key, next - x - 14), x, y);
     });
     if (labels > 0) this.write("faint", "end", width - this.brush.measureText("end").width, y);
   }
@@ -155,7 +157,7 @@ export class KeyMap {
     const {regions, unavailable} = range;
     const title = regions === 1 ? `Region ${range.first_region}` : counted(regions, "region");
     const rows = [{text: keyRange(range)}, {text: bytes(range.bytes)}];
-    rows.push({text: `${count(range.requests_per_second)} requests/s`});
+    rows.push({text: `${count(range.requests_per_second)} accesses/s`});
     if (unavailable > 0) rows.push({colour: "bad", text: `${count(unavailable)} unavailable`});
     for (const [id, ...roles] of range.stores) {
       const text = `Store ${id} ${rolesOf(regions, ...roles)}`;

@@ -18,8 +18,9 @@ export class Members {
     this.all = members;
     this.self = members.find(({id}) => id === self);
     this.leader = members.find(({id}) => id === leader);
-    this.pages = new Map(pages.map(({id, address}) => (
+    this.pages = new Map(pages.filter(({address}) => address).map(({id, address}) => (
         [id, new URL(`${location.protocol}//${address}/`)])));
+    this.silent = pages.filter(({id, address}) => !address && id !== self).map(({id}) => id);
   }
 
   // Returns the address of a member's page. Older members say only where they serve clients. For
@@ -41,7 +42,7 @@ export class Members {
   linkTo(member, text) {
     if (!this.self || this.isPrivate(member)) return element("span", "dim", text);
     const link = element("a", "", text);
-    link.href = this.pageOf(member).href + (member === this.leader ? "" : STAY);
+    link.href = this.pageOf(member).href + (this.leader && member !== this.leader ? STAY : "");
     return link;
   }
 

@@ -3,7 +3,7 @@ import {showBusyRanges} from "./busy_ranges.js";
 import * as causes from "./causes.js";
 import {LineChart} from "./charts.js";
 import {meter, showTable, storeName} from "./stores.js";
-import {bytes, counted, element, milliseconds, percent, rate} from "./text.js";
+import {bytes, counted, element, keyText, milliseconds, percent, rate} from "./text.js";
 
 const CAUSES_MAX = 4;
 const PERCENTILES = [[99, "strong"], [90, "accent"], [50, "weak"]];
@@ -28,20 +28,20 @@ const charts = {
 };
 
 // Shows the page's part about speed, unless `load` is null. Returns whether something is slow.
-export function showSpeed({stores}, load, past, colours) {
+export function showSpeed({stores, unavailable}, load, past, colours) {
   const hasLoad = load !== null && load.stores.length > 0;
   at("speed").hidden = !hasLoad;
   if (!hasLoad) return false;
-  const found = causes.causesOf(load);
+  const found = causes.causesOf({...load, unavailable});
   at("causes").replaceChildren(...found.slice(0, CAUSES_MAX).map(({level, text}) => (
       element("p", `cause ${level}`, text))));
   const missing = stores.filter(({id}) => !load.stores.some((store) => store.id === id)).length;
   at("missing").textContent = missing === 0 ? "" :
       `The figures lack ${counted(missing, "store")}, which may be silent or of an older release.`;
-  showTable(at("loads"), columnsOf(colours), load.stores);
+  showTable(at("loads"), columnsOf(load.stores, colours), load.stores);
   const hot = load.hot_key;
-  at("hot").textContent =
-      hot ? `The busiest key is “${hot.key}”, with ${percent(hot.share)} of all accesses.` : "";
+  at("hot").textContent = !hot ? "" :
+      `The busiest key is “${keyText(hot.key)}”, with ${percent(hot.share)} of all accesses.`;
   if (past) showPast(past, colours);
   return found[0].level === "warn";
 }
@@ -62,7 +62,7 @@ function usageOf(text, used, limit, isFull) {
   return meter(text, used / limit, isFull ? "bad" : "plain");
 }
 
-function columnsOf(colours) {
+function columnsOf(stores, colours) {
   const counter = (key, isHigh) => (store) => (
       marked(rate(store[key]), isHigh(store), store[key] === 0));
   return [
@@ -72,7 +72,7 @@ function columnsOf(colours) {
     ["Errors/s", counter("errors", causes.hasErrors)],
     ["Conflicts/s", counter("conflicts", causes.hasConflicts)],
     ["Lock waits/s", counter("lock_waits", causes.hasLockWaits)],
-    ["Sync", (store) => marked(milliseconds(store.sync_ms), causes.hasSlowDisk(store))],
+    ["Sync", (store) => marked(milliseconds(store.sync_ms), causes.hasSlowDisk(store, stores))],
     ["Processors", (store) => usageOf(
         `${store.processors_used.toFixed(2)} of ${store.processors}`,
         store.processors_used, store.processors, causes.hasFullProcessors(store))],

@@ -16,6 +16,11 @@ export function meter(text, part, colour) {
   return element("div", "meter", element("span", "", text), element("div", "track", bar));
 }
 
+function stateOf({state, is_stalled: isStalled}) {
+  const [level, word] = isStalled && state === "up" ? ["warn", "stalled"] : STATES[state];
+  return element("span", `pill ${level}`, word);
+}
+
 function diskOf(store) {
   if (store.disk_bytes === 0) return element("span", "dim", "unknown");
   const fill = fillOf(store);
@@ -42,7 +47,7 @@ function columnsOf(stores, colours) {
   };
   return [
     ["Store", (store) => nameOf(store, colours.get(store.id))],
-    ["State", ({state}) => element("span", `pill ${STATES[state][0]}`, STATES[state][1])],
+    ["State", stateOf],
     ["Leaders", compared("leaders", count)],
     ["Peers", compared("peers", count)],
     ["Lagging", ({lagging}) => element("span", lagging > 0 ? "warn" : "dim", count(lagging))],

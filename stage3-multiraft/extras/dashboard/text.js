@@ -61,9 +61,21 @@ export function duration(seconds) {
   return `${Math.round(seconds / 86400)} days`;
 }
 
+const READABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S}]+$/u;
+
+// The servers write other bytes than ASCII as \xNN. Returns a key with its UTF-8 text restored.
+export function keyText(escaped) {
+  return escaped.replace(/\\\\|(\\x[89a-f][0-9a-f])+/g, (part, isBytes) => {
+    if (!isBytes) return part;
+    const codes = Uint8Array.from(part.split("\\x").slice(1), (hex) => parseInt(hex, 16));
+    const text = new TextDecoder("utf-8", {ignoreBOM: true}).decode(codes);
+    return READABLE.test(text) && !text.includes("\ufffd") ? text : part;
+  });
+}
+
 // Describes the keys of a range. The empty key is the start or the end of all keys.
 export function keyRange({start, end}) {
-  return `${start === "" ? "start" : start} … ${end === "" ? "end" : end}`;
+  return `${start === "" ? "start" : keyText(start)} … ${end === "" ? "end" : keyText(end)}`;
 }
 
 // Describes an operator: "moves a peer from store 1 to store 4".

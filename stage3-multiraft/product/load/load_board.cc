@@ -109,20 +109,37 @@ Figures MachineFiguresOf(const loadpb::Load& load) {
   return figures;
 }
 
-Json HotKeyOf(const std::map<StoreId, loadpb::Load>& loads) {
+// A store names the key that has the most of something.
+struct TopKey {
+  std::string key = {};
+  uint64_t weight = 0;
+  uint64_t weight_of_all = 0;
+};
+
+TopKey HotKeyOf(const loadpb::Load& load) {
+  return {load.hot_key(), load.hot_key_accesses_per_second(), load.accesses_per_second()};
+}
+
+TopKey ContendedKeyOf(const loadpb::Load& load) {
+  return {load.contended_key(), load.contended_key_weight(), load.contention_weight()};
+}
+
+// Returns the top key of the cluster, or null. Its weight gets the name `unit`, if that is not
+// null.
+Json TopKeyOf(const std::map<StoreId, loadpb::Load>& loads, TopKey (*key_of)(const loadpb::Load&),
+              const char* unit) {
   uint64_t all = 0;
-  for (const auto& [id, load] : loads) all += load.accesses_per_second();
-  Json hottest;
+  for (const auto& [id, load] : loads) all += key_of(load).weight_of_all;
+  Json found;
   uint64_t most = 0;
   for (const auto& [id, load] : loads) {
-    if (load.hot_key().empty() || load.hot_key_accesses_per_second() <= most) continue;
-    most = load.hot_key_accesses_per_second();
-    hottest = {{"key", load.hot_key()},
-               {"store", id},
-               {"share", Rounded(Ratio(most, std::max(all, most)))},
-               {"per_second", most}};
+    const TopKey top = key_of(load);
+    if (top.key.empty() || top.weight <= most) continue;
+    most = top.weight;
+    found = {{"key", top.key}, {"store", id}, {"share", Rounded(Ratio(most, std::max(all, most)))}};
+    if (unit != nullptr) found[unit] = most;
   }
-  return hottest;
+  return found;
 }
 
 // Returns the busiest regions, the busiest one first.
@@ -246,7 +263,10 @@ Json LoadBoard::Present(Duration now) const {
     figures.merge(MachineFiguresOf(entry.second));
     stores.emplace_back(figures)["id"] = entry.first;
   }
-  return {{"cluster", FiguresOf(loads)}, {"stores", stores}, {"hot_key", HotKeyOf(loads)}};
+  return {{"cluster", FiguresOf(loads)},
+          {"stores", stores},
+          {"hot_key", TopKeyOf(loads, HotKeyOf, "per_second")},
+          {"contended_key", TopKeyOf(loads, ContendedKeyOf, nullptr)}};
 }
 
 Json LoadBoard::Past(Duration now) const {

@@ -2,7 +2,8 @@
 // two JSON objects, whose size does not depend on the number of regions:
 //
 //   /load          {"cluster": FIGURES, "stores": [{"id": 4, FIGURES and those of the machine}],
-//                   "hot_key": {"key": "a", "store": 4, "share": 0.8, "per_second": 90} or null}
+//                   "hot_key": {"key": "a", "store": 4, "share": 0.8, "per_second": 90} or null,
+//                   "contended_key": {"key": "b", "store": 4, "share": 0.9} or null}
 //   /load-history  {"ages": [20, 10, 0],             in seconds, the oldest first
 //                   "cluster": {"errors": [0, 0, 2], and the other FIGURES},
 //                   "stores": [{"id": 4, "sync_ms": [null, 1, 1], "processors_used",

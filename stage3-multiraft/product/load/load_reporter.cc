@@ -50,6 +50,10 @@ class SentLoad final : public LoadReporter {
     load.set_hot_key(KeyText(hot.key, parts_.has_transactions));
     load.set_hot_key_accesses_per_second(hot.rate);
     load.set_accesses_per_second(hot.rate_of_all);
+    const raftstore::RequestSample::HotKey contended = parts_.contention.FindHotKey();
+    load.set_contended_key(KeyText(contended.key, /*is_encoded=*/false));
+    load.set_contended_key_weight(contended.rate);
+    load.set_contention_weight(contended.rate_of_all);
     load.set_has_transactions(parts_.has_transactions);
     loadpb::ReportResponse response;
     const absl::Status status = WaitFor(

@@ -74,8 +74,11 @@ std::string LoadService::FindPages() {
     loadpb::FindPageResponse page;
     const absl::Status status = WaitFor(
         InlineExecutor(), caller_.Send(address, kFindPagePath, request, page, kFindPageTimeout));
-    if (!status.ok() || !ParseAddress(page.address()).ok()) continue;
-    pages.push_back({{"id", id}, {"address", page.address()}});
+    if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
+      pages.push_back({{"id", id}, {"address", nullptr}});
+    } else if (status.ok() && ParseAddress(page.address()).ok()) {
+      pages.push_back({{"id", id}, {"address", page.address()}});
+    }
   }
   return JsonText(pages);
 }

@@ -1,7 +1,9 @@
 // LoadService serves proto/product/loadpb.proto on a member of the scheduler, and adds three routes
 // to its dashboard: those of load_board.h, and
 //
-//   /pages  [{"id": 1, "address": "10.0.0.1:2381"}]   the status pages of the members that answer
+//   /pages  [{"id": 1, "address": "10.0.0.1:2381"}]   the status pages of the members
+//
+// The address is null if the member does not answer. A member that knows no page is left out.
 //
 // Thread-safety: safe.
 #pragma once

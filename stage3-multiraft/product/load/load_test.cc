@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <tuple>
 
 #include <nlohmann/json.hpp>
 
@@ -118,7 +119,19 @@ TEST_F(LoadBoardTest, JoinsTheHistogramsOfTheStores) {
   EXPECT_EQ(now["cluster"]["read_p50_ms"].dump(), "null");
   EXPECT_EQ(now["stores"][1]["writes"], 2);
   EXPECT_EQ(now["hot_key"].dump(), R"({"key":"a","per_second":30,"share":0.75,"store":2})");
-  EXPECT_EQ(board_.Present(seconds(16)).dump(), R"({"cluster":{},"hot_key":null,"stores":[]})");
+  EXPECT_EQ(board_.Present(seconds(16)).dump(),
+            R"({"cluster":{},"contended_key":null,"hot_key":null,"stores":[]})");
+}
+
+TEST_F(LoadBoardTest, NamesTheKeyWithTheMostContention) {
+  for (const auto& [store, key, weight] : {std::tuple(1, "a", 10), std::tuple(2, "b", 60)}) {
+    loadpb::Load load = Writes(10, 1);
+    load.set_contended_key(key);
+    load.set_contended_key_weight(weight);
+    load.set_contention_weight(weight + 15);
+    Note(store, load);
+  }
+  EXPECT_EQ(board_.Present(now_)["contended_key"].dump(), R"({"key":"b","share":0.6,"store":2})");
 }
 
 TEST_F(LoadBoardTest, RefusesBadReports) {

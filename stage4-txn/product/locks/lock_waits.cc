@@ -35,6 +35,7 @@ bool LockWaits::MustYield(const std::string& key, uint64_t start) const {
 
 absl::StatusOr<LockWaits::Ticket> LockWaits::Join(Wish wish, const KeyList& keys) {
   const uint64_t start = wish.start;
+  if (note_) note_(wish.key);
   Ticket ticket = 0;
   {
     MutexLock lock(mutex_);

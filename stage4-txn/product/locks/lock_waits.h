@@ -12,11 +12,13 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -33,6 +35,9 @@ namespace tinykv::txn {
 
 // Lets the WaitGraph of the cluster handle a request. A store makes one call at a time.
 using DetectDeadlocks = Handler<lockpb::DetectRequest, lockpb::DetectResponse>;
+
+// Gets each key at which a transaction meets another one.
+using NoteContention = std::function<void(std::string_view key)>;
 
 class LockWaits : public std::enable_shared_from_this<LockWaits> {
  public:
@@ -51,8 +56,13 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   };
 
   // `executor` and `clock` must outlive this object. One key may have half of `waiters_max`.
-  LockWaits(Executor& executor, const Clock& clock, DetectDeadlocks detect, size_t waiters_max)
-      : executor_(executor), clock_(clock), detect_(std::move(detect)), waiters_max_(waiters_max) {}
+  LockWaits(Executor& executor, const Clock& clock, DetectDeadlocks detect, size_t waiters_max,
+            NoteContention note = nullptr)
+      : executor_(executor),
+        clock_(clock),
+        detect_(std::move(detect)),
+        waiters_max_(waiters_max),
+        note_(std::move(note)) {}
 
   // REQUIRES (for the next six methods): the caller holds the latches of the keys. So no change of
   // an owner gets lost between the read of a lock and Join().
@@ -138,6 +148,7 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   const Clock& clock_;
   const DetectDeadlocks detect_;
   const size_t waiters_max_;
+  const NoteContention note_;  // may be null
   std::atomic<bool> is_idle_ = true;
   std::atomic<uint64_t> deadlocks_ = 0;
   std::atomic<uint64_t> ended_waits_ = 0;

@@ -80,7 +80,8 @@ PessimisticLocks::PessimisticLocks(const TxnHandlers::LockParts& parts, LockEnvi
     : parts_(parts),
       environment_(std::move(environment)),
       waits_(std::make_shared<LockWaits>(parts.executor, environment_.clock,
-                                         DetectorOf(environment_), environment_.waiters_max)) {
+                                         DetectorOf(environment_), environment_.waiters_max,
+                                         environment_.note_contention)) {
   if (environment_.memory == nullptr) return;
   handovers_.emplace(Handovers::Parts{.memory = *environment_.memory,
                                       .waits = *waits_,

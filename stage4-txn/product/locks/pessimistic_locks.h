@@ -33,6 +33,7 @@ struct LockEnvironment {
   // This is the storage of the handlers. If it is null, all locks go through Raft.
   MemoryLocks* memory = nullptr;
   Monitor& monitor = Monitor::None();
+  NoteContention note_contention = nullptr;  // may be null
 };
 
 class PessimisticLocks final : public LockExtension {
@@ -66,6 +67,9 @@ class PessimisticLocks final : public LockExtension {
                                              LockFilter is_meant) override;
   asio::awaitable<absl::Status> UnlockDead(const kvrpcpb::Context& context,
                                            const std::vector<KeyRefusal>& refusals) override;
+  void NoteConflict(const std::string& key) override {
+    if (environment_.note_contention) environment_.note_contention(key);
+  }
   bool HasWaiters() const override { return !waits_->IsIdle(); }
   void SetOwner(const std::string& key, uint64_t owner) override { waits_->SetOwner(key, owner); }
 

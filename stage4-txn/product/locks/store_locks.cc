@@ -34,7 +34,8 @@ TxnHandlers::MakeLocks StoreLocks::Maker(StatusHandler ask_primary, MemoryLocks&
           std::bind_front(parts_.check_level, care::kLevelOfLockFields, "a pessimistic lock"),
       .waiters_max = std::min<size_t>(kBatchedCallsMax, calls_max) / 2,
       .memory = &memory,
-      .monitor = monitor_};
+      .monitor = monitor_,
+      .note_contention = parts_.note_contention};
   if (scheduler_) {
     environment.detect = [this](const lockpb::DetectRequest& request) {
       return ranges::RunOn(*detecting_, [this, &request] { return Detect(request); });

@@ -58,6 +58,9 @@ class LockExtension {
   virtual asio::awaitable<absl::Status> UnlockDead(const kvrpcpb::Context& context,
                                                    const std::vector<KeyRefusal>& refusals) = 0;
 
+  // Learns that a prewrite has met another transaction at `key`.
+  virtual void NoteConflict(const std::string& /*key*/) {}
+
   // REQUIRES (for the next two methods): the caller holds the latches of the keys that it writes.
   virtual bool HasWaiters() const = 0;
   // Tells the requests that wait for `key` which transaction has its lock now. 0 means none.

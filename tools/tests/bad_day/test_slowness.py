@@ -26,22 +26,28 @@ class SlownessTest(ClusterTest):
         found = re.findall(r'<p class="cause warn">([^<]*)</p>', self.open(self.scheduler))
         return html.unescape(" ".join(found))
 
-    def keep_writing(self, key):
-        """Locks and writes `key` in one transaction after another, until the test ends."""
+    def repeat(self, step):
+        """Calls `step` with a session again and again, until the test ends."""
         session = Session(self)
         is_over = threading.Event()
 
-        def write():
+        def run():
             while not is_over.is_set():
-                session.ask(f"get-for-update {key}")
-                time.sleep(0.02)
-                session.ask(f"put {key} 1\ncommit")
-                session.ask("begin")
+                step(session)
 
-        thread = threading.Thread(target=write)
+        thread = threading.Thread(target=run)
         thread.start()
         self.addCleanup(thread.join)
         self.addCleanup(is_over.set)
+
+    def keep_writing(self, key, read="get-for-update"):
+        def write(session):
+            session.ask(f"{read} {key}")
+            time.sleep(0.02)
+            session.ask(f"put {key} 1\ncommit")
+            session.ask("begin")
+
+        self.repeat(write)
 
     def test_it_names_a_hot_key(self):
         self.begin(stores=1)
@@ -49,15 +55,26 @@ class SlownessTest(ClusterTest):
         for _ in range(4):
             self.keep_writing(HOT_KEY)
         self.wait_until(lambda: json.loads(self.scheduler.page("/load-history"))["ranges"])
-        self.wait_until(lambda: self.load()["hot_key"])
-        cause = f"for a lock. The likely cause is a hot key: “{HOT_KEY}” on store"
-        self.assertIn(cause, self.causes())
+        self.wait_until(lambda: self.load()["hot_key"] and self.load()["contended_key"])
+        self.assertRegex(self.causes(), f"for a lock.* “{HOT_KEY}” on store")
         busiest = json.loads(self.scheduler.page("/load-history"))["ranges"][0]
         self.assertEqual((busiest["start"], busiest["end"]), ("<", "="))
         for server in (self.scheduler, self.stores[0]):
             metrics = server.page("/metrics")
             self.assertRegex(metrics, r"\ntinykv_process_memory_bytes [1-9]")
             self.assertRegex(metrics, r"\ntinykv_process_cpu_seconds_total [0.]*[1-9]")
+
+    def test_it_blames_conflicts_on_no_key_that_is_only_read(self):
+        self.begin(stores=1)
+        for _ in range(3):
+            self.keep_writing("stock", read="get")
+        self.repeat(lambda session: [session.ask(line) for line in ("get flags", "rollback", "begin")])
+
+        def keys():
+            return [(self.load()[kind] or {}).get("key") for kind in ("hot_key", "contended_key")]
+
+        self.wait_until(lambda: keys() == ["flags", "stock"])
+        self.assertIn("conflict. The likely cause is a hot key: “stock”", self.causes())
 
     def test_it_names_a_slow_disk(self):
         self.begin(stores=1)
@@ -83,3 +100,8 @@ class SlownessTest(ClusterTest):
         # On a busy machine, another member may take the lead at any time.
         self.wait_until(lambda: "<title>Cluster 4711</title>" in self.open(follower))
         self.assertIn("Open its page", self.open(follower, "?stay"))
+
+        number = self.schedulers.index(follower) + 1
+        follower.kill()
+        other = self.schedulers[number % 3]
+        self.wait_until(lambda: f"Scheduler {number} does not answer" in self.open(other))
