@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from tinykv.cluster import installed, last_flags, server, state
+from tinykv.cluster import installed, last_flags, plans, server, state
 from tinykv.cluster.plans import Options
 from tinykv.console import Failure
 from tinykv.ports import HOST, free_ports
@@ -197,6 +197,7 @@ class DocumentsTest(ScratchTest):
 
     def test_commands_need_no_checkout(self):
         archive.add_documents(here(), self.root)
+        (self.root / "docs/early-stages.md").unlink()
         text = "".join(page.read_text() for page in self.root.glob("docs/*.md"))
         of_checkout = r"(?m)\./tinykv (?:up|down|status|dev)|build/release/bin/|^stage[34]-server"
         self.assertEqual(re.findall(of_checkout, text), [])
@@ -213,6 +214,7 @@ class LastFlagsTest(ScratchTest):
         self.enterContext(mock.patch.object(last_flags, "warn"))
         self.place = Workspace(self.root)
         self.place.state.mkdir(exist_ok=True)
+        self.data = self.file("one/store-1/IDENTITY").parents[1]
 
     def after(self, last, **flags):
         last_flags.save(self.place, Options(**{"stage": 4, **last}))
@@ -220,15 +222,32 @@ class LastFlagsTest(ScratchTest):
 
     def test_new_flags_win(self):
         self.assertEqual(self.after({"tls": True}, insecure=True), Options(4, insecure=True))
-        alone = {"stores": 1, "schedulers": 0, "data": self.root / "one"}
+        alone = {"stores": 1, "schedulers": 0, "data": self.data}
         self.assertEqual(self.after(alone), Options(4, **alone))
         self.assertEqual(self.after(alone, stores=3), Options(4, stores=3))
-        self.assertEqual(self.after({"data": self.root / "one"}, stage=3), Options(3))
+        self.assertEqual(self.after({"data": self.data}, stage=3), Options(3))
 
     def test_the_data_tells_the_number_of_servers_with_a_scheduler(self):
-        last = {"stores": 3, "schedulers": 3, "data": Path("/elsewhere")}
-        self.assertEqual(self.after(last), Options(4, data=Path("/elsewhere")))
-        self.assertEqual(self.after(last, stores=4), Options(4, 4, data=Path("/elsewhere")))
+        last = {"stores": 3, "schedulers": 3, "data": self.data}
+        self.assertEqual(self.after(last), Options(4, data=self.data))
+        self.assertEqual(self.after(last, stores=4), Options(4, 4, data=self.data))
+
+    def test_a_new_configuration_wins(self):
+        config = self.file("new.toml", 'data = "two"\n[security]\nca = "ca.crt"\n')
+        found = self.after({"data": self.data, "tls": True}, config=config)
+        self.assertEqual(found, Options(4, config=config))
+        self.assertEqual(plans.data_of(self.place, found), self.root / "two")
+
+    def test_a_standalone_server_keeps_its_folder(self):
+        for schedulers, folder in ((0, self.data), (1, None)):
+            self.after({"stores": 1, "schedulers": schedulers, "data": self.data})
+            self.assertEqual(last_flags.standalone_data(self.place), folder)
+
+    def test_a_missing_disk_gets_no_new_cluster(self):
+        gone = self.root / "gone"
+        with self.assertRaisesRegex(Failure, "has no data any more"):
+            self.after({"data": gone})
+        self.assertEqual(self.after({"data": gone}, data=gone), Options(4, data=gone))
 
     def test_a_damaged_file_is_refused(self):
         for text in ("", "[]", '{"tls": "no"}', '{"data": 1}', '{"listen": "x"}', '{"other": 1}'):

@@ -68,7 +68,8 @@ class SlownessTest(ClusterTest):
         self.begin(stores=1)
         for _ in range(3):
             self.keep_writing("stock", read="get")
-        self.repeat(lambda session: [session.ask(line) for line in ("get flags", "rollback", "begin")])
+        lines = ("get flags", "rollback", "begin")
+        self.repeat(lambda session: [session.ask(line) for line in lines])
 
         def keys():
             return [(self.load()[kind] or {}).get("key") for kind in ("hot_key", "contended_key")]

@@ -1,7 +1,7 @@
 """Lets `up` of the archive keep the flags of its last start, also after `down` or a reboot.
 
-Without them, it would serve the data without TLS, or create an empty cluster in another folder. In a
-checkout, a flag that is left out has its default.
+Without them, it would serve the data without TLS, or create an empty cluster in another folder. In
+a checkout, a flag that is left out has its default.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any
 from ..console import Failure, say, warn
 from ..files import write_atomically
 from ..workspace import Workspace, shown
-from . import address as addresses, installed, plans
+from . import address as addresses, arguments, installed, plans, security
 from .plans import Options
 
 PATHS = ("data", "config")
@@ -32,7 +32,7 @@ def path(workspace: Workspace) -> Path:
 def given(options: Options) -> dict[str, Any]:
     """Returns the stage, and the other options that are set."""
     values = {name: getattr(options, name) for name in (*PLAIN, *PATHS, *ADDRESSES)}
-    return {name: value for name, value in values.items() if value is not None and value is not False}
+    return {name: one for name, one in values.items() if one is not None and one is not False}
 
 
 def save(workspace: Workspace, options: Options) -> None:
@@ -64,9 +64,16 @@ def load(workspace: Workspace) -> Options | None:
         return Options(**{"stage": plans.TRANSACTIONS, **values})
     except (ValueError, TypeError, AttributeError, Failure) as error:
         raise Failure(
-            f"{shown(path(workspace))} is damaged ({error}); delete it, and repeat the flags of the "
-            "last start"
+            f"{shown(path(workspace))} is damaged ({error}); delete it, and repeat the flags of "
+            "the last start"
         ) from error
+
+
+def standalone_data(workspace: Workspace) -> Path | None:
+    """Returns the data folder of the last start, if that was a standalone server."""
+    last = load(workspace)
+    alone = (plans.TRANSACTIONS, 1, 0)
+    return last.data if last and (last.stage, last.stores, last.schedulers) == alone else None
 
 
 def added_to(workspace: Workspace, options: Options) -> Options:
@@ -74,24 +81,43 @@ def added_to(workspace: Workspace, options: Options) -> Options:
     last = load(workspace)
     if last is None:
         return options
-    new = given(options)
-    kept = {name: value for name, value in given(last).items() if name not in new}
-    choice = ("stage", "data") if last.has_scheduler else CHOICE
-    if any(name in new and new[name] != getattr(last, name) for name in choice):
-        kept = {name: value for name, value in kept.items() if name not in CHOICE}
-    if options.tls or options.insecure:
-        kept = {name: value for name, value in kept.items() if name not in ("tls", "insecure")}
+    replaced = replaced_by(options, last)
+    kept = {name: value for name, value in given(last).items() if name not in replaced}
     if kept.get("schedulers", options.schedulers) == 0:
         kept.pop("scheduler_listen", None)
     if kept:
         flags = " ".join(flag_text(name, value) for name, value in kept.items())
-        say(f"as at the last start: {flags} (delete {shown(path(workspace))} to forget this)")
+        say(f"as at the last start: {flags} (to drop a flag, edit {shown(path(workspace))})")
     result = dataclasses.replace(options, **kept)
     plans.check(result)
     data = plans.data_of(workspace, result)
-    if not any(data.glob("*-[1-9]")):
-        warn(f"{shown(data)} has no data, so this creates a new, empty cluster")
+    if any(data.glob("*-[1-9]")):
+        return result
+    if not {"data", "config"} & replaced and not data.is_relative_to(workspace.state):
+        raise Failure(
+            f"{shown(data)} has no data any more; is its disk missing? To use another folder, or "
+            "to create a new cluster, give --data"
+        )
+    before = f"; the last one was in {shown(last.data)}" if last.data not in (None, data) else ""
+    warn(f"{shown(data)} has no data, so this creates a new, empty cluster{before}")
     return result
+
+
+def replaced_by(options: Options, last: Options) -> set[str]:
+    """Returns the names of the values of `last` that `options` override or contradict."""
+    new = given(options)
+    names = set(new)
+    choice = ("stage", "data") if last.has_scheduler else CHOICE
+    if any(name in new and new[name] != getattr(last, name) for name in choice):
+        names |= {*CHOICE, "insecure"}
+    if options.tls or options.insecure:
+        names |= {"tls", "insecure"}
+    if options.config and options.config != last.config:
+        configured = arguments.settings(options.config)
+        names |= {"data", "listen", "status_listen"} & set(configured)
+        if security.settings_of(["--config", str(options.config)]).get("ca"):
+            names |= {"tls", "insecure"}
+    return names
 
 
 def flag_text(name: str, value: object) -> str:

@@ -202,7 +202,9 @@ def data_of(workspace: Workspace, options: Options) -> Path:
     """Returns the folder that has the data folders of a cluster."""
     configured = settings(options.config) if options.config else {}
     default = logs_of(workspace, options) / "data"
-    return options.data or Path(str(configured.get("data", default))).absolute()
+    # The archive's commands also work in subfolders, and must find the same data there.
+    base = workspace.root if installed.ROOT else Path.cwd()
+    return options.data or base / str(configured.get("data", default))
 
 
 def check_cluster_settings(options: Options, configured: dict[str, object]) -> None:

@@ -38,8 +38,9 @@ In stage 4, TiKV's raw clients use the port after that of --scheduler-listen.
 
 HELP_OF_ARCHIVE = f"""\
 Without flags, up restarts dead servers as they were. After down or a reboot, a flag that you leave
-out has its value of the last start, from .tinykv/flags.json. A flag overrides the configuration
-file.
+out has its value of the last start, except for --sql. To drop one, such as --tls, edit
+.tinykv/flags.json. Another --stage or --data chooses another cluster. A flag overrides the
+configuration file.
 
 The addresses are those of store 1, by default {plans.FIRST_STORE_LISTEN_DEFAULT} and {plans.FIRST_STORE_STATUS_LISTEN_DEFAULT}.
 Store 2 uses the ports after them, and so on. The data is in DIR/store-1, DIR/store-2 …
@@ -173,7 +174,8 @@ def make_standalone(workspace: Workspace, arguments: argparse.Namespace) -> None
     arguments.stores = 1
     arguments.schedulers = 0
     folder = solutions.state_of(workspace, arguments.solution or "")
-    arguments.data = arguments.data or str(folder / "standalone")
+    default = last_flags.standalone_data(workspace) or folder / "standalone"
+    arguments.data = arguments.data or str(default)
 
 
 def up(workspace: Workspace, options: Options, program: Path | None = None) -> int:

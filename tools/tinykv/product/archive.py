@@ -54,7 +54,6 @@ COMMANDS = {
     r"\./tinykv (?=up|status|down)": "tinykv ",
     r"\./tinykv dev": "tinykv-dev",
     r"build/release/bin/": "",
-    r"/usr/bin/(?=tinykv)": "/opt/tinykv/bin/",
     # A name in parentheses is that of the build, and one in a path is that of the original TinyKV.
     **{rf"(?<!\(`)(?<!/){built}": name for built, name in installed.NAMES.items()},
 }
@@ -122,7 +121,8 @@ def add_documents(workspace: Workspace, root: Path) -> None:
         file.write_text(replaced(file.read_text(encoding="utf-8"), PATHS), encoding="utf-8")
     shutil.copy(workspace.tools / "product/python/examples/job_queue.py", root / "examples")
     for page in root.glob("docs/*.md"):
-        page.write_text(replaced(without_dead_links(page), COMMANDS), encoding="utf-8")
+        commands = {} if page.name == "early-stages.md" else COMMANDS  # These need a checkout.
+        page.write_text(replaced(without_dead_links(page), commands), encoding="utf-8")
 
 
 def replaced(text: str, replacements: Mapping[str, str]) -> str:
