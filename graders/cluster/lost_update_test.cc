@@ -161,7 +161,8 @@ TEST_P(LostUpdateTest, AReadBelongsToTheTermInWhichItWasConfirmed) {
     if (reader.ok()) found = (*reader)->context();
   };
   const auto executor = AsioExecutor(cluster.store(home).requests());
-  StartCoroutine(executor, cluster.store(home).storage().Write({}, Put("k", "1")),
+  const kvrpcpb::Context any_term;  // It must outlive the write.
+  StartCoroutine(executor, cluster.store(home).storage().Write(any_term, Put("k", "1")),
                  [](const std::exception_ptr&, const absl::Status&) {});
   cluster.world().RunFor(milliseconds(500));
   StartCoroutine(executor, read(cluster.store(home).storage(), other_term, context));
