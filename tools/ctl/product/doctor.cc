@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <thread>
 
 #include <nlohmann/json.hpp>
 
@@ -294,6 +293,7 @@ absl::StatusOr<std::vector<Finding>> Examine(const Session& session) {
 // The stores create a new region one after the other, and must then elect its leader. That is no
 // outage. So this looks again while all stores work, and the deadline leaves time for it.
 absl::StatusOr<std::vector<Finding>> ExaminePatiently(const Session& session) {
+  const auto timers = MakeThreadExecutor({.name = "doctor"});
   for (int looks = 1;; ++looks) {
     const Duration began = SystemClock().Now();
     auto findings = Examine(session);
@@ -301,7 +301,7 @@ absl::StatusOr<std::vector<Finding>> ExaminePatiently(const Session& session) {
     const Duration now = SystemClock().Now();
     const bool has_time = now + 2 * (kPassingTime + now - began) < session.deadline.limit().end();
     if (!has_time || std::ranges::none_of(*findings, &Finding::may_pass)) return findings;
-    std::this_thread::sleep_for(kPassingTime);
+    WaitFor(InlineExecutor(), SleepFor(*timers, kPassingTime));
   }
 }
 
