@@ -56,6 +56,10 @@ tinykv_test(stage4_txn_test
   DEPENDS stage4_txn model_storage sim sim_store
   LABELS stage4)
 
+# With some solutions, the large coroutines of stage4_txn cause this false warning even without AddressSanitizer.
+# See common/cmake/tinykv.cmake.
+target_compile_options(stage4_txn PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+
 # common_sql reads and writes the rows of a SQL layer.
 tinykv_library(common_sql
   SOURCES coprocessor/rows/column.cc coprocessor/rows/datum.cc coprocessor/rows/row_format.cc
