@@ -288,6 +288,8 @@ def dead_clients(scene: Scene) -> None:
             wanted = [value] if reader[0] == "get" else ["k9", value]
             retry(lambda: scene.reader().expect(reader, wanted))
             wait_for_data(scene, changes if is_committed else {})
+            # A fast reader passes the locks before they expire. The next writer would meet them.
+            time.sleep(2 * LOCK_TTL_MS / 1000)
 
 
 def dead_async_clients(scene: Scene) -> None:
