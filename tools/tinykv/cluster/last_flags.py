@@ -14,7 +14,7 @@ from typing import Any
 from ..console import Failure, say, warn
 from ..files import write_atomically
 from ..workspace import Workspace, shown
-from . import address as addresses, arguments, installed, plans, security
+from . import address as addresses, arguments, installed, owner, plans, security
 from .plans import Options
 
 PATHS = ("data", "config")
@@ -91,7 +91,7 @@ def added_to(workspace: Workspace, options: Options) -> Options:
     result = dataclasses.replace(options, **kept)
     plans.check(result)
     data = plans.data_of(workspace, result)
-    if any(data.glob("*-[1-9]")):
+    if owner.has_data(data):
         return result
     if not {"data", "config"} & replaced and not data.is_relative_to(workspace.state):
         raise Failure(

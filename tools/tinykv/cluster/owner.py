@@ -16,11 +16,16 @@ from ..workspace import shown
 FILE = "solution"
 
 
+def has_data(data: Path) -> bool:
+    """Returns whether a server of a cluster has its folder in `data`."""
+    return any(data.glob("*-[1-9]"))
+
+
 def check(data: Path, solution: str) -> None:
     """Raises a Failure if the folder has data of a cluster with other code."""
     file = data / FILE
     owner = os.fsdecode(file.read_bytes()).removesuffix("\n") if file.is_file() else ""
-    if owner == solution or not any(data.glob("*-[1-9]")):
+    if owner == solution or not has_data(data):
         return
     remedy = f", or add --solution {solutions.text_of(owner)}" if owner and not solution else ""
     raise Failure(
