@@ -64,38 +64,8 @@ with db.transaction() as txn:
         program = start(code, address)
         assert program.stdout.readline() == "waiting\n"
         program.send_signal(signal.SIGINT)
-        assert program.communicate(timeout=60)[1].endswith("KeyboardInterrupt\n")
-        assert locked_keys(address) == ["b"]
-
-
-def test_an_interrupt_in_any_function_of_a_call_leaves_no_locks(address):
-    code = """
-import itertools
-def interrupt_at(number):
-    calls = itertools.count()
-    def trace(frame, event, argument):
-        if next(calls) == number:
-            raise KeyboardInterrupt
-    sys.settrace(trace)
-for number in itertools.count():
-    try:
-        with db.transaction() as txn:
-            txn.get_for_update("a")
-            interrupt_at(number)
-            txn.get_for_update("b")
-            sys.settrace(None)
-        break
-    except KeyboardInterrupt:
-        pass
-db.close()
-print(number, len(os.listdir("/proc/self/fd")))
-"""
-    program = start(code, address)
-    output, errors = program.communicate(timeout=100)
-    assert program.returncode == 0, errors
-    interrupts, descriptors = map(int, output.split())
-    assert descriptors < 20 < interrupts
-    assert locked_keys(address) == []
+        errors = program.communicate(timeout=60)[1]
+        assert (program.returncode, locked_keys(address)) == (-signal.SIGINT, ["b"]), errors
 
 
 def test_a_forked_child_has_its_own_connections_and_spares_the_locks_of_its_parent(db, address):

@@ -74,5 +74,5 @@ class PackageTest(unittest.TestCase):
         libraries = [line.replace(">=", "==") for line in PROJECT["dependencies"]]
         name = f"{own_client.NAME}-oldest"
         python = own_client.installed(here(), name, [*libraries, own_client.PYTEST], base)
-        files = ("data_test.py", "asyncio_test.py", "process_test.py")
+        files = ("data_test.py", "asyncio_test.py", "process_test.py", "interrupt_test.py")
         self.run_pytest(python, *files, "-k", "not manual and not job_queue")

@@ -9,13 +9,13 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Callable, Sequence
-from concurrent.futures import Future
 from functools import partial
 from typing import Any, NamedTuple
 
 from . import _messages as pb
 from ._channels import Channels, Code, Failure
 from ._errors import ClosedError
+from ._interrupts import Flag
 from ._protobuf import Method
 from ._runtime import Work, timestamp_request, timestamps_in
 from ._workers import Workers
@@ -53,10 +53,14 @@ def _settle(answers: _Answers) -> None:
             call.future.set_result(answer)
 
 
-def _deliver(target: _Target, answers: _Answers) -> None:
-    """Hands answers from another thread to the event loop, unless that is closed."""
+def _post(loop: asyncio.AbstractEventLoop, task: Callable[[], None]) -> None:
+    """Hands a task from another thread to an event loop, unless that is closed."""
     with contextlib.suppress(RuntimeError):
-        target.loop.call_soon_threadsafe(_settle, answers)
+        loop.call_soon_threadsafe(task)
+
+
+def _deliver(target: _Target, answers: _Answers) -> None:
+    _post(target.loop, partial(_settle, answers))
 
 
 def _copy_of(error: Exception) -> Exception:
@@ -67,9 +71,11 @@ def _copy_of(error: Exception) -> Exception:
 class AsyncioRuntime:
     """Thread-safety: safe. The entries of its tables each belong to one event loop."""
 
-    def __init__(self, channels: Channels, senders: Workers) -> None:
+    def __init__(self, channels: Channels, senders: Workers, starter: Workers) -> None:
+        """The threads of `senders` wait for responses. That of `starter` never waits."""
         self._channels = channels
         self._senders = senders
+        self._starter = starter
         self._batches: dict[_Target, list[_Call]] = {}
         self._running: dict[tuple[asyncio.AbstractEventLoop, str], asyncio.Event] = {}
         self._without_batches: set[str] = set()  # These stores are too old for them.
@@ -101,9 +107,12 @@ class AsyncioRuntime:
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
 
-    async def wait_for(self, event: Future[None], timeout: float) -> None:
-        if not event.done():
-            await asyncio.wait([asyncio.wrap_future(event)], timeout=timeout)
+    async def wait_for(self, flag: Flag, timeout: float) -> None:
+        if not flag.is_set:
+            woken = asyncio.Event()
+            flag.listen(partial(_post, asyncio.get_running_loop(), woken.set))
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(woken.wait(), timeout)
 
     async def in_parallel(self, work: Work, count: int) -> None:
         await asyncio.gather(*(work() for _ in range(count)))
@@ -153,6 +162,11 @@ class AsyncioRuntime:
 
     def _start_alone(self, target: _Target, call: _Call) -> None:
         """Starts a call that needs no thread of ours while it waits."""
+        if not self._starter.submit(partial(self._run, self._start_one, target, [call])):
+            _settle([(call, Failure(target.address, Code.UNAVAILABLE, "no thread is free"))])
+
+    def _start_one(self, target: _Target, calls: list[_Call]) -> None:
+        [call] = calls
         body, cluster_id = call.body, target.cluster_id
 
         def done(answer: bytes | Failure) -> None:
@@ -163,10 +177,7 @@ class AsyncioRuntime:
 
         if cluster_id is not None:
             body = timestamp_request(cluster_id, 1)
-        try:
-            self._channels.start(target.address, call.method.path, body, target.timeout, done)
-        except (Failure, ClosedError) as error:
-            _settle([(call, error)])
+        self._channels.start(target.address, call.method.path, body, target.timeout, done)
 
     def _run(
         self, send: Callable[[_Target, list[_Call]], None], target: _Target, calls: list[_Call]

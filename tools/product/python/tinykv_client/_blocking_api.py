@@ -258,19 +258,24 @@ class Database:
         After a conflict, it begins again, until the timeout. So the function must have no other
         effects than its writes. It never begins again after an OutcomeUnknownError.
         """
-        with Retries() as retries:
-            while True:
-                txn = self.transaction()
-                try:
-                    with txn:
-                        result = function(txn, *args, **kwargs)
-                        if inspect.iscoroutine(result):
-                            result.close()
-                            raise TypeError("an async function needs AsyncDatabase.run()")
-                        retries.check_turn(txn._txn)
-                        return result
-                except ConflictError as conflict:
-                    finish(retries.wait_after(conflict, txn._txn))
+        retries = Retries()
+        try:
+            with retries:
+                while True:
+                    txn = self.transaction()
+                    try:
+                        with txn:
+                            result = function(txn, *args, **kwargs)
+                            if inspect.iscoroutine(result):
+                                result.close()
+                                raise TypeError("an async function needs AsyncDatabase.run()")
+                            retries.check_turn(txn._txn)
+                            return result
+                    except ConflictError as conflict:
+                        finish(retries.wait_after(conflict, txn._txn))
+        except BaseException:
+            retries.end_turn()  # An interrupt may have hit the end of the with statement.
+            raise
 
     def snapshot(self, at: Moment | None = None) -> Snapshot:
         """Returns the data of now, of a timestamp, of a datetime, or of a timedelta ago."""

@@ -14,6 +14,7 @@ from typing import Any
 import grpc
 
 from ._errors import AccessDeniedError, ClosedError, Error, RefusedError, UnavailableError
+from ._interrupts import finish_with_statements
 
 Code = grpc.StatusCode
 
@@ -103,20 +104,10 @@ def _metadata_of(token: str) -> tuple[tuple[str, str], ...]:
     return (("authorization", f"Bearer {token.strip()}"),)
 
 
-_Line = tuple[str, bool]  # an address, and whether the channel is that of the main thread
-
-
-def _line_to(address: str) -> _Line:
-    return address, threading.current_thread() is threading.main_thread()
-
-
 class Channels:
     """The connections to all servers. Requests and responses are bytes.
 
     The calls raise Failure, or ClosedError if nothing was sent. Thread-safety: safe.
-
-    A signal handler runs in the main thread. If it raises inside of grpcio, this thread may keep
-    the lock of a channel forever. It can take that lock again, so it has channels of its own.
     """
 
     def __init__(self, tls: Tls | None, token: str | None) -> None:
@@ -125,9 +116,8 @@ class Channels:
         self._credentials = None if tls is None else _credentials_of(tls)
         self._metadata = None if token is None else _metadata_of(token)
         self._lock = threading.Lock()
-        self._channels: dict[_Line, grpc.Channel] = {}
-        self._stubs: dict[tuple[_Line, str], Any] = {}
-        self._interrupted: set[_Line] = set()
+        self._channels: dict[str, grpc.Channel] = {}
+        self._stubs: dict[tuple[str, str], Any] = {}
         self.is_closed = False
 
     def call(self, address: str, path: str, body: bytes, timeout: float) -> bytes:
@@ -136,22 +126,17 @@ class Channels:
             response: bytes = self._stub(address, path)(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
-        except BaseException:
-            self._note_interrupt(address)
+        except BaseException as error:
+            finish_with_statements(error)
             raise
         return response
 
     def stream(self, address: str, path: str, body: bytes, timeout: float) -> Iterator[bytes]:
-        """Does the same for a call with several responses."""
+        """Does the same for a call with several responses. REQUIRES: not the main thread."""
         try:
             yield from self._stub(address, path, is_stream=True)(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
-        except GeneratorExit:
-            raise
-        except BaseException:
-            self._note_interrupt(address)
-            raise
 
     def start(
         self,
@@ -161,7 +146,10 @@ class Channels:
         timeout: float,
         done: Callable[[bytes | Failure], None],
     ) -> None:
-        """Returns at once. A thread of gRPC calls `done`, which must not block."""
+        """Returns at once. A thread of gRPC calls `done`, which must not block.
+
+        REQUIRES: not the main thread. After an interrupt, gRPC might never start its thread.
+        """
 
         def finish(call: grpc.Future[bytes]) -> None:
             error = call.exception()
@@ -171,47 +159,35 @@ class Channels:
             call = self._stub(address, path).future(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
-        except BaseException:
-            self._give_up(address)
-            raise
         call.add_done_callback(finish)
 
     def close(self) -> None:
         with self._lock:
             self.is_closed = True
             channels, self._channels, self._stubs = self._channels, {}, {}
-        for line, channel in channels.items():
-            if line not in self._interrupted or line == _line_to(line[0]):
+        try:
+            for channel in channels.values():
                 channel.close()
+        except BaseException as error:
+            finish_with_statements(error)
+            raise
 
     def _failure(self, address: str, error: Exception) -> Failure:
         if isinstance(error, grpc.RpcError):
             return Failure(address, error.code(), error.details() or "")
         return Failure(address, Code.CANCELLED, str(error))  # Another thread closed the channel.
 
-    def _note_interrupt(self, address: str) -> None:
-        if (line := _line_to(address))[1]:
-            self._interrupted.add(line)
-
-    def _give_up(self, address: str) -> None:
-        """Forgets the main thread's channel, because gRPC's thread for futures needs its lock."""
-        if (line := _line_to(address))[1]:
-            with self._lock:
-                self._channels.pop(line, None)
-                self._stubs = {key: stub for key, stub in self._stubs.items() if key[0] != line}
-
     def _stub(self, address: str, path: str, is_stream: bool = False) -> Any:
-        line = _line_to(address)
-        if (stub := self._stubs.get((line, path))) is not None:
+        if (stub := self._stubs.get((address, path))) is not None:
             return stub
         with self._lock:
             if self.is_closed:
                 raise ClosedError("the database is closed")
-            if line not in self._channels:
-                self._channels[line] = self._connect(f"dns:///{address}")
-            channel = self._channels[line]
+            if address not in self._channels:
+                self._channels[address] = self._connect(f"dns:///{address}")
+            channel = self._channels[address]
             make = channel.unary_stream if is_stream else channel.unary_unary
-            return self._stubs.setdefault((line, path), make(path))
+            return self._stubs.setdefault((address, path), make(path))
 
     def _connect(self, target: str) -> grpc.Channel:
         if self._credentials is None:

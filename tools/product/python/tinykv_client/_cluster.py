@@ -28,6 +28,7 @@ DEFAULT_LOCK_TTL = 3.0
 
 _SECONDS_MAX = 86_400
 _HELPERS_MAX = 64
+_WAITING_STARTS_MAX = 100_000
 _CLEANERS_MAX = 16
 _WAITING_CLEANUPS_MAX = 10_000
 
@@ -75,10 +76,11 @@ class Cluster:
         self.options = options
         self.channels = Channels(options.tls, options.token)
         self._helpers = Workers("calls", _HELPERS_MAX)
+        self._starter = Workers("starts", 1, _WAITING_STARTS_MAX)
         self._cleaners = Workers("cleanup", _CLEANERS_MAX, _WAITING_CLEANUPS_MAX)
         self._cleaned_batches = 0
         self.blocking = BlockingRuntime(self.channels, self._helpers)
-        self.asyncio = AsyncioRuntime(self.channels, self._helpers)
+        self.asyncio = AsyncioRuntime(self.channels, self._helpers, self._starter)
         self.scheduler = Scheduler(options.seeds)
         self.router = Router(options.seeds, self.scheduler)
         self.heartbeats = Heartbeats(self.router, self.blocking, options.lock_ttl)
@@ -117,13 +119,14 @@ class Cluster:
         if not self._cleaners.submit(lambda: finish(run())):
             LOG.warning("transaction %d leaves its locks to others: no thread is free", start)
 
-    def wait_for_cleanup(self) -> None:
-        """Blocks until the background work has ended, or makes no progress."""
+    def wait_for_cleanup(self) -> bool:
+        """Blocks until the background work has ended. Returns False if it makes no progress."""
         before = -1
         while before != self._cleaned_batches:
             before = self._cleaned_batches
             if self._cleaners.wait_until_idle(ATTEMPT_SECONDS):
-                return
+                return True
+        return False
 
     def close(self) -> None:
         try:
@@ -132,6 +135,7 @@ class Cluster:
             self.heartbeats.close()
             self.channels.close()
             self._helpers.end_idle_threads()
+            self._starter.end_idle_threads()
             self._cleaners.end_idle_threads()
 
 
@@ -162,7 +166,8 @@ _INHERITED: list[Cluster] = []
 
 def _before_exit() -> None:
     for cluster in list(_OPEN):
-        cluster.wait_for_cleanup()
+        if not cluster.wait_for_cleanup():
+            LOG.warning("the program may leave locks to others: the stores do not answer")
 
 
 def _after_fork() -> None:

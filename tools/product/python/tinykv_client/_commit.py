@@ -43,7 +43,11 @@ class Writes:
 
 
 class Committer:
-    """Commits once. After an Error, the caller releases the pessimistic locks."""
+    """Commits once.
+
+    After an Error, the caller releases the pessimistic locks. After an interrupt or a cancellation,
+    it calls settle().
+    """
 
     def __init__(self, cluster: Cluster, lease: Lease, writes: Writes) -> None:
         self._cluster = cluster
@@ -57,15 +61,6 @@ class Committer:
 
     async def commit(self, job: Job) -> int:
         """Returns the commit timestamp."""
-        try:
-            return await self._commit(job)
-        except Error:
-            raise
-        except BaseException:  # The caller is interrupted or cancelled, at any step.
-            self._cluster.clean_up(self._start, self._settle)
-            raise
-
-    async def _commit(self, job: Job) -> int:
         cluster, writes = self._cluster, self._writes
         self._batches = await split(cluster.router, job, writes.keys, writes.values)
         self._is_at_once = len(self._batches) == 1
@@ -81,6 +76,13 @@ class Committer:
             self._start_rollback()
             raise
         return await self._commit_primary(job, timestamp)
+
+    async def settle(self, job: Job) -> None:
+        """Ends the transaction, however far its commit has come."""
+        timestamp = await self._decide(job)
+        self._cluster.locks.remember(self._start, timestamp)
+        batches = self._batches or await split(self._cluster.router, job, self._writes.keys)
+        await self._cluster.end_locks(job, batches, self._start, timestamp)
 
     async def _prewrite(self, job: Job, keys: Keys) -> None:
         request = pb.PrewriteRequest(
@@ -199,13 +201,6 @@ class Committer:
         if batches:
             work = partial(cluster.end_locks, batches=batches, start=self._start, commit=timestamp)
             cluster.clean_up(self._start, work)
-
-    async def _settle(self, job: Job) -> None:
-        """Ends the transaction, however far its commit has come."""
-        timestamp = await self._decide(job)
-        self._cluster.locks.remember(self._start, timestamp)
-        batches = self._batches or await split(self._cluster.router, job, self._writes.keys)
-        await self._cluster.end_locks(job, batches, self._start, timestamp)
 
     def _unknown(self, reason: Error) -> OutcomeUnknownError:
         text = f"it is unknown whether transaction {self._start} was committed: {reason}"

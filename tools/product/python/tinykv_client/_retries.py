@@ -28,6 +28,9 @@ class Retries:
         return self
 
     def __exit__(self, *_exception: object) -> None:
+        self.end_turn()
+
+    def end_turn(self) -> None:
         if self._turn is not None:
             self._turn.end()
 
@@ -46,8 +49,9 @@ class Retries:
             raise conflict
         job = self._job = self._job or Job(txn.runtime, txn.cluster.options.timeout)
         if self._turn is None or (conflict.key and conflict.key not in self._turn.keys):
-            self.__exit__()
+            self.end_turn()
             keys = {*txn.keys()[:_KEYS_OF_TURN_MAX], *filter(None, [conflict.key])}
-            self._turn = txn.cluster.turns.join(keys)
+            self._turn = Turn(txn.cluster.turns, keys)
+            txn.cluster.turns.join(self._turn)
             await job.runtime.wait_for(self._turn.has_come, job.timeout - job.elapsed)
         await job.pause(conflict, is_hasty=True, seconds_max=_PAUSE_SECONDS_MAX)

@@ -7,14 +7,15 @@ event loop.
 
 from __future__ import annotations
 
-import threading
+import contextlib
+import queue
 import time
 from collections.abc import Callable, Coroutine
-from concurrent.futures import Future, wait
 from typing import Any, Protocol, TypeVar
 
 from . import _messages as pb
 from ._channels import Channels, Code, Failure
+from ._interrupts import Flag
 from ._protobuf import Method
 from ._workers import Workers
 
@@ -37,8 +38,8 @@ class Runtime(Protocol):
 
     async def sleep(self, seconds: float) -> None: ...
 
-    async def wait_for(self, event: Future[None], timeout: float) -> None:
-        """Returns when `event` is done, or after the timeout."""
+    async def wait_for(self, flag: Flag, timeout: float) -> None:
+        """Returns when `flag` is set, or after the timeout."""
 
     async def in_parallel(self, work: Work, count: int) -> None:
         """Runs `work` between 1 and `count` times at once. It must raise no Exception."""
@@ -95,22 +96,25 @@ class BlockingRuntime:
     async def sleep(self, seconds: float) -> None:
         time.sleep(seconds)
 
-    async def wait_for(self, event: Future[None], timeout: float) -> None:
-        wait([event], timeout)
+    async def wait_for(self, flag: Flag, timeout: float) -> None:
+        woken: queue.SimpleQueue[None] = queue.SimpleQueue()
+        flag.listen(lambda: woken.put(None))
+        with contextlib.suppress(queue.Empty):
+            woken.get(timeout=max(timeout, 0))
 
     async def in_parallel(self, work: Work, count: int) -> None:
-        ended = threading.Semaphore(0)
+        ended: queue.SimpleQueue[None] = queue.SimpleQueue()
 
         def help_out() -> None:
             try:
                 finish(work())
             finally:
-                ended.release()
+                ended.put(None)
 
         started = sum(self._helpers.submit(help_out) for _ in range(count - 1))
         await work()
         for _ in range(started):
-            ended.acquire()
+            ended.get()
 
     async def shared(self, name: str, work: Work) -> None:
         await work()

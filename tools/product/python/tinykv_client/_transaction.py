@@ -118,14 +118,17 @@ class Txn(Reader):
         try:
             self._check_open()
             job = self.cluster.job(self.runtime)
-        finally:
-            self.has_ended = True
+        except BaseException:
+            await self.rollback(waits=False)
+            raise
+        self.has_ended = True
         if not self._values and not self._locked:
             self.commit_timestamp = self.timestamp
             return self.timestamp
-        # From here on, a rollback of single keys could destroy a part of a committed transaction.
-        held, self._to_release = self._to_release, set()
+        held, committer = self._to_release, None
         try:
+            # From here on, a rollback of single keys could destroy a part of a commit.
+            self._to_release = set()
             keys = sorted(self.keys())
             locked_at = {key: timestamp for key, (_, timestamp) in self._newest.items()}
             writes = Writes(keys, self._values, locked_at)
@@ -137,6 +140,13 @@ class Txn(Reader):
             if not isinstance(error, OutcomeUnknownError):
                 self._to_release = held
                 await self._release(waits=_is_reachable_after(error))
+            raise
+        except BaseException:  # The caller is interrupted or cancelled, at any step.
+            if committer is None:
+                self._to_release = held
+                await self._release(waits=False)
+            else:
+                self.cluster.clean_up(self.timestamp, committer.settle)
             raise
         finally:
             self.cluster.heartbeats.end(self.timestamp)

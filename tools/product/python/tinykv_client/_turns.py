@@ -5,7 +5,8 @@ from __future__ import annotations
 import threading
 from collections import deque
 from collections.abc import Callable, Iterable
-from concurrent.futures import Future
+
+from ._interrupts import Flag
 
 
 class Turn:
@@ -13,11 +14,11 @@ class Turn:
 
     def __init__(self, turns: Turns, keys: set[bytes]) -> None:
         self.keys = keys
-        self.has_come: Future[None] = Future()
+        self.has_come = Flag()
         self._turns = turns
 
     def end(self) -> None:
-        """Leaves the queues. It may be called at any time, and again."""
+        """Leaves the queues. It may be called at any time, and again, also after an interrupt."""
         self._turns.leave(self)
 
 
@@ -26,30 +27,31 @@ class Turns:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._queues: dict[bytes, deque[Turn]] = {}  # None of them is empty.
+        self._queues: dict[bytes, deque[Turn]] = {}
 
-    def join(self, keys: set[bytes]) -> Turn:
-        turn = Turn(self, keys)
+    def join(self, turn: Turn) -> None:
         with self._lock:
-            for key in keys:
+            for key in turn.keys:
                 self._queues.setdefault(key, deque()).append(turn)
             self._start_if_first(turn)
-        return turn
 
     def leave(self, turn: Turn) -> None:
         with self._lock:
-            keys, turn.keys = turn.keys, set()
-            for key in keys:
-                self._queues[key].remove(turn)
+            for key in turn.keys & self._queues.keys():
+                if turn in self._queues[key]:
+                    self._queues[key].remove(turn)
                 if not self._queues[key]:
                     del self._queues[key]
-            for key in keys & self._queues.keys():
-                self._start_if_first(self._queues[key][0])
+            for first in filter(None, set(map(self._first_at, turn.keys))):
+                self._start_if_first(first)
 
     def find_taken(self, keys: Callable[[], Iterable[bytes]]) -> bytes | None:
         """Returns one of the keys that has a queue. It calls `keys` only if there is any."""
         return next(filter(self._queues.__contains__, keys()), None) if self._queues else None
 
+    def _first_at(self, key: bytes) -> Turn | None:
+        return queue[0] if (queue := self._queues.get(key)) else None
+
     def _start_if_first(self, turn: Turn) -> None:
-        if not turn.has_come.done() and all(self._queues[key][0] is turn for key in turn.keys):
-            turn.has_come.set_result(None)
+        if all(self._first_at(key) is turn for key in turn.keys):
+            turn.has_come.set()

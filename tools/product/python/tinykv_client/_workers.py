@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import queue
+import sys
 import threading
 from collections.abc import Callable
 
@@ -35,9 +36,7 @@ class Workers:
             if self._tasks >= self._tasks_max:
                 return False
             if self._tasks >= self._threads and self._threads < self._threads_max:
-                try:
-                    threading.Thread(target=self._work, name=self._name, daemon=True).start()
-                except RuntimeError:  # The interpreter is ending, or the system has no threads.
+                if not self._start_thread():
                     return False
                 self._threads += 1
             self._tasks += 1
@@ -51,6 +50,17 @@ class Workers:
     def end_idle_threads(self) -> None:
         for _ in range(self._threads):
             self._queue.put(None)
+
+    def _start_thread(self) -> bool:
+        """Returns False if the interpreter is ending, or the system has no threads."""
+        handled = sys.exc_info()[1]
+        try:
+            threading.Thread(target=self._work, name=self._name, daemon=True).start()
+        except RuntimeError as error:
+            if error.__context__ is None or error.__context__ is handled:
+                return False
+            raise error.__context__ from None  # This interrupt has broken the wait of start().
+        return True
 
     def _work(self) -> None:
         while True:
