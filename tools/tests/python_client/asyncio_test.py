@@ -2,10 +2,12 @@
 
 import asyncio
 import inspect
+import threading
 import time
 
 import pytest
 import tinykv_client as tkv
+from tinykv_client._interrupts import Flag
 
 from .tools import Network, locked_keys, lose_request, split
 
@@ -148,11 +150,49 @@ def test_a_task_that_is_cancelled_at_any_step_leaves_all_or_nothing(db, address)
     assert [key[1:] for key, _ in end.scan(prefix="a")] == [key[1:] for key, _ in end.scan("z")]
 
 
+@pytest.mark.parametrize("steps", range(6))
+def test_a_task_can_be_cancelled_just_as_its_turn_comes(steps):
+    async def wait_for_turn(runtime, has_come):
+        await runtime.wait_for(has_come, 600)
+        await asyncio.sleep(30)
+
+    async def main():
+        async with tkv.AsyncDatabase() as db:  # It never connects.
+            has_come = Flag()
+            task = asyncio.create_task(wait_for_turn(db._connection.cluster().asyncio, has_come))
+            await asyncio.sleep(0)
+            has_come.set()
+            for _ in range(steps):
+                await asyncio.sleep(0)
+            task.cancel()
+            await asyncio.wait([task])
+            assert task.cancelled()
+
+    asyncio.run(main())
+
+
+def test_a_large_write_that_is_cancelled_in_the_queue_is_not_sent(address):
+    async def main():
+        async with tkv.AsyncDatabase(address) as db:
+            await db.raw.put("a", "old")
+            cluster, may_go_on, started = db._connection.cluster(), threading.Event(), []
+            cluster.channels.start = lambda *request: started.append(request)
+            cluster._starter.submit(may_go_on.wait)
+            task = asyncio.create_task(db.raw.put("a", "x" * 20_000))
+            await asyncio.sleep(0)
+            task.cancel()
+            may_go_on.set()
+            assert cluster._starter.wait_until_idle(60)
+            assert started == []
+
+    asyncio.run(main())
+
+
 def test_locks_stay_alive_while_the_event_loop_is_blocked(db, address):
     async def main():
-        async with tkv.AsyncDatabase(address, lock_ttl=1.5) as owner, owner.transaction() as txn:
+        async with tkv.AsyncDatabase(address, lock_ttl=3) as owner, owner.transaction() as txn:
             await txn.get_for_update("a")
-            time.sleep(2)
+            time.sleep(4)
             pytest.raises(tkv.LockTimeoutError, db.transaction().get_for_update, "a", wait=0.2)
             txn.put("a", "1")
 

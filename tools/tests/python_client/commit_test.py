@@ -143,8 +143,8 @@ def test_an_interrupt_leaves_all_or_nothing(db, connect, address, call, rule, ex
 
 def test_raw_writes_without_an_answer_are_unknown(db, connect):
     writer = connect(timeout=1)
-    writer.raw.put("a", "1")
     network = Network(writer)
+    writer.raw.put("a", "1")
     network.once("RawCompareAndSwap", lose_answer)
     pytest.raises(tkv.OutcomeUnknownError, writer.raw.compare_and_swap, "a", "1", "2")
     network.once("RawPut", lose_answer, then=lose_request)

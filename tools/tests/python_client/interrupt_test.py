@@ -5,6 +5,8 @@ alive then, as it is in a notebook, or at the exit after a traceback.
 """
 
 import _thread
+import asyncio
+import gc
 import itertools
 import os
 import signal
@@ -12,11 +14,16 @@ import sys
 import threading
 
 import pytest
-from tinykv_client import Database
+from tinykv_client import AsyncDatabase, Database
+from tinykv_client._channels import Code, Failure
 
-from .tools import locked_keys, split, wait_until
+from .tools import Network, locked_keys, split, wait_until
 
 pytestmark = pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+
+
+class AlarmError(ValueError, RuntimeError):
+    """An application's handler raises this. grpcio and threading use both bases themselves."""
 
 
 class Interrupt:
@@ -26,8 +33,9 @@ class Interrupt:
     # first, and the code under test gets the signal as it gets a real one.
     __getitem__ = staticmethod(_thread.interrupt_main)
 
-    def __init__(self, number):
+    def __init__(self, number, kind):
         self.error = None
+        self._kind = kind
         self._remaining = number
         self._hook = self._count  # Python 3.11 may call a hook once more after its removal.
 
@@ -36,6 +44,7 @@ class Interrupt:
             sys.setprofile(self._hook)
 
     def __enter__(self):
+        gc.disable()  # The destructor of an old channel would swallow the interrupt.
         self._handler = signal.signal(signal.SIGUSR1, self._raise)
         self._dropped = []  # Python drops the exceptions of destructors.
         self._drop, sys.unraisablehook = sys.unraisablehook, self._dropped.append
@@ -45,6 +54,7 @@ class Interrupt:
         sys.setprofile(None)
         signal.signal(signal.SIGUSR1, self._handler)
         sys.unraisablehook = self._drop
+        gc.enable()
         if error is None and self.error is not None and not self._dropped:
             raise AssertionError("the interrupt was swallowed") from self.error
         return error is not None and error is self.error
@@ -58,14 +68,14 @@ class Interrupt:
         return None
 
     def _raise(self, _signal, _frame):
-        self.error = KeyboardInterrupt()
+        self.error = self._kind()
         raise self.error
 
 
-def interrupts():
+def interrupts(kind=KeyboardInterrupt):
     """Ends after the first one that was too late for the code of the test."""
     for number in itertools.count():
-        interrupt = Interrupt(number)
+        interrupt = Interrupt(number, kind)
         yield interrupt
         if interrupt.error is None:
             assert number > 20
@@ -94,17 +104,20 @@ def locked_values(db):
     return values
 
 
-def test_a_transaction_is_atomic_and_leaves_no_locks(address):
+@pytest.mark.parametrize("kind", [KeyboardInterrupt, AlarmError])
+def test_a_transaction_is_atomic_and_leaves_no_locks(address, kind):
+    def write(txn, interrupt):
+        interrupt.arm()
+        txn.get_for_update("a")
+        txn.put("a", str(txn.timestamp))
+        txn.put("z", str(txn.timestamp))
+
     split(address, "m")
-    for number, interrupt in enumerate(interrupts()):
+    for interrupt in interrupts(kind):
         # A new database also has to connect, and to start its threads.
         with Database(address, lock_ttl=600) as db:
-            with interrupt, db.transaction() as txn:
-                interrupt.arm()
-                txn.get_for_update("a")
-                txn.put("a", str(number))
-                txn.put("z", str(number))
-                txn.commit()
+            with interrupt:
+                db.run(write, interrupt)
                 sys.setprofile(None)
             assert len(in_thread(lambda db=db: locked_values(db))(interrupt)) == 1
     assert locked_keys(address) == []
@@ -138,3 +151,37 @@ def test_run_passes_its_turn_on_and_keeps_its_connections(db):
         for follower in followers:
             follower(interrupt)
     assert len(os.listdir("/proc/self/fd")) < descriptors + 20
+
+
+def test_an_interrupt_counts_more_than_an_error_of_another_thread(db, address):
+    def fail(_send):
+        if threading.current_thread() is not threading.main_thread():
+            assert has_begun.wait(60)
+            raise Failure("the test", Code.PERMISSION_DENIED, "this comes first")
+        has_begun.set()
+        assert db._connection.cluster()._helpers.wait_until_idle(60)
+        raise AlarmError
+
+    split(address, "m")
+    snapshot, has_begun = db.snapshot(), threading.Event()
+    snapshot.get_many(["a", "z"])
+    Network(db).rules["*"] = fail
+    pytest.raises(AlarmError, snapshot.get_many, ["a", "z"])
+
+
+def test_an_event_loop_can_go_on_after_it_has_lost_a_callback(address):
+    def interrupt_once(target):
+        if next(flushes) == 0:
+            raise KeyboardInterrupt
+        flush(target)
+
+    db, loop, flushes = AsyncDatabase(address), asyncio.new_event_loop(), itertools.count()
+    loop.run_until_complete(db.put("a", "1"))
+    runtime = db._connection.cluster().asyncio
+    flush, runtime._flush = runtime._flush, interrupt_once
+    task = loop.create_task(db.get("a"))
+    pytest.raises(KeyboardInterrupt, loop.run_until_complete, task)
+    task.cancel()
+    assert loop.run_until_complete(asyncio.wait_for(db.get("a"), 30)) == b"1"
+    loop.run_until_complete(db.close())
+    loop.close()

@@ -87,14 +87,14 @@ def test_a_deadlock_ends_one_transaction(db):
 
 
 def test_locks_live_as_long_as_their_transaction(db, connect):
-    owner = connect(lock_ttl=1.5)
+    owner = connect(lock_ttl=3)
     kept, dropped = owner.transaction(), owner.transaction()
     kept.get_for_update("a")
     dropped.get_for_update("b")
     del dropped
     gc.collect()
     db.run(lambda txn: txn.get_for_update("b", wait=60))
-    pytest.raises(tkv.LockTimeoutError, db.transaction().get_for_update, "a", wait=1.5)
+    pytest.raises(tkv.LockTimeoutError, db.transaction().get_for_update, "a", wait=3)
     kept.put("a", "1")
     kept.commit()
 
@@ -102,7 +102,7 @@ def test_locks_live_as_long_as_their_transaction(db, connect):
 def test_readers_pass_a_slow_commit_which_stays_alive(db, connect, address):
     split(address, "m")
     db.run(write_both, "old")
-    writer, may_commit = connect(lock_ttl=1.5), threading.Event()
+    writer, may_commit = connect(lock_ttl=3), threading.Event()
     network = Network(writer)
     network.once("KvCommit", lambda send: may_commit.wait(60) and send())
     stream = db.watch()
@@ -111,7 +111,7 @@ def test_readers_pass_a_slow_commit_which_stays_alive(db, connect, address):
         commit = pool.submit(txn.commit)
         try:
             wait_until(lambda: "KvCommit" in network.calls)
-            time.sleep(2)
+            time.sleep(4)
             assert db.get("z") == b"old"
             assert dict(db.snapshot().scan()) == {b"a": b"old", b"z": b"old"}
             assert stream.poll() is None

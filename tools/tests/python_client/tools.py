@@ -66,7 +66,8 @@ class Network:
         """Applies `rule` to the next such call, and `then` to all calls after it."""
 
         def apply(send):
-            del self.rules[name]
+            if self.rules.pop(name, None) is None:  # Another thread was faster.
+                return send()
             if then:
                 self.rules["*"] = then
             return rule(send)

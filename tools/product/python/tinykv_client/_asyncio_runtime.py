@@ -109,10 +109,14 @@ class AsyncioRuntime:
 
     async def wait_for(self, flag: Flag, timeout: float) -> None:
         if not flag.is_set:
-            woken = asyncio.Event()
-            flag.listen(partial(_post, asyncio.get_running_loop(), woken.set))
-            with contextlib.suppress(asyncio.TimeoutError):
-                await asyncio.wait_for(woken.wait(), timeout)
+            loop, woken = asyncio.get_running_loop(), asyncio.Event()
+            flag.listen(partial(_post, loop, woken.set))
+            # Before Python 3.12, asyncio.wait_for() can swallow a cancellation.
+            timer = loop.call_later(timeout, woken.set)
+            try:
+                await woken.wait()
+            finally:
+                timer.cancel()
 
     async def in_parallel(self, work: Work, count: int) -> None:
         await asyncio.gather(*(work() for _ in range(count)))
@@ -131,14 +135,16 @@ class AsyncioRuntime:
     def _add(self, target: _Target, call: _Call) -> None:
         calls = self._batches.get(target)
         if calls is None:
+            # An interrupt can take one callback. Later calls would then join this batch forever.
+            for _ in range(2):
+                target.loop.call_soon(self._flush, target)
             calls = self._batches[target] = []
-            target.loop.call_soon(self._flush, target)
         calls.append(call)
 
     def _flush(self, target: _Target) -> None:
         batch: list[_Call] = []
         size_bytes = 0
-        for call in self._batches.pop(target):
+        for call in self._batches.pop(target, ()):
             if call.future.cancelled():
                 continue
             if len(batch) == _BATCH_CALLS_MAX or size_bytes >= _BATCH_BYTES_MAX:
@@ -167,6 +173,8 @@ class AsyncioRuntime:
 
     def _start_one(self, target: _Target, calls: list[_Call]) -> None:
         [call] = calls
+        if call.future.cancelled():
+            return
         body, cluster_id = call.body, target.cluster_id
 
         def done(answer: bytes | Failure) -> None:

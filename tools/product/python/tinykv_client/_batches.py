@@ -6,6 +6,7 @@ from bisect import bisect_left
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 
+from ._errors import Error
 from ._job import Job
 from ._keys import decode, encode
 from ._protobuf import Method, Request, Response
@@ -79,7 +80,8 @@ async def send_all(router: Router, job: Job, batches: Sequence[Keys], send: Send
     finally:
         waiting.clear()  # This stops the other threads after an interrupt.
     if errors:
-        raise errors[0]
+        # The exception of a signal handler must not get lost.
+        raise next((error for error in errors if not isinstance(error, Error)), errors[0])
     job.renew()
 
 

@@ -99,7 +99,8 @@ class Transaction(Snapshot, BufferedWrites):
     """Reads a snapshot and its own writes, and buffers these until the commit.
 
     A with statement commits it, or rolls it back after an exception. Only one thread may use it at
-    a time.
+    a time. As with any with statement, an interrupt just at its end can skip that. The locks then
+    stay until rollback(), or expire after the last reference. Database.run() has no such gap.
     """
 
     def __init__(self, txn: Txn) -> None:
@@ -110,7 +111,11 @@ class Transaction(Snapshot, BufferedWrites):
         return self
 
     def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
-        finish(self._txn.leave(error))
+        try:
+            finish(self._txn.leave(error))
+        except BaseException:
+            finish(self._txn.rollback(waits=False))
+            raise
 
     def get_for_update(self, key: Data, *, wait: float = DEFAULT_LOCK_WAIT) -> bytes | None:
         """Locks a key until the transaction ends, and returns its newest value or the own write.
@@ -258,7 +263,7 @@ class Database:
         After a conflict, it begins again, until the timeout. So the function must have no other
         effects than its writes. It never begins again after an OutcomeUnknownError.
         """
-        retries = Retries()
+        retries, txn = Retries(), None
         try:
             with retries:
                 while True:
@@ -273,8 +278,10 @@ class Database:
                             return result
                     except ConflictError as conflict:
                         finish(retries.wait_after(conflict, txn._txn))
-        except BaseException:
-            retries.end_turn()  # An interrupt may have hit the end of the with statement.
+        except BaseException:  # An interrupt may have hit the end of either with statement.
+            retries.end_turn()
+            if txn is not None:
+                finish(txn._txn.rollback(waits=False))
             raise
 
     def snapshot(self, at: Moment | None = None) -> Snapshot:

@@ -124,10 +124,12 @@ class Channels:
         """Blocks until the response is there."""
         try:
             response: bytes = self._stub(address, path)(body, timeout, self._metadata)
-        except (grpc.RpcError, ValueError) as error:
+        except grpc.RpcError as error:
             raise self._failure(address, error) from None
         except BaseException as error:
             finish_with_statements(error)
+            if isinstance(error, ValueError) and self.is_closed:
+                raise self._failure(address, error) from None
             raise
         return response
 

@@ -2,9 +2,9 @@
 
 A signal handler, such as that of Ctrl-C, can raise at the start of any Python function, and after
 any call. If that happens in an __enter__() or __exit__() that is written in Python, the with
-statement never releases its lock. So the client shares no Condition, Event or Future with the main
-thread. grpcio does, and finish_with_statements() repairs them. To make each call in another thread
-would also work, but it slows every call down.
+statement never releases its lock. So the client's requests wait for no Condition, Event or Future.
+grpcio uses such locks, and finish_with_statements() releases them. To make each call in another
+thread would also work, but it slows every call down.
 """
 
 from __future__ import annotations

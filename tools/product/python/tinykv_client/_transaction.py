@@ -118,10 +118,8 @@ class Txn(Reader):
         try:
             self._check_open()
             job = self.cluster.job(self.runtime)
-        except BaseException:
-            await self.rollback(waits=False)
-            raise
-        self.has_ended = True
+        finally:
+            self.has_ended = True
         if not self._values and not self._locked:
             self.commit_timestamp = self.timestamp
             return self.timestamp
@@ -152,7 +150,8 @@ class Txn(Reader):
             self.cluster.heartbeats.end(self.timestamp)
 
     async def rollback(self, waits: bool = True) -> None:
-        if not self.has_ended:
+        """Also completes a rollback or the first steps of a commit that were interrupted."""
+        if not self.has_ended or self._to_release:
             self.has_ended = True
             await self._release(waits)
 
@@ -235,7 +234,7 @@ class Txn(Reader):
         if cluster.is_inherited:
             return
         cluster.heartbeats.end(self.timestamp)
-        keys, self._to_release = sorted(self._to_release), set()
+        keys = sorted(self._to_release)
         roll_back = partial(cluster.roll_back, keys=keys, start=self.timestamp)
         try:
             if keys and waits:
@@ -246,6 +245,7 @@ class Txn(Reader):
         finally:
             if keys:
                 cluster.clean_up(self.timestamp, roll_back)
+            self._to_release = set()
 
 
 def _is_reachable_after(error: Exception) -> bool:

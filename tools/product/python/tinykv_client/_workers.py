@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import logging
 import queue
-import sys
 import threading
 from collections.abc import Callable
 
@@ -53,13 +52,16 @@ class Workers:
 
     def _start_thread(self) -> bool:
         """Returns False if the interpreter is ending, or the system has no threads."""
-        handled = sys.exc_info()[1]
+        thread = threading.Thread(target=self._work, name=self._name, daemon=True)
         try:
-            threading.Thread(target=self._work, name=self._name, daemon=True).start()
-        except RuntimeError as error:
-            if error.__context__ is None or error.__context__ is handled:
+            thread.start()
+        except (RuntimeError, KeyError) as error:
+            # Only the arguments tell these errors from those of a signal handler.
+            if str(error).startswith(("can't start new thread", "can't create new thread")):
                 return False
-            raise error.__context__ from None  # This interrupt has broken the wait of start().
+            if error.args in [("release unlocked lock",), (thread,)] and error.__context__:
+                raise error.__context__ from None  # This interrupt has confused start().
+            raise
         return True
 
     def _work(self) -> None:
