@@ -72,9 +72,9 @@ class Interrupt:
         raise self.error
 
 
-def interrupts(kind=KeyboardInterrupt):
+def interrupts(kind=KeyboardInterrupt, first=0):
     """Ends after the first one that was too late for the code of the test."""
-    for number in itertools.count():
+    for number in itertools.count(first):
         interrupt = Interrupt(number, kind)
         yield interrupt
         if interrupt.error is None:
@@ -121,6 +121,21 @@ def test_a_transaction_is_atomic_and_leaves_no_locks(address, kind):
                 sys.setprofile(None)
             assert len(in_thread(lambda db=db: locked_values(db))(interrupt)) == 1
     assert locked_keys(address) == []
+
+
+def test_a_with_statement_leaves_no_locks(connect, address):
+    split(address, "m")
+    db = connect(lock_ttl=600)
+    # The first interrupt comes at the very start of __exit__(), where no code can catch it.
+    for interrupt in interrupts(first=1):
+        with interrupt:
+            with db.transaction() as txn:
+                txn.get_for_update("a")
+                txn.put("a", str(txn.timestamp))
+                txn.put("z", str(txn.timestamp))
+                interrupt.arm()
+            sys.setprofile(None)
+        assert len(in_thread(lambda: locked_values(db))(interrupt)) == 1
 
 
 def test_run_passes_its_turn_on_and_keeps_its_connections(db):

@@ -200,7 +200,8 @@ class AsyncDatabase:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> T:
-        with Retries() as retries:
+        retries = Retries()
+        try:
             while True:
                 txn = await self.transaction()
                 try:
@@ -210,6 +211,8 @@ class AsyncDatabase:
                         return result
                 except ConflictError as conflict:
                     await retries.wait_after(conflict, txn._txn)
+        finally:
+            retries.end_turn()
 
     async def snapshot(self, at: Moment | None = None) -> AsyncSnapshot:
         cluster = self._connection.cluster()

@@ -265,20 +265,20 @@ class Database:
         """
         retries, txn = Retries(), None
         try:
-            with retries:
-                while True:
-                    txn = self.transaction()
-                    try:
-                        with txn:
-                            result = function(txn, *args, **kwargs)
-                            if inspect.iscoroutine(result):
-                                result.close()
-                                raise TypeError("an async function needs AsyncDatabase.run()")
-                            retries.check_turn(txn._txn)
-                            return result
-                    except ConflictError as conflict:
-                        finish(retries.wait_after(conflict, txn._txn))
-        except BaseException:  # An interrupt may have hit the end of either with statement.
+            while True:
+                txn = self.transaction()
+                try:
+                    with txn:
+                        result = function(txn, *args, **kwargs)
+                        if inspect.iscoroutine(result):
+                            result.close()
+                            raise TypeError("an async function needs AsyncDatabase.run()")
+                        retries.check_turn(txn._txn)
+                    retries.end_turn()
+                    return result
+                except ConflictError as conflict:
+                    finish(retries.wait_after(conflict, txn._txn))
+        except BaseException:  # Unlike finally, this also completes an end that was interrupted.
             retries.end_turn()
             if txn is not None:
                 finish(txn._txn.rollback(waits=False))

@@ -24,13 +24,8 @@ class Retries:
         self._job: Job | None = None
         self._turn: Turn | None = None
 
-    def __enter__(self) -> Retries:
-        return self
-
-    def __exit__(self, *_exception: object) -> None:
-        self.end_turn()
-
     def end_turn(self) -> None:
+        """run() calls this when it ends. It may be called again."""
         if self._turn is not None:
             self._turn.end()
 
