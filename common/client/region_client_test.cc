@@ -3,6 +3,7 @@
 
 #include <array>
 #include <atomic>
+#include <future>
 #include <map>
 #include <memory>
 #include <numeric>
@@ -18,6 +19,7 @@
 #include "common/client/raw_loader.h"
 #include "common/client/raw_scanner.h"
 #include "common/client/region_change.h"
+#include "common/client/region_reader.h"
 #include "common/storage/region_error.h"
 #include "graders/fakes/toy_store.h"
 
@@ -224,8 +226,11 @@ TEST_F(RegionClient, LoadsIntoAllRegions) {
 
 TEST_F(RegionClient, ReadsTheRegionsOnceForManyRequests) {
   regions_.Transfer(regions_.Split("1500"), 2);
+  // A call cannot share a question that ends after its own deadline. So the clock stands still.
+  const HurriedTime stopped;
   const auto client = Open(1, {.address = Concat(Store(1).address(), ",", Store(2).address()),
-                               .deadline = std::chrono::seconds(60)});
+                               .deadline = std::chrono::seconds(60),
+                               .clock = &stopped});
   Store(1).Hold();
   std::thread caller([&] {
     RawLoader loader(*client, {.puts_max = 200});
@@ -235,6 +240,23 @@ TEST_F(RegionClient, ReadsTheRegionsOnceForManyRequests) {
   Store(1).WaitForHeld(200);  // All of these puts will fail, because they name no region.
   Store(1).Release();
   caller.join();
+  EXPECT_EQ(StatusRequests(), 1u);
+}
+
+// The answer may arrive between a call's look at the routes and its question.
+TEST_F(RegionClient, DoesNotReadRegionsThatHaveJustArrived) {
+  const auto routes = ClusterRoutes::Make({.address = Store(1).address()});
+  ASSERT_TRUE(routes.ok()) << routes.status();
+  RegionReader reader(**routes, SystemClock());
+  for (int i = 0; i < 2; ++i) {
+    std::promise<absl::Status> promise;
+    auto result = promise.get_future();
+    reader.Read({.kind = Aim::Kind::kScan, .key = "k"}, std::chrono::seconds(60),
+                [done = std::move(promise)](const StoreRoute&, const absl::Status& status) mutable {
+                  done.set_value(status);
+                });
+    EXPECT_TRUE(result.get().ok());
+  }
   EXPECT_EQ(StatusRequests(), 1u);
 }
 

@@ -32,15 +32,19 @@ void RegionReader::Read(const Aim& aim, Duration timeout, Done done) {
   std::shared_ptr<Question> question;
   {
     MutexLock lock(mutex_);
-    const Duration until = clock_.Now() + timeout;
-    const bool is_in_time = last_question_ != nullptr && last_question_->until <= until;
-    if (!is_in_time) {
-      question = std::make_shared<Question>(routes_.StoreToAsk(), until);
-      last_question_ = question;
+    // The last answer may have arrived since the caller has looked at the routes.
+    if (last_question_ != nullptr || !routes_.Find(aim)) {
+      const Duration until = clock_.Now() + timeout;
+      const bool is_in_time = last_question_ != nullptr && last_question_->until <= until;
+      if (!is_in_time) {
+        question = std::make_shared<Question>(routes_.StoreToAsk(), until);
+        last_question_ = question;
+      }
+      last_question_->calls.push_back({aim, std::move(done)});
+      if (is_in_time) return;
     }
-    last_question_->calls.push_back({aim, std::move(done)});
   }
-  if (question == nullptr) return;
+  if (question == nullptr) return done(routes_.StoreToAsk(), absl::OkStatus());
   SetDeadline(*question->context, timeout);
   question->asked.stub->async()->StoreStatus(
       &*question->context, &kvrpcpb::StoreStatusRequest::default_instance(), &question->answer,

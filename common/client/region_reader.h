@@ -26,8 +26,8 @@ class RegionReader {
   RegionReader(const RegionReader&) = delete;
   RegionReader& operator=(const RegionReader&) = delete;
 
-  // Asks one store, and passes its answer to the routes. Calls `done` on another thread, after
-  // `timeout` at the latest. The request of `aim` must live until then.
+  // Asks one store, and passes its answer to the routes. Calls `done` after `timeout` at the
+  // latest, or at once if the routes know `aim` by now. The request of `aim` must live until then.
   // Errors: those of the rpc, and those of ClusterRoutes::CheckAnswer().
   void Read(const Aim& aim, Duration timeout, Done done);
 
