@@ -7,6 +7,7 @@
 #include <iostream>
 #include <nlohmann/json.hpp>
 
+#include "common/base/strings.h"
 #include "common/base/version.h"
 #include "graders/task/crash_stack.h"
 #include "graders/task/history_request.h"
@@ -19,6 +20,9 @@ namespace tinykv::grading {
 namespace {
 
 using Json = nlohmann::ordered_json;
+
+// If so many seeds have all reached an open hole, the others are not tried.
+constexpr uint64_t kSeedsWithoutPassMax = 5;
 
 struct Flags {
   bool list = false;
@@ -61,30 +65,60 @@ void WriteHistory(const Flags& flags, const std::optional<std::string>& history)
   if (!file.flush()) std::cerr << "cannot write the history to " << flags.history_file << '\n';
 }
 
-int RunTask(const Task& task, const Flags& flags) {
-  const GraderChecks checks;
-  const auto begin = std::chrono::steady_clock::now();
-  for (uint64_t i = 0; i < flags.seeds; ++i) {
-    const uint64_t seed = flags.seed_base + i;
+// Runs is the result of the seeds of a task. `finding` is the first failure, or else the first open
+// hole that a run has reached, and `seed` is that of this run.
+struct Runs {
+  uint64_t begun = 0;
+  uint64_t passed = 0;
+  Result finding = {};
+  uint64_t seed = 0;
+};
+
+// Runs the seeds until one fails. After an open hole, the other seeds show how much works already.
+Runs RunSeeds(const Task& task, const Flags& flags) {
+  Runs runs;
+  while (runs.begun < flags.seeds && (runs.passed > 0 || runs.begun < kSeedsWithoutPassMax)) {
+    const uint64_t seed = flags.seed_base + runs.begun++;
     Emit(flags.result_fd, {{"event", "seed"}, {"seed", seed}});
     const Result finding = Guarded([&] { return task.run(seed); });
     const std::optional<std::string> history = TakeOfferedHistory();
-    if (finding.has_value() || i + 1 == flags.seeds) {
+    const bool has_failed = finding && finding->verdict != Verdict::kNotStarted;
+    if (!finding) ++runs.passed;
+    if (has_failed || (!runs.finding && (finding || runs.begun == flags.seeds))) {
+      runs.finding = finding;
+      runs.seed = seed;
       WriteTrace(task, flags, seed, finding);
       WriteHistory(flags, history);
     }
-    if (!finding.has_value()) continue;
+    if (has_failed) break;
+  }
+  return runs;
+}
+
+// Returns how much of a task works if it waits for a hole, or else "".
+std::string ProgressOf(const Runs& runs) {
+  if (runs.finding->verdict != Verdict::kNotStarted) return "";
+  if (runs.passed == 0) return NotedForReport();
+  return Concat(runs.passed, " of ", runs.begun, " seeds pass");
+}
+
+int RunTask(const Task& task, const Flags& flags) {
+  const GraderChecks checks;
+  const auto begin = std::chrono::steady_clock::now();
+  const Runs runs = RunSeeds(task, flags);
+  if (const Result& finding = runs.finding) {
     const std::chrono::duration<double> failed_after = finding->failed_at - begin;
     Emit(flags.result_fd, {{"event", "finished"},
                            {"verdict", NameOf(finding->verdict)},
-                           {"seeds", i + 1},
-                           {"seed", seed},
+                           {"seeds", runs.begun},
+                           {"seed", runs.seed},
                            {"failed_after", failed_after.count()},
                            {"sentence", finding->sentence},
                            {"program", finding->program},
                            {"events", finding->events},
                            {"draws", TraceWasOffered()},
-                           {"note", NotedForReport()}});
+                           {"note", NotedForReport()},
+                           {"progress", ProgressOf(runs)}});
     return 1;
   }
   Json passed = {{"event", "finished"},

@@ -65,6 +65,25 @@ TEST(GraderMain, StopsAtTheFirstFailingSeedAndReportsIt) {
   EXPECT_EQ(finished["events"], (std::vector<std::string>{"one", "two \xef\xbf\xbd"}));
 }
 
+TEST(GraderMain, CountsTheSeedsThatPassBesideAnOpenHole) {
+  const Json finished = RunTask("half-started", 21).finished();
+  EXPECT_EQ(finished["verdict"], "not started");
+  EXPECT_EQ(finished["seed"], 2);
+  EXPECT_EQ(finished["progress"], "11 of 21 seeds pass");
+}
+
+TEST(GraderMain, GivesUpIfEverySeedReachesAnOpenHole) {
+  const Json finished = RunTask("not-started", 1000).finished();
+  EXPECT_EQ(finished["seeds"], 5);
+  EXPECT_EQ(finished["progress"], "");
+}
+
+TEST(GraderMain, ReportsAFailureThatComesAfterAnOpenHole) {
+  const Json finished = RunTask("wrong-after-hole", 5).finished();
+  EXPECT_EQ(finished["verdict"], "wrong");
+  EXPECT_EQ(finished["seed"], 3);
+}
+
 TEST(GraderMain, DistinguishesTheVerdicts) {
   EXPECT_EQ(RunTask("stuck").finished()["verdict"], "stuck");
   EXPECT_EQ(RunTask("not-started").finished()["verdict"], "not started");

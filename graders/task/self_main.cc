@@ -27,6 +27,14 @@ Result BeStuck(uint64_t) { return Stuck("nobody answers"); }
 
 Result MeetAHole(uint64_t) { YourCodeHere("1-raw-get"); }
 
+Result MeetAHoleAtEvenSeeds(uint64_t seed) {
+  return seed % 2 == 0 ? MeetAHole(seed) : std::nullopt;
+}
+
+Result MeetAHoleAndFailAtSeed3(uint64_t seed) {
+  return seed == 1 ? MeetAHole(seed) : FailAtSeed3(seed);
+}
+
 Result FailACheck(uint64_t) {
   TKV_CHECK(1 > 2 && "one is more than two");
   return std::nullopt;
@@ -55,11 +63,18 @@ Result Print(uint64_t) {
 }
 
 std::vector<Task> AllTasks() {
-  return {{.id = "passes", .run = Pass},       {.id = "wrong-at-3", .run = FailAtSeed3},
-          {.id = "stuck", .run = BeStuck},     {.id = "not-started", .run = MeetAHole},
-          {.id = "check", .run = FailACheck},  {.id = "throws", .run = Throw},
-          {.id = "aborts", .run = Abort},      {.id = "exits", .run = Exit},
-          {.id = "loops", .run = LoopForEver}, {.id = "prints", .run = Print}};
+  return {{.id = "passes", .run = Pass},
+          {.id = "wrong-at-3", .run = FailAtSeed3},
+          {.id = "stuck", .run = BeStuck},
+          {.id = "not-started", .run = MeetAHole},
+          {.id = "check", .run = FailACheck},
+          {.id = "throws", .run = Throw},
+          {.id = "aborts", .run = Abort},
+          {.id = "exits", .run = Exit},
+          {.id = "loops", .run = LoopForEver},
+          {.id = "prints", .run = Print},
+          {.id = "half-started", .run = MeetAHoleAtEvenSeeds},
+          {.id = "wrong-after-hole", .run = MeetAHoleAndFailAtSeed3}};
 }
 
 }  // namespace
