@@ -227,7 +227,7 @@ std::ostream& operator<<(std::ostream& out, const ClusterPlan& plan) {
   }
   out << plan.situations;
   DescribeReads(out, plan);
-  PrintFaults(out, plan.faults, plan.stores, plan.faulty_ms);
+  PrintFaults(out, plan.faults, plan.stores, plan.faulty_ms, "store");
   return out << "at " << plan.faulty_ms << " ms: all faults are repaired\n";
 }
 

@@ -113,7 +113,7 @@ std::ostream& operator<<(std::ostream& out, const RegionsPlan& plan) {
         << " ms\n";
   }
   out << "idle regions sleep after " << plan.idle_ticks * 100 << " ms\n";
-  PrintFaults(out, plan.faults, plan.stores + plan.schedulers, plan.faulty_ms);
+  PrintFaults(out, plan.faults, plan.stores + plan.schedulers, plan.faulty_ms, "node");
   return out << "at " << plan.faulty_ms << " ms: all faults are repaired\n";
 }
 

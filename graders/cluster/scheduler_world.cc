@@ -333,7 +333,7 @@ std::ostream& operator<<(std::ostream& out, const SchedulerPlan& plan) {
   if (plan.wait_max_ms > 0) {
     out << "tasks sometimes stand still for up to " << plan.wait_max_ms << " ms\n";
   }
-  PrintFaults(out, plan.faults, plan.members, plan.faulty_ms);
+  PrintFaults(out, plan.faults, plan.members, plan.faulty_ms, "scheduler");
   for (size_t i = 0; i < plan.leader_faults.size(); ++i) {
     out << "leader " << i + 1 << ' ' << plan.leader_faults[i] << '\n';
   }

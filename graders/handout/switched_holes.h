@@ -42,12 +42,17 @@ inline bool ListHas(const char* list, std::string_view name) {
   return false;
 }
 
-// Throws NotStarted if `hole` is in the list TINYKV_OPEN_HOLES.
+// Returns whether `hole` is in the list TINYKV_OPEN_HOLES.
+inline bool IsOpenHole(std::string_view hole) {
+  static const char* const open = std::getenv("TINYKV_OPEN_HOLES");
+  return ListHas(open, hole);
+}
+
+// Throws NotStarted if `hole` is open.
 inline void SwitchedHole(std::string_view hole) {
   static const char* const folder = std::getenv("TINYKV_REACHED_HOLES");
   if (folder != nullptr) RecordHole(folder, hole);
-  static const char* const open = std::getenv("TINYKV_OPEN_HOLES");
-  if (ListHas(open, hole)) YourCodeHere(hole);
+  if (IsOpenHole(hole)) YourCodeHere(hole);
 }
 
 }  // namespace tinykv

@@ -52,6 +52,10 @@ tinykv_embed(raft_world FUNCTION RaftScriptFiles FILES
   scripts/election/vote-outlives-crash.txt
   scripts/election/vote-then-restart.txt
   scripts/election/voter-compares-logs.txt
+  scripts/leader/first-leader.txt
+  scripts/leader/leader-crashes.txt
+  scripts/leader/leader-is-cut-off.txt
+  scripts/leader/minority-elects-no-leader.txt
   scripts/membership/add.txt
   scripts/membership/change-is-an-entry.txt
   scripts/membership/change-of-the-last-leader.txt
@@ -123,6 +127,9 @@ tinykv_embed(raft_world FUNCTION RaftScriptFiles FILES
   scripts/replication/three-of-five-commit.txt
   scripts/replication/three-of-four-commit.txt
   scripts/replication/unproven-tail.txt
+  scripts/start/after-a-crash.txt
+  scripts/start/after-a-snapshot.txt
+  scripts/start/committed-entries.txt
   scripts/transfer/another-candidate-wins.txt
   scripts/transfer/another-target.txt
   scripts/transfer/asked-again-and-again.txt

@@ -304,7 +304,7 @@ TEST_F(Invariants, NameThePeersInTheSentence) {
   Lead(2);
   EXPECT_EQ(EventAt(1), "");
   EXPECT_EQ(invariants_.OnEvent(view_, 2)->sentence,
-            "peers 1 and 2 have both become leader of term 1");
+            "members 1 and 2 have both become leader of term 1");
 }
 
 }  // namespace

@@ -119,7 +119,7 @@ rc::Gen<RaftPlan> AnyRaftPlan(const RaftPlanKind& kind) {
 }
 
 std::ostream& operator<<(std::ostream& out, const RaftPlan& plan) {
-  out << Counted(plan.members, "peer") << ExtrasOf(plan) << '\n';
+  out << Counted(plan.members, "member") << ExtrasOf(plan) << '\n';
   if (plan.drift_percent > 0) {
     out << "clocks run up to " << plan.drift_percent << " % too fast or too slow\n";
   }
@@ -141,7 +141,7 @@ std::ostream& operator<<(std::ostream& out, const RaftPlan& plan) {
     out << '\n';
   }
   if (plan.read_every_ms > 0) {
-    out << "every " << plan.read_every_ms << " ms: every peer is asked for a read\n";
+    out << "every " << plan.read_every_ms << " ms: every member is asked for a read\n";
   }
   if (plan.compact_every > 0) {
     out << "logs are compacted every " << plan.compact_every << " entries\n";
@@ -151,9 +151,9 @@ std::ostream& operator<<(std::ostream& out, const RaftPlan& plan) {
   }
   if (plan.transfer_every_ms > 0) {
     out << "every " << plan.transfer_every_ms
-        << " ms: a peer is asked to make another one the leader\n";
+        << " ms: a member is asked to make another one the leader\n";
   }
-  PrintFaults(out, plan.faults, plan.members, plan.faulty_ms);
+  PrintFaults(out, plan.faults, plan.members, plan.faulty_ms, "member");
   return out << "at " << plan.faulty_ms << " ms: all faults are repaired\n";
 }
 

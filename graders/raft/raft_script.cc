@@ -77,7 +77,7 @@ class ScriptRunner final : public ScriptPlayer {
     const bool may_be_alone = name == "mend" || name == "deliver" || name == "drop" ||
                               name == "duplicate" || name == "delay";
     if (words.empty() && !may_be_alone) return InvalidArgument(Quote(name), " needs arguments");
-    if (name == "group" || name == "peer" || name == "spare") {
+    if (name == "group" || name == "member" || name == "peer" || name == "spare") {
       return (this->*command->second)(words);
     }
     StartAll();
@@ -122,7 +122,7 @@ class ScriptRunner final : public ScriptPlayer {
         {"restart", &ScriptRunner::Restart},    {"compact", &ScriptRunner::Compact},
         {"switch", &ScriptRunner::Switch},      {"read", &ScriptRunner::Read},
         {"expect", &ScriptRunner::Expectation}, {"delay", &ScriptRunner::Delay},
-        {"fill", &ScriptRunner::Fill},
+        {"fill", &ScriptRunner::Fill},          {"member", &ScriptRunner::Peer},
     };
     return commands;
   }
@@ -164,11 +164,11 @@ class ScriptRunner final : public ScriptPlayer {
     return absl::OkStatus();
   }
 
-  // "peer 2 boundary 3@1 log 1 1 2 data a b c term 2 vote 1 commit 4" sets the state on the disk of
-  // peer 2. The boundary is the last included entry.
+  // "member 2 boundary 3@1 log 1 1 2 data a b c term 2 vote 1 commit 4" sets the state on the disk
+  // of member 2. The boundary is the last included entry. "peer" is another word for "member".
   absl::Status Peer(Words& words) {
     const auto id = ParseNumber(words.at(0));
-    if (!id.ok() || !stored_.contains(*id)) return InvalidArgument("no peer ", words.at(0));
+    if (!id.ok() || !stored_.contains(*id)) return InvalidArgument("no member ", words.at(0));
     raft::StoredState& stored = stored_[*id];
     for (size_t i = 1; i < words.size();) {
       const std::string name = words[i++];
@@ -188,7 +188,7 @@ class ScriptRunner final : public ScriptPlayer {
   absl::Status Spare(Words& words) {
     const auto id = ParseNumber(words.at(0));
     if (!id.ok() || *id != stored_.size() + 1) {
-      return InvalidArgument("the next spare peer is ", stored_.size() + 1);
+      return InvalidArgument("the next spare member is ", stored_.size() + 1);
     }
     stored_[*id] = raft::Uninitialized();
     return absl::OkStatus();
@@ -233,7 +233,7 @@ class ScriptRunner final : public ScriptPlayer {
     return absl::OkStatus();
   }
 
-  // Starts the peers before the first command that is not "group", "peer" or "spare".
+  // Starts the members before the first command that is not "group", "member" or "spare".
   void StartAll() {
     TKV_CHECK(group_.has_value() && "a script begins with its group");
     if (is_started_) return;
@@ -253,10 +253,10 @@ class ScriptRunner final : public ScriptPlayer {
 
   // Removes the number of a running peer from the front of `words`, and returns it.
   absl::StatusOr<raft::PeerId> TakePeer(Words& words) {
-    if (words.empty()) return InvalidArgument("which peer?");
+    if (words.empty()) return InvalidArgument("which member?");
     const auto id = ParseNumber(words[0]);
     if (!id.ok()) return id.status();
-    if (!group().IsUp(*id)) return InvalidArgument("peer ", *id, " is not running");
+    if (!group().IsUp(*id)) return InvalidArgument("member ", *id, " is not running");
     words.erase(words.begin());
     return *id;
   }
@@ -302,7 +302,7 @@ class ScriptRunner final : public ScriptPlayer {
   // "fill 1 40" proposes an entry with 40 bytes.
   absl::Status Fill(Words& words) {
     TKV_ASSIGN_OR_RETURN(const uint64_t bytes, ParseNumber(words.back()));
-    if (words.size() < 2 || bytes > 4096) return InvalidArgument("fill PEER BYTES, up to 4096");
+    if (words.size() < 2 || bytes > 4096) return InvalidArgument("fill MEMBER BYTES, up to 4096");
     words.back().assign(bytes, 'x');
     return Propose(words);
   }
@@ -505,7 +505,7 @@ class ScriptRunner final : public ScriptPlayer {
   absl::Status Start(Words& words) {
     const auto id = ParseNumber(words.at(0));
     if (!id.ok() || !group().Has(*id) || group().IsUp(*id))
-      return InvalidArgument("only a peer that is down can be started");
+      return InvalidArgument("only a member that is down can be started");
     group().Start(*id);
     return absl::OkStatus();
   }
@@ -522,7 +522,7 @@ class ScriptRunner final : public ScriptPlayer {
   absl::Status Compact(Words& words) {
     const auto id = TakePeer(words);
     const auto index = ParseNumber(words.at(0));
-    if (!id.ok() || !index.ok()) return InvalidArgument("compact PEER INDEX");
+    if (!id.ok() || !index.ok()) return InvalidArgument("compact MEMBER INDEX");
     group().Checkpoint(*id, *index);
     return absl::OkStatus();
   }

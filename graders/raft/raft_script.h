@@ -2,7 +2,7 @@
 //
 //   # Figure 8: an entry of an older term is not committed by counting its replicas.
 //   group 5
-//   peer 1 log 1 2 term 2
+//   member 1 log 1 2 term 2
 //   campaign 1
 //   deliver RequestVote
 //   deliver RequestVoteResponse

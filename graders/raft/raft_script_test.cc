@@ -64,7 +64,7 @@ TEST(RaftScript, TakesLimitsAsNumbers) {
 
 TEST(RaftScript, NamesTheActualState) {
   EXPECT_EQ(SentenceOf("group 3\ncampaign 1\nexpect 1 leader   # it has one vote\n"),
-            "\"expect 1 leader\" does not hold: peer 1 is a candidate: it has one vote "
+            "\"expect 1 leader\" does not hold: member 1 is a candidate: it has one vote "
             "(script test, line 3)");
 }
 
@@ -94,10 +94,11 @@ TEST(RaftScript, ReportsAnInvalidScriptAsAMistakeOfTheGrader) {
 
 TEST(RaftScript, StopsAtAViolation) {
   // The two members have committed different entries, which never happens in a correct group.
-  EXPECT_EQ(SentenceOf("group 2\npeer 1 log 1 term 2 commit 1\npeer 2 log 2 term 2 commit 1\n"
-                       "expect no leader\n"),
-            "StateMachineSafety: peer 2 has \"\" of term 2 committed at index 1, where peer 1 has "
-            "committed \"\" of term 1 (script test, line 4)");
+  EXPECT_EQ(
+      SentenceOf("group 2\nmember 1 log 1 term 2 commit 1\nmember 2 log 2 term 2 commit 1\n"
+                 "expect no leader\n"),
+      "StateMachineSafety: member 2 has \"\" of term 2 committed at index 1, where member 1 has "
+      "committed \"\" of term 1 (script test, line 4)");
 }
 
 TEST(RaftScript, RecordsEventsInTheTrace) {

@@ -110,31 +110,33 @@ void Do(State& state, const Action& action) {
 
 std::string ToText(const RaftGroup& group, const Action& action) {
   const auto message = [&] { return Describe(*group.flight()[action.message].message); };
-  const char* crash = action.crash == CrashPoint::kBeforeWrite
-                          ? "; the peer crashes before the result is on its disk, and starts again"
-                      : action.crash == CrashPoint::kAfterWrite
-                          ? "; the peer crashes when the result is on its disk, and starts again"
-                          : "";
+  const char* crash =
+      action.crash == CrashPoint::kBeforeWrite
+          ? "; the member crashes before the result is on its disk, and starts again"
+      : action.crash == CrashPoint::kAfterWrite
+          ? "; the member crashes when the result is on its disk, and starts again"
+          : "";
   switch (action.kind) {
     case Action::Kind::kStart:
       return "all start";
     case Action::Kind::kDeliver:
       return Concat("arrives: ", message(), crash);
     case Action::Kind::kTimeout:
-      return Concat("peer ", action.peer, " times out", crash);
+      return Concat("member ", action.peer, " times out", crash);
     case Action::Kind::kPropose:
-      return Concat("peer ", action.peer, " is asked to append an entry");
+      return Concat("member ", action.peer, " is asked to append an entry");
     case Action::Kind::kBeat:
-      return Concat("peer ", action.peer, " sends heartbeats");
+      return Concat("member ", action.peer, " sends heartbeats");
     case Action::Kind::kCrash:
-      return Concat("peer ", action.peer, " crashes and starts again");
+      return Concat("member ", action.peer, " crashes and starts again");
     case Action::Kind::kTransfer:
-      return Concat("peer ", action.peer, " is asked to make peer ", action.other, " the leader");
+      return Concat("member ", action.peer, " is asked to make member ", action.other,
+                    " the leader");
     case Action::Kind::kChange:
       return Concat(
-          "peer ", action.peer, " is asked to ",
+          "member ", action.peer, " is asked to ",
           group.member(action.peer).core().members().contains(action.other) ? "remove" : "add",
-          " peer ", action.other);
+          " member ", action.other);
   }
   return "?";
 }

@@ -264,7 +264,7 @@ void RaftWorld::ScheduleTransfers() {
     const PeerId target = 1 + world_.random().Uniform(plan_.members);
     if (RaftProcess* process = processes_.at(asked)) {
       world_.trace().AddNote(world_.clock().Now(), asked,
-                             Concat("is asked to make peer ", target, " the leader"));
+                             Concat("is asked to make member ", target, " the leader"));
       process->Transfer(target);
     }
     ScheduleTransfers();
@@ -328,9 +328,9 @@ std::string RaftWorld::DescribeState() const {
       "or not all members have applied all entries:";
   for (const RaftMemberView& view : group_) {
     const raft::RaftCore& core = view.member->core();
-    text += Concat(" peer ", view.id, " is ", raft::ToString(core.role()), " in term ", core.term(),
-                   ", last entry ", core.log().last_index(), ", committed ", core.log().committed(),
-                   ", applied ", view.member->applied().index, ";");
+    text += Concat(" member ", view.id, " is ", raft::ToString(core.role()), " in term ",
+                   core.term(), ", last entry ", core.log().last_index(), ", committed ",
+                   core.log().committed(), ", applied ", view.member->applied().index, ";");
   }
   text.back() = '.';
   return text;

@@ -63,19 +63,19 @@ TEST(RaftPlan, NamesOnlyPeersThatExist) {
   std::ostringstream out;
   out << plan;
   const std::string text = out.str();
-  EXPECT_NE(text.find("peers 2 are cut off"), std::string::npos) << text;
+  EXPECT_NE(text.find("members 2 are cut off"), std::string::npos) << text;
   EXPECT_NE(text.find("its next vote, and starts again\n"), std::string::npos) << text;
-  EXPECT_EQ(text.find("peers are cut off"), std::string::npos) << text;
-  EXPECT_EQ(text.find("peer 4"), std::string::npos) << text;
-  EXPECT_EQ(text.find("peer 5"), std::string::npos) << text;
+  EXPECT_EQ(text.find("members are cut off"), std::string::npos) << text;
+  EXPECT_EQ(text.find("member 4"), std::string::npos) << text;
+  EXPECT_EQ(text.find("member 5"), std::string::npos) << text;
 }
 
 TEST(RaftPlan, DescribesItsFaults) {
   std::ostringstream out;
   out << Crashing();
-  EXPECT_NE(out.str().find("from 2000 ms for 500 ms: peer 1 crashes, and starts again"),
+  EXPECT_NE(out.str().find("from 2000 ms for 500 ms: member 1 crashes, and starts again"),
             std::string::npos);
-  EXPECT_NE(out.str().find("peers 1 3 are cut off from the others"), std::string::npos);
+  EXPECT_NE(out.str().find("members 1 3 are cut off from the others"), std::string::npos);
   EXPECT_NE(out.str().find("at 5000 ms: all faults are repaired"), std::string::npos);
 }
 

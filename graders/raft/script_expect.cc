@@ -84,7 +84,7 @@ absl::Status ExpectRole(const raft::RaftCore& core, const std::string& role) {
   const bool negative = role.starts_with("not-");
   const std::string wanted = negative ? role.substr(4) : role;
   if ((raft::ToString(core.role()) == wanted) != negative) return absl::OkStatus();
-  return FailedPrecondition("peer ", core.id(), " is a ", raft::ToString(core.role()));
+  return FailedPrecondition("member ", core.id(), " is a ", raft::ToString(core.role()));
 }
 
 bool IsRole(const std::string& word) {
@@ -93,24 +93,24 @@ bool IsRole(const std::string& word) {
 }
 
 absl::Status ExpectOfMember(const ScriptGroup& group, raft::PeerId id, Words words) {
-  if (!group.group().Has(id)) return InvalidArgument("there is no peer ", id);
+  if (!group.group().Has(id)) return InvalidArgument("there is no member ", id);
   const bool is_up = group.group().IsUp(id);
   if (words.at(0) == "down") {
-    return is_up ? FailedPrecondition("peer ", id, " is running") : absl::OkStatus();
+    return is_up ? FailedPrecondition("member ", id, " is running") : absl::OkStatus();
   }
-  if (!is_up) return FailedPrecondition("peer ", id, " is down");
+  if (!is_up) return FailedPrecondition("member ", id, " is down");
   const RaftMember& member = group.group().member(id);
   if (IsRole(words.at(0))) return ExpectRole(member.core(), words.at(0));
   const bool negative = words.at(0).starts_with("not-");
   const auto observation = Observations().find(words.at(0).substr(negative ? 4 : 0));
   if (observation == Observations().end()) {
-    return InvalidArgument("a peer has no property ", Quote(words.at(0)));
+    return InvalidArgument("a member has no property ", Quote(words.at(0)));
   }
   words.erase(words.begin());
   if (words == Words{"empty"}) words.clear();
   const Words found = observation->second(member);
   if ((found == words) != negative) return absl::OkStatus();
-  return FailedPrecondition(observation->first, " of peer ", id, " is ",
+  return FailedPrecondition(observation->first, " of member ", id, " is ",
                             found.empty() ? "empty" : Joined(found));
 }
 

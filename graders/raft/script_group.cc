@@ -39,7 +39,7 @@ sim::NodeView ViewOf(const raft::RaftCore& core, raft::Index applied) {
   view.details.push_back(LogToString(log));
   for (const auto& [peer, progress] : core.progress()) {
     view.details.push_back(
-        Concat("peer ", peer, ": match ", progress.match(), ", next ", progress.next()));
+        Concat("member ", peer, ": match ", progress.match(), ", next ", progress.next()));
   }
   return view;
 }

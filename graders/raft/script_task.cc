@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "common/base/embedded_file.h"
+#include "common/base/strings.h"
 #include "graders/raft/offer_trace.h"
 #include "graders/raft/raft_script.h"
 
@@ -37,23 +38,43 @@ bool NeedsLaterPart(const Finding& finding, std::string_view task) {
          finding.sentence.find(" 3A-") != std::string::npos;
 }
 
+Result RunWithTrace(const RaftScript& script, const FeatureFactory& features) {
+  const auto trace = std::make_shared<sim::Trace>(true);
+  OfferTraceOf(trace);
+  Result finding = Guarded([&] { return RunScript(script, *trace, features); });
+  // A finding from an exception does not have the script yet.
+  if (finding && finding->program.empty()) {
+    finding->program = script.text;
+    finding->events = trace->LastEvents(30);
+  }
+  return finding;
+}
+
+// Returns the first failure. Scripts that reach an open hole do not keep the others from running.
+Result RunScripts(const std::vector<RaftScript>& scripts, std::string_view task,
+                  const FeatureFactory& features) {
+  const RaftScript* first_waiting = nullptr;
+  size_t passed = 0;
+  for (const RaftScript& script : scripts) {
+    Result finding = RunWithTrace(script, features);
+    if (!finding) {
+      ++passed;
+    } else if (finding->verdict != Verdict::kNotStarted) {
+      return finding;
+    } else if (first_waiting == nullptr && !NeedsLaterPart(*finding, task)) {
+      first_waiting = &script;
+    }
+  }
+  if (first_waiting == nullptr) return std::nullopt;
+  if (passed > 0) NoteForReport(Concat(passed, " of ", scripts.size(), " scripts pass"));
+  return RunWithTrace(*first_waiting, features);  // The trace must be that of the finding.
+}
+
 }  // namespace
 
 Task ScriptTask(std::string id, std::string_view folder, FeatureFactory features) {
-  return {.id = id, .run = [task = id, folder, features = std::move(features)](uint64_t) -> Result {
-            for (const RaftScript& script : ScriptsOf(folder)) {
-              const auto trace = std::make_shared<sim::Trace>(true);
-              OfferTraceOf(trace);
-              Result finding = Guarded([&] { return RunScript(script, *trace, features); });
-              if (!finding || NeedsLaterPart(*finding, task)) continue;
-              // A finding from an exception does not have the script yet.
-              if (finding->program.empty()) {
-                finding->program = script.text;
-                finding->events = trace->LastEvents(30);
-              }
-              return finding;
-            }
-            return std::nullopt;
+  return {.id = id, .run = [task = id, folder, features = std::move(features)](uint64_t) {
+            return RunScripts(ScriptsOf(folder), task, features);
           }};
 }
 

@@ -46,8 +46,8 @@ TransferWatch::Result TransferWatch::OnProposal(const raft::RaftCore& leader, bo
   const auto found = transfers_.find(leader.id());
   if (found == transfers_.end()) return otherwise;
   const auto& [target, ticks, ticks_max] = found->second;
-  const std::string which = Concat("peer ", leader.id(), ", which was asked ", ticks,
-                                   " ticks ago to make peer ", target, " the leader,");
+  const std::string which = Concat("member ", leader.id(), ", which was asked ", ticks,
+                                   " ticks ago to make member ", target, " the leader,");
   if (ticks < ticks_max && leader.members().contains(target)) {
     if (!is_accepted) return std::nullopt;
     return RaftViolation{"NoProposalsInTransfers",
@@ -69,10 +69,10 @@ TransferWatch::Result TransferWatch::OnSend(const raft::Message& message,
   // The leader of a newer term may have replaced the entries. This leader does not know that yet.
   if (disk.hard_state.term > message.term) return std::nullopt;
   if (index <= disk.last_included.index || disk.TermAt(index) == term) return std::nullopt;
-  return RaftViolation{
-      "TargetsHaveTheLog",
-      Concat("peer ", message.from, " tells peer ", message.to, " to start an election, but peer ",
-             message.to, " lacks entry ", index, ", so the others may refuse their votes")};
+  return RaftViolation{"TargetsHaveTheLog",
+                       Concat("member ", message.from, " tells member ", message.to,
+                              " to start an election, but member ", message.to, " lacks entry ",
+                              index, ", so the others may refuse their votes")};
 }
 
 bool TransferWatch::IsUnderWay() const {

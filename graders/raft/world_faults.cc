@@ -74,7 +74,7 @@ const char* EffectOf(Kind kind) {
     case Kind::kBadDisk:
       return "has a disk that fails";
     case Kind::kWipe:
-      return "loses its disk and rejoins, unless another peer is still rejoining";
+      return "loses its disk and rejoins, unless another one is still rejoining";
   }
   return "?";
 }
@@ -115,34 +115,34 @@ void PrintGroup(std::ostream& out, const WorldFault& fault) {
   }
 }
 
-}  // namespace
-
-std::ostream& operator<<(std::ostream& out, const WorldFault& fault) {
+void PrintFault(std::ostream& out, const WorldFault& fault, std::string_view noun) {
   out << "from " << fault.at_ms << " ms for " << fault.for_ms << " ms: ";
   if (fault.kind == Kind::kPartition) {
-    out << "peers";
+    out << noun << 's';
     PrintGroup(out, fault);
   } else if (fault.kind == Kind::kBlackout) {
-    out << "all peers";
+    out << "all " << noun << 's';
   } else if (fault.hits_leader) {
     out << "the leader";
   } else {
-    out << "peer " << fault.peer;
+    out << noun << ' ' << fault.peer;
   }
   out << ' ' << EffectOf(fault.kind);
-  if (fault.kind == Kind::kCutLink) out << " peer " << fault.other;
+  if (fault.kind == Kind::kCutLink) out << ' ' << noun << ' ' << fault.other;
   if (IsAfterPromise(fault.kind) && fault.group != 0) {
-    out << ", together with peers";
+    out << ", together with " << noun << 's';
     PrintGroup(out, fault);
   }
-  return out;
+  out << '\n';
 }
 
+}  // namespace
+
 void PrintFaults(std::ostream& out, const std::vector<WorldFault>& faults, uint64_t nodes,
-                 uint32_t until_ms) {
+                 uint32_t until_ms, std::string_view noun) {
   for (WorldFault fault : faults) {
     fault.group &= AllOf(nodes);
-    if (fault.at_ms < until_ms && HasEffect(fault, nodes)) out << fault << '\n';
+    if (fault.at_ms < until_ms && HasEffect(fault, nodes)) PrintFault(out, fault, noun);
   }
 }
 

@@ -10,6 +10,7 @@
 #include <functional>
 #include <iosfwd>
 #include <map>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -47,12 +48,10 @@ struct WorldFault {
   bool hits_leader = false;  // the current leader, if any, is hit instead of `peer` (SetLeader())
 };
 
-std::ostream& operator<<(std::ostream& out, const WorldFault& fault);
-
 // Prints the faults that begin before `until_ms`, one per line. Omits the nodes above `nodes`, and
-// faults that hit only them.
+// faults that hit only them. `noun` says what a node is, such as "member" or "store".
 void PrintFaults(std::ostream& out, const std::vector<WorldFault>& faults, uint64_t nodes,
-                 uint32_t until_ms);
+                 uint32_t until_ms, std::string_view noun);
 
 // WorldFaultKind selects the kinds of faults in the plans of a task.
 struct WorldFaultKind {

@@ -4,9 +4,9 @@
 int main(int argc, char** argv) {
   namespace grading = tinykv::grading;
   return grading::GraderMain(
-      {grading::RaftLogTask(), grading::RaftVote(), grading::RaftTimeout(), grading::RaftElection(),
-       grading::RaftFollower(), grading::RaftReplication(), grading::RaftReady(),
-       grading::RaftBudget(), grading::RaftSearch(), grading::RaftNetwork(), grading::RaftCrash(),
-       grading::RaftCost()},
+      {grading::RaftLogTask(), grading::RaftStart(), grading::RaftLeader(), grading::RaftVote(),
+       grading::RaftTimeout(), grading::RaftElection(), grading::RaftFollower(),
+       grading::RaftReplication(), grading::RaftReady(), grading::RaftBudget(),
+       grading::RaftSearch(), grading::RaftNetwork(), grading::RaftCrash(), grading::RaftCost()},
       argc, argv);
 }

@@ -119,7 +119,7 @@ class Case {
   uint64_t appends_sent_ = 0;
   const Scene scene_{[this](Picture& picture) {
     picture.Add(group_);
-    picture.AddRow({.name = "sent to peer 3",
+    picture.AddRow({.name = "sent to member 3",
                     .facts = Concat("appends: ", appends_sent_, ", entries: ", entries_sent_)});
   }};
 };

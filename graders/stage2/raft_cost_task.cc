@@ -50,7 +50,7 @@ class Group final : private RaftObserver {
     if (violation_) return Wrong(Concat(violation_->invariant, ": ", violation_->sentence));
     for (const RaftMemberView& one : view_) {
       if (one.member->applied() == leader.member().applied()) continue;
-      return Stuck(Concat("in the end, peer ", one.id, " has not applied all entries"));
+      return Stuck(Concat("in the end, member ", one.id, " has not applied all entries"));
     }
     return meter_.Fill(syncs_, sheet);
   }

@@ -101,7 +101,7 @@ class Session {
         continue;
       }
       return Stuck(Concat("all messages have arrived", program_.is_calm ? "" : " after heartbeats",
-                          ", and peer ", id, " has entries up to ", log.last_index(),
+                          ", and member ", id, " has entries up to ", log.last_index(),
                           " and knows that those up to ", log.committed(),
                           " are committed; at the leader, it is ", core().log().last_index(),
                           " and ", core().log().committed()));
@@ -168,14 +168,14 @@ class Session {
     if (core().role() != raft::Role::kLeader) return Wrong("the leader has stepped down");
     const raft::Progress& now = core().progress().at(answer.from);
     if (now.match() < before.match()) {
-      return Wrong(Concat("match of peer ", answer.from, " goes back from ", before.match(), " to ",
-                          now.match()));
+      return Wrong(Concat("match of member ", answer.from, " goes back from ", before.match(),
+                          " to ", now.match()));
     }
     const bool is_freed = raft::Is<raft::AppendAck>(answer) && !before.MaySend() && now.MaySend();
     if (!is_freed || now.next() > core().log().last_index() || sent_[answer.from].messages > 0) {
       return std::nullopt;
     }
-    return Stuck(Concat("this answer allows another append to peer ", answer.from,
+    return Stuck(Concat("this answer allows another append to member ", answer.from,
                         ", which lacks entry ", now.next(), ", but the leader sends none"));
   }
 
@@ -225,12 +225,12 @@ class Session {
     }
     Sent& sent = sent_[to];
     if (entries.front().index <= sent.last) {
-      return Wrong(Concat("the leader sends entry ", entries.front().index, " to peer ", to,
+      return Wrong(Concat("the leader sends entry ", entries.front().index, " to member ", to,
                           " again, though it has heard nothing new from it"));
     }
     if (sent.messages > 0 && (sent.messages >= limits.in_flight_messages_max ||
                               sent.bytes >= limits.in_flight_bytes_max)) {
-      return Wrong(Concat("the leader sends entries to peer ", to, " while ", sent.messages,
+      return Wrong(Concat("the leader sends entries to member ", to, " while ", sent.messages,
                           " appends with ", sent.bytes,
                           " bytes are in flight; in_flight_messages_max is ",
                           limits.in_flight_messages_max, ", and in_flight_bytes_max is ",

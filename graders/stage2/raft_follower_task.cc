@@ -61,7 +61,7 @@ std::string TermsOf(const std::vector<Entry>& entries) {
 
 std::string Describe(const raft::HardState& state) {
   return Concat("term ", state.term, ", vote ",
-                state.vote == raft::kNone ? "for no peer" : Concat("for peer ", state.vote),
+                state.vote == raft::kNone ? "for no member" : Concat("for member ", state.vote),
                 ", commit ", state.commit);
 }
 
@@ -84,7 +84,7 @@ class Session {
                              TermsOf(log_)));
     }
     group_.Add({.hard_state = {.term = term_}, .members = members, .entries = log_});
-    scene_.Step("member 1 starts; the task plays all other peers", {"group"});
+    scene_.Step("member 1 starts; the task plays all other members", {"group"});
     group_.Start(kSelf);
   }
 
@@ -122,7 +122,7 @@ class Session {
     picture.Add(group_.disk(kSelf));
     if (answer_) picture.Add(*answer_);
     if (append_term_ == 0) return;
-    picture.AddRow({.name = Concat("peer ", RaftHistory::LeaderOf(append_term_)),
+    picture.AddRow({.name = Concat("member ", RaftHistory::LeaderOf(append_term_)),
                     .facts = Concat("the log of the sender at the end of its term ", append_term_),
                     .entries = &history_.LogOf(append_term_),
                     .committed = history_.CommitOf(append_term_)});
@@ -179,7 +179,7 @@ class Session {
     if (request.term < term_) return "its term is older than that of the member";
     const auto vote = votes_.find(request.term);
     if (vote != votes_.end() && vote->second != request.from) {
-      return Concat("peer ", vote->second, " already has the vote of this term");
+      return Concat("member ", vote->second, " already has the vote of this term");
     }
     return theirs.is_up_to_date ? "" : "the log of the member is more up-to-date";
   }

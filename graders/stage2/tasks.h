@@ -22,6 +22,8 @@ Result CheckFlow(uint64_t seed);
 // Defined in raft_progress_task.cc, another part of it:
 Result CheckProgress(uint64_t seed);
 // Defined in raft_script_tasks.cc:
+Task RaftStart();
+Task RaftLeader();
 Task RaftElection();
 Task RaftReplication();
 // Defined in raft_search_task.cc:

@@ -41,7 +41,7 @@ std::vector<SearchCase> Cases() {
        .budget = {.timeouts = 1, .transfers = 1},
        .begins_with_leader = true,
        .states_max = 250'000},
-      {.name = "a leader, a peer that joins or leaves, a timeout of another member",
+      {.name = "a leader, a member that joins or leaves, a timeout of another member",
        .features = OnlyChanges(),
        .stored = DisksOf(3, 4),
        .budget = {.timeouts = 1, .changes = 1},

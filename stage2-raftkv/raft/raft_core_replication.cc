@@ -7,6 +7,7 @@
 
 #include "common/base/your_code_here.h"
 #include "stage2-raftkv/raft/raft_core.h"
+#include "stage2-raftkv/raft/skipped_holes.h"
 
 namespace tinykv::raft {
 

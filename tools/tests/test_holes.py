@@ -26,14 +26,14 @@ class Log {
 
 CUT = """\
 int Twice(int x) {
-  // TASK 1-twice: add it to itself
+  // HOLE 1-twice: add it to itself
   YourCodeHere("1-twice");
 }
 
 class Log {
   void Add(const char* text,
            int level = {}) {
-    // TASK 2A-log-it: print it
+    // HOLE 2A-log-it: print it
     YourCodeHere("2A-log-it");
   }
 };

@@ -6,7 +6,7 @@
 
 These two comments are the marks of the hole. In the hand-out, the body becomes
 
-    // TASK 1-raw-get: ask a reader, and tell an absent key from an empty value
+    // HOLE 1-raw-get: ask a reader, and tell an absent key from an empty value
     YourCodeHere("1-raw-get");
 
 YourCodeHere() never returns, so the function compiles whatever its result type is.
@@ -26,6 +26,18 @@ MARK = re.compile(r"//\s*(?:>>>|<<<)|//.*\bSOLUTION\b")
 BEGIN = re.compile(r"(?P<indent> *)// >>> SOLUTION (?P<id>\S+): (?P<hint>\S.*)")
 END = re.compile(r"(?P<indent> *)// <<< SOLUTION")
 ID = re.compile(r"(?:[1-4][A-C]?|4[DE])-[a-z0-9]+(?:-[a-z0-9]+)*")
+
+# A group can elect leaders while these holes are open (stage2-raftkv/raft/skipped_holes.h). Each
+# has the result that its function then returns, if it has one.
+SKIPPABLE = {
+    "2A-propose": "",
+    "2A-append-send": "",
+    "2A-progress": "false",
+    "2A-commit": "false",
+    "2A-append": "",
+    "2A-append-response": "",
+    "2A-heartbeat-response": "",
+}
 
 
 @dataclass(frozen=True)
@@ -154,10 +166,11 @@ def cut(text: str) -> str:
     """Returns the text with YourCodeHere() in each hole. REQUIRES: find() reports no errors."""
     lines = text.splitlines(keepends=True)
     for hole in reversed(find(text)[0]):
-        lines[hole.first_line - 1 : hole.last_line] = [
-            f"{hole.indent}// TASK {hole.id}: {hole.hint}\n",
-            f'{hole.indent}YourCodeHere("{hole.id}");\n',
-        ]
+        condition = f'if (!SkipsHole("{hole.id}")) ' if hole.id in SKIPPABLE else ""
+        stub = [f"// HOLE {hole.id}: {hole.hint}", f'{condition}YourCodeHere("{hole.id}");']
+        if result := SKIPPABLE.get(hole.id):
+            stub.append(f"return {result};")
+        lines[hole.first_line - 1 : hole.last_line] = [f"{hole.indent}{line}\n" for line in stub]
     return "".join(lines)
 
 
@@ -174,5 +187,9 @@ def switched(text: str) -> str:
     for hole in reversed(find(text)[0]):
         begin, end = hole.first_line - 1, hole.last_line
         solution = lines[begin + 1 : end - 1]
-        lines[begin:end] = [f'{hole.indent}SwitchedHole("{hole.id}");\n', *solution]
+        switch = f'SwitchedHole("{hole.id}");'
+        if hole.id in SKIPPABLE:
+            is_skipped = f'IsOpenHole("{hole.id}") && SkipsHole("{hole.id}")'
+            switch = f"if ({is_skipped}) return {SKIPPABLE[hole.id]}; {switch}"
+        lines[begin:end] = [f"{hole.indent}{switch}\n", *solution]
     return "".join(lines)

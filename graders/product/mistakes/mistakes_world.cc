@@ -73,7 +73,7 @@ std::ostream& operator<<(std::ostream& out, const MistakesPlan& plan) {
   for (const Mistake& mistake : plan.mistakes) {
     out << "then " << kNames.at(static_cast<size_t>(mistake.kind)) << "\n";
     PrintFaults(out, mistake.faults, plan.regions.stores + plan.regions.schedulers,
-                kMistakeFaultsMs);
+                kMistakeFaultsMs, "node");
   }
   return out;
 }

@@ -200,7 +200,7 @@ class TracePageTest(ScratchTest):
         self.assertEqual((seen["sentence"], seen["isBad"]), ("Two leaders in term 2.", "bad"))
         self.assertEqual(seen["program"], "cut {1} | {2, 3}\nmend all\n")
         self.assertTrue(seen["isFolded"])
-        self.assertEqual(seen["lanes"], ["Node 1", "Node 2", "Node 3"])
+        self.assertEqual(seen["lanes"], ["Member 1", "Member 2", "Member 3"])
         self.assertEqual(seen["rows"], [step["text"] for step in election()["steps"]])
         self.assertEqual(seen["who"][:7], ["", "1", "1→2", "1→3", "2←1", "2→1", "2✕1"])
         # There are five messages. Three have arrived and have a tip: one at node 2, and two equal ones

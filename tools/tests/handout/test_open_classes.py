@@ -74,7 +74,7 @@ class OpenClassesTest(unittest.TestCase):
         self.assertIn('  int count() const { YourCodeHere("1-counter"); }\n', header)
         self.assertIn("  // Adds a number.\n  void Add(int number);\n", header)
         self.assertIn(
-            " private:\n  // TASK 1-counter: choose the state and the private functions\n};\n", header
+            " private:\n  // EXERCISE 1-counter: choose the state and the private functions\n};\n", header
         )
         self.assertIn(
             'status.h"\n#include "common/base/your_code_here.h"\n#include "stage1/other.h"\n', header

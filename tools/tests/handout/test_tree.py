@@ -82,7 +82,7 @@ class HandoutTest(ScratchTest):
     def test_all_holes_are_open(self) -> None:
         self.make()
         text = self.text("stage1-standalone/twice.cc")
-        self.assertIn('  // TASK 1-twice: add it to itself\n  YourCodeHere("1-twice");\n', text)
+        self.assertIn('  // HOLE 1-twice: add it to itself\n  YourCodeHere("1-twice");\n', text)
         self.assertIn('YourCodeHere("1-thrice");', text)
         self.assertEqual(text, "// YOURS, part 1\n\n" + holes.cut(SOLVED))
 

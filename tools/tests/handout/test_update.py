@@ -15,7 +15,7 @@ from ..helpers import ScratchTest, git
 from .test_tree import REFERENCE, SOLVED
 
 FIRST, SECOND = "stage1-standalone/twice.cc", "stage2-raftkv/twice.cc"
-HOLE = '  // TASK 1-twice: add it to itself\n  YourCodeHere("1-twice");\n'
+HOLE = '  // HOLE 1-twice: add it to itself\n  YourCodeHere("1-twice");\n'
 PART = '[[part]]\nid = "{0}"\ntitle = "A part"\nprogram = "grade-{0}"\n'
 PART += '[[task]]\nid = "{0}-a"\npart = "{0}"\ntitle = "It works"\npoints = 1\nholes = []\n'
 PART += "limit_seconds = 1\n"

@@ -17,7 +17,9 @@ CONSTANTS = ("empty", "one", "unavailable", "damaged")
 CONSTANT_HOLES = "TINYKV_CONSTANT_HOLES"
 CONSTANT = "TINYKV_CONSTANT"
 
-CALL = re.compile(r'\b(?:YourCodeHere|SwitchedHole)\("(?P<hole>[^"]+)"\);')
+CALL = re.compile(
+    r'\b(?:if \(!SkipsHole\("[^"]+"\)\) )?(?:YourCodeHere|SwitchedHole)\("(?P<hole>[^"]+)"\);'
+)
 SPECIFIER = re.compile(r"\b(?:public:|(?:explicit|static|inline|virtual)\b)|\[\[\w+\]\]")
 AWAITABLE = re.compile(r"asio::awaitable<(?P<value>.*)>")
 SUSPENDS = re.compile(r"\b(?:co_await|co_return)\b")

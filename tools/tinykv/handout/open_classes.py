@@ -91,7 +91,7 @@ def without(text: str, name: str) -> str:
 def emptied_header(text: str, name: str, one: OpenClass) -> str:
     """Returns the header without the private functions and the state that students choose."""
     if one.dropped and not one.trimmed and re.search(rf"^  \w.*\b{one.dropped[0]}\(", text, re.M):
-        return text.replace(" private:\n", f" private:\n  // TASK {one.id}: {HINT}\n\n", 1)
+        return text.replace(" private:\n", f" private:\n  // EXERCISE {one.id}: {HINT}\n\n", 1)
     found = [class_ for class_ in one.name.split() if class_range(text, class_)]
     if not found:
         raise Failure(f"{MANIFEST}: {name} has no class {one.name}")
@@ -138,7 +138,7 @@ def without_private_part(text: str, name: str, id_: str) -> str:
     indent = body[: body.index("class")]
     private = rf"^{indent} private:\n(?:(?!{indent} public:).*\n)*"
     public = re.sub(private, "", body, flags=re.MULTILINE).rstrip("\n")
-    task = f"\n\n{indent} private:\n{indent}  // TASK {id_}: {HINT}\n"
+    task = f"\n\n{indent} private:\n{indent}  // EXERCISE {id_}: {HINT}\n"
     return text[: place.start] + public + task + text[place.stop :]
 
 
@@ -214,7 +214,7 @@ def without_body(
     call = f'YourCodeHere("{id_}");'
     # These functions must not throw. Earlier parts call them, or they are destructors.
     if returns_zero or short.startswith("~"):
-        body = [f"// TASK {id_}: this is not written yet", *(["return 0;"] if returns_zero else [])]
+        body = [f"// EXERCISE {id_}: this is not written yet", *(["return 0;"] if returns_zero else [])]
         return [f"{head} {{\n", *(f"{indent}  {line}\n" for line in body), f"{indent}}}\n"]
     if len(f"{head} {{ {call} }}".splitlines()[-1]) <= LINE_MAX and "\n" not in head:
         return [f"{head} {{ {call} }}\n"]

@@ -117,7 +117,9 @@ YOURS = "// YOURS, part {part}\n\n"
 GIVEN = "// GIVEN: restored by the grader\n\n"
 
 # A file with such a line belongs to the student.
-TASK = re.compile(r'^ *// TASK (?P<task>[^\s:]+): |\bYourCodeHere\("(?P<call>[^"]+)"\);', re.MULTILINE)
+TASK = re.compile(
+    r'^ *// (?:HOLE|EXERCISE) (?P<task>[^\s:]+): |\bYourCodeHere\("(?P<call>[^"]+)"\);', re.MULTILINE
+)
 
 # These workflows take the graders from a trusted copy of the hand-out, which --release sets.
 WORKFLOW = PLACES["classroom.yml"]
