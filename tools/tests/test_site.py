@@ -17,6 +17,7 @@ from .helpers import ScratchTest
 
 BOOK = here().root / "docs/book"
 DRAWING = re.compile(r"^ *```mermaid$", re.MULTILINE)
+PICTURE = re.compile(r"!\[[^\]]*\]\(")
 PAGES_PER_VISIT = 6  # More could exceed the time limit of a visit on a busy machine.
 
 
@@ -24,7 +25,6 @@ class PagesTest(unittest.TestCase):
     def site(self, chapter: str) -> dict[str, str]:
         handout = {
             "docs/book/stage1/raw.md": chapter,
-            "docs/book/assets/mermaid.js": "",
             "docs/tour/README.md": "[a](../book/stage1/raw.md#x) [b](../ctl.md) ![c](../c.png)",
             "docs/ctl.md": "",
             "docs/c.png": "",
@@ -52,7 +52,7 @@ class PagesTest(unittest.TestCase):
         self.assertEqual(self.site(text), {"stage1/raw.md": text})
 
     def test_the_menu_has_every_page_of_the_book(self) -> None:
-        menu = pages.navigation((here().root / "mkdocs.yml").read_text(encoding="utf-8"), [])
+        menu = (here().tools / "product/book/site.yml").read_text(encoding="utf-8")
         chapters = [str(page.relative_to(BOOK)) for page in BOOK.rglob("*.md")]
         self.assertCountEqual(re.findall(r"\S+\.md", menu), chapters)
 
@@ -78,15 +78,41 @@ class LinksTest(ScratchTest):
 # This script visits the pages NAMES one after the other. It keeps its results in the window's name.
 TOUR = """<script>(async () => {
   while (document.querySelector("pre.drawing")) await new Promise((go) => setTimeout(go, 100));
+  const images = [...document.querySelectorAll("article img")];
+  await Promise.allSettled(images.map((image) => image.decode()));
+  const pictures = images.filter((image) => image.naturalWidth > 0).length;
+  // These have shrunk too far for their labels, or have a part that the reader cannot scroll to.
+  const unreadable = images.filter((image) => {
+    const box = image.parentElement;
+    const isCut = image.width > box.clientWidth && getComputedStyle(box).overflowX !== "auto";
+    const isTiny = image.width < Math.min(image.naturalWidth, 500);
+    return image.src.endsWith(".svg") && image.checkVisibility() && (isCut || isTiny);
+  }).map((image) => image.src);
   const root = document.documentElement;
   const drawings = document.querySelectorAll("figure.drawing svg").length;
   const result = JSON.parse(window.name || "{}");
   const [here, next] = NAMES.slice(Object.keys(result).length);
-  result[here] = {drawings, fits: root.scrollWidth <= root.clientWidth};
+  result[here] = {drawings, pictures, unreadable, fits: root.scrollWidth <= root.clientWidth};
   window.name = JSON.stringify(result);
   if (next) location.replace(location.href.replace(here, next));
   else document.body.insertAdjacentHTML("beforeend", `<pre id=result>${window.name}</pre>`);
 })()</script>"""
+
+# This script presses the button for the colours twice, and notes the scheme of a picture.
+TOGGLE = """<script>addEventListener("load", async () => {
+  const picture = document.querySelector("article img");
+  const schemes = [getComputedStyle(picture).colorScheme];
+  for (const _ of [1, 2]) {
+    const before = document.body.dataset.mdColorScheme;
+    document.querySelector("[data-md-component=palette] label:not([hidden])").click();
+    while (document.body.dataset.mdColorScheme === before) {
+      await new Promise((go) => setTimeout(go, 100));
+    }
+    schemes.push(getComputedStyle(picture).colorScheme);
+  }
+  const result = JSON.stringify({schemes});
+  document.body.insertAdjacentHTML("beforeend", `<pre id=result>${result}</pre>`);
+})</script>"""
 
 SEARCH = """<script>(async () => {
   const find = async (selector) => {
@@ -144,17 +170,27 @@ class SiteTest(ScratchTest):
         self.assertFalse(answer in index or "sequenceDiagram" in index)
 
     @needs_browser
-    def test_all_drawings_appear_and_fit_a_narrow_window(self) -> None:
-        expected = {
-            str(page.relative_to(BOOK).with_suffix(".html")): {"drawings": count, "fits": True}
-            for page in BOOK.rglob("*.md")
-            if (count := len(DRAWING.findall(page.read_text(encoding="utf-8"))))
-        }
+    def test_all_drawings_and_pictures_appear_and_all_pages_fit_a_narrow_window(self) -> None:
+        expected = {}
+        for page in sorted(BOOK.rglob("*.md")):
+            text = page.read_text(encoding="utf-8")
+            expected[str(page.relative_to(BOOK).with_suffix(".html"))] = {
+                "drawings": len(DRAWING.findall(text)),
+                "pictures": len(PICTURE.findall(text)),
+                "unreadable": [],
+                "fits": True,
+            }
         found: dict[str, object] = {}
         for first in range(0, len(expected), PAGES_PER_VISIT):
             names = list(expected)[first : first + PAGES_PER_VISIT]
             found |= self.offline(self.copy_with(TOUR.replace("NAMES", str(names))) / names[0])
+        self.maxDiff = None
         self.assertEqual(found, expected)
+
+    @needs_browser
+    def test_pictures_follow_the_button_for_the_colours(self) -> None:
+        found = self.offline(self.copy_with(TOGGLE) / "stage2/playground.html")
+        self.assertEqual(found["schemes"], ["light", "dark", "light"])
 
     @needs_browser
     def test_the_search_works_from_the_folder(self) -> None:

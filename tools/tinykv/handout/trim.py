@@ -18,8 +18,6 @@ from .leaks import with_folders
 # These come with the last stage.
 FOR_THE_END = (
     ".clang-tidy",
-    "docs/book/assets/",
-    "mkdocs.yml",
     "tools/tinykv/cluster/dev.py",
     "tools/tinykv/history.py",
     "tools/tinykv/holes.py",

@@ -79,7 +79,6 @@ def build(workspace: Workspace, site: Path) -> None:
     settings = workspace.tools / "product" / "book"
     handout = tree.released_tree(workspace, Course(tracks=("engine",)))
     files = pages.site_files({name: file.content for name, file in handout.items()})
-    menu = pages.navigation(handout["mkdocs.yml"].content.decode(), files)
     files |= {f"assets/{path.name}": path.read_bytes() for path in settings.glob("assets/*")}
     for script in SCRIPTS:
         files |= files_of(script)
@@ -87,7 +86,8 @@ def build(workspace: Workspace, site: Path) -> None:
         work = Path(folder)
         tree.write_tree({n: tree.File(data, 0o644) for n, data in files.items()}, work / "docs")
         text = (settings / "site.yml").read_text(encoding="utf-8")
-        (work / "mkdocs.yml").write_text(f"{text}\n{menu}", encoding="utf-8")
+        # Zensical reads its settings in YAML from a file of this name.
+        (work / "mkdocs.yml").write_text(text + pages.menu_of_manual(files), encoding="utf-8")
         install.run([generator(settings / "requirements.txt"), "build", "--strict"], work)
         (work / "site" / "404.html").unlink()  # It works only at the root of a server.
         if findings := list(links.findings(work / "site")):

@@ -13,7 +13,6 @@ from ...handout.examples import BLOCK
 from ...handout.trim import joined
 
 BOOK = "docs/book/"
-PLAIN_ASSETS = (f"{BOOK}assets/book.css", f"{BOOK}assets/mermaid.js")  # Only mkdocs.yml uses these.
 PICTURES = (".png", ".svg")
 
 # This matches a link, the path of a page in backticks, such as `docs/glossary.md`, or other code.
@@ -25,7 +24,7 @@ REFERENCE = re.compile(
 
 def site_files(handout: Mapping[str, bytes]) -> dict[str, bytes]:
     """Returns the sources of the site by their paths in it."""
-    book = {name for name in handout if name.startswith(BOOK) and name not in PLAIN_ASSETS}
+    book = {name for name in handout if name.startswith(BOOK)}
     chosen = book | {name for name in targets(handout, book) if name.endswith(".md")}
     chosen |= {name for name in targets(handout, chosen) if name.endswith(PICTURES)}
     files = {place_of(name): handout[name] for name in sorted(chosen)}
@@ -85,8 +84,7 @@ def with_search_marks(text: str) -> str:
     return re.sub(r"(?ms)^```mermaid$.*?^```$|^<details\b.*?^</details>$", hidden, text)
 
 
-def navigation(plain_settings: str, files: Collection[str]) -> str:
-    """Returns the menu of mkdocs.yml, followed by the pages of the manual."""
-    menu = re.findall(r"^nav:\n(?: .*\n)+", plain_settings, re.MULTILINE)[0]
+def menu_of_manual(files: Collection[str]) -> str:
+    """Returns the lines that add the pages of the manual to the end of the menu."""
     manual = [name for name in files if name.startswith("manual/") and name.endswith(".md")]
-    return f"{menu}  - From the manual:\n" + "".join(f"      - {name}\n" for name in manual)
+    return "  - From the manual:\n" + "".join(f"      - {name}\n" for name in manual)
