@@ -50,6 +50,8 @@ COMMANDS = {
             "grade.command", "grade the tasks of the course, and explain each failure"
         ),
         "play": Command("play.command", "steer your Raft code in a browser, message by message"),
+        "debug": Command("grade.debug", "start gdb on the last failure of a grading"),
+        "restore": Command("restore", "open one hole again, and keep a copy of your code"),
         "cost": Command("cost.command", "measure what a correct solution costs, and show its rung"),
         "update": Command("update", "merge a newer hand-out into your tree, and keep your work"),
         "submit": Command("classroom.submit", "pack your files into a zip file to hand in"),
@@ -83,7 +85,7 @@ COMMANDS = {
 
 # These commands are missing in a hand-out, and so are those whose module it lacks.
 REFERENCE_ONLY = {"book", "fuzz", "grade-class", "handout", "mutants", "start"}
-HANDOUT_ONLY = {"autograde", "kit", "submit", "update"}
+HANDOUT_ONLY = {"autograde", "kit", "restore", "submit", "update"}
 
 
 def main(words: Sequence[str]) -> int:
@@ -172,6 +174,19 @@ def commands(workspace: Workspace) -> dict[str, dict[str, Command]]:
     return {title: group for title, group in shown.items() if group}
 
 
+def first_command(workspace: Workspace) -> str:
+    """Returns the command to begin with. One part gives a verdict much sooner than all parts."""
+    if not workspace.is_handout:
+        return "./tinykv up"
+    from .grade import points  # Most commands start faster without this module.
+
+    try:
+        parts = points.load(workspace).parts
+    except Failure:
+        return "./tinykv grade"  # That command explains what is wrong.
+    return f"./tinykv grade {parts[0].id}" if parts else "./tinykv up"
+
+
 def help_text(workspace: Workspace) -> str:
     """Returns the list of commands that ./tinykv prints without arguments."""
     lines = [
@@ -184,7 +199,7 @@ def help_text(workspace: Workspace) -> str:
         lines += [f"  {name:<13} {command.summary}" for name, command in group.items()]
     lines += [
         "",
-        f"To start:              ./tinykv {'grade' if workspace.is_handout else 'up'}",
+        f"To start:              {first_command(workspace)}",
         "Flags of a command:    ./tinykv COMMAND -h",
     ]
     return "\n".join(lines)

@@ -19,6 +19,8 @@ class Run:
     """The flags of one call, and its result pipe."""
 
     def __init__(self, words):
+        self.shrinks = "--no-shrink" not in words
+        words = [word for word in words if word != "--no-shrink"]
         flags = dict(zip(words[::2], words[1::2]))
         base = int(flags["--seed-base"])
         self.seeds = range(base, base + int(flags["--seeds"]))
@@ -149,6 +151,18 @@ def chatters(run):
     fail_with("wrong")(run)
 
 
+def talks(run):
+    for number in range(500):
+        print(f"line {number}", file=sys.stderr if number % 2 else sys.stdout, flush=True)
+    print("shrinks" if run.shrinks else "one run \x1b")
+    run.passed()
+
+
+def is_half_done(run):
+    run.begin(1)
+    run.finish("not started", seeds=1, seed=1, sentence="a hole", progress="1 of 3 seeds pass")
+
+
 def leaves_a_server(run):
     server = subprocess.Popen(["sleep", "600"])
     with open(os.path.join(os.environ["TMPDIR"], "left"), "w", encoding="utf-8"):
@@ -178,6 +192,8 @@ TASKS = {
     "passes-and-fails": passes_and_fails,
     "prints": prints_a_pass,
     "chatters": chatters,
+    "talks": talks,
+    "half-done": is_half_done,
     "server": leaves_a_server,
 }
 

@@ -99,7 +99,7 @@ class VerdictTest(GradeTest):
         self.tasks("not-started")
         report = self.grade()
         self.assertEqual(report.tasks[0].verdict, "not started")
-        self.assertEqual(report.first_open_hole, points.OpenHole("1-get", "a.cc", 1))
+        self.assertEqual(report.next_step.hole, points.OpenHole("1-get", "a.cc", 1))
         self.assertFalse(report.passed)
 
     def test_a_signal_is_a_crash_at_the_seed_that_ran(self) -> None:

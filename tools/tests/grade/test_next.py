@@ -1,43 +1,154 @@
-"""Tests what helps a student who learns alone: the next task, and grading after each save."""
+"""Tests what helps a student who learns alone: the next step, and grading after each save."""
 
 from __future__ import annotations
 
 import contextlib
 import io
+import itertools
 import os
 
 from tinykv.console import Failure
-from tinykv.grade import grader, points, progress
-from tinykv.grade.result import TaskResult
+from tinykv.course import FILE, OPEN, Course
+from tinykv.grade import advice, points, progress
+from tinykv.grade.book import Order
+from tinykv.grade.result import Report, TaskResult
 from tinykv.grade.watch import watch
-from tinykv.workspace import HANDOUT, here
+from tinykv.workspace import EDITABLE, HANDOUT, here
 
 from ..helpers import ScratchTest
 from .test_grader import GradeTest
 
+# The manifest names tasks and holes in another order than the book.
+TASKS = {
+    "2a-ready": ["2A-append", "2A-log", "2A-vote", "2A-tick"],
+    "2a-log": ["2A-log"],
+    "2a-vote": ["2A-vote", "2A-tick", "2A-log"],
+    "2b-save": ["2B-save"],
+}
+INDEX = """
+| [Log](log.md) | `2A-log` |
+| [Votes](votes.md) | `2A-vote`, `2A-tick` |
+| [Appends](appends.md) | `2A-append` |
+| [Store](store.md) | `2B-save` |
+"""
+CHAPTERS = {
+    "log": "## Hole 2A-log",
+    "votes": "## Hole 2A-tick\n## Hole 2A-vote",
+    "appends": "## Hole 2A-append",
+    "store": "## Hole 2B-save",
+}
 
-class NextTaskTest(ScratchTest):
-    def next_after(self, **verdicts):
+
+class NextStepTest(ScratchTest):
+    def setUp(self):
+        super().setUp()
+        text = ""
+        for part in ("2a", "2b"):
+            text += f'[[part]]\nid = "{part}"\ntitle = "t"\nprogram = "grade-{part}"\n'
+        for task, holes in TASKS.items():
+            text += f'[[task]]\nid = "{task}"\npart = "{task[:2]}"\ntitle = "t"\npoints = 1\n'
+            text += f"holes = {holes}\nlimit_seconds = 1\n"
+        self.manifest = points.manifest_of(text)
+        self.file(HANDOUT)
+        self.file(EDITABLE, "a.cc\nb.cc\n")
+        self.file("graders/raft/play/main.cc")
+        self.file("docs/book/stage2/index.md", INDEX)
+        for name, headings in CHAPTERS.items():
+            self.file(f"docs/book/stage2/{name}.md", headings)
+
+    def step(self, verdicts, opened=(), earlier=(), preset="release", **more):
+        self.file("a.cc", "".join(f'YourCodeHere("{hole}");\n' for hole in opened))
         results = [
-            TaskResult(task.replace("_", "-")[1:], "", "", verdict, 0, 0)
+            TaskResult(task, task[:2], "", verdict, 0, 1, task, seed=7, replay=f"again {task}")
             for task, verdict in verdicts.items()
         ]
-        return grader.next_task(here(), points.load(here()), results, {})
+        parts = [part for part in self.manifest.parts if part.id in {id_[:2] for id_ in verdicts}]
+        report = Report(preset, 1, parts, results, **more)
+        passed = dict.fromkeys(earlier, True) | {t: v == "passed" for t, v in verdicts.items()}
+        playable = advice.playground_tasks(self.workspace)
+        return advice.advised(self.workspace, self.manifest, report, passed, playable).next_step.lines
 
-    def test_a_failure_comes_first_then_an_open_task_then_the_next_one(self):
-        found = self.next_after(_2a_log="not started", _2a_vote="wrong")
-        self.assertEqual(found, "2a-vote, in docs/book/stage2/elections.md")
-        found = self.next_after(_2a_log="not started", _2a_vote="passed")
-        self.assertEqual(found, "2a-log, in docs/book/stage2/log.md")
+    def test_a_compiler_error_comes_first(self):
+        output = {"grade-2b": "a.cc: In function 'f':\na.cc:1:2: error: what?"}
+        step = self.step({"2a-log": "wrong", "2b-save": "not built"}, compiler_output=output)
+        self.assertEqual(step, ["Next step: repair the compiler error at a.cc:1:2"])
+
+    def test_the_first_failure_of_the_book_comes_before_an_open_hole(self):
+        verdicts = {"2a-ready": "wrong", "2a-log": "not started", "2a-vote": "stuck"}
+        step = self.step(verdicts, ["2A-append"], preset="asan")
+        self.assertEqual(step[0], "Next task: 2a-vote, in docs/book/stage2/votes.md")
+        self.assertEqual(step[2], "See it step by step: ./tinykv play 2a-vote --seed 7 --preset asan")
+
+    def test_the_chapter_is_that_of_the_last_hole_that_is_filled(self):
+        step = self.step({"2a-ready": "wrong"}, ["2A-append"])
+        self.assertEqual(step[0], "Next task: 2a-ready, in docs/book/stage2/votes.md")
+        step = self.step({"2a-ready": "wrong"})
+        self.assertEqual(step[0], "Next task: 2a-ready, in docs/book/stage2/appends.md")
+
+    def test_a_task_that_has_passed_names_the_files_that_have_changed_since(self):
+        (self.root / "build").mkdir()
+        os.utime(self.file("b.cc"), (1, 1))
+        progress.remember(self.workspace, {"2a-vote": True})
+        os.utime(self.root / progress.TIMES / "2a-vote", (2, 2))
+        step = self.step({"2a-vote": "wrong"})
+        self.assertIn("since then you have changed:", step[1])
+        self.assertEqual(step[2:-1], ["  a.cc"])
+
+    def test_what_the_playground_cannot_open_gets_another_command(self):
+        self.assertEqual(self.step({"2a-log": "too slow"})[-1], "Repeat it: again 2a-log")
+        self.assertEqual(self.step({"2b-save": "wrong"})[-1], "Repeat it: again 2b-save")
+        self.assertIn(": again 2b-save --preset asan", self.step({"2b-save": "crashed"})[-1])
+        self.assertIn("Repeat it", self.step({"2b-save": "crashed"}, preset="asan")[-1])
+
+    def test_the_next_hole_is_that_of_the_book(self):
+        verdicts = {"2a-ready": "not started", "2a-log": "passed", "2a-vote": "not started"}
         self.assertEqual(
-            self.next_after(_2a_log="passed"), "2a-ready, in docs/book/stage2/ready.md"
+            self.step(verdicts, ["2A-append", "2A-vote", "2A-tick"]),
+            [
+                "Next task: 2a-vote, in docs/book/stage2/votes.md",
+                "Continue with the hole 2A-tick: a.cc:3",
+            ],
         )
+        step = self.step({"2a-ready": "not started"}, [*TASKS["2a-ready"], "2B-save"])
+        self.assertEqual(step[1], "Begin with the hole 2A-log: a.cc:2")
 
+    def test_the_open_level_has_the_order_of_its_own_page(self):
+        self.file(FILE, Course(OPEN).text())
+        self.file("docs/book/stage2/open.md", "## Exercise 2A-append\n## Exercise 2A-log")
+        holes = Order(self.workspace, self.manifest).holes(self.manifest.tasks)
+        self.assertEqual(holes, ["2A-append", "2A-log", "2A-tick", "2A-vote", "2B-save"])
+
+    def test_after_a_pass_come_the_rest_of_the_part_and_then_the_next_part(self):
+        passes = {"2a-log": "passed"}
+        self.assertEqual(self.step(passes, ["2A-vote"])[1], "Continue with the hole 2A-vote: a.cc:1")
+        self.assertEqual(self.step(passes)[1], "Grade its part: ./tinykv grade 2a")
+        self.assertEqual(
+            self.step(passes, ["2B-save"], earlier=["2a-ready", "2a-vote"]),
+            [
+                "Part 2a is complete.",
+                "Next task: 2b-save, in docs/book/stage2/store.md",
+                "Continue with the hole 2B-save: a.cc:1",
+            ],
+        )
+        self.assertIn("Every task of your tree has passed", self.step(passes, earlier=TASKS)[0])
+
+
+class RealBookTest(ScratchTest):
     def test_each_task_and_each_hole_has_a_chapter(self):
         for task in points.load(here()).tasks:
             for hole in (None, task.holes[-1]):
                 chapter = points.chapter_of(here(), task, hole)
                 self.assertNotIn(chapter, (None, "docs/book/stage2/playground.md"), task.id)
+
+    def test_the_holes_of_raft_follow_the_chapters(self):
+        manifest = points.load(here())
+        tasks = manifest.chosen(["2a"], [])
+        holes = Order(here(), manifest).holes(tasks)
+        chapters = (points.chapter_of(here(), tasks[0], hole) for hole in holes)
+        self.assertEqual(
+            [chapter for chapter, _ in itertools.groupby(chapters)],
+            [f"docs/book/stage2/{name}.md" for name in ("log", "ready", "elections", "replication")],
+        )
 
 
 class EarlierRunsTest(GradeTest):
@@ -47,7 +158,7 @@ class EarlierRunsTest(GradeTest):
         self.tasks("passes", "not-started", "wrong")
 
     def next_after(self, task, **options):
-        return self.grade(only=[task], **options).next_task
+        return self.grade(only=[task], **options).next_step.task
 
     def test_a_task_that_has_passed_is_skipped_until_it_fails(self):
         self.assertEqual(self.next_after("passes"), "not-started")
@@ -58,7 +169,8 @@ class EarlierRunsTest(GradeTest):
 
     def test_a_single_seed_does_not_finish_a_task(self):
         progress.remember(self.workspace, {"passes": False})
-        self.assertEqual(self.next_after("passes", seed=2), "passes")
+        step = self.grade(only=["passes"], seed=2).next_step
+        self.assertEqual(step.lines[-1], "Run all its seeds: ./tinykv grade --only passes")
         self.assertEqual(self.next_after("passes"), "not-started")
 
     def test_a_damaged_file_is_replaced(self):

@@ -110,6 +110,31 @@ class ManifestTest(ScratchTest):
             with self.assertRaisesRegex(UsageError, complaint):
                 chosen(parts, only)
 
+    def test_a_hole_stands_for_the_tasks_of_one_part_that_need_it(self) -> None:
+        manifest = points.load(here())
+        for parts, part in (([], "2a"), (["2"], "2a"), (["2b"], "2b")):
+            needing = [task for task in manifest.chosen([part], []) if "2A-tick" in task.holes]
+            self.assertGreater(len(needing), 1)
+            self.assertEqual(manifest.chosen(parts, ["2A-tick"]), needing)
+        self.assertEqual([task.id for task in manifest.chosen([], ["1-raw-get"])], ["1-raw-get"])
+
+    def test_a_wrong_name_gets_the_right_suggestion(self) -> None:
+        manifest = points.load(here())
+        for parts, only, guess in (
+            ([], ["2a-tick"], "the hole '2A-tick'"),
+            ([], ["2A-tikc"], "the hole '2A-tick'"),
+            ([], ["2A-LOG"], "'2a-log'"),
+            ([], ["2a-veto"], "'2a-vote'"),
+            ([], ["2A-veto"], "the hole '2A-vote'"),
+            ([], ["2A"], "'./tinykv grade 2a'"),
+            (["2A"], [], "'2a'"),
+            (["2A-tick"], [], "'--only 2A-tick'"),
+            (["2a-log"], [], "'--only 2a-log'"),
+        ):
+            with self.subTest(guess), self.assertRaises(UsageError) as caught:
+                manifest.chosen(parts, only)
+            self.assertIn(f"did you mean {guess}?", str(caught.exception))
+
     def test_the_manifest_of_this_checkout_is_right(self) -> None:
         manifest = points.load(here())
         points.check_holes(here(), manifest)

@@ -10,9 +10,9 @@ import os
 import xml.etree.ElementTree as ElementTree
 from unittest import mock
 
-from tinykv.grade import export, report, verdicts
-from tinykv.grade.points import OpenHole, Part
-from tinykv.grade.result import Report, TaskResult
+from tinykv.grade import causes, export, report, verdicts
+from tinykv.grade.points import Part
+from tinykv.grade.result import NextStep, Report, TaskResult
 
 from ..helpers import ScratchTest
 
@@ -80,6 +80,7 @@ class TextTest(ScratchTest):
             "    event 99",
             "    a.cc:7  Scan()",
             "    print 99",
+            "  all prints: ./tinykv grade --only 1-scan --seed 3 --prints",
             "  again: ./tinykv grade --only 1-scan --seed 3",
         ):
             self.assertIn(f"\n{line}\n", out)
@@ -106,18 +107,63 @@ class TextTest(ScratchTest):
         self.assertIn("\ngrade-1 does not compile:\n  a.cc:1:2: error: what?\n", out)
         self.assertNotIn("could not be built", out)
 
-    def test_a_crash_without_sanitizers_suggests_asan(self) -> None:
-        self.assertIn("--preset asan", self.show(report_of(CRASHED))[1])
-        self.assertEqual(self.show(report_of(WRONG))[1], "")
-        failed_check = dataclasses.replace(CRASHED, sentence="a check failed at a.cc:1: x")
-        self.assertEqual(self.show(report_of(failed_check))[1], "")
-        with_asan = Report("asan", 1, report_of().parts, [CRASHED])
-        self.assertEqual(self.show(with_asan)[1], "")
+    def test_the_next_step_stands_before_the_total(self) -> None:
+        out, _ = self.show(report_of(NOT_STARTED, next_step=NextStep(["Do", "this"])))
+        self.assertTrue(out.endswith("\n\nDo\nthis\n0 of 5 points, 0 of 1 tasks passed\n"))
 
-    def test_the_first_open_hole_is_where_to_begin(self) -> None:
-        hole = OpenHole("1-put", "stage1-standalone/a.cc", 7)
-        out, _ = self.show(report_of(NOT_STARTED, first_open_hole=hole))
-        self.assertIn("\nBegin with the hole 1-put: stage1-standalone/a.cc:7\n", out)
+    def test_one_message_is_told_once_and_another_one_briefly(self) -> None:
+        def wrong(name: str, sentence: str) -> TaskResult:
+            return dataclasses.replace(WRONG, task=name, sentence=sentence, replay=f"run {name}")
+
+        shown = report_of(
+            wrong("late", "Stored: member 3 has no vote (12 steps, the fewest possible)"),
+            wrong("other", "Stored: member 1 has no term"),
+            wrong("early", "Stored: member 1 has no vote"),
+            order=["early", "other", "late"],
+        )
+        out, _ = self.show(shown)
+        self.assertEqual((out.count("has no vote"), out.count("the last events:")), (1, 1))
+        self.assertIn(
+            "  again: run early\n\n"
+            "  This fails in the same way, probably for the same reason: late\n\n"
+            "other  wrong  0/7\n  Stored: member 1 has no term\n",
+            out,
+        )
+        self.assertIn("  again: run other\n", out)
+        tasks = json.loads(export.as_json(shown))["tasks"]
+        self.assertEqual([task["same_as"] for task in tasks], ["early", None, None])
+        self.assertEqual(export.as_junit(shown).count("the last events:"), 3)
+
+    def test_crashes_are_the_same_only_at_the_same_place(self) -> None:
+        crashes = {
+            "a": ("It died.", ["a.cc:1  F()"]),
+            "b": ("It died.", ["a.cc:1  F()", "b.cc:2  G()"]),
+            "c": ("It died.", ["a.cc:2  F()"]),
+            "d": ("It died.", []),
+            "e": ("It died.", []),
+            "f": ("a check failed at a.cc:1: x", []),
+            "g": ("a check failed at a.cc:2: x", []),
+        }
+        tasks = [
+            dataclasses.replace(CRASHED, task=name, sentence=sentence, stack=stack)
+            for name, (sentence, stack) in crashes.items()
+        ]
+        found = ["".join(one.task for one in group) for group in causes.groups(report_of(*tasks))]
+        self.assertEqual(found, ["ab", "c", "d", "e", "f", "g"])
+
+    def test_progress_and_tasks_without_points(self) -> None:
+        free = dataclasses.replace(PASSES, points=0, max_points=0)
+        shown = report_of(free, dataclasses.replace(NOT_STARTED, progress="2 of 3 scripts pass"))
+        out, _ = self.show(shown)
+        self.assertIn("\n  1-get  passed            -  gets\n", out)
+        self.assertIn("\n  1-put  not started     0/5  (2 of 3 scripts pass) puts\n", out)
+        self.assertIn("| ✅ passed | - |", export.as_markdown(shown))
+        self.assertIn("| ⬜ not started (2 of 3 scripts pass) | 0/5 |", export.as_markdown(shown))
+
+    def test_a_long_path_stays_whole(self) -> None:
+        place = "folder/" * 20 + "a.cc:1:2:"
+        out, _ = self.show(report_of(PASSES, compiler_output={"grade-1": f"{place} error: what?"}))
+        self.assertIn(place, out)
 
     def test_errors_of_the_manifest_are_shown(self) -> None:
         out, _ = self.show(report_of(PASSES, errors=["grade-1 has a task x"]))
@@ -160,6 +206,7 @@ class FilesTest(ScratchTest):
     def test_json_has_the_names_that_tools_rely_on(self) -> None:
         content = json.loads(export.as_json(report_of(PASSES, WRONG, errors=["e"])))
         tasks = content.pop("tasks")
+        self.assertIsNone(content.pop("next_step"))
         self.assertEqual(
             content,
             {"points": 8, "max_points": 15, "seed_base": 1, "preset": "release", "errors": ["e"]},
@@ -171,7 +218,7 @@ class FilesTest(ScratchTest):
                 **{"seed": None, "seeds": 50, "seconds": 0.5, "peak_memory_mb": 0.0},
                 **{"failed_after": None},
                 **{"sentence": "", "program": "", "shrunk": True, "events": [], "replay": None},
-                **{"note": "", "draws": False, "trace": None},
+                **{"note": "", "draws": False, "trace": None, "progress": "", "same_as": None},
             },
         )
         self.assertEqual(tasks[1]["events"], WRONG.events)

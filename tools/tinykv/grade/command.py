@@ -11,7 +11,7 @@ from .. import build
 from ..console import Failure
 from ..flags import Parser, seed, seed_count
 from ..workspace import Workspace
-from . import export, report
+from . import debug, export, report
 from .grader import SLOWNESS, Options, grade
 from .watch import watch
 
@@ -28,9 +28,8 @@ WITH_HISTORY = (
 )
 
 
-def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
-    """Runs ./tinykv grade with the flags in `words`."""
-    parser.epilog = HELP
+def add_flags(parser: Parser) -> None:
+    """Adds the flags of ./tinykv grade."""
     flag = parser.add_argument
     flag(
         "parts",
@@ -43,7 +42,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         action="append",
         default=[],
         metavar="TASK",
-        help="grade this task; may be repeated. If it is not in a PART, it is graded in addition",
+        help="grade this task, or the tasks that need this hole; may be repeated. "
+        "If they are not in a PART, they are graded in addition",
     )
     flag(
         "--preset",
@@ -61,6 +61,11 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help="with one --only TASK: draw its last run in build/traces",
     )
     flag(
+        "--prints",
+        action="store_true",
+        help="with one --only TASK and --seed: show all that your code prints, even if it passes",
+    )
+    flag(
         "--history",
         type=Path,
         metavar="FILE",
@@ -69,7 +74,15 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     flag("--json", type=Path, metavar="FILE", help="write the report as JSON; - is stdout")
     flag("--junit", type=Path, metavar="FILE", help="write the report as JUnit XML, for CI systems")
     flag("--watch", action="store_true", help="grade again whenever a source file is saved")
+
+
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv grade with the flags in `words`."""
+    parser.epilog = HELP
+    add_flags(parser)
     read = parser.parse(words)
+    if read.prints and len(read.only) != 1:
+        parser.error("--prints shows one run: select one task with --only")
     if read.trace and len(read.only) != 1:
         parser.error("--trace draws one run: select one task with --only")
     if read.history and len(read.only) != 1:
@@ -87,6 +100,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         seed_base=1 if read.seed_base is None else read.seed_base,
         trace=read.trace,
         history=read.history,
+        prints=read.prints,
     )
     if read.watch:
         watch(workspace, lambda: run(workspace, options, read.json, read.junit))
@@ -104,6 +118,7 @@ def run(
     with contextlib.redirect_stdout(sys.stderr) if to_stdout else contextlib.nullcontext():
         graded = grade(workspace, options, quiet=False)
         report.show(graded)
+        debug.remember(workspace, graded)
         if json and not to_stdout:
             json.write_text(export.as_json(graded), encoding="utf-8")
         if junit:

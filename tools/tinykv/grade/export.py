@@ -12,10 +12,10 @@ import re
 import xml.etree.ElementTree as ElementTree
 from collections.abc import Sequence
 
-from . import verdicts
+from . import causes, verdicts
 from .points import MANIFEST
-from .report import closing_line, details
-from .result import Report, TaskResult
+from .report import closing_line, details, next_step, points_of
+from .result import NextStep, Report, TaskResult
 
 # Characters that are not allowed in XML, not even escaped.
 NOT_XML = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -28,15 +28,28 @@ DETAILS_LENGTH_MAX = 20_000
 
 def as_json(report: Report) -> str:
     """Returns the report as a JSON object."""
+    same_as = {one.task: first.task for first, *rest in causes.groups(report) for one in rest}
+    step = report.next_step
     content = {
         "points": report.points,
         "max_points": report.max_points,
         "seed_base": report.seed_base,
         "preset": report.preset,
-        "tasks": [json_of(task) for task in report.tasks],
+        "tasks": [{**json_of(one), "same_as": same_as.get(one.task)} for one in report.tasks],
         "errors": list(report.errors),
+        "next_step": step and json_of_step(step),
     }
     return json.dumps(content, indent=2, ensure_ascii=False) + "\n"
+
+
+def json_of_step(step: NextStep) -> dict[str, object]:
+    """Returns the JSON object of the next step."""
+    return {
+        "text": "\n".join(step.lines),
+        "task": step.task,
+        "chapter": step.chapter,
+        "hole": step.hole and step.hole.id,
+    }
 
 
 def json_of(task: TaskResult) -> dict[str, object]:
@@ -57,6 +70,7 @@ def json_of(task: TaskResult) -> dict[str, object]:
         "shrunk": task.shrunk,
         "events": list(task.events),
         "note": task.note,
+        "progress": task.progress,
         "draws": task.draws,
         "trace": task.trace,
         "replay": task.replay,
@@ -139,8 +153,9 @@ def as_markdown(report: Report) -> str:
         for task in report.tasks_of(part):
             mark = "✅" if task.verdict == verdicts.PASSED else "❌"
             mark = "⬜" if task.verdict == verdicts.NOT_STARTED else mark
-            earned = f"{task.points}/{task.max_points}"
-            lines.append(f"| {task.task} | {mark} {task.verdict} | {earned} | {cell(task.title)} |")
+            verdict = f"{task.verdict} ({cell(task.progress)})" if task.progress else task.verdict
+            cells = (task.task, f"{mark} {verdict}", points_of(task), cell(task.title))
+            lines.append(f"| {' | '.join(cells)} |")
         lines.append("")
     for task in report.tasks:
         if task.verdict not in (verdicts.PASSED, verdicts.NOT_STARTED):
@@ -148,6 +163,8 @@ def as_markdown(report: Report) -> str:
     for program, output in report.compiler_output.items():
         lines += folded(f"{program} does not compile", output)
     lines += [f"**error:** {html.escape(error)}\n" for error in report.errors]
+    if step := "\n".join(next_step(report)):
+        lines += [f"<pre>{html.escape(step)}</pre>", ""]
     return "\n".join([*lines, f"**{closing_line(report)}**", ""]) + "\n"
 
 

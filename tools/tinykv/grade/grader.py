@@ -7,20 +7,24 @@ from __future__ import annotations
 
 import contextlib
 import io
+import os
+import re
+import shlex
 import threading
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from .. import build
-from ..console import Failure, Step, UsageError, did_you_mean
+from ..console import Failure, Step, UsageError, did_you_mean, say
 from ..gtest_report import MARKS, excerpt
 from ..process import cores, thread_pool
-from ..workspace import Workspace
-from . import points, progress, stack, task_process, traps, verdicts
+from ..workspace import Workspace, shown
+from . import advice, points, progress, stack, task_process, traps, verdicts
+from .causes import is_unexplained_crash
 from .guard import Guard
 from .points import Manifest, Part, Task
-from .report import first_error, first_errors, is_unexplained_crash
+from .report import first_error, first_errors, wrapped
 from .result import Report, TaskResult
 from .verdicts import Judgement
 
@@ -31,6 +35,9 @@ LIST_SECONDS_MAX = 30
 
 # The verdicts for which a stack trace is useful.
 WITH_STACK = (verdicts.CRASHED, verdicts.TOO_SLOW)
+
+# With ccache, the compiler knows the sources by their paths from build/PRESET.
+FROM_BUILD_FOLDER = re.compile(r"(?<![\w./-])\.\./\.\./(?=\w)")
 
 
 @dataclass(frozen=True)
@@ -45,6 +52,7 @@ class Options:
     seed_base: int = 1
     trace: bool = False  # Draw the last run of each task.
     history: Path | None = None  # Write what the clients of the last run have seen.
+    prints: bool = False  # Keep all that the code prints.
     # Selects among the seeds of each task. A task without any is left out.
     select: Callable[[range], range] = lambda seeds: seeds
     guard: Guard | None = None  # Set this if the code may try to forge its results.
@@ -70,31 +78,49 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
     manifest = points.load(workspace)
     tasks = [one for one in manifest.chosen(options.parts, options.only) if options.seeds_of(one)]
     parts = [part for part in manifest.parts if part.id in [task.part for task in tasks]]
-    if options.only and len(tasks) > len(options.only) and (options.trace or options.history):
-        raise UsageError("--trace and --history take one task: leave out the other parts")
+    check_single_run(options, tasks)
     with_grpc = [part.id for part in parts if part.id != "2a" and not part.id.startswith("e")]
     if options.preset == "nogrpc" and with_grpc:
         raise UsageError(f"part {with_grpc[0]} needs gRPC; with nogrpc, name 2a or e1 to e6")
+    # This imports a module, which is safe only before any code of the student has run.
+    playable = advice.playground_tasks(workspace)
     with contextlib.redirect_stdout(io.StringIO()) if quiet else contextlib.nullcontext():
+        explain_holes(manifest, options)
         grader = Grader(workspace, options, manifest)
         grader.prepare(parts)
         results = grader.run(tasks)
-    not_started = [task for task in results if task.verdict == verdicts.NOT_STARTED]
-    hole = points.first_open_hole(workspace, tasks) if not_started else None
-    following = None
-    if workspace.is_handout:
-        passed = progress.remember(workspace, news_of(options, tasks, results))
-        following = next_task(workspace, manifest, results, passed)
-    return Report(
+    report = Report(
         preset=options.preset,
         seed_base=options.seed_base if options.seed is None else options.seed,
         parts=parts,
         tasks=results,
         errors=grader.errors,
         compiler_output=grader.compiler_output,
-        first_open_hole=hole,
-        next_task=following,
     )
+    passed = news_of(options, tasks, results)
+    if workspace.is_handout:
+        passed = progress.remember(workspace, passed)
+    return advice.advised(workspace, manifest, report, passed, playable)
+
+
+def check_single_run(options: Options, tasks: Sequence[Task]) -> None:
+    """Raises a UsageError if a flag that shows one run would get several."""
+    if options.only and len(tasks) > len(options.only):
+        if options.trace or options.history or options.prints:
+            raise UsageError(
+                f"--trace, --history and --prints take one task, but these are {len(tasks)}; "
+                f"name only one, such as --only {tasks[0].id}"
+            )
+    if options.prints and any(len(options.seeds_of(task)) > 1 for task in tasks):
+        raise UsageError("--prints shows the run of one seed: add --seed N, such as --seed 1")
+
+
+def explain_holes(manifest: Manifest, options: Options) -> None:
+    """Says which tasks are graded for each hole that the user has named."""
+    for word in dict.fromkeys(options.only):
+        names = [task.id for task in manifest.named(word, options.parts)]
+        if names != [word]:
+            say("\n".join(wrapped([f"the hole {word} is needed by {', '.join(names)}"], "")))
 
 
 def news_of(
@@ -106,31 +132,6 @@ def news_of(
         for task, result in zip(tasks, results)
         if result.verdict != verdicts.PASSED or len(options.seeds_of(task)) >= (task.seeds or 1)
     }
-
-
-def next_task(
-    workspace: Workspace,
-    manifest: Manifest,
-    results: Sequence[TaskResult],
-    passed: Mapping[str, bool],
-) -> str | None:
-    """Names the first task that fails, or else is not started, or else follows the graded ones.
-
-    `passed` also has earlier runs. A task of these parts that has not passed there comes before
-    the following ones, and one that has passed is skipped.
-    """
-    tasks = {task.id: task for task in manifest.tasks}
-    left = [result for result in results if result.verdict != verdicts.PASSED]
-    left.sort(key=lambda result: result.verdict == verdicts.NOT_STARTED)
-    later = list(tasks)[list(tasks).index(results[-1].task) + 1 :] if results else []
-    later = [id_ for id_ in later if not passed.get(id_)]
-    parts = {tasks[result.task].part for result in results}
-    failed = [id_ for id_ in tasks if tasks[id_].part in parts and not passed.get(id_, True)]
-    for task in (tasks[id_] for id_ in [*(result.task for result in left), *failed, *later]):
-        hole = points.first_open_hole(workspace, [task])
-        chapter = points.chapter_of(workspace, task, hole and hole.id)
-        return f"{task.id}, in {chapter}" if chapter else task.id
-    return None
 
 
 class Grader:
@@ -175,15 +176,20 @@ class Grader:
             self._refused[task] = Judgement(verdict, sentence)
 
     def _build(self, program: str) -> bool:
-        """Builds a program. Returns False if it does not compile."""
+        """Builds a program. Returns False if it does not compile. Errors: check_writable()."""
         try:
             build.build(self._workspace, self._options.preset, [program])
             return True
+        except PermissionError:
+            check_writable(self._workspace, self._options.preset)
+            raise
         except Failure as failure:
+            if not self._options.guard:  # A sandbox may protect some folders on purpose.
+                check_writable(self._workspace, self._options.preset)
             output = first_errors(failure.details or str(failure))
             output = relative(output, self._workspace.root)
-            advice = traps.about_compiler_error(self._workspace.root, output)
-            self.compiler_output[program] = "\n\n".join([output, *advice])
+            hints = traps.about_compiler_error(self._workspace.root, output)
+            self.compiler_output[program] = "\n\n".join([output, *hints])
             sentence = f"{program} could not be built: {first_error(output)}"
             self._refuse(program, verdicts.NOT_BUILT, sentence)
             return False
@@ -247,11 +253,14 @@ class Grader:
                     *("--seed-base", seeds[0], "--seeds", len(seeds)),
                     *(("--trace", trace) if trace else ()),
                     *(("--history", history.absolute()) if history else ()),
+                    # The prints of hundreds of smaller runs would hide those of the seed.
+                    *(("--no-shrink",) if self._options.prints else ()),
                 ],
                 cwd=self._workspace.root,
                 limit_seconds=limit_seconds,
                 stop=self._stop,
                 key_for=key.message_for if key else None,
+                all_prints=self._options.prints,
             )
         except OSError as error:
             sentence = f"{program} cannot be started: {error.strerror or error}."
@@ -266,12 +275,13 @@ class Grader:
             seconds=round(ended.seconds, 3),
             peak_memory_mb=round(ended.peak_memory_mb, 1),
             trace=relative(str(trace), root) if trace and trace.exists() else None,
+            prints=all_prints(ended) if self._options.prints else None,
         )
         if judgement.verdict in (verdicts.PASSED, verdicts.NOT_STARTED):
             return result
         if is_unexplained_crash(result):
-            advice = traps.about_crash(self._workspace, self._options.preset)
-            result = replace(result, advice=advice)
+            hints = traps.about_crash(self._workspace, self._options.preset)
+            result = replace(result, advice=hints)
         return replace(
             result,
             stack=stack.readable(ended.stderr, root) if judgement.verdict in WITH_STACK else [],
@@ -290,12 +300,13 @@ class Grader:
             seed=judgement.seed,
             seeds=judgement.seeds,
             program=relative(judgement.program, root),
-            shrunk=judgement.shrunk,
+            shrunk=judgement.shrunk and not self._options.prints,
             failed_after=judgement.failed_after and round(judgement.failed_after, 3),
             events=[relative(event, root) for event in judgement.events],
             replay=None if passed else self._replay(result.task, judgement.seed),
             draws=judgement.draws,
             note=judgement.note,
+            progress=judgement.progress,
         )
 
     def _trace_file(self, task: Task) -> Path | None:
@@ -319,7 +330,32 @@ class Grader:
 
 def relative(text: str, root: Path) -> str:
     """Returns `text` with paths relative to the root."""
-    return text.replace(f"{root}/", "")
+    return FROM_BUILD_FOLDER.sub("", text.replace(f"{root}/", ""))
+
+
+def check_writable(workspace: Workspace, preset: str) -> None:
+    """Raises a Failure if the user may not write to a folder of the build."""
+    build_folder, own = workspace.root / "build", workspace.build(preset)
+    folders = [Path(folder) for folder, _, _ in os.walk(own)]
+    folders = folders or [next(folder for folder in (own, *own.parents) if folder.exists())]
+    for folder in folders:
+        if not os.access(folder, os.W_OK):
+            top = shlex.quote(shown(build_folder if build_folder.exists() else workspace.root))
+            raise Failure(
+                f"cannot build, because you may not write to {shown(folder)}. If sudo or a "
+                f"container has created it, take it back: sudo chown -R {os.getuid()} {top}"
+            )
+
+
+def all_prints(ended: task_process.Ended) -> str:
+    """Returns what the code of a task has printed, without the report of a crash."""
+    text = ended.stderr
+    found = [mark.search(text) for mark in (MARKS, stack.PROGRAM, stack.HEADER)]
+    if ends := [text.rfind("\n", 0, match.start()) + 1 for match in found if match]:
+        text = text[: min(ends)]
+    limit = task_process.ALL_PRINTS_BYTES_MAX >> 20
+    note = f"… the beginning is missing: only the last {limit} MiB are kept\n"
+    return note + text if ended.is_cut else text
 
 
 def printed(ended: task_process.Ended, root: Path) -> str:

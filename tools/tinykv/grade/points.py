@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import difflib
 import re
 import tomllib
 from collections.abc import Sequence
@@ -56,22 +57,65 @@ class Manifest:
     def chosen(self, parts: Sequence[str], only: Sequence[str]) -> list[Task]:
         """Returns the tasks in `only`, in order, and all of `parts` if `only` has none of theirs.
 
-        A stage stands for all its parts, and no part for the whole course.
+        A stage stands for all its parts, and no part for the whole course. Errors: UsageError.
         """
         for part in parts:
-            known = [known.id for known in self.parts]
-            if part not in known and part not in {id_[0] for id_ in known}:
-                is_task = part in [task.id for task in self.tasks]
-                guess = f"; did you mean '--only {part}'?" if is_task else did_you_mean(part, known)
-                raise UsageError(f"no part '{part}'{guess} (parts: {', '.join(known)})")
-        there = [task for task in self.tasks if not parts or {task.part, task.part[0]} & {*parts}]
-        for task in only:
-            if task not in [known.id for known in self.tasks]:
-                guess = did_you_mean(task, [known.id for known in there])
-                where = f" in part {' or '.join(parts)}" if parts else ""
-                raise UsageError(f"no task '{task}'{where}{guess} (see {MANIFEST})")
-        whole = [] if any(task.id in only for task in there) else there
-        return [task for task in self.tasks if task.id in only or task in whole]
+            if part not in self._parts_and_stages():
+                known = ", ".join(known.id for known in self.parts)
+                raise UsageError(f"no part '{part}'{self._guess_part(part)} (parts: {known})")
+        there = self._tasks_in(parts)
+        named = [task for word in only for task in self.named(word, parts)]
+        whole = [] if any(task in named for task in there) else there
+        return [task for task in self.tasks if task in named or task in whole]
+
+    def named(self, word: str, parts: Sequence[str] = ()) -> list[Task]:
+        """Returns the task of this name, or else the tasks that need the hole of this name.
+
+        Later parts need a hole too, but their graders take long to build. So these are only the
+        tasks of the first part that needs it, if possible among `parts`. Errors: UsageError.
+        """
+        if same := [task for task in self.tasks if task.id == word]:
+            return same
+        there = self._tasks_in(parts)
+        if needing := [task for task in (*there, *self.tasks) if word in task.holes]:
+            return [one for one in self.tasks if one.part == needing[0].part and one in needing]
+        where = f" in part {' or '.join(parts)}" if parts else ""
+        if word.lower() in self._parts_and_stages():
+            raise UsageError(f"{word} is no task; did you mean './tinykv grade {word.lower()}'?")
+        near = closest(word, names_of(there))
+        kind = "" if near in [task.id for task in there] else "the hole "
+        guess = f"; did you mean {kind}'{near}'?" if near else ""
+        raise UsageError(f"no task '{word}'{where}{guess} (see {MANIFEST})")
+
+    def _parts_and_stages(self) -> list[str]:
+        return list(dict.fromkeys(id_ for part in self.parts for id_ in (part.id, part.id[0])))
+
+    def _tasks_in(self, parts: Sequence[str]) -> list[Task]:
+        return [task for task in self.tasks if not parts or {task.part, task.part[0]} & {*parts}]
+
+    def _guess_part(self, word: str) -> str:
+        """Returns a suggestion for a word in the place of a part. It may be a task or a hole."""
+        if "-" in word and (near := closest(word, names_of(self.tasks))):
+            return f"; did you mean '--only {near}'?"
+        return did_you_mean(word.lower(), self._parts_and_stages())
+
+
+def names_of(tasks: Sequence[Task]) -> list[str]:
+    """Returns the names of these tasks and of their holes."""
+    holes = [hole for task in tasks for hole in task.holes]
+    return list(dict.fromkeys([*(task.id for task in tasks), *holes]))
+
+
+def closest(word: str, known: Sequence[str]) -> str | None:
+    """Returns the most similar name, if any is similar. Case decides only between equal ones."""
+
+    def likeness(name: str) -> tuple[float, float]:
+        pairs = ((word.lower(), name.lower()), (word, name))
+        in_any_case, exact = (difflib.SequenceMatcher(None, *pair).ratio() for pair in pairs)
+        return in_any_case, exact
+
+    best = max(known, key=likeness, default=None)
+    return best if best and likeness(best)[0] >= 0.5 else None
 
 
 # Each stage and each track has one of these files. Together, they are the manifest.
@@ -237,14 +281,20 @@ class OpenHole:
     line: int
 
 
-def first_open_hole(workspace: Workspace, tasks: Sequence[Task]) -> OpenHole | None:
-    """Returns the first open hole that the tasks need, or None."""
+def open_holes(workspace: Workspace) -> dict[str, OpenHole]:
+    """Returns the open holes by their names."""
     opened: dict[str, OpenHole] = {}
     for name, text in sources(workspace).items():
-        for match in MARK.finditer(text):
+        for match in MARK.finditer(text) if "YourCodeHere" in text else ():
             if match[2]:
                 line = line_of(text, match.start())
                 opened.setdefault(match[2], OpenHole(match[2], name, line))
+    return opened
+
+
+def first_open_hole(workspace: Workspace, tasks: Sequence[Task]) -> OpenHole | None:
+    """Returns the first open hole that the tasks need, in the order of the manifest, or None."""
+    opened = open_holes(workspace)
     needed = (hole for task in tasks for hole in task.holes)
     return next((opened[hole] for hole in needed if hole in opened), None)
 
@@ -258,8 +308,8 @@ def chapter_of(workspace: Workspace, task: Task, hole: str | None) -> str | None
         for file in of_open_level:
             if re.search(f"^#.* {hole}(?![\\w-])", file.read_text("utf-8"), re.MULTILINE):
                 return str(file.relative_to(workspace.root))
-    # The overview, the playground and the page of the open level name everything, so they come last.
-    late = ("index", "playground")
+    # These pages and that of the open level name everything, so they come last.
+    late = ("index", "playground", "tour")
     files = sorted((book / folder).glob("*.md"), key=lambda file: (file.stem in late, file.stem))
     files = [file for file in files if file not in of_open_level]
     texts = {file: file.read_text("utf-8") for file in [*files, *book.glob("open.md")]}

@@ -7,9 +7,9 @@ import shutil
 import textwrap
 from collections.abc import Iterable, Sequence
 
-from ..console import BOLD, GREEN, RED, colour, say, warn
+from ..console import BOLD, GREEN, RED, colour, say
 from ..gtest_report import MARKS
-from . import verdicts
+from . import causes, verdicts
 from .points import Part, runs_real_servers
 from .result import Report, TaskResult
 
@@ -22,13 +22,8 @@ EVENTS_MAX = 30
 PRINTED_LINES_MAX = 40
 COMPILER_LINES_MAX = 25
 
-# The verdicts that need an explanation.
-FAILED = set(verdicts.ALL) - {verdicts.PASSED, verdicts.NOT_STARTED, verdicts.NOT_BUILT}
-
-# A sentence that begins like this names the cause of a crash, so a sanitizer would not help.
-EXPLAINED_CRASHES = ("a check failed at ", "an exception was thrown: ")
-
 COMPILER_ERROR = re.compile(r"\b(?:fatal )?error: |^CMake Error|undefined reference to")
+ERROR_PLACE = re.compile(r"(?P<place>.+?:\d+(?::\d+)?): (?:fatal )?error: ")
 
 # The lines before an error: "In file included from a.h:1,", "a.cc: In function …".
 BEFORE_ERROR = re.compile(r"^(?:In file included |\s+from |\S+: (?:In|At) )")
@@ -39,6 +34,9 @@ NINJA = re.compile(r"^(?:FAILED: |ninja: )")
 
 def show(report: Report) -> None:
     """Prints the whole report. The last line is the total."""
+    for task in report.tasks:
+        if task.prints is not None:
+            say("\n".join(["", *prints(task, report.seed_base)]))
     for part in report.parts:
         say()
         for line in table(report, part):
@@ -48,10 +46,8 @@ def show(report: Report) -> None:
         say(f"{colour(program, BOLD)} does not compile:")
         for line in wrapped(output.splitlines(), "  "):
             say(line)
-    for task in stories(report):
-        say()
-        for line in story(task):
-            say(line)
+    for line in failures(report):
+        say(line)
     for task in report.tasks:
         if task.trace:
             say()
@@ -60,13 +56,8 @@ def show(report: Report) -> None:
         say()
         say(f"{colour('error:', RED)} {error}")
     say()
-    for remark in remarks(report):
-        warn(remark)
-    hint = where_to_begin(report)
-    if hint:
-        say(hint)
-    if report.next_task:
-        say(f"Next task: {report.next_task}")
+    for line in next_step(report):
+        say(line)
     say(colour(closing_line(report), GREEN if report.passed else RED))
 
 
@@ -76,16 +67,23 @@ def table(report: Report, part: Part) -> list[str]:
     width = max(len(task.task) for task in tasks)
     lines = [colour(f"part {part.id}: {part.title}", BOLD)]
     for task in tasks:
-        earned = f"{task.points}/{task.max_points}".rjust(6)
+        earned = points_of(task).rjust(6)
         verdict = coloured(task.verdict.ljust(VERDICT_WIDTH), task.verdict)
         begin = len(f"  {task.task:<{width}}  {'':<{VERDICT_WIDTH}}  {earned}  ")
-        title = textwrap.shorten(task.title, max(columns() - begin, 20), placeholder=" …")
+        progress = f"({printable(task.progress)}) " if task.progress else ""
+        width_left = max(columns() - begin, len(progress) + 20)
+        title = textwrap.shorten(progress + task.title, width_left, placeholder=" …")
         lines.append(f"  {task.task:<{width}}  {verdict}  {earned}  {title}")
         if task.note:
             lines.append(f"{'':<{begin}}{task.note}")
     earned = sum(task.points for task in tasks)
     lines.append(f"part {part.id}: {earned} of {sum(task.max_points for task in tasks)} points")
     return lines
+
+
+def points_of(task: TaskResult) -> str:
+    """Returns "8/12", or a dash for a task that gives no points."""
+    return f"{task.points}/{task.max_points}" if task.max_points else "-"
 
 
 def coloured(text: str, verdict: str) -> str:
@@ -104,26 +102,48 @@ def closing_line(report: Report) -> str:
     )
 
 
-def stories(report: Report) -> list[TaskResult]:
-    """Returns the failed tasks that need an explanation.
+def next_step(report: Report) -> Sequence[str]:
+    """Returns the lines of the next step."""
+    return report.next_step.lines if report.next_step else ()
 
-    Compiler errors are shown elsewhere. If several tasks could not run for the same reason, only
-    the first one is returned.
-    """
-    found: list[TaskResult] = []
-    for task in report.tasks:
-        told = task.verdict == verdicts.NOT_RUN and task.sentence in [t.sentence for t in found]
-        if task.verdict in FAILED and not told:
-            found.append(task)
-    return found
+
+def prints(task: TaskResult, seed: int) -> list[str]:
+    """Returns all that a task has printed, with a heading. Long lines stay whole."""
+    if not task.prints:
+        return [f"{task.task} has printed nothing with seed {seed}"]
+    lines = task.prints.removesuffix("\n").split("\n")
+    heading = colour(f"what {task.task} has printed with seed {seed}:", BOLD)
+    return [heading, *(f"  {printable(line)}" for line in lines)]
+
+
+def failures(report: Report) -> list[str]:
+    """Returns the first failure in full, and each other message in a few lines."""
+    lines: list[str] = []
+    for number, (task, *others) in enumerate(causes.groups(report)):
+        lines += ["", *(story(task) if number == 0 else summary(task))]
+        if others:
+            names = ", ".join(other.task for other in others)
+            same = "These fail in the same way" if others[1:] else "This fails in the same way"
+            lines += ["", *wrapped([f"{same}, probably for the same reason: {names}"], "  ")]
+    return lines
+
+
+def heading_of(task: TaskResult) -> str:
+    """Returns the first line of a failure."""
+    earned = f"  {points_of(task)}" if task.max_points else ""
+    return f"{colour(task.task, BOLD)}  {coloured(task.verdict, task.verdict)}{earned}"
 
 
 def story(task: TaskResult) -> list[str]:
     """Returns the explanation of a failure, with a heading."""
-    verdict = coloured(task.verdict, task.verdict)
-    lines = [f"{colour(task.task, BOLD)}  {verdict}  {task.points}/{task.max_points}", ""]
-    lines += [f"  {line}".rstrip() for line in details(task)]
-    return lines
+    return [heading_of(task), "", *(f"  {line}".rstrip() for line in details(task))]
+
+
+def summary(task: TaskResult) -> list[str]:
+    """Returns the message of a failure, and the command that shows the rest."""
+    lines = wrapped(task.sentence.splitlines(), "", columns() - 2)
+    lines += [f"at {frame}" for frame in task.stack[:1]]
+    return [heading_of(task), *(f"  {line}" for line in [*lines, f"again: {task.replay}"])]
 
 
 def details(task: TaskResult) -> list[str]:
@@ -135,18 +155,21 @@ def details(task: TaskResult) -> list[str]:
     if task.seed is not None:
         lines.append(f"seed {task.seed}")
     program = first(task.program.rstrip().splitlines(), PROGRAM_LINES_MAX)
-    size = "made as small as possible" if task.shrunk else "not shrunk, because the task died"
+    why = "because the task died" if task.prints is None else "so that it matches the prints"
+    size = "made as small as possible" if task.shrunk else f"not shrunk, {why}"
     lines += section(f"the program, {size}:", program, width)
     lines += section("the last events:", last(task.events, EVENTS_MAX), width)
     lines += section("the stack, innermost call first:", task.stack, width)
     printed = task.printed.rstrip().splitlines()
     if MARKS.search(task.printed):
         lines += section("the sanitizer's report:", first(printed, PRINTED_LINES_MAX), width)
-    else:
+    elif task.prints is None:
         lines += section("the end of its output:", last(printed, PRINTED_LINES_MAX), width)
     lines += wrapped(task.advice, "", width)
     if runs_real_servers(task.task) and task.seed is not None:
         lines.append("This task runs real servers, so its seed may not repeat the failure.")
+    if printed and task.prints is None and task.seed is not None:
+        lines.append(f"all prints: {task.replay} --prints")
     if task.draws and not task.trace:
         lines.append(f"drawn: {task.replay} --trace")
     return [*lines, f"again: {task.replay}"]
@@ -170,6 +193,7 @@ def wrapped(lines: Iterable[str], indent: str, width: int | None = None) -> list
             replace_whitespace=False,
             drop_whitespace=True,
             break_on_hyphens=False,
+            break_long_words="/" not in line,  # A path must stay whole, or it cannot be clicked.
         ) or [""]
     return found
 
@@ -198,28 +222,6 @@ def columns() -> int:
     return min(COLUMNS_MAX, shutil.get_terminal_size((COLUMNS_MAX, 24)).columns)
 
 
-def is_unexplained_crash(task: TaskResult) -> bool:
-    """Returns whether a task has crashed, and not in a check or with an exception."""
-    return task.verdict == verdicts.CRASHED and not task.sentence.startswith(EXPLAINED_CRASHES)
-
-
-def remarks(report: Report) -> list[str]:
-    """Returns hints about the run as a whole."""
-    crashed = any(map(is_unexplained_crash, report.tasks))
-    if crashed and report.preset in ("release", "debug"):
-        return ["these programs have no sanitizers; --preset asan may explain the crash"]
-    return []
-
-
-def where_to_begin(report: Report) -> str | None:
-    """Returns a line that names the first open hole, or None if there is none."""
-    hole = report.first_open_hole
-    if hole is None:
-        return None
-    begun = any(task.verdict == verdicts.PASSED for task in report.tasks)
-    return f"{'Continue' if begun else 'Begin'} with the hole {hole.id}: {hole.file}:{hole.line}"
-
-
 def first_errors(output: str) -> str:
     """Returns the part of a compiler's output with the first error. It often causes the others."""
     lines = [line for line in output.splitlines() if not NINJA.match(line)]
@@ -237,6 +239,12 @@ def beginning(lines: Sequence[str], error: int) -> int:
     while error > 0 and BEFORE_ERROR.match(lines[error - 1]):
         error -= 1
     return error
+
+
+def error_place(output: str) -> str | None:
+    """Returns the file and the line of the first error, if it has them."""
+    match = ERROR_PLACE.match(first_error(output))
+    return match["place"] if match else None
 
 
 def first_error(output: str) -> str:

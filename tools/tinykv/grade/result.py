@@ -35,6 +35,18 @@ class TaskResult:
     note: str = ""  # An additional remark of the task.
     draws: bool = False  # Whether the replay command can draw the run with --trace.
     trace: str | None = None  # The page with the drawing.
+    progress: str = ""  # What passes already in a task that is not started.
+    prints: str | None = None  # With --prints: all that the code has printed.
+
+
+@dataclass(frozen=True)
+class NextStep:
+    """The advice with which a report ends, and the task, the chapter and the hole that it names."""
+
+    lines: Sequence[str]
+    task: str | None = None
+    chapter: str | None = None
+    hole: OpenHole | None = None
 
 
 @dataclass(frozen=True)
@@ -48,8 +60,8 @@ class Report:
     errors: Sequence[str] = ()  # Contradictions between the graders and the manifest.
     # The first compiler errors of each program.
     compiler_output: dict[str, str] = field(default_factory=dict)
-    first_open_hole: OpenHole | None = None
-    next_task: str | None = None  # The task to work on, and its chapter. Only hand-outs have one.
+    order: Sequence[str] = ()  # The names of the tasks in the order of the book.
+    next_step: NextStep | None = None
 
     @property
     def points(self) -> int:

@@ -24,6 +24,7 @@ from .. import sanitizers
 # Only the end of a task's output is kept. All events are kept, up to a limit that no correct task
 # reaches.
 PRINTED_BYTES_MAX = 64 << 10
+ALL_PRINTS_BYTES_MAX = 8 << 20  # This replaces the first limit if the caller wants all prints.
 EVENTS_BYTES_MAX = 32 << 20
 
 # After a task has exceeded its time limit, it has this much time to print its stack.
@@ -47,6 +48,7 @@ class Ended:
     events: bytes
     stdout: str
     stderr: str
+    is_cut: bool = False  # Whether the beginning of its output is missing.
 
 
 @dataclass
@@ -85,10 +87,10 @@ class Stream:
 class Pipes:
     """The reading ends of the pipes for the result, stdout and stderr."""
 
-    def __init__(self, result: int, stdout: int, stderr: int) -> None:
+    def __init__(self, result: int, stdout: int, stderr: int, bytes_max: int) -> None:
         self.result = Stream(result, EVENTS_BYTES_MAX, keeps_end=False)
-        self.stdout = Stream(stdout, PRINTED_BYTES_MAX, keeps_end=True)
-        self.stderr = Stream(stderr, PRINTED_BYTES_MAX, keeps_end=True)
+        self.stdout = Stream(stdout, bytes_max, keeps_end=True)
+        self.stderr = Stream(stderr, bytes_max, keeps_end=True)
         self._selector = selectors.DefaultSelector()
         for stream in (self.result, self.stdout, self.stderr):
             os.set_blocking(stream.fd, False)
@@ -126,15 +128,17 @@ def run(
     stop: threading.Event,
     result_flag: str | None = "--result-fd",
     key_for: Callable[[int], bytes] | None = None,
+    all_prints: bool = False,
 ) -> Ended:
     """Runs a process until it ends or exceeds its limit.
 
     The process gets the result pipe as the value of `result_flag`, and a socket with what `key_for`
-    returns for its id. Errors: OSError if it cannot be started, Interrupted after `stop` is set.
+    returns for its id. With `all_prints`, its stdout goes to stderr, so that the order is kept.
+    Errors: OSError if it cannot be started, Interrupted after `stop` is set.
     """
     with tempfile.TemporaryDirectory(prefix="tinykv-grade-", ignore_cleanup_errors=True) as scratch:
         begin = time.monotonic()
-        with started(command, cwd, scratch, result_flag, key_for) as (pid, pipes):
+        with started(command, cwd, scratch, result_flag, key_for, all_prints) as (pid, pipes):
             over_limit = follow(pid, pipes, begin + limit_seconds, stop)
             # The process is still a zombie, so no other process can have its id or its group.
             kill_group(pid)
@@ -148,6 +152,7 @@ def run(
             events=bytes(pipes.result.data),
             stdout=pipes.stdout.text(),
             stderr=pipes.stderr.text(),
+            is_cut=pipes.stdout.cut or pipes.stderr.cut,
         )
 
 
@@ -158,10 +163,12 @@ def started(
     scratch: str,
     result_flag: str | None,
     key_for: Callable[[int], bytes] | None,
+    all_prints: bool,
 ) -> Iterator[tuple[int, Pipes]]:
     """Starts a process in its own group, with pipes. Kills the group if the `with` block raises."""
     ends = [os.pipe() for _ in range(3)]
-    pipes = Pipes(*(reading for reading, _ in ends))
+    bytes_max = ALL_PRINTS_BYTES_MAX if all_prints else PRINTED_BYTES_MAX
+    pipes = Pipes(*(reading for reading, _ in ends), bytes_max=bytes_max)
     result, stdout, stderr = (writing for _, writing in ends)
     flags = [] if result_flag is None else [result_flag, str(result)]
     # Unlike a pipe, a socket cannot be opened again through /proc.
@@ -172,7 +179,7 @@ def started(
             child = subprocess.Popen(
                 [*map(str, command), *flags],
                 stdin=subprocess.DEVNULL,
-                stdout=stdout,
+                stdout=stderr if all_prints else stdout,
                 stderr=stderr,
                 pass_fds=[result, theirs.fileno()] if key_for else [result],
                 process_group=0,

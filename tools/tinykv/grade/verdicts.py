@@ -61,6 +61,7 @@ class Judgement:
     draws: bool = False  # Whether the run can be drawn.
     note: str = ""  # An additional remark of the task.
     key: str = ""  # See guard.py.
+    progress: str = ""  # What passes already in a task that is not started.
 
 
 @dataclass(frozen=True)
@@ -77,6 +78,7 @@ class Finished:
     draws: bool
     note: str
     key: str
+    progress: str
 
 
 @dataclass
@@ -151,6 +153,7 @@ def finished(event: dict) -> Finished:
         event.get("draws", False),
         event.get("note", ""),
         str(event.get("key", "")),
+        event.get("progress", ""),
     )
     good = (
         found.verdict in REPORTED
@@ -162,6 +165,7 @@ def finished(event: dict) -> Finished:
         and isinstance(found.events, list)
         and isinstance(found.draws, bool)
         and isinstance(found.note, str)
+        and isinstance(found.progress, str)
         and all(isinstance(line, str) for line in found.events)
         and (found.verdict == PASSED or found.seed is not None)
     )
@@ -192,6 +196,7 @@ def verdict_of(ended: Ended, told: Told, seeds: range, limit_seconds: float) -> 
             failed_after=found.failed_after,
             events=found.events,
             draws=found.draws,
+            progress=found.progress,
         )
     if ended.over_limit and ended.status != 0:
         return Judgement(TOO_SLOW, slowness(bool(found), told, seeds, limit_seconds))

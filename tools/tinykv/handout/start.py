@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
+from ..cli import first_command
 from ..console import say
 from ..course import Course
 from ..flags import Parser
@@ -22,5 +24,6 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     course = chosen_course(workspace, parser, read, Course())
     write(workspace, read.folder, None, course, is_quiet=True)
     repository.pin(repository.create(read.folder), read.repository)
-    say(f"to begin: cd {shown(read.folder)} && ./tinykv grade")
+    first = first_command(Workspace(read.folder))
+    say(f"to begin: cd {shlex.quote(shown(read.folder))} && {first}")
     return 0

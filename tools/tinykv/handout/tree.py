@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
-from .. import holes
+from .. import holes, restore
 from ..console import Failure, UsageError
 from ..course import FILE as COURSE
 from ..course import OPEN, Course
@@ -185,7 +185,7 @@ def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course =
     programs = [part["program"] for part in parts if course.is_released(part["id"])]
     left = examples.fitted(trim.trimmed(texts, course, programs, unlinked(reference)), course)
     changed = {name: text for name, text in left.items() if text != texts[name]}
-    changed[COURSE] = course.text()
+    changed |= {COURSE: course.text(), restore.STUBS: restore.stubs_text(left)}
     return with_editable_files(with_texts({name: tree[name] for name in left}, changed))
 
 
