@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shutil
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -30,6 +31,11 @@ BIN = {
 
 # Ninja prints "[12/80] Building …" before each step. All other lines are compiler output.
 PROGRESS = re.compile(r"^\[(\d+)/(\d+)\] ")
+
+# CMake, Ninja, protoc or ccache fails if the path of the tree has one of these characters.
+IMPOSSIBLE_IN_PATH = re.compile(r'["#$:;<>\\|\x00-\x1f]')
+# Ninja 1.11 misreads these in the compiler's list of headers. ccache makes those paths relative.
+NEEDS_CCACHE_IN_PATH = re.compile(r"[&'*?^`]")
 
 # If a build fails, show only the first lines of its output, because the first error matters most.
 DETAILS_LINES_MAX = 150
@@ -87,8 +93,28 @@ def build(workspace: Workspace, preset: str, targets: Sequence[str] = (), name: 
     The output calls them `name`, or else lists them.
     """
     setup.ensure(packages_for(preset))
+    if (found := NEEDS_CCACHE_IN_PATH.search(str(workspace.root))) and not shutil.which("ccache"):
+        say(
+            f"every build starts over, because the path {workspace.root} contains {found[0]!r};"
+            " install ccache, or move the folder"
+        )
     configure(workspace, preset)
     compile_targets(workspace, preset, targets, name)
+
+
+def check_path(root: Path) -> None:
+    """Refuses a folder in which the build cannot work. Errors: Failure."""
+    path = str(root)
+    if found := IMPOSSIBLE_IN_PATH.search(path):
+        fault = repr(found[0])
+    elif path.count("[") != path.count("]"):
+        fault = "a square bracket without its partner"
+    else:
+        return
+    raise Failure(
+        f"the build tools cannot work in {path}, because this path contains {fault};"
+        " rename or move the folder"
+    )
 
 
 def packages_for(preset: str) -> dict[str, str]:
@@ -121,6 +147,7 @@ def configure(workspace: Workspace, preset: str) -> None:
     """
     if is_configured(workspace, preset):
         return
+    check_path(workspace.root)
     command = ["cmake", "--fresh", "--preset", preset]
     with Step(f"configuring {preset}"):
         status, output = capture(command, cwd=workspace.root)
