@@ -3,6 +3,8 @@ tinykv_program(raft-play
   SOURCES
     frame.cc
     frame_parts.cc
+    isolated.cc
+    look_ahead.cc
     main.cc
     puzzle.cc
     recorder.cc

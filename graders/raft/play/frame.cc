@@ -47,12 +47,16 @@ Json ToJson(const Session& session) {
   Json frame = {{"hash", Concat(session.hash)},
                 {"members", MembersOf(*session.group, std::numeric_limits<size_t>::max())},
                 {"flight", FlightOf(*session.group)},
+                {"skipped", session.skipped},
                 {"cuts", Json::array()}};
   for (const auto& [from, to] : session.cuts) {
     frame["cuts"].push_back(Json::array({Exact(from), Exact(to)}));
   }
   if (session.group->violation()) frame["violation"] = ToJson(*session.group->violation());
-  if (session.puzzle) frame["puzzle"] = ToJson(*session.puzzle);
+  if (session.puzzle) {
+    frame["puzzle"] = ToJson(*session.puzzle);
+    frame["puzzle"]["is_lost"] = !session.damage && !session.puzzle->HasMoves(*session.group);
+  }
   if (session.damage) frame["puzzle"]["damage"] = ToJson(*session.damage);
   return frame;
 }

@@ -5,14 +5,18 @@
 //   {"lines": 4, "hash": "…", "cuts": [[1, 2]], "violation": {"name": "…", "sentence": "…"},
 //    "members": [{"id": 1, "role": "leader", "term": 2, "vote": 1, "commit": 3, "compacted": 1,
 //                 "log": [{"index": 2, "term": 1, "data": "x"}],
-//                 "progress": [{"peer": 2, "match": 3, "next": 4}]}],
+//                 "progress": [{"peer": 2, "match": 3, "next": 4}],
+//                 "timer": {"left": 7, "limit": 20}}],
 //    "flight": [{"number": 7, "from": 1, "to": 2, "text": "Append term 2, …",
 //                "pattern": "1->2 Append", "delays": 0}],
-//    "puzzle": {"moves": 3, "left": {"timeouts": 1, …}, "damage": {"name": "…", "sentence": "…"}}}
+//    "skipped": ["2A-propose"],
+//    "puzzle": {"moves": 3, "left": {"timeouts": 1, …}, "is_lost": false,
+//               "damage": {"name": "…", "sentence": "…"}}}
 //
 // "omitted" counts the entries before "log" that it lacks. It is 0 except in recordings.
-// A member that is not running has the role "down", and the state on its disk. "violation",
-// "puzzle" and "damage" may be missing. Numbers above 2^53 are strings.
+// A member that is not running has the role "down", and the state on its disk. "timer" has the
+// ticks until its next election (look_ahead.h). "violation", "timer", "puzzle" and "damage" may be
+// missing. Numbers above 2^53 are strings.
 #pragma once
 
 #include <string>

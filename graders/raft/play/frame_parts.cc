@@ -1,8 +1,11 @@
 #include "graders/raft/play/frame_parts.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "graders/raft/play/look_ahead.h"
 
 namespace tinykv::grading {
 namespace {
@@ -56,6 +59,9 @@ Json JsonOf(const raft::RaftCore& core, size_t entries_max) {
                  {"term", Exact(core.term())},
                  {"vote", Exact(core.vote())},
                  {"progress", others}});
+  if (const std::optional<uint32_t> ticks = TicksUntilElection(core)) {
+    member["timer"] = {{"left", *ticks}, {"limit", TimerLimitOf(core)}};
+  }
   return member;
 }
 

@@ -12,6 +12,7 @@
 #include <cstdio>
 #include <iostream>
 #include <iterator>
+#include <optional>
 #include <sstream>
 #include <string>
 
@@ -22,6 +23,7 @@
 #include "graders/raft/raft_script.h"
 #include "graders/stage2/tasks.h"
 #include "graders/task/crash_stack.h"
+#include "stage2-raftkv/raft/skipped_holes.h"
 
 namespace tinykv::grading {
 namespace {
@@ -44,6 +46,8 @@ Answer AnswerFrame() {
 
 Answer AnswerCheck() {
   const RaftScript script{.name = "from the playground", .text = ReadScript()};
+  std::optional<raft::SkippedHoles> replication;
+  if (NeedsNoReplication(script.text)) replication.emplace();
   sim::Trace trace(false);
   const Result finding = Guarded([&] { return RunScript(script, trace); });
   if (!finding) return {.text = "passed\n"};

@@ -7,6 +7,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/raft/message_pattern.h"
+#include "graders/raft/play/look_ahead.h"
 #include "graders/raft/play/words.h"
 
 namespace tinykv::grading {
@@ -33,8 +34,8 @@ std::optional<RaftViolation> LossOf(const raft::RaftCore& witness, const raft::R
     const std::string rest = leads ? Concat(" leads term ", other.term(), " without it")
                                    : std::string(" has committed another one there");
     return RaftViolation{"LostEntry",
-                         Concat("peer ", witness.id(), " has committed entry ", index, " of term ",
-                                entry.term, ", but peer ", other.id(), rest)};
+                         Concat("member ", witness.id(), " has committed entry ", index,
+                                " of term ", entry.term, ", but member ", other.id(), rest)};
   }
   return std::nullopt;
 }
@@ -83,6 +84,16 @@ absl::Status Puzzle::Admit(const std::vector<std::string>& words) {
       "\"propose\" with one entry");
 }
 
+bool Puzzle::HasMoves(const RaftGroup& group) const {
+  if (left_.crashes > 0) return true;
+  for (raft::PeerId id = 1; id <= group.size(); ++id) {
+    if (!group.IsUp(id)) return true;  // The reader can start it.
+    const bool leads = group.member(id).core().role() == raft::Role::kLeader;
+    if ((leads ? left_.proposals + left_.beats : left_.timeouts) > 0) return true;
+  }
+  return CanMessagesChange(group);
+}
+
 std::optional<RaftViolation> DamageOf(const RaftGroup& group) {
   for (raft::PeerId a = 1; a <= group.size(); ++a) {
     for (raft::PeerId b = 1; b <= group.size(); ++b) {
@@ -92,7 +103,7 @@ std::optional<RaftViolation> DamageOf(const RaftGroup& group) {
       const bool both_lead = one.role() == raft::Role::kLeader && other.role() == one.role();
       if (both_lead && one.term() == other.term()) {
         return RaftViolation{"TwoLeaders",
-                             Concat("peers ", a, " and ", b, " both lead term ", one.term())};
+                             Concat("members ", a, " and ", b, " both lead term ", one.term())};
       }
       if (auto loss = LossOf(one, other)) return loss;
     }

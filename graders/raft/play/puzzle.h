@@ -28,6 +28,9 @@ class Puzzle {
   // round of heartbeats or a crash. Errors: kInvalidArgument if the rules forbid the command.
   absl::Status Admit(const std::vector<std::string>& words);
 
+  // Returns whether the reader can still do something that changes a member of `group`.
+  bool HasMoves(const RaftGroup& group) const;
+
   int moves() const { return moves_; }
   const SearchBudget& left() const { return left_; }
 

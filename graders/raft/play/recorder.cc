@@ -12,6 +12,7 @@
 #include <cstring>
 #include <iostream>
 #include <new>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -159,13 +160,19 @@ class Recorder final : public Counter {
   bool has_stray_messages_ = false;
 };
 
-// Runs the seeds until one fails, and writes the verdict.
+// Runs the seeds until one fails, and writes the verdict. As in the graders, a seed that reaches an
+// open hole counts only if no other one fails.
 void FindFailure(const Task& task, const Seeds& seeds, const Channels& channels, Outcome& outcome) {
   Counter counter(outcome.last);
   Result finding;
+  std::optional<uint64_t> first_waiting;
   for (uint64_t i = 0; i < seeds.count && !finding; ++i) {
     finding = counter.Run(task, seeds.first + i);
+    if (!finding || finding->verdict != Verdict::kNotStarted) continue;
+    first_waiting = first_waiting.value_or(seeds.first + i);
+    finding.reset();
   }
+  if (!finding && first_waiting) finding = counter.Run(task, *first_waiting);
   Json line = {{"verdict", finding ? NameOf(finding->verdict) : "passed"}};
   if (finding) line.update({{"seed", outcome.last.seed}, {"sentence", finding->sentence}});
   channels.Write(line);

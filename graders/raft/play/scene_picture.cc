@@ -46,9 +46,9 @@ std::string OptionWords(const raft::RaftOptions& options) {
   return words;
 }
 
-// Returns the fields of the line "peer" that differ from the default in a group of `size`.
+// Returns the fields of the line "member" that differ from the default in a group of `size`.
 // REQUIRES: the member has just started, with a short log that is not compacted.
-std::string PeerWords(const raft::RaftCore& core, size_t size) {
+std::string MemberWords(const raft::RaftCore& core, size_t size) {
   std::string words;
   if (core.members().size() != size) {
     words += " members";
@@ -168,8 +168,8 @@ class JsonPicture final : public Picture {
   void AddSetup() {
     picture_.setup = {Concat("group ", cores_.size(), OptionWords(cores_[0]->options()))};
     for (const raft::RaftCore* core : cores_) {
-      const std::string words = PeerWords(*core, cores_.size());
-      if (!words.empty()) picture_.setup.push_back(Concat("peer ", core->id(), words));
+      const std::string words = MemberWords(*core, cores_.size());
+      if (!words.empty()) picture_.setup.push_back(Concat("member ", core->id(), words));
     }
   }
 

@@ -7,16 +7,18 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "common/base/your_code_here.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/play/words.h"
 #include "graders/task/finding.h"
+#include "stage2-raftkv/raft/skipped_holes.h"
 
 namespace tinykv::grading {
 namespace {
 
 constexpr size_t kLinesMax = 2000;
 constexpr size_t kLineBytesMax = 4000;
-constexpr uint64_t kPeersMax = 9;
+constexpr uint64_t kMembersMax = 9;
 constexpr uint64_t kTicksMax = 5000;  // in a whole script
 constexpr size_t kFlightMax = 500;
 constexpr size_t kLogEntriesMax = 200;
@@ -38,6 +40,8 @@ uint64_t NumberAt(const std::vector<std::string>& words, size_t i) {
 
 class SessionRunner {
  public:
+  explicit SessionRunner(bool needs_replication) : needs_replication_(needs_replication) {}
+
   Session Run(const std::vector<std::string>& lines, absl::FunctionRef<void(size_t)> on_line) {
     is_puzzle_ = std::any_of(lines.begin(), lines.end(),
                              [](const std::string& line) { return line.starts_with(kPuzzleMark); });
@@ -56,6 +60,10 @@ class SessionRunner {
     absl::Status status;
     const Result thrown = Guarded([&]() -> Result {
       status = step();
+      // The script may expect what a skipped hole would have done. That is no fault of the code.
+      if (needs_replication_ && absl::IsFailedPrecondition(status) && !skipped_.names().empty()) {
+        YourCodeHere(*skipped_.names().begin());
+      }
       return std::nullopt;
     });
     if (thrown) {
@@ -95,11 +103,11 @@ class SessionRunner {
       return InvalidArgument("a script begins with one line such as \"group 3\"");
     }
     has_group_ = true;
-    const bool is_setup = name == "group" || name == "peer" || name == "spare";
+    const bool is_setup = name == "group" || name == "member" || name == "peer" || name == "spare";
     if (is_setup && has_started_) return InvalidArgument(name, " must come before all commands");
     has_started_ = !is_setup;
-    if (is_setup && (NumberAt(words, 1) == 0 || NumberAt(words, 1) > kPeersMax)) {
-      return InvalidArgument("a group has 1 to ", kPeersMax, " peers");
+    if (is_setup && (NumberAt(words, 1) == 0 || NumberAt(words, 1) > kMembersMax)) {
+      return InvalidArgument("a group has 1 to ", kMembersMax, " members");
     }
     if (name == "tick") ticks_ += std::min(NumberAt(words, 2), kTicksMax + 1);
     if (ticks_ > kTicksMax) return InvalidArgument("a script may have ", kTicksMax, " ticks");
@@ -110,10 +118,13 @@ class SessionRunner {
     if (!has_group_) return InvalidArgument("a script begins with one line such as \"group 3\"");
     session_.group = player_->Started();
     session_.cuts = player_->cuts();
+    session_.skipped = skipped_.names();
     session_.hash = trace_.hash();
     return CheckSize(*session_.group);
   }
 
+  const bool needs_replication_;
+  const raft::SkippedHoles skipped_;
   sim::Trace trace_{false};
   const std::unique_ptr<ScriptPlayer> player_ = NewScriptPlayer(trace_);
   Session session_;
@@ -126,8 +137,12 @@ class SessionRunner {
 
 }  // namespace
 
+bool NeedsNoReplication(const std::string& script) {
+  return script.substr(0, script.find('\n')).ends_with("(No replication.)");
+}
+
 Session PlaySession(const std::string& script, absl::FunctionRef<void(size_t)> on_line) {
-  return SessionRunner().Run(LinesOf(script), on_line);
+  return SessionRunner(!NeedsNoReplication(script)).Run(LinesOf(script), on_line);
 }
 
 }  // namespace tinykv::grading

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -27,13 +28,19 @@ struct Session {
   std::optional<SessionFailure> failure = {};
   std::optional<RaftGroup> group = {};
   ScriptPlayer::Links cuts = {};
+  std::set<std::string> skipped = {};  // the open holes that have done nothing
   std::optional<Puzzle> puzzle = {};
   std::optional<RaftViolation> damage = {};  // only in a puzzle
   uint64_t hash = 0;                         // the hash of the trace
 };
 
+// Returns whether the first line of a script ends with "(No replication.)". Such a script, like
+// those of the task 2a-leader, must pass even if the holes of replication are skipped.
+bool NeedsNoReplication(const std::string& script);
+
 // Performs a script, within limits for its size and its work. Calls `on_line` with the number of
-// each line before it runs. REQUIRES: a GraderChecks exists.
+// each line before it runs. Skips the open holes of replication (skipped_holes.h), so that a student
+// can watch elections before that chapter. REQUIRES: a GraderChecks exists.
 Session PlaySession(
     const std::string& script, absl::FunctionRef<void(size_t)> on_line = [](size_t) {});
 

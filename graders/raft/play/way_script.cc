@@ -83,7 +83,7 @@ std::string BeginningOf(const SearchCase& search) {
   for (const auto& [id, stored] : search.stored) {
     const raft::HardState& state = stored.hard_state;
     if (state.term == 0) continue;
-    text += Concat("peer ", id, " log");
+    text += Concat("member ", id, " log");
     for (const raft::Entry& entry : stored.entries) text += Concat(' ', entry.term);
     text += Concat(" term ", state.term, " vote ", state.vote, " commit ", state.commit, '\n');
   }
@@ -115,7 +115,7 @@ absl::StatusOr<std::string> SolvePuzzle(const std::string& script) {
   if (!session.puzzle || session.damage) return InvalidArgument("the script is no open puzzle");
   for (raft::PeerId id = 1; id <= session.group->size(); ++id) {
     if (session.group->IsUp(id) && session.cuts.empty()) continue;
-    return InvalidArgument("a puzzle begins with all peers running, and without cut links");
+    return InvalidArgument("a puzzle begins with all members running, and without cut links");
   }
   const SearchReport report = Search({.budget = session.puzzle->left(),
                                       .states_max = kPuzzleStatesMax,
