@@ -8,20 +8,38 @@ set(gen ${CMAKE_CURRENT_BINARY_DIR}/gen)
 file(MAKE_DIRECTORY ${gen}/proto)
 set(generated)
 
+# Sets `result` to the file `source` and the files of proto/ that it imports, directly or not. protoc could write this
+# list to a depfile, but it does not escape spaces there. Ninja would then repeat the work in every build.
+function(tinykv_imports source result)
+  set(files ${source})
+  file(STRINGS ${source} lines REGEX "^import ")
+  string(REGEX MATCHALL "[^\"]+[.]proto" names "${lines}")
+  foreach(name ${names})
+    foreach(folder proto proto/product)
+      if(EXISTS ${PROJECT_SOURCE_DIR}/${folder}/${name})
+        tinykv_imports(${PROJECT_SOURCE_DIR}/${folder}/${name} imported)
+        list(APPEND files ${imported})
+      endif()
+    endforeach()
+  endforeach()
+  list(REMOVE_DUPLICATES files)
+  set(${result} ${files} PARENT_SCOPE)
+endfunction()
+
 # Generates PACKAGE.SUFFIX.cc and .h from PACKAGE.proto with protoc, and adds them to `generated`.
 # `path` is PACKAGE or FOLDER/PACKAGE; the generated files do not depend on the folder.
-# The depfile names the imports of PACKAGE.proto, so a change regenerates only dependent files.
+# A change of a .proto file regenerates only the files that depend on it.
 function(tinykv_generate path suffix)
   set(source ${CMAKE_CURRENT_SOURCE_DIR}/${path}.proto)
   cmake_path(GET source PARENT_PATH folder)
   cmake_path(GET source STEM package)
   set(outputs ${gen}/proto/${package}.${suffix}.cc ${gen}/proto/${package}.${suffix}.h)
+  tinykv_imports(${source} inputs)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${inputs})  # An edit may add an import.
   add_custom_command(
     OUTPUT ${outputs}
-    COMMAND ${PROTOC_PROGRAM} -I ${folder} -I ${PROJECT_SOURCE_DIR}/proto ${ARGN}
-            --dependency_out=${gen}/${package}.${suffix}.d ${source}
-    DEPENDS ${source} ${PROTOC_PROGRAM} ${GRPC_CPP_PLUGIN_PROGRAM}
-    DEPFILE ${gen}/${package}.${suffix}.d
+    COMMAND ${PROTOC_PROGRAM} -I ${folder} -I ${PROJECT_SOURCE_DIR}/proto ${ARGN} ${source}
+    DEPENDS ${inputs} ${PROTOC_PROGRAM} ${GRPC_CPP_PLUGIN_PROGRAM}
     COMMENT "Generating proto/${package}.${suffix}.cc"
     VERBATIM)
   set(generated ${generated} ${outputs} PARENT_SCOPE)

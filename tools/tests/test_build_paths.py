@@ -1,0 +1,108 @@
+"""Builds a tiny project with our CMake functions, in a folder whose name has special characters."""
+
+import contextlib
+import io
+import os
+import shutil
+import subprocess
+import unittest
+from unittest import mock
+
+from tinykv import build
+from tinykv.console import Failure
+from tinykv.workspace import Workspace, here
+
+from .helpers import ScratchTest
+
+TOOLS = ("c++", "ccache", "cmake", "ninja", "protoc")
+OURS = ("CMakePresets.json", "proto/CMakeLists.txt", "common/cmake/*.*")
+
+# The project has one step of each kind that puts a path into a command or a dependency file.
+PROJECT = {
+    "CMakeLists.txt": """\
+cmake_minimum_required(VERSION 3.22)
+project(tinykv LANGUAGES CXX)
+include(common/cmake/tinykv.cmake)
+function(tinykv_test)
+endfunction()
+add_subdirectory(proto)
+add_subdirectory(part)
+""",
+    "part/CMakeLists.txt": """\
+tinykv_program(program SOURCES main.cc given.cc DEFINITIONS FOLDER="${PROJECT_SOURCE_DIR}")
+target_precompile_headers(program PRIVATE <stddef.h>)
+add_dependencies(program generated_headers)
+""",
+    "graders/handout-files.txt": "part/main.cc\n",
+    "part/main.cc": "#include <stdio.h>\nint Own(), Given();\n"
+    'int main() { printf("%s %d", FOLDER, Own() + Given()); }\n',
+    "part/own/own.cc": "int Own() { return 1; }\n",
+    "part/given.cc": '#include "part/given.h"\nint Given() { return kGiven; }\n',
+    "part/given.h": "const int kGiven = 2;\n",
+    "proto/metapb.proto": 'syntax = "proto3";\n',
+    "proto/errorpb.proto": 'syntax = "proto3";\nimport "metapb.proto";\n',
+    "proto/raft_cmdpb.proto": 'syntax = "proto3";\nimport "errorpb.proto";\n',
+    "proto/eraftpb.proto": 'syntax = "proto3";\n',
+    "proto/raft_serverpb.proto": 'syntax = "proto3";\n',
+}
+
+
+class RefusedPathTest(ScratchTest):
+    def test_a_path_that_the_tools_cannot_handle_is_refused_before_cmake_runs(self):
+        faults = {f"a{letter}b": repr(letter) for letter in '"#$:;<>\\|\t\n'}
+        faults |= dict.fromkeys(("a[b", "a]b"), "a square bracket without its partner")
+        for name, fault in faults.items():
+            with self.subTest(name), self.assertRaises(Failure) as caught:
+                build.configure(Workspace(self.root / name), "release")
+            self.assertIn(f"contains {fault}; rename or move the folder", str(caught.exception))
+
+    def test_a_path_that_is_slow_without_ccache_gets_a_warning(self):
+        for ccache, count in (("/usr/bin/ccache", 0), (None, 1)):
+            with (
+                mock.patch.multiple(build, setup=mock.DEFAULT, configure=mock.DEFAULT),
+                mock.patch.object(build, "compile_targets"),
+                mock.patch("shutil.which", return_value=ccache),
+                contextlib.redirect_stdout(io.StringIO()) as text,
+            ):
+                build.build(Workspace(self.root / "R&D"), "release")
+            self.assertEqual(text.getvalue().count("contains '&'; install ccache"), count)
+
+
+@unittest.skipUnless(all(map(shutil.which, TOOLS)), "needs ./tinykv setup")
+class SpecialPathTest(ScratchTest):
+    def setUp(self):
+        super().setUp()
+        self.enterContext(mock.patch.dict(os.environ, CCACHE_DIR=str(self.root / "cache")))
+        self.root /= "Ann's R&D (1) [new], 100% +=@~!{}^`*? 杭州"
+        self.workspace = Workspace(self.root)
+        for pattern in OURS:
+            for path in here().root.glob(pattern):
+                self.file(str(path.relative_to(here().root)), path.read_text(encoding="utf-8"))
+        for name, text in PROJECT.items():
+            self.file(name, text)
+
+    def build(self):
+        """Returns the names of the objects and generated headers that a build has written."""
+        before = self.outputs()
+        with contextlib.redirect_stdout(io.StringIO()):
+            build.configure(self.workspace, "nogrpc")
+            build.compile_targets(self.workspace, "nogrpc", ["program"])
+        return {name for name, _ in self.outputs() - before}
+
+    def outputs(self):
+        folder = self.workspace.build("nogrpc")
+        paths = [*folder.glob("part/**/*.o"), *folder.glob("proto/**/*.pb.h")]
+        return {(path.name, path.stat().st_mtime_ns) for path in paths}
+
+    def test_a_build_repeats_only_the_steps_whose_inputs_have_changed(self):
+        self.assertIn("own.cc.o", self.build())
+        self.assertEqual(self.build(), set())
+
+        self.file("part/given.h", "const int kGiven = 4;\n")
+        self.file("proto/eraftpb.proto", 'syntax = "proto3";\nimport "raft_cmdpb.proto";\n')
+        self.assertEqual(self.build(), {"program_all.cc.o", "eraftpb.pb.h"})
+        printed = subprocess.check_output([self.workspace.program("nogrpc", "program")], text=True)
+        self.assertEqual(printed, f"{self.root} 5")
+
+        (self.root / "proto/errorpb.proto").touch()
+        self.assertEqual(self.build(), {"errorpb.pb.h", "raft_cmdpb.pb.h", "eraftpb.pb.h"})
