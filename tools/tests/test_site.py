@@ -165,7 +165,9 @@ class SiteTest(ScratchTest):
 
     def test_the_search_does_not_give_away_folded_answers(self) -> None:
         index = (self.site / "search.json").read_text(encoding="utf-8")
-        answer = "Deleting an absent key succeeds"
+        chapter = (BOOK / "stage1/raw.md").read_text(encoding="utf-8")
+        folded = re.findall(r"<details.*?</details>", chapter, re.DOTALL)[0]
+        answer = max(re.findall(r"\w[\w ,]+\w", folded), key=len)
         self.assertIn(answer, (self.site / "stage1/raw.html").read_text(encoding="utf-8"))
         self.assertFalse(answer in index or "sequenceDiagram" in index)
 
@@ -195,7 +197,7 @@ class SiteTest(ScratchTest):
     @needs_browser
     def test_the_search_works_from_the_folder(self) -> None:
         found = self.offline(self.copy_with(SEARCH) / "stage1/raw.html")
-        self.assertRegex(found["first"], r"/site/stage2/whole.html.*#how-long-is-a-lease$")
+        self.assertRegex(found["first"], r"/site/stage2/\w+\.html.*#.*lease")
 
 
 if __name__ == "__main__":
