@@ -27,7 +27,7 @@ IDLE = """new Promise((resolve) => {
   check();
 })"""
 
-KEY_CODES = {"Enter": 13, "Tab": 9}
+KEY_CODES = {"Enter": 13, "Tab": 9, "ArrowLeft": 37, "ArrowRight": 39}
 
 
 @contextlib.contextmanager
@@ -103,6 +103,16 @@ class Reader:
         size = {"width": width, "height": height}
         self.call("Emulation.setDeviceMetricsOverride", deviceScaleFactor=1, mobile=False, **size)
 
+    def prefer(self, motion: str = "no-preference", colours: str = "light") -> None:
+        """Sets the preferences of the reader's system."""
+        wishes = {"prefers-reduced-motion": motion, "prefers-color-scheme": colours}
+        features = [{"name": name, "value": value} for name, value in wishes.items()]
+        self.call("Emulation.setEmulatedMedia", features=features)
+
+    def wait_for(self, condition: str) -> None:
+        """Waits until an expression of JavaScript is true."""
+        self.value(f"new Promise((resolve) => setInterval(() => ({condition}) && resolve(), 20))")
+
     def visit(self, address: str) -> None:
         """Opens the playground."""
         self.call("Runtime.evaluate", expression="0")  # Reads the events of earlier pages.
@@ -143,7 +153,7 @@ class Reader:
         """Presses keys."""
         for key in keys:
             fields = {"key": key, "windowsVirtualKeyCode": KEY_CODES.get(key, 0)}
-            text = {"Enter": "\r", "Tab": ""}.get(key, key)
+            text = "\r" if key == "Enter" else "" if key in KEY_CODES else key
             self.call("Input.dispatchKeyEvent", type="keyDown", text=text, **fields)
             self.call("Input.dispatchKeyEvent", type="keyUp", **fields)
             self.value(IDLE)

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
+import subprocess
+from collections.abc import Iterator
 from pathlib import Path
 
 from tinykv.course import Course
@@ -9,7 +12,10 @@ from tinykv.handout import tree
 from tinykv.mutants import patches
 from tinykv.workspace import here
 
+from .reader import Reader
+
 CORE = "stage2-raftkv/raft/"
+COMMAND = ("./tinykv", "play")
 
 
 def write_student(root: Path, *bugs: str) -> None:
@@ -21,3 +27,18 @@ def write_student(root: Path, *bugs: str) -> None:
     for bug in bugs:
         patch = reference[f"graders/mutants/{bug}.patch"].content.decode()
         assert patches.apply(root, patch) is None, bug
+
+
+@contextlib.contextmanager
+def playing(reader: Reader, root: Path, *words: str) -> Iterator[Reader]:
+    """Runs ./tinykv play in the tree, and shows its page."""
+    command = [*COMMAND, "--port", "0", *words]
+    with subprocess.Popen(command, cwd=root, stdout=subprocess.PIPE, text=True) as server:
+        try:
+            assert server.stdout is not None
+            line = next(line for line in server.stdout if line.startswith("open "))
+            reader.visit(line.split()[1])
+            yield reader
+        finally:
+            server.terminate()
+    assert server.returncode == 0, server.returncode

@@ -7,16 +7,14 @@ import re
 import subprocess
 import tempfile
 import unittest
-from collections.abc import Iterator
 from pathlib import Path
 
 from tinykv.workspace import here
 
 from ..browser import needs_browser
 from .reader import Reader, reading
-from .student import CORE, write_student
+from .student import COMMAND, CORE, playing, write_student
 
-COMMAND = ("./tinykv", "play")
 FINE = "All invariants hold"
 TWO_VOTES = (
     *("Timeout 1", "Timeout 2"),
@@ -40,18 +38,8 @@ class OwnCodeTest(unittest.TestCase):
         errors, self.reader.errors = self.reader.errors, []
         self.assertEqual(errors, [])
 
-    @contextlib.contextmanager
-    def playing(self, *words: str) -> Iterator[Reader]:
-        command = [*COMMAND, "--port", "0", *words]
-        with subprocess.Popen(command, cwd=self.root, stdout=subprocess.PIPE, text=True) as server:
-            try:
-                assert server.stdout is not None
-                line = next(line for line in server.stdout if line.startswith("open "))
-                self.reader.visit(line.split()[1])
-                yield self.reader
-            finally:
-                server.terminate()
-        self.assertEqual(server.returncode, 0)
+    def playing(self, *words: str) -> contextlib.AbstractContextManager[Reader]:
+        return playing(self.reader, self.root, *words)
 
     def assert_grader_agrees(self, reader: Reader) -> None:
         words = [*COMMAND, "--check", str(reader.save())]
@@ -62,7 +50,7 @@ class OwnCodeTest(unittest.TestCase):
     def test_the_mouse_reaches_the_violation_and_the_grader_agrees(self) -> None:
         with self.playing() as reader:
             reader.use(*TWO_VOTES)
-            self.assertRegex(reader.status, "^OneVoteATerm: peer 3 ")
+            self.assertRegex(reader.status, "^OneVoteATerm: member 3 ")
             self.assert_grader_agrees(reader)
             reader.click("#undo")
             self.assertEqual(reader.status, FINE)
@@ -95,11 +83,18 @@ class OwnCodeTest(unittest.TestCase):
             reader.use("Cut the link 1 to 2", "Cut the link 1 to 3", "Cut the link 1 to 2")
             self.assertEqual(reader.texts("#links [aria-pressed=true]"), ["1–3"])
             reader.click("#run")
-            reader.value("""new Promise((resolve) => setInterval(
-                () => document.querySelector(".entry.committed") && resolve(), 20))""")
+            reader.wait_for("document.querySelector('.log .committed')")
             reader.click("#run")
             self.assertEqual((reader.status, reader.texts("#run")), (FINE, ["Run"]))
             self.assertLessEqual(reader.value("document.documentElement.scrollWidth"), 360)
+
+    def test_the_tour_runs_on_the_own_core(self) -> None:
+        self.reader.prefer(motion="reduce")
+        self.addCleanup(self.reader.prefer)
+        with self.playing("tour") as reader:
+            reader.press(*["ArrowRight"] * (reader.value("session.steps.length") - 1))
+            self.assertEqual((reader.texts("#whose"), reader.status), (["runs your code"], FINE))
+            self.assertIn("docs/book/stage2/log.md", reader.texts("#ways")[0])
 
     def test_the_failures_of_tasks_open(self) -> None:
         for task in ("2a-election", "2a-search"):
@@ -138,6 +133,7 @@ class OwnCodeTest(unittest.TestCase):
         cases = {
             "<i>fly</i>": 'no command "<i>fly</i>"',
             "group 5": "begins with one line",
+            "member 1 term 3": "before all commands",
             "peer 1 term 3": "before all commands",
             "tick 1 99999999999": "5000 ticks",
             "transfer": "needs arguments",

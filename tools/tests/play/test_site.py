@@ -12,7 +12,7 @@ from pathlib import Path
 
 from tinykv import holes
 from tinykv.console import Failure
-from tinykv.play import command, shelf
+from tinykv.play import command, shelf, tour
 from tinykv.play.core import Core
 from tinykv.product import browser_cores, playground
 from tinykv.workspace import here
@@ -44,8 +44,22 @@ class PuzzlesTest(unittest.TestCase):
 
         names = [puzzle.name for puzzle in PUZZLES]
         self.assertEqual(linked("playground"), names)
-        for chapter in ("log", "ready", "elections", "replication", "whole"):
-            self.assertIn(linked(chapter)[0], names)
+        titles = {"elections": "Elections", "replication": "Replication", "whole": "The whole group"}
+        for chapter, title in titles.items():
+            own = {puzzle.name for puzzle in PUZZLES if puzzle.chapter == title}
+            self.assertNotEqual(linked(chapter), [])
+            self.assertLessEqual(set(linked(chapter)), own)
+        self.assertEqual(linked("log") + linked("ready"), [])
+
+    def test_a_saved_script_belongs_to_only_one_puzzle(self) -> None:
+        for puzzle in PUZZLES:
+            found = [one.name for one in PUZZLES if puzzle.script.startswith(one.script)]
+            self.assertEqual(found, [puzzle.name])
+
+    def test_the_puzzles_on_elections_use_no_words_of_replication(self) -> None:
+        for puzzle in (one for one in PUZZLES if one.chapter == "Elections"):
+            text = " ".join((puzzle.fault, puzzle.goal, puzzle.hint, puzzle.rule))
+            self.assertNotRegex(text, "commit|append|acknowledg|propos")
 
     def test_links_of_the_site_lead_to_the_playground(self) -> None:
         text = '<a href="playground.html#puzzles" title="play echo">a</a> <a title="play">b</a>'
@@ -55,6 +69,10 @@ class PuzzlesTest(unittest.TestCase):
         )
         with self.assertRaisesRegex(Failure, "puzzle echo, which does not exist"):
             playground.relinked("stage2/log.html", text, [])
+        self.assertEqual(
+            playground.relinked("stage2/tour.html", '<a href="#a" title="play tour">a</a>', []),
+            '<a href="../play/index.html?tour">a</a>',
+        )
 
 
 @needs_browser
@@ -67,9 +85,18 @@ class SiteTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.site = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="tinykv-test-")))
+        front = (here().root / "docs/book/index.md").read_text(encoding="utf-8")
+        title = re.findall(r'\(group.png "(.*)"\)', front)[0]
+        (cls.site / "stage2").mkdir()
+        (cls.site / playground.CHAPTER).touch()
+        (cls.site / "index.html").write_text(f'<p><img src="group.png" title="{title}"></p>')
         playground.add_to_site(here(), cls.site)
         command.compile_core(cls.core)
         cls.reader = cls.enterClassContext(reading())
+
+    def setUp(self) -> None:
+        self.reader.prefer()
+        self.reader.resize(1280, 760)
 
     def tearDown(self) -> None:
         errors, self.reader.errors = self.reader.errors, []
@@ -99,6 +126,8 @@ class SiteTest(unittest.TestCase):
                     self.click_line(line)
                 self.assertRegex(reader.status, r"^Solved in \d+ moves: .* No solution is shorter")
                 self.assertEqual("both lead" in reader.status, "Elect" in puzzle.goal)
+                self.assertIn(puzzle.rule, reader.value("byId('rule').innerText"))
+                self.assertNotRegex(reader.value("document.body.innerText"), "(?i)peer")
                 frame = self.core.frame(reader.save().read_bytes())
                 if "failure" in frame:  # The correct core has not sent a message of the solution.
                     self.assertEqual(frame["failure"]["kind"], "unmet")
@@ -106,6 +135,115 @@ class SiteTest(unittest.TestCase):
                 else:
                     self.assertEqual(frame.keys() & {"violation"}, set())
                     self.assertNotIn("damage", frame["puzzle"])
+
+    def visit_group(self) -> Reader:
+        frame = re.findall(r'<iframe .*src="(.*?)"', (self.site / "index.html").read_text())
+        self.reader.visit((self.site / frame[0]).as_uri())
+        return self.reader
+
+    def test_the_tour_plays_to_its_end(self) -> None:
+        self.reader.prefer(motion="reduce")
+        reader = self.visit("tour")
+        steps = tour.tour_of(here())["steps"]
+        for number, step in enumerate(steps, 1):
+            self.assertEqual(reader.texts("#place"), [f"Step {number} of {len(steps)}"])
+            self.assertEqual(reader.texts("#narration > p")[0], re.sub("[*`]", "", step["text"]))
+            self.assertEqual(reader.status, "All invariants hold")
+            for i, answer in enumerate(step.get("answers", [])):
+                reader.click(f"[data-key=answer{i}]")
+                self.assertEqual(reader.texts("#why b") == ["Right. "], answer["isRight"])
+            reader.click("#next")
+        self.assertEqual(reader.texts(".log .committed span"), ["", "x=1", "", "", "x=3"] * 3)
+        self.assertEqual(
+            reader.value("[...byId('ways').querySelectorAll('a')].map((a) => a.getAttribute('href'))"),
+            ["../stage2/log.html", f"?puzzle={PUZZLES[0].name}"],
+        )
+        reader.press("ArrowLeft", "ArrowLeft")
+        self.assertIn("x=2", reader.texts(".log .entry span"))
+        reader.press("ArrowRight", "ArrowRight")
+        reader.click("[data-key=take-over]")
+        reader.use("Crash 3")
+        self.assertEqual(reader.texts(".node.down .id"), ["3"])
+
+    def test_the_tour_shows_each_tick_and_each_round_of_messages(self) -> None:
+        reader = self.visit("tour#5")
+        reader.value("""{
+          window.seen = [];
+          new MutationObserver(() => seen.push([
+            Math.round(20 * parseFloat(byId("ring").querySelector(".timer").getAttribute("stroke-dasharray"))),
+            byId("ring").querySelector(".token")?.classList.contains("answer"),
+          ])).observe(byId("ring"), {childList: true});
+        }""")
+        reader.click("#next")
+        timers, answers = zip(*reader.value("seen"), strict=True)
+        self.assertEqual([timers[0] - left for left in timers[:5]], [0, 1, 2, 3, 4])
+        self.assertEqual(answers[4:7], (False, True, None))
+
+    def test_the_tour_and_a_puzzle_fit_on_a_phone(self) -> None:
+        self.reader.resize(360, 640)
+        for query in ("tour#20", "puzzle=old-receipt"):
+            reader = self.visit(query)
+            self.assertLessEqual(reader.value("document.documentElement.scrollWidth"), 360)
+            self.assertGreater(reader.value("byId('ring').getBoundingClientRect().height"), 130)
+
+    def test_messages_show_their_type_and_the_legend_explains_it(self) -> None:
+        reader = self.visit("group=3")
+        for line in ("campaign 1", "campaign 3", "deliver 1->*", "deliver 2->1", "beat 1"):
+            reader.type(line)
+        requests = {"vote?", "append", "heartbeat"}
+        self.assertEqual(set(reader.texts(".token text")), {*requests, "vote ✗"})
+        self.assertEqual(set(reader.texts("#legend .badge")), {*requests, "✓", "✗"})
+
+    def test_the_group_of_the_front_page_replaces_its_leader(self) -> None:
+        reader = self.visit_group()
+        first = reader.texts(".node.leader .id")
+        reader.wait_for("document.querySelector('.node.down')")
+        self.assertEqual(reader.texts(".node.down .id"), first)
+        reader.wait_for("document.querySelector('.node.leader')")
+        reader.click("#run")
+        self.assertEqual((reader.texts("#run"), reader.value("isRunning")), (["Run"], False))
+
+    def test_the_group_of_the_front_page_stands_still_if_the_reader_prefers(self) -> None:
+        self.reader.prefer(motion="reduce")
+        reader = self.visit_group()
+        self.assertEqual((reader.texts("#run"), reader.value("isRunning")), (["Run"], False))
+        self.assertEqual(reader.value("document.getAnimations().length"), 0)
+        self.assertRegex(reader.texts("#caption")[0], r"^Server \d is the leader")
+        reader.click("#run")
+        reader.wait_for("document.querySelector('.token.answer')")
+
+    def test_the_menu_marks_a_puzzle_that_the_reader_has_solved(self) -> None:
+        self.visit("group=3").value("localStorage.clear()")
+        reader = self.visit("puzzle=generous-voter")
+        reader.click("[data-key=solution]")
+        reader.press(*"s" * 8)
+        self.assertRegex(reader.status, "^Solved")
+        self.assertNotIn("solved", "".join(reader.texts("#choice option")))
+        moves = reader.value("session.lines.slice(session.first)")
+        reader.click("#reset")
+        for line in moves:
+            self.click_line(line)
+        marked = [one for one in self.visit("group=3").texts("#choice option") if "solved" in one]
+        self.assertEqual(marked, ["✓ The generous voter (solved)"])
+
+    def test_a_lost_puzzle_says_so_and_advises_only_what_is_possible(self) -> None:
+        reader = self.visit("puzzle=longer-log")
+        self.assertEqual(
+            reader.texts("#flight li"), ["Nothing is in flight. You can let a member time out."]
+        )
+        reader.use("Timeout 2")
+        reader.press(*"s" * 30)
+        self.assertEqual(reader.status, "No moves left: undo or reset")
+        self.assertEqual(reader.texts("#flight li"), ["Nothing is in flight."])
+        reader.click("#reset")
+        self.assertNotIn("No moves", reader.status)
+
+    def test_a_solution_with_the_word_peer_still_opens_as_its_puzzle(self) -> None:
+        reader = self.visit("puzzle=longer-log")
+        old = self.site / "old.txt"
+        old.write_text(reader.value("session.puzzle.solution").replace("\nmember ", "\npeer "))
+        self.visit("group=3").open(old)
+        self.assertRegex(reader.status, "^Solved")
 
     def test_a_puzzle_keeps_its_rules(self) -> None:
         reader = self.visit("puzzle=longer-log")

@@ -11,7 +11,7 @@ from .. import build
 from ..console import Failure, say
 from ..flags import Parser, seed, whole_number
 from ..workspace import Workspace
-from . import opening
+from . import opening, tour
 from .core import TARGET, Core, reason_of
 from .server import Action, Server
 from .shelf import page_files
@@ -22,6 +22,7 @@ PRESETS = ("release", "debug", "asan", "nogrpc")
 HELP = """\
 examples:
   ./tinykv play                      begins with three empty members
+  ./tinykv play tour                 plays "Raft in twenty minutes" with your code
   ./tinykv play figure-8             opens a script of the graders
   ./tinykv play 2a-vote              runs a task of part 2a, and opens its failure
   ./tinykv play --check saved.txt    runs a script as the graders do
@@ -33,7 +34,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv play with the flags in `words`."""
     parser.epilog = HELP
     flag = parser.add_argument
-    flag("what", nargs="?", metavar="WHAT", help="a file, the name of a script, or a task")
+    flag("what", nargs="?", metavar="WHAT", help="tour, a file, the name of a script, or a task")
     flag("--check", action="store_true", help="serve no page; exit with 0 if the script passes")
     flag("--seed", type=seed, metavar="N", help="with a random task: run only this seed")
     flag(
@@ -71,7 +72,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if is_task:
         name, text = opening.failure_of(core, options.what, options.seed)
     opened = None if text is None else {"name": name, "text": text, "isTask": is_task}
-    files = page_files(workspace, {"isServed": True, "opened": opened})
+    first = {"first": tour.NAME} if options.what == tour.NAME else {"opened": opened}
+    files = page_files(workspace, {"isServed": True, **first})
 
     def run_again(_body: bytes) -> dict[str, str]:
         try:

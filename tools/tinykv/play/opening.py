@@ -9,7 +9,7 @@ from ..console import Failure, Step, UsageError, did_you_mean
 from ..grade.grader import Options, grade
 from ..grade.verdicts import PASSED
 from ..workspace import Workspace
-from . import steps
+from . import steps, tour
 from .core import Core, reason_of
 from .server import SCRIPT_BYTES_MAX
 from .shelf import SCRIPT_TASKS, scripts_of
@@ -41,6 +41,7 @@ def text_of(workspace: Workspace, word: str) -> str:
             raise Failure(f"{word} is too large; the limit is {bytes_max >> 10} KiB")
         return path.read_text(encoding="utf-8", errors="replace")
     named = {name: text for task in scripts_of(workspace).values() for name, text in task.items()}
+    named[tour.NAME] = tour.SCRIPT.read_text(encoding="utf-8")
     if word not in named:
         guess = did_you_mean(word, [*named, *TASKS])
         raise UsageError(f"'{word}' is no file, no script and no task of part 2a{guess}")
@@ -58,12 +59,20 @@ def failure_of(core: Core, task: str, seed: int | None) -> tuple[str, str]:
 
 
 def failed_script(core: Core, task: str) -> tuple[str, str]:
-    """Returns the name and the text of the first script of a task that fails."""
+    """Returns the name and the text of the first script of a task that fails.
+
+    As in the report, a script that only reaches an open hole counts if no other one fails.
+    """
+    waiting = []
     for name, text in scripts_of(core.workspace)[task].items():
         run = core.run("check", text.encode())
+        if run.status != 0 and not run.answer.startswith("not started: "):
+            return name, text
         # Like the task, skip the scripts that need a hole of part 3a.
         if run.status != 0 and "the hole 3A-" not in run.answer:
-            return name, text
+            waiting.append((name, text))
+    if waiting:
+        return waiting[0]
     raise Passes(task)
 
 

@@ -37,7 +37,8 @@ BATCHES = {
     ],
     "play": [
         *(f"graders/raft/play/{name}" for name in ("frame", "puzzle", "selector", "session")),
-        *("graders/raft/play/frame_parts", "graders/raft/play/way_script", f"{FOLDER}/browser"),
+        *(f"graders/raft/play/{name}" for name in ("frame_parts", "look_ahead", "way_script")),
+        f"{FOLDER}/browser",
     ],
 }
 
@@ -70,10 +71,12 @@ class Puzzle:
 
     name: str
     title: str
+    chapter: str
     bug: str
     fault: str
     goal: str
     hint: str
+    rule: str
     script: str
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from ..console import Failure
 from ..handout.tree import File, write_tree
+from ..play import tour
 from ..play.shelf import page_files
 from ..workspace import Workspace
 from . import browser_cores
@@ -17,9 +18,20 @@ from . import browser_cores
 PAGE = "play/index.html"
 CHAPTER = "stage2/playground.html"
 
-# A link of the book with the title "play", or "play NAME" for a puzzle, leads to the playground.
-# Without a site, it keeps its own target.
+# A link of the book with the title "play", "play tour", or "play NAME" for a puzzle, leads to the
+# playground. Without a site, it keeps its own target.
 LINK = re.compile(r'<a\b[^<>]*\btitle="play(?: (?P<puzzle>[\w-]+))?"[^<>]*>')
+
+# A picture with the title "A Raft group" becomes the running group. A narrow frame is higher,
+# because the logs are then below the drawing.
+PICTURE = re.compile(r'<img\b[^<>]*\btitle="A Raft group"[^<>]*>')
+GROUP_FILES = ("group.html", "group.js", "group.css")
+GROUP_FRAME = (
+    "<style>.running-group {{ display: block; width: 100%; height: 330px; border: 0; }}"
+    " @media (max-width: 600px) {{ .running-group {{ height: 480px; }} }}"
+    " [data-md-color-scheme=default] .running-group {{ color-scheme: light; }}</style>"
+    '<iframe class="running-group" title="A running Raft group" src="{}"></iframe>'
+)
 
 
 def add_to_site(workspace: Workspace, site: Path) -> None:
@@ -34,6 +46,8 @@ def add_to_site(workspace: Workspace, site: Path) -> None:
         for puzzle in puzzles
     ]
     files = page_files(workspace, {"puzzles": shown, "isInBook": (site / CHAPTER).exists()})
+    for name in GROUP_FILES:
+        files[name] = (workspace.root / browser_cores.FOLDER / name).read_bytes()
     names = [puzzle.name for puzzle in puzzles]
     for name in (browser_cores.REFERENCE, *names):
         ending = f"\ncoreMakers[{json.dumps(name)}] = makeCore;\n"
@@ -46,14 +60,17 @@ def add_to_site(workspace: Workspace, site: Path) -> None:
 
 
 def relinked(page: str, text: str, puzzles: Collection[str]) -> str:
-    """Returns a page of the site with links to the playground. Errors: Failure."""
+    """Returns a page of the site with the running group and links to the page. Errors: Failure."""
     target = posixpath.relpath(PAGE, posixpath.dirname(page) or ".")
 
     def replaced(match: re.Match[str]) -> str:
         if match["puzzle"] is None:
             return f'<a href="{target}">'
+        if match["puzzle"] == tour.NAME:
+            return f'<a href="{target}?{tour.NAME}">'
         if match["puzzle"] not in puzzles:
             raise Failure(f"{page} links to the puzzle {match['puzzle']}, which does not exist")
         return f'<a href="{target}?puzzle={match["puzzle"]}">'
 
-    return LINK.sub(replaced, text)
+    frame = GROUP_FRAME.format(posixpath.join(posixpath.dirname(target), GROUP_FILES[0]))
+    return PICTURE.sub(frame, LINK.sub(replaced, text))

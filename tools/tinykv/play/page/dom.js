@@ -25,6 +25,12 @@ const svg = (tag, attributes, ...children) =>
 
 const counted = (count, noun, plural = `${noun}s`) => `${count} ${count === 1 ? noun : plural}`;
 
+// Returns "a, b and c", or "a, b or c".
+const listed = (words, last) =>
+  [words.slice(0, -1).join(", "), words.at(-1)].filter(Boolean).join(` ${last} `);
+
+const rest = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
 // Scrolls a list, but not the page, until it shows one of its items.
 function reveal(list, item) {
   if (!item) return;

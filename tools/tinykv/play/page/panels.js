@@ -56,17 +56,19 @@ function drawMembers(session, view) {
   const {members, rows = []} = session.frame;
   const compacted = Math.min(...[...members, ...rows].map((one) => one.compacted ?? Infinity));
   fill(byId("members"), members.map((member) => {
-    const {id, role, term, vote, progress} = member;
+    const {id, role, term, vote, progress, timer} = member;
     const facts = [term !== undefined && `term ${term}`, vote && `voted for ${vote}`];
     const buttons = Object.entries(actionsOf(session, member)).map(([key, action]) =>
       button(`${key}${id}`, action.label, session.canAct && action.left > 0,
              () => view.onMember(member, key), {"aria-label": `${action.label} ${id}`, title: key}));
-    const peers = progress.map((one) =>
+    const others = progress.map((one) =>
       `${one.peer}: match ${one.match}, next ${one.next}${one.facts ? `, ${one.facts}` : ""}`);
-    const details = member.facts ? [member.facts, ...peers].join("\n") : peers.join(" · ");
+    const details = member.facts ? [member.facts, ...others].join("\n") : others.join(" · ");
     return html("div", {class: `member ${role}${id === view.member ? " selected" : ""}`},
       html("span", {class: "badge"}, id),
-      html("div", {class: "facts"}, html("b", {}, role), " ", facts.filter(Boolean).join(", ")),
+      html("div", {class: "facts"}, html("b", {}, role), " ",
+        timer && html("span", {class: "ticks", title: "ticks until its next election"}, `timer ${timer.left} `),
+        html("span", {class: "state"}, facts.filter(Boolean).join(", "))),
       !session.isRecording && html("span", {class: "buttons"}, buttons),
       logOf(member, compacted),
       details && html("small", {class: "progress"}, details));
@@ -76,6 +78,17 @@ function drawMembers(session, view) {
 const MESSAGE_ACTIONS = {d: "deliver", x: "drop", r: "duplicate", l: "delay"};
 const MESSAGE_LABELS = {d: "Deliver", x: "Drop", r: "Repeat", l: "Delay"};
 
+// Returns a sentence with the actions that are enabled, or "" if there are none.
+function adviceOf(session) {
+  if (!session.canAct) return "";
+  const phrases = {Timeout: "let a member time out", Propose: "propose an entry",
+                   Heartbeat: "send heartbeats", Start: "start a member", Crash: "crash a member"};
+  const actions = session.frame.members.flatMap((member) => Object.values(actionsOf(session, member)));
+  const enabled = Object.keys(phrases).filter((label) => actions.some((one) => one.label === label && one.left));
+  const time = session.canStep && !session.canRedo ? " Run lets time pass." : "";
+  return enabled.length ? ` You can ${listed(enabled.map((label) => phrases[label]), "or")}.${time}` : "";
+}
+
 function drawFlight(session, view) {
   const {frame} = session;
   byId("count").textContent = counted(frame.flight.length, "message")
@@ -83,19 +96,17 @@ function drawFlight(session, view) {
   const rows = frame.flight.map((message, i) => {
     const {number, from, to, text} = message;
     const [type, ...rest] = text.split(" ");
-    const isLost = isCut(frame, from, to) || frame.members[to - 1]?.role === "down"
-        || (to > frame.members.length && !session.isRecording);
+    const isLost = cannotArrive(frame, message) || (to > frame.members.length && !session.isRecording);
     const buttons = Object.entries(MESSAGE_ACTIONS).map(([key, command]) =>
       button(`${key}-${i}`, MESSAGE_LABELS[key], session.canAct, () => view.onMessage(message, command),
              {"aria-label": `${MESSAGE_LABELS[key]} ${type} from ${from} to ${to}`, title: key}));
     return html("li", {class: `message ${lookOf(message)}${number === view.message ? " selected" : ""}`},
-      html("span", {class: "badge"}, number % 1000),
+      html("span", {class: "badge"}, labelOf(message)),
       html("div", {class: "facts"}, html("b", {}, `${from} → ${to} ${type}`), " ", rest.join(" "),
         isLost && " ", isLost && html("em", {}, "would be lost")),
       !session.isRecording && html("span", {class: "buttons"}, buttons));
   });
-  const advice = session.canAct ? " Let a member time out, or let a leader send something." : "";
-  fill(byId("flight"), rows.length ? rows : html("li", {class: "nothing"}, `Nothing is in flight.${advice}`));
+  fill(byId("flight"), rows.length ? rows : html("li", {class: "nothing"}, `Nothing is in flight.${adviceOf(session)}`));
   reveal(byId("flight"), byId("flight").querySelector(".selected"));
 }
 
@@ -122,27 +133,17 @@ function drawScript(session, view) {
   byId("printed").textContent = session.printed;
 }
 
-function drawPuzzle({puzzle, frame}, view) {
-  byId("puzzle").hidden = !puzzle;
-  if (!puzzle) return;
-  const {moves, left} = frame?.puzzle ?? {moves: 0, left: {}};
-  const nouns = {timeouts: ["timeout"], proposals: ["proposal"], beats: ["heartbeat"],
-                 crashes: ["crash", "crashes"]};
-  const budget = Object.keys(nouns).filter((name) => puzzle.script.match(/# puzzle:.*/)[0].includes(name));
-  fill(byId("puzzle"),
-    html("div", {},
-      html("h2", {}, `Puzzle: ${puzzle.title}`),
-      html("p", {}, html("b", {}, "The bug: "), puzzle.fault, " ", html("b", {}, "Your goal: "), puzzle.goal),
-      view.showsHint && html("p", {id: "hint"}, html("b", {}, "Hint: "), puzzle.hint)),
-    html("p", {id: "score"}, html("b", {}, counted(moves, "move")), `; the fewest: ${puzzle.fewest}`,
-      html("br", {}), `left: ${budget.map((name) => counted(left[name] ?? 0, ...nouns[name])).join(", ")}`),
-    html("span", {class: "buttons"},
-      button("hint", "Hint", true, view.onHint), button("solution", "Solution", true, view.onSolution),
-      view.nextPuzzle && button("next", "Next", true, view.onNext)));
+function drawSkipped({frame}) {
+  const holes = frame?.skipped ?? [];
+  const [are, them, they] = holes.length === 1 ? ["is", "it", "it is"] : ["are", "them", "they are"];
+  byId("skipped").hidden = holes.length === 0;
+  byId("skipped").textContent =
+      `The ${holes.length === 1 ? "hole" : "holes"} ${listed(holes, "and")} ${are} still open, so the playground `
+      + `has skipped ${them}. Elections work, but expect nothing to be replicated until ${they} filled.`;
 }
 
 // Returns the look, the title, the sentence and the details of the status line.
-function statusOf({frame, failure, puzzle, isRecording, lines, canRedo, canSteer}) {
+function statusOf({frame, failure, puzzle, isRecording, lines, canUndo, canRedo, canSteer}) {
   if (failure) {
     const titles = {"invalid": "Invalid", "unmet": "Does not hold", "not started": "Not started",
                     "crashed": "Crashed"};
@@ -156,6 +157,7 @@ function statusOf({frame, failure, puzzle, isRecording, lines, canRedo, canSteer
         ? ` It can be done in ${puzzle.fewest}.` : " No solution is shorter.";
     return ["won", `Solved in ${counted(rules.moves, "move")}`, `${rules.damage.sentence}.${fewest}`];
   }
+  if (rules?.is_lost) return ["bad", "No moves left", canUndo ? "undo or reset" : ""];
   if (violation && rules) {
     return ["warn", "Almost", `${violation.name} is broken, but no damage is done yet: ${violation.sentence}`];
   }

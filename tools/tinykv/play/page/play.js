@@ -2,11 +2,13 @@
 //
 //   shelf.isServed   whether ./tinykv play serves the page; otherwise the cores are WebAssembly
 //   shelf.scripts    the graders' scripts, by task and by name
-//   shelf.puzzles    a list of {name, title, fault, goal, hint, script, solution, fewest}
+//   shelf.tour       the lines and the steps of the tour
+//   shelf.puzzles    a list of {name, title, chapter, fault, goal, hint, rule, script, solution, fewest}
 //   shelf.opened     {name, text, isTask} to show first, if there is one
+//   shelf.first      or the entry of the menu to show first
 "use strict";
 
-const RUN_PAUSE_MS = 350;
+const RUN_PAUSE_MS = 450;
 const SCRIPT_BYTES_MAX = 256 << 10;
 const TRACE_BYTES_MAX = 64 << 20;
 
@@ -43,7 +45,7 @@ function withCrash(words) {
 const view = {
   member: 1,         // the id of the selected member
   message: 0,        // the number of the selected message
-  known: new Set(),  // the numbers of the messages that were drawn last time
+  solution: null,    // the lines of the solution, if the reader has asked for it
   showsHint: false,
   notice: null,      // replaces the status line once
   nextPuzzle: null,
@@ -52,7 +54,9 @@ const view = {
   onGoTo: (count) => command("lines", () => session.goTo(count)),
   onHint: () => perform(() => { view.showsHint = !view.showsHint; }),
   onNext: () => choose(`puzzle=${view.nextPuzzle.name}`),
-  onSolution: () => command("puzzle", () => session.goTo(0, linesOf(session.puzzle.solution))),
+  onSolution: () => command("puzzle", () => session.goTo(0, view.solution = linesOf(session.puzzle.solution))),
+  onAnswer: (index) => perform(() => { session.chosen[session.place] = index; }),
+  onTakeOver: () => command("steps", () => takeOver(session.text())),
   onMember: (member, key) => command("canAct", () => actOnMember(member.id, key)),
   onMessage: (message, verb) => command("canAct", () => actOnMessage(message.number, verb)),
 };
@@ -81,27 +85,30 @@ function draw() {
   if (!session) return;
   const {frame} = session;
   const focused = document.activeElement?.dataset?.key;
-  drawPuzzle(session, view);  // These two come first, because they set the height of the lists.
+  if (session.puzzle && session.isOver && session.lines !== view.solution) markSolved(session.puzzle);
+  // These parts and the status come first, because they set the height of the lists.
+  for (const drawPart of [drawTour, drawPuzzle, drawRule, drawSkipped]) drawPart(session, view);
   drawStatus(...view.notice ?? statusOf(session));
   view.notice = null;
   drawLayout(session);
   if (frame) {
     if (!frame.flight.some((one) => one.number === view.message)) view.message = frame.flight[0]?.number;
-    drawRing(frame, view);
+    drawRing(frame, session instanceof Tour ? {} : view);
     for (const drawPart of [drawLinks, drawMembers, drawFlight]) drawPart(session, view);
-    view.known = new Set(frame.flight.map((one) => one.number));
   } else {
     for (const id of ["ring", "links", "members", "flight", "count"]) fill(byId(id));
   }
   drawScript(session, view);
   const enabled = {undo: session.canUndo, reset: session.canUndo, redo: session.canRedo,
                    step: session.canStep, run: session.canStep, save: !session.isRecording,
-                   command: session.canAct, steer: session.canSteer};
+                   command: session.canAct, steer: session.canSteer,
+                   back: session.canGoBack, next: session.canGoOn, replay: session.canReplay};
   for (const [id, isEnabled] of Object.entries(enabled)) byId(id).disabled = !isEnabled;
   byId("point-label").hidden = !session.canAct || frame.puzzle?.left.crashes === 0;
   if (byId("point-label").hidden) byId("point").value = "";
   byId("whose").textContent = session.isRecording ? `a recording of ${session.core.title}`
       : shelf.isServed ? "runs your code"
+      : session instanceof Tour ? "runs the real Raft code of the course"
       : session.puzzle ? "runs the reference with one bug" : "runs the reference";
   if (focused) document.querySelector(`[data-key="${focused}"]`)?.focus({preventScroll: true});
 }
@@ -119,7 +126,7 @@ function runOrPause() {
     const timer = runTimer = setTimeout(async () => {
       await perform(() => session?.canStep && session.step());
       if (runTimer !== timer) return;
-      if (session?.canStep) later(session.frame.flight.length ? RUN_PAUSE_MS : RUN_PAUSE_MS / 5);
+      if (session?.canStep) later(session.frame.flight.length ? RUN_PAUSE_MS : RUN_PAUSE_MS / 3);
       else pause();
     }, delay);
   };
@@ -130,13 +137,40 @@ function runOrPause() {
 async function begin(name, text, atStart = false) {
   const Kind = Recording.kindOf(text);
   if (text.length > (Kind ? TRACE_BYTES_MAX : SCRIPT_BYTES_MAX)) throw new Error("The file is too large.");
-  const puzzle = shelf.puzzles.find((one) => text.startsWith(one.script));
+  const puzzle = puzzleOf(text);
   const core = Kind ? new Kind(text) : puzzle ? new BrowserCore(puzzle.name) : ownCore;
   const next = new Session(name, core, Kind ? core.lines : linesOf(text).slice(0, 2001), puzzle);
   await next.goTo(atStart ? 0 : next.lines.length);
   session = next;
   Object.assign(view, {member: 1, showsHint: false,
                        nextPuzzle: puzzle && shelf.puzzles[shelf.puzzles.indexOf(puzzle) + 1]});
+}
+
+// The address names the step after "#", so that a reload or a link leads back to it.
+async function beginTour(step) {
+  const tour = new Tour(ownCore);
+  await tour.jumpTo(tour.steps[step - 1] ? step - 1 : 0);
+  session = tour;
+  notePlace(tour.place);
+  byId("choice").blur();  // The arrow keys would change the menu.
+}
+
+const notePlace = (place) => history.replaceState(null, "", `?tour#${place + 1}`);
+
+// A later command of the reader cuts the animation short.
+function playStep(place) {
+  notePlace(place);
+  return session.play(place, draw, () => waiting > 1);
+}
+
+function goBack() {
+  notePlace(session.place - 1);
+  return session.jumpTo(session.place - 1);
+}
+
+async function takeOver(text) {
+  await begin("session", text);
+  addChoice("toured", "The group of the tour", () => takeOver(text));
 }
 
 // Maps each entry of the menu, which is also the query of the address, to the beginning of it.
@@ -150,21 +184,24 @@ function fillMenu() {
     })));
   const {opened} = shelf;
   addGroup("Opened", opened ? [["opened", opened.name, () => begin(opened.name, opened.text)]] : []);
+  addGroup("Tour", [["tour", "Raft in twenty minutes", beginTour]]);
   addGroup("New group", [3, 5].map((size) =>
     [`group=${size}`, `${size} members`, () => begin("session", `group ${size}`)]));
-  addGroup("Puzzles", shelf.puzzles.map(({name, title, script}) =>
-    [`puzzle=${name}`, title, () => begin(name, script)]));
+  for (const chapter of new Set(shelf.puzzles.map((one) => one.chapter))) {
+    addGroup(`Puzzles: ${chapter}`, shelf.puzzles.filter((one) => one.chapter === chapter).map((one) =>
+      [`puzzle=${one.name}`, menuTitleOf(one), () => begin(one.name, one.script)]));
+  }
   for (const [task, scripts] of Object.entries(shelf.scripts)) {
     addGroup(`Scripts of ${task}`, Object.entries(scripts).map(([name, text]) =>
       [`script=${task}/${name}`, name, () => begin(name, text, true)]));
   }
 }
 
-function choose(key) {
+function choose(key, step = 1) {
   pause();
   byId("choice").value = key;
   history.replaceState(null, "", `?${key}`);
-  return perform(choices.get(key));
+  return perform(() => choices.get(key)(step));
 }
 
 function save() {
@@ -200,6 +237,7 @@ async function rebuild() {
   const {error} = await ownCore.rebuild();
   if (error) throw Object.assign(new Error("your code does not compile."), {details: error});
   if (session.isRecording && byId("choice").value === "opened" && shelf.opened.isTask) await recordAgain();
+  else if (session instanceof Tour) await session.jumpTo(session.place);
   else await session.goTo(session.failure?.line ?? session.done);
 }
 
@@ -217,6 +255,9 @@ const controls = {
   step: () => command("canStep", () => session.step()),
   steer: () => command("canSteer", () => steer(session)),
   reset: () => view.onGoTo(0),
+  back: () => command("canGoBack", goBack),
+  next: () => command("canGoOn", () => playStep(session.place + 1)),
+  replay: () => command("canReplay", () => playStep(session.place)),
   run: runOrPause,
   save,
   open: () => byId("file").click(),
@@ -226,7 +267,8 @@ const controls = {
 function onKey(event) {
   const {key, target} = event;
   if (event.ctrlKey || event.metaKey || event.altKey || target.matches("input, select")) return;
-  const control = {u: "undo", y: "redo", s: "step", g: "run"}[key];
+  const control = session instanceof Tour ? {ArrowLeft: "back", ArrowRight: "next", r: "replay"}[key]
+                                          : {u: "undo", y: "redo", s: "step", g: "run"}[key];
   if (control) controls[control]();
   else if (/^[1-9]$/.test(key)) view.onSelect(Number(key));
   else if (/^[jk]$/.test(key)) perform(() => selectMessage(key === "j" ? 1 : -1));
@@ -250,7 +292,10 @@ byId("file").addEventListener("change", ({target}) => {
   pause();
   if (file) perform(() => openFile(file));
 });
+addEventListener("resize", () => session instanceof Tour && draw());
 byId("rebuild").hidden = !shelf.isServed;
 byId("book").hidden = !shelf.isInBook;
 fillMenu();
-choose(choices.has(location.search.slice(1)) ? location.search.slice(1) : choices.keys().next().value);
+byId("legend").open = innerWidth > 800 && innerHeight > 600;
+choose([location.search.slice(1), shelf.first, "opened", "group=3"].find((key) => choices.has(key)),
+       Number(location.hash.slice(1)));

@@ -88,7 +88,7 @@ class TraceRecording extends Recording {
     return {id, role: view.role, term: view.term, commit: bars.commit, log,
             vote: numbers(/voted for (\d+)/g)[0]?.[0] ?? 0,
             compacted: log.length ? log[0].index - 1 : bars.last,
-            progress: numbers(/peer (\d+): match (\d+), next (\d+)/g)
+            progress: numbers(/(?:member|peer) (\d+): match (\d+), next (\d+)/g)
                 .map(([peer, match, next]) => ({peer, match, next}))};
   }
 }

@@ -10,7 +10,7 @@ class Session {
     this.isRecording = core instanceof Recording;
     // Undo does not remove the lines before `first`, which set the scene.
     const mark = lines.findIndex((line) => line.startsWith("# puzzle:"));
-    const setup = lines.findLastIndex((line) => /^\s*(group|peer|spare)\s/.test(line));
+    const setup = lines.findLastIndex((line) => /^\s*(group|member|peer|spare)\s/.test(line));
     this.first = this.isRecording ? 1 : (mark < 0 ? setup : mark) + 1;
     this.done = 0;        // the number of lines that have run
     this.frame = null;    // the state after them; null if the group cannot even start
