@@ -65,7 +65,8 @@ class RestoreTest(ScratchTest):
             filled = wanted.replace(TICK, f"{MINE}// 时间\n")
             self.source.write_text(filled, encoding, newline="\r\n")
             self.restore()
-            self.assertEqual(self.source.read_bytes(), wanted.replace("\n", "\r\n").encode(encoding))
+            content = wanted.replace("\n", "\r\n").encode(encoding)
+            self.assertEqual(self.source.read_bytes(), content)
 
     def test_another_format_and_helpers_of_the_same_name_stay(self):
         for head in ("void\nCore :: Tick( int ticks )\n", "void Core::Tick(const int n) "):
@@ -77,12 +78,10 @@ class RestoreTest(ScratchTest):
 
     def test_a_moved_function_is_found_and_gets_the_include(self):
         self.source.write_text(f"{HEAD}void Core::Tick(char other) {{ c(); }}\n}}\n")
-        moved = self.file("raft/b.cc", f'// B\n#include "b.h"\nvoid Core::Tick(int ticks) {{{MINE}}}')
+        rest = '#include "b.h"\nvoid Core::Tick(int ticks)'
+        moved = self.file("raft/b.cc", f"// B\n{rest} {{{MINE}}}")
         self.restore()
-        self.assertEqual(
-            moved.read_text(),
-            f'// B\n{INCLUDE}\n#include "b.h"\nvoid Core::Tick(int ticks) {{{TICK}}}',
-        )
+        self.assertEqual(moved.read_text(), f"// B\n{INCLUDE}\n{rest} {{{TICK}}}")
         self.assertIn("{ c(); }", self.source.read_text())
 
     def test_an_open_hole_keeps_its_notes(self):

@@ -113,11 +113,12 @@ def stub_of(workspace: Workspace, hole: str) -> Stub:
         return stubs[hole]
     if any(hole in task.holes for task in points.load(workspace).tasks):
         raise UsageError(
-            f"{hole} is no hole that you fill in this tree. To begin the class of an exercise "
-            "again, take its files from an earlier commit: git restore --source COMMIT FILE"
+            f"this tree has no hole {hole}. If you mean the class of an exercise, take its files "
+            "from an earlier commit: git restore --source COMMIT FILE"
         )
     guess = points.closest(hole, list(stubs))
-    raise UsageError(f"no hole '{hole}'" + (f"; did you mean '{guess}'?" if guess else ""))
+    hint = f"; did you mean '{guess}'?" if guess else ""
+    raise UsageError(f"this tree has no hole '{hole}'{hint}")
 
 
 def read(file: Path) -> tuple[str, str]:

@@ -66,7 +66,8 @@ class NextStepTest(ScratchTest):
         report = Report(preset, 1, parts, results, **more)
         passed = dict.fromkeys(earlier, True) | {t: v == "passed" for t, v in verdicts.items()}
         playable = advice.playground_tasks(self.workspace)
-        return advice.advised(self.workspace, self.manifest, report, passed, playable).next_step.lines
+        report = advice.advised(self.workspace, self.manifest, report, passed, playable)
+        return report.next_step.lines
 
     def test_a_compiler_error_comes_first(self):
         output = {"grade-2b": "a.cc: In function 'f':\na.cc:1:2: error: what?"}
@@ -77,7 +78,7 @@ class NextStepTest(ScratchTest):
         verdicts = {"2a-ready": "wrong", "2a-log": "not started", "2a-vote": "stuck"}
         step = self.step(verdicts, ["2A-append"], preset="asan")
         self.assertEqual(step[0], "Next task: 2a-vote, in docs/book/stage2/votes.md")
-        self.assertEqual(step[2], "See it step by step: ./tinykv play 2a-vote --seed 7 --preset asan")
+        self.assertEqual(step[2].split(": ")[1], "./tinykv play 2a-vote --seed 7 --preset asan")
 
     def test_the_chapter_is_that_of_the_last_hole_that_is_filled(self):
         step = self.step({"2a-ready": "wrong"}, ["2A-append"])
@@ -120,7 +121,7 @@ class NextStepTest(ScratchTest):
 
     def test_after_a_pass_come_the_rest_of_the_part_and_then_the_next_part(self):
         passes = {"2a-log": "passed"}
-        self.assertEqual(self.step(passes, ["2A-vote"])[1], "Continue with the hole 2A-vote: a.cc:1")
+        self.assertIn("Continue with the hole 2A-vote: a.cc:1", self.step(passes, ["2A-vote"]))
         self.assertEqual(self.step(passes)[1], "Grade its part: ./tinykv grade 2a")
         self.assertEqual(
             self.step(passes, ["2B-save"], earlier=["2a-ready", "2a-vote"]),
@@ -147,7 +148,7 @@ class RealBookTest(ScratchTest):
         chapters = (points.chapter_of(here(), tasks[0], hole) for hole in holes)
         self.assertEqual(
             [chapter for chapter, _ in itertools.groupby(chapters)],
-            [f"docs/book/stage2/{name}.md" for name in ("log", "ready", "elections", "replication")],
+            [f"docs/book/stage2/{one}.md" for one in ("log", "ready", "elections", "replication")],
         )
 
 

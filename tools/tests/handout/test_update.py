@@ -171,6 +171,10 @@ class UpdateTest(ScratchTest):
             self.run_in(root, "update", self.handout)
         self.assertFalse((root / ".git").exists())
 
+    def test_start_prints_a_quoted_command_that_grades_one_part(self):
+        said = self.run_in(self.reference, "start", self.root / "my tree")
+        self.assertIn(f"cd '{self.root}/my tree' && ./tinykv grade 1\n", said)
+
     def test_another_course_is_refused(self):
         root = self.student("init")
         self.run_in(self.reference, "start", self.root / "other")
