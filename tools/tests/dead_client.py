@@ -3,35 +3,70 @@
 import subprocess
 
 
+def varint(number):
+    encoded = bytearray()
+    while number > 127:
+        encoded.append(number & 127 | 128)
+        number >>= 7
+    return bytes([*encoded, number])
+
+
 def field(number, value):
     """Encodes one field of a protobuf message."""
-    rest = value if isinstance(value, int) else len(value)
-    encoded = bytearray([number << 3 | (0 if isinstance(value, int) else 2)])
-    while rest > 127:
-        encoded.append(rest & 127 | 128)
-        rest >>= 7
-    return bytes([*encoded, rest]) + (b"" if isinstance(value, int) else value)
+    if isinstance(value, int):
+        return varint(number << 3) + varint(value)
+    return varint(number << 3 | 2) + varint(len(value)) + value
 
 
 class DeadClient:
-    """A transaction on a store with one region. The first key is the primary. It needs curl."""
+    """A transaction on one store. The first key is the primary. It needs curl.
 
-    def __init__(self, address, start, keys):
-        self.address, self.start, self.keys = address, start, keys
+    If the store has several regions, `regions` are the objects of `tinykv-ctl --json region list`.
+    """
+
+    def __init__(self, address, start, keys, regions=()):
+        self.address, self.start, self.keys, self.regions = address, start, keys, regions
+
+    def context(self, key):
+        """Returns the field of a request that names the region of a key."""
+        for region in reversed(self.regions):
+            if region["start"].encode() <= key:
+                epoch = field(1, region["conf_ver"]) + field(2, region["version"])
+                return field(1, field(1, region["region"]) + field(2, epoch))
+        return b""
 
     def prewrite(self, value, ttl_ms):
+        """Locks all keys, which must be in one region."""
         mutations = b"".join(field(2, field(2, key) + field(3, value)) for key in self.keys)
         lock = field(3, self.keys[0]) + field(4, self.start) + field(5, ttl_ms)
-        self.call("KvPrewrite", mutations + lock)
+        self.call("KvPrewrite", self.context(self.keys[0]) + mutations + lock)
+
+    def prewrite_async(self, key, value, ttl_ms):
+        """Gives one key the lock of an async commit. Returns its lowest commit timestamp."""
+        message = field(2, field(2, key) + field(3, value)) + field(3, self.keys[0])
+        message += field(4, self.start) + field(5, ttl_ms) + field(102, 1)
+        if key == self.keys[0]:
+            message += b"".join(field(103, secondary) for secondary in self.keys[1:])
+        answer = self.ask("KvPrewrite", self.context(key) + message)
+        lowest = sum((byte & 127) << (7 * i) for i, byte in enumerate(answer[2:]))
+        assert answer == field(101, lowest), answer
+        return lowest
 
     def commit_primary(self, timestamp):
-        self.call("KvCommit", field(2, self.start) + field(3, self.keys[0]) + field(4, timestamp))
+        message = field(2, self.start) + field(3, self.keys[0]) + field(4, timestamp)
+        self.call("KvCommit", self.context(self.keys[0]) + message)
 
     def call(self, name, message, service="tinykvpb.TinyKv"):
         """Makes a call of gRPC, whose response must be empty."""
+        answer = self.ask(name, message, service)
+        assert answer == b"", answer
+
+    def ask(self, name, message, service="tinykvpb.TinyKv"):
+        """Makes a call of gRPC, and returns the encoded response."""
         words = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "--data-binary", "@-"]
         words += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
         words.append(f"http://{self.address}/{service}/{name}")
         frame = b"\0" + len(message).to_bytes(4, "big") + message
         answer = subprocess.run(words, input=frame, capture_output=True, check=True).stdout
-        assert answer == bytes(5), answer
+        assert answer, f"{name} has failed"
+        return answer[5:]

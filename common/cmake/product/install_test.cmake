@@ -28,7 +28,7 @@ endfunction()
 
 extract(cpp ${folder}/program/main.cc)
 extract(cmake ${folder}/program/CMakeLists.txt)
-foreach(release 30b629e 7bcb23e7)
+foreach(release 30b629e 7bcb23e7 ea0b741b)
   set(released ${SOURCE}/tools/tests/released/${release}.cpp)
   file(APPEND ${folder}/program/CMakeLists.txt
        "add_executable(of-${release} \"${released}\")\ntarget_link_libraries(of-${release} TinyKV::tinykv)\n")

@@ -3,7 +3,7 @@
 Build a checkout of the release. Then run this in the folder tools:
     python3 -m tests.released.record CHECKOUT tests/released/COMMIT.tar.xz
 
-Stage 4 needs format level 3, so the archive of 30b629e is from an earlier version of this file.
+Stage 4 needs format level 4, so earlier versions of this file wrote the archives before ea0b741b.
 """
 
 from __future__ import annotations
@@ -55,6 +55,11 @@ OFFLINE_COMMANDS = [
 
 # These keys get pessimistic locks, one in each region.
 RESERVED = ["key/050", "key/150"]
+# Each of these async commits has its primary in the first region, and a secondary in the other.
+ASYNC_KEYS = {
+    name: [f"early/{name}", f"late/{name}"]
+    for name in ("complete", "half-committed", "no-secondary", "no-primary")
+}
 FOREVER = ["--ttl", "30000d"]
 
 # A merge syncs the log of the kv engine after it has frozen both regions, and before its decision.
@@ -107,6 +112,11 @@ def timestamp(servers: Servers) -> int:
     return int(servers.ctl("tso")[1].split()[1])
 
 
+def regions_of(servers: Servers) -> list[dict]:
+    """Returns the regions in the order of their keys."""
+    return [json.loads(line) for line in servers.ctl("--json", "region", "list")[1].splitlines()]
+
+
 def leave_locks(servers: Servers) -> None:
     """Leaves a transaction that has committed only its primary key, and one that has not."""
     for name in (b"committed", b"abandoned"):
@@ -114,6 +124,22 @@ def leave_locks(servers: Servers) -> None:
         client.prewrite(b"yes", ttl_ms=1)
         if name == b"committed":
             client.commit_primary(timestamp(servers))
+
+
+def leave_async_locks(servers: Servers) -> None:
+    """Leaves the transactions of ASYNC_KEYS. async.json gets their commit timestamps, or null."""
+    servers.wait_for(lambda: len(regions_of(servers)) == 2)
+    regions = regions_of(servers)
+    commits: dict[str, int | None] = {}
+    for name, keys in ASYNC_KEYS.items():
+        run(servers, *(["put", key, "old"] for key in keys))
+        client = DeadClient(servers.store, timestamp(servers), [*map(str.encode, keys)], regions)
+        locked = {"no-secondary": keys[:1], "no-primary": keys[1:]}.get(name, keys)
+        lowest = [client.prewrite_async(key.encode(), b"new", ttl_ms=1) for key in locked]
+        commits[name] = max(lowest) if locked == keys else None
+        if name == "half-committed":
+            client.commit_primary(max(lowest))
+    (servers.folder / "async.json").write_text(json.dumps(commits))
 
 
 def leave_pessimistic_locks(servers: Servers) -> None:
@@ -158,7 +184,7 @@ def write(servers: Servers, stage: int) -> None:
 
 
 def write_default_cluster(servers: Servers) -> Commands:
-    """Uses the features of format level 3. Returns the commands that show them."""
+    """Uses the features of format levels 3 and 4. Returns the commands that show them."""
     servers.wait_for_highest_level()
     # Without the hold, the stores would collect the old versions and locks right after a start.
     run(servers, ["gc", "hold", "audit", *FOREVER], ["put", "key", "old"])
@@ -170,6 +196,7 @@ def write_default_cluster(servers: Servers) -> Commands:
     DeadClient(servers.store, 0, []).call("UnsafeDestroyRange", keys, service="tikvpb.Tikv")
     leave_locks(servers)
     run(servers, ["region", "split", "1", "key/100"])
+    leave_async_locks(servers)
     leave_pessimistic_locks(servers)
     history = [["--json", "mvcc", "key/009"], ["get", "key", "--at", before]]
     kill_during_merge(servers)

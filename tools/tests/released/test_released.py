@@ -14,10 +14,11 @@ from tinykv.classroom import sandbox
 from tinykv.console import Failure
 from tinykv.grade import points
 from tinykv.ports import free_ports
+from tinykv.product.clients import install, own_client
 from tinykv.workspace import here
 
 from ..helpers import ScratchTest
-from .record import RESERVED, grade_class
+from .record import ASYNC_KEYS, RESERVED, grade_class
 from .servers import Servers
 
 PROGRAMS = here().build("release") / "bin"
@@ -75,11 +76,18 @@ class ReleasedDataTest(ReleaseTest):
             self.assertEqual(servers.ctl("dump"), (0, dump))
 
 
+class NewestDataTest(ReleasedDataTest):
+    release = "ea0b741b"
+
+
 @needs(NAMES[3:])
 class LevelThreeDataTest(ReleaseTest):
+    level = 3
+
     def test_the_stopped_store_and_the_backups_are_described_as_before(self):
         for server in ("store", "scheduler"):
-            self.assertIn("\nformat 3\n", (self.root / f"stage4/{server}/IDENTITY").read_text())
+            identity = (self.root / f"stage4/{server}/IDENTITY").read_text()
+            self.assertIn(f"\nformat {self.level}\n", identity)
         self.compare(Servers(PROGRAMS, self.root / "stage4"), self.answers(4, "offline"))
 
     def test_the_merge_ends_and_the_cluster_gives_the_same_answers(self):
@@ -102,7 +110,10 @@ class LevelThreeDataTest(ReleaseTest):
                 self.assertEqual(servers.ctl("get", key), (0, "new\n"))
             left = servers.ctl("scan", "a", "--end", "d")
             self.assertEqual(left, (0, "committed/1\tyes\ncommitted/2\tyes\n"))
-            servers.wait_for(lambda: servers.ctl("locks") == (0, "no locks\n"))
+            self.check_that_no_locks_remain(servers)
+
+    def check_that_no_locks_remain(self, servers):
+        servers.wait_for(lambda: servers.ctl("locks") == (0, "no locks\n"))
 
     def test_a_backup_is_restored_with_its_increment(self):
         with Servers(PROGRAMS, self.root) as servers:
@@ -127,6 +138,49 @@ class LevelThreeDataTest(ReleaseTest):
                 self.assertEqual(servers.ctl("delete", "key")[0], 0)
 
 
+class LevelFourDataTest(LevelThreeDataTest):
+    release = "ea0b741b"
+    level = 4
+
+    def check_that_no_locks_remain(self, servers):
+        self.check_async_commits(servers)
+        super().check_that_no_locks_remain(servers)
+
+    def check_async_commits(self, servers):
+        """A transaction that had locked all its keys must commit, at its recorded timestamp."""
+        commits = self.answers(4, "async")
+        self.assertEqual(list(filter(commits.get, ASYNC_KEYS)), ["complete", "half-committed"])
+        for name, commit in commits.items():
+            for key in ASYNC_KEYS[name]:
+                self.assertEqual(servers.ctl("get", key), (0, "new\n" if commit else "old\n"), key)
+                for at, value in ((commit - 1, "old\n"), (commit, "new\n")) if commit else ():
+                    self.assertEqual(servers.ctl("get", key, "--at", str(at)), (0, value), key)
+
+    def test_a_writer_of_the_secondary_ends_an_async_commit(self):
+        commits = self.answers(4, "async")
+        with Servers(PROGRAMS, self.root / "stage4") as servers:
+            servers.start_stage(4)
+            locks = servers.ctl("locks")[1]
+            for name, (primary, secondary) in ASYNC_KEYS.items():
+                self.assertIn(name, locks)
+                self.assertEqual(servers.ctl("put", secondary, "newer")[0], 0)
+                value = "new\n" if commits[name] else "old\n"
+                self.assertEqual(servers.ctl("get", primary), (0, value), name)
+                self.assertEqual(servers.ctl("get", secondary), (0, "newer\n"), name)
+
+    def test_the_python_program_runs_with_todays_package(self):
+        try:
+            python = own_client.installed(here())
+        except install.Unavailable as reason:
+            self.skipTest(str(reason))
+        with Servers(PROGRAMS, self.root / "stage4") as servers:
+            servers.start_stage(4)
+            command = [python, Path(__file__).with_name(f"{self.release}.py"), servers.scheduler]
+            done = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
+            self.assertEqual((done.returncode, done.stdout), (0, "all checks hold\n"), done.stderr)
+            self.check_async_commits(servers)
+
+
 class ReleasedCourseTest(ReleaseTest):
     def test_the_settings_are_valid_and_are_written_again(self):
         file = self.root / "course/course.toml"
@@ -145,6 +199,10 @@ class ReleasedCourseTest(ReleaseTest):
         self.assertEqual([row["points"] for row in old], ["25", "10", ""])
         grade_class(here().root, folder)
         self.assertEqual(gradebook(folder / "marks/grades.csv"), old)
+
+
+class NewestCourseTest(ReleasedCourseTest):
+    release = "ea0b741b"
 
 
 def gradebook(file):

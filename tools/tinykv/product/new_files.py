@@ -1,4 +1,4 @@
-"""Checks the files that were added after the last release: ./tinykv lint --new.
+"""Checks the files that were added after the commit RELEASE: ./tinykv lint --new.
 
 C++ files get clang-tidy. Python files get ruff, and all but tests get mypy. Older files are exempt,
 also after a move.
@@ -17,6 +17,7 @@ from ..process import capture, version_of
 from ..workspace import Workspace
 from .clients import install, own_client
 
+# This does not move with later releases, so that a file that has passed the checks keeps them.
 RELEASE = "30b629e"
 
 PYTHON_TOOLS = (
