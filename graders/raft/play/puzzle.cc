@@ -33,9 +33,9 @@ std::optional<RaftViolation> LossOf(const raft::RaftCore& witness, const raft::R
     if (!leads && index > log.committed()) break;
     const std::string rest = leads ? Concat(" leads term ", other.term(), " without it")
                                    : std::string(" has committed another one there");
-    return RaftViolation{"LostEntry",
-                         Concat("member ", witness.id(), " has committed entry ", index,
-                                " of term ", entry.term, ", but member ", other.id(), rest)};
+    return RaftViolation{
+        "LostEntry", Concat("member ", witness.id(), " has committed entry ", index, " of term ",
+                            entry.term, ", but member ", other.id(), rest)};
   }
   return std::nullopt;
 }

@@ -39,8 +39,8 @@ struct Session {
 bool NeedsNoReplication(const std::string& script);
 
 // Performs a script, within limits for its size and its work. Calls `on_line` with the number of
-// each line before it runs. Skips the open holes of replication (skipped_holes.h), so that a student
-// can watch elections before that chapter. REQUIRES: a GraderChecks exists.
+// each line before it runs. Skips the open holes of replication (skipped_holes.h), so that a
+// student can watch elections before that chapter. REQUIRES: a GraderChecks exists.
 Session PlaySession(
     const std::string& script, absl::FunctionRef<void(size_t)> on_line = [](size_t) {});
 

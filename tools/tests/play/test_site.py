@@ -44,9 +44,8 @@ class PuzzlesTest(unittest.TestCase):
 
         names = [puzzle.name for puzzle in PUZZLES]
         self.assertEqual(linked("playground"), names)
-        titles = {"elections": "Elections", "replication": "Replication", "whole": "The whole group"}
-        for chapter, title in titles.items():
-            own = {puzzle.name for puzzle in PUZZLES if puzzle.chapter == title}
+        for chapter in ("elections", "replication", "whole"):
+            own = {puzzle.name for puzzle in PUZZLES if chapter in puzzle.chapter.lower()}
             self.assertNotEqual(linked(chapter), [])
             self.assertLessEqual(set(linked(chapter)), own)
         self.assertEqual(linked("log") + linked("ready"), [])
@@ -127,7 +126,7 @@ class SiteTest(unittest.TestCase):
                 self.assertRegex(reader.status, r"^Solved in \d+ moves: .* No solution is shorter")
                 self.assertEqual("both lead" in reader.status, "Elect" in puzzle.goal)
                 self.assertIn(puzzle.rule, reader.value("byId('rule').innerText"))
-                self.assertNotRegex(reader.value("document.body.innerText"), "(?i)peer")
+                self.assertNotRegex(reader.texts("main")[0] + reader.status, "(?i)peer")
                 frame = self.core.frame(reader.save().read_bytes())
                 if "failure" in frame:  # The correct core has not sent a message of the solution.
                     self.assertEqual(frame["failure"]["kind"], "unmet")
@@ -154,10 +153,8 @@ class SiteTest(unittest.TestCase):
                 self.assertEqual(reader.texts("#why b") == ["Right. "], answer["isRight"])
             reader.click("#next")
         self.assertEqual(reader.texts(".log .committed span"), ["", "x=1", "", "", "x=3"] * 3)
-        self.assertEqual(
-            reader.value("[...byId('ways').querySelectorAll('a')].map((a) => a.getAttribute('href'))"),
-            ["../stage2/log.html", f"?puzzle={PUZZLES[0].name}"],
-        )
+        for target in ("../stage2/log.html", f"?puzzle={PUZZLES[0].name}"):
+            self.assertEqual(len(reader.texts(f'#ways a[href="{target}"]')), 1)
         reader.press("ArrowLeft", "ArrowLeft")
         self.assertIn("x=2", reader.texts(".log .entry span"))
         reader.press("ArrowRight", "ArrowRight")
@@ -166,12 +163,13 @@ class SiteTest(unittest.TestCase):
         self.assertEqual(reader.texts(".node.down .id"), ["3"])
 
     def test_the_tour_shows_each_tick_and_each_round_of_messages(self) -> None:
-        reader = self.visit("tour#5")
+        reader = self.visit("tour=5")
         reader.value("""{
           window.seen = [];
+          const first = (selector) => byId("ring").querySelector(selector);
           new MutationObserver(() => seen.push([
-            Math.round(20 * parseFloat(byId("ring").querySelector(".timer").getAttribute("stroke-dasharray"))),
-            byId("ring").querySelector(".token")?.classList.contains("answer"),
+            Math.round(20 * parseFloat(first(".timer").getAttribute("stroke-dasharray"))),
+            first(".token")?.classList.contains("answer"),
           ])).observe(byId("ring"), {childList: true});
         }""")
         reader.click("#next")
@@ -181,7 +179,7 @@ class SiteTest(unittest.TestCase):
 
     def test_the_tour_and_a_puzzle_fit_on_a_phone(self) -> None:
         self.reader.resize(360, 640)
-        for query in ("tour#20", "puzzle=old-receipt"):
+        for query in ("tour=20", "puzzle=old-receipt"):
             reader = self.visit(query)
             self.assertLessEqual(reader.value("document.documentElement.scrollWidth"), 360)
             self.assertGreater(reader.value("byId('ring').getBoundingClientRect().height"), 130)

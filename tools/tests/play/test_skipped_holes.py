@@ -21,8 +21,9 @@ from .student import CORE, playing, write_student
 
 ELECTION = "group 3\ncampaign 1\ndeliver all\n"
 
-# The environment variable FAULT turns on a fault in each tick.
+# The environment variable FAULT turns on a fault.
 SWITCH = """\
+#include <unistd.h>
 #include <cstdio>
 #include <cstdlib>
 #include <string_view>
@@ -34,6 +35,12 @@ IN_TICK = """
   while (FAULT("loop")) std::fflush(stdout);
   if (FAULT("hole")) YourCodeHere("2A-tick");
   if (FAULT("silent") && role() == Role::kLeader) return;"""
+# The search for a failure runs in a child of raft-play. Only its first seed reaches the hole.
+IN_VOTE = """
+  static int calls = 0;
+  const bool is_search = FAULT("mute") && getppid() != std::atoi(std::getenv("TEST_PID"));
+  if (is_search && ++calls == 1) YourCodeHere("2A-vote");
+  if (FAULT("mute")) return;"""
 
 
 class SkippedHolesTest(unittest.TestCase):
@@ -48,8 +55,10 @@ class SkippedHolesTest(unittest.TestCase):
         heartbeat = r"(?s)// >>> SOLUTION 2A-heartbeat:[^\n]*(.*?)// <<< SOLUTION"
         source.write_text(holes.cut(re.sub(heartbeat, r"\1", source.read_text())))
         source = root / CORE / "raft_core_election.cc"
-        mark = "void RaftCore::TickTimers() {"
-        source.write_text(SWITCH + source.read_text().replace(mark, mark + IN_TICK))
+        text = source.read_text()
+        for name, code in {"TickTimers": IN_TICK, "OnRequestVote": IN_VOTE}.items():
+            text = re.sub(rf"void RaftCore::{name}\(.*", rf"\g<0>{code}", text)
+        source.write_text(SWITCH + text)
         cls.core = Core(Workspace(root), "release")
         command.compile_core(cls.core)
 
@@ -88,6 +97,11 @@ class SkippedHolesTest(unittest.TestCase):
             self.assertEqual(opening.failure_of(self.core, "2a-election", None)[0], "fails")
             del scripts["fails"]
             self.assertEqual(opening.failure_of(self.core, "2a-election", None)[0], "waits")
+
+    def test_a_seed_that_fails_opens_before_one_that_waits_for_a_hole(self) -> None:
+        with mock.patch.dict(os.environ, FAULT="mute", TEST_PID=str(os.getpid())):
+            recording = steps.recorded(self.core, "2a-vote", None) or {}
+        self.assertEqual((recording["verdict"], recording["seed"]), ("wrong", 2))
 
     def test_looking_at_the_timers_neither_prints_nor_fails(self) -> None:
         for fault in ("print", "crash", "loop", "hole"):

@@ -27,7 +27,8 @@ LINK = re.compile(r'<a\b[^<>]*\btitle="play(?: (?P<puzzle>[\w-]+))?"[^<>]*>')
 PICTURE = re.compile(r'<img\b[^<>]*\btitle="A Raft group"[^<>]*>')
 GROUP_FILES = ("group.html", "group.js", "group.css")
 GROUP_FRAME = (
-    "<style>.running-group {{ display: block; width: 100%; height: 330px; border: 0; }}"
+    "<style>.running-group {{ display: block; width: 100%; height: 330px; border: 0;"
+    " border-radius: 10px; }}"
     " @media (max-width: 600px) {{ .running-group {{ height: 480px; }} }}"
     " [data-md-color-scheme=default] .running-group {{ color-scheme: light; }}</style>"
     '<iframe class="running-group" title="A running Raft group" src="{}"></iframe>'

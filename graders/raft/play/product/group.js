@@ -20,9 +20,9 @@ function nextLine() {
   if (frame.flight.length > 0) return "deliver";
   const [leader, down] = [memberThatIs("leader"), memberThatIs("down")];
   age = leader ? age + 1 : 0;
-  if (age === 2 || age === 16) return `propose ${leader.id} ${age === 2 ? "x" : "y"}=${leader.term % 10}`;
-  if (age === 5 && down) return `start ${down.id}`;
-  return age === 20 ? `crash ${leader.id}` : "tick all 1";
+  if (age === 2 || age === 9) return `propose ${leader.id} ${age === 2 ? "x" : "y"}=${leader.term % 10}`;
+  if (age === 4 && down) return `start ${down.id}`;
+  return age === 13 ? `crash ${leader.id}` : "tick all 1";
 }
 
 function captionOf() {

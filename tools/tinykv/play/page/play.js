@@ -146,7 +146,7 @@ async function begin(name, text, atStart = false) {
                        nextPuzzle: puzzle && shelf.puzzles[shelf.puzzles.indexOf(puzzle) + 1]});
 }
 
-// The address names the step after "#", so that a reload or a link leads back to it.
+// The address names the step, as in "?tour=5", so that a reload or a link leads back to it.
 async function beginTour(step) {
   const tour = new Tour(ownCore);
   await tour.jumpTo(tour.steps[step - 1] ? step - 1 : 0);
@@ -155,7 +155,7 @@ async function beginTour(step) {
   byId("choice").blur();  // The arrow keys would change the menu.
 }
 
-const notePlace = (place) => history.replaceState(null, "", `?tour#${place + 1}`);
+const notePlace = (place) => history.replaceState(null, "", `?tour=${place + 1}`);
 
 // A later command of the reader cuts the animation short.
 function playStep(place) {
@@ -297,5 +297,6 @@ byId("rebuild").hidden = !shelf.isServed;
 byId("book").hidden = !shelf.isInBook;
 fillMenu();
 byId("legend").open = innerWidth > 800 && innerHeight > 600;
-choose([location.search.slice(1), shelf.first, "opened", "group=3"].find((key) => choices.has(key)),
-       Number(location.hash.slice(1)));
+const tourStep = new URLSearchParams(location.search).get("tour");
+choose([tourStep ? "tour" : location.search.slice(1), shelf.first, "opened", "group=3"]
+    .find((key) => choices.has(key)), Number(tourStep));
