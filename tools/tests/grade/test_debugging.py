@@ -73,7 +73,7 @@ class MessagesTest(CommandLineTest):
     def test_a_hole_names_its_tasks(self):
         self.tasks("passes", "talks")
         out = self.run_command("grade", "--only", "1-get")
-        self.assertIn("the hole 1-get is needed by passes, talks\n", out)
+        self.assertIn("the hole 1-get is needed by:\n  passes, talks\n", out)
 
     def test_the_progress_of_a_task_reaches_the_report(self):
         self.assertEqual(self.result("half-done").progress, "1 of 3 seeds pass")

@@ -80,7 +80,7 @@ class TextTest(ScratchTest):
             "    event 99",
             "    a.cc:7  Scan()",
             "    print 99",
-            "  all prints: ./tinykv grade --only 1-scan --seed 3 --prints",
+            "  all prints of this seed: ./tinykv grade --only 1-scan --seed 3 --prints",
             "  again: ./tinykv grade --only 1-scan --seed 3",
         ):
             self.assertIn(f"\n{line}\n", out)
@@ -157,6 +157,7 @@ class TextTest(ScratchTest):
         out, _ = self.show(shown)
         self.assertIn("\n  1-get  passed            -  gets\n", out)
         self.assertIn("\n  1-put  not started     0/5  (2 of 3 scripts pass) puts\n", out)
+        self.assertNotIn("part 1: 0 of 0", self.show(report_of(free))[0])
         self.assertIn("| ✅ passed | - |", export.as_markdown(shown))
         self.assertIn("| ⬜ not started (2 of 3 scripts pass) | 0/5 |", export.as_markdown(shown))
 

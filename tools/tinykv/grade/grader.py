@@ -120,7 +120,8 @@ def explain_holes(manifest: Manifest, options: Options) -> None:
     for word in dict.fromkeys(options.only):
         names = [task.id for task in manifest.named(word, options.parts)]
         if names != [word]:
-            say("\n".join(wrapped([f"the hole {word} is needed by {', '.join(names)}"], "")))
+            say(f"the hole {word} is needed by:")
+            say("\n".join(wrapped([", ".join(names)], "  ")))
 
 
 def news_of(

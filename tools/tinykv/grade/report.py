@@ -77,7 +77,8 @@ def table(report: Report, part: Part) -> list[str]:
         if task.note:
             lines.append(f"{'':<{begin}}{task.note}")
     earned = sum(task.points for task in tasks)
-    lines.append(f"part {part.id}: {earned} of {sum(task.max_points for task in tasks)} points")
+    if possible := sum(task.max_points for task in tasks):
+        lines.append(f"part {part.id}: {earned} of {possible} points")
     return lines
 
 
@@ -169,7 +170,7 @@ def details(task: TaskResult) -> list[str]:
     if runs_real_servers(task.task) and task.seed is not None:
         lines.append("This task runs real servers, so its seed may not repeat the failure.")
     if printed and task.prints is None and task.seed is not None:
-        lines.append(f"all prints: {task.replay} --prints")
+        lines.append(f"all prints of this seed: {task.replay} --prints")
     if task.draws and not task.trace:
         lines.append(f"drawn: {task.replay} --trace")
     return [*lines, f"again: {task.replay}"]
