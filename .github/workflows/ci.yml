@@ -37,7 +37,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0  # lint --new compares with the last release.
+          fetch-depth: 0  # lint --new compares with the release 30b629e.
       - if: matrix.name == 'clients'
         uses: actions/setup-python@v6
         with:
