@@ -1,12 +1,12 @@
 // SkippedHoles lets a group elect leaders before its replication is written.
 //
 // A new leader begins to replicate at once, so every election reaches the holes of replication. In
-// a hand-out, these holes look like this:
+// a hand-out, each of these holes first asks SkipsHole(). While a SkippedHoles exists, the function
+// then does nothing, instead of throwing NotStarted. This is as safe as a network that loses all
+// appends. The task 2a-leader and the playground use it.
 //
-//   if (!SkipsHole("2A-propose")) YourCodeHere("2A-propose");
-//
-// While a SkippedHoles exists, such a function does nothing instead of throwing NotStarted. This is
-// as safe as a network that loses all appends. The task 2a-leader and the playground use it.
+// A student's code replaces the whole line of the hole, including the call of SkipsHole(). So a
+// filled hole is never skipped.
 //
 // Thread-safety: none. It affects only the thread that has created it.
 #pragma once
