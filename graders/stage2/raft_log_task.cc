@@ -282,7 +282,7 @@ rc::Gen<Program> AnyProgram(int steps_max) {
 // is often not enough, because what a step does depends on the steps before it.
 Result RunSeed(uint64_t seed) {
   Result finding = CheckSteps<Session>(seed, AnyProgram(40));
-  if (!finding || finding->verdict == Verdict::kNotStarted) return finding;
+  if (!finding || finding->verdict == Verdict::kNotStarted || ShrinkRunsMax() == 0) return finding;
   for (int steps_max = 1; steps_max <= 8; ++steps_max) {
     for (uint64_t other = 1; other <= 500; ++other) {
       Result shorter = CheckSteps<Session>(other, AnyProgram(steps_max));

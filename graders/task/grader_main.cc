@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 #include <chrono>
+#include <cstdio>
 #include <fstream>
 #include <iostream>
 #include <nlohmann/json.hpp>
@@ -147,6 +148,8 @@ int RunWithFlags(const std::vector<Task>& tasks, const Flags& flags) {
 
 int GraderMain(const std::vector<Task>& tasks, int argc, char** argv) {
   InstallCrashStack();
+  // A student's prints must keep their order with those to standard error, and survive a crash.
+  std::setvbuf(stdout, nullptr, _IOLBF, 0);
   Flags flags;
   CLI::App app("Runs one task of the course. ./tinykv grade is the way to call it.");
   const std::string path = argv[0];

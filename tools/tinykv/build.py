@@ -37,6 +37,9 @@ IMPOSSIBLE_IN_PATH = re.compile(r'["#$:;<>\\|\x00-\x1f]')
 # Ninja 1.11 misreads these in the compiler's list of headers. ccache makes those paths relative.
 NEEDS_CCACHE_IN_PATH = re.compile(r"[&'*?^`]")
 
+# With ccache, the compiler knows the sources by their paths from build/PRESET.
+FROM_BUILD_FOLDER = re.compile(r"(?<![\w./-])\.\./\.\./(?=\w)")
+
 # If a build fails, show only the first lines of its output, because the first error matters most.
 DETAILS_LINES_MAX = 150
 
@@ -205,6 +208,11 @@ class TimeLeft:
         return f" (about {minutes} min left)" if minutes else " (less than a minute left)"
 
 
+def relative(text: str, root: Path) -> str:
+    """Returns `text` with paths relative to the root."""
+    return FROM_BUILD_FOLDER.sub("", text.replace(f"{root}/", ""))
+
+
 def compile_targets(
     workspace: Workspace, preset: str, targets: Sequence[str], name: str = ""
 ) -> None:
@@ -225,7 +233,7 @@ def compile_targets(
                 estimate = left.text(line, int(match[1]), int(match[2]), time.monotonic())
                 step.progress(f"{match[1]}/{match[2]}{estimate}")
             elif line != "ninja: no work to do.":
-                said.append(line)
+                said.append(relative(line, workspace.root))
 
         environment = {"NINJA_STATUS": "[%f/%t] ", **cache_settings(workspace)}
         status = follow(command, on_line, cwd=workspace.root, env=environment)

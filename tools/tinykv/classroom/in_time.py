@@ -67,4 +67,6 @@ def grade_in_time(
     for id_ in cut:
         why = " This service has no more time for it; try it on your machine."
         results[id_] = replace(results[id_], sentence=results[id_].sentence + why)
-    return replace(reports[0], tasks=list(results.values()))
+    # The advice of the first round may name a task that a later round has passed.
+    next_step = reports[0].next_step if len(reports) == 1 else None
+    return replace(reports[0], tasks=list(results.values()), next_step=next_step)

@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import io
 import os
-import re
 import shlex
 import threading
 from collections.abc import Callable, Sequence
@@ -16,6 +15,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from .. import build
+from ..build import relative
 from ..console import Failure, Step, UsageError, did_you_mean, say
 from ..gtest_report import MARKS, excerpt
 from ..process import cores, thread_pool
@@ -35,9 +35,6 @@ LIST_SECONDS_MAX = 30
 
 # The verdicts for which a stack trace is useful.
 WITH_STACK = (verdicts.CRASHED, verdicts.TOO_SLOW)
-
-# With ccache, the compiler knows the sources by their paths from build/PRESET.
-FROM_BUILD_FOLDER = re.compile(r"(?<![\w./-])\.\./\.\./(?=\w)")
 
 
 @dataclass(frozen=True)
@@ -327,11 +324,6 @@ class Grader:
         if self._options.preset != Options.preset:
             words += ["--preset", self._options.preset]
         return " ".join(words)
-
-
-def relative(text: str, root: Path) -> str:
-    """Returns `text` with paths relative to the root."""
-    return FROM_BUILD_FOLDER.sub("", text.replace(f"{root}/", ""))
 
 
 def check_writable(workspace: Workspace, preset: str) -> None:
