@@ -23,7 +23,6 @@ ELECTION = "group 3\ncampaign 1\ndeliver all\n"
 
 # The environment variable FAULT turns on a fault.
 SWITCH = """\
-#include <unistd.h>
 #include <cstdio>
 #include <cstdlib>
 #include <string_view>
@@ -35,12 +34,12 @@ IN_TICK = """
   while (FAULT("loop")) std::fflush(stdout);
   if (FAULT("hole")) YourCodeHere("2A-tick");
   if (FAULT("silent") && role() == Role::kLeader) return;"""
-# The search for a failure runs in a child of raft-play. Only its first seed reaches the hole.
+# The request of the candidate in HOLE_FOR reaches a hole, and the other requests get no answer.
 IN_VOTE = """
-  static int calls = 0;
-  const bool is_search = FAULT("mute") && getppid() != std::atoi(std::getenv("TEST_PID"));
-  if (is_search && ++calls == 1) YourCodeHere("2A-vote");
-  if (FAULT("mute")) return;"""
+  if (const char* id = std::getenv("HOLE_FOR")) {
+    if (static_cast<int>(candidate) == std::atoi(id)) YourCodeHere("2A-vote");
+    return;
+  }"""
 
 
 class SkippedHolesTest(unittest.TestCase):
@@ -99,9 +98,12 @@ class SkippedHolesTest(unittest.TestCase):
             self.assertEqual(opening.failure_of(self.core, "2a-election", None)[0], "waits")
 
     def test_a_seed_that_fails_opens_before_one_that_waits_for_a_hole(self) -> None:
-        with mock.patch.dict(os.environ, FAULT="mute", TEST_PID=str(os.getpid())):
-            recording = steps.recorded(self.core, "2a-vote", None) or {}
-        self.assertEqual((recording["verdict"], recording["seed"]), ("wrong", 2))
+        def verdict(candidate: str, seed: int | None) -> str:
+            with mock.patch.dict(os.environ, HOLE_FOR=candidate):
+                return (steps.recorded(self.core, "2a-vote", seed) or {})["verdict"]
+
+        candidate = next(one for one in "2345" if verdict(one, 1) == "not started")
+        self.assertEqual(verdict(candidate, None), "wrong")
 
     def test_looking_at_the_timers_neither_prints_nor_fails(self) -> None:
         for fault in ("print", "crash", "loop", "hole"):
