@@ -6,8 +6,9 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
+from ..build import check_path
 from ..cli import first_command
-from ..console import say
+from ..console import Failure, say, warn
 from ..course import Course
 from ..flags import Parser
 from ..workspace import Workspace, shown
@@ -24,6 +25,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     course = chosen_course(workspace, parser, read, Course())
     write(workspace, read.folder, None, course, is_quiet=True)
     repository.pin(repository.create(read.folder), read.repository)
+    try:
+        check_path(read.folder.resolve())
+    except Failure as failure:  # An instructor may only want to publish the folder.
+        warn(str(failure))
     first = first_command(Workspace(read.folder))
     say(f"to begin: cd {shlex.quote(shown(read.folder))} && {first}")
     return 0
