@@ -34,10 +34,10 @@ IN_TICK = """
   while (FAULT("loop")) std::fflush(stdout);
   if (FAULT("hole")) YourCodeHere("2A-tick");
   if (FAULT("silent") && role() == Role::kLeader) return;"""
-# The request of the candidate in HOLE_FOR reaches a hole, and the other requests get no answer.
+# HOLE_FOR says whether even or odd candidates reach a hole. The others get no answer.
 IN_VOTE = """
-  if (const char* id = std::getenv("HOLE_FOR")) {
-    if (static_cast<int>(candidate) == std::atoi(id)) YourCodeHere("2A-vote");
+  if (const char* parity = std::getenv("HOLE_FOR")) {
+    if (static_cast<int>(candidate % 2) == std::atoi(parity)) YourCodeHere("2A-vote");
     return;
   }"""
 
@@ -98,12 +98,12 @@ class SkippedHolesTest(unittest.TestCase):
             self.assertEqual(opening.failure_of(self.core, "2a-election", None)[0], "waits")
 
     def test_a_seed_that_fails_opens_before_one_that_waits_for_a_hole(self) -> None:
-        def verdict(candidate: str, seed: int | None) -> str:
-            with mock.patch.dict(os.environ, HOLE_FOR=candidate):
+        def verdict(parity: str, seed: int | None) -> str:
+            with mock.patch.dict(os.environ, HOLE_FOR=parity):
                 return (steps.recorded(self.core, "2a-vote", seed) or {})["verdict"]
 
-        candidate = next(one for one in "2345" if verdict(one, 1) == "not started")
-        self.assertEqual(verdict(candidate, None), "wrong")
+        parity = next(one for one in "01" if verdict(one, 1) == "not started")
+        self.assertEqual(verdict(parity, None), "wrong")
 
     def test_looking_at_the_timers_neither_prints_nor_fails(self) -> None:
         for fault in ("print", "crash", "loop", "hole"):
