@@ -128,6 +128,8 @@ def run_slow_checks(workspace: Workspace, total: Tally) -> None:
         from .product import build_budget  # Hand-outs lack this module.
 
         total.add(run_graders(workspace, Options(select=other_seeds)))
+        # Several modules of tests need this program, and two builds in one folder would collide.
+        build.build(workspace, "release", ["raft-play"])
         total.add(run_own_tests(workspace))
         total.add(run_soak(workspace, is_short=False))
         total.add(build_budget.check(workspace, quick_targets(workspace)))
