@@ -10,6 +10,7 @@ from unittest import mock
 from tinykv import build
 from tinykv.console import Failure
 from tinykv.flags import Parser
+from tinykv.workspace import EDITABLE
 
 from .helpers import ScratchTest
 
@@ -55,6 +56,18 @@ class BuildTest(ScratchTest):
         text, calls = self.build()
         self.assertEqual([call.split()[0] for call in calls], ["--build"])
         self.assertIn("up to date", text)
+
+    def test_a_file_that_was_replaced_by_an_older_one_counts_as_changed(self) -> None:
+        self.file(EDITABLE, "kept.cc\nreplaced.cc\nmissing.cc\n")
+        kept, old = self.file("kept.cc"), self.file("old.cc")
+        os.utime(kept, (1, 1))
+        built = self.file("build/release/.ninja_log").stat().st_ctime_ns
+        while old.stat().st_ctime_ns <= built:  # The clock of a file system has coarse steps.
+            os.utime(old, (1, 1))
+        replaced = old.rename(self.root / "replaced.cc")
+        self.build()
+        self.assertEqual(kept.stat().st_mtime, 1)
+        self.assertGreater(replaced.stat().st_mtime_ns, built)
 
     def test_changed_presets_and_a_moved_checkout_are_configured_anew(self) -> None:
         self.build()

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
 import re
 import shutil
 import time
@@ -10,6 +12,7 @@ from pathlib import Path
 
 from . import packages, setup, solution
 from .console import Failure, Step, UsageError, did_you_mean, say
+from .files import files_of_student
 from .flags import Parser
 from .process import capture, cores, follow
 from .workspace import Workspace, shown
@@ -102,7 +105,21 @@ def build(workspace: Workspace, preset: str, targets: Sequence[str] = (), name: 
             " install ccache, or move the folder"
         )
     configure(workspace, preset)
+    touch_replaced_files(workspace, preset)
     compile_targets(workspace, preset, targets, name)
+
+
+def touch_replaced_files(workspace: Workspace, preset: str) -> None:
+    """Makes ninja notice the student's files that were replaced by older ones since the last build.
+
+    Ninja compares only the time of the last write, which mv, cp -p and unzip take from the old file.
+    """
+    for name in files_of_student(workspace):
+        with contextlib.suppress(OSError):  # There was no build yet, or the file is read-only.
+            built = (workspace.build(preset) / ".ninja_log").stat().st_ctime_ns
+            times = (workspace.root / name).stat()
+            if times.st_mtime_ns <= built < times.st_ctime_ns:
+                os.utime(workspace.root / name)
 
 
 def check_path(root: Path) -> None:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from .console import Failure
 from .git import git
-from .workspace import Workspace
+from .workspace import EDITABLE, Workspace
 
 # Without git, these folders are left out. Git would ignore them too.
 IGNORED = {".git", ".tinykv", "build", "__pycache__"}
@@ -29,6 +29,17 @@ def listed(workspace: Workspace, suffixes: Sequence[str] = ()) -> list[str]:
     is_repository = (workspace.root / ".git").exists()
     names = asked_of_git(workspace) if is_repository else walked(workspace.root)
     return [name for name in sorted(names) if name.endswith(tuple(suffixes) or "")]
+
+
+def files_of_student(workspace: Workspace) -> list[str]:
+    """Returns the C++ files that a student may edit or has added. The reference has none."""
+    root = workspace.root
+    if not (root / EDITABLE).is_file():
+        return []
+    names = set((root / EDITABLE).read_text("utf-8", "replace").split())
+    for folder in {(root / name).parent / "own" for name in names}:
+        names |= {str(file.relative_to(root)) for file in folder.rglob("*")}
+    return sorted(name for name in names if name.endswith((".h", ".cc")))
 
 
 def cache_folder() -> Path:

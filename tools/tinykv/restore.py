@@ -15,9 +15,9 @@ from pathlib import Path
 
 from . import cpp_text
 from .console import Failure, UsageError, say
+from .files import files_of_student
 from .flags import Parser
 from .grade import points
-from .grade.traps import files_of_student
 from .workspace import Workspace
 
 STUBS = "graders/handout-holes.json"
@@ -76,8 +76,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     texts = {name: read(workspace.root / name)[0] for name in names}
     body = body_of(stub, texts)
     text = texts[body.file]
-    line = cpp_text.line_of(text, body.begin)
     if statements(text[body.begin : body.end]) == statements(stub.body):
+        line = cpp_text.line_of(text, text.index("YourCodeHere", body.begin))
         say(f"the hole {hole} is open already: {body.file}:{line}")
         return 0
     file = workspace.root / body.file

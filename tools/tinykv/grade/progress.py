@@ -6,9 +6,8 @@ import contextlib
 import json
 from collections.abc import Mapping
 
-from ..files import write_atomically
+from ..files import files_of_student, write_atomically
 from ..workspace import Workspace
-from .traps import files_of_student
 
 # This is only advice for the student. No points depend on it.
 FILE = "build/passed-tasks.json"

@@ -10,7 +10,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from .. import cpp_text
-from ..workspace import EDITABLE, Workspace
+from ..files import files_of_student
+from ..workspace import Workspace
 
 CHAPTER = 'See "Two traps of GCC 12" in docs/book/coroutines.md.'
 PLACES_MAX = 3
@@ -77,17 +78,6 @@ def may_be_gcc_12(build: Path) -> bool:
     files = build.glob("CMakeFiles/*/CMakeCXXCompiler.cmake")
     known = [COMPILER.findall(file.read_text("utf-8", "replace")) for file in files]
     return not known or ["GNU", "12"] in known
-
-
-def files_of_student(workspace: Workspace) -> list[str]:
-    """Returns the C++ files that a student may edit or has added. The reference has none."""
-    root = workspace.root
-    if not (root / EDITABLE).is_file():
-        return []
-    names = set((root / EDITABLE).read_text("utf-8", "replace").split())
-    for folder in {(root / name).parent / "own" for name in names}:
-        names |= {str(file.relative_to(root)) for file in folder.rglob("*")}
-    return sorted(name for name in names if name.endswith((".h", ".cc")))
 
 
 def code_in(file: Path) -> str:
