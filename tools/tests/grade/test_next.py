@@ -113,6 +113,12 @@ class NextStepTest(ScratchTest):
         step = self.step({"2a-ready": "not started"}, [*TASKS["2a-ready"], "2B-save"])
         self.assertEqual(step[1], "Begin with the hole 2A-log: a.cc:2")
 
+    def test_one_task_and_the_whole_part_lead_to_the_same_step(self):
+        self.file("docs/book/stage2/votes.md", "## Hole 2A-append\n## Hole 2A-vote\n## Hole 2A-tick")
+        opened = ["2A-append", "2A-vote", "2A-tick"]
+        whole = {"2a-ready": "not started", "2a-log": "passed", "2a-vote": "not started"}
+        self.assertEqual(self.step({"2a-log": "passed"}, opened), self.step(whole, opened))
+
     def test_the_open_level_has_the_order_of_its_own_page(self):
         self.file(FILE, Course(OPEN).text())
         self.file("docs/book/stage2/open.md", "## Exercise 2A-append\n## Exercise 2A-log")
@@ -122,7 +128,10 @@ class NextStepTest(ScratchTest):
     def test_after_a_pass_come_the_rest_of_the_part_and_then_the_next_part(self):
         passes = {"2a-log": "passed"}
         self.assertIn("Continue with the hole 2A-vote: a.cc:1", self.step(passes, ["2A-vote"]))
-        self.assertEqual(self.step(passes)[1], "Grade its part: ./tinykv grade 2a")
+        self.assertEqual(
+            self.step(passes)[1],
+            "Its holes are filled, but it has not passed yet. Grade its part: ./tinykv grade 2a",
+        )
         self.assertEqual(
             self.step(passes, ["2B-save"], earlier=["2a-ready", "2a-vote"]),
             [

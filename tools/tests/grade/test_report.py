@@ -202,6 +202,20 @@ class TextTest(ScratchTest):
         self.assertEqual(report.first_error("all wrong"), "all wrong")
         self.assertEqual(report.first_error(""), "see the compiler's output")
 
+    def test_an_error_in_a_template_of_a_library_leads_to_the_line_that_uses_it(self) -> None:
+        lines = [
+            "In file included from a.cc:9:",
+            "/usr/include/tuple: In instantiation of 'pair':",
+            *["/usr/include/map:511:37:   required from 'operator[]'"] * 30,
+            "a.cc:90:22:   required from here",
+            "/usr/include/tuple:1818:9: error: no matching function",
+        ]
+        output = report.first_errors("\n".join(lines))
+        self.assertEqual(output.splitlines(), [*lines[:2], *lines[-2:]])
+        self.assertEqual(report.error_place(output), "a.cc:90:22")
+        own = "a.cc:9:1:   required from here\na.cc:3:4: error: 'x'"
+        self.assertEqual(report.error_place(own), "a.cc:3:4")
+
 
 class FilesTest(ScratchTest):
     def test_json_has_the_names_that_tools_rely_on(self) -> None:

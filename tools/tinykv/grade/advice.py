@@ -118,13 +118,17 @@ class Adviser:
         if not holes:
             return None
         hole = holes[0]
-        task = next(task for task in tasks if hole.id in task.holes)
+        task = next(task for task in tasks if self._is_waiting(task))
         chapter = points.chapter_of(self._workspace, task, hole.id)
         needed = self._order.holes(self._tasks.values())
         has_begun = any(passed.values()) or any(one not in self._open for one in needed)
         verb = "Continue" if has_begun else "Begin"
         line = f"{verb} with the hole {hole.id}: {hole.file}:{hole.line}"
         return NextStep([next_task(task, chapter), line], task.id, chapter, hole)
+
+    def _is_waiting(self, task: Task) -> bool:
+        """Returns whether a task needs a hole that is open."""
+        return not self._open.keys().isdisjoint(task.holes)
 
     def _find_hole(self, task: Task) -> NextStep:
         """Leads to a task that has reached a hole which the sources do not seem to have."""
@@ -146,15 +150,19 @@ class Adviser:
         if repeated:
             step = self._grade(repeated[0], "Run all its seeds", f"--only {repeated[0].id}")
         else:
-            step = self._fill([task], passed) or self._grade(task, "Grade its part", task.part)
+            of_part = [one for one in left if one.part == task.part and self._is_waiting(task)]
+            why = "Its holes are filled, but it has not passed yet. Grade its part"
+            step = self._fill(of_part, passed) or self._grade(task, why, task.part)
         if rest or not graded:
             return step
         return replace(step, lines=[f"Part {graded[-1]} is complete.", *step.lines])
 
     def _grade(self, task: Task, what: str, words: str) -> NextStep:
         """Leads to a task whose holes are filled, but which has not passed yet."""
-        newest = None if task.after else next(reversed(self._order.holes([task])), None)
-        chapter = points.chapter_of(self._workspace, task, newest)
+        chapter = points.chapter_of(self._workspace, task, None)
+        if not task.after and (chapter is None or chapter.endswith("/index.md")):
+            newest = next(reversed(self._order.holes([task])), None)
+            chapter = points.chapter_of(self._workspace, task, newest)
         lines = [next_task(task, chapter), f"{what}: ./tinykv grade {words}{self._preset}"]
         return NextStep(lines, task.id, chapter)
 

@@ -25,8 +25,12 @@ COMPILER_LINES_MAX = 25
 COMPILER_ERROR = re.compile(r"\b(?:fatal )?error: |^CMake Error|undefined reference to")
 ERROR_PLACE = re.compile(r"(?P<place>.+?:\d+(?::\d+)?): (?:fatal )?error: ")
 
+# For an error in a template, g++ lists the chain of its uses. The last one is the student's line.
+TEMPLATE_USE = re.compile(r"^.+?:\d+:\d+: +(?:recursively )?required (?:from|by) (?!here)")
+OUTERMOST_USE = re.compile(r"^(?P<place>.+?:\d+:\d+): +required from here", re.MULTILINE)
+
 # The lines before an error: "In file included from a.h:1,", "a.cc: In function …".
-BEFORE_ERROR = re.compile(r"^(?:In file included |\s+from |\S+: (?:In|At) )")
+BEFORE_ERROR = re.compile(r"^(?:In file included |\s+from |\S+: (?:In|At) |.* required from here)")
 
 # Lines of ninja: the name of a failed step, and the message that the build has stopped.
 NINJA = re.compile(r"^(?:FAILED: |ninja: )")
@@ -225,7 +229,7 @@ def columns() -> int:
 
 def first_errors(output: str) -> str:
     """Returns the part of a compiler's output with the first error. It often causes the others."""
-    lines = [line for line in output.splitlines() if not NINJA.match(line)]
+    lines = [one for one in output.splitlines() if not (NINJA.match(one) or TEMPLATE_USE.match(one))]
     errors = [number for number, line in enumerate(lines) if COMPILER_ERROR.search(line)]
     begin = beginning(lines, errors[0]) if errors else 0
     if len(errors) < 2:
@@ -243,8 +247,11 @@ def beginning(lines: Sequence[str], error: int) -> int:
 
 
 def error_place(output: str) -> str | None:
-    """Returns the file and the line of the first error, if it has them."""
-    match = ERROR_PLACE.match(first_error(output))
+    """Returns the file and the line of the first error, or of the use of a header's template."""
+    error = first_error(output)
+    match = ERROR_PLACE.match(error)
+    if match and ".cc:" not in match["place"]:
+        match = OUTERMOST_USE.search(output[: output.index(error)]) or match
     return match["place"] if match else None
 
 
