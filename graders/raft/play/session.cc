@@ -7,7 +7,6 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
-#include "common/base/your_code_here.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/play/words.h"
 #include "graders/task/finding.h"
@@ -60,11 +59,14 @@ class SessionRunner {
     absl::Status status;
     const Result thrown = Guarded([&]() -> Result {
       status = step();
-      // The script may expect what a skipped hole would have done. That is no fault of the code.
-      if (needs_replication_ && absl::IsFailedPrecondition(status) && !skipped_.names().empty()) {
-        YourCodeHere(*skipped_.names().begin());
+      if (!needs_replication_ || !absl::IsFailedPrecondition(status) || skipped_.names().empty()) {
+        return std::nullopt;
       }
-      return std::nullopt;
+      // The script may expect what a skipped hole would have done. That is no fault of the code.
+      std::string names;
+      for (const std::string& name : skipped_.names()) names += names.empty() ? name : ", " + name;
+      return Finding{.verdict = Verdict::kNotStarted,
+                     .sentence = Concat("this step needs holes that are not filled yet: ", names)};
     });
     if (thrown) {
       session_.failure = {.kind = NameOf(thrown->verdict), .sentence = thrown->sentence};

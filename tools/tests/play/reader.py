@@ -132,16 +132,18 @@ class Reader:
         """The text of the status line."""
         return self.texts("#status")[0]
 
-    def click(self, selector: str) -> None:
-        """Clicks on the middle of the first element that matches."""
+    def click(self, selector: str, held_until: str = "true") -> None:
+        """Clicks on the middle of the first element that matches. Releases it after a condition."""
         place = self.value(f"""{{
           const element = document.querySelector({json.dumps(selector)});
           element.scrollIntoView({{block: "center"}});
           const {{x, y, width, height}} = element.getBoundingClientRect();
           ({{x: x + width / 2, y: y + height / 2}});
         }}""")
-        for kind in ("mousePressed", "mouseReleased"):
-            self.call("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **place)
+        mouse = {"button": "left", "clickCount": 1, **place}
+        self.call("Input.dispatchMouseEvent", type="mousePressed", **mouse)
+        self.wait_for(held_until)
+        self.call("Input.dispatchMouseEvent", type="mouseReleased", **mouse)
         self.value(IDLE)
 
     def use(self, *labels: str) -> None:

@@ -184,6 +184,18 @@ class SiteTest(unittest.TestCase):
             self.assertLessEqual(reader.value("document.documentElement.scrollWidth"), 360)
             self.assertGreater(reader.value("byId('ring').getBoundingClientRect().height"), 130)
 
+    def test_a_slow_click_works_during_a_run_and_the_run_goes_on(self) -> None:
+        reader = self.visit("group=3")
+        reader.press("g")
+        reader.wait_for("session.frame.members.some((one) => one.role === 'leader')")
+        leader = reader.value("session.frame.members.find((one) => one.role === 'leader').id")
+        a_step_later = "(window.pressedAt ??= session.done) < session.done"
+        reader.click(f'[aria-label="Crash {leader}"]', held_until=a_step_later)
+        reader.wait_for(
+            f"session.frame.members.some((one) => one.role === 'leader' && one.id !== {leader})"
+        )
+        self.assertEqual(reader.texts(".node.down .id"), [str(leader)])
+
     def test_messages_show_their_type_and_the_legend_explains_it(self) -> None:
         reader = self.visit("group=3")
         for line in ("campaign 1", "campaign 3", "deliver 1->*", "deliver 2->1", "beat 1"):

@@ -75,7 +75,7 @@ class SkippedHolesTest(unittest.TestCase):
         for line in ("expect all commit 1", "deliver Append"):
             failure = self.frame(ELECTION + line)["failure"]
             self.assertEqual(failure["kind"], "not started")
-            self.assertRegex(failure["sentence"], r"^the hole 2A-\S+ is not filled yet")
+            self.assertRegex(failure["sentence"], "needs holes that are not filled yet: .*2A-propose")
         self.assertEqual(self.frame("group 3\nexpect 1 leader")["failure"]["kind"], "unmet")
 
     def test_a_check_and_a_recording_skip_nothing(self) -> None:
@@ -122,5 +122,5 @@ class SkippedHolesTest(unittest.TestCase):
                 self.assertRegex(reader.texts("#skipped")[0], "2A-propose are .* be replicated")
                 reader.press("ArrowRight", "ArrowRight")
                 self.assertEqual(reader.texts("#narration h2"), ["A write"])
-                self.assertRegex(reader.status, "^Not started: the hole 2A-")
+                self.assertRegex(reader.status, "^Not started: this step needs .*2A-propose")
             self.assertEqual(reader.errors, [])

@@ -9,6 +9,7 @@
 "use strict";
 
 const RUN_PAUSE_MS = 450;
+const PRESS_MS_MAX = 10_000;
 const SCRIPT_BYTES_MAX = 256 << 10;
 const TRACE_BYTES_MAX = 64 << 20;
 
@@ -17,12 +18,24 @@ let session = null;
 let runTimer = null;  // set while the group runs by itself
 let waiting = 0;
 let queue = Promise.resolve();
+let released = null;  // resolves when the last press of the mouse or of a finger has ended
+
+// Drawing replaces the buttons, so it would swallow a click that has begun.
+document.addEventListener("pointerdown", ({button, target}) => {
+  if (button !== 0 || target.closest("select")) return;  // A menu hides the end of the press.
+  released = new Promise((resolve) => {
+    for (const end of ["pointerup", "pointercancel"]) {
+      document.addEventListener(end, () => setTimeout(resolve), {once: true});
+    }
+    setTimeout(resolve, PRESS_MS_MAX);
+  });
+});
 
 // Performs `work` after all earlier work, and draws the result.
 function perform(work) {
   waiting += 1;
   document.body.setAttribute("aria-busy", "true");
-  queue = queue.then(work).then(draw).catch((error) => {
+  queue = queue.then(work).then(() => released).then(draw).catch((error) => {
     pause();
     drawStatus("bad", "Error", error.message ?? String(error), error.details);
   }).finally(() => document.body.setAttribute("aria-busy", String(--waiting > 0)));
@@ -34,6 +47,9 @@ function command(isPossible, work) {
   pause();
   return perform(() => session?.[isPossible] && work());
 }
+
+// Performs an action on a member or a link. A run goes on, so the reader sees the consequences.
+const act = (work) => perform(() => session?.canAct && work());
 
 // Puts the chosen crash after the first word or words of a command, and resets the choice.
 function withCrash(words) {
@@ -50,14 +66,14 @@ const view = {
   notice: null,      // replaces the status line once
   nextPuzzle: null,
   onSelect: (id) => perform(() => { view.member = id; }),
-  onLine: (line) => command("canAct", () => session.act(line)),
+  onLine: (line) => act(() => session.act(line)),
   onGoTo: (count) => command("lines", () => session.goTo(count)),
   onHint: () => perform(() => { view.showsHint = !view.showsHint; }),
   onNext: () => choose(`puzzle=${view.nextPuzzle.name}`),
   onSolution: () => command("puzzle", () => session.goTo(0, view.solution = linesOf(session.puzzle.solution))),
   onAnswer: (index) => perform(() => { session.chosen[session.place] = index; }),
   onTakeOver: () => command("steps", () => takeOver(session.text())),
-  onMember: (member, key) => command("canAct", () => actOnMember(member.id, key)),
+  onMember: (member, key) => act(() => actOnMember(member.id, key)),
   onMessage: (message, verb) => command("canAct", () => actOnMessage(message.number, verb)),
 };
 
@@ -272,7 +288,7 @@ function onKey(event) {
   if (control) controls[control]();
   else if (/^[1-9]$/.test(key)) view.onSelect(Number(key));
   else if (/^[jk]$/.test(key)) perform(() => selectMessage(key === "j" ? 1 : -1));
-  else if (/^[tphc]$/.test(key)) command("canAct", () => actOnMember(view.member, key));
+  else if (/^[tphc]$/.test(key)) act(() => actOnMember(view.member, key));
   else if (/^[dxrl]$/.test(key)) command("canAct", () => actOnMessage(view.message, MESSAGE_ACTIONS[key]));
   else return;
   event.preventDefault();

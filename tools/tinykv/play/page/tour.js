@@ -80,7 +80,7 @@ function waysOn(view) {
   const [puzzle] = shelf.puzzles;
   return html("div", {class: "choices", id: "ways"},
     shelf.isInBook ? html("a", {href: "../stage2/log.html"}, "Read the next chapter: the log")
-                   : html("p", {}, prose("The book goes on in `docs/book/stage2/log.md`. Its site has the puzzles.")),
+                   : html("p", {}, prose("The chapters on Raft begin with `docs/book/stage2/log.md`. The site of the book has the puzzles.")),
     puzzle && html("a", {href: `?puzzle=${puzzle.name}`}, "Break a faulty Raft: the first puzzle"),
     button("take-over", "Control this group yourself", true, view.onTakeOver));
 }
