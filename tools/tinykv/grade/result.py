@@ -35,7 +35,7 @@ class TaskResult:
     note: str = ""  # An additional remark of the task.
     draws: bool = False  # Whether the replay command can draw the run with --trace.
     trace: str | None = None  # The page with the drawing.
-    progress: str = ""  # What passes already in a task that is not started.
+    progress: str = ""  # A task that is not started says here what passes already.
     prints: str | None = None  # With --prints: all that the code has printed.
 
 

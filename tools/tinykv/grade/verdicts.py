@@ -61,7 +61,7 @@ class Judgement:
     draws: bool = False  # Whether the run can be drawn.
     note: str = ""  # An additional remark of the task.
     key: str = ""  # See guard.py.
-    progress: str = ""  # What passes already in a task that is not started.
+    progress: str = ""  # A task that is not started says here what passes already.
 
 
 @dataclass(frozen=True)
