@@ -71,6 +71,13 @@ class HolesTest(unittest.TestCase):
         self.assertIn('    SwitchedHole("2A-log-it");\n    Print(text);\n  }\n', text)
         self.assertNotIn("SOLUTION", text)
 
+    def test_a_hole_of_replication_can_be_skipped_while_it_is_open(self) -> None:
+        text = GOOD.replace("1-twice", "2A-commit")
+        stub = '  if (!SkipsHole("2A-commit")) YourCodeHere("2A-commit");\n  return false;\n}'
+        self.assertIn(stub, holes.cut(text))
+        switch = 'SkipsHole("2A-commit")) return false;\n  SwitchedHole("2A-commit");\n'
+        self.assertIn(switch, holes.switched(text))
+
     def test_a_file_without_holes_stays(self) -> None:
         text = "void F() {}\n// The solution is simple.\n"
         self.assertEqual(holes.find(text), ([], []))

@@ -187,9 +187,9 @@ def switched(text: str) -> str:
     for hole in reversed(find(text)[0]):
         begin, end = hole.first_line - 1, hole.last_line
         solution = lines[begin + 1 : end - 1]
-        switch = f'SwitchedHole("{hole.id}");'
+        switch = [f'SwitchedHole("{hole.id}");']
         if hole.id in SKIPPABLE:
             is_skipped = f'IsOpenHole("{hole.id}") && SkipsHole("{hole.id}")'
-            switch = f"if ({is_skipped}) return {SKIPPABLE[hole.id]}; {switch}"
-        lines[begin:end] = [f"{hole.indent}{switch}\n", *solution]
+            switch.insert(0, f"if ({is_skipped}) return {SKIPPABLE[hole.id]};")
+        lines[begin:end] = [*(f"{hole.indent}{line}\n" for line in switch), *solution]
     return "".join(lines)
