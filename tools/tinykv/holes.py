@@ -38,6 +38,7 @@ SKIPPABLE = {
     "2A-append-response": "",
     "2A-heartbeat-response": "",
 }
+SKIP_INCLUDE = '#include "stage2-raftkv/raft/skipped_holes.h"'
 
 
 @dataclass(frozen=True)

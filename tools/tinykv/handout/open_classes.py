@@ -290,6 +290,9 @@ def with_switches(texts: Mapping[str, str], classes: Collection[OpenClass]) -> d
         for function, one in reversed(list(public_functions(name, texts, changed, owners))):
             short = function.name.rpartition("::")[2]
             if short not in (*one.kept, *one.returns_zero) and not short.startswith("~"):
-                text = f'{text[: function.body]} SwitchedHole("{one.id}");{text[function.body :]}'
-        switched[name] = text
+                switch = f'SwitchedHole("{one.id}");'
+                if one.id in holes.SKIPPABLE:  # The class has the name of a hole, and opens with it.
+                    switch = f'if (!SkipsHole("{one.id}")) {switch}\n'
+                text = f"{text[: function.body]} {switch}{text[function.body :]}"
+        switched[name] = f"{holes.SKIP_INCLUDE}\n{text}" if "SkipsHole(" in text else text
     return switched
