@@ -114,7 +114,7 @@ class NextStepTest(ScratchTest):
         self.assertEqual(step[1], "Begin with the hole 2A-log: a.cc:2")
 
     def test_one_task_and_the_whole_part_lead_to_the_same_step(self):
-        self.file("docs/book/stage2/votes.md", "## Hole 2A-append\n## Hole 2A-vote\n## Hole 2A-tick")
+        self.file("docs/book/stage2/votes.md", "## Holes 2A-append, 2A-vote, 2A-tick")
         opened = ["2A-append", "2A-vote", "2A-tick"]
         whole = {"2a-ready": "not started", "2a-log": "passed", "2a-vote": "not started"}
         self.assertEqual(self.step({"2a-log": "passed"}, opened), self.step(whole, opened))

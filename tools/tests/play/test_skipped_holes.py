@@ -75,7 +75,7 @@ class SkippedHolesTest(unittest.TestCase):
         for line in ("expect all commit 1", "deliver Append"):
             failure = self.frame(ELECTION + line)["failure"]
             self.assertEqual(failure["kind"], "not started")
-            self.assertRegex(failure["sentence"], "needs holes that are not filled yet: .*2A-propose")
+            self.assertRegex(failure["sentence"], "holes that are not filled yet: .*2A-propose")
         self.assertEqual(self.frame("group 3\nexpect 1 leader")["failure"]["kind"], "unmet")
 
     def test_a_check_and_a_recording_skip_nothing(self) -> None:

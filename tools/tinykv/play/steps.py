@@ -5,9 +5,10 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from ..build import relative
 from ..console import Failure
 from ..grade import points
-from ..grade.grader import Options, relative
+from ..grade.grader import Options
 from ..grade.verdicts import CRASHED, PASSED
 from .core import MARK, PRINTED_SHOWN, Core, Run, reason_of
 

@@ -1,4 +1,4 @@
-"""Draws rows of boxes, dots and arrows along one horizontal axis, as SVG for light and dark pages."""
+"""Draws rows of boxes, dots and arrows along one axis, as SVG for light and dark pages."""
 
 from __future__ import annotations
 
