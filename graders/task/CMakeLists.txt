@@ -14,6 +14,7 @@ tinykv_library(grader_task
     property.cc
     report_key.cc
     trace_request.cc
+    values.cc
   DEPENDS
     common_base rapidcheck CLI11::CLI11
     nlohmann_json::nlohmann_json)
@@ -21,5 +22,6 @@ tinykv_library(grader_task
 # grader_task_test runs grade-self, a grader whose tasks fail in every possible way.
 tinykv_program(grade-self SOURCES self_main.cc DEPENDS grader_task SPEED cold)
 tinykv_test(grader_task_test
-  SOURCES fields_test.cc grader_main_test.cc property_test.cc DEPENDS grader_task child_process LABELS task)
+  SOURCES fields_test.cc grader_main_test.cc property_test.cc values_test.cc
+  DEPENDS grader_task child_process LABELS task)
 add_dependencies(grader_task_test grade-self)

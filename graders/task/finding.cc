@@ -31,11 +31,42 @@ std::string& TheNote() {
   return note;
 }
 
+std::string& TheRemark() {
+  static std::string remark;
+  return remark;
+}
+
+std::map<std::string, uint64_t, std::less<>>& TheWork() {
+  static std::map<std::string, uint64_t, std::less<>> work;
+  return work;
+}
+
 }  // namespace
 
 void NoteForReport(std::string text) { TheNote() = std::move(text); }
 
 const std::string& NotedForReport() { return TheNote(); }
+
+void CountWork(std::string_view what, uint64_t count) {
+  auto counted = TheWork().find(what);
+  if (counted == TheWork().end()) counted = TheWork().emplace(what, 0).first;
+  counted->second += count;
+}
+
+const std::map<std::string, uint64_t, std::less<>>& CountedWork() { return TheWork(); }
+
+Result Remark(std::string sentence) {
+  if (RemarksAreFailures()) return Wrong(std::move(sentence));
+  if (TheRemark().empty()) TheRemark() = std::move(sentence);
+  return std::nullopt;
+}
+
+const std::string& FirstRemark() { return TheRemark(); }
+
+bool& RemarksAreFailures() {
+  static bool are_failures = false;
+  return are_failures;
+}
 
 const char* NameOf(Verdict verdict) {
   switch (verdict) {

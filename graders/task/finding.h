@@ -2,8 +2,12 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -40,6 +44,11 @@ struct Finding {
 void NoteForReport(std::string text);
 const std::string& NotedForReport();
 
+// Counts something that the task has seen the student's code do correctly, such as "acknowledged
+// writes". A task that finds no error passes only if its counts reach `least` in points.toml.
+void CountWork(std::string_view what, uint64_t count = 1);
+const std::map<std::string, uint64_t, std::less<>>& CountedWork();
+
 // Result is a finding, or nothing if the task found no error.
 using Result = std::optional<Finding>;
 
@@ -49,6 +58,13 @@ inline Finding Wrong(std::string sentence) {
 inline Finding Stuck(std::string sentence) {
   return {.verdict = Verdict::kStuck, .sentence = std::move(sentence)};
 }
+
+// Reports a broken promise that costs no points, because earlier versions of the contract did not
+// state it. The report shows the first such sentence, and the result is nothing, so the run
+// continues. But if RemarksAreFailures(), as with the flag --strict, the result is Wrong(sentence).
+Result Remark(std::string sentence);
+const std::string& FirstRemark();
+bool& RemarksAreFailures();
 
 // Returns Wrong(sentence). But if `status` says that the server reached a part that the student has
 // not written yet ("not started: …"), returns a finding that names this part.

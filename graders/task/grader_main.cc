@@ -125,7 +125,9 @@ int RunTask(const Task& task, const Flags& flags) {
   Json passed = {{"event", "finished"},
                  {"verdict", "passed"},
                  {"seeds", flags.seeds},
-                 {"note", NotedForReport()}};
+                 {"note", NotedForReport()},
+                 {"remark", FirstRemark()},
+                 {"work", CountedWork()}};
   const std::string key = ReportKeyFor(task.id, flags.seed_base, flags.seeds);
   if (!key.empty()) passed["key"] = key;
   Emit(flags.result_fd, passed);
@@ -163,6 +165,7 @@ int GraderMain(const std::vector<Task>& tasks, int argc, char** argv) {
   app.add_option(kKeyFlag, "the socket with the key for the report; this must be the last flag");
   app.add_flag_callback(
       "--no-shrink", [] { ShrinkRunsMax() = 0; }, "report the first failing program as it is");
+  app.add_flag("--strict", RemarksAreFailures(), "fail for broken promises that cost no points");
   app.add_option("--trace", flags.trace_file, "write a page that shows the last run to this file");
   app.add_option("--history", flags.history_file, "write the history of the last run to this file");
   try {

@@ -19,7 +19,8 @@
 //                                                    run, see trace_request.h)
 // A run that reaches an open hole is reported only if no other seed fails. The event then has
 // "progress", such as "140 of 2000 seeds pass".
-// With --key-fd, the event of a pass also has "key" (report_key.h).
+// The event of a pass has "work" and "remark" (finding.h). With --key-fd, it also has "key"
+// (report_key.h).
 // If a program ends without "finished", it has crashed, and its stack is on standard error
 // (crash_stack.h).
 #pragma once

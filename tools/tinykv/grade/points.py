@@ -40,6 +40,8 @@ class Task:
     limit_seconds: float
     seeds: int | None = None
     after: tuple[str, ...] = ()
+    # A pass needs at least these counts of work, such as ("acknowledged writes", 500).
+    least: tuple[tuple[str, int], ...] = ()
 
 
 @dataclass(frozen=True)
@@ -138,9 +140,16 @@ TASK_KEYS = {
     "after": (list,),
     "seeds": (int,),
     "limit_seconds": (int, float),
+    "least": (dict,),
 }
-OPTIONAL = {"seeds", "after"}
-KINDS = {str: "a text", int: "a whole number", float: "a number", list: "a list of texts"}
+OPTIONAL = {"seeds", "after", "least"}
+KINDS = {
+    str: "a text",
+    int: "a whole number",
+    float: "a number",
+    list: "a list of texts",
+    dict: "a table of positive whole numbers",
+}
 
 
 def load(workspace: Workspace) -> Manifest:
@@ -236,7 +245,11 @@ def task_of(table: dict) -> Task:
     for key in ("seeds", "limit_seconds"):
         if table.get(key, 1) <= 0:
             raise ValueError(f"{name}: '{key}' must be positive")
-    return Task(**{**table, "holes": tuple(table["holes"]), "after": tuple(table.get("after", ()))})
+    least = tuple(table.get("least", {}).items())
+    if not all(type(count) is int and count > 0 for _, count in least):
+        raise ValueError(f"{name}: 'least' must be {KINDS[dict]}")
+    lists = {"holes": tuple(table["holes"]), "after": tuple(table.get("after", ())), "least": least}
+    return Task(**{**table, **lists})
 
 
 def check_unique(manifest: Manifest) -> None:
