@@ -20,7 +20,8 @@ class Run:
 
     def __init__(self, words):
         self.shrinks = "--no-shrink" not in words
-        words = [word for word in words if word != "--no-shrink"]
+        self.is_strict = "--strict" in words
+        words = [word for word in words if word not in ("--no-shrink", "--strict")]
         flags = dict(zip(words[::2], words[1::2]))
         base = int(flags["--seed-base"])
         self.seeds = range(base, base + int(flags["--seeds"]))
@@ -163,6 +164,18 @@ def is_half_done(run):
     run.finish("not started", seeds=1, seed=1, sentence="a hole", progress="1 of 3 seeds pass")
 
 
+def counts(run):
+    run.begin_all()
+    run.finish("passed", seeds=len(run.seeds), work={"writes": 2 * len(run.seeds)})
+
+
+def remarks(run):
+    if run.is_strict:
+        fail_with("wrong")(run)
+    run.begin_all()
+    run.finish("passed", seeds=len(run.seeds), remark="size() is 3, and must be 2")
+
+
 def leaves_a_server(run):
     server = subprocess.Popen(["sleep", "600"])
     with open(os.path.join(os.environ["TMPDIR"], "left"), "w", encoding="utf-8"):
@@ -194,6 +207,8 @@ TASKS = {
     "chatters": chatters,
     "talks": talks,
     "half-done": is_half_done,
+    "counts": counts,
+    "remarks": remarks,
     "server": leaves_a_server,
 }
 

@@ -16,6 +16,7 @@ from tinykv.cluster.state import birth
 from tinykv.console import Failure, UsageError
 from tinykv.grade import export, points, task_process, verdicts
 from tinykv.grade.grader import Options, grade
+from tinykv.grade.report import show
 from tinykv.grade.result import Report, TaskResult
 
 from ..helpers import ScratchTest, python_program
@@ -94,6 +95,33 @@ class VerdictTest(GradeTest):
             self.assertEqual(task.failed_after, 0.001)
             self.assertTrue(task.program.endswith("2. get"))
             self.assertEqual(task.replay, f"./tinykv grade --only {name} --seed 2")
+
+    def test_a_pass_needs_the_least_work_of_its_task(self) -> None:
+        def graded(least: str, **options) -> TaskResult:
+            self.tasks("counts")
+            self.file(points.MANIFEST, f"{manifest(['counts'], seeds=10)}least = {{ {least} }}\n")
+            return self.grade(**options).tasks[0]
+
+        self.assertEqual(graded("writes = 20").points, 5)
+        self.assertEqual(graded("writes = 20", seeds=6).points, 5)
+        self.assertEqual(graded("writes = 30", seeds=6).points, 0)
+        self.assertEqual(graded("reads = 30", seed=4).points, 5)
+        task = graded("writes = 20, reads = 1")
+        self.assertEqual((task.verdict, task.points, task.seed), ("stuck", 0, None))
+        self.assertIn("it has counted 0 reads, and working code reaches at least 1", task.sentence)
+        self.assertEqual(task.replay, "./tinykv grade --only counts")
+        with self.assertRaisesRegex(Failure, "'least' must be a table of positive whole numbers"):
+            graded("writes = 0")
+
+    def test_a_remark_costs_points_only_with_strict(self) -> None:
+        self.tasks("remarks")
+        with contextlib.redirect_stdout(io.StringIO()) as text:
+            show(self.grade())
+        self.assertIn("this costs no points, but is a bug: size() is 3", text.getvalue())
+        self.assertIn("an example: ./tinykv grade --only remarks --strict", text.getvalue())
+        self.assertIn("5 of 5 points", text.getvalue())
+        task = self.result("remarks", strict=True)
+        self.assertEqual(task.replay, "./tinykv grade --only remarks --seed 2 --strict")
 
     def test_a_hole_is_not_started(self) -> None:
         self.tasks("not-started")

@@ -65,6 +65,7 @@ def add_flags(parser: Parser) -> None:
         action="store_true",
         help="with one --only TASK and --seed: show all that your code prints, even if it passes",
     )
+    flag("--strict", action="store_true", help="also fail for bugs that cost no points")
     flag(
         "--history",
         type=Path,
@@ -102,6 +103,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         trace=read.trace,
         history=read.history,
         prints=read.prints,
+        strict=read.strict,
     )
     if read.watch:
         watch(workspace, lambda: run(workspace, options, read.json, read.junit))

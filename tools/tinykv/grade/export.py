@@ -70,6 +70,7 @@ def json_of(task: TaskResult) -> dict[str, object]:
         "shrunk": task.shrunk,
         "events": list(task.events),
         "note": task.note,
+        "remark": task.remark,
         "progress": task.progress,
         "draws": task.draws,
         "trace": task.trace,

@@ -50,6 +50,7 @@ class Options:
     trace: bool = False  # Draw the last run of each task.
     history: Path | None = None  # Write what the clients of the last run have seen.
     prints: bool = False  # Keep all that the code prints.
+    strict: bool = False  # A remark makes its task fail.
     # Selects among the seeds of each task. A task without any is left out.
     select: Callable[[range], range] = lambda seeds: seeds
     guard: Guard | None = None  # Set this if the code may try to forge its results.
@@ -95,7 +96,7 @@ def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Repo
         compiler_output=grader.compiler_output,
     )
     passed = news_of(options, tasks, results)
-    if workspace.is_handout:
+    if workspace.is_handout and not options.strict:
         passed = progress.remember(workspace, passed)
     return advice.advised(workspace, manifest, report, passed, playable)
 
@@ -253,6 +254,7 @@ class Grader:
                     *(("--history", history.absolute()) if history else ()),
                     # The prints of hundreds of smaller runs would hide those of the seed.
                     *(("--no-shrink",) if self._options.prints else ()),
+                    *(("--strict",) if self._options.strict else ()),
                 ],
                 cwd=self._workspace.root,
                 limit_seconds=limit_seconds,
@@ -263,7 +265,7 @@ class Grader:
         except OSError as error:
             sentence = f"{program} cannot be started: {error.strerror or error}."
             return self._judged(result, Judgement(verdicts.NOT_RUN, sentence))
-        judgement = verdicts.judge(ended, seeds, limit_seconds)
+        judgement = verdicts.judge(ended, seeds, limit_seconds, task.least_in(seeds))
         if guard and key and judgement.verdict == verdicts.PASSED and judgement.key != key.secret:
             guard.flags.append(f"the pass of {task.id} was not reported by its grader")
             judgement = Judgement(verdicts.NOT_RUN, "It reports a pass without the grader's key.")
@@ -304,6 +306,7 @@ class Grader:
             replay=None if passed else self._replay(result.task, judgement.seed),
             draws=judgement.draws,
             note=judgement.note,
+            remark=judgement.remark,
             progress=judgement.progress,
         )
 
@@ -321,6 +324,8 @@ class Grader:
         words = ["./tinykv grade --only", task]
         if seed is not None:
             words += ["--seed", str(seed)]
+        if self._options.strict:
+            words.append("--strict")
         if self._options.preset != Options.preset:
             words += ["--preset", self._options.preset]
         return " ".join(words)

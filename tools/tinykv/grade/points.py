@@ -43,6 +43,11 @@ class Task:
     # A pass needs at least these counts of work, such as ("acknowledged writes", 500).
     least: tuple[tuple[str, int], ...] = ()
 
+    def least_in(self, seeds: range) -> list[tuple[str, int]]:
+        """Returns the least work for a run of these seeds. A few seeds may happen to see none."""
+        share = min(1, len(seeds) / (self.seeds or 1))
+        return [(what, int(count * share)) for what, count in self.least if share >= 0.5]
+
 
 @dataclass(frozen=True)
 class Manifest:

@@ -80,6 +80,10 @@ def table(report: Report, part: Part) -> list[str]:
         lines.append(f"  {task.task:<{width}}  {verdict}  {earned}  {title}")
         if task.note:
             lines.append(f"{'':<{begin}}{task.note}")
+        if task.remark:
+            remark = f"this costs no points, but is a bug: {task.remark}"
+            example = f"an example: ./tinykv grade --only {task.task} --strict"
+            lines += [*wrapped([remark], "    "), f"    {example}"]
     earned = sum(task.points for task in tasks)
     if possible := sum(task.max_points for task in tasks):
         lines.append(f"part {part.id}: {earned} of {possible} points")

@@ -32,7 +32,8 @@ class TaskResult:
     printed: str = ""  # The end of the task's output, or the report of a sanitizer.
     advice: Sequence[str] = ()  # Possible causes that the stack does not show.
     replay: str | None = None  # The command that repeats the failure.
-    note: str = ""  # An additional remark of the task.
+    note: str = ""  # Further information from the task.
+    remark: str = ""  # A broken promise that costs no points.
     draws: bool = False  # Whether the replay command can draw the run with --trace.
     trace: str | None = None  # The page with the drawing.
     progress: str = ""  # A task that is not started says here what passes already.

@@ -10,6 +10,7 @@ import json
 import math
 import re
 import signal
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from ..console import duration
@@ -59,7 +60,8 @@ class Judgement:
     failed_after: float | None = None  # The seconds until the first failure, if there was one.
     events: list[str] = field(default_factory=list)
     draws: bool = False  # Whether the run can be drawn.
-    note: str = ""  # An additional remark of the task.
+    note: str = ""  # Further information from the task.
+    remark: str = ""  # A broken promise that costs no points.
     key: str = ""  # See guard.py.
     progress: str = ""  # A task that is not started says here what passes already.
 
@@ -79,6 +81,8 @@ class Finished:
     note: str
     key: str
     progress: str
+    remark: str
+    work: dict[str, int]
 
 
 @dataclass
@@ -93,8 +97,10 @@ class Garbled(Exception):
     """The result pipe does not contain a valid report."""
 
 
-def judge(ended: Ended, seeds: range, limit_seconds: float) -> Judgement:
-    """Returns the verdict for a process that had to run a task with these seeds."""
+def judge(
+    ended: Ended, seeds: range, limit_seconds: float, least: Iterable[tuple[str, int]] = ()
+) -> Judgement:
+    """Returns the verdict for a process that had to run these seeds, and see the `least` work."""
     told = Told()
     try:
         read(ended.events, told)
@@ -104,6 +110,9 @@ def judge(ended: Ended, seeds: range, limit_seconds: float) -> Judgement:
         verdict = Judgement(CRASHED, sentence)
     else:
         verdict = verdict_of(ended, told, seeds, limit_seconds)
+    if verdict.verdict == PASSED and told.finished and (lack := missing(told.finished.work, least)):
+        # No single seed repeats this failure.
+        return Judgement(STUCK, lack, seeds=len(told.seeds), failed_after=ended.seconds)
     verdict.seeds = len(told.seeds)
     if verdict.verdict != PASSED and verdict.seed is None and told.seeds:
         verdict.seed = told.seeds[-1]
@@ -113,6 +122,17 @@ def judge(ended: Ended, seeds: range, limit_seconds: float) -> Judgement:
         verdict.program = stack.program_in(ended.stderr)
         verdict.shrunk = not verdict.program
     return verdict
+
+
+def missing(work: Mapping[str, int], least: Iterable[tuple[str, int]]) -> str:
+    """Explains what a task has seen too rarely for a pass, or returns ""."""
+    for what, needed in least:
+        if work.get(what, 0) < needed:
+            return (
+                f"the task has found no error, but has checked too little: it has counted "
+                f"{work.get(what, 0)} {what}, and working code reaches at least {needed}"
+            )
+    return ""
 
 
 def read(events: bytes, told: Told) -> None:
@@ -154,6 +174,8 @@ def finished(event: dict) -> Finished:
         event.get("note", ""),
         str(event.get("key", "")),
         event.get("progress", ""),
+        event.get("remark", ""),
+        event.get("work", {}),
     )
     good = (
         found.verdict in REPORTED
@@ -166,6 +188,9 @@ def finished(event: dict) -> Finished:
         and isinstance(found.draws, bool)
         and isinstance(found.note, str)
         and isinstance(found.progress, str)
+        and isinstance(found.remark, str)
+        and isinstance(found.work, dict)
+        and all(map(is_count, found.work.values()))
         and all(isinstance(line, str) for line in found.events)
         and (found.verdict == PASSED or found.seed is not None)
     )
@@ -202,7 +227,7 @@ def verdict_of(ended: Ended, told: Told, seeds: range, limit_seconds: float) -> 
         return Judgement(TOO_SLOW, slowness(bool(found), told, seeds, limit_seconds))
     if found and ended.status == 0:
         if found.seeds == len(seeds) and told.seeds == list(seeds):
-            return Judgement(PASSED, note=found.note, key=found.key)
+            return Judgement(PASSED, note=found.note, remark=found.remark, key=found.key)
         return Judgement(NOT_RUN, f"It had to run {count(seeds)}, but reports others.")
     if found and ended.status > 0 and not MARKS.search(ended.stderr):
         return Judgement(NOT_RUN, f"It reports a pass, but ended with status {ended.status}.")
