@@ -1,19 +1,22 @@
 // These functions switch generated mutants on at run time, so that one build contains all of them.
 //
-// `./tinykv mutants --generate` puts their calls into the holes of a copy of the tree. The variable
+// `./tinykv mutants --generate` puts their calls into the exercises of a copy of the tree. The variable
 // TINYKV_MUTANT has the number of the mutant that is on. If TINYKV_MUTANT_MAP names a file, the
 // program sets byte n of it whenever mutant n would have changed something.
 #pragma once
 #pragma GCC system_header  // The templates compare signed with unsigned literals.
-// These hold for the rest of the file with the holes, where mutants make such mistakes on purpose.
+// These hold for the rest of the file, where mutants make such mistakes on purpose.
 #pragma GCC diagnostic ignored "-Wimplicit-fallthrough"
 #pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#pragma GCC diagnostic ignored "-Wnarrowing"
+#pragma GCC diagnostic ignored "-Wsign-compare"
 
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include <atomic>
+#include <cstdint>
 #include <cstdlib>
 #include <type_traits>
 #include <utility>
@@ -61,15 +64,38 @@ bool Branch(int n, const T& condition) {
 // Mutant n skips a loop, and mutant n + 1 ends it after one turn.
 inline bool Stops(int n, long turn) { return turn < 2 && IsOn(n + turn); }
 
-// The mutants of these two change the result for equal values.
+// Mutant n of these two changes the result for equal values. Mutant `as_signed`, unless it is -1,
+// compares the values as signed numbers.
 template <typename A, typename B>
-bool Less(int n, bool or_equal, const A& a, const B& b) {
+bool Less(int n, int as_signed, bool or_equal, const A& a, const B& b) {
+  if constexpr (std::is_integral_v<A> && std::is_integral_v<B>) {
+    const bool differs = (static_cast<int64_t>(a) < static_cast<int64_t>(b)) != (a < b);
+    if (as_signed >= 0 && IsOn(as_signed, differs)) return !(a < b);
+  }
   return a < b || (!(b < a) && or_equal != IsOn(n));
 }
 
 template <typename A, typename B>
-bool Greater(int n, bool or_equal, const A& a, const B& b) {
-  return Less(n, or_equal, b, a);
+bool Greater(int n, int as_signed, bool or_equal, const A& a, const B& b) {
+  return Less(n, as_signed, or_equal, b, a);
+}
+
+// The mutant reads a byte as a char with a sign.
+template <typename T>
+int SignedByte(int n, T value) {
+  const auto byte = static_cast<uint8_t>(value);
+  return IsOn(n, byte > 127) ? byte - 256 : byte;
+}
+
+// The mutant keeps only the lowest `bits` of a value, as a narrower type would.
+inline uint64_t Narrow(int n, int bits, uint64_t value) {
+  const uint64_t low = value & ((uint64_t{1} << bits) - 1);
+  return IsOn(n, low != value) ? low : value;
+}
+
+template <typename T>
+T PlusOne(int n, T constant) {
+  return IsOn(n) ? constant + 1 : constant;
 }
 
 // The mutants of these two leave out the right operand.
@@ -80,7 +106,11 @@ auto Plus(int n, const A& a, const B& b) -> decltype(a + b) {
 
 template <typename A, typename B>
 auto Minus(int n, const A& a, const B& b) -> decltype(a - b) {
-  return IsOn(n, a - b != a) ? a : a - b;
+  if constexpr (std::is_convertible_v<A, decltype(a - b)>) {
+    return IsOn(n, a - b != a) ? a : a - b;
+  } else {
+    return IsOn(n, a != b) ? 0 : a - b;  // The distance of two iterators becomes 0.
+  }
 }
 
 // Mutant n returns the first argument, and mutant n + 1 the second.
@@ -106,6 +136,11 @@ template <typename T>
   requires std::is_class_v<T> && (!std::is_const_v<T>)
 T Blank(int n, T&& value) {
   return IsOn(n) ? T{} : std::move(value);
+}
+
+template <typename Result, typename... Arguments>
+auto* Blank(int n, Result (&function)(Arguments...)) {
+  return IsOn(n) ? nullptr : &function;
 }
 
 template <typename Status>

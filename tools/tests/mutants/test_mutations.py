@@ -7,8 +7,10 @@ import subprocess
 import unittest
 
 from tinykv.console import Failure, UsageError
+from tinykv.handout.open_classes import OpenClass
 from tinykv.handout.tree import read_reference
 from tinykv.mutants import score
+from tinykv.mutants.exercises import bodies_in
 from tinykv.mutants.generated import SWITCH, Fate, Generated, generate, select
 from tinykv.mutants.mutations import Mutation, mutate
 from tinykv.mutants.trial_tree import Found
@@ -53,24 +55,83 @@ int main() { std::puts(Describe({3, 7, -1, 9, 0}).c_str()); }
 """
 
 
+CLASS = """\
+#include <cstdio>
+
+constexpr int kStep = 2;
+
+struct Clock {
+  static bool IsLate(uint64_t now);
+  static int Kept();
+};
+
+bool Clock::IsLate(uint64_t now) {
+  return now > kStep;
+}
+
+int Clock::Kept() { return 1; }
+
+int Cut(const char* text) {
+  const size_t size = static_cast<uint8_t>(*text) << 9;
+  return size;
+}
+
+int main() { std::printf("%d %d %d", Clock::IsLate(3), Clock::IsLate(1UL << 63), Cut("\\x81")); }
+"""
+
+
+def mutated(source, first_number=0, classes=()):
+    bodies = bodies_in("a.cc", {"a.cc": source}, classes)
+    return mutate(source, bodies, first_number, constants={"kStep"})
+
+
 class MutationsTest(ScratchTest):
-    def test_each_switch_makes_the_change_that_its_name_says(self):
-        text, mutations = mutate(SOURCE, first_number=40)
-        self.assertEqual(text.count("\n"), SOURCE.count("\n"))
-        self.assertIn("int Given(int x) { return x > 0 ? x + 1 : x; }", text)
+    def compiled(self, text):
+        """Returns a function that runs the program with some environment variables."""
         source = self.file("a.cc", f'#include "{SWITCH}"\n{text}')
         program = self.root / "a"
         subprocess.run(["c++", "-std=c++20", "-I", here().root, source, "-o", program], check=True)
+        return lambda **variables: subprocess.check_output(
+            program, env=os.environ | variables, text=True
+        ).strip()
 
-        def output(**variables):
-            return subprocess.check_output(program, env=os.environ | variables, text=True).strip()
+    def test_a_class_gets_mutants_of_constants_widths_and_signs(self):
+        clock = OpenClass("E1-clock", "Clock", ("a.cc",), kept=("Kept", "main"))
+        text, mutations = mutated(CLASS, classes=[clock])
+        output = self.compiled(text)
+        self.assertEqual(output(), "1 1 66048")
+        self.assertEqual({one.hole for one in mutations}, {"E1-clock"})
+        self.assertEqual(
+            {one.name: output(TINYKV_MUTANT=str(one.number)) for one in mutations},
+            {
+                "IsLate: 32 bits: uint64_t now": "1 0 66048",
+                "IsLate: true: now > kStep": "1 1 66048",
+                "IsLate: false: now > kStep": "0 0 66048",
+                "IsLate: boundary: now > kStep": "1 1 66048",
+                "IsLate: signed: now > kStep": "1 0 66048",
+                "IsLate: kStep plus one: return now > kStep;": "0 1 66048",
+                "Cut: 16 bits: size_t size": "1 1 512",
+                "Cut: signed: static_cast<uint8_t>(*text)": "1 1 -65024",
+            },
+        )
 
+    def test_each_switch_makes_the_change_that_its_name_says(self):
+        text, mutations = mutated(SOURCE, first_number=40)
+        self.assertEqual(text.count("\n"), SOURCE.count("\n"))
+        self.assertIn("int Given(int x) { return x > 0 ? x + 1 : x; }", text)
+        output = self.compiled(text)
         reached = self.file("map", "\0" * 100)
         self.assertEqual(output(TINYKV_MUTANT_MAP=str(reached)), "10;")
         results = {one.name: output(TINYKV_MUTANT=str(one.number)) for one in mutations}
         self.assertEqual(
             results,
             {
+                "0 plus one: int sum = 0;": "-6;",
+                "0 plus one: if (number < 0 || number == 7) continue;": "10;",
+                "7 plus one: if (number < 0 || number == 7) continue;": "-10;",
+                "5 plus one: sum += std::min(number, 5);": "-6;",
+                "1 plus one: const auto name = [&](const Pair& pair) { return pair.is_set": "9;",
+                "100 plus one: const auto name = [&](const Pair& pair) { return pair.is_s": "10;",
                 "no turn: for (const int number : numbers)": "3;",
                 "one turn: for (const int number : numbers)": "0;",
                 "true: number < 0 || number == 7": "3;",
@@ -97,12 +158,17 @@ class MutationsTest(ScratchTest):
         unreached = [one.name for one in mutations if not reached.read_bytes()[one.number]]
         self.assertEqual(
             unreached,
-            ["true: pair.is_set", "drop: sum = -sum;", "true: const int* first = numbers.data()"],
+            [
+                "true: pair.is_set",
+                "100 plus one: const auto name = [&](const Pair& pair) { return pair.is_s",
+                "drop: sum = -sum;",
+                "true: const int* first = numbers.data()",
+            ],
         )
 
     def test_equal_code_gets_different_names(self):
         body = "void F() {\n  // >>> SOLUTION 1-f: a\n  G();\n  G();\n  // <<< SOLUTION\n}\n"
-        found = [(one.line, one.name) for one in mutate(body, 0)[1]]
+        found = [(one.line, one.name) for one in mutated(body)[1]]
         self.assertEqual(found, [(3, "drop: G();"), (4, "drop: G(); #2")])
 
 

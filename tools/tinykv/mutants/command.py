@@ -51,10 +51,11 @@ the commit REV, and a sample of about four others. With an unknown REV, only the
 and "variants": [{"id", "verdict", "task", "sentence", "style", "ran"}] for the correct solutions.
 Their verdict is accepted, refused (by that task) or does_not_apply.
 
---generate needs no patches. It mutates every statement and condition in the holes; an ID is then
-a stage, a part or a hole. Exits 0 if the tasks kill 99 % of the mutants that are not listed in
+--generate needs no patches. It mutates every statement, condition and constant in the holes and in
+the classes of the open level and of the engine track; an ID is then a stage, a part, a hole or a
+class. Exits 0 if the tasks kill 99 % of the mutants that are not listed in
 graders/mutants/equivalent.toml. --json FILE then gets {"generated": [{"file", "line", "hole",
-"name", "number", "equivalent", "reached", "task", "how", "seed"}]}."""
+"name", "number", "equivalent", "reached", "task", "how", "seed"}]}; "hole" may be a class."""
 
 
 @dataclass(frozen=True)
@@ -100,7 +101,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     flag("--json", type=Path, metavar="FILE", help="write the results as JSON, see below")
     flag("--list", action="store_true", help="only list the mutants")
     flag("--rebase", metavar="REV", help="renew the patches; REV is a commit to which they apply")
-    flag("--generate", action="store_true", help="generate mutants of the holes, see below")
+    flag("--generate", action="store_true", help="generate mutants of the exercises, see below")
     flag("--own-part", action="store_true", help="with --generate: run no tasks of other parts")
     flag(
         "--equivalent",

@@ -1,7 +1,8 @@
-"""./tinykv mutants --generate: builds all mutants of the holes at once, and grades each of them."""
+"""./tinykv mutants --generate: builds the mutants of all exercises at once, and grades each."""
 
 from __future__ import annotations
 
+import re
 import threading
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import as_completed
@@ -12,14 +13,17 @@ from .. import copies, holes
 from ..console import Failure, Step, UsageError, did_you_mean
 from ..grade import grader, task_process, verdicts
 from ..grade.points import Manifest, Task
-from ..handout.tree import HOLE_INCLUDE, File, Tree, holes_of
+from ..handout.tree import File, Tree, texts_of
 from ..process import thread_pool
 from ..workspace import Workspace, shown
+from .exercises import bodies_of
 from .mutations import Mutation, mutate
 from .trial_tree import PRESET, Broken, Found, TrialTree
 
 SWITCH = "graders/mutants/switch.h"
 SWITCH_IN_TREE = "common/base/mutant_switch.h"
+LAST_INCLUDE = re.compile(r"^#include .*\n(?!(?:.*\n)*#include )", re.MULTILINE)
+INTEGER_CONSTANT = re.compile(r"\bconstexpr (?:u?int(?:\d+_t)?|size_t) (k\w+)")
 
 # Each file has its own range of numbers, so that a change of one hole recompiles one file.
 MUTANTS_PER_FILE = 512
@@ -40,7 +44,7 @@ class Generated:
 
     @property
     def part(self) -> str:
-        """The part of its hole."""
+        """The part of its exercise."""
         return holes.part_of(self.mutation.hole)
 
 
@@ -66,11 +70,14 @@ def generate(reference: Mapping[str, File]) -> tuple[Tree, list[Generated]]:
     """Returns a tree with all mutants, and the list of them."""
     tree = {**reference, SWITCH_IN_TREE: reference[SWITCH]}
     mutants = []
-    for position, name in enumerate(holes_of(reference)):
-        text, mutations = mutate(reference[name].content.decode(), position * MUTANTS_PER_FILE)
+    texts = texts_of(reference)
+    given = (text for name, text in texts.items() if not name.startswith(("graders/", "tools/")))
+    constants = {name for text in given for name in INTEGER_CONSTANT.findall(text)}
+    for position, (name, bodies) in enumerate(bodies_of(reference).items()):
+        text, mutations = mutate(texts[name], bodies, position * MUTANTS_PER_FILE, constants)
         if len(mutations) > MUTANTS_PER_FILE:
             raise Failure(f"{name} has more than {MUTANTS_PER_FILE} mutants; divide it")
-        text = text.replace(HOLE_INCLUDE, f'#include "{SWITCH_IN_TREE}"\n{HOLE_INCLUDE}', 1)
+        text = LAST_INCLUDE.sub(f'\\g<0>#include "{SWITCH_IN_TREE}"\n', text)
         tree[name] = File(text.encode(), reference[name].mode)
         mutants += [Generated(name, mutation) for mutation in mutations]
     return tree, mutants
@@ -100,7 +107,7 @@ class GeneratedTrials:
         self._tree = TrialTree(workspace, folder / "generated", tree, folder / "logs", self._stop)
         self._programs = {part.id: part.program for part in manifest.parts}
         self._options = grader.Options(seeds=seeds)
-        self._map_size = len(holes_of(tree)) * MUTANTS_PER_FILE
+        self._map_size = len(bodies_of(tree)) * MUTANTS_PER_FILE
         self._baselines: list[Baseline] = []
 
     def prepare(self, tasks: Sequence[Task], jobs: int) -> None:
@@ -153,12 +160,13 @@ class GeneratedTrials:
         seeds = self._options.seeds_of(task)
         words = ["prlimit", f"--data={MEMORY_BYTES_MAX}", "--core=0", "env", variable]
         words += [f"build/{PRESET}/bin/{self._programs[task.part]}", "--task", task.id]
-        words += ["--seed-base", str(seeds[0]), "--seeds", str(len(seeds)), "--no-shrink"]
+        words += ["--seed-base", str(seeds[0]), "--seeds", str(len(seeds))]
+        words += ["--no-shrink", "--strict"]
         ended = task_process.run(
             copies.command(self._workspace, self._tree.root, words),
             cwd=self._tree.root,
             limit_seconds=limit_seconds,
             stop=self._stop,
         )
-        judged = verdicts.judge(ended, seeds, limit_seconds)
+        judged = verdicts.judge(ended, seeds, limit_seconds, task.least_in(seeds))
         return Found(task.id, judged.verdict, judged.sentence, judged.seed, ended.seconds)

@@ -1,4 +1,4 @@
-"""Rewrites the holes of a C++ file so that they contain all their mutants, each behind a switch.
+"""Rewrites the exercises of a C++ file so that they contain all their mutants, each behind a switch.
 
 The switches are the functions of graders/mutants/switch.h. Like cpp_text.py, this reads code that
 clang-format has formatted: a binary operator has white space on both sides, and the brackets of a
@@ -9,10 +9,11 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass
 
-from .. import cpp_text, holes
+from .. import cpp_text
+from .exercises import Body
 
 CALL = "::tinykv::mutant::"
 NAME_LENGTH_MAX = 72
@@ -23,13 +24,21 @@ LABEL = re.compile(r"(?:case\b.*?[^:]|default):(?!:)")
 JUMP = re.compile(r"(?:co_return|return|break|continue)\b")
 CHECK = re.compile(r"TKV_(?:CO_)?RETURN_IF_ERROR\(")
 ASSIGN_MACRO = re.compile(r"TKV_(?:CO_)?ASSIGN_OR_RETURN\(\s*")
-CONSTANT = re.compile(r"(?:using|static|constexpr)\b")
+# These statements stay as they are: types, constants, arrays, assertions, and reserved memory.
+UNCHANGED = re.compile(r"(?:using|struct|static|constexpr|TKV_CHECK|[\w.]+\.reserve)\b|char \w+\[")
 DECLARATION = re.compile(
     r"(?!co_await\b)(?:const\s+)?[\w:]+(?:<[^=;]*>)?[*&]*\s+(?P<name>\w+|\[.*?\])\s*(?:[=;({,]|$)"
 )
 LAMBDA = re.compile(r"\[[^\[\]]*\]\s*(?:\([^{}]*\))?[^{}()]*\{")
 FIELD = re.compile(r"\.\w+\s=\s+")
-EXTREME = re.compile(r"std::(min|max)\(")
+EXTREME = re.compile(r"std::(min|max)\((?!\{)")
+NUMBER = re.compile(r"\d[\d']*[uU]?|0x[\da-f]+")
+BYTE_CAST = r"static_cast<(?:uint8_t|unsigned char)>\("
+# The group `size` is set for a number of bytes. The other numbers count up without a bound.
+UNSIGNED = re.compile(
+    r"\b(?:(?:size_t|uint32_t|uint64_t) (?P<size>\w*(?:size|bytes|length|offset)\w*)"
+    r"|(?:uint64_t|Index|Term|PeerId|RegionId|StoreId|Timestamp|SequenceNumber) (?P<count>\w+))\b"
+)
 
 # The operators of expressions, from the lowest precedence to the highest.
 ASSIGNMENT = r"\s[-+]?=\s"
@@ -41,7 +50,7 @@ SUM = r"\s([-+])\s"
 
 @dataclass(frozen=True)
 class Mutation:
-    """One mutant. Its `name` says what changes, and is unique within its hole."""
+    """One mutant. Its `name` says what changes, and is unique within its exercise, `hole`."""
 
     number: int
     hole: str
@@ -50,12 +59,16 @@ class Mutation:
     is_branch: bool  # Whether it matters exactly when the code takes a certain branch.
 
 
-def mutate(text: str, first_number: int) -> tuple[str, list[Mutation]]:
-    """Returns the text with switches in its holes, and their mutants. Lines keep their numbers."""
-    rewriter = Rewriter(text, first_number)
-    starts = [0, *(match.end() for match in re.finditer("\n", text))]
-    for hole in holes.find(text)[0]:
-        rewriter.hole(hole.id, starts[hole.first_line], starts[hole.last_line - 1])
+def mutate(
+    text: str, bodies: Iterable[Body], first_number: int, constants: Collection[str] = ()
+) -> tuple[str, list[Mutation]]:
+    """Returns the text with switches in these bodies, and their mutants. Lines keep their numbers.
+
+    `constants` has the names of all constant integers.
+    """
+    rewriter = Rewriter(text, first_number, constants)
+    for body in bodies:
+        rewriter.body(body)
     return rewriter.result(), rewriter.mutations
 
 
@@ -108,8 +121,9 @@ class Code:
 class Rewriter:
     """Walks through statements and expressions, and collects their mutants and edits."""
 
-    def __init__(self, text: str, first_number: int) -> None:
+    def __init__(self, text: str, first_number: int, constants: Collection[str]) -> None:
         self.mutations: list[Mutation] = []
+        self._constants = constants
         self._original = text
         self._code = Code(text)
         self._text = self._code.text
@@ -118,11 +132,24 @@ class Rewriter:
         # and closed after it.
         self._edits: list[tuple[int, int, str]] = []
         self._hole = ""
-        self._names: Counter[str] = Counter()
+        self._prefix = ""  # In a class, the name of a mutant begins with that of its function.
+        self._counters: set[str] = set()  # The function's variables with 64 bits and no sign.
+        self._names: Counter[tuple[str, str]] = Counter()
 
-    def hole(self, id_: str, begin: int, end: int) -> None:
-        """Mutates the body of a function."""
-        self._hole, self._names = id_, Counter()
+    def body(self, body: Body) -> None:
+        """Mutates the body of a function, and its parameters."""
+        function = body.function
+        begin, end = function.body, self._code.closing[function.body - 1]
+        head = sum(map(len, self._text.splitlines(keepends=True)[: function.first_line - 1]))
+        if re.search(r"\bconstexpr\b", self._text[head:begin]):
+            return
+        self._hole = body.exercise
+        self._prefix = "" if body.is_hole else f"{function.name.rpartition('::')[2]}: "
+        self._counters = {one["count"] for one in UNSIGNED.finditer(self._text, head, end)}
+        for one in UNSIGNED.finditer(self._text, head, begin):
+            if self._text[one.end()] in ",)" and not self._text.endswith("const ", 0, one.start()):
+                name = one["size"] or one["count"]
+                self._insert(begin, f" {name} = {self._narrow(one)}{name});")
         self._block(begin, end, is_last=True)
 
     def result(self) -> str:
@@ -139,14 +166,19 @@ class Rewriter:
         first = self._first_number + len(self.mutations)
         code = " ".join(re.sub(r"/\*.*?\*/|//.*", "", self._original[begin:end]).split())
         for offset, change in enumerate(changes):
-            name = f"{change}: {code}"[:NAME_LENGTH_MAX].rstrip()
-            self._names[name] += 1
-            name += f" #{self._names[name]}" if self._names[name] > 1 else ""
+            name = self._prefix + f"{change}: {code}"[:NAME_LENGTH_MAX].rstrip()
+            self._names[self._hole, name] += 1
+            name += f" #{same}" if (same := self._names[self._hole, name]) > 1 else ""
             line = cpp_text.line_of(self._text, begin)
             self.mutations.append(
                 Mutation(first + offset, self._hole, line, name, offset < branches)
             )
         return first
+
+    def _narrow(self, variable: re.Match[str]) -> str:
+        """Adds a mutant that gives a variable fewer bits. Returns the beginning of its call."""
+        bits = 16 if variable["size"] else 32
+        return f"{CALL}Narrow({self._add(*variable.span(), f'{bits} bits')}, {bits}, "
 
     def _insert(self, at: int, text: str) -> None:
         self._edits.append((at, at, text))
@@ -188,7 +220,11 @@ class Rewriter:
                 self._statement(head[1] + 1, end, is_last)
             else:
                 self._loop(begin, head, end)
-        elif not LABEL.match(self._text, begin) and not CONSTANT.match(self._text, begin):
+        elif self._text.startswith("do {", begin):
+            stop = self._code.closing[begin + len("do ")]
+            self._block(begin + len("do {"), stop, is_last=False)
+            self._condition(self._text.index("(", stop) + 1, end - len(");"), branches=2)
+        elif not LABEL.match(self._text, begin) and not UNCHANGED.match(self._text, begin):
             self._simple(begin, end, is_last, may_drop)
 
     def _simple(self, begin: int, end: int, is_last: bool, may_drop: bool) -> None:
@@ -204,10 +240,19 @@ class Rewriter:
             self._insert(inner[0], f"{CALL}Ignore({self._add(*inner, 'ignore error')}, ")
             self._expression(*inner)
             self._insert(inner[1], ")")
+        elif declares and (variable := self._initialized(begin, declares.end("name"))):
+            self._insert(variable.end() + len(" ="), f" {self._narrow(variable)}")
+            self._expression(variable.end() + len(" ="), end - 1)
+            self._insert(end - 1, ")")
         else:
             self._expression(jump.end() if jump else begin, end - 1)
         if drops:
             self._insert(end, " } }")
+
+    def _initialized(self, begin: int, end: int) -> re.Match[str] | None:
+        """Returns the unsigned variable that a range declares, if it gets a value that varies."""
+        is_computed = re.compile(r" =\s+[^\s\d]").match(self._text, end)
+        return UNSIGNED.search(self._text, begin, end) if is_computed else None
 
     def _if(self, head: tuple[int, int], end: int, is_last: bool) -> None:
         *before, condition = self._code.split(";", *head)
@@ -282,8 +327,11 @@ class Rewriter:
                 if pattern == ORDER:
                     function = "Less" if operator[1] == "<" else "Greater"
                     number = self._add(begin, end, "boundary")
+                    sides = (self._text[begin : operator.start()], self._text[operator.end() : end])
+                    is_unsigned = self._counters & {side.strip() for side in sides}
+                    signed = self._add(begin, end, "signed") if is_unsigned else -1
                     or_equal = "true" if operator[2] else "false"
-                    self._insert(begin, f"{CALL}{function}({number}, {or_equal}, ")
+                    self._insert(begin, f"{CALL}{function}({number}, {signed}, {or_equal}, ")
                 elif pattern == SUM:
                     function = "Plus" if operator[1] == "+" else "Minus"
                     self._insert(begin, f"{CALL}{function}({self._add(begin, end, 'left only')}, ")
@@ -300,11 +348,20 @@ class Rewriter:
         if self._text[begin:end] in ("true", "false"):
             self._insert(begin, f"({CALL}IsOn({self._add(begin, end, 'flip')}) != ")
             self._insert(end, ")")
+        elif NUMBER.fullmatch(self._text, begin, end) or self._text[begin:end] in self._constants:
+            line = (self._text.rfind("\n", 0, begin) + 1, self._text.index("\n", end))
+            number = self._add(*line, f"{self._text[begin:end]} plus one")
+            self._insert(begin, f"{CALL}PlusOne({number}, ")
+            self._insert(end, ")")
         elif body := LAMBDA.match(self._text, begin, end):
             self._block(body.end(), self._code.closing[body.end() - 1], is_last=True)
         elif self._text[begin : begin + 1] == "(" and self._code.closing[begin] == end - 1:
             self._expression(begin + 1, end - 1, is_forced)
         else:
+            for cast in self._code.find(BYTE_CAST, begin, end):
+                stop = self._code.closing[cast.end() - 1] + 1
+                number = self._add(cast.start(), stop, "signed")
+                self._edits.append((*cast.span(), f"{CALL}SignedByte({number}, "))
             if extreme := EXTREME.match(self._text, begin, end):
                 number = self._add(begin, end, "first", "second")
                 self._edits.append((begin, extreme.end(), f"{CALL}{extreme[1].title()}({number}, "))

@@ -115,10 +115,16 @@ class TrialTree:
         write_tree(self._reference, self.root)
 
     def run(
-        self, name: str, tasks: Sequence[str], tests: Sequence[str], seeds: int | None
+        self,
+        name: str,
+        tasks: Sequence[str],
+        tests: Sequence[str],
+        seeds: int | None,
+        strict: bool = True,
     ) -> list[Found]:
         """Builds and runs tasks and test programs. `name` is the name of the log."""
         flags = [] if seeds is None else ["--seeds", str(seeds)]
+        flags += ["--strict"] if strict else []
         found = self._grade(name, tasks, flags) if tasks else []
         if tests:
             self.build(name, tests)
@@ -126,7 +132,8 @@ class TrialTree:
 
     def fails_again(self, name: str, failure: Found) -> bool:
         """Runs only the seed of a failure, as its report tells a student to do."""
-        return self._grade(name, [failure.task], ["--seed", str(failure.seed)])[0].is_kill
+        flags = ["--seed", str(failure.seed), "--strict"]
+        return self._grade(name, [failure.task], flags)[0].is_kill
 
     def build(self, name: str, targets: Sequence[str]) -> None:
         """Builds these targets. Errors: Broken."""

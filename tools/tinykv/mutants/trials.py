@@ -117,7 +117,7 @@ class Trials:
 
     def _grade(self, tree: TrialTree, mutant: Mutant) -> Outcome:
         """Runs the tasks and tests that the patch names, and further ones if all of them pass."""
-        found = tree.run(mutant.id, mutant.tasks, mutant.tests, self._seeds)
+        found = tree.run(mutant.id, mutant.tasks, mutant.tests, self._seeds, not mutant.is_right)
         if mutant.is_right:
             return outcome_of_right(mutant, found)
         for run_more in (self._run_other_tasks, self._run_unit_tests):
