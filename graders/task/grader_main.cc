@@ -122,12 +122,8 @@ int RunTask(const Task& task, const Flags& flags) {
                            {"progress", ProgressOf(runs)}});
     return 1;
   }
-  Json passed = {{"event", "finished"},
-                 {"verdict", "passed"},
-                 {"seeds", flags.seeds},
-                 {"note", NotedForReport()},
-                 {"remark", FirstRemark()},
-                 {"work", CountedWork()}};
+  Json passed = {{"event", "finished"},      {"verdict", "passed"},     {"seeds", flags.seeds},
+                 {"note", NotedForReport()}, {"remark", FirstRemark()}, {"work", CountedWork()}};
   const std::string key = ReportKeyFor(task.id, flags.seed_base, flags.seeds);
   if (!key.empty()) passed["key"] = key;
   Emit(flags.result_fd, passed);
