@@ -18,22 +18,17 @@ tinykv_library(sim_store SOURCES sim_store.cc DEPENDS rapidcheck sim stage1_stor
 
 tinykv_library(stage1_grading
   SOURCES
+    checked_iterator.cc
     raw_clients_task.cc
-    raw_delete_task.cc
-    raw_get_task.cc
     raw_program.cc
-    raw_put_task.cc
-    raw_scan_task.cc
+    raw_tasks.cc
     server_api_task.cc
     server_budget_task.cc
     server_kill_task.cc
     storage_crash_task.cc
-    storage_get_task.cc
-    storage_iterate_task.cc
     storage_linearizable_task.cc
-    storage_snapshot_task.cc
+    storage_read_tasks.cc
     storage_write_task.cc
-    with_reader.cc
   DEPENDS grader_task history_check jepsen_writer model_storage running_server sim_store
           stage1_storage stage1_raw)
 

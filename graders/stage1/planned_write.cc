@@ -5,6 +5,7 @@
 #include "common/base/strings.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
+#include "graders/task/values.h"
 
 namespace tinykv::grading {
 namespace {
@@ -14,21 +15,23 @@ namespace gen = rc::gen;
 // Messages show only this many bytes of a value, which is enough to recognize the value.
 constexpr size_t kShownBytes = 12;
 
-// With this padding, a value is larger than a memtable of a SimStore with small_tables, and larger
-// than kRawLimits.scan_bytes_max.
-constexpr int kLongPadding = 700;
-
-// With this padding, the size of a value does not fit into 16 bits.
-constexpr int kHugePadding = 70'000;
-
-std::string ValueOf(const NamedWrite& write, size_t index) {
-  const PlannedModify& modify = write.plan.modifies[index];
-  if (modify.padding == kEmptyValue) return "";
-  return Concat(write.name, '.', index, std::string(*modify.padding, '_'));
+void AddModifies(const NamedWrite& write, size_t begin, size_t end, WriteSet& writes) {
+  for (size_t i = begin; i < end; ++i) {
+    const PlannedModify& modify = write.plan.modifies[i];
+    std::string key = write.key_prefix + write.keys.at(modify.key);
+    if (!modify.bytes.has_value()) {
+      writes.Delete(modify.column_family, std::move(key));
+    } else if (modify.bytes == kEmptyValue) {
+      writes.Put(modify.column_family, std::move(key), "");
+    } else {
+      writes.Put(modify.column_family, std::move(key),
+                 PaddedValue(Concat(write.name, '.', i), *modify.bytes));
+    }
+  }
 }
 
-std::string PrefixedKey(const NamedWrite& write, const PlannedModify& modify) {
-  return Concat(write.key_prefix, KeyOf(modify.key));
+ColumnFamily FamilyOfNumberedPuts(const PlannedWrite& plan) {
+  return plan.modifies.empty() ? ColumnFamily::kDefault : plan.modifies.front().column_family;
 }
 
 std::optional<std::string> Find(const Content& content, const Place& place) {
@@ -56,38 +59,56 @@ const std::string& KeyOf(int number) {
   return kKeys.at(number);
 }
 
+std::vector<std::string> PlannedKeys(uint64_t seed, size_t bytes_max) {
+  if (seed % 2 == 1) {
+    Random random(seed);
+    return DrawKeys(random, kPlannedKeys,
+                    {.high = bytes_max, .usual = 4, .limits = {bytes_max}, .rare = 32});
+  }
+  std::vector<std::string> keys;
+  for (int number = 0; number < kPlannedKeys; ++number) keys.push_back(KeyOf(number));
+  return keys;
+}
+
 rc::Gen<ColumnFamily> AnyColumnFamily() {
   return gen::element(ColumnFamily::kDefault, ColumnFamily::kLock, ColumnFamily::kWrite);
 }
 
 rc::Gen<int> AnyKey() { return InRange(0, kPlannedKeys); }
 
-rc::Gen<PlannedWrite> AnyWrite(int modifies_max) {
-  const auto padding = gen::weightedOneOf<std::optional<int>>(
-      {{12, gen::just(std::optional(0))},
+rc::Gen<PlannedWrite> AnyWrite(int modifies_max, bool is_large) {
+  // A value of 700 bytes is larger than a memtable of a SimStore with small_tables.
+  const Values sizes = {.high = is_large ? 5U << 20 : 70'000U, .usual = 200, .limits = {700}};
+  const Values puts = is_large ? Values{.high = 70'000, .usual = 3000, .limits = {1 << 16}}
+                               : Values{.high = 300, .usual = 0, .rare = 16};
+  const auto bytes = gen::weightedOneOf<std::optional<int>>(
+      {{10, gen::just(std::optional(0))},
        {2, gen::just(std::optional(kEmptyValue))},
-       {2, gen::just(std::optional(kLongPadding))},
-       {1, gen::just(std::optional(kHugePadding))},
-       {4, gen::map(InRange(0, 200), [](int bytes) { return std::optional(bytes); })},
+       {9, gen::map(Any(sizes), [](uint64_t size) { return std::optional<int>(size); })},
        {6, gen::just(std::optional<int>())}});
-  const auto modify = Build<PlannedModify>(Set(&PlannedModify::column_family, AnyColumnFamily()),
-                                           Set(&PlannedModify::key, AnyKey()),
-                                           Set(&PlannedModify::padding, padding));
+  const auto modify =
+      Build<PlannedModify>(Set(&PlannedModify::column_family, AnyColumnFamily()),
+                           Set(&PlannedModify::key, AnyKey()), Set(&PlannedModify::bytes, bytes));
   return Build<PlannedWrite>(
+      Set(&PlannedWrite::numbered_puts, Any(puts)),
       Set(&PlannedWrite::modifies,
           gen::resize(modifies_max, gen::container<std::vector<PlannedModify>>(modify))));
 }
 
+std::string PaddedValue(std::string name, size_t bytes) {
+  if (name.size() >= bytes) return name;
+  Random random(bytes);
+  return name + DrawBytes(random, bytes - name.size());
+}
+
 WriteSet ToWriteSet(const NamedWrite& write) {
+  const size_t count = write.plan.modifies.size();
   WriteSet writes;
-  for (size_t i = 0; i < write.plan.modifies.size(); ++i) {
-    const PlannedModify& modify = write.plan.modifies[i];
-    if (modify.padding.has_value()) {
-      writes.Put(modify.column_family, PrefixedKey(write, modify), ValueOf(write, i));
-    } else {
-      writes.Delete(modify.column_family, PrefixedKey(write, modify));
-    }
+  AddModifies(write, 0, count / 2, writes);
+  for (uint64_t i = 0; i < write.plan.numbered_puts; ++i) {
+    writes.Put(FamilyOfNumberedPuts(write.plan), Concat(write.key_prefix, 'n', i + 1), write.name);
   }
+  AddModifies(write, count / 2, count, writes);
   return writes;
 }
 
@@ -105,7 +126,8 @@ void Apply(const NamedWrite& write, Content& content) {
 
 std::string ToText(const NamedWrite& write) {
   std::string text;
-  const WriteSet writes = ToWriteSet(write);
+  WriteSet writes;
+  AddModifies(write, 0, write.plan.modifies.size(), writes);
   for (const Modify& modify : writes.modifies()) {
     if (!text.empty()) text += "; ";
     const std::string place = ToText(Place{modify.column_family, modify.key});
@@ -114,6 +136,12 @@ std::string ToText(const NamedWrite& write) {
     } else {
       text += Concat("delete ", place);
     }
+  }
+  if (write.plan.numbered_puts > 0) {
+    text +=
+        Concat(text.empty() ? "" : "; in the middle, ", Counted(write.plan.numbered_puts, "put"),
+               " in cf ", NameOf(FamilyOfNumberedPuts(write.plan)), " of the keys ",
+               write.key_prefix, "n1, ", write.key_prefix, "n2 …");
   }
   return text.empty() ? "nothing" : text;
 }
@@ -127,6 +155,7 @@ std::string ToText(const std::optional<std::string>& value) {
 }
 
 std::string Difference(const Content& expected, const Content& found) {
+  if (expected == found) return "";
   const auto describe = [&](const Place& place) {
     return Concat(ToText(place), " is ", ToText(Find(found, place)), " and must be ",
                   ToText(Find(expected, place)));

@@ -4,6 +4,7 @@
 
 #include <rapidcheck.h>
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -27,30 +28,41 @@ inline constexpr int kPlannedKeys = 13;
 // the end.
 const std::string& KeyOf(int number);
 
+// Returns the kPlannedKeys keys of a program. An even seed gives those of KeyOf(). An odd one draws
+// keys with 0 to `bytes_max` bytes. REQUIRES: the keys of KeyOf() have at most `bytes_max` bytes.
+std::vector<std::string> PlannedKeys(uint64_t seed, size_t bytes_max);
+
 inline constexpr int kEmptyValue = -1;
 
 struct PlannedModify {
   ColumnFamily column_family = ColumnFamily::kDefault;
   int key = 0;
-  // This many bytes are appended to the value. kEmptyValue stands for an empty value, and nullopt
-  // for a deletion.
-  std::optional<int> padding = 0;
+  // The value is padded to this size. kEmptyValue stands for an empty value, and nullopt for a
+  // deletion.
+  std::optional<int> bytes = 0;
 };
 
 struct PlannedWrite {
   std::vector<PlannedModify> modifies = {};
+  // This many further puts of numbered keys stand in the middle of `modifies`.
+  uint64_t numbered_puts = 0;
 };
 
 rc::Gen<ColumnFamily> AnyColumnFamily();
 rc::Gen<int> AnyKey();
-// Draws a write with 0 to `modifies_max` modifications.
-rc::Gen<PlannedWrite> AnyWrite(int modifies_max);
+// Draws a write with 0 to `modifies_max` modifications, and sometimes with numbered puts. A large
+// write can have megabytes in a value, and more than 65,536 numbered puts.
+rc::Gen<PlannedWrite> AnyWrite(int modifies_max, bool is_large = false);
+
+// Returns `name`, followed by arbitrary bytes up to the size `bytes`.
+std::string PaddedValue(std::string name, size_t bytes);
 
 // NamedWrite is a planned write with a unique name. All its values that are not empty contain
 // `name`, so that a value identifies its write. All its keys contain `key_prefix`.
 struct NamedWrite {
   const PlannedWrite& plan;
   std::string name;
+  const std::vector<std::string>& keys;
   std::string key_prefix = {};
 };
 WriteSet ToWriteSet(const NamedWrite& write);

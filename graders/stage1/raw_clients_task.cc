@@ -196,6 +196,7 @@ class Session {
     kvrpcpb::RawGetRequest request;
     request.set_key(key);
     TKV_CO_ASSIGN_OR_RETURN(const auto response, co_await handlers_->RawGet(request));
+    if (!response.not_found()) CountWork("reads of written values");
     recorder_.Return(number, response.not_found() ? std::nullopt : std::optional(response.value()));
     co_return absl::OkStatus();
   }
@@ -208,7 +209,8 @@ class Session {
     request.set_key(key);
     request.set_value(value);
     TKV_CO_ASSIGN_OR_RETURN(const auto response, co_await handlers_->RawPut(request));
-    if (response.error().empty()) recorder_.Return(number);
+    if (!response.error().empty()) co_return Internal(response.error());
+    recorder_.Return(number);
     co_return absl::OkStatus();
   }
 
@@ -217,7 +219,8 @@ class Session {
     kvrpcpb::RawDeleteRequest request;
     request.set_key(key);
     TKV_CO_ASSIGN_OR_RETURN(const auto response, co_await handlers_->RawDelete(request));
-    if (response.error().empty()) recorder_.Return(number);
+    if (!response.error().empty()) co_return Internal(response.error());
+    recorder_.Return(number);
     co_return absl::OkStatus();
   }
 
@@ -236,6 +239,7 @@ class Session {
       const auto at = found.find(KeyOf(key));
       recorder_.Return(numbers[key], at == found.end() ? std::nullopt : std::optional(at->second));
     }
+    CountWork("scanned pairs", found.size());
     CheckLadder(client, found[kFirstRung], found[kSecondRung]);
     co_return absl::OkStatus();
   }

@@ -101,6 +101,8 @@ class Script {
                               "; the request is valid"));
     } else if (const std::string wrong = complaint(*response); !wrong.empty()) {
       finding_ = Wrong(Concat(what, " was answered with ", wrong));
+    } else {
+      CountWork("compared answers");
     }
     return *this;
   }
@@ -170,6 +172,7 @@ class Crowd {
     // NOLINTNEXTLINE(clang-diagnostic-thread-safety-analysis): the lambda runs under the lock.
     OfferHistory([&recorder = recorder_] { return check::ToJepsen(recorder.history()); });
     if (finding_.has_value()) return finding_;
+    CountWork("concurrent requests", answers_);
     return CheckHistory(recorder_);
   }
 
@@ -196,24 +199,34 @@ class Crowd {
   absl::Status Get(int client, const std::string& key) {
     const size_t number = Call({.client = client, .type = Operation::Type::kGet, .key = key});
     TKV_ASSIGN_OR_RETURN(const auto response, stub_.Get("", key));
-    MutexLock lock(mutex_);
-    recorder_.Return(number, response.not_found() ? std::nullopt : std::optional(response.value()));
+    Return(number, response.error(),
+           response.not_found() ? std::nullopt : std::optional(response.value()));
     return absl::OkStatus();
   }
   absl::Status Put(int client, const std::string& key, const std::string& value) {
     const size_t number =
         Call({.client = client, .type = Operation::Type::kPut, .key = key, .value = value});
     TKV_ASSIGN_OR_RETURN(const auto response, stub_.Put("", key, value));
-    MutexLock lock(mutex_);
-    if (response.error().empty()) recorder_.Return(number);
+    Return(number, response.error(), std::nullopt);
     return absl::OkStatus();
   }
   absl::Status Delete(int client, const std::string& key) {
     const size_t number = Call({.client = client, .type = Operation::Type::kDelete, .key = key});
     TKV_ASSIGN_OR_RETURN(const auto response, stub_.Delete("", key));
-    MutexLock lock(mutex_);
-    if (response.error().empty()) recorder_.Return(number);
+    Return(number, response.error(), std::nullopt);
     return absl::OkStatus();
+  }
+  // Records the response to a request. `value` is what a get has read.
+  void Return(size_t number, const std::string& error, std::optional<std::string> value) {
+    MutexLock lock(mutex_);
+    if (!error.empty()) {
+      finding_ = Wrong(Concat("one of many concurrent requests was answered with the error ",
+                              Quote(error), "; the request is valid"));
+      return;
+    }
+    ++answers_;
+    if (recorder_.operation(number).type != Operation::Type::kGet) return recorder_.Return(number);
+    recorder_.Return(number, std::move(value));
   }
   size_t Call(const Operation& operation) {
     MutexLock lock(mutex_);
@@ -225,6 +238,7 @@ class Crowd {
   Mutex mutex_;
   check::Recorder recorder_ ABSL_GUARDED_BY(mutex_);
   Result finding_ ABSL_GUARDED_BY(mutex_);
+  uint64_t answers_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 Result Run(uint64_t seed) {

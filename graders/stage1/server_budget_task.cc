@@ -148,6 +148,7 @@ Result Run(uint64_t) {
     if (const absl::Status status = RunRound(stub); !status.ok()) {
       return WrongUnlessNotStarted(status, Concat("a request failed: ", MessageOf(status)));
     }
+    CountWork("answered requests", kRequestsInRound);
     after = Measure(**server);
     if (!after.ok()) return Wrong(after.status().ToString());
     if (round == 0) before = after;

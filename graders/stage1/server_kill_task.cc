@@ -106,7 +106,10 @@ Result CheckKeys(const std::string& directory, const std::vector<std::string>& k
           response.status(),
           Concat("RawGet ", Quote(key), " failed: ", MessageOf(response.status())));
     }
-    if (response->value() == ValueOf(key)) continue;
+    if (response->value() == ValueOf(key)) {
+      CountWork("surviving writes");
+      continue;
+    }
     return Wrong(Concat("the put of ", Quote(key),
                         " was acknowledged, but after kill -9 and a restart there is ",
                         response->not_found() ? "nothing" : "another value",

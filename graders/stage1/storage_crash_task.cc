@@ -14,6 +14,7 @@
 #include "graders/stage1/tasks.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
+#include "graders/task/values.h"
 
 namespace tinykv::grading {
 namespace storage_crash {
@@ -24,22 +25,29 @@ struct Program {
   uint64_t seed = 0;
   bool sync_writes = true;
   bool small_tables = false;
-  // If true, few writes may wait for the disk at the same time, and others are refused.
+  uint64_t key_seed = 0;
+  // If true, the writes that wait for the disk have at most `queue_bytes`, and others are refused.
   bool small_queue = false;
+  uint64_t queue_bytes = 0;
   // Each client makes its writes one after the other, to its own keys.
   std::vector<std::vector<PlannedWrite>> clients = {};
 };
+
+std::vector<std::string> KeysOf(const Program& program) {
+  return PlannedKeys(program.key_seed, 1000);
+}
 
 std::string ClientPrefix(size_t client) { return Concat("client", client + 1, '-'); }
 std::string NameOf(size_t client, size_t write) { return Concat("c", client + 1, "w", write + 1); }
 
 std::ostream& operator<<(std::ostream& out, const Program& program) {
   out << "a storage with sync_writes = " << (program.sync_writes ? "true" : "false")
-      << (program.small_queue ? ", and a queue that is often full\n" : "\n");
+      << (program.small_queue ? Concat(", waiting_bytes_max = ", program.queue_bytes) : "") << '\n';
+  const std::vector<std::string> keys = KeysOf(program);
   for (size_t client = 0; client < program.clients.size(); ++client) {
     const auto& writes = program.clients[client];
     for (size_t i = 0; i < writes.size(); ++i) {
-      const NamedWrite write{writes[i], NameOf(client, i), ClientPrefix(client)};
+      const NamedWrite write{writes[i], NameOf(client, i), keys, ClientPrefix(client)};
       out << "client " << client + 1 << ": Write " << write.name << ": " << ToText(write) << '\n';
     }
   }
@@ -52,6 +60,8 @@ rc::Gen<Program> AnyProgram() {
       Set(&Program::seed, InRange<uint64_t>(0, 1000)),
       Set(&Program::sync_writes, gen::weightedElement<bool>({{3, true}, {1, false}})),
       Set(&Program::small_tables, gen::element(false, true)),
+      Set(&Program::key_seed, InRange<uint64_t>(0, 1000)),
+      Set(&Program::queue_bytes, Any({.high = 1 << 16, .usual = 200})),
       Set(&Program::small_queue, gen::weightedElement<bool>({{3, false}, {1, true}})),
       Set(&Program::clients,
           gen::resize(4, gen::container<std::vector<std::vector<PlannedWrite>>>(writes))));
@@ -87,19 +97,18 @@ struct Progress {
   std::optional<size_t> written_later = {};  // a write that succeeded after the first error
 };
 
-constexpr uint64_t kSmallQueueBytes = 200;
-
 // Session is one run of a program with one incident.
 class Session {
  public:
   Session(const Program& program, const Incident& incident)
       : program_(program),
+        keys_(KeysOf(program)),
         incident_(incident),
         store_({.seed = program.seed + incident.at_change,
                 .sync_writes = program.sync_writes,
                 .small_tables = program.small_tables,
-                .waiting_bytes_max =
-                    program.small_queue ? kSmallQueueBytes : SimStoreOptions().waiting_bytes_max}),
+                .waiting_bytes_max = program.small_queue ? program.queue_bytes
+                                                         : SimStoreOptions().waiting_bytes_max}),
         progress_(program.clients.size()) {}
 
   Result Run() {
@@ -144,7 +153,18 @@ class Session {
       clients[client]->Take();
       if (Result finding = CheckAnswers(client)) return finding;
     }
-    return std::nullopt;
+    return changed_error_;
+  }
+
+  // Checks that a write has returned the error of the engine. A client would conclude from "server
+  // is busy" that nothing was written.
+  void CheckDiskError(const std::string& write, const absl::Status& status) {
+    if (incident_.trouble != Trouble::kFailedChange) return;
+    const absl::Status error = store_.storage().GetStatistics().write_error;
+    if (status.code() == error.code() && !RegionErrorOf(status)) return CountWork("disk errors");
+    changed_error_ = Wrong(Concat(Before(), "write ", write, " was answered with ",
+                                  status.ToString(), "; the engine has returned ", error.ToString(),
+                                  ", and the caller must get this error"));
   }
 
   Result CheckAnswers(size_t client) const {
@@ -174,18 +194,20 @@ class Session {
     for (size_t i = 0; i < writes.size(); ++i) {
       co_await SwitchTo(store_.executor());
       if (store_.ended()) co_return true;
-      WriteSet write = ToWriteSet({writes[i], NameOf(client, i), ClientPrefix(client)});
+      WriteSet write = ToWriteSet({writes[i], NameOf(client, i), keys_, ClientPrefix(client)});
       const absl::Status status = co_await store_.storage().Write(context, std::move(write));
       if (store_.ended() && !status.ok()) co_return true;
       if (progress.has_failed) {
         if (status.ok() && !writes[i].modifies.empty()) progress.written_later = i;
       } else if (program_.small_queue && RegionErrorOf(status)) {
+        CountWork("refused writes");
         progress.refused.insert(i);
         ++progress.answered;
       } else if (status.ok()) {
         ++progress.answered;
       } else {
         progress.has_failed = true;
+        CheckDiskError(NameOf(client, i), status);
       }
     }
     co_return true;
@@ -212,6 +234,7 @@ class Session {
     for (size_t client = 0; client < program_.clients.size(); ++client) {
       if (Result finding = CheckClient(client, OfClient(*found, client))) return finding;
     }
+    if (store_.ended() && !found->empty()) CountWork("crashes with surviving data");
     return std::nullopt;
   }
 
@@ -271,7 +294,7 @@ class Session {
     Content content;
     for (size_t i = 0; i < writes; ++i) {
       if (progress_[client].refused.contains(i)) continue;
-      Apply({program_.clients[client][i], NameOf(client, i), ClientPrefix(client)}, content);
+      Apply({program_.clients[client][i], NameOf(client, i), keys_, ClientPrefix(client)}, content);
     }
     return content;
   }
@@ -290,10 +313,12 @@ class Session {
   }
 
   const Program& program_;
+  const std::vector<std::string> keys_;
   const Incident incident_;
   SimStore store_;
   std::vector<Progress> progress_;
   uint64_t changes_ = 0;
+  Result changed_error_;
 };
 
 Result Run(const Program& program) {

@@ -175,6 +175,7 @@ class Session {
                        "; every write set writes the same value to both, so the reader or the "
                        "write was not atomic"));
     }
+    if (first.has_value()) CountWork("reads of written values");
     recorder_.Return(number, std::move(first));
     co_return absl::OkStatus();
   }

@@ -1,5 +1,4 @@
-// These functions return the tasks of part 1. Each task has its own file.
-// graders/stage1/points.toml contains their points.
+// These functions return the tasks of part 1. graders/stage1/points.toml contains their points.
 #pragma once
 
 #include "graders/task/task.h"
