@@ -1,6 +1,7 @@
 #include "graders/sql/plan_model.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <map>
 #include <utility>
@@ -220,8 +221,10 @@ ExpectedResult PlanModel::Take() {
   return std::move(result_);
 }
 
+// Messages show only this many rows of a list.
+constexpr size_t kRowsMax = 10;
+
 std::string TextOf(const std::vector<std::string>& rows) {
-  constexpr size_t kRowsMax = 10;
   std::string text;
   for (size_t i = 0; i < std::min(rows.size(), kRowsMax); ++i) {
     text += Concat(i == 0 ? "" : " ", RowText(ValuesOf(rows[i])));
@@ -229,13 +232,27 @@ std::string TextOf(const std::vector<std::string>& rows) {
   return rows.empty() ? "no rows" : text + (rows.size() > kRowsMax ? " …" : "");
 }
 
+// Names a wrong row if TextOf() may hide it. REQUIRES: both lists are sorted, and `rows` has one.
+std::string FirstExtraRow(const std::vector<std::string>& rows,
+                          const std::vector<std::string>& allowed) {
+  if (allowed.size() <= kRowsMax) return "";
+  std::vector<std::string> extra;
+  std::set_difference(rows.begin(), rows.end(), allowed.begin(), allowed.end(),
+                      std::back_inserter(extra));
+  return "; one wrong row is " + TextOf({extra.front()});
+}
+
 }  // namespace
 
 ExpectedResult Compute(const SqlTable& table, const coprocessor::Request& request) {
   tipb::DAGRequest plan;
   TKV_CHECK(plan.ParseFromString(request.data()));
+  return Compute(plan, Scan(table, plan.executors(0), request));
+}
+
+ExpectedResult Compute(const tipb::DAGRequest& plan, const std::vector<Values>& rows) {
   PlanModel model(plan);
-  for (const Values& row : Scan(table, plan.executors(0), request)) model.Add(row);
+  for (const Values& row : rows) model.Add(row);
   return model.Take();
 }
 
@@ -257,7 +274,7 @@ std::optional<std::string> DifferenceOf(const ExpectedResult& expected, size_t w
   std::vector<std::string> rows = RowsOf(response, width);
   if (rows.size() != expected.rows) {
     return Concat("the result must have ", Counted(expected.rows, "row"), ", but has ",
-                  TextOf(rows));
+                  rows.size() > kRowsMax ? Concat(rows.size(), ": ") : "", TextOf(rows));
   }
   auto at = rows.begin();
   for (std::vector<std::string> group : expected.groups) {
@@ -265,9 +282,9 @@ std::optional<std::string> DifferenceOf(const ExpectedResult& expected, size_t w
     std::sort(at, end);
     std::sort(group.begin(), group.end());
     if (!std::includes(group.begin(), group.end(), at, end)) {
-      return Concat("from row ", at - rows.begin() + 1, " on, the result has ", TextOf({at, end}),
+      return Concat("from row ", at - rows.begin(), " on, the result has ", TextOf({at, end}),
                     ", but must have ", end - at < std::ssize(group) ? "some of " : "",
-                    TextOf(group));
+                    TextOf(group), FirstExtraRow({at, end}, group));
     }
     at = end;
   }

@@ -28,6 +28,9 @@ struct ExpectedResult {
 
 // Computes the result of a query, one row after the other.
 ExpectedResult Compute(const SqlTable& table, const coprocessor::Request& request);
+// Works like the function above, but takes the rows that the scan of the plan returns.
+ExpectedResult Compute(const tipb::DAGRequest& plan,
+                       const std::vector<std::vector<SqlValue>>& rows);
 
 // Returns how a result differs from the expected one, or nothing if it is right.
 std::optional<std::string> DifferenceOf(const ExpectedResult& expected, size_t width,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <charconv>
 #include <optional>
 #include <sstream>
 
@@ -81,6 +82,12 @@ std::optional<SqlValue> TakeValue(std::string_view& input) {
   std::string text(input.substr(0, bits / 2));
   input.remove_prefix(text.size());
   return text;
+}
+
+// Returns as many digits as are needed to distinguish a number from its neighbours.
+std::string RealText(double real) {
+  char text[32];
+  return {text, std::to_chars(text, std::end(text), real, std::chars_format::general).ptr};
 }
 
 }  // namespace
@@ -189,7 +196,7 @@ std::string RowText(const std::vector<SqlValue>& values) {
     if (IsNull(value)) out << "NULL";
     if (const auto* number = std::get_if<int64_t>(&value)) out << *number;
     if (const auto* number = std::get_if<uint64_t>(&value)) out << *number << " unsigned";
-    if (const auto* real = std::get_if<double>(&value)) out << *real;
+    if (const auto* real = std::get_if<double>(&value)) out << RealText(*real);
     if (const auto* text = std::get_if<std::string>(&value)) out << Quote(*text);
   }
   return Concat('(', out.str(), ')');

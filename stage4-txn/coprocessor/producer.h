@@ -21,6 +21,7 @@ class Producer {
   // Processes some rows of a batch. The batch and its texts are destroyed after the call.
   // Evaluates each expression exactly once for all of `rows`, even if a value is not needed,
   // because errors and warnings are part of the result.
+  // REQUIRES: `rows` is not empty.
   // Errors: those of Expression::Evaluate(); kResourceExhausted if the producer would have to keep
   // more than kBytesMax. No call follows an error.
   virtual absl::Status Add(const Batch& batch, const Rows& rows, Evaluation& evaluation) = 0;
