@@ -45,12 +45,12 @@ const Table kRepeating = {.text = "1600 rows with only 3 different items of 64 K
 const Table kShrinking = {
     .text = "1200 amounts, each with an item of 64 KiB and then with a smaller, short one",
     .rows = 2400,
-    .item = [](int64_t id) { return id % 2 == 1 ? Long(id) : "a"; },
+    .item = [](int64_t id) { return id % 2 == 1 ? Long(id) : "0"; },
     .amount = [](int64_t id) { return (id - 1) / 2; }};
 const Table kGrowing = {
     .text = "1600 amounts with short items, and then again with larger items of 64 KiB",
     .rows = 2 * kRows,
-    .item = [](int64_t id) { return id > kRows ? Long(id) : "a"; },
+    .item = [](int64_t id) { return id > kRows ? Long(id) : "0"; },
     .amount = [](int64_t id) { return id % kRows; }};
 const Table kWide = {.text = "16000 rows with 200 further columns of numbers",
                      .rows = 16'000,
