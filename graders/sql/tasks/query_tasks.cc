@@ -57,7 +57,9 @@ Choices DrawChoices(Random& random, uint64_t text_bytes_max) {
   const auto texts = DrawKeys(random, 4, {.high = text_bytes_max, .usual = 3, .rare = 12});
   std::copy(texts.begin(), texts.end(), choices.texts.begin());
   choices.texts[5] = RandomValue(SqlKind::kText, false, false, random);
-  const auto amount = static_cast<int64_t>(Draw(random, {.high = uint64_t{1} << 61, .rare = 1}));
+  // A double cannot distinguish neighbouring integers above 2^53.
+  const Values amounts = {.high = uint64_t{1} << 61, .limits = {uint64_t{1} << 55}, .rare = 1};
+  const auto amount = static_cast<int64_t>(Draw(random, amounts));
   const int64_t sign = random.OneIn(3) ? -1 : 1;
   choices.amounts[0] = sign * amount;
   choices.amounts[1] = sign * (amount + 1);
@@ -168,8 +170,8 @@ rc::Gen<std::vector<std::string>> AnyConditions(int usual) {
 
 rc::Gen<std::string> AnyValue() {
   return gen::weightedOneOf<std::string>(
-      {{8,
-        gen::element<std::string>("amount", "city", "item", "price", "amount + 1", "6.0 / price")},
+      {{8, gen::element<std::string>("amount", "city", "item", "price", "amount + 1", "6.0 / price",
+                                     "6.0 / price")},
        {1, gen::element<std::string>("id", "1", "NULL")}});
 }
 
@@ -223,9 +225,14 @@ Task AggregateTask() {
                                         Set(&ShopQuery::group_by, Few(2, AnyValue())),
                                         Set(&ShopQuery::has_unsigned_amounts, Sometimes()),
                                         Set(&ShopQuery::division_by_zero_is_error, Sometimes()));
+  // A solution may have shortcuts for a single function, with one key or none.
+  const auto single = Build<ShopQuery>(
+      Set(&ShopQuery::functions, gen::container<std::vector<ShopQuery::Function>>(1, function)),
+      Set(&ShopQuery::group_by,
+          gen::resize(1, gen::container<std::vector<std::string>>(AnyValue()))));
   const std::vector<ShopQuery::Function> functions = {{tipb::Avg, "id"}, {tipb::First, "id"}};
   return TaskOf("4e-aggregate", {.functions = {{tipb::Sum, "amount"}}, .group_by = {"city"}},
-                queries,
+                gen::weightedOneOf<ShopQuery>({{3, queries}, {2, single}}),
                 {{.query = {.functions = functions}, .more_rows = 70'000},
                  {.query = {.functions = functions, .group_by = {"amount"}}, .more_rows = 20'001}});
 }
