@@ -236,8 +236,10 @@ std::string FailureText(const RawRequest& request) {
 }
 
 std::string StatusText(const absl::Status& status) {
-  return status.ToString(absl::StatusToStringMode::kWithNoExtraData) +
-         (RegionErrorOf(status) ? " (a region error)" : "");
+  const std::optional<errorpb::Error> error = RegionErrorOf(status);
+  if (!error.has_value()) return status.ToString();
+  return "the region error " +
+         Quote(error->has_key_not_in_region() ? "key not in region" : error->message());
 }
 
 RawPairs RequestedPairs(const RawRequest& scan, const Content& content) {

@@ -63,7 +63,8 @@ Choices DrawChoices(Random& random, uint64_t text_bytes_max) {
   const int64_t sign = random.OneIn(3) ? -1 : 1;
   choices.amounts[0] = sign * amount;
   choices.amounts[1] = sign * (amount + 1);
-  choices.amounts[3] = sign * (amount + (int64_t{1} << (8 << random.Uniform(3))));
+  // The two neighbours stay the extremes, so that MIN, MAX and a small limit must compare them.
+  choices.amounts[3] = sign * (amount - (int64_t{1} << (8 << random.Uniform(3))));
   if (random.OneIn(2)) choices.amounts[5] = std::numeric_limits<int64_t>::min();
   const double price = static_cast<double>(sign * amount) / (random.OneIn(2) ? 10 : 1e18);
   choices.prices[0] = price;
