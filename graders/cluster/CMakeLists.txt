@@ -1,6 +1,9 @@
 # store_process runs a whole store in a simulated world.
 tinykv_library(store_process SOURCES store_process.cc DEPENDS sim stage2_raftstore)
 
+# store_watch checks a running store from outside.
+tinykv_library(store_watch SOURCES store_watch.cc DEPENDS grader_task stage2_raftstore)
+
 # leader_faults lets new leaders fail.
 tinykv_library(leader_faults SOURCES leader_faults.cc DEPENDS raft_world tinykv_proto)
 
@@ -14,7 +17,6 @@ tinykv_library(cluster_world
     cluster_world.cc
     cluster_world_checks.cc
     power_cuts.cc
-    promises.cc
     read_latency.cc
     region_clients.cc
     regions_plan.cc
@@ -25,7 +27,7 @@ tinykv_library(cluster_world
     situations.cc
     wrong_requests.cc
   DEPENDS store_process leader_faults history_check stage3_raftstore stage3_scheduler_service
-          common_region_routes jepsen_writer)
+          common_region_routes jepsen_writer store_watch)
 
 tinykv_test(cluster_world_test
   SOURCES cluster_world_test.cc rejoin_property_test.cc DEPENDS cluster_world LABELS simulation)
@@ -36,7 +38,8 @@ tinykv_library(scheduler_world
   SOURCES scheduler_world.cc DEPENDS store_process leader_faults stage3_scheduler_service)
 tinykv_test(scheduler_world_test
   SOURCES scheduler_world_test.cc DEPENDS scheduler_world LABELS simulation)
-tinykv_test(promises_test SOURCES promises_test.cc DEPENDS cluster_world LABELS simulation)
+tinykv_test(store_watch_test
+  SOURCES store_watch_test.cc DEPENDS store_process store_watch LABELS simulation)
 tinykv_test(lost_update_test SOURCES lost_update_test.cc DEPENDS store_process LABELS simulation)
 tinykv_test(store_property_test
   SOURCES store_property_test.cc DEPENDS grader_task sim stage2_raftstore LABELS stage2)

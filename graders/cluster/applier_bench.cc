@@ -1,8 +1,10 @@
 #include "graders/cluster/applier_bench.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/status.h"
+#include "common/base/strings.h"
 #include "common/storage/column_family.h"
 #include "graders/cluster/store_process.h"
 
@@ -15,6 +17,17 @@ std::string ToString(const KvContent& content) {
     text += Concat(text.empty() ? "" : "; ", place, " = ", value);
   }
   return text;
+}
+
+std::string DifferenceOf(const KvContent& found, const KvContent& wanted) {
+  const auto [has, needs] = std::ranges::mismatch(found, wanted);
+  if (has == found.end() && needs == wanted.end()) return "";
+  const bool is_extra = needs == wanted.end() || (has != found.end() && has->first < needs->first);
+  const std::string& place = is_extra ? has->first : needs->first;
+  const auto value_in = [&place](const KvContent& content) {
+    return content.contains(place) ? Quote(content.at(place), 24) : "missing";
+  };
+  return Concat(Quote(place, 32), " must be ", value_in(wanted), ", but is ", value_in(found));
 }
 
 ApplierBench::ApplierBench(uint64_t seed, const raftstore::AdminHandlers& handlers)
@@ -73,6 +86,24 @@ absl::StatusOr<raft_serverpb::RaftApplyState> ApplierBench::ApplyState(raftstore
                        kv_->Get({}, raftstore::kMetaFamily, raftstore::ApplyStateKey(region)));
   if (stored && !state.ParseFromString(*stored)) return DataLoss("the apply state is damaged");
   return state;
+}
+
+absl::StatusOr<raftstore::AppliedRegion> ApplierBench::Stored(raftstore::RegionId region) {
+  raft_serverpb::RegionLocalState local;
+  TKV_ASSIGN_OR_RETURN(const auto stored,
+                       kv_->Get({}, raftstore::kMetaFamily, raftstore::RegionStateKey(region)));
+  if (stored && !local.ParseFromString(*stored)) return DataLoss("the region state is damaged");
+  if (local.state() != raft_serverpb::Normal) return DataLoss("the region state is not Normal");
+  TKV_ASSIGN_OR_RETURN(auto state, ApplyState(region));
+  return raftstore::AppliedRegion{.region = local.region(), .state = std::move(state)};
+}
+
+raftstore::AppliedRegion ApplierBench::Captured(raftstore::RegionId region) {
+  raftstore::AppliedRegion captured;
+  applier_->Capture(
+      {.region = region, .take = [&captured](const auto& applied, auto) { captured = applied; }});
+  Work();
+  return captured;
 }
 
 }  // namespace tinykv::grading

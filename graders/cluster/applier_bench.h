@@ -19,6 +19,8 @@ namespace tinykv::grading {
 // KvContent holds all pairs that clients can read, by column family and key, such as "lock k".
 using KvContent = std::map<std::string, std::string>;
 std::string ToString(const KvContent& content);
+// Describes the first pair in which `found` differs from `wanted`. Returns "" if they are equal.
+std::string DifferenceOf(const KvContent& found, const KvContent& wanted);
 
 class ApplierBench {
  public:
@@ -45,6 +47,11 @@ class ApplierBench {
   absl::StatusOr<KvContent> Content();
   // Returns the stored apply state, or an empty one if none is stored.
   absl::StatusOr<raft_serverpb::RaftApplyState> ApplyState(raftstore::RegionId region);
+  // Returns the stored states of a region. They have no applied_term. Missing states are empty.
+  absl::StatusOr<raftstore::AppliedRegion> Stored(raftstore::RegionId region);
+  // Runs the applier, and returns what it has in memory about a region. This is empty if the
+  // applier has stopped or lacks the region.
+  raftstore::AppliedRegion Captured(raftstore::RegionId region);
 
  private:
   Random random_;

@@ -7,6 +7,7 @@
 #include "common/base/strings.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
+#include "graders/task/values.h"
 
 namespace tinykv::grading {
 namespace {
@@ -194,9 +195,28 @@ rc::Gen<ClusterPlan> WithReadsEverywhere(rc::Gen<ClusterPlan> plans, const Clust
   });
 }
 
+rc::Gen<ClusterPlan> WithOrigins(rc::Gen<ClusterPlan> plans) {
+  return [plans = std::move(plans)](const rc::Random& source, int size) {
+    const rc::Shrinkable<ClusterPlan> plain = plans(source, size);
+    const auto moved = rc::shrinkable::map(plain, [](ClusterPlan plan) {
+      // A store that has lost its disk begins with term 5, and refuses jumps beyond kTermJumpMax.
+      constexpr uint64_t kOriginMax = uint64_t{1} << 33;
+      Random random(plan.seed ^ 0x44);
+      plan.log_begin.index += DrawOrigin(random, 200, kOriginMax);
+      plan.log_begin.term += DrawOrigin(random, 10, kOriginMax);
+      return plan;
+    });
+    return rc::shrinkable::just(moved.value(),
+                                rc::seq::concat(rc::seq::just(plain), moved.shrinks()));
+  };
+}
+
 std::ostream& operator<<(std::ostream& out, const ClusterPlan& plan) {
   out << Counted(plan.stores, "store") << (plan.lease ? ", leases" : ", no leases")
       << (plan.small_tables ? ", small tables" : "") << '\n';
+  if (plan.log_begin != raft::kBootstrapEntry) {
+    out << "the logs begin after entry " << raft::ToString(plan.log_begin) << '\n';
+  }
   if (plan.drift_percent > 0) {
     out << "clocks run up to " << plan.drift_percent << " % too fast or too slow\n";
   }

@@ -12,12 +12,14 @@
 #include "graders/cluster/situations.h"
 #include "graders/raft/world_faults.h"
 #include "graders/sim/network.h"
+#include "stage2-raftkv/raft/bootstrap.h"
 
 namespace tinykv::grading {
 
 struct ClusterPlan {
   uint64_t seed = 0;
   uint64_t stores = 3;
+  raft::EntryId log_begin = raft::kBootstrapEntry;  // All logs begin after this entry.
 
   bool lease = true;           // if false, every read needs a quorum round trip
   uint32_t drift_percent = 0;  // largest error of the clocks' rates
@@ -79,6 +81,8 @@ struct ClusterPlanKind {
 rc::Gen<ClusterPlan> AnyKvPlan(const ClusterPlanKind& kind);
 // Adds clients that read from every store, and faults of the leaders, to about half of `plans`.
 rc::Gen<ClusterPlan> WithReadsEverywhere(rc::Gen<ClusterPlan> plans, const ClusterPlanKind& kind);
+// Lets the logs of `plans` begin with large indexes and terms. The plans stay the same otherwise.
+rc::Gen<ClusterPlan> WithOrigins(rc::Gen<ClusterPlan> plans);
 // Draws plans in which a store is cut off until it needs a snapshot, whose transfer may be
 // interrupted.
 rc::Gen<ClusterPlan> AnyInterruptedSnapshot();

@@ -16,6 +16,7 @@
 #include "graders/task/history_request.h"
 #include "graders/task/trace_request.h"
 #include "stage2-raftkv/raft/wire.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv::grading {
@@ -52,6 +53,27 @@ std::string DescribeMessage(std::string_view bytes) {
   return raft::ToString(raft::FromWire(message.message()));
 }
 
+// Lets the log of a new store begin after another entry.
+absl::Status MoveLog(FileSystem& disk, Executor& background, const raft::EntryId& begin) {
+  const auto open = [&](std::vector<std::string> families, const char* folder) {
+    return lsm::DB::Open(StoreEngineOptions(disk, background, false, std::move(families)), folder);
+  };
+  TKV_ASSIGN_OR_RETURN(const auto raft, open(raftstore::RaftColumnFamilies(), kRaftFolder));
+  TKV_ASSIGN_OR_RETURN(const auto kv, open(raftstore::KvColumnFamilies(), kKvFolder));
+  lsm::WriteBatch batch;
+  batch.Put(raftstore::kLogFamily, raftstore::RaftStateKey(1),
+            raftstore::FirstRaftState(begin).SerializeAsString());
+  TKV_RETURN_IF_ERROR(raft->Write({.sync = true}, batch));
+  batch.Clear();
+  batch.Put(raftstore::kMetaFamily, raftstore::ApplyStateKey(1),
+            raftstore::ApplyStateBehind(begin).SerializeAsString());
+  return kv->Write({.sync = true}, batch);
+}
+
+raftstore::Engines EnginesOf(StoreProcess& process) {
+  return {process.raft_engine(), process.kv_engine()};
+}
+
 }  // namespace
 
 ClusterWorld::ClusterWorld(const ClusterPlan& plan, bool keep_trace)
@@ -72,7 +94,11 @@ ClusterWorld::ClusterWorld(const ClusterPlan& plan, bool keep_trace)
       random_(plan.seed ^ 0x33) {
   world_.network().SetDescriber(DescribeMessage);
   faults_.SetWipe([this](uint64_t store) { return MayWipe(store); },
-                  [this](uint64_t store) { wiped_ = store; });
+                  [this](uint64_t store) {
+                    wiped_ = store;
+                    watches_[store].OnDiskLost();
+                    CountWork("lost disks");
+                  });
   AddStores();
   if (keep_trace) world_.SetObserver([this] { NoteViews(); });
 }
@@ -109,10 +135,9 @@ raftstore::AdminHandler ClusterWorld::WatchedCompactLog() {
                                                       const raft_cmdpb::AdminRequest& request) {
     const raft::Index first = core.log().last_included().index;
     if (request.compact_log().compact_index() <= first) {
-      violation_ = RaftViolation{
-          "CompactLog", Concat("store ", core.id(), " proposes to compact its log up to entry ",
-                               request.compact_log().compact_index(),
-                               ", but the log already begins after entry ", first)};
+      violation_ = Wrong(Concat("store ", core.id(), " proposes to compact its log up to entry ",
+                                request.compact_log().compact_index(),
+                                ", but the log already begins after entry ", first));
     }
     return propose(core, region, request);
   };
@@ -131,16 +156,15 @@ void ClusterWorld::AddStores() {
       leader_faults_.EndStuckDisk(machine.id());
       auto process = std::make_unique<StoreProcess>(machine, setup);
       processes_[machine.id()] = process.get();
-      // A store that loses its disk may forget its promises, because it no longer votes (rejoin.h).
-      if (!violation_ && !plan_.wipes() && process->error().ok()) {
-        violation_ = promises_.OnStart(machine.id(), process->store().peer(1)->core());
-      }
+      watches_[machine.id()].OnRestart();
       return process;
     });
     processes_[store] = nullptr;
     sim::SimFileSystem& disk = world_.machine(store).disk();
-    const absl::Status prepared = PrepareStore(disk, background, setup, store);
-    if (!prepared.ok()) prepare_error_ = prepared;
+    prepare_error_.Update(PrepareStore(disk, background, setup, store));
+    if (plan_.log_begin != raft::kBootstrapEntry) {
+      prepare_error_.Update(MoveLog(disk, background, plan_.log_begin));
+    }
     disk.SetFaults(HealthyDiskOf(plan_));
     faults_.SetDisk(HealthyDiskOf(plan_));
   }
@@ -221,7 +245,7 @@ void ClusterWorld::WatchNetwork() {
     if (!sim::IsTransferFrame(message)) {
       raft_serverpb::RaftMessage sent;
       if (!sent.ParseFromArray(message.data(), static_cast<int>(message.size()))) return false;
-      CheckMessage(from, to, raft::FromWire(sent.message()));
+      CheckMessage(from, sent);
       return leader_faults_.IsLost(from, sent) || IsLost(from, to, sent);
     }
     const sim::TransferFrame frame = sim::DecodeFrame(message);
@@ -243,36 +267,13 @@ bool ClusterWorld::IsLost(uint64_t from, uint64_t to, const raft_serverpb::RaftM
   return first_appends_.insert({message.message().term(), {from, to}}).second;
 }
 
-void ClusterWorld::CheckMessage(uint64_t from, uint64_t to, const raft::Message& sent) {
-  if (const auto* heartbeat = std::get_if<raft::Heartbeat>(&sent.body)) {
-    std::pair<raft::Term, uint64_t>& last = heartbeats_[{from, to}];
-    const std::pair<raft::Term, uint64_t> now{sent.term, heartbeat->round};
-    if (now <= last) {
-      violation_ = RaftViolation{"MessagesAreSentOnce",
-                                 Concat("store ", from, " sends the heartbeat of round ",
-                                        now.second, " to store ", to, " again")};
-    }
-    last = now;
-  }
-  CheckPromise(from, sent);
-  // This comes last, because it may halt the disk, which CheckPromise() reads.
-  if (const auto promise = promises_.OnSend(from, sent)) power_cuts_.OnPromise(from, *promise);
-}
-
-void ClusterWorld::CheckPromise(uint64_t from, const raft::Message& sent) {
-  if (violation_ || plan_.wipes() || raft::MaySendBeforeSync(sent)) return;
-  absl::StatusOr<std::optional<std::string>> stored;
-  world_.RunApart([&] {
-    lsm::DB& engine = processes_.at(from)->raft_engine();
-    stored = engine.Get({}, raftstore::kLogFamily, raftstore::RaftStateKey(1));
-  });
-  raft_serverpb::RaftLocalState state;
-  if (!stored.ok() || !stored->has_value() || !state.ParseFromString(**stored)) return;
-  const eraftpb::HardState& hard = state.hard_state();
-  const RaftDisk disk(
-      raft::StoredState{.hard_state = {.term = hard.term(), .vote = hard.vote()},
-                        .last_included = {.index = state.last_index(), .term = state.last_term()}});
-  violation_ = invariants_.OnSend(sent, disk);
+void ClusterWorld::CheckMessage(uint64_t from, const raft_serverpb::RaftMessage& sent) {
+  std::optional<StoreWatch::Promise> promise;
+  world_.RunApart([&] { promise = watches_[from].OnSend(sent, EnginesOf(*processes_.at(from))); });
+  if (!promise) return;
+  power_cuts_.OnPromise(from, promise == StoreWatch::Promise::kTerm   ? PowerCut::After::kTerm
+                              : promise == StoreWatch::Promise::kVote ? PowerCut::After::kVote
+                                                                      : PowerCut::After::kAck);
 }
 
 void ClusterWorld::SlowDown(uint64_t store) {
@@ -328,7 +329,7 @@ void ClusterWorld::ScheduleSupervisor() {
 
 Result ClusterWorld::Found() {
   if (clients_.exception() != nullptr) std::rethrow_exception(clients_.exception());
-  if (violation_) return Wrong(Concat(violation_->invariant, ": ", violation_->sentence));
+  if (violation_) return violation_;
   if (clients_.finding()) return clients_.finding();
   if (wrong_requests_.finding()) return wrong_requests_.finding();
   if (world_.events() > kEventsMax) {
@@ -339,6 +340,10 @@ Result ClusterWorld::Found() {
     const absl::Status error = process->error();
     const bool is_damage = absl::IsDataLoss(error) || absl::IsFailedPrecondition(error);
     if (is_damage) return Wrong(Concat("store ", store, " has stopped: ", MessageOf(error)));
+    StoreWatch& watch = watches_[store];
+    StoreProcess& running = *process;
+    if (error.ok()) world_.RunApart([&] { watch.Check(running.store(), EnginesOf(running)); });
+    if (watch.finding()) return watch.finding();
   }
   return std::nullopt;
 }
@@ -354,6 +359,8 @@ Result ClusterWorld::Run() {
   if (Result found = CheckLatency()) return found;
   if (Result found = CheckStores()) return found;
   if (Result found = Blackout()) return found;
+  CountWork("answered requests", clients_.answered());
+  for (const auto& [store, transfers] : transfers_) CountWork("sent snapshots", transfers.size());
   return CheckHistory(clients_.recorder());
 }
 

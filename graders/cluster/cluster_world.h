@@ -20,10 +20,9 @@
 #include "graders/cluster/cluster_clients.h"
 #include "graders/cluster/cluster_plan.h"
 #include "graders/cluster/power_cuts.h"
-#include "graders/cluster/promises.h"
 #include "graders/cluster/store_process.h"
+#include "graders/cluster/store_watch.h"
 #include "graders/cluster/wrong_requests.h"
-#include "graders/raft/raft_invariants.h"
 #include "graders/raft/world_faults.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
@@ -70,9 +69,7 @@ class ClusterWorld {
   void WatchNetwork();
   bool IsLost(uint64_t from, uint64_t to, const raft_serverpb::RaftMessage& message);
   // Checks a message, and cuts the power of its sender if the plan says so.
-  void CheckMessage(uint64_t from, uint64_t to, const raft::Message& sent);
-  // Checks that everything that `sent` promises is in the raft engine of its sender.
-  void CheckPromise(uint64_t from, const raft::Message& sent);
+  void CheckMessage(uint64_t from, const raft_serverpb::RaftMessage& sent);
   // Slows down a store to which the first snapshot is being sent, if the plan says so.
   void SlowDown(uint64_t store);
   void CrashAtChange(uint64_t store, uint32_t change);
@@ -98,7 +95,7 @@ class ClusterWorld {
   Result CheckSnapshotFolders();
   Result CheckLogs(uint64_t store);
   Result Blackout();
-  // Returns a finding if there is one by now.
+  // Lets the watches check the stores. Returns a finding if there is one by now.
   Result Found();
   bool IsOver() { return Found().has_value(); }
   std::string DescribeState();
@@ -115,11 +112,8 @@ class ClusterWorld {
   ClusterClients clients_;
   WrongRequests wrong_requests_;
   Random random_;  // for wrong requests
-  RaftInvariants invariants_;
-  RaftInvariants::Result violation_;
-  Promises promises_;
-  // Contains, for each sender and receiver, the term and the round of the last heartbeat.
-  std::map<std::pair<uint64_t, uint64_t>, std::pair<raft::Term, uint64_t>> heartbeats_;
+  std::map<uint64_t, StoreWatch> watches_;
+  Result violation_;
   // Contains, for each store, the sender and the number of every transfer to it that has begun.
   std::map<uint64_t, std::set<std::pair<uint64_t, uint64_t>>> transfers_;
   // Contains each term and link (sender, receiver) on which the first append was dropped.

@@ -26,11 +26,12 @@ tinykv_library(stage2bc_tasks
     kv_apply_task.cc
     kv_choice_task.cc
     kv_cost_task.cc
-    kv_deposed_task.cc
-    kv_log_task.cc
+    kv_peer_task.cc
+    kv_requests_task.cc
     kv_save_task.cc
     kv_sim_tasks.cc
     kv_snapshot_task.cc
+    kv_steps.cc
   DEPENDS cluster_world)
 tinykv_program(grade-2b SOURCES main_2b.cc DEPENDS stage2bc_tasks)
 tinykv_program(grade-2c SOURCES main_2c.cc DEPENDS stage2bc_tasks)

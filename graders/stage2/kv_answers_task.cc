@@ -1,229 +1,373 @@
-// Task 2b-answers checks that every command and every read gets exactly one answer, which is
-// correct.
+// Task 2b-answers makes random calls of a ProposalQueue and of WaitingReads. Every request must get
+// exactly one answer, the right one, and in the right call.
 #include <algorithm>
 #include <map>
-#include <ostream>
+#include <optional>
+#include <utility>
 
 #include "common/base/status.h"
-#include "common/base/strings.h"
-#include "common/storage/region_error.h"
+#include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/proposals.h"
+#include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/waiting_reads.h"
 
 namespace tinykv::grading {
 namespace kv_answers {
 
-namespace gen = rc::gen;
+// Request is a command or a read that has no answer yet.
+struct Request {
+  enum class Due { kNo, kMaybe, kYes };
 
-// Reign is the time of one leader. The leader proposes some commands after the committed entries.
-// Some of them are committed, and the next leader overwrites the others.
-struct Reign {
-  bool is_ours = true;  // if false, another member leads and nothing here waits for its commands
-  int proposals = 1;
-  int decided = 1;
+  std::string name = {};
+  uint64_t tick = 0;
+  raft::EntryId id = {};      // the entry of a command; for a read, its index if Raft has told it
+  bool is_confirmed = false;  // only for reads
+  Due due = Due::kNo;         // whether the current call answers it
+  std::string answer = {};    // if it does, with this
 };
-struct Reigns {
-  std::vector<Reign> reigns = {};
-};
+using Due = Request::Due;
 
-std::ostream& operator<<(std::ostream& out, const Reigns& program) {
-  raft::Term term = 5;
-  for (const Reign& reign : program.reigns) {
-    out << "in term " << ++term << (reign.is_ours ? " this peer" : " another peer")
-        << " leads and proposes " << Counted(reign.proposals, "command")
-        << " after the committed entries, of which " << std::min(reign.decided, reign.proposals)
-        << " are committed\n";
+// Ledger knows the requests that wait, in the order of their arrival, and checks their answers.
+struct Ledger {
+  // Records an answer. `size` is that of the container while the callback runs.
+  void OnAnswer(uint64_t key, const std::string& answer, size_t size) {
+    const auto request = waiting.extract(key);
+    if (found) return;
+    if (request.empty()) {
+      found = Wrong(Concat(call, " answers a request for the second time"));
+    } else if (request.mapped().due == Due::kNo) {
+      found = Wrong(Concat(call, " answers ", request.mapped().name, " with \"", answer,
+                           "\", but it must still wait"));
+    } else if (answer != request.mapped().answer) {
+      found = Wrong(Concat(call, " must answer ", request.mapped().name, " with \"",
+                           request.mapped().answer, "\", not with \"", answer, '"'));
+    } else if (size > waiting.size()) {
+      found = Wrong(
+          "a callback is still in its queue while it runs: remove it first, because it may use the "
+          "queue again");
+    }
+    ++answers;
   }
-  return out;
-}
 
-rc::Gen<Reigns> AnyReigns() {
-  const auto reign =
-      Build<Reign>(Set(&Reign::is_ours, gen::weightedElement<bool>({{2, true}, {1, false}})),
-                   Set(&Reign::proposals, InRange(1, 5)), Set(&Reign::decided, InRange(0, 5)));
-  return Build<Reigns>(
-      Set(&Reigns::reigns, gen::resize(6, gen::container<std::vector<Reign>>(reign))));
-}
-
-struct Told {
-  raft::EntryId id = {};
-  bool is_decided = false;
-  int answers = 0;
-  absl::Status status = {};
-};
-
-bool IsStale(const absl::Status& status) {
-  const auto error = RegionErrorOf(status);
-  return error && error->has_stale_command();
-}
-
-Result CheckTold(const Told& told, bool at_the_end) {
-  const std::string who = Concat("the command at ", raft::ToString(told.id));
-  if (told.answers > 1) return Wrong(Concat(who, " was answered ", told.answers, " times"));
-  if (told.is_decided && told.answers == 0)
-    return Stuck(Concat(who, " is applied, but was not answered"));
-  if (told.answers == 0)
-    return at_the_end ? Result(Stuck(Concat(who, " was never answered"))) : std::nullopt;
-  if (!told.is_decided && !told.status.ok() && !IsStale(told.status)) {
-    return Wrong(Concat(who, " was replaced, so its answer must be \"stale command\", not: ",
-                        MessageOf(told.status)));
-  }
-  if (told.is_decided == told.status.ok()) return std::nullopt;
-  return Wrong(
-      told.is_decided
-          ? Concat(who, " is applied, but was answered with an error: ", MessageOf(told.status))
-          : Concat(who, " was answered with OK, but another leader's command has replaced it"));
-}
-
-// Checks that a callback has left its queue before it is called, because the callback may use the
-// queue again. `unanswered` counts the other callbacks that may still be in the queue.
-Result CheckLeft(size_t queue_size, ptrdiff_t unanswered) {
-  if (queue_size <= static_cast<size_t>(unanswered)) return std::nullopt;
-  return Wrong(
-      "a callback is still in its queue while it runs: remove it first, because it may use the "
-      "queue again");
-}
-
-// Runs the program. At the end, a later leader commits an entry, which decides all open commands.
-Result RunReigns(const Reigns& program) {
-  raftstore::ProposalQueue queue;
-  std::map<std::pair<raft::Term, raft::Index>, Told> told;
-  Result found;
-  raft::Term term = 5;
-  raft::Index decided = 0;
-  const auto decide = [&](const raft::EntryId& id) {
-    const auto ours = told.find({id.term, id.index});
-    if (ours != told.end()) ours->second.is_decided = true;
-    if (auto done = queue.Take(id)) done(absl::OkStatus());
-  };
-  for (const Reign& reign : program.reigns) {
-    ++term;
-    for (int i = 1; reign.is_ours && i <= reign.proposals; ++i) {
-      const raft::EntryId id{.index = decided + static_cast<raft::Index>(i), .term = term};
-      Told& place = told[{id.term, id.index}];
-      place.id = id;
-      queue.Add(id, 0, [&](absl::Status status) {
-        ++place.answers;
-        place.status = std::move(status);
-        const auto unanswered = std::count_if(
-            told.begin(), told.end(), [](const auto& entry) { return entry.second.answers == 0; });
-        if (!found) found = CheckLeft(queue.size(), unanswered);
-      });
-    }
-    for (int i = 0; i < std::min(reign.decided, reign.proposals); ++i) {
-      decide({.index = ++decided, .term = term});
-    }
-    for (const auto& [id, place] : told) {
-      if (!found) found = CheckTold(place, false);
-    }
+  // Checks the end of a call, after which the container has this size.
+  Result EndCall(size_t size) {
     if (found) return found;
-  }
-  decide({.index = ++decided, .term = term + 1});
-  for (const auto& [id, place] : told) {
-    if (!found) found = CheckTold(place, true);
-  }
-  return found;
-}
-
-// A leader proposes a command. The next leader commits an entry of an older term in its place.
-Result CheckOlderEntryWins() {
-  raftstore::ProposalQueue queue;
-  bool is_refused = false;
-  queue.Add({.index = 5, .term = 7}, 0, [&](absl::Status status) { is_refused = IsStale(status); });
-  if (!queue.Take({.index = 5, .term = 6}) && is_refused) return std::nullopt;
-  return Wrong(
-      "entry 5 of term 6 is committed, so the command at 5@7 must get \"stale command\" at once");
-}
-
-// ReadStep is an event: a read arrives, Raft confirms a read with an index, or entries are applied.
-struct ReadStep {
-  enum class Type { kAsk, kConfirm, kApply };
-  Type type = Type::kAsk;
-  uint64_t number = 0;  // modulo 3; kConfirm: entries still to apply; kApply: entries applied
-};
-struct Reads {
-  std::vector<ReadStep> steps = {};
-};
-
-std::ostream& operator<<(std::ostream& out, const Reads& program) {
-  for (const ReadStep& step : program.steps) {
-    switch (step.type) {
-      case ReadStep::Type::kAsk:
-        out << "a read arrives\n";
-        break;
-      case ReadStep::Type::kConfirm:
-        out << "Raft confirms a read, " << step.number % 3 << " entries ahead of what is applied\n";
-        break;
-      case ReadStep::Type::kApply:
-        out << step.number % 3 << " more entries are applied\n";
-        break;
+    for (auto& [key, request] : waiting) {
+      if (std::exchange(request.due, Due::kNo) != Due::kYes) continue;
+      return Stuck(Concat(call, " must answer ", request.name, " with \"", request.answer,
+                          "\", but does not"));
     }
+    if (size == waiting.size()) return std::nullopt;
+    return Wrong(Concat("after ", call, ", size() is ", size, ", but ",
+                        Counted(waiting.size(), "request"), " have no answer"));
   }
-  return out;
-}
 
-rc::Gen<Reads> AnyReads() {
-  using Type = ReadStep::Type;
-  const auto step =
-      Build<ReadStep>(Set(&ReadStep::type, gen::element(Type::kAsk, Type::kConfirm, Type::kApply)),
-                      Set(&ReadStep::number, InRange<uint64_t>(0, 9)));
-  return Build<Reads>(
-      Set(&Reads::steps, gen::resize(20, gen::container<std::vector<ReadStep>>(step))));
-}
-
-Result RunReads(const Reads& program) {
-  raftstore::WaitingReads reads;
-  struct Asked {
-    std::optional<raft::Index> needs = {};
-    bool is_served = false;
-  };
-  std::map<uint64_t, Asked> asked;
-  raft::Index applied = 5;
+  std::map<uint64_t, Request> waiting;
+  uint64_t added = 0;  // the key of the last request
+  uint64_t answers = 0;
+  std::string call;  // the call that is running
   Result found;
-  for (const ReadStep& step : program.steps) {
-    if (step.type == ReadStep::Type::kAsk) {
-      const auto number = std::make_shared<uint64_t>(0);
-      *number = reads.Add(0, [&, number](const absl::StatusOr<metapb::Region>&) {
-        Asked& read = asked[*number];
-        if (!read.needs || *read.needs > applied) {
-          found = Wrong(Concat("a read that needs entry ", read.needs.value_or(0),
-                               " was served when entry ", applied, " was the last one applied"));
-        }
-        read.is_served = true;
-        const auto unserved = std::count_if(
-            asked.begin(), asked.end(), [](const auto& entry) { return !entry.second.is_served; });
-        if (!found) found = CheckLeft(reads.size(), unserved);
-      });
-      asked[*number] = {};
-    } else if (step.type == ReadStep::Type::kConfirm) {
-      for (auto& [number, read] : asked) {
-        if (read.needs) continue;
-        read.needs = applied + step.number % 3;
-        reads.Confirm({.request = number, .index = *read.needs});
-        break;
+};
+
+// Session contains what the tests of both classes have in common.
+class Session {
+ protected:
+  explicit Session(RandomSteps& steps) : steps_(steps), tick_(steps.Origin()) {}
+
+  // Begins a call. If `may_add` is true, its first answers sometimes add a new request.
+  void Call(std::string call, bool may_add) {
+    adds_left_ = may_add && steps_.OneIn(3) ? 2 : 0;
+    steps_.Say(call + (adds_left_ > 0 ? "; its first two answers each call Add()" : ""));
+    ledger_.call = std::move(call);
+  }
+  uint64_t DrawCount() { return steps_.Draw({.low = 1, .high = 1100, .usual = 3, .rare = 24}); }
+  // Returns a tick near that of a waiting request, and not after the present.
+  uint64_t DrawDeadline() {
+    if (ledger_.waiting.empty() || steps_.OneIn(4)) return tick_ - std::min(tick_, steps_.Below(3));
+    const uint64_t tick = DrawWaiting().second.tick;
+    return std::min(tick_, tick + steps_.Below(2));
+  }
+  std::pair<const uint64_t, Request>& DrawWaiting() {
+    return *std::next(ledger_.waiting.begin(), steps_.Below(ledger_.waiting.size()));
+  }
+
+  RandomSteps& steps_;
+  Ledger ledger_;
+  uint64_t tick_;
+  int adds_left_ = 0;
+};
+
+class Proposals : Session {
+ public:
+  explicit Proposals(RandomSteps& steps)
+      : Session(steps), committed_{.index = steps.Origin(), .term = steps.Origin() + 1} {}
+
+  Result Run() {
+    while (steps_.Next()) {
+      tick_ += steps_.Jump(0, 1);
+      const uint64_t choice = steps_.Below(10);
+      if (choice < 4) {
+        Propose();
+      } else if (choice < 9) {
+        Commit();
+      } else {
+        GiveUp(DrawDeadline());
       }
+      if (Result found = ledger_.EndCall(queue_.size())) return found;
+    }
+    GiveUp(~uint64_t{0});
+    CountWork("answered commands", ledger_.answers);
+    return ledger_.EndCall(queue_.size());
+  }
+
+ private:
+  void Propose() {
+    if (steps_.OneIn(3) || last_.term < committed_.term) {
+      last_ = {.index = committed_.index,
+               .term = std::max(last_.term, committed_.term) + steps_.Jump(1, 2)};
+    }
+    last_.index = std::max(last_.index, committed_.index) + steps_.Jump(0, 1);
+    const uint64_t count = DrawCount();
+    Call(Concat("Add() of ", Counted(count, "command"), " from entry ", last_.index + 1,
+                " of term ", last_.term, " on, at tick ", tick_),
+         false);
+    for (uint64_t i = 0; i < count; ++i) Add(/*is_first=*/i == 0);
+  }
+
+  void Add(bool is_first) {
+    last_ = {.index = std::max(last_.index, committed_.index) + 1,
+             .term = std::max(last_.term, committed_.term)};
+    for (auto& [key, request] : ledger_.waiting) {
+      if (!is_first) break;
+      // This leader has replaced the entry in its own log, so the queue may stop waiting for it.
+      if (request.id.index >= last_.index) request.due = std::max(request.due, Due::kMaybe);
+    }
+    const uint64_t key = ++ledger_.added;
+    ledger_.waiting[key] = {.name = Concat("the command at entry ", raft::ToString(last_)),
+                            .tick = tick_,
+                            .id = last_,
+                            .answer = "stale command"};
+    queue_.Add(last_, tick_, [this, key](const absl::Status& status) {
+      ledger_.OnAnswer(key, KindOf(status), queue_.size());
+      if (adds_left_-- > 0) Add(/*is_first=*/true);
+    });
+  }
+
+  // Draws the next committed entry. It is often that of a command, or has its index or its term.
+  raft::EntryId DrawCommitted() {
+    raft::EntryId id{.index = committed_.index + 1, .term = committed_.term};
+    if (!ledger_.waiting.empty() && !steps_.OneIn(4)) {
+      id = (steps_.OneIn(4) ? DrawWaiting() : *ledger_.waiting.begin()).second.id;
+    }
+    const uint64_t change = steps_.Below(8);
+    if (change == 0) id.index += steps_.Jump(1, 2);  // A snapshot skips entries.
+    if (change == 1) id.index = committed_.index + 1;
+    if (change == 1 || change == 2) id.term += steps_.Jump(1, 2);
+    if (change == 3) id.term = committed_.term;
+    return {.index = std::max(id.index, committed_.index + 1),
+            .term = std::max(id.term, committed_.term)};
+  }
+
+  void Commit() {
+    committed_ = DrawCommitted();
+    Call(Concat("Take(entry ", raft::ToString(committed_), ')'), true);
+    std::optional<uint64_t> match;
+    Due due = Due::kYes;
+    for (auto& [key, request] : ledger_.waiting) {
+      const bool can_follow =
+          request.id.index > committed_.index && request.id.term >= committed_.term;
+      if (request.id == committed_) match = key;
+      if (can_follow || key == match) {
+        due = Due::kMaybe;  // Later commands may wait for their turn.
+      } else {
+        request.due = due;
+      }
+    }
+    raftstore::CommandDone done = queue_.Take(committed_);
+    adds_left_ = 0;
+    if (match && ledger_.waiting.contains(*match)) {
+      ledger_.waiting.at(*match).due = Due::kYes;
+      ledger_.waiting.at(*match).answer = "OK";
+    }
+    ledger_.call += ", whose result is called with OK,";
+    if (done) done(absl::OkStatus());
+  }
+
+  void GiveUp(uint64_t deadline) {
+    Call(Concat("GiveUp(tick ", deadline, ')'), deadline <= tick_);
+    for (auto& [key, request] : ledger_.waiting) {
+      if (request.tick < deadline) request.due = Due::kYes;
+    }
+    queue_.GiveUp(deadline, "it has waited for too long");
+  }
+
+  raft::EntryId committed_;
+  raft::EntryId last_;  // the last proposal
+  raftstore::ProposalQueue queue_;
+};
+
+class Reads : Session {
+ public:
+  explicit Reads(RandomSteps& steps) : Session(steps), applied_(steps.Origin()) {}
+
+  Result Run() {
+    while (steps_.Next()) {
+      tick_ += steps_.Jump(0, 1);
+      Step();
+      if (Result found = ledger_.EndCall(reads_.size())) return found;
+    }
+    RefuseAll();
+    CountWork("answered reads", ledger_.answers);
+    return ledger_.EndCall(reads_.size());
+  }
+
+ private:
+  void Step() {
+    const uint64_t choice = steps_.Below(20);
+    if (choice < 6) {
+      const uint64_t count = DrawCount();
+      Call(Concat("Add() of ", Counted(count, "read"), " from read ", ledger_.added + 1,
+                  " on, at tick ", tick_),
+           false);
+      for (uint64_t i = 0; i < count; ++i) Add();
+    } else if (choice < 11) {
+      Confirm();
+    } else if (choice < 15) {
+      Serve();
+    } else if (choice < 16) {
+      RefuseOne();
+    } else if (choice < 17) {
+      PassMany();
+    } else if (choice < 19) {
+      GiveUp();
     } else {
-      applied += step.number % 3;
-    }
-    reads.Serve(applied, {});
-    if (found) return found;
-    for (const auto& [number, read] : asked) {
-      if (read.needs && *read.needs <= applied && !read.is_served) {
-        return Stuck(Concat("a read that needs entry ", *read.needs,
-                            " still waits, although entry ", applied, " is applied"));
-      }
+      RefuseAll();
     }
   }
-  return std::nullopt;
-}
+
+  static std::string TextOf(const absl::StatusOr<metapb::Region>& answer) {
+    if (answer.ok()) return DescribeRegion(*answer);
+    return Concat(KindOf(answer.status()), ": ", MessageOf(answer.status()));
+  }
+
+  uint64_t Add() {
+    const uint64_t key = ++ledger_.added;
+    ledger_.waiting[key] = {.name = Concat("read ", key), .tick = tick_};
+    const uint64_t number =
+        reads_.Add(tick_, [this, key](const absl::StatusOr<metapb::Region>& answer) {
+          ledger_.OnAnswer(key, TextOf(answer), reads_.size());
+          if (adds_left_-- <= 0) return;
+          Add();
+          if (refusing_all_) Expect(ledger_.added, *refusing_all_, Due::kMaybe);
+        });
+    if (!at_raft_.try_emplace(number, key).second && !ledger_.found) {
+      ledger_.found = Wrong(Concat("Add() returns the number ", number, " for read ", key,
+                                   ", but Raft may still answer read ", at_raft_.at(number),
+                                   " with this number"));
+    }
+    return number;
+  }
+
+  // Expects this answer in the current call, unless the read already has one.
+  void Expect(uint64_t key, const absl::StatusOr<metapb::Region>& answer, Due due = Due::kYes) {
+    const auto request = ledger_.waiting.find(key);
+    if (request == ledger_.waiting.end()) return;
+    request->second.due = due;
+    request->second.answer = TextOf(answer);
+  }
+
+  absl::Status DrawError() {
+    const std::string why = Concat("reason ", steps_.Below(100));
+    return steps_.OneIn(2) ? raftstore::StaleCommand(why) : DeadlineExceeded(why);
+  }
+
+  // Confirms some reads in a row, with the same index. Some of them may have been given up.
+  void Confirm() {
+    const raft::Index index = steps_.OneIn(4) ? applied_ - std::min(applied_, steps_.Jump(0, 1))
+                                              : applied_ + steps_.Jump(0, 3);
+    const uint64_t count = steps_.OneIn(4) ? at_raft_.size() : 1;
+    auto read = std::next(at_raft_.begin(), steps_.Below(at_raft_.size() + 1) / 2);
+    if (read == at_raft_.end()) return;
+    Call(Concat("Confirm() of read ", read->second, count > 1 ? " and the following ones" : "",
+                " with index ", index),
+         false);
+    for (uint64_t i = 0; i < count && read != at_raft_.end(); ++i, read = at_raft_.erase(read)) {
+      if (const auto request = ledger_.waiting.find(read->second);
+          request != ledger_.waiting.end()) {
+        request->second.is_confirmed = true;
+        request->second.id.index = index;
+        if (index <= applied_) Expect(read->second, region_, Due::kMaybe);
+      }
+      reads_.Confirm({.request = read->first, .index = index});
+    }
+  }
+
+  void Serve() {
+    applied_ += steps_.Jump(0, 2);
+    region_ = steps_.Region(steps_.Below(3) + 1);
+    region_.set_start_key(steps_.Bytes({.high = 4, .usual = 1}));
+    region_.set_end_key(region_.start_key() + 'z');
+    Call(Concat("Serve(", applied_, ')'), true);
+    for (const auto& [key, request] : ledger_.waiting) {
+      if (request.is_confirmed && request.id.index <= applied_) Expect(key, region_);
+    }
+    reads_.Serve(applied_, region_);
+  }
+
+  void Refuse(uint64_t number, const absl::Status& why) {
+    const auto read = at_raft_.extract(number);
+    Expect(read.mapped(), why);
+    reads_.Refuse(number, why);
+  }
+
+  void RefuseOne() {
+    if (at_raft_.empty()) return;
+    const auto [number, key] = *std::next(at_raft_.begin(), steps_.Below(at_raft_.size()));
+    Call(Concat("Refuse() of read ", key), true);
+    Refuse(number, DrawError());
+  }
+
+  // Lets many reads come and go while the others wait.
+  void PassMany() {
+    if (ledger_.waiting.size() > 20) return;
+    const uint64_t count = steps_.Draw({.low = 1, .high = 66'000, .usual = 2, .rare = 24});
+    Call(Concat("Add() and then Refuse() of ", Counted(count, "read")), false);
+    const absl::Status why = DeadlineExceeded("no");
+    for (uint64_t i = 0; i < count && !ledger_.found; ++i) Refuse(Add(), why);
+  }
+
+  void GiveUp() {
+    const uint64_t deadline = DrawDeadline();
+    const absl::Status why = DrawError();
+    Call(Concat("GiveUp(tick ", deadline, ')'), true);
+    for (const auto& [key, request] : ledger_.waiting) {
+      if (!request.is_confirmed && request.tick < deadline) Expect(key, why);
+    }
+    reads_.GiveUp(deadline, why);
+  }
+
+  void RefuseAll() {
+    const absl::Status why = DrawError();
+    Call("RefuseAll()", true);
+    for (const auto& [key, request] : ledger_.waiting) Expect(key, why);
+    refusing_all_ = why;
+    reads_.RefuseAll(why);
+    refusing_all_.reset();
+  }
+
+  raft::Index applied_;
+  metapb::Region region_;                     // that of the last Serve()
+  std::map<uint64_t, uint64_t> at_raft_;      // the reads that Raft has not answered, by number
+  std::optional<absl::Status> refusing_all_;  // set during RefuseAll()
+  raftstore::WaitingReads reads_;
+};
 
 Result RunSeed(uint64_t seed) {
-  if (Result found = CheckProgram<Reigns>(seed, AnyReigns(), RunReigns)) return found;
-  if (Result found = Guarded(CheckOlderEntryWins)) return found;
-  return CheckProgram<Reads>(seed, AnyReads(), RunReads);
+  const Result found =
+      CheckRandomSteps(seed, 40, [](RandomSteps& steps) { return Proposals(steps).Run(); });
+  return found ? found
+               : CheckRandomSteps(seed, 40, [](RandomSteps& steps) { return Reads(steps).Run(); });
 }
 
 }  // namespace kv_answers

@@ -1,273 +1,310 @@
-// Task 2b-apply compares an applier with a small model. Despite crashes, each command must be
-// applied as a whole or not at all, and must take effect once.
+// Tasks 2b-apply and 2c-log give random entries to an applier, whose disk and power may fail. Each
+// command must take effect once and as a whole, or not at all. In 2c-log, some commands compact the
+// log, which may only lose entries whose effects survive a power failure.
 #include <algorithm>
-#include <ostream>
+#include <optional>
+#include <set>
+#include <utility>
 
 #include "common/base/status.h"
-#include "common/base/strings.h"
-#include "common/storage/column_family.h"
-#include "graders/cluster/applier_bench.h"
+#include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
+#include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/write_command.h"
 
 namespace tinykv::grading {
 namespace kv_apply {
 
-namespace gen = rc::gen;
-
-// The commands are for a region with the keys [b, m).
-constexpr char kKeys[] = "abclmz";
-constexpr raft::Term kTerm = 6;
 constexpr auto kUnknownCommand = static_cast<raft_cmdpb::AdminCmdType>(78);
-// The handler of this admin command writes the changes of its entry.
 constexpr auto kKnownCommand = static_cast<raft_cmdpb::AdminCmdType>(79);
+// The entries of a step stop growing at this size.
+constexpr size_t kStepBytesMax = 200'000;
 
-struct Change {
-  bool is_put = true;
-  int family = 0;
-  int key = 0;
+// Committed is an entry together with what it must do.
+struct Committed {
+  raft::Entry entry = {};
+  raft_cmdpb::RaftCmdRequest command = {};
+  raft_cmdpb::RaftCmdRequest writes = {};  // of the command, or of the handler of an admin command
+  std::set<std::string> errors = {};       // every reason to refuse it, as KindOf() calls it
+  bool handler_fails = false;
+  KvState after = {};
 };
 
-struct Entry {
-  std::vector<Change> changes = {};
-  bool is_old = false;           // Its epoch is from before a split.
-  bool has_old_members = false;  // Its epoch is from before a change of the members.
-  bool is_admin = false;
-  bool is_noop = false;
-  bool is_unknown = false;  // It is an admin command that this store does not know.
-};
-
-struct Step {
-  std::vector<Entry> entries = {};
-  // If true, the power fails after the entries, and lost entries are applied again.
-  bool crash = false;
-};
-
-struct Program {
-  uint64_t seed = 0;
-  std::vector<Step> steps = {};
-};
-
-std::string KeyOf(int key) { return {kKeys[key]}; }
-bool IsInRegion(int key) { return KeyOf(key) >= "b" && KeyOf(key) < "m"; }
-
-// Returns true if the entry must be refused when it is applied.
-bool IsRefused(const Entry& entry) {
-  if (entry.is_old || entry.is_unknown || (entry.is_admin && entry.has_old_members)) return true;
-  return std::any_of(entry.changes.begin(), entry.changes.end(),
-                     [](const Change& change) { return !IsInRegion(change.key); });
-}
-
-std::ostream& operator<<(std::ostream& out, const Entry& entry) {
-  if (entry.is_noop) return out << "  an empty entry\n";
-  if (entry.is_unknown) return out << "  an unknown admin command\n";
-  out << (entry.is_admin ? "  an admin command" : "  a command")
-      << (entry.is_old ? ", with an old version" : "")
-      << (entry.has_old_members ? ", with an old conf_ver" : "") << ':';
-  for (const Change& change : entry.changes) {
-    out << (change.is_put ? " put " : " delete ") << kColumnFamilyNames[change.family] << ' '
-        << KeyOf(change.key) << ';';
-  }
-  return out << '\n';
-}
-
-std::ostream& operator<<(std::ostream& out, const Program& program) {
-  out << "the region has the keys from b to before m; these committed entries are applied:\n";
-  for (const Step& step : program.steps) {
-    for (const Entry& entry : step.entries) out << entry;
-    out << (step.crash ? "the power fails; the lost entries are applied again\n" : "");
-  }
-  return out;
-}
-
-rc::Gen<Program> AnyProgram() {
-  const auto change = Build<Change>(
-      Set(&Change::is_put, gen::weightedElement<bool>({{3, true}, {1, false}})),
-      Set(&Change::family, InRange(0, 3)),
-      Set(&Change::key,
-          gen::weightedElement<int>({{6, 1}, {6, 2}, {6, 3}, {1, 0}, {1, 4}, {1, 5}})));
-  const auto entry = Build<Entry>(
-      Set(&Entry::changes, gen::resize(4, gen::container<std::vector<Change>>(change))),
-      Set(&Entry::is_old, gen::weightedElement<bool>({{6, false}, {1, true}})),
-      Set(&Entry::has_old_members, gen::weightedElement<bool>({{4, false}, {1, true}})),
-      Set(&Entry::is_admin, gen::weightedElement<bool>({{4, false}, {1, true}})),
-      Set(&Entry::is_noop, gen::weightedElement<bool>({{8, false}, {1, true}})),
-      Set(&Entry::is_unknown, gen::weightedElement<bool>({{12, false}, {1, true}})));
-  const auto step =
-      Build<Step>(Set(&Step::entries, gen::resize(5, gen::container<std::vector<Entry>>(entry))),
-                  Set(&Step::crash, gen::weightedElement<bool>({{3, false}, {1, true}})));
-  return Build<Program>(
-      Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
-      Set(&Program::steps, gen::resize(10, gen::container<std::vector<Step>>(step))));
-}
-
-// Session runs the kv engine and the applier of a store on a simulated disk, and knows which data
-// the engine must contain.
 class Session {
  public:
-  explicit Session(const Program& program) : program_(program), bench_(program.seed, handlers_) {
-    handlers_[kKnownCommand].apply = [this](const raft::EntryId& id, const auto&,
-                                            raftstore::AppliedRegion& region, auto& effect) {
-      const raft_cmdpb::RaftCmdRequest writes = WritesAt(id.index);
-      TKV_RETURN_IF_ERROR(raftstore::AddWrites(writes, effect.batch));
-      return raftstore::CheckKeys(writes, region.region);
-    };
+  Session(RandomSteps& steps, bool compacts)
+      : steps_(steps), compacts_(compacts), bench_(steps.Below(1000), handlers_) {
+    handlers_[kKnownCommand].apply = std::bind_front(&Session::Handle, this);
+    handlers_[raft_cmdpb::CompactLog] =
+        compacts ? raftstore::CompactLogHandler() : handlers_[kKnownCommand];
   }
 
   Result Run() {
     if (absl::Status status = Begin(); !status.ok()) return Wrong(status.ToString());
-    for (const Step& step : program_.steps) {
-      for (const Entry& entry : step.entries) log_.push_back(entry);
-      if (Result found = ApplyTo(log_.size())) return found;
-      if (step.crash) {
-        if (Result found = Crash()) return found;
-      }
+    while (steps_.Next()) {
+      bytes_ = 0;
+      uint64_t count = steps_.Draw({.low = 1, .high = 300, .usual = 4, .rare = 64});
+      for (; count > 0 && bytes_ < kStepBytesMax; --count) log_.push_back(DrawEntry());
+      const uint64_t failure = steps_.OneIn(5) ? 1 + steps_.Below(3) : 0;
+      steps_.Say(failure == 0
+                     ? "these entries are applied"
+                     : Concat("these entries are applied; change ", failure, " of the disk fails"));
+      if (Result found = ApplyAll(failure)) return found;
+      if (failure == 0 && !steps_.OneIn(3)) continue;
+      if (Result found = Crash()) return found;
     }
     return std::nullopt;
   }
 
  private:
+  // Returns the last entry, or that with `index`. The first one stands for the initial state.
+  const Committed& Last() const { return log_.back(); }
+  const Committed& At(raft::Index index) const { return log_.at(index - log_[0].entry.index); }
+
   absl::Status Begin() {
+    keys_ = steps_.Keys(7, {.high = lsm::kKeyBytesMax, .usual = 3, .rare = 64});
+    const raft::EntryId first{.index = steps_.Origin() + 5, .term = steps_.Origin() + 5};
+    raftstore::AppliedRegion region{.region = steps_.Region(3),
+                                    .state = raftstore::ApplyStateBehind(first),
+                                    .applied_term = first.term};
+    if (!steps_.OneIn(4)) region.region.set_start_key(keys_[1]);
+    if (!steps_.OneIn(4)) region.region.set_end_key(keys_[5]);
+    steps_.Say(DescribeRegion(region.region));
+    log_.push_back({.entry = {.term = first.term, .index = first.index}, .after = {region}});
     TKV_RETURN_IF_ERROR(bench_.Open());
-    raftstore::AppliedRegion region{.region = raftstore::FirstRegion({1})};
-    region.region.set_start_key("b");
-    region.region.set_end_key("m");
-    region.region.mutable_region_epoch()->set_version(2);
-    region.region.mutable_region_epoch()->set_conf_ver(2);
-    StartApplier(std::move(region));
+    TKV_RETURN_IF_ERROR(WriteKvState(bench_, Last().after));
+    Start(first.index);
     return absl::OkStatus();
   }
 
-  void StartApplier(raftstore::AppliedRegion region) {
-    region_ = region.region;
-    applied_ = region.state.applied_index();
-    bench_.Start(std::move(region), {.applied = [](const auto&) {}, .failed = [](const auto&) {}});
+  void Start(raft::Index applied) {
+    applied_ = applied;
+    has_failed_ = false;
+    // After such a report, a store deletes its log up to `truncated`.
+    const auto on_applied = [this](const std::vector<raftstore::Applied>& reports) {
+      if (reports.at(0).truncated) deleted_to_ = std::max(deleted_to_, reports[0].truncated->index);
+    };
+    bench_.Start(At(applied).after.region,
+                 {.applied = on_applied, .failed = [this](const auto&) { has_failed_ = true; }});
   }
 
-  // Applies the entries from applied_ + 1 to `last` together.
-  Result ApplyTo(size_t last) {
-    raftstore::ApplyEntries apply{.region = region_.id()};
-    std::vector<std::optional<absl::Status>> answers(last + 1);
-    for (size_t index = applied_ + 1; index <= last; ++index) {
-      apply.entries.push_back(
-          {EntryAt(index), [&answers, index](absl::Status status) { answers[index] = status; }});
+  // Handles an admin command of this task. It writes some pairs, and then fails or changes the
+  // region.
+  absl::Status Handle(const raft::EntryId& id, const raft_cmdpb::AdminRequest& request,
+                      raftstore::AppliedRegion& region, raftstore::Effect& effect) {
+    const bool is_known = id.index > applied_ && id.index <= Last().entry.index;
+    const Committed& entry = is_known ? At(id.index) : log_[0];
+    if (id.term != entry.entry.term || !handled_.insert(id.index).second ||
+        request.SerializeAsString() != entry.command.admin_request().SerializeAsString()) {
+      found_ = Wrong(Concat("the handler of an admin command is called for entry ",
+                            raft::ToString(id), " twice, or with another entry's id or request"));
     }
-    const size_t first = applied_ + 1;
-    if (first <= last) bench_.Apply(std::move(apply));
-    bench_.Work();
-    for (size_t index = first; index <= last; ++index) {
-      if (Result found = CheckAnswer(index, answers[index])) return found;
-    }
-    applied_ = last;
-    return CheckContent(last);
+    TKV_RETURN_IF_ERROR(raftstore::AddWrites(entry.writes, effect.batch));
+    if (entry.handler_fails) return FailedPrecondition("the handler refuses the command");
+    region.region = entry.after.region.region;
+    return absl::OkStatus();
   }
 
-  raft::Entry EntryAt(size_t index) const {
-    const Entry& entry = log_[index - 1];
-    raft::Entry out{.term = kTerm, .index = index};
-    if (entry.is_noop) return out;
-    raft_cmdpb::RaftCmdRequest command;
-    if (entry.is_unknown || entry.is_admin) {
-      command.mutable_admin_request()->set_cmd_type(entry.is_unknown ? kUnknownCommand
-                                                                     : kKnownCommand);
-    } else {
-      command = WritesAt(index);
-    }
-    command.mutable_header()->set_region_id(region_.id());
-    metapb::RegionEpoch& epoch = *command.mutable_header()->mutable_region_epoch();
-    epoch.set_version(entry.is_old ? 1 : 2);
-    epoch.set_conf_ver(entry.has_old_members ? 1 : 2);
-    out.data = command.SerializeAsString();
-    return out;
-  }
-
-  raft_cmdpb::RaftCmdRequest WritesAt(size_t index) const {
-    raft_cmdpb::RaftCmdRequest command;
-    for (const Change& change : log_.at(index - 1).changes) AddTo(command, change, index);
-    return command;
-  }
-
-  static void AddTo(raft_cmdpb::RaftCmdRequest& command, const Change& change, size_t index) {
-    raft_cmdpb::Request& request = *command.add_requests();
-    const std::string family(kColumnFamilyNames[change.family]);
-    request.set_cmd_type(change.is_put ? raft_cmdpb::Put : raft_cmdpb::Delete);
-    if (change.is_put) {
-      request.mutable_put()->set_cf(family);
-      request.mutable_put()->set_key(KeyOf(change.key));
-      request.mutable_put()->set_value(Concat('v', index));
-    } else {
-      request.mutable_delete_()->set_cf(family);
-      request.mutable_delete_()->set_key(KeyOf(change.key));
-    }
-  }
-
-  Result CheckAnswer(size_t index, const std::optional<absl::Status>& answer) {
-    if (!answer) return Stuck(Concat("the proposer of entry ", index, " got no answer"));
-    const bool is_refused = IsRefused(log_[index - 1]) && !log_[index - 1].is_noop;
-    if (answer->ok() == !is_refused) return std::nullopt;
-    return Wrong(Concat("entry ", index, is_refused ? " must be refused, but " : " is valid, but ",
-                        "the answer was: ", answer->ok() ? "OK" : std::string(MessageOf(*answer))));
-  }
-
-  // Returns the content after the first `count` entries.
-  KvContent ContentAfter(size_t count) const {
-    KvContent content;
-    for (size_t index = 1; index <= count; ++index) {
-      const Entry& entry = log_[index - 1];
-      if (entry.is_noop || IsRefused(entry)) continue;
-      for (const Change& change : entry.changes) {
-        const std::string place = Concat(kColumnFamilyNames[change.family], ' ', KeyOf(change.key));
-        content.erase(place);
-        if (change.is_put) content[place] = Concat('v', index);
+  Committed DrawEntry() {
+    Committed next{.entry = {.term = Last().entry.term + (steps_.OneIn(4) ? steps_.Jump(1, 1) : 0),
+                             .index = Last().entry.index + 1},
+                   .after = Last().after};
+    std::string text = Concat("  entry ", next.entry.index, ':');
+    if (!steps_.OneIn(12)) {
+      if (compacts_ && steps_.OneIn(3)) {
+        text += DrawCompaction(next);
+      } else {
+        text += steps_.OneIn(4) ? DrawAdmin(next) : DrawWrites(next, /*is_admin=*/false);
       }
+      text += DrawHeader(next);
+      next.entry.data = next.command.SerializeAsString();
     }
-    return content;
+    steps_.Say(text + (next.entry.data.empty() ? " empty" : ""));
+    if (!next.errors.empty()) next.after = Last().after;
+    next.after.region.state.set_applied_index(next.entry.index);
+    next.after.region.applied_term = next.entry.term;
+    return next;
   }
 
-  Result CheckContent(size_t count) {
-    const auto found = bench_.Content();
-    if (!found.ok()) return Wrong(found.status().ToString());
-    const KvContent wanted = ContentAfter(count);
-    if (*found == wanted) return std::nullopt;
-    return Wrong(Concat("after entry ", count, " the data must be: ", ToString(wanted),
-                        "; but it is: ", ToString(*found)));
+  // The Draw functions fill a part of `next`, and return its description.
+  std::string DrawHeader(Committed& next) {
+    const metapb::Region& region = Last().after.region.region;
+    next.command.mutable_header()->set_region_id(region.id());
+    if (steps_.OneIn(6)) return " without an epoch";
+    metapb::RegionEpoch& epoch = *next.command.mutable_header()->mutable_region_epoch();
+    epoch = region.region_epoch();
+    const auto other = [this](uint64_t number) {
+      const uint64_t distance = steps_.Jump(1, 1);
+      return distance <= number && !steps_.OneIn(3) ? number - distance : number + distance;
+    };
+    const uint64_t choice = steps_.Below(8);
+    if (choice > 1) return "";
+    if (choice == 0) epoch.set_version(other(epoch.version()));
+    if (choice == 1) epoch.set_conf_ver(other(epoch.conf_ver()));
+    const bool matters = next.command.has_admin_request()
+                             ? next.command.admin_request().cmd_type() != raft_cmdpb::CompactLog
+                             : choice == 0;
+    if (matters) next.errors.insert("epoch not match");
+    return Concat(" with version ", epoch.version(), " and conf_ver ", epoch.conf_ver());
   }
 
-  // Cuts the power. Afterwards, the data must match the applied index of the stored apply state.
+  std::string DrawWrites(Committed& next, bool is_admin) {
+    const metapb::Region& region = Last().after.region.region;
+    const uint64_t count = steps_.Draw({.high = 1100, .usual = 3, .rare = 32});
+    // The request at this position may have any key, an unknown column family or an unknown type.
+    const uint64_t odd = is_admin || steps_.OneIn(2) ? count : count - steps_.Below(count + 1);
+    std::string text;
+    for (uint64_t i = 0; i < count && bytes_ < kStepBytesMax; ++i) {
+      const std::string& key = keys_[i == odd ? steps_.Below(7) : 1 + steps_.Below(2)];
+      const uint64_t family = steps_.Below(kColumnFamilyNames.size());
+      const uint64_t flaw = i == odd ? steps_.Below(8) : 2;
+      const std::string name(flaw == 0 ? "other" : kColumnFamilyNames[family]);
+      raft_cmdpb::Request& request = *next.writes.add_requests();
+      if (steps_.OneIn(4)) {
+        request.set_cmd_type(raft_cmdpb::Delete);
+        request.mutable_delete_()->set_cf(name);
+        request.mutable_delete_()->set_key(key);
+        next.after.content.erase(PlaceOf(family, key));
+      } else {
+        request.set_cmd_type(raft_cmdpb::Put);
+        request.mutable_put()->set_cf(name);
+        request.mutable_put()->set_key(key);
+        request.mutable_put()->set_value(steps_.Bytes({.high = 70'000, .rare = 64}));
+        next.after.content[PlaceOf(family, key)] = request.put().value();
+      }
+      if (flaw == 1) request.set_cmd_type(raft_cmdpb::Invalid);
+      if (flaw < 2) next.errors.insert("INVALID_ARGUMENT");
+      if (!raftstore::Contains(region, key)) next.errors.insert("key not in region");
+      bytes_ += request.ByteSizeLong();
+      if (i >= 4 && i != odd) continue;
+      const char* verb = flaw == 1 ? "no write of" : request.has_put() ? "put" : "delete";
+      text += Concat(' ', verb, ' ', name, ' ', Quote(key, 16), ';');
+    }
+    if (!is_admin) next.command = next.writes;
+    return text +
+           (count == 0 || count > 4 ? Concat(' ', next.writes.requests_size(), " requests") : "");
+  }
+
+  std::string DrawAdmin(Committed& next) {
+    raft_cmdpb::AdminRequest& request = *next.command.mutable_admin_request();
+    if (steps_.OneIn(4)) {
+      request.set_cmd_type(steps_.OneIn(2) ? kUnknownCommand : raft_cmdpb::Split);
+      next.errors.insert("UNIMPLEMENTED");
+      return " an admin command without a handler";
+    }
+    const bool ignores_epoch = !compacts_ && steps_.OneIn(3);
+    request.set_cmd_type(ignores_epoch ? raft_cmdpb::CompactLog : kKnownCommand);
+    request.mutable_compact_log()->set_compact_index(next.entry.index);
+    std::string text = ignores_epoch ? " a CompactLog" : " an admin command";
+    text += " whose handler writes" + DrawWrites(next, /*is_admin=*/true);
+    next.handler_fails = steps_.OneIn(4);
+    if (next.handler_fails) next.errors.insert("FAILED_PRECONDITION");
+    if (next.handler_fails || steps_.OneIn(2))
+      return text + (next.handler_fails ? " and fails" : "");
+    metapb::Region& region = next.after.region.region;
+    region.mutable_region_epoch()->set_version(region.region_epoch().version() + 1);
+    region.set_end_key(keys_[3]);
+    return Concat(text, " and makes the region end at ", Quote(keys_[3], 16));
+  }
+
+  std::string DrawCompaction(Committed& next) {
+    const raft::Index own = next.entry.index;
+    const raft::Index index =
+        steps_.OneIn(4) ? own + steps_.Jump(0, 1) : own - std::min(own, steps_.Jump(1, 8));
+    const raft::Term term = At(std::clamp(index, log_[0].entry.index, own - 1)).entry.term;
+    *next.command.mutable_admin_request() = raftstore::CompactLogRequest({index, term});
+    raft_serverpb::RaftTruncatedState& begin = *next.after.region.state.mutable_truncated_state();
+    if (index >= own) next.errors.insert("INVALID_ARGUMENT");
+    if (index > begin.index()) begin = raftstore::ApplyStateBehind({index, term}).truncated_state();
+    CountWork("CompactLog commands");
+    return Concat(" compact the log to entry ", index, " of term ", term);
+  }
+
+  // Applies all new entries together. The change of the disk with the number `failure` fails.
+  Result ApplyAll(uint64_t failure) {
+    raftstore::ApplyEntries apply{.region = Last().after.region.region.id()};
+    const auto answers = std::make_shared<std::map<raft::Index, absl::Status>>();
+    for (raft::Index index = applied_ + 1; index <= Last().entry.index; ++index) {
+      apply.entries.push_back({At(index).entry, [answers, index](absl::Status status) {
+                                 (*answers)[index] = std::move(status);
+                               }});
+    }
+    if (apply.entries.empty()) return std::nullopt;
+    handled_.clear();
+    bench_.disk().SetFaults({.failed_change = sim::FaultPlan::Failure{.at = failure}});
+    bench_.Apply(std::move(apply));
+    bench_.Work();
+    bench_.disk().SetFaults({});
+    if (found_ || (has_failed_ && failure > 0)) return found_;
+    for (; applied_ < Last().entry.index; ++applied_) {
+      const auto answer = answers->find(applied_ + 1);
+      if (answer == answers->end()) return Stuck(Concat("entry ", applied_ + 1, " got no answer"));
+      if (Result found = CheckAnswer(At(applied_ + 1), answer->second)) return found;
+    }
+    return CheckKvState(bench_, Last().after, Concat("after entry ", applied_));
+  }
+
+  Result CheckAnswer(const Committed& entry, const absl::Status& answer) const {
+    CountWork(answer.ok() ? "applied commands" : "refused commands");
+    if (answer.ok() ? entry.errors.empty() : entry.errors.contains(KindOf(answer))) {
+      return std::nullopt;
+    }
+    const std::string sentence =
+        Concat("the result of entry ", entry.entry.index, " must be \"",
+               entry.errors.empty() ? "OK" : *entry.errors.begin(), "\", but it is ",
+               answer.ok() ? "OK" : Concat('"', KindOf(answer), "\": ", MessageOf(answer)));
+    const bool compacts =
+        compacts_ && entry.command.admin_request().cmd_type() == raft_cmdpb::CompactLog;
+    return answer.ok() || entry.errors.empty() || compacts ? Wrong(sentence) : Remark(sentence);
+  }
+
+  // Cuts the power. Afterwards, the data must match the stored applied index.
   Result Crash() {
+    steps_.Say("the power fails; the lost entries are applied again");
     bench_.FailPower();
     if (absl::Status status = bench_.Open(); !status.ok()) return Wrong(status.ToString());
-    const auto stored = bench_.ApplyState(region_.id());
-    if (!stored.ok()) return Wrong(stored.status().ToString());
-    raftstore::AppliedRegion region{.region = region_, .state = *stored};
-    const size_t applied = region.state.applied_index();
-    region.applied_term = applied == 0 ? 0 : kTerm;
-    if (Result found = CheckContent(applied)) return found;
-    StartApplier(std::move(region));
-    return ApplyTo(log_.size());
+    const auto state = bench_.ApplyState(Last().after.region.region.id());
+    if (!state.ok()) return Wrong(state.status().ToString());
+    const raft::Index applied = state->applied_index();
+    if (applied < deleted_to_) {
+      return Wrong(Concat("after a power failure, the entries up to ", applied,
+                          " are applied, but those up to ", deleted_to_,
+                          " were deleted from the log: the entries in between are lost"));
+    }
+    Start(applied);
+    CountWork("power failures");
+    const std::string when = Concat("after a power failure, with entry ", applied, " applied");
+    const Result found = CheckKvState(bench_, At(applied).after, when);
+    return found ? found : ApplyAll(0);
   }
 
-  const Program& program_;
+  RandomSteps& steps_;
+  const bool compacts_;
+  std::vector<std::string> keys_;  // The region always has keys_[1] and keys_[2].
+  std::vector<Committed> log_;
+  size_t bytes_ = 0;  // of the entries of this step
+  raft::Index applied_ = 0;
+  raft::Index deleted_to_ = 0;
+  std::set<raft::Index> handled_;
+  bool has_failed_ = false;
+  Result found_;
   raftstore::AdminHandlers handlers_;
   ApplierBench bench_;
-  metapb::Region region_;
-  std::vector<Entry> log_;
-  size_t applied_ = 0;
 };
 
-Result Run(const Program& program) {
-  Session session(program);
-  return session.Run();
+Task TaskOf(std::string id, bool compacts) {
+  return {.id = std::move(id), .run = [compacts](uint64_t seed) {
+            return CheckRandomSteps(seed, 10, [compacts](RandomSteps& steps) {
+              return Session(steps, compacts).Run();
+            });
+          }};
 }
-
-Result RunSeed(uint64_t seed) { return CheckProgram<Program>(seed, AnyProgram(), Run); }
 
 }  // namespace kv_apply
 
-Task KvApply() { return {.id = "2b-apply", .run = kv_apply::RunSeed}; }
+Task KvApply() { return kv_apply::TaskOf("2b-apply", /*compacts=*/false); }
+Task KvLog() { return kv_apply::TaskOf("2c-log", /*compacts=*/true); }
 
 }  // namespace tinykv::grading

@@ -4,61 +4,91 @@
 #include <optional>
 #include <utility>
 
-#include "common/base/random.h"
-#include "common/base/strings.h"
+#include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 
 namespace tinykv::grading {
 namespace kv_choice {
 
-// Returns the leader of three, whose log is compacted up to `first`. Peer 2 has all its entries,
-// and peer 3 has them up to `lagging`.
-raft::RaftCore Leader(raft::Index first, raft::Index last, raft::Index lagging) {
-  raft::StoredState stored{.hard_state = {.term = last, .commit = first},
-                           .members = {1, 2, 3},
-                           .last_included = {.index = first, .term = first},
-                           .applied = first};
-  for (raft::Index index = first + 1; index <= last; ++index) {
-    stored.entries.push_back({.term = index, .index = index});
+// Returns a leader with the committed entries in (first, last], each of another term. The other
+// members have its entries up to `matches`, or have not answered if that is 0.
+raft::RaftCore Leader(const raft::EntryId& first, raft::Index last, raft::PeerId self,
+                      const std::map<raft::PeerId, raft::Index>& matches) {
+  raft::StoredState stored{.members = {self}, .last_included = first, .applied = last};
+  for (const auto& [peer, match] : matches) stored.members.insert(peer);
+  raft::Term term = first.term;
+  for (raft::Index index = first.index + 1; index <= last; ++index) {
+    stored.entries.push_back({.term = ++term, .index = index});
   }
-  raft::RaftCore core({.id = 1}, std::move(stored));
-  const auto hear = [&core](raft::PeerId from, raft::MessageBody body) {
-    core.Step({.from = from, .to = 1, .term = core.term(), .body = std::move(body)});
+  stored.hard_state = {.term = term, .commit = last};
+  raft::RaftCore core({.id = self}, std::move(stored));
+  const auto settle = [&core] {
     for (int i = 0; i < 10 && core.HasReady(); ++i) core.Advance(core.TakeReady());
   };
+  const auto hear = [&](raft::PeerId from, raft::MessageBody body) {
+    core.Step({.from = from, .to = self, .term = core.term(), .body = std::move(body)});
+    settle();
+  };
   core.StartElection();
-  hear(2, raft::Vote{.is_granted = true});
-  hear(2, raft::AppendAck{.match = last + 1});
-  hear(3, raft::AppendAck{.match = lagging});
+  settle();
+  for (const auto& [peer, match] : matches) hear(peer, raft::Vote{.is_granted = true});
+  for (const auto& [peer, match] : matches) {
+    if (match > 0) hear(peer, raft::AppendAck{.match = match});
+  }
   return core;
+}
+
+Result CheckChoice(RandomSteps& steps) {
+  const raft::EntryId first{.index = steps.Origin() + 5, .term = steps.Origin() + 5};
+  const uint64_t length = steps.Draw({.low = 1, .high = 80'000, .usual = 20, .rare = 32});
+  const raft::Index applied = first.index + length;
+  const raft::PeerId ids = steps.Origin();
+  const uint64_t members = 1 + steps.Below(7);
+  const raft::PeerId self = ids + 1 + steps.Below(members);
+  std::map<raft::PeerId, raft::Index> matches;
+  std::string text;
+  raft::Index common = applied;  // All members have this entry.
+  for (raft::PeerId peer = ids + 1; peer <= ids + members; ++peer) {
+    if (peer == self) continue;
+    const raft::Index match = steps.OneIn(4 * members) ? 0
+                              : steps.OneIn(2)         ? applied + steps.Below(4)
+                                                       : first.index - 2 + steps.Below(length + 3);
+    matches[peer] = match;
+    common = std::min(common, match);
+    text += Concat(' ', match);
+  }
+  const bool is_far_too_long = steps.OneIn(2);
+  const raft::RaftCore core = Leader(first, applied + 2, self, matches);
+  const auto chosen = raftstore::ChooseCompaction(core, applied, is_far_too_long);
+  const raft::Index index = chosen ? chosen->index : first.index;
+  const auto wrong = [&](const char* why) {
+    return Wrong(Concat("the log begins after entry ", first.index, ", and is applied up to ",
+                        applied, is_far_too_long ? "; it is far too long" : "",
+                        ". The logs of the other members end at:", text.empty() ? " none" : text,
+                        ". ChooseCompaction() returns ",
+                        chosen ? raft::ToString(*chosen) : "nothing", ", but ", why));
+  };
+  CountWork("chosen compactions");
+  if (chosen &&
+      (index <= first.index || index > applied || core.log().TermAt(index) != chosen->term)) {
+    return wrong("this is not an applied entry of the log");
+  }
+  if (index < common) return wrong("no member needs the next entry");
+  if (is_far_too_long) {
+    return index - first.index >= length / 2 ? Result() : wrong("half of the log must go");
+  }
+  return chosen && index > common ? wrong("a member would need a snapshot") : Result();
+}
+
+Result Run(RandomSteps& steps) {
+  Result found;
+  while (!found && steps.Next()) found = CheckChoice(steps);
+  return found;
 }
 
 }  // namespace kv_choice
 
-Result CheckCompactionChoice(uint64_t seed) {
-  Random random(seed);
-  const raft::Index first = random.Between(5, 10);
-  const raft::Index applied = first + random.Between(2, 20);
-  const raft::Index lagging = random.Between(first - 2, applied + 2);
-  const bool is_far_too_long = random.OneIn(2);
-  const raft::RaftCore core = kv_choice::Leader(first, applied + 2, lagging);
-  const auto chosen = raftstore::ChooseCompaction(core, applied, is_far_too_long);
-  const raft::Index index = chosen ? chosen->index : first;
-  const auto wrong = [&](const auto&... why) {
-    return Wrong(Concat("the log begins after entry ", first, ", and is applied up to ", applied,
-                        is_far_too_long ? "; it is far too long" : "", ". One member has only ",
-                        lagging, " entries. ChooseCompaction() returns ",
-                        chosen ? raft::ToString(*chosen) : "nothing", ", but ", why...));
-  };
-  if (chosen && (index <= first || index > applied || core.log().TermAt(index) != chosen->term)) {
-    return wrong("this is not an applied entry of the log");
-  }
-  if (index < applied && index < lagging) return wrong("no member needs the next entry");
-  if (is_far_too_long) {
-    return index - first >= (applied - first) / 2 ? Result() : wrong("half of the log must go");
-  }
-  return chosen && index > lagging ? wrong("that member would need a snapshot") : Result();
-}
+Result CheckCompactionChoice(uint64_t seed) { return CheckRandomSteps(seed, 10, kv_choice::Run); }
 
 }  // namespace tinykv::grading

@@ -12,9 +12,10 @@ constexpr uint64_t kCompareEvery = 16;
 
 Task SimTask(std::string id, rc::Gen<ClusterPlan> plans) {
   return {.id = std::move(id), .run = [plans = std::move(plans)](uint64_t seed) {
-            return CheckProgram<ClusterPlan>(seed, plans, [seed](const ClusterPlan& plan) {
-              return RunKvPlan(plan, seed % kCompareEvery == 0);
-            });
+            return CheckProgram<ClusterPlan>(seed, seed % 2 == 0 ? WithOrigins(plans) : plans,
+                                             [seed](const ClusterPlan& plan) {
+                                               return RunKvPlan(plan, seed % kCompareEvery == 0);
+                                             });
           }};
 }
 
@@ -27,19 +28,22 @@ Task HuntTask(std::string id, const ClusterPlanKind& kind) {
   return SimTask(std::move(id), WithReadsEverywhere(AnyKvPlan(kind), kind));
 }
 
-}  // namespace
-
-Task KvCalm() { return SimTask("2b-calm", {}); }
-Task KvNetwork() {
-  Task task =
-      HuntTask("2b-network", {.faults = {.partitions = true}, .bad_links = true, .drift = true});
-  task.run = [run = task.run](uint64_t seed) {
-    constexpr uint64_t kSeedsPerCheck = 100;
-    Result finding = run(seed);
-    if (finding || seed % kSeedsPerCheck != 1) return finding;
-    return Guarded([seed] { return CheckDeposedLeader(seed); });
+// Adds a smaller check to `task`, which runs first, for one in `every` seeds.
+Task With(Result (*check)(uint64_t), uint64_t every, Task task) {
+  task.run = [check, every, run = task.run](uint64_t seed) {
+    Result finding = seed % every == 0 ? check(seed) : Result();
+    return finding ? finding : run(seed);
   };
   return task;
+}
+
+}  // namespace
+
+Task KvCalm() { return With(CheckSinglePeer, 1, SimTask("2b-calm", {})); }
+Task KvNetwork() {
+  return With(
+      CheckSingleRequests, 4,
+      HuntTask("2b-network", {.faults = {.partitions = true}, .bad_links = true, .drift = true}));
 }
 Task KvCrash() {
   return HuntTask("2b-crash", {.faults = {.crashes = true, .kills = true, .partitions = true},
@@ -47,13 +51,9 @@ Task KvCrash() {
 }
 Task KvDisk() { return SimTask("2b-disk", {.faults = {.crashes = true, .disks = true}}); }
 Task KvSnapshotNetwork() {
-  Task task = HuntTask("2c-network",
-                       {.faults = {.partitions = true}, .bad_links = true, .compaction = true});
-  task.run = [run = task.run](uint64_t seed) {
-    Result finding = Guarded([seed] { return CheckCompactionChoice(seed); });
-    return finding ? finding : run(seed);
-  };
-  return task;
+  return With(CheckCompactionChoice, 1,
+              HuntTask("2c-network",
+                       {.faults = {.partitions = true}, .bad_links = true, .compaction = true}));
 }
 Task KvSnapshotCrash() {
   return SimTask("2c-crash", {.faults = {.crashes = true, .kills = true, .partitions = true},

@@ -1,215 +1,173 @@
-// Task 2c-snapshot takes a snapshot of a region, sends it, and installs it at another store, whose
-// power may fail at any time. The snapshot must be installed as a whole or not at all, and must not
-// change other data.
-#include <algorithm>
-#include <ostream>
+// Task 2c-snapshot takes a snapshot of a region, sends it, and installs it at another store. Any
+// operation of either disk may fail. The snapshot must be installed as a whole or not at all, and
+// must not change other data.
+#include <utility>
 
 #include "common/base/status.h"
-#include "common/base/strings.h"
-#include "common/storage/column_family.h"
-#include "graders/cluster/applier_bench.h"
 #include "graders/cluster/store_process.h"
-#include "graders/sim/sim_clock.h"
+#include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
+#include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
+#include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv::grading {
 namespace kv_snapshot {
 
-namespace gen = rc::gen;
-
-// The region has the keys [b, m).
-constexpr char kKeys[] = "abcdlmz";
-constexpr raft::EntryId kLast{.index = 20, .term = 6};
-constexpr raft::Index kAppliedBefore = 7;
-
-struct Pair {
-  int family = 0;
-  int key = 0;
-};
-
-// Past says what the receiver knows of the region before the snapshot.
-enum class Past {
-  kSameKeys,
-  kAllKeys,  // The region has split since.
-  kNothing,  // The receiver is a new peer.
-};
-
-struct Program {
-  uint64_t seed = 0;
-  Past past = Past::kSameKeys;
-  std::vector<Pair> sent = {};   // what the sender has when the snapshot is taken
-  std::vector<Pair> later = {};  // what the sender writes after it has deleted `sent`
-  std::vector<Pair> old = {};    // what the receiver has at first
-  // The receiver loses power at the disk change with this number (fault_plan.h), counted from the
-  // beginning of the transfer. 0 means that it loses power after the installation.
-  uint32_t halt_at_change = 0;
-  // While the snapshot is built, the disk read with this number fails at the sender. 0: none fails.
-  uint32_t failed_read = 0;
-  uint32_t failed_change = 0;  // The same for a change of the disk, in a second attempt.
-};
-
-std::string PlaceOf(const Pair& pair) {
-  return Concat(kColumnFamilyNames[pair.family], ' ', std::string_view(&kKeys[pair.key], 1));
-}
-
-void Print(std::ostream& out, std::string_view who, const std::vector<Pair>& pairs) {
-  out << who;
-  for (const Pair& pair : pairs) out << ' ' << PlaceOf(pair) << ';';
-  out << (pairs.empty() ? " nothing\n" : "\n");
-}
-
-std::ostream& operator<<(std::ostream& out, const Program& program) {
-  out << "the region has the keys from b to before m\n";
-  if (program.past == Past::kAllKeys) out << "at the receiver, it still has all keys\n";
-  if (program.past == Past::kNothing) out << "the receiver does not know the region yet\n";
-  Print(out, "the sender has:", program.sent);
-  Print(out, "and, after the snapshot was taken:", program.later);
-  Print(out, "the receiver has:", program.old);
-  if (program.halt_at_change > 0) {
-    out << "change " << program.halt_at_change << " of its disk is not done: the power fails\n";
-  }
-  if (program.failed_read > 0) {
-    out << "while the snapshot is built, read " << program.failed_read
-        << " of the sender's disk fails, and then the sender builds the snapshot again\n";
-  }
-  if (program.failed_change > 0) {
-    out << "the same happens with change " << program.failed_change << " of that disk\n";
-  }
-  return out;
-}
-
-rc::Gen<Program> AnyProgram() {
-  const auto pair = Build<Pair>(Set(&Pair::family, InRange(0, 3)),
-                                Set(&Pair::key, InRange(0, static_cast<int>(sizeof(kKeys)) - 1)));
-  const auto pairs = gen::resize(12, gen::container<std::vector<Pair>>(pair));
-  return Build<Program>(
-      Set(&Program::seed, gen::noShrink(InRange<uint64_t>(0, 1000))),
-      Set(&Program::past, gen::element(Past::kSameKeys, Past::kAllKeys, Past::kNothing)),
-      Set(&Program::sent, pairs), Set(&Program::later, pairs), Set(&Program::old, pairs),
-      Set(&Program::halt_at_change, InRange<uint32_t>(0, 160)),
-      Set(&Program::failed_read, InRange<uint32_t>(0, 20)),
-      Set(&Program::failed_change, InRange<uint32_t>(0, 20)));
-}
-
-metapb::Region RegionOfVersion(uint64_t version) {
-  metapb::Region region = raftstore::FirstRegion({1, 2});
-  region.set_start_key("b");
-  region.set_end_key("m");
-  region.mutable_region_epoch()->set_version(version);
-  return region;
-}
-
-bool IsInRegion(const std::string& place) {
-  const char key = place.back();
-  return key >= 'b' && key < 'm';
-}
+using Failure = sim::FaultPlan::Failure;
 
 class Session {
  public:
-  explicit Session(const Program& program)
-      : program_(program),
-        sender_(program.seed, handlers_),
-        receiver_(program.seed + 1, handlers_) {}
+  explicit Session(RandomSteps& steps)
+      : steps_(steps),
+        sender_(steps.Below(1000), handlers_),
+        receiver_(steps.Below(1000), handlers_) {}
 
   Result Run() {
+    DrawRegions();
+    DrawFaults();
+    while (steps_.Next()) DrawPairs();
     if (absl::Status status = Prepare(); !status.ok()) return Wrong(status.ToString());
-    receiver_.disk().SetFaults({.halt_at_change = program_.halt_at_change});
-    const absl::Status sent = Send();
-    if (!sent.ok() && !receiver_.disk().halted()) return Wrong(sent.ToString());
-    if (!receiver_.disk().halted()) {
-      if (!is_in_place_)
-        return Stuck("the snapshot has arrived, but its installation was not reported");
-      if (Result found = Check(true)) return found;
-      if (Result found = CheckAppliedTerm()) return found;
-    }
-    receiver_.FailPower();
-    receiver_.disk().SetFaults({});
-    if (absl::Status status = receiver_.Open(); !status.ok()) return Wrong(status.ToString());
-    const auto state = receiver_.ApplyState(1);
-    if (!state.ok()) return Wrong(state.status().ToString());
-    const bool is_new = state->applied_index() == kLast.index;
-    if (is_in_place_ && !is_new) {
-      return Wrong("the snapshot was reported as installed, but is gone after a power failure");
-    }
-    return Check(is_new);
-  }
-
- private:
-  absl::Status Prepare() {
-    TKV_RETURN_IF_ERROR(sender_.Open());
-    TKV_RETURN_IF_ERROR(receiver_.Open());
-    TKV_RETURN_IF_ERROR(Put(sender_, program_.sent, "sent"));
-    // Without this flush, the snapshot would be built from memory, without any disk read.
-    TKV_RETURN_IF_ERROR(sender_.kv().Flush());
-    lsm::WriteBatch batch;
-    raft_serverpb::RegionLocalState local;
-    *local.mutable_region() = RegionOfVersion(1);
-    if (program_.past != Past::kSameKeys) {
-      local.mutable_region()->clear_start_key();
-      local.mutable_region()->clear_end_key();
-    }
-    if (program_.past == Past::kNothing) local.mutable_region()->clear_peers();
-    raft_serverpb::RaftApplyState state;
-    state.set_applied_index(kAppliedBefore);
-    batch.Put(raftstore::kMetaFamily, raftstore::RegionStateKey(1), local.SerializeAsString());
-    batch.Put(raftstore::kMetaFamily, raftstore::ApplyStateKey(1), state.SerializeAsString());
-    TKV_RETURN_IF_ERROR(receiver_.kv().Write({.sync = true}, batch));
-    TKV_RETURN_IF_ERROR(Put(receiver_, program_.old, "old"));
-    receiver_.Start({.region = local.region(), .state = state, .applied_term = 5},
-                    {.applied =
-                         [this](const std::vector<raftstore::Applied>& reports) {
-                           is_in_place_ = is_in_place_ || reports.at(0).snapshot;
-                         },
-                     .failed = [](const auto&) {}});
-    receiver_.Work();
-    return absl::OkStatus();
-  }
-
-  static absl::Status Put(ApplierBench& store, const std::vector<Pair>& pairs, const char* value) {
-    lsm::WriteBatch batch;
-    for (const Pair& pair : pairs) {
-      batch.Put(static_cast<lsm::ColumnFamilyId>(pair.family), {&kKeys[pair.key], 1}, value);
-    }
-    return store.kv().Write({.sync = true}, batch);
-  }
-
-  // Returns the message in which the peer on store 1 sends the snapshot to the peer on store 2.
-  static raft_serverpb::RaftMessage MessageWith(const raft::Snapshot& snapshot) {
-    const metapb::Region region = RegionOfVersion(3);
-    raft_serverpb::RaftMessage message;
-    message.set_region_id(region.id());
-    *message.mutable_from_peer() = region.peers(0);
-    *message.mutable_to_peer() = region.peers(1);
-    message.mutable_message()->set_msg_type(eraftpb::MsgSnapshot);
-    message.mutable_message()->set_from(region.peers(0).id());
-    message.mutable_message()->set_to(region.peers(1).id());
-    eraftpb::Snapshot& sent = *message.mutable_message()->mutable_snapshot();
-    sent.set_data(std::string(snapshot.data.view()));
-    for (const metapb::Peer& peer : region.peers()) {
-      sent.mutable_metadata()->mutable_conf_state()->add_nodes(peer.id());
-    }
-    return message;
-  }
-
-  // Takes the snapshot, changes the data of the sender, and transfers the snapshot.
-  absl::Status Send() {
     sim::SimClock clock;
     raftstore::RateLimit no_limit(0, clock);
     raftstore::Snapshots sending(sender_.kv(), sender_.options(), kSnapshotFolder, no_limit);
     raftstore::Snapshots receiving(receiver_.kv(), receiver_.options(), kSnapshotFolder, no_limit);
+    auto built = Build(sending);
+    if (!built.ok()) return Wrong(Concat("Build() fails: ", MessageOf(built.status())));
+    if (sender_.disk().List(kSnapshotFolder).value().size() != built->files->files().size()) {
+      return Wrong("WriteTable() has left a file although it returned false");
+    }
+    const absl::Status sent = Send(sending, *std::move(built), receiving);
+    if (!sent.ok()) return Wrong(Concat("the snapshot is refused: ", MessageOf(sent)));
+    return CheckInstallation();
+  }
+
+ private:
+  void DrawRegions() {
+    keys_ = steps_.Keys(8, {.high = lsm::kKeyBytesMax - 8, .usual = 3, .rare = 64});
+    metapb::Region region = steps_.Region(2 + steps_.Below(4));
+    const raft::EntryId begin{.index = steps_.Origin(), .term = steps_.Origin()};
+    old_.region = {
+        .region = region, .state = raftstore::ApplyStateBehind(begin), .applied_term = begin.term};
+    old_.region.state.set_applied_index(begin.index + steps_.Below(3));
+    // The region may have lost keys on either side, and may have got other peers.
+    const uint64_t start = steps_.Below(4);
+    const uint64_t end = steps_.Below(4);
+    if (start > 0) region.set_start_key(keys_[2]);
+    if (start > 1) old_.region.region.set_start_key(keys_[start - 1]);
+    if (end > 0) region.set_end_key(keys_[5]);
+    if (end > 1) old_.region.region.set_end_key(keys_[end + 3]);
+    if (start == 1 || start == 2 || end == 1 || end == 3) {
+      region.mutable_region_epoch()->set_version(region.region_epoch().version() + 1);
+    }
+    if (steps_.OneIn(2)) {
+      old_.region.region.mutable_peers()->DeleteSubrange(0, 1);
+      region.mutable_region_epoch()->set_conf_ver(region.region_epoch().conf_ver() + 1);
+    }
+    if (steps_.OneIn(3)) {  // The receiver is a new peer.
+      old_.region = {};
+      old_.region.region.set_id(region.id());
+      *old_.region.region.mutable_region_epoch() = region.region_epoch();
+    }
+    last_ = {.index = begin.index + 2 + steps_.Jump(1, 9), .term = begin.term + steps_.Jump(0, 2)};
+    sent_.region = {
+        .region = region, .state = raftstore::ApplyStateBehind(last_), .applied_term = last_.term};
+    steps_.Say(Concat("the snapshot ends with entry ", raft::ToString(last_), ", and has ",
+                      DescribeRegion(region), "\nthe receiver has ",
+                      DescribeRegion(old_.region.region)));
+  }
+
+  void DrawFaults() {
+    const uint64_t at = steps_.Draw({.low = 1, .high = 1100, .usual = 12, .rare = 8});
+    const bool hits_read = !steps_.OneIn(3);
+    (hits_read ? build_faults_.failed_read : build_faults_.failed_change) = Failure{.at = at};
+    steps_.Say(Concat("during the first Build(), ", hits_read ? "read " : "change ", at,
+                      " of the sender's disk fails"));
+    const uint64_t change = 1 + steps_.Below(60);
+    const uint64_t choice = steps_.Below(4);
+    if (choice == 0) return;
+    if (choice == 1) install_faults_.failed_change = Failure{.at = change};
+    if (choice > 1) install_faults_.halt_at_change = change;
+    steps_.Say(Concat("at change ", change, " of the installation, the receiver's ",
+                      choice == 1 ? "disk" : "power", " fails"));
+  }
+
+  // Adds a pair, or many pairs whose keys begin in the same way.
+  void DrawPairs() {
+    const uint64_t owner = steps_.Below(5);
+    KvContent& content = owner < 2 ? sent_.content : owner < 4 ? old_.content : later_;
+    const uint64_t family = steps_.Below(kColumnFamilyNames.size());
+    const std::string& key = keys_[steps_.Below(keys_.size())];
+    const std::string value = steps_.Bytes({.high = 1100'000, .rare = 64});
+    const uint64_t drawn = steps_.Draw({.high = 5000, .usual = 0, .rare = 64});
+    const uint64_t more = std::min(drawn, 500'000 / (key.size() + value.size() + 1));
+    content[PlaceOf(family, key)] = value;
+    for (uint64_t i = 0; i < more; ++i) content[PlaceOf(family, Concat(key, i))] = value;
+    steps_.Say(Concat(owner < 2   ? "the sender has "
+                      : owner < 4 ? "the receiver has "
+                                  : "after the snapshot was taken, the sender has only ",
+                      Quote(PlaceOf(family, key), 24), " = ", Quote(value, 16),
+                      more > 0 ? Concat(", and ", more, " keys with this prefix") : ""));
+  }
+
+  absl::Status Prepare() {
+    TKV_RETURN_IF_ERROR(sender_.Open());
+    TKV_RETURN_IF_ERROR(WriteKvState(sender_, sent_));
+    // Without this flush, the snapshot would be built from memory, without any disk read.
+    TKV_RETURN_IF_ERROR(sender_.kv().Flush());
+    TKV_RETURN_IF_ERROR(receiver_.Open());
+    for (const uint64_t id : {old_.region.region.id() - 1, old_.region.region.id() + 1}) {
+      KvState& neighbour = neighbours_.emplace_back();
+      neighbour.region = sent_.region;
+      neighbour.region.region.set_id(id);
+      TKV_RETURN_IF_ERROR(WriteKvState(receiver_, neighbour));
+    }
+    TKV_RETURN_IF_ERROR(WriteKvState(receiver_, old_));
+    Start(old_);
+    return absl::OkStatus();
+  }
+
+  void Start(const KvState& state) {
+    receiver_.Start(
+        state.region,
+        {.applied = [this](const auto& reports) { is_installed_ = reports.at(0).snapshot; },
+         .failed = [](const auto&) {}});
+    receiver_.Work();
+  }
+
+  // Takes the snapshot, replaces the data of the sender, and builds the files.
+  absl::StatusOr<raftstore::BuiltSnapshot> Build(raftstore::Snapshots& sending) {
     TKV_RETURN_IF_ERROR(sending.Open());
+    const auto moment = sender_.kv().NewSnapshot();
+    lsm::WriteBatch batch;
+    for (lsm::ColumnFamilyId family = 0; family < kColumnFamilyNames.size(); ++family) {
+      batch.DeleteRange(family, "", std::nullopt);
+    }
+    TKV_RETURN_IF_ERROR(sender_.kv().Write({}, batch));
+    TKV_RETURN_IF_ERROR(WriteKvState(sender_, {.region = sent_.region, .content = later_}));
+    sender_.disk().SetFaults(build_faults_);
+    auto built = sending.Build(sent_.region, *moment);
+    sender_.disk().SetFaults({});
+    if (built.ok()) return built;
+    TKV_RETURN_IF_ERROR(sending.Open());  // This deletes what the failure has left.
+    return sending.Build(sent_.region, *moment);
+  }
+
+  // Transfers the snapshot, and installs it.
+  absl::Status Send(raftstore::Snapshots& sending, raftstore::BuiltSnapshot built,
+                    raftstore::Snapshots& receiving) {
     TKV_RETURN_IF_ERROR(receiving.Open());
-    TKV_ASSIGN_OR_RETURN(raftstore::BuiltSnapshot built, Build(sending));
-    raft_serverpb::RaftMessage message = MessageWith(built.snapshot);
+    const metapb::Region& region = sent_.region.region;
+    raft_serverpb::RaftMessage message;
+    message.set_region_id(region.id());
+    *message.mutable_from_peer() = region.peers(0);
+    *message.mutable_to_peer() = region.peers(1);
+    *message.mutable_message() = raft::ToWire(raft::Message{
+        .from = region.peers(0).id(), .to = region.peers(1).id(), .body = built.snapshot});
     const auto source = sending.Send(std::move(message), std::move(built));
-    const auto sink = receiving.Receive([this](raftstore::ReceivedSnapshot received) {
-      raft_serverpb::RaftSnapshotData data;
-      data.ParseFromString(received.message.message().snapshot().data());
+    const auto sink = receiving.Receive([&](raftstore::ReceivedSnapshot received) {
       receiver_.applier().Apply(raftstore::ApplySnapshot{
-          .region = data.region(), .last = kLast, .files = std::move(received.files)});
+          .region = region, .last = last_, .files = std::move(received.files)});
     });
     while (true) {
       TKV_ASSIGN_OR_RETURN(auto chunk, source->Next());
@@ -217,104 +175,79 @@ class Session {
       TKV_RETURN_IF_ERROR(sink->Take(*std::move(chunk)));
     }
     TKV_RETURN_IF_ERROR(sink->Finish());
+    receiver_.disk().SetFaults(install_faults_);
     receiver_.Work();
     return absl::OkStatus();
   }
 
-  absl::StatusOr<raftstore::BuiltSnapshot> Build(raftstore::Snapshots& sending) {
-    raftstore::AppliedRegion region{.region = RegionOfVersion(3), .applied_term = kLast.term};
-    region.state.set_applied_index(kLast.index);
-    const auto moment = sender_.kv().NewSnapshot();
-    lsm::WriteBatch batch;
-    for (const Pair& pair : program_.sent) {
-      batch.Delete(static_cast<lsm::ColumnFamilyId>(pair.family), {&kKeys[pair.key], 1});
+  // Returns what the receiver must have after the installation.
+  KvState Installed() const {
+    const auto has = [](const metapb::Region& region, const std::string& place) {
+      return raftstore::Contains(region, std::string_view(place).substr(place.find(' ') + 1));
+    };
+    const metapb::Region& before =
+        (old_.region.region.peers().empty() ? sent_ : old_).region.region;
+    KvState state{.region = sent_.region};
+    for (const auto& pair : old_.content) {
+      if (!has(before, pair.first)) state.content.insert(pair);
     }
-    TKV_RETURN_IF_ERROR(sender_.kv().Write({}, batch));
-    TKV_RETURN_IF_ERROR(Put(sender_, program_.later, "later"));
-    using Failure = sim::FaultPlan::Failure;
-    for (const sim::FaultPlan& faults :
-         {sim::FaultPlan{.failed_read = Failure{.at = program_.failed_read}},
-          sim::FaultPlan{.failed_change = Failure{.at = program_.failed_change}}}) {
-      sender_.disk().SetFaults(faults);
-      auto built = sending.Build(region, *moment);
-      sender_.disk().SetFaults({});
-      if (built.ok()) return built;
+    for (const auto& pair : sent_.content) {
+      if (has(sent_.region.region, pair.first)) state.content.insert(pair);
     }
-    return sending.Build(region, *moment);
+    return state;
   }
 
-  KvContent Wanted(bool is_new) const {
-    KvContent content;
-    for (const Pair& pair : program_.old) content[PlaceOf(pair)] = "old";
-    if (!is_new) return content;
-    if (program_.past == Past::kAllKeys) content.clear();
-    std::erase_if(content, [](const auto& entry) { return IsInRegion(entry.first); });
-    for (const Pair& pair : program_.sent) {
-      if (IsInRegion(PlaceOf(pair))) content[PlaceOf(pair)] = "sent";
+  Result CheckInstallation() {
+    const KvState installed = Installed();
+    if (!install_faults_.failed_change && !receiver_.disk().halted() && !is_installed_) {
+      return Stuck("the snapshot has arrived, but its installation was not reported");
     }
-    return content;
-  }
-
-  // Checks the receiver's data and apply state: both must be those of the snapshot if `is_new` is
-  // true, and otherwise those from before.
-  Result Check(bool is_new) {
-    const auto found = receiver_.Content();
-    if (!found.ok()) return Wrong(found.status().ToString());
-    if (*found != Wanted(is_new)) {
-      return Wrong(Concat("the apply state is from ", is_new ? "after" : "before",
-                          " the snapshot, so the data must be: ", ToString(Wanted(is_new)),
-                          "; but it is: ", ToString(*found)));
+    receiver_.disk().SetFaults({});
+    if (is_installed_ && !receiver_.disk().halted()) {
+      CountWork("installed snapshots");
+      if (Result found = CheckKvState(receiver_, installed, "after the installation")) return found;
     }
-    const auto state = receiver_.ApplyState(1);
+    receiver_.FailPower();
+    if (absl::Status status = receiver_.Open(); !status.ok()) return Wrong(status.ToString());
+    const auto state = receiver_.ApplyState(old_.region.region.id());
     if (!state.ok()) return Wrong(state.status().ToString());
-    const raft::EntryId begin{.index = state->truncated_state().index(),
-                              .term = state->truncated_state().term()};
-    const raft::EntryId wanted = is_new ? kLast : raft::EntryId{};
-    const raft::Index applied = is_new ? kLast.index : kAppliedBefore;
-    if (begin != wanted || state->applied_index() != applied) {
-      return Wrong(Concat("the apply state must say that entry ", applied,
-                          " is applied and that the log begins after ", raft::ToString(wanted),
-                          "; but it says entry ", state->applied_index(), " and ",
-                          raft::ToString(begin)));
+    const bool is_new = state->applied_index() == last_.index;
+    if (is_installed_ && !is_new) {
+      return Wrong("the snapshot was reported as installed, but is gone after a power failure");
     }
-    return CheckRegion(is_new ? 3 : 1);
+    for (const KvState& neighbour : neighbours_) {
+      const auto stored = receiver_.Stored(neighbour.region.region.id());
+      if (stored.ok() && stored->state.applied_index() == last_.index &&
+          DescribeRegion(stored->region) == DescribeRegion(neighbour.region.region)) {
+        continue;
+      }
+      return Wrong("the installation has changed the stored states of another region");
+    }
+    CountWork("power failures");
+    Start(is_new ? installed : old_);
+    return CheckKvState(receiver_, is_new ? installed : old_,
+                        Concat("after a power failure, with the apply state from ",
+                               is_new ? "after" : "before", " the snapshot"));
   }
 
-  // The receiver may have to build a snapshot itself, before it applies another entry.
-  Result CheckAppliedTerm() {
-    raft::Term term = 0;
-    receiver_.applier().Capture(
-        {.region = 1, .take = [&term](const auto& region, auto) { term = region.applied_term; }});
-    receiver_.Work();
-    if (term == kLast.term) return std::nullopt;
-    return Wrong(Concat("after the snapshot, applied_term must be ", kLast.term, ", not ", term));
-  }
-
-  Result CheckRegion(uint64_t version) {
-    const auto stored =
-        receiver_.kv().Get({}, raftstore::kMetaFamily, raftstore::RegionStateKey(1));
-    if (!stored.ok()) return Wrong(stored.status().ToString());
-    raft_serverpb::RegionLocalState local;
-    if (stored->has_value()) local.ParseFromString(**stored);
-    const uint64_t found = local.region().region_epoch().version();
-    if (found == version) return std::nullopt;
-    return Wrong(
-        Concat("the region's state must have version ", version, ", but has version ", found));
-  }
-
-  const Program& program_;
+  RandomSteps& steps_;
+  std::vector<std::string> keys_;
+  raft::EntryId last_;
+  KvState sent_;     // what the sender has when the snapshot is taken
+  KvContent later_;  // what it has while the files are built
+  KvState old_;      // what the receiver has at first
+  std::vector<KvState> neighbours_;
+  sim::FaultPlan build_faults_;
+  sim::FaultPlan install_faults_;
+  bool is_installed_ = false;
   const raftstore::AdminHandlers handlers_;
   ApplierBench sender_;
   ApplierBench receiver_;
-  bool is_in_place_ = false;
 };
 
-Result Run(const Program& program) {
-  Session session(program);
-  return session.Run();
+Result RunSeed(uint64_t seed) {
+  return CheckRandomSteps(seed, 40, [](RandomSteps& steps) { return Session(steps).Run(); });
 }
-
-Result RunSeed(uint64_t seed) { return CheckProgram<Program>(seed, AnyProgram(), Run); }
 
 }  // namespace kv_snapshot
 

@@ -25,7 +25,9 @@ Task KvRejoin();
 
 // Defined in kv_choice_task.cc, a part of task 2c-network:
 Result CheckCompactionChoice(uint64_t seed);
-// Defined in kv_deposed_task.cc, a part of task 2b-network:
-Result CheckDeposedLeader(uint64_t seed);
+// Defined in kv_peer_task.cc, a part of task 2b-calm:
+Result CheckSinglePeer(uint64_t seed);
+// Defined in kv_requests_task.cc, a part of task 2b-network:
+Result CheckSingleRequests(uint64_t seed);
 
 }  // namespace tinykv::grading
