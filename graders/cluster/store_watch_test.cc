@@ -1,8 +1,8 @@
 #include "graders/cluster/store_watch.h"
 
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "common/base/text_test_util.h"
 #include "graders/cluster/store_process.h"
 #include "graders/sim/sim_clock.h"
 #include "graders/sim/sim_executor.h"
@@ -14,7 +14,6 @@ namespace tinykv::grading {
 namespace {
 
 using Promise = StoreWatch::Promise;
-using testing::HasSubstr;
 
 // Store 1 of three stands still. The tests send its messages and write its states.
 class StoreWatchTest : public testing::Test {
@@ -81,7 +80,7 @@ TEST_F(StoreWatchTest, PreVotesAndHeartbeatsPromiseNothing) {
 TEST_F(StoreWatchTest, APromiseMustBeStoredBeforeItIsSent) {
   Store(7, raft::kNone, 5);
   EXPECT_EQ(Send(7, raft::RequestVote{}), Promise::kVote);
-  EXPECT_THAT(Sentence(), HasSubstr("its disk has term 7, vote 0"));
+  EXPECT_TRUE(Contains(Sentence(), "its disk has term 7, vote 0"));
 }
 
 TEST_F(StoreWatchTest, ATermMustNotBeForgottenUnlessTheDiskIsLost) {
@@ -91,7 +90,7 @@ TEST_F(StoreWatchTest, ATermMustNotBeForgottenUnlessTheDiskIsLost) {
   watch_.OnDiskLost();
   EXPECT_EQ(Restart(6, raft::kNone, 5), "");
   Send(6, raft::HeartbeatResponse{});
-  EXPECT_THAT(Restart(5, raft::kNone, 5), HasSubstr("has told others of term 6"));
+  EXPECT_TRUE(Contains(Restart(5, raft::kNone, 5), "has told others of term 6"));
 }
 
 TEST_F(StoreWatchTest, AVoteMustNotBeForgottenInItsTerm) {
@@ -100,7 +99,7 @@ TEST_F(StoreWatchTest, AVoteMustNotBeForgottenInItsTerm) {
   EXPECT_EQ(Send(7, raft::Vote{.is_granted = true}), Promise::kVote);
   EXPECT_EQ(Restart(7, 2, 5), "");
   EXPECT_EQ(Restart(8, 3, 5), "");
-  EXPECT_THAT(Restart(7, 3, 5), HasSubstr("has forgotten this vote"));
+  EXPECT_TRUE(Contains(Restart(7, 3, 5), "has forgotten this vote"));
 }
 
 TEST_F(StoreWatchTest, APeerVotesOnceInATerm) {
@@ -108,7 +107,7 @@ TEST_F(StoreWatchTest, APeerVotesOnceInATerm) {
   Send(7, raft::Vote{.is_granted = true});
   Store(7, 3, 5);
   Send(7, raft::Vote{.is_granted = true}, 3);
-  EXPECT_THAT(Sentence(), HasSubstr("votes for peers 2 and 3"));
+  EXPECT_TRUE(Contains(Sentence(), "votes for peers 2 and 3"));
 }
 
 TEST_F(StoreWatchTest, AcknowledgedEntriesMustNotBeForgottenInTheirTerm) {
@@ -117,18 +116,18 @@ TEST_F(StoreWatchTest, AcknowledgedEntriesMustNotBeForgottenInTheirTerm) {
   EXPECT_EQ(Send(7, raft::AppendAck{.match = 7}), std::nullopt);
   // The leader of a later term may have replaced the acknowledged entries.
   EXPECT_EQ(Restart(8, raft::kNone, 7), "");
-  EXPECT_THAT(Restart(7, raft::kNone, 7), HasSubstr("has acknowledged entry 8"));
+  EXPECT_TRUE(Contains(Restart(7, raft::kNone, 7), "has acknowledged entry 8"));
 }
 
 TEST_F(StoreWatchTest, TheBeginningOfTheLogMustNotGoBack) {
   EXPECT_EQ(Restart(7, raft::kNone, 8), "");
-  EXPECT_THAT(Restart(7, raft::kNone, 7), HasSubstr("had deleted its log up to entry 8"));
+  EXPECT_TRUE(Contains(Restart(7, raft::kNone, 7), "had deleted its log up to entry 8"));
 }
 
 TEST_F(StoreWatchTest, TheKvEngineMustHaveWhatThePeerHasApplied) {
   Store(5, raft::kNone, 4);
   watch_.Check(process_->store(), engines());
-  EXPECT_THAT(Sentence(), HasSubstr("but its apply state says 4"));
+  EXPECT_TRUE(Contains(Sentence(), "but its apply state says 4"));
 }
 
 }  // namespace

@@ -359,8 +359,13 @@ class Session {
 }  // namespace kv_peer
 
 Result CheckSinglePeer(uint64_t seed) {
-  return CheckRandomSteps(seed, 100,
-                          [](RandomSteps& steps) { return kv_peer::Session(steps).Run(); });
+  constexpr uint64_t kPrograms = 3;
+  Result found;
+  for (uint64_t i = 0; i < kPrograms && !found; ++i) {
+    found = CheckRandomSteps(seed * kPrograms + i, 100,
+                             [](RandomSteps& steps) { return kv_peer::Session(steps).Run(); });
+  }
+  return found;
 }
 
 }  // namespace tinykv::grading

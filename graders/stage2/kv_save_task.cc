@@ -78,11 +78,11 @@ class Session {
 
  private:
   Result Step() {
-    const uint64_t choice = steps_.Below(16);
-    if (choice < 8) return Save(DrawReady());
-    if (choice < 11) return Apply();
-    if (choice < 13) return Install();
-    return choice < 15 ? Restart() : CheckDamage();
+    const uint64_t choice = steps_.Below(20);
+    if (choice < 10) return Save(DrawReady());
+    if (choice < 14) return Apply();
+    if (choice < 16) return Install();
+    return choice < 19 ? Restart() : CheckDamage();
   }
 
   uint64_t id() const { return peer_.region.id(); }
@@ -176,7 +176,7 @@ class Session {
     if (hard.vote == raft::kNone && steps_.OneIn(3)) hard.vote = steps_.Origin() + 1;
     hard.commit = std::max(hard.commit, first());
     const uint64_t count =
-        steps_.OneIn(4) ? 0 : steps_.Draw({.high = 1100, .usual = 3, .rare = 32});
+        steps_.OneIn(6) ? 0 : steps_.Draw({.high = 1100, .usual = 3, .rare = 32});
     // Only a later leader replaces entries. But it may also send entries of earlier terms.
     const bool replaces = count > 0 && TermAt(last()) < term && !steps_.OneIn(3);
     raft::Term entry_term = TermAt(last()) + (replaces ? 1 : 0);
@@ -192,7 +192,7 @@ class Session {
                                .data = steps_.Bytes({.high = bytes_max, .rare = 64})});
       peer_.raft.entries.push_back(ready.entries.back());
     }
-    if (steps_.OneIn(2)) hard.commit += steps_.Below(last() - hard.commit + 1);
+    if (count == 0 || steps_.OneIn(2)) hard.commit += steps_.Below(last() - hard.commit + 1);
     if (hard != before) ready.hard_state = hard;
     ready.must_sync =
         ready.snapshot || count > 0 || term != before.term || hard.vote != before.vote;
@@ -223,7 +223,8 @@ class Session {
 
   // Applies entries, which may change the region and compact the log.
   Result Apply() {
-    peer_.raft.applied += steps_.Below(log().hard_state.commit - log().applied + 1);
+    const raft::Index commit = log().hard_state.commit;
+    peer_.raft.applied = commit - steps_.Below(commit - log().applied + 1) / 2;
     const raft::Index index =
         first() + (steps_.OneIn(2) ? steps_.Below(log().applied - first() + 1) : 0);
     const raft::EntryId begin{.index = index, .term = TermAt(index)};
@@ -417,7 +418,7 @@ class Session {
 };
 
 Result RunSeed(uint64_t seed) {
-  return CheckRandomSteps(seed, 24, [](RandomSteps& steps) { return Session(steps).Run(); });
+  return CheckRandomSteps(seed, 36, [](RandomSteps& steps) { return Session(steps).Run(); });
 }
 
 }  // namespace kv_save

@@ -8,6 +8,7 @@
 namespace tinykv::raftstore {
 
 // Adds the changes of the command in entry `id` to `effect`, and returns the result for the client.
+// An error is that of the check or the handler that refuses the command, unchanged.
 // After an error, the caller ignores `effect`, so the command has no effect. The epoch and the keys
 // were checked before the command was proposed. But entries committed since may have changed the
 // region, so this function checks them again. The result must be the same on every peer.

@@ -136,7 +136,7 @@ class Peer {
   void ProposeChange(Command command);
   // Appends all queued commands to the log at once, each as one entry, and adds them to proposals_.
   // If Raft refuses them, answers all with "server is busy", or with "not leader" if this peer does
-  // not lead any more. REQUIRES: at least one command is queued.
+  // not lead any more; that error names Leader(). REQUIRES: at least one command is queued.
   void ProposeAll();
 
   // ---- peer_sleep.cc ----

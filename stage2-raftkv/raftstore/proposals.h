@@ -29,11 +29,12 @@ class ProposalQueue {
 
   // Removes and returns the proposal with the index and term of `id`, which is committed now.
   // Returns an empty function if there is none. Answers "stale command" to proposals that can no
-  // longer be committed, because their term is older or their index is already committed. These
-  // answers may call Add().
+  // longer be committed, because their term is older or their index is already committed. Such a
+  // proposal may stay until those before it have left. The answers may call Add().
   CommandDone Take(const raft::EntryId& id);
 
-  // Answers "stale command" to all proposals that were added before `tick`.
+  // Answers "stale command" to all proposals that were added before `tick`. The ticks of Add()
+  // never decrease. The answers may call Add().
   void GiveUp(uint64_t tick, std::string_view why);
 
  private:

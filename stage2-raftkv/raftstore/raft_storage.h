@@ -27,7 +27,7 @@ class RaftStorage : public Storage {
 
   // Replicates and applies `writes`. Errors: region errors; kInvalidArgument if a key or the write
   // set is too large; errors of the kv engine. After "stale command" or an error of the kv engine,
-  // the write may still be applied later.
+  // the write may still be applied later, so Write() never proposes it again.
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet writes) override;
 
   // Returns a reader for the region, which sees all writes that were acknowledged before this call.

@@ -28,10 +28,12 @@ class WaitingReads {
   // Adds a read, and returns its number. Pass this number to RaftNode::ReadIndex().
   uint64_t Add(uint64_t tick, ReadDone done);
 
-  // Handles Raft's answer: the read may be served when its index is applied.
+  // Handles Raft's answer: the read may be served when its index is applied. The answer may also
+  // come for a read that was given up, and so may Refuse().
   void Confirm(const raft::ReadState& read);
 
-  // Calls `done` of all confirmed reads whose index is applied. These calls may call Add().
+  // Calls `done` of all confirmed reads whose index is applied. These calls may call Add(),
+  // like those of the functions below.
   void Serve(raft::Index applied, const metapb::Region& region);
 
   void Refuse(uint64_t number, const absl::Status& why);
