@@ -51,6 +51,7 @@ Result RawLoad::Finish() {
       ++keys;
     }
   }
+  CountWork("acknowledged writes", keys);
   NoteForReport(Concat(keys, " acknowledged writes"));
   return std::nullopt;
 }

@@ -43,7 +43,7 @@ class Scene {
     if (absl::Status status = StartStores(); !status.ok()) return Wrong(status.ToString());
     Result found = Elect(1);
     while (!found && steps_.Next()) {
-      const uint64_t choice = steps_.Below(12);
+      const uint64_t choice = steps_.Below(13);
       Prepare();
       if (choice < 3) {
         found = Write(1, "OK");
@@ -54,8 +54,9 @@ class Scene {
         found = WithWrongSize();
       } else if (choice < 10) {
         found = WithNewVersion();
-      } else if (choice < 11) {
-        found = WithDeafLeader();
+      } else if (choice < 12) {
+        const bool has_lease = peer().core().options().lease.has_value();
+        found = has_lease || steps_.OneIn(2) ? WithDeafLeader() : WithUnconfirmedReads();
       } else {
         return WithFailingDisk();
       }
@@ -197,9 +198,6 @@ class Scene {
     context_.clear_term();
     deaf_ = 1;
     StartWrite(1);
-    // Unless there is a lease, Raft cannot confirm the first read, and refuses the second one.
-    const bool has_lease = peer().core().options().lease.has_value();
-    for (int i = 0; !has_lease && i < 2; ++i) StartRead(1);
     Result found = Elect(2);
     world_.RunUntil([this] { return peer().waiting_commands() == 0; }, kTimeLimit);
     deaf_ = 0;
@@ -209,14 +207,26 @@ class Scene {
     deaf_ = 0;
     if (found) return found;
     commands_ = 1;
-    found = EndWrite("stale command", /*is_applied=*/true);
-    Finish([&] { return has_lease || readers_.size() == 2; });
-    // A reader may ask again, but then it must see the write.
-    for (const ReaderOrError& reader : readers_) {
-      if (!found && reader.ok()) found = CheckReader(**reader);
+    return EndWrite("stale command", /*is_applied=*/true);
+  }
+
+  // Raft cannot confirm the first read, and has no space for the second one.
+  Result WithUnconfirmedReads() {
+    steps_.Say("store 1 hears nothing any more");
+    deaf_ = 1;
+    StartRead(1);
+    StartRead(1);
+    Finish([this] { return readers_.size() == 2; });
+    if (readers_.size() < 2) return Stuck("Reader() does not return");
+    for (const ReaderOrError& reader : std::exchange(readers_, {})) {
+      if (RegionErrorOf(reader.status())) continue;
+      return Wrong(
+          Concat("the leader has no lease, and no other store has confirmed the read, so "
+                 "Reader() must return a region error, not ",
+                 KindOf(reader.status())));
     }
-    readers_.clear();
-    return found;
+    deaf_ = 0;
+    return Elect(1);
   }
 
   Result WithFailingDisk() {
