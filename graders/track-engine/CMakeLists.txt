@@ -1,6 +1,7 @@
 # These tasks check each part of the engine through its public interface, and accept other designs. They need no gRPC.
-tinykv_library(track_scripts SOURCES entries.cc history.cc script.cc
+tinykv_library(track_scripts SOURCES entries.cc history.cc rewrite.cc script.cc
   DEPENDS grader_task ${TINYKV_TRACK}lsm_format SPEED cold)
+tinykv_library(track_memtables SOURCES memtable_check.cc DEPENDS track_scripts ${TINYKV_TRACK}lsm_memtable SPEED cold)
 tinykv_library(track_whole_engine SOURCES whole_engine.cc DEPENDS lsm_programs track_scripts SPEED cold)
 
 # watched_list is a second copy of the skip list, with the sync points of turns.h. It is a shared library, so that its
@@ -24,14 +25,15 @@ target_link_options(watched_list PRIVATE
   LINKER:-Bsymbolic,--wrap=pthread_mutex_lock,--wrap=pthread_rwlock_rdlock,--wrap=pthread_rwlock_wrlock)
 
 tinykv_program(grade-e1 SOURCES list_threads.cc memtable_tasks.cc turns.cc
-  DEPENDS watched_list track_scripts ${TINYKV_TRACK}lsm_memtable SPEED cold)
+  DEPENDS watched_list track_memtables SPEED cold)
 set_target_properties(grade-e1 PROPERTIES BUILD_RPATH_USE_ORIGIN ON)
-tinykv_program(grade-e2 SOURCES log_tasks.cc DEPENDS track_scripts sim SPEED cold)
-tinykv_program(grade-e3 SOURCES table_tasks.cc DEPENDS track_scripts SPEED cold)
+tinykv_program(grade-e2 SOURCES log_tasks.cc written_log.cc DEPENDS track_scripts sim SPEED cold)
+tinykv_program(grade-e3 SOURCES block_tasks.cc filter_task.cc table_tasks.cc DEPENDS track_scripts SPEED cold)
 tinykv_program(grade-e4 SOURCES iterator_tasks.cc DEPENDS track_scripts ${TINYKV_TRACK}lsm SPEED cold)
-tinykv_program(grade-e5 SOURCES recovery_tasks.cc DEPENDS track_whole_engine SPEED cold)
+tinykv_program(grade-e5 SOURCES manifest_tasks.cc recovery_tasks.cc replay_task.cc
+  DEPENDS track_memtables track_whole_engine SPEED cold)
 tinykv_program(grade-e6 SOURCES compaction_tasks.cc costs.cc engine_cost_task.cc
   DEPENDS track_whole_engine SPEED cold)
 
 tinykv_only_on_request(grade-e1 grade-e2 grade-e3 grade-e4 grade-e5 grade-e6 track_scripts track_whole_engine
-  watched_list)
+  track_memtables watched_list)

@@ -1,5 +1,4 @@
-// History is what has been written to one column family. It tells what a reader must see, by
-// looking at everything.
+// History is what has been written. It tells what a reader must see, by looking at everything.
 #pragma once
 
 #include <memory>
@@ -20,11 +19,25 @@ struct History {
     ValueType type = ValueType::kPut;
     std::string key = {};
     std::string value = {};  // for a range delete, its end
+    ColumnFamilyId family = 0;
 
     bool Affects(std::string_view user_key) const;
     std::string Text() const;
   };
-  static Event DrawEvent(Random& random, SequenceNumber sequence);
+
+  struct Rules {
+    bool has_gaps = true;    // between sequence numbers
+    bool has_zeros = false;  // The oldest value of a key may have the sequence number 0.
+  };
+  // Returns one event for each number, and those of the burst.
+  static History Of(const Shape& shape, std::span<const uint64_t> numbers, const Rules& rules,
+                    Lines& done);
+
+  // Returns the events of one column family. The methods below ignore column families.
+  History In(ColumnFamilyId family) const;
+
+  // Draws the sequence number of a reader. Most are that of an event, or the one before it.
+  SequenceNumber DrawReader(Random& random) const;
 
   // Returns the last event up to `sequence` that affects the key, or null.
   const Event* Last(std::string_view user_key, SequenceNumber sequence) const;
@@ -41,5 +54,8 @@ struct History {
 
 // Returns the value, "deleted" or "nothing", for a result of History::Last().
 std::string Outcome(const History::Event* event);
+
+// Returns whether two results of History::Last() are the same for a reader.
+bool IsSameOutcome(const History::Event* a, const History::Event* b);
 
 }  // namespace tinykv::lsm::track

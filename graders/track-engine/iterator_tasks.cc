@@ -1,8 +1,8 @@
 // This program has the tasks of part e4: merging, what a reader sees, and what no reader sees.
 #include <algorithm>
-#include <map>
+#include <array>
 
-#include "graders/track-engine/history.h"
+#include "graders/track-engine/rewrite.h"
 #include "lsm/db/db_iterator.h"
 #include "lsm/db/garbage_filter.h"
 #include "lsm/table/merging_iterator.h"
@@ -10,43 +10,51 @@
 namespace tinykv::lsm::track {
 namespace {
 
-Source DrawSource(Random& random, Lines& done) {
-  Source source;
-  if (!random.OneIn(3)) return source;
-  source.fails_every = random.Between(5, 60);
-  done.push_back(Concat("one of ", source.fails_every, " moves of an input fails"));
-  return source;
+Source DrawSource(Random& random, uint64_t moves, Lines& done) {
+  if (random.OneIn(2)) return {};
+  done.push_back("some moves of an input may fail");
+  return {.faults = CallFaults(random.Next(), moves), .error = DrawError(random)};
 }
 
-Result CheckEmptyIterator() {
-  for (const absl::Status& status : {absl::OkStatus(), DataLoss("a damaged table")}) {
-    const auto empty = NewEmptyIterator(status);
-    empty->SeekToFirst();
+Result CheckEmptyIterator(Random& random) {
+  using enum IteratorStep::Kind;
+  const absl::Status status = random.OneIn(2) ? absl::OkStatus() : DrawError(random);
+  const auto empty = NewEmptyIterator(status);
+  for (const auto kind : {kSeek, kSeekToFirst, kSeekForPrev, kSeekToLast, kSeek}) {
     if (empty->Valid() || empty->status() != status) {
       return Wrong("the result of NewEmptyIterator() must stay invalid, and keep its status");
     }
+    Take({kind, EncodeInternalKey({"key", 1})}, *empty);
   }
   return {};
 }
 
 Result CheckMerge(const Script& script, Lines& done) {
-  TKV_RETURN_IF_FOUND(CheckEmptyIterator());
   Random setup(script.setup);
-  Source source = DrawSource(setup, done);
-  std::vector<std::vector<uint64_t>> numbers(setup.Uniform(9));
+  TKV_RETURN_IF_FOUND(CheckEmptyIterator(setup));
+  const Shape shape(setup);
+  std::vector<std::vector<uint64_t>> numbers(Draw(setup, {.high = 300, .usual = 8, .rare = 12}));
+  // Each seek moves all children, so many children get few moves.
+  const auto moves = AtMost(1500 / (numbers.size() + 1), script.moves);
+  Source source = DrawSource(setup, (1 + moves.size()) * (1 + numbers.size()) / 2, done);
   for (const uint64_t number : script.data) {
-    if (!numbers.empty()) numbers[number % numbers.size()].push_back(number);
+    if (numbers.empty()) break;
+    numbers[number % 8 == 0 ? numbers.size() - 1 : number / 8 % numbers.size()].push_back(number);
   }
   Entries all;
   std::vector<std::unique_ptr<Iterator>> children;
-  for (const std::vector<uint64_t>& of_child : numbers) {
-    done.push_back(Concat("child ", children.size(), ':'));
-    const Entries entries = Sorted(DrawEntries(of_child, done));
+  Shape of_child = shape;
+  for (const std::vector<uint64_t>& own : numbers) {
+    if (!own.empty()) done.push_back(Concat("child ", children.size(), ':'));
+    Entries entries = Sorted(DrawEntries(of_child, own, done));
+    if (!own.empty()) of_child.burst = 1;
     all.insert(all.end(), entries.begin(), entries.end());
-    children.push_back(std::make_unique<ListIterator>(entries, source));
+    children.push_back(std::make_unique<ListIterator>(std::move(entries), source));
   }
   const auto merged = NewMergingIterator(std::move(children));
-  TKV_RETURN_IF_FOUND(Walk(*merged, Sorted(all), script.moves, done, {.source = &source}));
+  TKV_RETURN_IF_FOUND(
+      Walker(*merged, shape, Sorted(all), done, {.source = &source, .reports_all_errors = true})
+          .Walk(moves));
   source = {};
   for (merged->SeekToFirst(); merged->Valid();) merged->Next();
   if (source.moves <= 2 * (all.size() + numbers.size())) return {};
@@ -54,217 +62,209 @@ Result CheckMerge(const Script& script, Lines& done) {
                       " times; only a change of direction needs to move all of them"));
 }
 
-// In a real database, the oldest values often have the sequence number 0.
-History DrawHistory(const Script& script, bool with_zero, Lines& done) {
-  History history;
-  for (const uint64_t number : script.data) {
-    Random random(number);
-    History::Event event = History::DrawEvent(random, history.events.size() + 1);
-    const bool is_first = history.Last(event.key, kMaxSequenceNumber) == nullptr;
-    if (with_zero && is_first && event.type == ValueType::kPut && random.OneIn(2))
-      event.sequence = 0;
-    done.push_back(event.Text());
-    history.events.push_back(std::move(event));
+DBIteratorOptions DrawReadOptions(Random& random, const Shape& shape, const History& history,
+                                  Lines& done) {
+  DBIteratorOptions options;
+  options.sequence = random.OneIn(4) ? kMaxSequenceNumber : history.DrawReader(random);
+  for (auto* bound : {&options.lower_bound, &options.upper_bound}) {
+    if (random.OneIn(3)) *bound = random.OneIn(8) ? "" : shape.DrawKey(random);
   }
-  return history;
+  done.push_back(Concat("a reader at ", options.sequence, " of the keys in [",
+                        options.lower_bound ? ShowUserKey(*options.lower_bound) : "the start", ", ",
+                        options.upper_bound ? ShowUserKey(*options.upper_bound) : "the end", ')'));
+  std::vector<std::vector<RangeTombstone>> lists(random.Between(1, 5));
+  for (const RangeTombstone& tombstone : history.Tombstones()) {
+    lists[random.Uniform(lists.size())].push_back(tombstone);
+  }
+  for (const std::vector<RangeTombstone>& list : lists) {
+    if (!list.empty()) options.tombstones.push_back(std::make_shared<FragmentedTombstones>(list));
+  }
+  return options;
+}
+
+// One of three keys is malformed: its type is unknown, or it is too short.
+Result CheckMalformedKey(Random& random, Lines& done) {
+  const Entries versions = {{EncodeInternalKey({"a", 1}), "A"},
+                            {EncodeInternalKey({"b", 1}), "B"},
+                            {EncodeInternalKey({"c", 1}), "C"}};
+  Source source{.replaced = versions[1].key, .malformed = versions[1].key};
+  source.malformed[1] = static_cast<char>(random.Between(3, 255));
+  if (random.OneIn(2)) source.malformed.resize(random.Between(1, kInternalKeyTrailerBytes - 1));
+  const auto iterator =
+      NewDBIterator(std::make_unique<ListIterator>(versions, source), {.sequence = 1});
+  const bool forward = random.OneIn(2);
+  done = {Concat("the input has a@1, ", Quote(source.malformed), " and c@1"),
+          Concat("a scan ", forward ? "forwards" : "backwards")};
+  forward ? iterator->SeekToFirst() : iterator->SeekToLast();
+  if (iterator->Valid()) forward ? iterator->Next() : iterator->Prev();
+  if (iterator->Valid()) return Wrong("a scan must end at a malformed internal key");
+  TKV_RETURN_IF_FOUND(ExpectError(iterator->status(), absl::StatusCode::kDataLoss,
+                                  "the input has a malformed internal key"));
+  source.replaced.clear();
+  using enum IteratorStep::Kind;
+  const std::array seeks = {kSeekToFirst, kSeekToLast, kSeek, kSeekForPrev};
+  done.push_back("the key is repaired, and the iterator seeks again");
+  Take({seeks[random.Uniform(seeks.size())], "b"}, *iterator);
+  if (iterator->Valid() && iterator->status().ok()) return {};
+  return Wrong("a seek must forget the errors before it");
 }
 
 Result CheckVisible(const Script& script, Lines& done) {
   Random setup(script.setup);
-  const History history = DrawHistory(script, /*with_zero=*/true, done);
-  Source source = DrawSource(setup, done);
-  DBIteratorOptions options;
-  options.sequence = history.events.size() * (setup.OneIn(3) ? 100 : setup.Uniform(101)) / 100;
-  if (setup.OneIn(3)) options.lower_bound = DrawUserKey(setup);
-  if (setup.OneIn(3)) options.upper_bound = DrawUserKey(setup);
-  done.push_back(Concat("a reader at ", options.sequence, " of the keys in [",
-                        options.lower_bound ? ShowUserKey(*options.lower_bound) : "the start", ", ",
-                        options.upper_bound ? ShowUserKey(*options.upper_bound) : "the end", ')'));
-  for (const RangeTombstone& tombstone : history.Tombstones()) {
-    options.tombstones.push_back(std::make_shared<FragmentedTombstones>(std::vector{tombstone}));
-  }
+  const Shape shape(setup, /*burst_max=*/150);
+  const History history = History::Of(shape, script.data, {.has_zeros = true}, done);
+  Source source = DrawSource(setup, 4 * script.moves.size() + script.data.size(), done);
+  DBIteratorOptions options = DrawReadOptions(setup, shape, history, done);
   Entries visible;
   for (const std::string& key : history.Keys()) {
-    const History::Event* last = history.Last(key, options.sequence);
     if (key < options.lower_bound || (options.upper_bound && key >= options.upper_bound)) continue;
+    const History::Event* last = history.Last(key, options.sequence);
     if (last != nullptr && last->type == ValueType::kPut) visible.push_back({key, last->value});
   }
   options.pinned = std::make_shared<int>();
   const std::weak_ptr<const void> pinned = options.pinned;
-  const auto iterator =
+  bool was_unpinned_early = false;
+  source.on_destruction = [&] { was_unpinned_early = pinned.expired(); };
+  auto iterator =
       NewDBIterator(std::make_unique<ListIterator>(history.Versions(), source), std::move(options));
+  TKV_RETURN_IF_FOUND(
+      Walker(*iterator, shape, visible, done, {.user_keys = true, .source = &source})
+          .Walk(script.moves));
   if (pinned.expired()) return Wrong("the iterator must keep `pinned`, or its data may be freed");
-  return Walk(*iterator, visible, script.moves, done, {.user_keys = true, .source = &source});
+  iterator.reset();
+  if (!pinned.expired()) return Wrong("a destroyed iterator must release `pinned`");
+  if (was_unpinned_early) {
+    TKV_RETURN_IF_FOUND(Remark("`pinned` should outlive `versions`, whose data it keeps alive"));
+  }
+  return CheckMalformedKey(setup, done);
 }
 
-// Each key has thousands of versions, half of them too new. Every second key is deleted.
-Result CheckSkipping(uint64_t /*seed*/) {
+// Five keys have thousands of versions each, of which the reader at `sequence` sees some. The keys
+// b and d are deleted, by deletions or by range deletes.
+Result CheckSkippingAt(SequenceNumber sequence, bool has_ranges, const Shape& shape) {
   constexpr SequenceNumber kVersions = 4000;
   constexpr uint64_t kMovesMax = 1000;
+  const SequenceNumber newest = std::min(sequence, kVersions);
   Entries versions;
   Entries visible;
   for (const std::string key : {"a", "b", "c", "d", "e"}) {
     const bool is_deleted = key == "b" || key == "d";
-    for (SequenceNumber sequence = kVersions; sequence > 0; --sequence) {
-      const bool deletes = is_deleted && sequence == kVersions / 2;
+    for (SequenceNumber at = kVersions; at > 0; --at) {
+      const bool deletes = is_deleted && !has_ranges && at == newest;
       const ValueType type = deletes ? ValueType::kDelete : ValueType::kPut;
-      versions.push_back(
-          {EncodeInternalKey({key, sequence, type}), deletes ? "" : Concat(sequence)});
+      versions.push_back({EncodeInternalKey({key, at, type}), at == newest ? "seen" : ""});
     }
-    if (!is_deleted) visible.push_back({key, Concat(kVersions / 2)});
+    if (!is_deleted && sequence > 0) visible.push_back({key, "seen"});
+  }
+  DBIteratorOptions options{.sequence = sequence};
+  if (has_ranges) {
+    options.tombstones = {std::make_shared<FragmentedTombstones>(
+        std::vector<RangeTombstone>{{"b", "c", sequence}, {"d", "e", sequence}})};
   }
   Source source;
   Lines done;
   const auto iterator =
-      NewDBIterator(std::make_unique<ListIterator>(versions, source), {.sequence = kVersions / 2});
-  TKV_RETURN_IF_FOUND(Walk(*iterator, visible, {}, done, {.user_keys = true}));
+      NewDBIterator(std::make_unique<ListIterator>(std::move(versions), source), options);
+  TKV_RETURN_IF_FOUND(Walker(*iterator, shape, visible, done, {.user_keys = true}).Walk({}));
   tinykv::grading::NoteForReport(Concat(source.moves, " moves of the input"));
+  CountWork("scans", 2);
   if (source.moves <= kMovesMax) return {};
-  return Wrong(Concat("five keys have ", kVersions, " versions each. A scan in both directions ",
-                      "moves the input ", source.moves, " times; at most ", kMovesMax,
-                      " are allowed"));
+  return Wrong(Concat("five keys have the versions 1 to ", kVersions,
+                      has_ranges ? ", and range deletes hide two" : "", ". A scan at ", sequence,
+                      " in both directions moves the input ", source.moves, " times; at most ",
+                      kMovesMax, " are allowed"));
 }
 
-// Compacted is the input and the output of a compaction.
-struct Compacted {
-  History before;
-  History after;
-  std::vector<SequenceNumber> snapshots;
-  std::set<std::string> below;  // keys that have an older value in a deeper level
-  bool knows_below = true;
+Result CheckSkipping(uint64_t seed) {
+  Random random(seed);
+  const Shape shape(random);
+  TKV_RETURN_IF_FOUND(CheckSkippingAt(0, /*has_ranges=*/false, shape));
+  TKV_RETURN_IF_FOUND(CheckSkippingAt(5000, /*has_ranges=*/true, shape));
+  return CheckSkippingAt(2000, /*has_ranges=*/false, shape);
+}
 
-  bool NothingBelow(const History::Event& event) const {
-    return knows_below &&
-           std::ranges::none_of(below, [&](auto& key) { return event.Affects(key); });
-  }
-  // Returns the oldest reader that sees what was written at `sequence`.
-  SequenceNumber FirstReader(SequenceNumber sequence) const {
-    for (const SequenceNumber snapshot : snapshots) {
-      if (snapshot >= sequence) return snapshot;
-    }
-    return kMaxSequenceNumber;
-  }
-  bool IsSeenByAll(SequenceNumber sequence) const {
-    return FirstReader(sequence) == FirstReader(0);
-  }
-  std::string Read(const History& history, const std::string& key, SequenceNumber reader) const {
-    const History::Event* last = history.Last(key, reader);
-    if (last == nullptr && below.contains(key)) return "the value in the deeper level";
-    return Outcome(last != nullptr && last->type == ValueType::kPut ? last : nullptr);
-  }
-};
-
-// Checks a version that the filter has kept.
-Result CheckKept(const Compacted& all, const History::Event& kept, const GarbageFilter& filter) {
+// Checks the answers of the filter for a version that it has kept.
+Result CheckKept(const Rewrite& all, const History::Event& kept, const GarbageFilter& filter) {
+  TKV_RETURN_IF_FOUND(all.CheckIsSeen(kept));
+  TKV_RETURN_IF_FOUND(all.CheckHidesSomething(kept));
   const ParsedInternalKey key{kept.key, kept.sequence, kept.type};
-  const SequenceNumber reader = all.FirstReader(kept.sequence);
-  const bool hides_nothing = all.IsSeenByAll(kept.sequence) && all.NothingBelow(kept);
-  const std::string what = Concat('"', kept.Text(), '"');
-  if (all.before.Last(kept.key, reader)->sequence != kept.sequence) {
-    return Wrong(Concat("no reader sees ", what, ", so it is garbage"));
+  const auto what = [&] { return Concat('"', kept.Text(), '"'); };
+  if (filter.IsInSnapshot() != (all.FirstReader(kept.sequence) != kMaxSequenceNumber)) {
+    return Wrong(Concat("IsInSnapshot() is wrong for ", what()));
   }
-  if (hides_nothing && kept.type == ValueType::kDelete) {
-    return Wrong(Concat(what, " hides nothing from any reader, so it is garbage"));
+  const auto has_range = [&](const History& history) {
+    return std::ranges::any_of(history.events, [&](const History::Event& event) {
+      return event.type == ValueType::kDeleteRange && event.Affects(kept.key);
+    });
+  };
+  const bool is_at_bottom = all.IsAtBottom(kept);
+  if (filter.HidesNothing(key) && !is_at_bottom) {
+    // A deletion would hide a value if some older reader sees one.
+    const bool hides_value = std::ranges::any_of(all.snapshots, [&](SequenceNumber snapshot) {
+      const History::Event* last = all.before.Last(kept.key, snapshot);
+      return snapshot < kept.sequence && last != nullptr && last->type == ValueType::kPut;
+    });
+    if (hides_value || !all.NothingBelow(kept)) {
+      return Wrong(Concat("HidesNothing() must be false for ", what()));
+    }
   }
-  if (filter.IsInSnapshot() != (reader != kMaxSequenceNumber)) {
-    return Wrong(Concat("IsInSnapshot() is wrong for ", what));
+  if (is_at_bottom && !filter.HidesNothing(key) && !has_range(all.after)) {
+    return Wrong(Concat("HidesNothing() must be true for ", what()));
   }
-  const bool has_older = std::ranges::any_of(all.after.events, [&](const History::Event& event) {
-    return event.type == ValueType::kDeleteRange && event.Affects(kept.key);
-  });
-  const bool is_covered = std::ranges::any_of(all.before.events, [&](const History::Event& event) {
-    return event.type == ValueType::kDeleteRange && event.Affects(kept.key);
-  });
-  const bool may_hide = !all.NothingBelow(kept) ||
-                        all.Read(all.before, kept.key, all.FirstReader(0)) != Outcome(nullptr);
-  if (filter.HidesNothing(key) ? !hides_nothing && may_hide : hides_nothing && !has_older) {
-    return Wrong(Concat("HidesNothing() is wrong for ", what));
+  if (filter.NeedsNoSequence(key)) {
+    if (kept.type == ValueType::kPut && is_at_bottom) return {};
+    return Wrong(Concat(what(), " needs its sequence number; see rule 5"));
   }
-  if (hides_nothing && !is_covered && !filter.NeedsNoSequence(key)) {
-    return Wrong(Concat("every reader sees ", what, ", and it hides nothing; see rule 5"));
-  }
-  return {};
+  if (!is_at_bottom || has_range(all.before)) return {};
+  return Wrong(Concat("every reader sees ", what(), ", and it hides nothing; see rule 5"));
 }
 
-Result CheckKeptTombstone(const Compacted& all, const History::Event& kept) {
-  const bool has_newer = std::ranges::any_of(all.before.events, [&](const History::Event& event) {
-    return event.type == ValueType::kDeleteRange && event.Affects(kept.key) &&
-           event.sequence > kept.sequence && event.sequence <= all.FirstReader(kept.sequence);
-  });
-  if (!has_newer && !(all.IsSeenByAll(kept.sequence) && all.NothingBelow(kept))) return {};
-  return Wrong(Concat("no reader needs \"", kept.Text(), "\"; see rule 4"));
-}
-
-Result RunFilter(Compacted& all) {
-  const FragmentedTombstones tombstones(all.before.Tombstones());
-  GarbageFilter::NothingBelow nothing_below;
-  if (all.knows_below) {
-    nothing_below = [&](std::string_view key) { return !all.below.contains(std::string(key)); };
-  }
-  GarbageFilter filter(all.snapshots, nothing_below, tombstones.empty() ? nullptr : &tombstones);
+Result CheckNeededTombstones(Rewrite& all, const GarbageFilter& filter) {
   const auto event_of = [](const RangeTombstone& range) {
     return History::Event{range.sequence, ValueType::kDeleteRange, std::string(range.begin),
                           std::string(range.end)};
   };
   const auto needed = filter.NeededTombstones(
       [&](const RangeTombstone& range) { return all.NothingBelow(event_of(range)); });
-  if (!std::ranges::is_sorted(needed, ComesBefore, SmallestOf)) {
-    return Wrong("NeededTombstones() must be in key order, and newest first for equal ranges");
+  for (size_t i = 0; i < needed.size(); ++i) {
+    if (i > 0 && !ComesBefore(SmallestOf(needed[i - 1]), SmallestOf(needed[i]))) {
+      return Wrong("NeededTombstones() must be in key order, and newest first for equal ranges");
+    }
+    const History::Event& kept = all.after.events.emplace_back(event_of(needed[i]));
+    TKV_RETURN_IF_FOUND(all.CheckIsSeen(kept));
+    TKV_RETURN_IF_FOUND(all.CheckHidesSomething(kept));
   }
-  for (const RangeTombstone& range : needed) {
-    TKV_RETURN_IF_FOUND(CheckKeptTombstone(all, all.after.events.emplace_back(event_of(range))));
+  return {};
+}
+
+Result CheckGarbage(const Script& script, Lines& done) {
+  Random setup(script.setup);
+  const Shape shape(setup, /*burst_max=*/40);
+  Rewrite all{.before = History::Of(shape, script.data, {.has_zeros = true}, done)};
+  all.snapshots = DrawSnapshots(setup, all.before, done);
+  all.knows_below = !setup.OneIn(6);
+  all.DrawBelow(setup, shape, done);
+  const FragmentedTombstones tombstones(all.before.Tombstones());
+  GarbageFilter::NothingBelow nothing_below;
+  if (all.knows_below) {
+    nothing_below = [&](std::string_view key) { return !all.below.contains(std::string(key)); };
   }
+  const bool has_list = !tombstones.empty() || setup.OneIn(2);
+  GarbageFilter filter(all.snapshots, nothing_below, has_list ? &tombstones : nullptr);
+  TKV_RETURN_IF_FOUND(CheckNeededTombstones(all, filter));
   std::string buffer;  // as in an iterator, the next key overwrites the last one
   for (const ModelEntry& version : all.before.Versions()) {
+    Overwrite(buffer);
     buffer = version.key;
     ParsedInternalKey key;
     TKV_CHECK(ParseInternalKey(buffer, &key));
     if (filter.IsGarbage(key)) continue;
     History::Event kept{key.sequence, key.type, std::string(key.user_key), version.value};
     TKV_RETURN_IF_FOUND(CheckKept(all, kept, filter));
-    if (filter.NeedsNoSequence(key)) {
-      if (kept.type != ValueType::kPut || !all.NothingBelow(kept)) {
-        return Wrong(Concat('"', kept.Text(), "\" needs its sequence number; see rule 5"));
-      }
-      kept.sequence = 0;
-    }
+    if (filter.NeedsNoSequence(key)) kept.sequence = 0;
     all.after.events.push_back(std::move(kept));
   }
-  return {};
-}
-
-Result CheckGarbage(const Script& script, Lines& done) {
-  Compacted all;
-  all.before = DrawHistory(script, /*with_zero=*/false, done);
-  Random setup(script.setup);
-  for (uint64_t count = setup.Uniform(4); count > 0; --count) {
-    all.snapshots.push_back(script.data.size() * setup.Uniform(101) / 100);
-    done.push_back(Concat("a snapshot at ", all.snapshots.back()));
-  }
-  std::ranges::sort(all.snapshots);
-  for (uint64_t count = setup.Uniform(4); count > 0; --count) {
-    const std::string key = *all.below.insert(DrawUserKey(setup)).first;
-    done.push_back(Concat("a deeper level has a value of ", ShowUserKey(key)));
-  }
-  all.knows_below = !setup.OneIn(6);
-  if (!all.knows_below) done.push_back("the filter does not know the deeper levels");
-  TKV_RETURN_IF_FOUND(RunFilter(all));
-  std::set<std::string> keys = all.before.Keys();
-  keys.insert(all.below.begin(), all.below.end());
-  std::vector<SequenceNumber> readers = all.snapshots;
-  readers.push_back(kMaxSequenceNumber);
-  for (const SequenceNumber reader : readers) {
-    for (const std::string& key : keys) {
-      const std::string before = all.Read(all.before, key, reader);
-      const std::string after = all.Read(all.after, key, reader);
-      if (before == after) continue;
-      return Wrong(
-          Concat("for ", ShowUserKey(key), ", ",
-                 reader == kMaxSequenceNumber ? "a new reader" : Concat("snapshot ", reader),
-                 " finds ", before, " before the compaction, but ", after, " after it"));
-    }
-  }
-  return {};
+  return all.CheckReaders(shape);
 }
 
 std::vector<Task> Tasks() {

@@ -126,6 +126,7 @@ class ListRace {
                             "change between two loads"));
     }
     steps_.push_back("reader: " + found);
+    if (begun_ > 4 && inserted_.size() < keys_.size()) CountWork("moves beside the writer");
     return {};
   }
 

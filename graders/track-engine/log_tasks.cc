@@ -1,22 +1,20 @@
 // This program has the tasks of part e2: the writer and the reader of a log.
 #include <algorithm>
+#include <cstring>
 
-#include "absl/strings/match.h"
 #include "common/base/log.h"
 #include "graders/sim/sim_file_system.h"
 #include "graders/track-engine/entries.h"
+#include "graders/track-engine/watched_file.h"
+#include "graders/track-engine/written_log.h"
 #include "lsm/log/log_format.h"
-#include "lsm/log/log_reader.h"
 #include "lsm/log/log_writer.h"
 #include "lsm/string_file.h"
 
 namespace tinykv::lsm::track {
 namespace {
 
-using Records = std::vector<std::string>;
 using Code = absl::StatusCode;
-
-const std::string kPath = "the.log";
 
 // This is the example of docs/formats/wal.md.
 constexpr uint64_t kExampleNumber = 7;
@@ -26,249 +24,311 @@ constexpr std::string_view kExample =
     "8432aa4ed7f1a69403000000330000000000000074776f"
     "fee9b9cf5302d686000000004a00000000000000";
 
-struct Reading {
-  Records records;
-  uint64_t offset = 0;
-  absl::Status status;
-};
-
-Reading ReadAll(FileSystem& disk, const LogReader::Options& options) {
-  constexpr size_t kRecordsMax = 1000;
-  Reading reading;
-  const auto reader = LogReader::Open(disk, kPath, options);
-  reading.status = reader.status();
-  // The views must stay valid, so they are copied at the end.
-  std::vector<std::string_view> views;
-  while (reading.status.ok() && views.size() < kRecordsMax) {
-    const auto record = (*reader)->ReadRecord();
-    reading.status = record.status();
-    if (!record.ok() || !*record) break;
-    views.push_back(**record);
-  }
-  if (reading.status.ok()) {
-    reading.offset = (*reader)->offset();
-    const auto again = (*reader)->ReadRecord();
-    if (!again.ok() || *again) reading.status = absl::UnknownError("no end after the end");
-  }
-  reading.records.assign(views.begin(), views.end());
-  return reading;
-}
-
-Reading ReadAll(std::string_view content, const LogReader::Options& options) {
-  sim::SimFileSystem disk;
-  TKV_CHECK(disk.Create(kPath).value()->Append(content).ok());
-  return ReadAll(disk, options);
-}
-
-// The reader must return between `least` and `most` of the written records, and no error.
-Result ExpectPrefix(const Reading& reading, const Records& written, size_t least, size_t most,
-                    std::string_view log) {
-  TKV_RETURN_IF_FOUND(ExpectOk(reading.status, Concat("reading ", log)));
-  const Records& read = reading.records;
-  if (const auto wrong = std::ranges::mismatch(read, written).in1; wrong != read.end()) {
-    return Wrong(Concat("in ", log, ", the reader finds ", Quote(*wrong, 16), " as record ",
-                        wrong - read.begin() + 1, ", which was not written there"));
-  }
-  if (read.size() >= least && read.size() <= most) return {};
-  return Wrong(Concat("in ", log, ", the reader must find ", least == most ? "" : "at least ",
-                      Counted(least, "record"), ", but finds ", read.size()));
-}
-
-Result ExpectDamage(const Reading& reading, std::string_view log) {
-  TKV_RETURN_IF_FOUND(ExpectError(reading.status, Code::kDataLoss, Concat("this is ", log)));
-  if (absl::StrContains(reading.status.message(), kPath)) return {};
-  return Wrong(Concat("the error must name the file: ", reading.status.ToString()));
-}
-
 Result CheckWrittenExample() {
   std::string content;
   StringWritableFile file(content);
   LogWriter writer(file, kExampleNumber);
   TKV_RETURN_IF_FOUND(ExpectOk(writer.WriteHeader(), "WriteHeader()"));
   TKV_RETURN_IF_FOUND(ExpectOk(writer.AddRecord("one"), "AddRecord()"));
-  if (!content.ends_with("one")) return Wrong("after AddRecord(), the file must have the record");
-  if (file.syncs() > 0) return Wrong("only Sync() and Finish() may sync the file");
   TKV_RETURN_IF_FOUND(ExpectOk(writer.Sync(), "Sync()"));
   TKV_RETURN_IF_FOUND(ExpectOk(writer.AddRecord("two"), "AddRecord()"));
   TKV_RETURN_IF_FOUND(ExpectOk(writer.Finish(), "Finish()"));
-  TKV_RETURN_IF_FOUND(ExpectBytes(content, kExample, "the example of docs/formats/wal.md"));
-  for (const absl::Status& status : {writer.AddRecord("three"), writer.Sync(), writer.Finish()}) {
-    TKV_RETURN_IF_FOUND(ExpectError(status, Code::kFailedPrecondition, "the log is finished"));
+  return ExpectBytes(content, kExample, "the example of docs/formats/wal.md");
+}
+
+// Checks that the file ends with one frame, which begins at `offset`.
+Result CheckFrame(const WatchedFile& file, uint64_t log_number, uint64_t offset,
+                  std::string_view payload, uint64_t synced) {
+  const std::string_view frame = std::string_view(file.content).substr(offset);
+  const auto wrong = [&](std::string_view what) {
+    return Wrong(Concat("the frame at offset ", offset, " must have ", what));
+  };
+  if (frame.size() < kFrameHeaderBytes || frame.substr(kFrameHeaderBytes) != payload ||
+      DecodeFixed32(frame.data() + kFrameLengthOffset) != payload.size()) {
+    return wrong(Concat("the payload ", Quote(payload, 8), " and its length"));
   }
+  if (const uint64_t found = DecodeFixed64(frame.data() + kFrameSyncedOffset); found != synced) {
+    return wrong(Concat("`synced` ", synced, ", not ", found));
+  }
+  if (DecodeFixed64(frame.data()) !=
+      LogChecksum(log_number, offset, frame.substr(kFrameLengthOffset))) {
+    return wrong(Concat("the checksum for this offset in log ", log_number));
+  }
+  CountWork("frames");
   return {};
 }
 
-// One change of the disk fails. The writer must report this, and must not touch the file again.
-Result CheckWriter(const Script& script, Lines& done) {
-  TKV_RETURN_IF_FOUND(CheckWrittenExample());
-  sim::SimFileSystem disk;
-  const auto file = disk.Create(kPath).value();
-  const uint64_t failing = Random(script.setup).Between(1, script.data.size() + 5);
-  disk.SetFaults({.failed_change = {{.at = failing}}});
-  LogWriter writer(*file, script.setup);
-  absl::Status first;
-  const auto check = [&](std::string_view call, const absl::Status& status) -> Result {
-    done.emplace_back(call);
-    if (disk.changes() < failing) {
-      TKV_RETURN_IF_FOUND(ExpectOk(status, call));
-      if (writer.size() == disk.contents()[kPath].size()) return {};
-      return Wrong(Concat("after ", call, ", size() is not the size of the file"));
-    }
-    if (first.ok()) done.push_back("the disk has failed in this call");
-    first.Update(status);
-    if (status.ok() || status != first) {
-      return Wrong(Concat(call, " must return the first error of the disk: ", status.ToString()));
-    }
-    if (disk.changes() == failing) return {};
-    return Wrong("after an error, the content of the file is unknown, so it must be left alone");
-  };
-  TKV_RETURN_IF_FOUND(check("WriteHeader()", writer.WriteHeader()));
-  for (const uint64_t number : script.data) {
-    TKV_RETURN_IF_FOUND(Random(number).OneIn(3) ? check("Sync()", writer.Sync())
-                                                : check("AddRecord()", writer.AddRecord("x")));
-  }
-  return check("Finish()", writer.Finish());
-}
+// WriterCheck makes the calls of a writer, and looks at the file after each one.
+class WriterCheck {
+ public:
+  WriterCheck(Random& random, uint64_t calls, Lines& done)
+      : number_(Draw(random, {.rare = 2})), file_(random, calls), done_(done) {}
 
-Result CheckReader(uint64_t /*seed*/) {
-  const Records records = {"one", "two"};
-  const std::string example = BytesOf(kExample);
-  for (const bool may_be_torn : {false, true}) {
-    const LogReader::Options options{kExampleNumber, may_be_torn};
-    const Reading reading = ReadAll(example + std::string(50, '\0'), options);
-    TKV_RETURN_IF_FOUND(ExpectPrefix(reading, records, 2, 2, "the example, followed by zeros"));
-    if (reading.offset != example.size()) {
-      return Wrong(
-          Concat("at the end, offset() must be ", example.size(), ", not ", reading.offset));
+  Result WriteHeader() {
+    TKV_RETURN_IF_FOUND(After(Concat("WriteHeader() of log ", number_), writer_.WriteHeader()));
+    const std::string& header = file_.content;
+    if (file_.has_failed ||
+        (header.size() == kLogHeaderBytes && header.starts_with(BytesOf(kExample.substr(0, 24))) &&
+         DecodeFixed64(header.data() + 12) == number_ &&
+         DecodeFixed64(header.data() + kLogHeaderChecksumOffset) ==
+             LogChecksum(number_, 0, header.substr(0, kLogHeaderChecksumOffset)))) {
+      return {};
     }
-    TKV_RETURN_IF_FOUND(ExpectDamage(ReadAll(example + std::string("\0x", 2), options),
-                                     "a log with data after its end mark"));
+    return Wrong(Concat("the header of log ", number_, " differs from docs/formats/wal.md"));
+  }
+
+  Result AddRecord(const std::string& record) {
+    const uint64_t offset = file_.content.size();
+    const uint64_t calls = file_.calls;
     TKV_RETURN_IF_FOUND(
-        ExpectDamage(ReadAll(example, {8, may_be_torn}), "log 7, which is opened as log 8"));
-    std::string header = example.substr(0, kLogHeaderChecksumOffset);
-    header[sizeof(kLogMagic)] = 2;
-    PutFixed64(&header, LogChecksum(kExampleNumber, 0, header));
-    TKV_RETURN_IF_FOUND(ExpectError(ReadAll(header, options).status, Code::kFailedPrecondition,
-                                    "the header has version 2"));
+        After(Concat("AddRecord(", Quote(record, 8), ')'), writer_.AddRecord(record)));
+    if (file_.has_failed) return {};
+    if (file_.calls != calls + 1) {
+      return Wrong(Concat("AddRecord() must call Append() once, and nothing else, but makes ",
+                          Counted(file_.calls - calls, "call"), " of the file"));
+    }
+    return CheckFrame(file_, number_, offset, record, file_.synced_bytes);
   }
-  sim::SimFileSystem empty;
-  return ExpectError(ReadAll(empty, {}).status, Code::kNotFound, "the file does not exist");
-}
 
-// WrittenLog is a log that the student's writer has written.
-struct WrittenLog {
-  uint64_t number = 0;
-  Records records;
-  std::vector<uint64_t> ends;  // of the header, and of each frame
-  size_t synced = 0;           // records
-  uint64_t witnessed = 0;      // bytes that were synced before the last frame was written
-  bool finished = false;
-
-  // Returns the number of records that end at or before `offset`.
-  size_t RecordsBefore(uint64_t offset) const {
-    return std::ranges::upper_bound(ends.begin() + 1, ends.end(), offset) - ends.begin() - 1;
+  Result Sync() {
+    const uint64_t size = file_.content.size();
+    TKV_RETURN_IF_FOUND(After("Sync()", writer_.Sync()));
+    if (file_.has_failed || (file_.synced_bytes == size && file_.content.size() == size)) return {};
+    return Wrong("Sync() must make all bytes of the file durable, and add none");
   }
+
+  Result Finish() {
+    const uint64_t offset = file_.content.size();
+    TKV_RETURN_IF_FOUND(After("Finish()", writer_.Finish()));
+    if (!file_.has_failed) {
+      TKV_RETURN_IF_FOUND(CheckFrame(file_, number_, offset, "", offset));
+      if (file_.synced_before_append != offset || file_.synced_bytes != file_.content.size()) {
+        return Wrong("Finish() must sync the file before and after it appends the end mark");
+      }
+    }
+    const uint64_t calls = file_.calls;
+    done_.push_back("AddRecord(), Sync() and Finish()");
+    for (const absl::Status& status : {writer_.AddRecord("x"), writer_.Sync(), writer_.Finish()}) {
+      TKV_RETURN_IF_FOUND(
+          file_.has_failed ? file_.CheckStatus(status, "a call after Finish()")
+                           : ExpectError(status, Code::kFailedPrecondition, "the log is finished"));
+    }
+    return file_.calls == calls ? Result() : Wrong("a finished file must be left alone");
+  }
+
+ private:
+  Result After(const std::string& call, const absl::Status& status) {
+    done_.push_back(file_.has_failed ? call + "; the file has failed" : call);
+    TKV_RETURN_IF_FOUND(file_.CheckStatus(status, call));
+    if (writer_.size() == file_.content.size()) return {};
+    const std::string sentence = Concat("after ", call, ", size() must be ", file_.content.size(),
+                                        ", the size of the file, but is ", writer_.size());
+    return file_.has_failed ? Remark(sentence) : Wrong(sentence);
+  }
+
+  const uint64_t number_;
+  WatchedFile file_;
+  LogWriter writer_{file_, number_};
+  Lines& done_;
 };
 
-// Writes up to `records_max` records, until the first error.
-WrittenLog Write(WritableFile& file, const Script& script, size_t records_max, Lines& done) {
-  WrittenLog log;
+Result CheckWriter(const Script& script, Lines& done) {
+  TKV_RETURN_IF_FOUND(CheckWrittenExample());
   Random setup(script.setup);
-  log.number = setup.Next() >> setup.Uniform(64);
-  LogWriter writer(file, log.number);
-  const bool has_header = writer.WriteHeader().ok();
-  log.ends.push_back(kLogHeaderBytes);
-  if (!has_header) return log;
-  uint64_t synced_bytes = 0;
-  for (const uint64_t number :
-       std::span(script.data).first(std::min(script.data.size(), records_max))) {
+  const Values sizes = DrawRecordSizes(setup);
+  const auto numbers = AtMost(setup.OneIn(8) ? SIZE_MAX : setup.Uniform(12), script.data);
+  WriterCheck check(setup, numbers.size() + 3, done);
+  TKV_RETURN_IF_FOUND(check.WriteHeader());
+  for (const uint64_t number : numbers) {
     Random random(number);
-    std::string record = Concat('r', log.records.size() + 1);
-    record.resize(random.Between(1, 30), random.OneIn(2) ? '\0' : '.');
-    done.push_back(Concat("AddRecord(", Quote(record, 8), ") at offset ", log.ends.back()));
-    log.records.push_back(record);
-    if (!writer.AddRecord(record).ok()) return log;
-    log.ends.push_back(writer.size());
-    log.witnessed = synced_bytes;
-    if (!random.OneIn(3)) continue;
-    done.push_back("Sync()");
-    if (!writer.Sync().ok()) return log;
-    log.synced = log.records.size();
-    synced_bytes = writer.size();
+    TKV_RETURN_IF_FOUND(random.OneIn(3) ? check.Sync()
+                                        : check.AddRecord(DrawRecord(random, Draw(random, sizes))));
   }
-  if (!setup.OneIn(3)) return log;
-  done.push_back("Finish()");
-  log.finished = writer.Finish().ok();
-  if (log.finished) log.synced = log.records.size();
+  return check.Finish();
+}
+
+// Returns the example with another number in one field, and with the checksum that is then right.
+std::string ChangedExample(size_t checksum_at, size_t begin, size_t end, size_t field_at,
+                           uint32_t number) {
+  std::string log = BytesOf(kExample);
+  std::memcpy(log.data() + field_at, &number, sizeof(number));
+  const uint64_t checksum =
+      LogChecksum(kExampleNumber, std::min(begin, checksum_at), log.substr(begin, end - begin));
+  std::memcpy(log.data() + checksum_at, &checksum, sizeof(checksum));
   return log;
 }
 
+// This task has no writer, so it changes the example.
+Result CheckReader(uint64_t seed) {
+  Random random(seed);
+  const WrittenLog log{.number = kExampleNumber,
+                       .records = {"one", "two"},
+                       .parts = {{0, 28}, {28, 51}, {51, 74, 51}, {74, 94, 74}},
+                       .finished = true,
+                       .content = BytesOf(kExample)};
+  const bool may_be_torn = random.OneIn(2);
+  const LogReader::Options options{kExampleNumber, may_be_torn};
+  const std::string zeros(Draw(random, {.high = 300'000, .usual = 50, .rare = 8}), '\0');
+  const std::string name = Concat("the example with ", zeros.size(), " zeros after it");
+  TKV_RETURN_IF_FOUND(CheckReading(log, log.content + zeros, may_be_torn, name));
+  TKV_RETURN_IF_FOUND(CheckReading(log, Concat(log.content, zeros, 'x', zeros.substr(0, seed % 3)),
+                                   may_be_torn, name + " and then an x"));
+  const uint64_t other = kExampleNumber ^ uint64_t { 1 } << random.Uniform(64);
+  const std::string start = log.content.substr(0, log.parts[random.Uniform(4)].end);
+  TKV_RETURN_IF_FOUND(ExpectDamage(ReadLog(start, {other, may_be_torn}).status,
+                                   Concat("log 7 is opened as log ", other), kLogName));
+  const auto version = static_cast<uint32_t>(Draw(random, {.high = UINT32_MAX, .rare = 2}));
+  if (version != kLogFormatVersion) {
+    TKV_RETURN_IF_FOUND(ExpectError(ReadLog(ChangedExample(20, 0, 20, 8, version), options).status,
+                                    Code::kFailedPrecondition,
+                                    Concat("the header has version ", version)));
+  }
+  TKV_RETURN_IF_FOUND(ExpectDamage(
+      ReadLog(ChangedExample(74, 82, 94, 86, 51), {kExampleNumber, false}).status,
+      "a finished log ends with an empty frame whose `synced` is not its offset", kLogName));
+  sim::SimFileSystem disk;
+  TKV_RETURN_IF_FOUND(
+      ExpectError(ReadLog(disk, options).status, Code::kNotFound, "the file does not exist"));
+  TKV_CHECK(disk.Create(kLogName).value()->Append(log.content).ok());
+  const uint64_t failing = random.Between(1, 3);
+  disk.SetFaults({.failed_read = {{.at = failing, .sticky = true}}});
+  const absl::Status status = ReadLog(disk, options).status;
+  if (disk.changes() > 0) return Wrong("a reader must not change the disk");
+  if (disk.reads() < failing) return {};
+  return ExpectError(status, Code::kInternal, Concat("read ", failing, " of the disk has failed"));
+}
+
 Result CheckPowerLoss(const Script& script, Lines& done) {
+  Random setup(script.setup);
+  LogPlan plan = LogPlan::Of(setup);
+  plan.sizes.high = 600;  // The search for a wrong bit in a torn frame takes quadratic time.
   for (uint64_t change = 1;; ++change) {
     done.clear();
     sim::SimFileSystem disk;
-    auto file = disk.Create(kPath).value();
-    TKV_CHECK(disk.SyncDirectory(DirectoryOf(kPath)).ok());
+    auto file = disk.Create(kLogName).value();
+    TKV_CHECK(disk.SyncDirectory(".").ok());
+    if (script.setup % 2 == 0) file->KeepZerosAhead(100);
     disk.SetFaults({.halt_at_change = change});
-    const WrittenLog log = Write(*file, script, 12, done);
+    const WrittenLog log = WriteLog(*file, plan, AtMost(8, script.data), done);
     const bool was_cut_short = disk.halted();
     disk.Halt();
     file.reset();
-    Random random(script.setup + change);
-    disk.Crash(random);
+    disk.Crash(setup);
     disk.SetFaults({});
     done.push_back(Concat("power loss at change ", change, " of the disk"));
-    TKV_RETURN_IF_FOUND(ExpectPrefix(ReadAll(disk, {log.number, !log.finished}), log.records,
-                                     log.synced, SIZE_MAX, "a log after power loss"));
+    const Reading reading = ReadLog(disk, {log.number, !log.finished});
+    TKV_RETURN_IF_FOUND(ExpectOk(reading.status, "reading a log after power loss"));
+    TKV_RETURN_IF_FOUND(ExpectPrefix(reading, log, "a log after power loss"));
+    if (reading.records.size() < log.synced_records) {
+      return Wrong(Concat("after power loss, the reader must find at least ",
+                          Counted(log.synced_records, "record"), ", but finds ",
+                          reading.records.size()));
+    }
+    CountWork("power losses");
+    CountWork("synced records", log.synced_records);
     if (!was_cut_short) return {};
   }
 }
 
-Result CheckCuts(const Script& script, Lines& done) {
+// Writes a log to a file that does not fail.
+Result WriteWholeLog(const LogPlan& plan, std::span<const uint64_t> numbers, WrittenLog& log,
+                     Lines& done) {
   std::string content;
   StringWritableFile file(content);
-  const WrittenLog log = Write(file, script, 4, done);
-  for (size_t size = 0; size < content.size(); ++size) {
-    const std::string name = Concat("a log that is cut to ", size, " bytes");
-    const std::string cut = content.substr(0, size);
-    const size_t whole = log.RecordsBefore(size);
-    TKV_RETURN_IF_FOUND(ExpectPrefix(ReadAll(cut, {log.number}), log.records, whole, whole, name));
-    TKV_RETURN_IF_FOUND(
-        ExpectDamage(ReadAll(cut, {log.number, false}), Concat(name, ", but was finished")));
+  log = WriteLog(file, plan, numbers, done);
+  log.content = std::move(content);
+  if (log.synced_records == numbers.size() && log.finished == plan.finishes && !log.parts.empty() &&
+      log.parts.back().end == log.content.size()) {
+    return {};
+  }
+  return Wrong("the writer has failed, or the log does not have the size that the format says");
+}
+
+// Draws an offset in the log. Each part has the same probability, and its edges are favoured.
+uint64_t DrawOffset(Random& random, const WrittenLog& log) {
+  const WrittenLog::Part& part = log.parts[random.Uniform(log.parts.size())];
+  const Values places = {.high = part.end - part.begin - 1, .usual = 30, .rare = 2};
+  return part.begin + Draw(random, places);
+}
+
+// Returns fewer moves for a larger log, because each move reads all of it.
+std::span<const uint64_t> MovesFor(const WrittenLog& log, const Script& script) {
+  return AtMost(std::min<size_t>(24, 3 + 600'000 / log.content.size()), script.moves);
+}
+
+Result CheckCuts(const Script& script, Lines& done) {
+  Random setup(script.setup);
+  LogPlan plan = LogPlan::Of(setup);
+  const auto numbers = AtMost(setup.OneIn(8) ? SIZE_MAX : 4, script.data);
+  WrittenLog log;
+  TKV_RETURN_IF_FOUND(WriteWholeLog(plan, numbers, log, done));
+  for (const bool may_be_torn : {true, false}) {
+    TKV_RETURN_IF_FOUND(CheckReading(log, log.content, may_be_torn, "the whole log"));
   }
   // File systems reuse the space of removed files.
-  const std::string_view frames = std::string_view(content).substr(kLogHeaderBytes);
-  const size_t all = log.records.size();
-  if (log.finished) return {};
-  return ExpectPrefix(ReadAll(Concat(content, frames), {log.number}), log.records, all, all,
-                      "a log that is followed by frames from other offsets");
+  WrittenLog other;
+  Lines ignored;
+  plan.number ^= uint64_t{1} << setup.Uniform(64);
+  plan.sync_one_in = 1;
+  TKV_RETURN_IF_FOUND(WriteWholeLog(plan, numbers, other, ignored));
+  for (const uint64_t number : MovesFor(log, script)) {
+    Random random(number);
+    const uint64_t size = random.OneIn(8) ? log.content.size() : DrawOffset(random, log);
+    std::string changed = log.content.substr(0, size);
+    std::string name = Concat("a log that is cut to ", size, " bytes");
+    const uint64_t tail = random.Uniform(size < kLogHeaderBytes ? 4 : 6);
+    if (tail == 3) changed.append(Draw(random, {.high = 70'000, .usual = 40, .rare = 16}), '\0');
+    if (tail == 4) changed.append(other.content, std::min(size, other.content.size()));
+    if (tail == 5) changed.append(log.content, kLogHeaderBytes);
+    static constexpr const char* kTails[] = {"zeros", "frames of another log", "moved frames"};
+    if (tail >= 3) name += Concat(" and followed by ", kTails[tail - 3]);
+    TKV_RETURN_IF_FOUND(CheckReading(log, changed, !random.OneIn(4), name));
+  }
+  return {};
+}
+
+// Changes some bytes of `content`, and returns a description.
+std::string Damage(Random& random, const WrittenLog& log, std::string& content) {
+  const uint64_t offset = DrawOffset(random, log);
+  const uint64_t kind = random.Uniform(4);
+  if (kind < 3) {
+    const int mask = kind < 2 ? 1 << random.Uniform(8) : 3 << random.Uniform(7);
+    content[offset] = static_cast<char>(content[offset] ^ mask);
+    return Concat(kind < 2 ? "one wrong bit" : "two wrong bits", " at offset ", offset);
+  }
+  const uint64_t count = Draw(random, {.low = 1, .high = content.size() - offset, .usual = 80});
+  const bool has_zeros = random.OneIn(2);
+  content.replace(offset, count, count, has_zeros ? '\0' : '\xee');
+  return Concat(count, has_zeros ? " zeros" : " wrong bytes", " from offset ", offset);
 }
 
 Result CheckDamagedBytes(const Script& script, Lines& done) {
-  std::string content;
-  StringWritableFile file(content);
-  const WrittenLog log = Write(file, script, 5, done);
-  const size_t all = log.records.size();
-  for (const uint64_t number : script.moves) {
+  Random setup(script.setup);
+  LogPlan plan = LogPlan::Of(setup);
+  WrittenLog log;
+  const size_t records = setup.OneIn(8) ? SIZE_MAX : setup.Between(1, 6);
+  TKV_RETURN_IF_FOUND(WriteWholeLog(plan, AtMost(records, script.data), log, done));
+  for (const uint64_t number : MovesFor(log, script)) {
     Random random(number);
-    const uint64_t offset = random.Uniform(content.size());
-    const bool is_one_bit = random.OneIn(2);
-    std::string damaged = content;
-    damaged[offset] =
-        static_cast<char>(content[offset] ^ ((is_one_bit ? 1 : 3) << random.Uniform(7)));
-    const std::string name = Concat("a log with ", is_one_bit ? "one wrong bit" : "two wrong bits",
-                                    " at offset ", offset);
-    const Reading reading = ReadAll(damaged, {log.number, !log.finished});
-    if (reading.status.ok() && reading.records == log.records && is_one_bit) continue;
-    if (log.finished || offset < log.witnessed) {
-      TKV_RETURN_IF_FOUND(ExpectDamage(reading, Concat(name, ", which was synced")));
-    } else {
-      const size_t kept = is_one_bit && offset >= kLogHeaderBytes ? all : log.RecordsBefore(offset);
-      TKV_RETURN_IF_FOUND(
-          ExpectPrefix(reading, log.records, kept, all, Concat(name, ", without a witness")));
+    std::string changed = log.content;
+    std::string name = "a log with " + Damage(random, log, changed);
+    if (random.OneIn(3)) name += " and " + Damage(random, log, changed);
+    if (random.OneIn(4)) {
+      changed.append(random.Between(1, 100), '\0');
+      name += ", and zeros at its end";
     }
+    TKV_RETURN_IF_FOUND(CheckReading(log, changed, !log.finished || !random.OneIn(3), name));
   }
-  return {};
+  if (script.setup % 200 != 0) return {};
+  // The only witness of this frame is the end mark, which is far away.
+  done.clear();
+  plan = {
+      .sizes = plan.sizes, .sync_one_in = UINT64_MAX, .finishes = true, .has_huge_record = true};
+  TKV_RETURN_IF_FOUND(WriteWholeLog(plan, {&script.setup, 1}, log, done));
+  std::string changed = log.content;
+  changed[kLogHeaderBytes] = static_cast<char>(changed[kLogHeaderBytes] ^ 3);
+  TKV_RETURN_IF_FOUND(CheckReading(log, log.content, true, "a log with a huge record"));
+  return CheckReading(log, changed, true, "a log with two wrong bits in a huge frame");
 }
 
 std::vector<Task> Tasks() {

@@ -1,10 +1,14 @@
 // This program has the tasks of part e1: the skip list and the memtable.
-#include "graders/track-engine/history.h"
+#include <algorithm>
+#include <tuple>
+
 #include "graders/track-engine/list_threads.h"
-#include "lsm/memtable/memtable.h"
+#include "graders/track-engine/memtable_check.h"
 
 namespace tinykv::lsm::track {
 namespace {
+
+constexpr uint64_t kLargestBurst = 1500;
 
 // Inserts copies of the entries, and overwrites these copies afterwards.
 void InsertCopies(SkipList& list, Entries entries) {
@@ -15,151 +19,140 @@ void InsertCopies(SkipList& list, Entries entries) {
   }
   list.Insert(parsed);
   for (ModelEntry& entry : entries) {
-    std::ranges::fill(entry.key, '?');
-    std::ranges::fill(entry.value, '?');
+    Overwrite(entry.key);
+    Overwrite(entry.value);
   }
 }
 
+// One cursor moves between the insertions, so it must see the entries that come after its seek.
 Result CheckList(const Script& script, Lines& done) {
   Random random(script.setup);
-  const Entries entries = DrawEntries(script.data, done);
+  const Shape shape(random, kLargestBurst);
+  Entries entries = DrawEntries(shape, script.data, done);
+  if (random.OneIn(4)) {
+    done.push_back("the entries are sorted");
+    entries = Sorted(std::move(entries));
+  }
   Arena arena;
   SkipList list(arena);
-  if (!list.empty()) return Wrong("a new list must be empty()");
-  SkipList::Cursor early(list);
-  std::string_view early_value;
+  SkipList::Cursor cursor(list);
+  AsIterator iterator(cursor);
+  Walker walker(iterator, shape, {}, done);
+  SkipList::Cursor finder(list);
+  std::vector<std::tuple<const ModelEntry*, std::string_view, std::string_view>> views;
+  std::span<const uint64_t> moves = script.moves;
+  Entries sorted;
   uint64_t bytes = 0;
-  for (auto next = entries.begin(); next != entries.end();) {
-    const auto count = std::min<ptrdiff_t>(entries.end() - next, random.Uniform(12));
-    done.push_back(Concat("Insert() of the next ", count, " entries"));
-    InsertCopies(list, {next, next + count});
-    if (next == entries.begin() && count > 0) {
-      early.Seek(next->key);
-      if (!early.Valid()) return Wrong("Seek() does not find the first entry that was inserted");
-      early_value = early.value();
-    }
-    for (const auto end = next + count; next != end; ++next) {
-      bytes += next->key.size() + next->value.size();
-    }
+  while (true) {
+    if (list.empty() != sorted.empty()) return Wrong("empty() must tell whether there are entries");
+    const size_t steps = std::min<size_t>(moves.size(), random.Uniform(6));
+    TKV_RETURN_IF_FOUND(walker.Move(moves.first(steps)));
+    moves = moves.subspan(steps);
+    const size_t rest = entries.size() - sorted.size();
+    if (rest == 0) break;
+    const ModelEntry* first = &entries[sorted.size()];
+    const Entries batch(first, first + Draw(random, {.high = rest, .usual = 12 + rest / 2}));
+    done.push_back(Concat("Insert() of the next ", batch.size(), " entries"));
+    InsertCopies(list, batch);
+    for (const ModelEntry& entry : batch) bytes += entry.key.size() + entry.value.size();
+    const Entries added = Sorted(batch);
+    const auto middle = sorted.insert(sorted.end(), added.begin(), added.end());
+    std::ranges::inplace_merge(sorted, middle, ComesBefore, &ModelEntry::key);
+    walker.Replace(sorted);
+    if (batch.empty()) continue;
+    finder.Seek(first->key);
+    if (!finder.Valid()) return Wrong("Seek() does not find the entry that was just inserted");
+    views.emplace_back(first, finder.key(), finder.value());
   }
-  if (list.empty() != entries.empty()) return Wrong("empty() must tell whether there are entries");
   if (arena.bytes_used() < bytes) {
     return Wrong(Concat("the entries have ", bytes, " bytes, but the arena has ",
                         arena.bytes_used(),
                         "; the engine would not notice that its memtable is full"));
   }
-  const Entries sorted = Sorted(entries);
-  SkipList::Cursor cursor(list);
-  AsIterator iterator(cursor);
-  TKV_RETURN_IF_FOUND(Walk(iterator, sorted, script.moves, done));
-  if (entries.empty()) return {};
-
-  done.push_back("Next() of a cursor that has been at the first entry since its insertion");
-  if (early_value != entries[0].value) return Wrong("later insertions have changed a value()");
-  const auto after = std::ranges::find(sorted, entries[0].key, &ModelEntry::key) + 1;
-  early.Next();
-  if (after == sorted.end() ? !early.Valid() : early.Valid() && early.key() == after->key) {
-    return {};
+  TKV_RETURN_IF_FOUND(walker.Walk(moves));
+  for (const auto& [entry, key, value] : views) {
+    if (key == entry->key && value == entry->value) continue;
+    return Wrong(Concat("the views of key() and value() for ", ShowInternalKey(entry->key),
+                        " have changed, but they must be valid as long as the arena"));
   }
-  return Wrong("a cursor must see the entries that were inserted after its seek");
+  CountWork("entries", entries.size());
+  return {};
 }
 
 // The user key is the number in ten digits, so keys are in the order of their numbers.
 std::string NumberedKey(uint64_t number) { return Concat(1'000'000'000 + number); }
 
-std::vector<uint64_t> ShuffledNumbers(uint64_t count, uint64_t seed) {
-  std::vector<uint64_t> numbers(count);
-  for (uint64_t i = 0; i < count; ++i) numbers[i] = i;
+// The first quarter of the numbers descends, the last one ascends, and the others are shuffled.
+std::vector<uint64_t> MixedNumbers(uint64_t count, uint64_t seed) {
+  std::vector<uint64_t> numbers;
+  for (uint64_t i = count / 4; i < count / 4 * 3; ++i) numbers.push_back(i);
   Random(seed).Shuffle(numbers);
+  for (uint64_t i = count / 4; i > 0; --i) numbers.push_back(i - 1);
+  for (uint64_t i = count / 4 * 3; i < count; ++i) numbers.push_back(i);
   return numbers;
 }
 
 // If one of the operations takes linear time, this task needs hours.
 Result CheckLargeList(uint64_t seed) {
-  constexpr uint64_t kCount = 300'000;
+  constexpr uint64_t kCount = 200'000;
   Arena arena;
   SkipList list(arena);
-  const std::vector<uint64_t> numbers = ShuffledNumbers(kCount, seed);
+  const std::vector<uint64_t> numbers = MixedNumbers(kCount, seed);
   for (const uint64_t number : numbers) list.Insert({NumberedKey(number), 1}, "");
   SkipList::Cursor cursor(list);
-  for (const uint64_t number : numbers) {
-    if (number == 0) continue;
+  uint64_t searches = 0;
+  for (size_t i = 0; i < numbers.size(); i += 2) {
+    if (numbers[i] == 0) continue;
+    const std::string key = NumberedKey(numbers[i]);
+    const std::string target = EncodeInternalKey({key, 1});
     cursor.SeekToLast();
-    cursor.Seek(EncodeInternalKey({NumberedKey(number), 1}));
+    cursor.Seek(target);
     if (cursor.Valid()) cursor.Prev();
-    if (!cursor.Valid() || UserKeyOf(cursor.key()) != NumberedKey(number - 1)) {
-      return Wrong(Concat("in a list of ", kCount, " entries, Seek() and Prev() do not find the ",
-                          "entry before ", NumberedKey(number)));
+    const bool is_before = cursor.Valid() && UserKeyOf(cursor.key()) == NumberedKey(numbers[i] - 1);
+    cursor.SeekForPrev(target);
+    if (!is_before || !cursor.Valid() || cursor.key() != target) {
+      return Wrong(Concat("in a list of ", kCount, " entries, Seek() with Prev(), or ",
+                          "SeekForPrev(), misses its entry near ", key));
     }
+    ++searches;
   }
-  return {};
-}
-
-Result CheckGet(const MemTable& memtable, ColumnFamilyId id, const History& history,
-                const std::string& key, SequenceNumber sequence, Lines& done) {
-  const std::string call = Concat("Get() of ", id, ':', ShowUserKey(key), " at ", sequence);
-  // The caller uses one result for several searches.
-  LookupResult result{.kind = LookupResult::Kind::kFound, .value = "of an earlier search"};
-  memtable.Get(id, LookupKey(key, sequence), &result);
-  const bool is_value = result.kind == LookupResult::Kind::kFound;
-  const History::Event event{.type = is_value ? ValueType::kPut : ValueType::kDelete,
-                             .value = result.value};
-  const std::string found = Outcome(result.kind == LookupResult::Kind::kAbsent ? nullptr : &event);
-  const std::string expected = Outcome(history.Last(key, sequence));
-  if (found == expected) return {};
-  done.push_back(call);
-  return Wrong(Concat(call, " must find ", expected, ", but finds ", found));
+  CountWork("searches", searches);
+  Random random(seed);
+  const std::string value = DrawBytes(random, kHugeBytes);
+  list.Insert({"", 1}, value);
+  cursor.SeekToFirst();
+  if (cursor.Valid() && cursor.value() == value) return {};
+  return Wrong(Concat("the list does not return a value of ", value.size(), " bytes"));
 }
 
 Result CheckMemTable(const Script& script, Lines& done) {
-  constexpr ColumnFamilyId kFamilies = 3;
-  MemTable memtable(kFamilies, /*log_number=*/1);
-  History histories[kFamilies];
-  const SequenceNumber first = Random(script.setup).Between(1, 50);
-  SequenceNumber next = first;
-  WriteBatch batch;
-  const auto add = [&] {
-    done.push_back(Concat("Add() of a batch with the last ", Counted(batch.count(), "record")));
-    batch.set_sequence(next - batch.count());
+  Random random(script.setup);
+  Shape shape(random, kLargestBurst);
+  const size_t families = DrawFamilies(random, shape);
+  const History history = History::Of(shape, script.data, {}, done);
+  MemTable memtable(families, /*log_number=*/1);
+  History added;
+  uint64_t bytes = 0;
+  for (std::span<const History::Event> rest = history.events; !rest.empty();) {
+    const uint64_t most = Draw(random, {.high = rest.size(), .usual = 4 + rest.size() / 2});
+    const auto events = WithoutGap(rest.first(most));
+    rest = rest.subspan(events.size());
+    done.push_back(Concat("Add() of a batch with the next ", Counted(events.size(), "record")));
+    WriteBatch batch = BatchOf(events);
+    if (events.empty()) batch.set_sequence(rest.front().sequence);
     memtable.Add(batch);
-    batch.Clear();
-  };
-  for (const uint64_t number : script.data) {
-    Random random(number);
-    const auto id = static_cast<ColumnFamilyId>(random.OneIn(2) ? 0 : random.Uniform(kFamilies));
-    const History::Event event = History::DrawEvent(random, next++);
-    done.push_back(Concat("column family ", id, ", ", event.Text()));
-    if (event.type == ValueType::kPut) batch.Put(id, event.key, event.value);
-    if (event.type == ValueType::kDelete) batch.Delete(id, event.key);
-    if (event.type == ValueType::kDeleteRange) {
-      batch.DeleteRange(id, event.key,
-                        event.value.empty() ? std::nullopt : std::optional(event.value));
+    for (const History::Event& event : events) {
+      bytes += event.key.size() + event.value.size();
+      added.events.push_back(event);
     }
-    histories[id].events.push_back(event);
-    if (random.OneIn(4)) add();
-  }
-  add();
-  if (const auto last = next == first ? 0 : next - 1; memtable.largest_sequence() != last) {
-    return Wrong(
-        Concat("largest_sequence() must be ", last, ", not ", memtable.largest_sequence()));
-  }
-  for (ColumnFamilyId id = 0; id < kFamilies; ++id) {
-    Random random(script.setup + id);
-    std::set<std::string> keys = histories[id].Keys();
-    keys.insert(DrawUserKey(random));
-    for (const std::string& key : keys) {
-      for (const SequenceNumber sequence : {next, random.Uniform(next), random.Uniform(next)}) {
-        TKV_RETURN_IF_FOUND(CheckGet(memtable, id, histories[id], key, sequence, done));
-      }
+    if (memtable.memory_bytes() < bytes) {
+      return Wrong(Concat("the writes have ", bytes, " bytes, but memory_bytes() is only ",
+                          memtable.memory_bytes()));
     }
-    Lines moves = {Concat("NewIterator() for column family ", id)};
-    const auto iterator = memtable.NewIterator(id);
-    if (Result found = Walk(*iterator, histories[id].Versions(), script.moves, moves)) {
-      done.insert(done.end(), moves.begin(), moves.end());
-      return found;
-    }
+    TKV_RETURN_IF_FOUND(CheckReads(memtable, shape, added, random, /*gets=*/3));
   }
-  return {};
+  TKV_RETURN_IF_FOUND(CheckReads(memtable, shape, history, random, /*gets=*/60));
+  return CheckIterators(memtable, shape, history, script.moves, done);
 }
 
 std::vector<Task> Tasks() {

@@ -1,363 +1,226 @@
-// This program has the tasks of part e5: the manifest, the replay of logs, flushes, and crashes.
+// This program has the tasks of part e5. This file has the one for flushes.
 #include <algorithm>
+#include <cerrno>
 #include <map>
+#include <set>
 
-#include "absl/strings/match.h"
 #include "common/base/log.h"
-#include "graders/sim/sim_file_system.h"
+#include "graders/track-engine/memtable_check.h"
+#include "graders/track-engine/rewrite.h"
+#include "graders/track-engine/scenarios.h"
 #include "graders/track-engine/whole_engine.h"
 #include "lsm/db/flush_job.h"
-#include "lsm/db/log_replay.h"
-#include "lsm/db/write_ahead_log.h"
 
 namespace tinykv::lsm::track {
 namespace {
 
-using Code = absl::StatusCode;
+// The counters have this value before a flush.
+constexpr uint64_t kCountedBefore = 5;
 
-const std::string kFolder = "db";
-
-void CreateFolder(sim::SimFileSystem& disk) {
-  TKV_CHECK(disk.CreateDirectories(kFolder).ok() && disk.SyncDirectory(".").ok());
-}
-
-std::string TextOf(const ManifestState& state) {
-  std::string text =
-      Concat(state.column_families.size(), " families, next file ", state.next_file_number,
-             ", oldest log ", state.oldest_log_number, ", last sequence ", state.last_sequence);
-  if (state.synced_log) text += Concat(", synced log ", state.synced_log->number);
-  if (state.closed_log_number) text += Concat(", closed log ", *state.closed_log_number);
-  for (const auto& [number, added] : state.tables) {
-    text += Concat(", table ", number, " in level ", added.level);
+History EventsOf(const Table& table) {
+  History events;
+  const auto it = table.NewIterator(/*fill_cache=*/false);
+  for (it->SeekToFirst(); it->Valid(); it->Next()) {
+    ParsedInternalKey key;
+    TKV_CHECK(ParseInternalKey(it->key(), &key));
+    events.events.push_back(
+        {key.sequence, key.type, std::string(key.user_key), std::string(it->value())});
   }
-  return text;
+  if (table.tombstones() == nullptr) return events;
+  for (const auto& [begin, end, sequence] : table.tombstones()->ToTombstones()) {
+    events.events.push_back(
+        {sequence, ValueType::kDeleteRange, std::string(begin), std::string(end)});
+  }
+  return events;
 }
 
-ManifestState FirstState() {
-  ManifestState state;
-  state.column_families = {"default", "write"};
-  state.next_file_number = 100;
-  return state;
-}
-
-// Changes `state` at random, and returns the edit for this change.
-VersionEdit DrawChange(Random& random, ManifestState& state) {
-  VersionEdit edit;
-  if (random.OneIn(2)) edit.last_sequence = state.last_sequence += random.Between(1, 9);
-  if (random.OneIn(3)) edit.oldest_log_number = state.oldest_log_number = state.next_file_number;
-  if (random.OneIn(4)) edit.synced_log = state.synced_log = SyncedLog{state.next_file_number, 5};
-  if (!state.tables.empty() && random.OneIn(2)) {
-    const auto first = state.tables.begin();
-    edit.removed.push_back({1, first->second.level, first->first});
-    if (++first->second.level < 3) {
-      edit.added.push_back(first->second);
-    } else {
-      state.tables.erase(first);
+// Flush is one memtable, which is flushed to several disks.
+class Flush {
+ public:
+  Flush(const Script& script, Lines& done)
+      : random_(script.setup),
+        shape_(random_, /*burst_max=*/40),
+        memtable_(DrawFamilies(random_, shape_), 1 + DrawOrigin(random_, 2, kNumberMax - 100)),
+        done_(done) {
+    const History history =
+        History::Of(shape_, AtMost(random_.Between(1, 40), script.data), {}, done);
+    for (std::span<const History::Event> rest = history.events; !rest.empty();) {
+      memtable_.Add(BatchOf(WithoutGap(rest)));
+      rest = rest.subspan(WithoutGap(rest).size());
     }
-  }
-  if (random.OneIn(2)) {
-    const FileNumber number = state.next_file_number;
-    const std::string key = EncodeInternalKey({"k", number});
-    edit.added.push_back(state.tables[number] = {1, 0, {number, 100, key, key}});
-  }
-  edit.next_file_number = ++state.next_file_number;
-  return edit;
-}
-
-// ManifestRun is what may be on the disk after some calls of a Manifest.
-struct ManifestRun {
-  std::string acknowledged = "no manifest";
-  std::string doubtful = acknowledged;  // the state of the call that has failed
-  Result finding;
-};
-
-// Calls a manifest until the first error.
-ManifestRun UseManifest(sim::SimFileSystem& disk, const Script& script, Lines& done) {
-  ManifestRun run;
-  ManifestState state = FirstState();
-  Manifest manifest(disk, kFolder, state);
-  const auto call = [&](const std::string& text, const absl::Status& status) {
-    done.push_back(Concat(text, status.ok() ? "" : ", which fails"));
-    run.doubtful = TextOf(state);
-    if (status.ok()) {
-      run.acknowledged = run.doubtful;
-    } else if (!state.closed_log_number &&
-               (manifest.Rewrite(99) != status || manifest.Append({}) != status)) {
-      run.finding = Wrong("after an error, all calls of the manifest must return this error");
+    request_.snapshots = DrawSnapshots(random_, history, done);
+    const bool knows_below = !random_.OneIn(4);
+    std::vector<Levels> older(memtable_.column_families(), Levels(3));
+    for (const ColumnFamilyId family : std::set(shape_.families.begin(), shape_.families.end())) {
+      Rewrite& rewrite =
+          rewrites_[family] = {history.In(family), {}, request_.snapshots, knows_below};
+      done.push_back(Concat("in column family ", family, ':'));
+      rewrite.DrawBelow(random_, shape_, done);
+      // The older tables have one key each, and only their bounds exist.
+      for (const std::string& key : knows_below ? rewrite.below : std::set<std::string>()) {
+        const TableMeta meta{++older_tables_, 1, EncodeInternalKey({key}),
+                             EncodeInternalKey({key})};
+        older[family][random_.Uniform(3)].push_back(
+            std::make_shared<const TableFile>(PosixFileSystem(), "", meta, nullptr));
+      }
     }
-    return status.ok();
-  };
-  FileNumber number = 1;
-  if (!call("Rewrite(1)", manifest.Rewrite(number))) return run;
-  for (size_t i = 0; i < std::min<size_t>(script.data.size(), 8); ++i) {
-    Random random(script.data[i]);
-    const bool rewrites = random.OneIn(4);
-    const absl::Status status =
-        rewrites ? manifest.Rewrite(++number) : manifest.Append(DrawChange(random, state));
-    if (!call(rewrites ? Concat("Rewrite(", number, ')') : "Append()", status)) return run;
-    if (TextOf(manifest.state()) != TextOf(state) || (manifest.edit_bytes() == 0) != rewrites) {
-      run.finding =
-          Wrong(Concat("state() must be: ", TextOf(state), "; it is: ", TextOf(manifest.state()),
-                       "; edit_bytes() is ", manifest.edit_bytes()));
-      return run;
-    }
+    older_ = Version::Create(std::move(older)).value();
+    if (knows_below) request_.older = older_.get();
+    options_.column_families.resize(memtable_.column_families());
+    options_.table_bytes = options_.block_bytes = random_.OneIn(2) ? 1 : 4096;
   }
-  if (Random(script.setup).OneIn(2)) {
-    state.closed_log_number = 42;
-    call("Close(42)", manifest.Close(42));
-  }
-  return run;
-}
 
-Result CheckManifestAfterFaults(const Script& script, Lines& done) {
-  for (uint64_t attempt = 2;; ++attempt) {
-    const uint64_t change = attempt / 2;
-    const bool halts = attempt % 2 == 0;
-    done = {Concat(halts ? "the power fails" : "the disk fails once", " at change ", change)};
+  // Flushes without faults, with an error at some changes, and with one at a read.
+  Result Run() {
+    TKV_RETURN_IF_FOUND(Attempt({}));
+    const uint64_t changes = changes_;
+    const uint64_t reads = reads_;
+    for (const uint64_t at :
+         {changes, 1 + random_.Uniform(changes + 1), 1 + random_.Uniform(changes + 1)}) {
+      TKV_RETURN_IF_FOUND(Attempt({.failed_change = {{.at = at, .error_number = ENOSPC}}}));
+    }
+    return Attempt({.failed_read = {{.at = 1 + random_.Uniform(reads + 1)}}});
+  }
+
+ private:
+  Result Attempt(const sim::FaultPlan& faults) {
     sim::SimFileSystem disk;
     CreateFolder(disk);
-    disk.SetFaults(halts ? sim::FaultPlan{.halt_at_change = change}
-                         : sim::FaultPlan{.failed_change = {{.at = change}}});
-    const ManifestRun run = UseManifest(disk, script, done);
-    TKV_RETURN_IF_FOUND(run.finding);
-    const bool had_fault = disk.halted() || disk.changes() >= change;
-    if (!had_fault && disk.files().size() != 2) {
-      return Wrong(
-          Concat("only CURRENT and one manifest may remain, not ", disk.files().size(), " files"));
+    options_.file_system = &disk;
+    Context context(options_, kFolder);
+    context.next_file_number = memtable_.log_number() + 1;
+    context.counters.flushes = context.counters.flush_bytes = kCountedBefore;
+    disk.SetFaults(faults);
+    done_.push_back(
+        Concat(is_whole_ ? "FlushMemTable()" : "WriteTables()", ", ", ToString(faults)));
+    FlushResult result;
+    const absl::Status status = Call(context, &result);
+    changes_ = disk.changes();
+    reads_ = disk.reads();
+    if (faults.failed_change && 0 < faults.failed_change->at &&
+        faults.failed_change->at <= changes_) {
+      TKV_RETURN_IF_FOUND(ExpectError(status, absl::StatusCode::kResourceExhausted,
+                                      "a change of the disk has failed because it is full"));
+    } else if (!faults.failed_read) {
+      TKV_RETURN_IF_FOUND(ExpectOk(status, "a flush"));
     }
-    done.push_back("power loss, and ReadManifest()");
-    Random random(script.setup + attempt);
-    disk.Crash(random);
     disk.SetFaults({});
-    const auto found = ReadManifest(disk, kFolder);
-    TKV_RETURN_IF_FOUND(ExpectOk(found.status(), "ReadManifest()"));
-    const std::string text = *found ? TextOf(**found) : "no manifest";
-    if (text != run.acknowledged && text != run.doubtful) {
-      return Wrong(
-          Concat("the acknowledged state is: ", run.acknowledged, "; but on the disk: ", text));
+    if (status.ok()) {
+      TKV_RETURN_IF_FOUND(CheckEdit(context, result, disk.files().size()));
+      const bool is_first = !faults.failed_change && !faults.failed_read;
+      return is_first ? CheckTables(disk, result.edit) : Result();
     }
-    if (!had_fault) return {};
+    for (const auto& table : result.tables) table->MarkObsolete();
+    result = {};
+    CountWork("reported errors");
+    if (disk.files().empty()) return {};
+    return Wrong(Concat("the flush has failed, but ", disk.files().front(), " remains",
+                        is_whole_ ? "" : ", and is not in the result"));
   }
-}
 
-Result CheckContradictions() {
-  const std::string key = EncodeInternalKey({"k", 1});
-  const AddedTable table{0, 1, {7, 100, key, key}};
-  const std::map<std::string, std::pair<std::vector<RemovedTable>, std::vector<AddedTable>>> wrong =
-      {{"removes a table that does not exist", {{{0, 1, 8}}, {}}},
-       {"removes a table from the wrong level", {{{0, 2, 7}}, {}}},
-       {"removes a table from the wrong column family", {{{1, 1, 7}}, {}}},
-       {"adds a table a second time", {{}, {table}}},
-       {"adds a table to an unknown column family", {{}, {{2, 1, {8, 100, key, key}}}}}};
-  for (const auto& [what, tables] : wrong) {
-    ManifestState state = FirstState();
-    state.tables[7] = table;
-    VersionEdit edit;
-    std::tie(edit.removed, edit.added) = tables;
-    TKV_RETURN_IF_FOUND(ExpectError(state.Apply(edit), Code::kDataLoss, "the edit " + what));
-  }
-  return {};
-}
-
-// Runs `damage` on the files of a process that was killed after one edit.
-Result CheckDamagedManifest(std::string_view what,
-                            const std::function<void(sim::SimFileSystem&, uint64_t)>& damage) {
-  sim::SimFileSystem disk;
-  CreateFolder(disk);
-  Manifest manifest(disk, kFolder, FirstState());
-  TKV_RETURN_IF_FOUND(ExpectOk(manifest.Rewrite(1), "Rewrite()"));
-  const uint64_t snapshot_bytes = disk.contents()[ManifestPath(kFolder, 1)].size();
-  VersionEdit edit;
-  edit.last_sequence = 5;
-  TKV_RETURN_IF_FOUND(ExpectOk(manifest.Append(edit), "Append()"));
-  disk.KillProcess();
-  damage(disk, snapshot_bytes);
-  const absl::Status status = ReadManifest(disk, kFolder).status();
-  TKV_RETURN_IF_FOUND(ExpectError(status, Code::kDataLoss, what));
-  if (absl::StrContains(status.message(), kFolder + '/')) return {};
-  return Wrong(Concat("the error must name the file: ", status.ToString()));
-}
-
-Result CheckDamagedManifests(uint64_t /*seed*/) {
-  TKV_RETURN_IF_FOUND(CheckContradictions());
-  const std::string path = ManifestPath(kFolder, 1);
-  TKV_RETURN_IF_FOUND(CheckDamagedManifest(
-      "the last edit was acknowledged, and now has two wrong bits", [&](auto& disk, uint64_t edit) {
-        TKV_CHECK(disk.FlipBit(path, edit, 0).ok() && disk.FlipBit(path, edit, 1).ok());
-      }));
-  TKV_RETURN_IF_FOUND(CheckDamagedManifest(
-      "the manifest is missing", [&](auto& disk, uint64_t) { TKV_CHECK(disk.Remove(path).ok()); }));
-  TKV_RETURN_IF_FOUND(CheckDamagedManifest("the manifest is empty", [&](auto& disk, uint64_t) {
-    TKV_CHECK(disk.Truncate(path, 0).ok());
-  }));
-  return CheckDamagedManifest("CURRENT names no manifest", [&](auto& disk, uint64_t) {
-    TKV_CHECK(WriteFileAtomically(disk, CurrentPath(kFolder), "000001.log\n").ok());
-  });
-}
-
-// PlannedLog is a log whose batches have one put each.
-struct PlannedLog {
-  SequenceNumber last_before = 0;
-  SequenceNumber batches = 0;
-  SequenceNumber durable_at_start = 0;
-  std::optional<SequenceNumber> durable_at_end = {};
-};
-
-// Writes the logs 1, 2, … The last record of log `shortened` and its later marks are left out.
-void WriteLogs(FileSystem& disk, const std::vector<PlannedLog>& logs, FileNumber shortened) {
-  for (FileNumber number = 1; number <= logs.size(); ++number) {
-    const PlannedLog& plan = logs[number - 1];
-    const auto log = WriteAheadLog::Create({.file_system = &disk}, kFolder, number,
-                                           {plan.last_before, plan.durable_at_start, 0})
-                         .value();
-    const SequenceNumber last = plan.last_before + plan.batches - (number == shortened);
-    for (SequenceNumber sequence = plan.last_before + 1; sequence <= last; ++sequence) {
-      WriteBatch batch;
-      batch.Put(1, Concat("key", sequence), "value");
-      batch.set_sequence(sequence);
-      TKV_CHECK(log->writer.AddRecord(batch.encoded()).ok());
+  // WriteTables() gets a result that has an earlier table, which is taken out again here.
+  absl::Status Call(Context& context, FlushResult* result) const {
+    if (is_whole_) {
+      TKV_ASSIGN_OR_RETURN(*result, FlushMemTable(context, request_));
+      return absl::OkStatus();
     }
-    if (plan.durable_at_end && number != shortened) {
-      TKV_CHECK(log->AddMark({last, *plan.durable_at_end}).ok());
+    const std::string key = EncodeInternalKey({"earlier"});
+    const auto earlier = std::make_shared<const TableFile>(context.file_system(), "earlier",
+                                                           TableMeta{0, 1, key, key}, nullptr);
+    result->tables = {earlier};
+    result->edit.added = {{0, 0, earlier->meta()}};
+    const absl::Status status = WriteTables(context, request_, result);
+    const bool has_table = std::erase(result->tables, earlier) == 1;
+    const bool has_edit = std::erase(result->edit.added, AddedTable{0, 0, earlier->meta()}) == 1;
+    return has_table && has_edit ? status : Internal("a result without its earlier tables");
+  }
+
+  Result CheckEdit(const Context& context, const FlushResult& result, size_t files) const {
+    const VersionEdit& edit = result.edit;
+    VersionEdit expected;
+    expected.added = edit.added;
+    if (is_whole_) {
+      expected.oldest_log_number = memtable_.log_number() + 1;
+      expected.last_sequence =
+          memtable_.empty() ? edit.last_sequence : memtable_.largest_sequence();
+      expected.next_file_number = edit.next_file_number;
     }
-  }
-}
-
-// The writes after `first` up to `last` must be in column family 2, where the request maps them.
-Result ExpectReplayed(const LogReplayRequest& request, SequenceNumber last) {
-  const auto memtable = ReplayLogs(request);
-  TKV_RETURN_IF_FOUND(ExpectOk(memtable.status(), "ReplayLogs()"));
-  SequenceNumber count = 0;
-  const auto it = (*memtable)->NewIterator(2);
-  for (it->SeekToFirst(); it->Valid(); it->Next()) ++count;
-  const SequenceNumber expected = last - request.last_sequence;
-  if (count != expected || (*memtable)->largest_sequence() != (expected > 0 ? last : 0)) {
-    return Wrong(Concat("column family 2 must get the ", expected, " writes up to ", last,
-                        ", but has ", count, "; largest_sequence() is ",
-                        (*memtable)->largest_sequence()));
-  }
-  if ((*memtable)->log_number() == request.logs.back()) return {};
-  return Wrong("log_number() of the memtable must be that of the last log");
-}
-
-Result CheckReplay(const Script& script, Lines& done) {
-  Random setup(script.setup);
-  const SequenceNumber in_tables = setup.Uniform(3);
-  SequenceNumber last = in_tables;
-  SequenceNumber durable = in_tables;
-  std::vector<PlannedLog> logs;
-  do {
-    PlannedLog& log = logs.emplace_back(PlannedLog{last, setup.Between(1, 3), durable});
-    last += log.batches;
-    if (setup.OneIn(4)) log.durable_at_end = durable = last;
-    done.push_back(Concat("log ", logs.size(), " has the writes ", log.last_before + 1, " to ",
-                          last, log.durable_at_end ? ", and a mark that they are durable" : ""));
-  } while (logs.size() < 4 && !setup.OneIn(4));
-  const FileNumber shortened = setup.Uniform(logs.size() + 1);
-  sim::SimFileSystem disk;
-  CreateFolder(disk);
-  WriteLogs(disk, logs, shortened);
-  disk.SetFaults({});
-  LogReplayRequest request{.file_system = disk,
-                           .directory = kFolder,
-                           .last_sequence = in_tables,
-                           .column_families = {0, 2},
-                           .column_families_now = 3};
-  for (FileNumber number = 1; number <= logs.size(); ++number) request.logs.push_back(number);
-  const auto expect_damage = [](const LogReplayRequest& of, std::string_view what) {
-    return ExpectError(ReplayLogs(of).status(), Code::kDataLoss, what);
-  };
-  if (shortened > 0) {
-    last = logs[shortened - 1].last_before + logs[shortened - 1].batches - 1;
-    done.push_back(Concat("log ", shortened, " has lost everything from write ", last + 1, " on"));
-    if (shortened < logs.size() && durable > last) {
-      return expect_damage(request, "a later log says that a missing write was durable");
+    if (edit != expected) {
+      return Wrong(is_whole_ ? Concat("the edit must add tables, set oldest_log_number to ",
+                                      *expected.oldest_log_number, " and last_sequence to ",
+                                      memtable_.largest_sequence(), ", and change nothing else")
+                             : "WriteTables() must only add tables to the edit");
     }
-  }
-  TKV_RETURN_IF_FOUND(ExpectReplayed(request, last));
-  if (disk.changes() > 0) return Wrong("ReplayLogs() must not change files");
-  if (shortened > 0) return {};
-  for (const FileNumber closed : {logs.size(), logs.size() + 1}) {
-    LogReplayRequest changed = request;
-    changed.closed_log = closed;
-    TKV_RETURN_IF_FOUND(expect_damage(changed, closed > logs.size()
-                                                   ? "the closed log is missing"
-                                                   : "the closed log has no end mark"));
-  }
-  LogReplayRequest changed = request;
-  changed.column_families = {0};
-  TKV_RETURN_IF_FOUND(expect_damage(changed, "a write is for an unknown column family"));
-  ++request.last_sequence;
-  TKV_RETURN_IF_FOUND(expect_damage(request, "the first batch does not follow the tables"));
-  request.last_sequence = in_tables;
-  request.logs.erase(request.logs.begin());
-  done.push_back(Concat("the tables end with write ", in_tables, ", and log 1 is removed"));
-  return request.logs.empty() ? Result() : expect_damage(request, "the oldest log is missing");
-}
-
-// Checks the result for the memtable of CheckFlush().
-Result CheckFlushed(sim::SimFileSystem& disk, const Context& context, const FlushResult& flushed,
-                    uint64_t entries) {
-  const VersionEdit& edit = flushed.edit;
-  if (edit.oldest_log_number != 8 || edit.last_sequence != 12 || edit.added.size() != 2 ||
-      flushed.tables.size() != 2) {
-    return Wrong(
-        "the edit must add one table for each of the two column families that have data, "
-        "and must say that logs before 8 and writes up to 12 are in tables");
-  }
-  if (context.counters.flushes != 1 || context.counters.flush_bytes != TotalBytes(flushed.tables)) {
+    std::set<ColumnFamilyId> families;
+    for (const AddedTable& added : edit.added) {
+      if (added.level == 0 && rewrites_.contains(added.column_family) &&
+          families.insert(added.column_family).second &&
+          std::ranges::count(result.tables, added.table, &TableFile::meta) == 1) {
+        continue;
+      }
+      return Wrong(Concat("table ", added.table.number, " of the edit must be in `tables`, in ",
+                          "level 0, and the only one of a column family that has writes"));
+    }
+    if (result.tables.size() != edit.added.size() || files != edit.added.size()) {
+      return Wrong(Concat("the edit adds ", Counted(edit.added.size(), "table"),
+                          ", but `tables` has ", result.tables.size(), ", and the disk has ",
+                          files));
+    }
+    if (!is_whole_ ||
+        (context.counters.flushes == kCountedBefore + 1 &&
+         context.counters.flush_bytes == kCountedBefore + TotalBytes(result.tables))) {
+      return {};
+    }
     return Wrong("a flush must add itself to the counters `flushes` and `flush_bytes`");
   }
-  uint64_t found = 0;
-  for (const auto& table : flushed.tables) found += table->table().properties().entries;
-  if (found != entries) return Wrong(Concat("readers need ", entries, " entries, not ", found));
-  Random random(1);
-  disk.Crash({.survive_percent = 0}, random);
-  disk.SetFaults({});
-  for (const AddedTable& added : edit.added) {
-    TKV_RETURN_IF_FOUND(ExpectOk(TableFile::Open(disk, kFolder, added.table, nullptr).status(),
-                                 "opening a table of the edit after power loss"));
-  }
-  return {};
-}
 
-// One key has eleven versions, and another one is deleted. Each change of the disk fails once.
-Result CheckFlush(uint64_t seed) {
-  MemTable memtable(3, /*log_number=*/7);
-  WriteBatch batch;
-  for (int i = 0; i < 11; ++i) batch.Put(0, "key", Concat(i));
-  batch.Delete(2, "other");
-  batch.set_sequence(1);
-  memtable.Add(batch);
-  std::vector<SequenceNumber> snapshots;
-  for (SequenceNumber sequence = 1; sequence < 11; ++sequence) {
-    if (Random(seed + sequence).OneIn(4)) snapshots.push_back(sequence);
-  }
-  for (uint64_t change = 1;; ++change) {
-    sim::SimFileSystem disk;
-    CreateFolder(disk);
-    Context context({.file_system = &disk, .column_families = {"a", "b", "c"}}, kFolder);
-    disk.SetFaults({.failed_change = {{.at = change}}});
-    const auto flushed = FlushMemTable(context, {.memtable = memtable, .snapshots = snapshots});
-    if (disk.changes() < change) {
-      TKV_RETURN_IF_FOUND(ExpectOk(flushed.status(), "FlushMemTable()"));
-      return CheckFlushed(disk, context, *flushed, snapshots.size() + 2);
+  // Reads the tables after power loss.
+  Result CheckTables(sim::SimFileSystem& disk, const VersionEdit& edit) {
+    if (!is_whole_) TKV_CHECK(disk.SyncDirectory(kFolder).ok());
+    disk.Crash({.survive_percent = 0}, random_);
+    for (const AddedTable& added : edit.added) {
+      const auto file = TableFile::Open(disk, kFolder, added.table, nullptr);
+      TKV_RETURN_IF_FOUND(ExpectOk(file.status(), "opening a table of the edit after power loss"));
+      rewrites_[added.column_family].after = EventsOf((*file)->table());
+      CountWork("tables");
     }
-    if (flushed.ok() || !disk.files().empty()) {
-      return Wrong(Concat("change ", change,
-                          " of the disk fails, so the flush must fail and leave ",
-                          "no file; the last operation was ", disk.recent_operations().back()));
+    for (const auto& [family, rewrite] : rewrites_) {
+      done_.push_back(Concat("a check of column family ", family));
+      TKV_RETURN_IF_FOUND(rewrite.CheckReaders(shape_));
+      for (const History::Event& kept : rewrite.after.events) {
+        if (kept.sequence == 0 && !rewrite.IsAtBottom(kept)) {
+          return Wrong(Concat('"', kept.Text(), "\" needs its sequence number; see rule 5"));
+        }
+        if (kept.sequence != 0) TKV_RETURN_IF_FOUND(rewrite.CheckIsSeen(kept));
+        if (const Result found = rewrite.CheckHidesSomething(kept)) return Remark(found->sentence);
+      }
     }
+    return {};
   }
-}
+
+  Random random_;
+  Shape shape_;
+  MemTable memtable_;
+  Lines& done_;
+  const bool is_whole_ = !random_.OneIn(3);  // otherwise, only WriteTables() is called
+  std::map<ColumnFamilyId, Rewrite> rewrites_;
+  FileNumber older_tables_ = 0;
+  std::shared_ptr<const Version> older_;
+  FlushRequest request_{.memtable = memtable_};
+  Options options_;
+  uint64_t changes_ = 0;  // of the disk, in the last attempt
+  uint64_t reads_ = 0;
+};
+
+Result CheckFlush(const Script& script, Lines& done) { return Flush(script, done).Run(); }
 
 std::vector<Task> Tasks() {
   log::SetLevel(log::Level::kOff);
   constexpr auto kOff = Compactions::kOff;
   return {ScriptedTask("e5-manifest", CheckManifestAfterFaults),
-          {"e5-manifest-damage", CheckDamagedManifests},
+          ScriptedTask("e5-manifest-damage", CheckDamagedManifests),
           ScriptedTask("e5-replay", CheckReplay),
-          {"e5-flush", CheckFlush},
+          ScriptedTask("e5-flush", CheckFlush),
           ProgramTask("e5-map", {.restarts = true}, kOff),
           EveryWriteTask("e5-power", kOff),
           ProgramTask("e5-faults", {.restarts = true, .crashes = true, .faults = true}, kOff)};

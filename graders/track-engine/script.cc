@@ -1,26 +1,31 @@
 #include "graders/track-engine/script.h"
 
 #include <algorithm>
+#include <cstring>
 #include <ostream>
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "graders/task/property.h"
 
 namespace tinykv::lsm::track {
 namespace {
 
-// BoundScript knows its scenario, because only a run tells what the numbers mean.
-struct BoundScript {
-  Script script;
-  const Scenario* scenario = nullptr;
-};
+constexpr size_t kShownLinesMax = 120;
 
-std::ostream& operator<<(std::ostream& out, const BoundScript& bound) {
-  Lines done;
-  tinykv::grading::Guarded([&] { return (*bound.scenario)(bound.script, done); });
-  for (const std::string& line : done) out << line << '\n';
-  return out;
+// Only a run tells what the numbers of a script mean, so its lines take the place of this text.
+struct SilentScript : Script {};
+std::ostream& operator<<(std::ostream& out, const SilentScript&) { return out; }
+
+std::string ProgramOf(const Lines& lines) {
+  std::string program;
+  for (size_t i = 0; i < lines.size(); ++i) {
+    const bool is_shown = i < kShownLinesMax / 2 || i + kShownLinesMax / 2 >= lines.size();
+    if (is_shown) program += lines[i] + '\n';
+    if (!is_shown && i == kShownLinesMax / 2) program += "…\n";
+  }
+  return program;
 }
 
 }  // namespace
@@ -31,17 +36,38 @@ Task ScriptedTask(std::string id, Scenario scenario) {
     const rc::Gen<uint64_t> number =
         rc::gen::noShrink(tinykv::grading::InRange<uint64_t>(0, UINT64_MAX));
     const rc::Gen<Numbers> numbers = rc::gen::container<Numbers>(number);
-    const rc::Gen<BoundScript> scripts = rc::gen::apply(
+    const rc::Gen<SilentScript> scripts = rc::gen::apply(
         [&](Numbers data, Numbers moves) {
-          return BoundScript{{seed, std::move(data), std::move(moves)}, &scenario};
+          return SilentScript{{seed, std::move(data), std::move(moves)}};
         },
         numbers, numbers);
-    return tinykv::grading::CheckProgram<BoundScript>(seed, scripts, [](const BoundScript& bound) {
-      Lines done;
-      return (*bound.scenario)(bound.script, done);
-    });
+    Result finding =
+        tinykv::grading::CheckProgram<SilentScript>(seed, scripts, [&](const SilentScript& script) {
+          Lines done;
+          Result found = tinykv::grading::Guarded([&] { return scenario(script, done); });
+          if (found) found->events = std::move(done);
+          return found;
+        });
+    if (!finding) return finding;
+    const Lines done = std::exchange(finding->events, {});
+    if (finding->verdict != tinykv::grading::Verdict::kNotStarted) {
+      finding->program = ProgramOf(done);
+    }
+    return finding;
   };
   return {std::move(id), run};
+}
+
+std::span<const uint64_t> AtMost(size_t count, const std::vector<uint64_t>& numbers) {
+  return {numbers.data(), std::min(count, numbers.size())};
+}
+
+void Overwrite(std::string& argument) { std::memset(argument.data(), '?', argument.size()); }
+
+absl::Status DrawError(Random& random) {
+  const uint64_t choice = random.Uniform(3);
+  if (choice == 0) return ResourceExhausted("the disk is full");
+  return choice == 1 ? Internal("the disk has failed") : DataLoss("the disk has lost bytes");
 }
 
 Result ExpectOk(const absl::Status& status, std::string_view call) {
@@ -53,6 +79,21 @@ Result ExpectError(const absl::Status& status, absl::StatusCode code, std::strin
   if (status.code() == code) return {};
   return Wrong(Concat(what, ", so the result must be ", absl::StatusCodeToString(code),
                       ", but it is ", status.ToString()));
+}
+
+Result ExpectDamage(const absl::Status& status, std::string_view what, std::string_view path,
+                    std::optional<uint64_t> offset) {
+  TKV_RETURN_IF_FOUND(ExpectError(status, absl::StatusCode::kDataLoss, what));
+  const auto names = [&](std::string_view part) {
+    return MessageOf(status).find(part) != std::string_view::npos;
+  };
+  if (names(path) &&
+      (!offset || names(Concat(*offset)) || names(absl::StrCat(absl::Hex(*offset))))) {
+    return {};
+  }
+  return Wrong(Concat(what, ", so the error must name the file",
+                      offset ? Concat(" and the offset ", *offset) : "", ", but it is ",
+                      status.ToString()));
 }
 
 Result ExpectBytes(std::string_view found, std::string_view hex, std::string_view what) {

@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +14,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/task/task.h"
+#include "graders/task/values.h"
 
 // Ends the current function with the finding of `result`, if there is one.
 #define TKV_RETURN_IF_FOUND(result) \
@@ -19,11 +22,25 @@
 
 namespace tinykv::lsm::track {
 
+using tinykv::grading::CallFaults;
+using tinykv::grading::CountWork;
+using tinykv::grading::Draw;
+using tinykv::grading::DrawBytes;
+using tinykv::grading::DrawKeys;
+using tinykv::grading::DrawOrigin;
 using tinykv::grading::GraderMain;
+using tinykv::grading::Remark;
 using tinykv::grading::Result;
 using tinykv::grading::Stuck;
 using tinykv::grading::Task;
+using tinykv::grading::Values;
 using tinykv::grading::Wrong;
+
+// Sequence numbers and file numbers go up to this (docs/formats/manifest.md).
+inline constexpr uint64_t kNumberMax = 50'000'000'000'000'000;
+
+// This size does not fit into 24 bits. Data of this size is too slow for more than a few runs.
+inline constexpr size_t kHugeBytes = (1 << 24) + 5;
 
 // Each number is the seed of a Random.
 struct Script {
@@ -39,11 +56,24 @@ using Scenario = std::function<Result(const Script& script, Lines& done)>;
 // Returns a task that runs `scenario` with the script of a seed. Its lists have up to 100 numbers.
 Task ScriptedTask(std::string id, Scenario scenario);
 
+// Returns the first `count` numbers, or all of them if there are fewer.
+std::span<const uint64_t> AtMost(size_t count, const std::vector<uint64_t>& numbers);
+
+// Overwrites the argument of a call that has returned. The callee must not have kept a view of it.
+void Overwrite(std::string& argument);
+
+// Draws the error with which a file or an input fails.
+absl::Status DrawError(Random& random);
+
 // Returns a finding unless `status` is OK. `call` is what has returned it.
 Result ExpectOk(const absl::Status& status, std::string_view call);
 
 // Returns a finding unless `status` has this code. `what` is the reason for the error.
 Result ExpectError(const absl::Status& status, absl::StatusCode code, std::string_view what);
+
+// Returns a finding unless `status` is kDataLoss, and its message contains `path` and `offset`.
+Result ExpectDamage(const absl::Status& status, std::string_view what, std::string_view path,
+                    std::optional<uint64_t> offset = std::nullopt);
 
 // Returns a finding that names the first difference, unless `found` has the bytes of `hex`.
 Result ExpectBytes(std::string_view found, std::string_view hex, std::string_view what);

@@ -54,7 +54,10 @@ Result Run(const Program& program, uint64_t* changes) {
   const std::string failure = session.Run(program.commands);
   *changes = session.changes();
   sessions.pop_back();
-  if (failure.empty()) return {};
+  if (failure.empty()) {
+    CountWork("commands", program.commands.size());
+    return {};
+  }
   const Lines lines = absl::StrSplit(failure, '\n', absl::SkipEmpty());
   Result finding = Wrong(lines.front());
   finding->events.assign(lines.begin() + 1, lines.end());
@@ -78,6 +81,7 @@ Result RunWithEveryPowerLoss(const Program& program) {
       finding->sentence = Concat("with power loss at change ", at, ": ", finding->sentence);
       return finding;
     }
+    CountWork("power losses");
   }
   return {};
 }
@@ -91,6 +95,10 @@ Task TaskOf(std::string id, Compactions compactions, rc::Gen<Program> programs,
 }
 
 }  // namespace
+
+void CreateFolder(sim::SimFileSystem& disk) {
+  TKV_CHECK(disk.CreateDirectories(kFolder).ok() && disk.SyncDirectory(".").ok());
+}
 
 void RequireExercises(Compactions compactions) {
   log::SetLevel(log::Level::kOff);  // The engine warns of each fault of the disk.

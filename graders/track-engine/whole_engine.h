@@ -4,11 +4,16 @@
 #include <string>
 
 #include "graders/lsm/program_generator.h"
+#include "graders/sim/sim_file_system.h"
 #include "graders/track-engine/script.h"
 
 namespace tinykv::lsm::track {
 
 enum class Compactions { kOff, kOn };
+
+// The tasks for single exercises keep their files in this folder.
+inline constexpr char kFolder[] = "db";
+void CreateFolder(sim::SimFileSystem& disk);
 
 // Throws NotStarted if the student has not begun an exercise that the engine needs. Call it first,
 // because an engine cannot shut down after an exception in its background work.

@@ -115,7 +115,10 @@ void BlockIterator::Prev() {
   const Entry& entry = earlier_.back();
   entry_ = entry.offset;
   next_ = entry.next;
-  key_ = std::string_view(earlier_keys_).substr(entry.key_offset, entry.key_bytes);
+  // An entry that shares no bytes has its whole key in the block, directly before its value.
+  const bool is_whole = block_[entry.offset] == 0;
+  key_ = {is_whole ? entry.value.data() - entry.key_bytes : &earlier_keys_[entry.key_offset],
+          entry.key_bytes};
   value_ = entry.value;
   valid_ = true;
   earlier_.pop_back();
