@@ -135,7 +135,7 @@ class WriterCheck {
 Result CheckWriter(const Script& script, Lines& done) {
   TKV_RETURN_IF_FOUND(CheckWrittenExample());
   Random setup(script.setup);
-  const Values sizes = DrawRecordSizes(setup);
+  const Values sizes = DrawRecordSizes(setup, /*large_one_in=*/6);
   const auto numbers = AtMost(setup.OneIn(8) ? SIZE_MAX : setup.Uniform(12), script.data);
   WriterCheck check(setup, numbers.size() + 3, done);
   TKV_RETURN_IF_FOUND(check.WriteHeader());
@@ -302,6 +302,26 @@ std::string Damage(Random& random, const WrittenLog& log, std::string& content) 
   return Concat(count, has_zeros ? " zeros" : " wrong bytes", " from offset ", offset);
 }
 
+// The only record of a log is as large as correction allows, or nearly so. In one run, it is huge,
+// so the end mark is a witness that is far away.
+Result CheckLargeRecord(uint64_t seed, Lines& done) {
+  const bool is_huge = seed % 200 == 0;
+  Random random(seed);
+  const LogPlan plan = {.sizes = {1, kCorrectedBytesMax, 1, {kCorrectedBytesMax}, /*rare=*/1},
+                        .sync_one_in = UINT64_MAX,
+                        .finishes = is_huge,
+                        .has_huge_record = is_huge};
+  WrittenLog log;
+  done.clear();
+  TKV_RETURN_IF_FOUND(WriteWholeLog(plan, {&seed, 1}, log, done));
+  TKV_RETURN_IF_FOUND(CheckReading(log, log.content, true, "the whole log"));
+  const uint64_t end = log.parts[1].end;
+  const uint64_t offset = random.OneIn(2) ? end - 1 : random.Between(kLogHeaderBytes, end - 1);
+  std::string changed = log.content;
+  changed[offset] = static_cast<char>(changed[offset] ^ (is_huge ? 3 : 1 << random.Uniform(8)));
+  return CheckReading(log, changed, true, Concat("a log with a wrong byte at offset ", offset));
+}
+
 Result CheckDamagedBytes(const Script& script, Lines& done) {
   Random setup(script.setup);
   LogPlan plan = LogPlan::Of(setup);
@@ -319,16 +339,7 @@ Result CheckDamagedBytes(const Script& script, Lines& done) {
     }
     TKV_RETURN_IF_FOUND(CheckReading(log, changed, !log.finished || !random.OneIn(3), name));
   }
-  if (script.setup % 200 != 0) return {};
-  // The only witness of this frame is the end mark, which is far away.
-  done.clear();
-  plan = {
-      .sizes = plan.sizes, .sync_one_in = UINT64_MAX, .finishes = true, .has_huge_record = true};
-  TKV_RETURN_IF_FOUND(WriteWholeLog(plan, {&script.setup, 1}, log, done));
-  std::string changed = log.content;
-  changed[kLogHeaderBytes] = static_cast<char>(changed[kLogHeaderBytes] ^ 3);
-  TKV_RETURN_IF_FOUND(CheckReading(log, log.content, true, "a log with a huge record"));
-  return CheckReading(log, changed, true, "a log with two wrong bits in a huge frame");
+  return script.setup % 10 == 0 ? CheckLargeRecord(script.setup, done) : Result();
 }
 
 std::vector<Task> Tasks() {

@@ -275,7 +275,6 @@ absl::StatusOr<std::optional<ManifestState>> ReadRecords(const Lines& records) {
 }
 
 Result CheckOddRecords(Random& random, ManifestState state) {
-  const std::string path = ManifestPath(kFolder, 1);
   VersionEdit snapshot = state.Snapshot();
   if (snapshot.format_version != kManifestFormatVersion || snapshot.closed_log_number) {
     return Wrong("Snapshot() must have the current format_version, and no closed_log_number");
@@ -292,7 +291,7 @@ Result CheckOddRecords(Random& random, ManifestState state) {
   }
   const auto expect_damage = [&](const Lines& records, std::string_view what) {
     CountWork("reports of damage");
-    return ExpectDamage(ReadRecords(records).status(), what, path);
+    return ExpectDamage(ReadRecords(records).status(), what, ManifestName(1));
   };
   std::string what;
   const VersionEdit contradiction = DrawContradiction(random, state, &what);
@@ -332,7 +331,8 @@ std::string DamageFiles(Random& random, sim::SimFileSystem& disk, const std::str
   }
   const std::string& damaged = kind == 3 ? current : path;
   const uint64_t size = disk.FileSize(damaged).value();
-  const uint64_t offset = size - 1 - random.Uniform(random.OneIn(2) ? size : std::min(size, 120UL));
+  const uint64_t offset =
+      size - 1 - random.Uniform(random.OneIn(2) ? size : std::min<uint64_t>(size, 120));
   TKV_CHECK(disk.FlipBit(damaged, offset, 0).ok() && disk.FlipBit(damaged, offset, 4).ok());
   return Concat(damaged, " has two wrong bits at offset ", offset, " of ", size);
 }

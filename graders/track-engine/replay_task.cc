@@ -141,10 +141,12 @@ class Replay {
     return CheckIterators(memtable, shape, expected, moves_, done_);
   }
 
-  Result ExpectLoss(std::string_view what, std::string_view path = kFolder,
+  // The error must have the name of the file `path`, or else of any log.
+  Result ExpectLoss(std::string_view what, std::string_view path = "/.log",
                     std::optional<uint64_t> offset = std::nullopt) {
     CountWork("reports of damage");
-    return ExpectDamage(ReplayLogs(request_).status(), what, path, offset);
+    return ExpectDamage(ReplayLogs(request_).status(), what, path.substr(path.find('/') + 1),
+                        offset);
   }
 
   // Some logs lose their end, or vanish. That is damage exactly if a mark proves a sync.

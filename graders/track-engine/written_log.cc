@@ -59,12 +59,13 @@ Result ExpectReport(const Reading& reading, const std::string& what,
 
 }  // namespace
 
-Values DrawRecordSizes(Random& random) {
+Values DrawRecordSizes(Random& random, uint64_t large_one_in) {
+  const bool is_large = random.OneIn(large_one_in);
   return {.low = 1,
-          .high = random.OneIn(16) ? 1'200'000U : 70'000U,
+          .high = is_large ? 1'200'000U : 70'000U,
           .usual = 30,
-          .limits = {kCorrectedBytesMax, 1 << 20},
-          .rare = random.OneIn(3) ? 3U : 30U};
+          .limits = {is_large ? 1 << 20 : kCorrectedBytesMax},
+          .rare = is_large || random.OneIn(3) ? 3U : 30U};
 }
 
 // Most bytes of a large record cannot be the length of a frame. Otherwise, a simple search for a
@@ -79,7 +80,7 @@ std::string DrawRecord(Random& random, size_t size) {
 
 LogPlan LogPlan::Of(Random& random) {
   return {.number = Draw(random, {.rare = 2}),
-          .sizes = DrawRecordSizes(random),
+          .sizes = DrawRecordSizes(random, /*large_one_in=*/40),
           .sync_one_in = random.OneIn(4) ? 20 : random.Between(1, 4),
           .finishes = random.OneIn(3)};
 }
@@ -184,7 +185,8 @@ Result CheckReading(const WrittenLog& log, std::string_view changed, bool torn_e
                                          torn_end_allowed ? " have a witness" : " were finished"),
                                   offset);
     // A reader may correct any single bit.
-    if (wrong_bits[i] == 1 && (must_correct || (is_record ? reading.records.size() >= i : !!found)))
+    if (wrong_bits[i] == 1 &&
+        (must_correct || (is_record ? reading.records.size() >= i : found.has_value())))
       continue;
     return found;
   }

@@ -19,8 +19,8 @@ inline constexpr char kLogName[] = "the.log";
 // A reader corrects a wrong bit in records of up to this size.
 inline constexpr uint64_t kCorrectedBytesMax = 4 << 10;
 
-// Draws the sizes of the records of one log. Few logs have records above 64 KiB.
-Values DrawRecordSizes(Random& random);
+// Draws the sizes of the records of one log. One in `large_one_in` logs has records of a MiB.
+Values DrawRecordSizes(Random& random, uint64_t large_one_in);
 std::string DrawRecord(Random& random, size_t size);
 
 struct WrittenLog {
