@@ -109,6 +109,54 @@ Result CheckMalformedKey(Random& random, Lines& done) {
   return Wrong("a seek must forget the errors before it");
 }
 
+// ManyVersions is a reader at `sequence` of the keys a to e, which have the versions 1 to `count`.
+// The keys b and d are deleted, by deletions or by range deletes. REQUIRES: range deletes come with
+// a `sequence` above `count`.
+struct ManyVersions {
+  ManyVersions(SequenceNumber count, SequenceNumber sequence, bool has_ranges) {
+    const SequenceNumber newest = std::min(sequence, count);
+    Entries versions;
+    for (const std::string key : {"a", "b", "c", "d", "e"}) {
+      const bool is_deleted = key == "b" || key == "d";
+      for (SequenceNumber at = count; at > 0; --at) {
+        const bool deletes = is_deleted && !has_ranges && at == newest;
+        const ValueType type = deletes ? ValueType::kDelete : ValueType::kPut;
+        versions.push_back({EncodeInternalKey({key, at, type}), at == newest ? "seen" : ""});
+      }
+      if (!is_deleted && sequence > 0) visible.push_back({key, "seen"});
+    }
+    DBIteratorOptions options{.sequence = sequence};
+    if (has_ranges) {
+      options.tombstones = {std::make_shared<FragmentedTombstones>(
+          std::vector<RangeTombstone>{{"b", "c", sequence}, {"d", "e", sequence}})};
+    }
+    iterator = NewDBIterator(std::make_unique<ListIterator>(std::move(versions), source), options);
+  }
+
+  Source source;
+  Entries visible;
+  std::unique_ptr<Iterator> iterator;
+};
+
+// The moves that skip versions are rare, so one scan is repeated with errors at different moves.
+Result CheckErrorsWhileSkipping(Random& random, const Shape& shape, Lines& done) {
+  const SequenceNumber count = random.Between(20, 80);
+  const SequenceNumber sequence = random.Between(1, count);
+  ManyVersions input(count, sequence, /*has_ranges=*/false);
+  input.source.error = DrawError(random);
+  Walker walker(*input.iterator, shape, input.visible, done,
+                {.user_keys = true, .source = &input.source});
+  uint64_t moves = 0;
+  for (int attempt = 0; attempt < 40; ++attempt) {
+    done = {Concat("the keys a to e have the versions 1 to ", count, "; b and d are deleted at ",
+                   sequence, ", which is the reader's sequence number")};
+    TKV_RETURN_IF_FOUND(walker.Walk({}));
+    if (attempt == 0) moves = input.source.moves;
+    input.source.faults = CallFaults(random.Next(), moves);
+  }
+  return {};
+}
+
 Result CheckVisible(const Script& script, Lines& done) {
   Random setup(script.setup);
   const Shape shape(setup, /*burst_max=*/150);
@@ -136,36 +184,18 @@ Result CheckVisible(const Script& script, Lines& done) {
   if (was_unpinned_early) {
     TKV_RETURN_IF_FOUND(Remark("`pinned` should outlive `versions`, whose data it keeps alive"));
   }
+  if (script.setup % 12 == 0) return CheckErrorsWhileSkipping(setup, shape, done);
   return CheckMalformedKey(setup, done);
 }
 
-// Five keys have thousands of versions each, of which the reader at `sequence` sees some. The keys
-// b and d are deleted, by deletions or by range deletes.
 Result CheckSkippingAt(SequenceNumber sequence, bool has_ranges, const Shape& shape) {
   constexpr SequenceNumber kVersions = 4000;
   constexpr uint64_t kMovesMax = 1000;
-  const SequenceNumber newest = std::min(sequence, kVersions);
-  Entries versions;
-  Entries visible;
-  for (const std::string key : {"a", "b", "c", "d", "e"}) {
-    const bool is_deleted = key == "b" || key == "d";
-    for (SequenceNumber at = kVersions; at > 0; --at) {
-      const bool deletes = is_deleted && !has_ranges && at == newest;
-      const ValueType type = deletes ? ValueType::kDelete : ValueType::kPut;
-      versions.push_back({EncodeInternalKey({key, at, type}), at == newest ? "seen" : ""});
-    }
-    if (!is_deleted && sequence > 0) visible.push_back({key, "seen"});
-  }
-  DBIteratorOptions options{.sequence = sequence};
-  if (has_ranges) {
-    options.tombstones = {std::make_shared<FragmentedTombstones>(
-        std::vector<RangeTombstone>{{"b", "c", sequence}, {"d", "e", sequence}})};
-  }
-  Source source;
+  ManyVersions input(kVersions, sequence, has_ranges);
+  const Source& source = input.source;
   Lines done;
-  const auto iterator =
-      NewDBIterator(std::make_unique<ListIterator>(std::move(versions), source), options);
-  TKV_RETURN_IF_FOUND(Walker(*iterator, shape, visible, done, {.user_keys = true}).Walk({}));
+  TKV_RETURN_IF_FOUND(
+      Walker(*input.iterator, shape, input.visible, done, {.user_keys = true}).Walk({}));
   tinykv::grading::NoteForReport(Concat(source.moves, " moves of the input"));
   CountWork("scans", 2);
   if (source.moves <= kMovesMax) return {};

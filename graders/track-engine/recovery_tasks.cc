@@ -42,13 +42,18 @@ class Flush {
         shape_(random_, /*burst_max=*/40),
         memtable_(DrawFamilies(random_, shape_), 1 + DrawOrigin(random_, 2, kNumberMax - 100)),
         done_(done) {
-    const History history =
-        History::Of(shape_, AtMost(random_.Between(1, 40), script.data), {}, done);
+    const bool only_deletes = random_.OneIn(5);  // Such a flush often needs no table.
+    const auto numbers = AtMost(random_.Between(1, only_deletes ? 4 : 40), script.data);
+    History history = History::Of(shape_, numbers, {}, done);
+    if (only_deletes) done.push_back("each put is a deletion instead");
+    for (History::Event& event : history.events) {
+      if (only_deletes && event.type == ValueType::kPut) event.type = ValueType::kDelete;
+    }
     for (std::span<const History::Event> rest = history.events; !rest.empty();) {
       memtable_.Add(BatchOf(WithoutGap(rest)));
       rest = rest.subspan(WithoutGap(rest).size());
     }
-    request_.snapshots = DrawSnapshots(random_, history, done);
+    if (!only_deletes) request_.snapshots = DrawSnapshots(random_, history, done);
     const bool knows_below = !random_.OneIn(4);
     std::vector<Levels> older(memtable_.column_families(), Levels(3));
     for (const ColumnFamilyId family : std::set(shape_.families.begin(), shape_.families.end())) {

@@ -50,8 +50,8 @@ class Replay {
 
   Result Run() {
     const uint64_t fate = random_.Uniform(8);
-    if (fate < 4) return CheckLosses();
-    if (fate == 4) return CheckWrongRecord();
+    if (fate < 3) return CheckLosses();
+    if (fate < 5 && !history_.events.empty()) return CheckWrongRecord();
     Write();
     TKV_RETURN_IF_FOUND(ExpectWrites(history_.events.size()));
     TKV_RETURN_IF_FOUND(CheckFailedRead());
@@ -178,9 +178,16 @@ class Replay {
 
   // One batch is valid as a record, but not as a batch in this place.
   Result CheckWrongRecord() {
-    const PlannedLog& log = logs_[random_.Uniform(logs_.size())];
-    const PlannedRecord& record = log.records[random_.Uniform(log.records.size())];
-    if (record.mark) return CheckLosses();
+    std::vector<std::pair<FileNumber, const PlannedRecord*>> batches;
+    for (const PlannedLog& log : logs_) {
+      for (const PlannedRecord& one : log.records) {
+        if (!one.mark) batches.emplace_back(log.number, &one);
+      }
+    }
+    // Nothing but its own check notices a mistake in the last batch.
+    const auto chosen =
+        random_.OneIn(2) ? batches.back() : batches[random_.Uniform(batches.size())];
+    const PlannedRecord& record = *chosen.second;
     std::vector<History::Event> events(record.events.begin(), record.events.end());
     const uint64_t kind = random_.Uniform(4);
     if (kind == 0) {
@@ -195,7 +202,7 @@ class Replay {
     static constexpr const char* kWhat[] = {" writes to an unknown column family",
                                             " has too small a sequence number",
                                             " has too large a sequence number", " is malformed"};
-    return ExpectLoss(record.Text() + kWhat[kind], LogPath(kFolder, log.number), offset);
+    return ExpectLoss(record.Text() + kWhat[kind], LogPath(kFolder, chosen.first), offset);
   }
 
   Result CheckFailedRead() {
@@ -212,11 +219,11 @@ class Replay {
     const PlannedLog& log = logs_[random_.Uniform(logs_.size())];
     const std::string path = LogPath(kFolder, log.number);
     const uint64_t kind = random_.Uniform(4);
-    if (kind == 0 && logs_.size() > 1 && logs_[1].records[0].mark->last > shape_.origin) {
+    if (random_.OneIn(2) && logs_.size() > 1 && logs_[1].records[0].mark->last > shape_.origin) {
       request_.logs.erase(request_.logs.begin());
       return ExpectLoss(Concat("the oldest log, ", logs_[0].number, ", is missing"));
     }
-    if (kind <= 1 && std::ranges::any_of(log.records, &PlannedRecord::follows_sync)) {
+    if (kind == 0 && std::ranges::any_of(log.records, &PlannedRecord::follows_sync)) {
       TKV_CHECK(disk_.FlipBit(path, kLogHeaderBytes, 0).ok());
       TKV_CHECK(disk_.FlipBit(path, kLogHeaderBytes, 1).ok());
       return ExpectLoss(Concat("a synced frame of log ", log.number, " is damaged"), path);
