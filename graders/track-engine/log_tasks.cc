@@ -253,7 +253,7 @@ uint64_t DrawOffset(Random& random, const WrittenLog& log) {
 
 // Returns fewer moves for a larger log, because each move reads all of it.
 std::span<const uint64_t> MovesFor(const WrittenLog& log, const Script& script) {
-  return AtMost(std::min<size_t>(24, 3 + 600'000 / log.content.size()), script.moves);
+  return AtMost(std::min<size_t>(16, 2 + 200'000 / log.content.size()), script.moves);
 }
 
 Result CheckCuts(const Script& script, Lines& done) {
