@@ -135,7 +135,9 @@ Result CheckMemTable(const Script& script, Lines& done) {
   uint64_t bytes = 0;
   for (std::span<const History::Event> rest = history.events; !rest.empty();) {
     const uint64_t most = Draw(random, {.high = rest.size(), .usual = 4 + rest.size() / 2});
-    const auto events = WithoutGap(rest.first(most));
+    // A burst often goes into one batch.
+    const bool takes_all = rest.size() > script.data.size() && most % 2 == 1;
+    const auto events = WithoutGap(takes_all ? rest : rest.first(most));
     rest = rest.subspan(events.size());
     done.push_back(Concat("Add() of a batch with the next ", Counted(events.size(), "record")));
     WriteBatch batch = BatchOf(events);
