@@ -305,7 +305,7 @@ std::string Damage(Random& random, const WrittenLog& log, std::string& content) 
 // The only record of a log is as large as correction allows, or nearly so. In one run, it is huge,
 // so the end mark is a witness that is far away.
 Result CheckLargeRecord(uint64_t seed, Lines& done) {
-  const bool is_huge = seed % 200 == 0;
+  const bool is_huge = seed % 100 == 0;
   Random random(seed);
   const LogPlan plan = {.sizes = {1, kCorrectedBytesMax, 1, {kCorrectedBytesMax}, /*rare=*/1},
                         .sync_one_in = UINT64_MAX,
