@@ -15,6 +15,8 @@ namespace {
 
 // A batch ends when it has this many bytes. Each batch is one entry in the log of its region.
 constexpr size_t kBatchBytes = 256 << 10;
+// A batch ends earlier if its next key would bring it this far above options.batch_bytes.
+constexpr size_t kBatchBytesMax = 1 << 20;
 
 Keys KeysOf(const WriteBuffer& writes) {
   Keys keys;
@@ -121,15 +123,18 @@ asio::awaitable<absl::Status> Committer::RollBack(std::shared_ptr<Committer> sel
 }
 
 std::vector<Keys> Committer::Batches(Keys keys) const {
+  const size_t wanted = services_.options.batch_bytes;
   std::vector<Keys> batches;
   for (Keys& group : services_.cluster.GroupByRegion(std::move(keys))) {
     size_t bytes = SIZE_MAX;
     for (std::string& key : group) {
-      if (bytes >= kBatchBytes && bytes >= services_.options.batch_bytes) {
+      const size_t size = key.size() + writes_->at(key).value.size();
+      const bool is_full = bytes >= kBatchBytes && bytes >= wanted;
+      if (is_full || bytes + size - std::min(bytes + size, wanted) > kBatchBytesMax) {
         batches.emplace_back();
         bytes = 0;
       }
-      bytes += key.size() + writes_->at(key).value.size();
+      bytes += size;
       batches.back().push_back(std::move(key));
     }
   }
@@ -162,7 +167,6 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
   kvrpcpb::PrewriteRequest request;
   request.set_start_version(start_);
   request.set_primary_lock(primary_);
-  request.set_lock_ttl(LockTtl());
   if (is_passable_) request.set_min_commit_ts(start_ + 1);
   if (is_at_once_) request.set_key_count(static_cast<uint32_t>(keys_.size()));
   for (std::string& key : keys) {
@@ -173,6 +177,7 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
     mutation.set_value(write.value);
   }
   while (!has_failed_) {
+    request.set_lock_ttl(LockTtl());
     TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::PrewriteResponse response,
                             co_await services_.cluster.Call(span, request));
     if (response.commit_version() != 0) committed_at_ = response.commit_version();
@@ -228,10 +233,9 @@ asio::awaitable<absl::Status> Committer::HeartBeat(std::shared_ptr<Committer> se
   request.set_primary_lock(primary);
   request.set_start_version(self->start_);
   request.set_advise_lock_ttl(self->LockTtl());
-  TKV_CO_RETURN_IF_ERROR(
-      (co_await self->services_.cluster.Call(KeySpan(primary), std::move(request))).status());
-  self->StartTimer();
-  co_return absl::OkStatus();
+  const auto answer = co_await self->services_.cluster.Call(KeySpan(primary), std::move(request));
+  self->StartTimer();  // After an error, the region may soon work again.
+  co_return answer.status();
 }
 
 uint64_t Committer::LockTtl() const {

@@ -4,13 +4,15 @@
 // committed versions. One of the keys is the primary. As soon as it is committed, the transaction
 // is committed, whatever happens to the client. These promises hold:
 //   1. A request has the keys of one region, and at most 1 MiB of them and their values, unless it
-//      has only one key. Requests to different regions do not wait for each other's answers, except
-//      for the commit of the primary.
-//   2. A request is repeated while its region is unavailable or splits, until options.deadline.
+//      has only one key. options.batch_bytes adds to this limit. Requests to different regions do
+//      not wait for each other's answers, except for the commit of the primary.
+//   2. A request is repeated while its region is unavailable, does not answer or splits, until
+//      options.deadline.
 //   3. The lock of another transaction is removed if that transaction has ended or expired. For a
 //      running one, the client waits at most options.lock_wait_max, and then has a conflict.
-//   4. A lock lives for options.lock_ttl from the time of its request. However long the commit
-//      takes, the primary's lock does not expire while the client and that region work.
+//   4. A lock lives for options.lock_ttl from the time of its request. This also holds for repeated
+//      prewrites and for heartbeats. However long the commit takes, the primary's lock does not
+//      expire while the client and that region work. So heartbeats continue after a failed one.
 //   5. Once the end of the transaction is certain, the client commits or removes all its locks. The
 //      caller does not wait for this.
 //
@@ -49,7 +51,8 @@ class Committer : public std::enable_shared_from_this<Committer> {
   // later one finds the lock or the new version of each key.
   // Errors: kAborted if the transaction may succeed with a new start timestamp; OutcomeUnknown() if
   // it may have been committed; others if the cluster is not available. Except after
-  // OutcomeUnknown(), nothing was committed, and never will be.
+  // OutcomeUnknown(), nothing was committed, and never will be. kAborted needs a conflict, a lock
+  // or a rollback as its reason.
   asio::awaitable<absl::StatusOr<uint64_t>> Commit();
 
   // Does the same with a single request, if all keys are in one region and the store can commit

@@ -1,3 +1,7 @@
+# client_watch checks the requests of transaction clients in any world.
+tinykv_library(client_watch SOURCES client_watch.cc DEPENDS grader_task tinykv_proto)
+tinykv_test(client_watch_test SOURCES client_watch_test.cc DEPENDS client_watch LABELS stage4)
+
 # txn_clients runs random transactions through the client library, on one simulated store.
 tinykv_library(txn_clients
   SOURCES
@@ -10,7 +14,7 @@ tinykv_library(txn_clients
     txn_recorder.cc
     txn_workload.cc
     txn_world.cc
-  DEPENDS common_txn grader_task history_check jepsen_writer sim_store stage4_txn)
+  DEPENDS client_watch common_txn grader_task history_check jepsen_writer sim_store stage4_txn)
 
 # txn_cluster runs them on simulated clusters of whole stores.
 tinykv_library(txn_cluster
@@ -25,13 +29,25 @@ tinykv_test(txn_clients_test
 
 # grade-4d runs the tasks of part 4d.
 tinykv_library(stage4d_tasks
-  SOURCES clients_task.cc commit_task.cc committer_checks.cc locks_task.cc run_task.cc scripted_cluster.cc
+  SOURCES
+    client_plan.cc
+    clients_task.cc
+    cluster_call.cc
+    commit_requests.cc
+    commit_results.cc
+    committer_checks.cc
+    fake_stores.cc
+    faulty_cluster.cc
+    locks_task.cc
+    run_task.cc
     txn_cost_task.cc
   DEPENDS model_storage txn_clients)
 tinykv_program(grade-4d SOURCES main_4d.cc DEPENDS stage4d_tasks)
 
 # grade-4f runs the finale: transactions on the whole system, simulated and real.
-tinykv_program(grade-4f SOURCES bank_server_task.cc main_4f.cc DEPENDS real_cluster txn_cluster)
+tinykv_program(grade-4f
+  SOURCES bank_server_task.cc main_4f.cc watched_cluster.cc
+  DEPENDS real_cluster txn_cluster)
 add_dependencies(grade-4f stage4-server tinyscheduler-server)
 
 tinykv_only_on_request(grade-4d grade-4f stage4d_tasks)

@@ -9,7 +9,9 @@
 #include "common/base/status.h"
 #include "common/client/txn/blocking.h"
 #include "graders/process/real_cluster.h"
+#include "graders/stage4/clients/sim_txn_link.h"
 #include "graders/stage4/clients/tasks.h"
+#include "graders/stage4/clients/watched_cluster.h"
 
 namespace tinykv::grading {
 namespace bank_server {
@@ -43,9 +45,11 @@ class Bank {
   Result Start(uint64_t seed) {
     for (Client& client : clients_) {
       ++seed;
-      client.database = Database::Open(cluster_.options(seed), {.seed = seed}).value();
+      client.connection =
+          std::make_unique<WatchedCluster>(cluster_.options(seed), DrawTxnOptions(seed), watch_);
     }
     const auto step = [this](size_t client, Random& random, bool& has_succeeded) {
+      if (Result broken = watch_.finding()) return broken;
       return random.OneIn(4) ? Audit(client, has_succeeded)
                              : Transfer(client, random, has_succeeded);
     };
@@ -63,16 +67,19 @@ class Bank {
         if (Result finding = Audit(client, has_read)) return finding;
       }
       transfers += clients_.at(client).committed;
+      CountWork("audits", clients_.at(client).audits);
     }
     NoteForReport(Concat(transfers, " transfers"));
-    return std::nullopt;
+    CountWork("transfers", transfers);
+    return watch_.finding();
   }
 
  private:
   struct Client {
-    std::unique_ptr<Database> database;
+    std::unique_ptr<WatchedCluster> connection;
     int64_t committed = 0;
     int64_t unknown = 0;  // transfers that may have been committed
+    int64_t audits = 0;
   };
 
   Result Transfer(size_t number, Random& random, bool& has_succeeded) {
@@ -81,15 +88,16 @@ class Bank {
     const std::string from = AccountOf(first);
     const std::string to = AccountOf((first + random.Between(1, kAccounts - 1)) % kAccounts);
     const auto amount = static_cast<int64_t>(random.Between(1, 50));
-    const auto result = blocking::Run(*client.database, [&](blocking::Transaction& txn) {
-      TKV_ASSIGN_OR_RETURN(const int64_t paying, NumberAt(txn, from, kFirstBalance));
-      TKV_ASSIGN_OR_RETURN(const int64_t receiving, NumberAt(txn, to, kFirstBalance));
-      TKV_ASSIGN_OR_RETURN(const int64_t count, NumberAt(txn, CounterOf(number), 0));
-      txn.Put(from, Concat(paying - amount));
-      txn.Put(to, Concat(receiving + amount));
-      txn.Put(CounterOf(number), Concat(count + 1));
-      return absl::OkStatus();
-    });
+    const auto result =
+        blocking::Run(client.connection->database(), [&](blocking::Transaction& txn) {
+          TKV_ASSIGN_OR_RETURN(const int64_t paying, NumberAt(txn, from, kFirstBalance));
+          TKV_ASSIGN_OR_RETURN(const int64_t receiving, NumberAt(txn, to, kFirstBalance));
+          TKV_ASSIGN_OR_RETURN(const int64_t count, NumberAt(txn, CounterOf(number), 0));
+          txn.Put(from, Concat(paying - amount));
+          txn.Put(to, Concat(receiving + amount));
+          txn.Put(CounterOf(number), Concat(count + 1));
+          return absl::OkStatus();
+        });
     has_succeeded = result.ok();
     if (result.ok()) ++client.committed;
     if (MayHaveCommitted(result.status())) ++client.unknown;
@@ -97,14 +105,15 @@ class Bank {
   }
 
   Result Audit(size_t number, bool& has_read) {
-    const Client& client = clients_.at(number);
-    const auto snapshot = blocking::Read(*client.database);
+    Client& client = clients_.at(number);
+    const auto snapshot = blocking::Read(client.connection->database());
     if (!snapshot.ok()) return UnlessTemporary("an audit", snapshot.status());
     const auto accounts = snapshot->Scan("account/", "account0");
     if (!accounts.ok()) return UnlessTemporary("an audit", accounts.status());
     const auto count = NumberAt(*snapshot, CounterOf(number), 0);
     if (!count.ok()) return UnlessTemporary("an audit", count.status());
     has_read = true;
+    ++client.audits;
     int64_t created = 0;
     std::string balances;
     for (const KeyValue& account : *accounts) {
@@ -120,6 +129,7 @@ class Bank {
   }
 
   RealCluster& cluster_;
+  SharedWatch watch_;
   std::array<Client, RealCluster::kClients> clients_;
 };
 

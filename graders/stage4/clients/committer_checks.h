@@ -1,5 +1,4 @@
-// These functions check the promises at the top of committer.h, on a cluster that is slow or
-// splits.
+// These functions run a Committer on a FaultyCluster, and check the promises of committer.h.
 #pragma once
 
 #include <cstdint>
@@ -8,10 +7,10 @@
 
 namespace tinykv::grading {
 
-// The seed selects one kind of trouble.
+// Commits a random transaction of any size.
 Result CheckCommitter(uint64_t seed);
 
-// Lets a commit meet the lock of a running transaction. This also needs LockResolver::Resolve().
-Result CheckLockWait(uint64_t seed);
+// Lets a small transaction meet the locks of others. This also needs LockResolver::Resolve().
+Result CheckCommitterAtLocks(uint64_t seed);
 
 }  // namespace tinykv::grading

@@ -1,148 +1,179 @@
-// Task 4d-locks resolves locks on a scripted cluster.
-#include <array>
+// Task 4d-locks lets one LockResolver meet the locks of several transactions again and again, while
+// they end or expire, and while any call can fail.
+#include <algorithm>
+#include <chrono>
+#include <optional>
 
 #include "common/base/status.h"
 #include "common/client/txn/lock_resolver.h"
 #include "graders/sim/coroutines.h"
-#include "graders/stage4/clients/scripted_cluster.h"
+#include "graders/stage4/clients/faulty_cluster.h"
 #include "graders/stage4/clients/tasks.h"
 
 namespace tinykv::grading {
 namespace txn_locks {
 
-enum class State { kRunning, kCommitted, kRolledBack, kNotKnown };
-constexpr std::array<std::string_view, 4> kStates = {"is still running", "is committed",
-                                                     "was rolled back", "is unknown to its store"};
+using std::chrono::milliseconds;
 
-constexpr uint64_t kStart = 1'000'000;
+Keys DrawLockedKeys(const ClientPlan& plan) {
+  Random random(plan.seed);
+  return DrawKeys(random, plan.others * plan.keys, {.low = 1, .high = 300, .usual = 3, .rare = 8});
+}
 
 class Scene {
  public:
-  explicit Scene(uint64_t seed)
-      : random_(seed),
-        state_(static_cast<State>(seed % kStates.size())),
-        executor_(clock_, random_.Fork()),
-        cluster_(executor_, random_.Fork()),
-        resolver_(cluster_) {
-    lock_.set_primary_lock(random_.OneIn(3) ? "secondary" : "primary");
-    lock_.set_key("secondary");
-    lock_.set_lock_version(kStart);
-    lock_.set_lock_ttl(random_.Between(1, 5000));
-    commit_ = state_ == State::kCommitted ? kStart + random_.Between(1, 100) : 0;
-    is_refused_ = random_.OneIn(4);
+  Scene(const ClientPlan& plan, Keys keys)
+      : random_(plan.seed + 2), cluster_(plan, keys, 5 * plan.others), steps_(2 * plan.others + 1) {
+    random_.Shuffle(keys);
+    for (auto first = keys.begin(); first != keys.end(); first += plan.keys) {
+      const Keys own(first, first + plan.keys);
+      const auto state = static_cast<OtherState>(std::min<uint64_t>(random_.Uniform(5), 3));
+      const milliseconds life(Draw(random_, {.high = uint64_t{1} << 33, .usual = 5000}));
+      const uint64_t start = cluster_.AddOther(own, state, life);
+      for (const std::string& key : own) {
+        if (stores().at(key).locked_by == start) locks_.push_back(stores().LockOf(key));
+      }
+    }
   }
+  ~Scene() { cluster_.Stop(); }
+
+  Scene(const Scene&) = delete;
+  Scene& operator=(const Scene&) = delete;
 
   Result Run() {
-    cluster_.SetAnswer([this](const TxnRequest& request) {
-      TxnResponse response = Success(request);
-      if (auto* status = std::get_if<kvrpcpb::CheckTxnStatusResponse>(&response)) {
-        if (state_ == State::kRunning) status->set_lock_ttl(3000);
-        if (state_ == State::kNotKnown) status->mutable_error()->set_abort("a file is damaged");
-        status->set_commit_version(commit_);
+    for (uint64_t step = 0; step < steps_ && !locks_.empty(); ++step) {
+      // A client may have met a lock long ago, so that it is gone now.
+      const kvrpcpb::LockInfo& lock = locks_[random_.Uniform(locks_.size())];
+      if (random_.OneIn(3)) ChangeTransactionOf(lock);
+      if (Result finding = Resolve(lock)) {
+        finding->sentence =
+            Concat("Resolve() gets the lock of transaction ", lock.lock_version(), " at key ",
+                   Quote(lock.key()), ", with the ttl ", lock.lock_ttl(), ": ", finding->sentence);
+        return cluster_.Explained(finding);
       }
-      auto* resolved = std::get_if<kvrpcpb::ResolveLockResponse>(&response);
-      if (resolved != nullptr && is_refused_) resolved->mutable_error()->set_abort("no space");
-      return response;
-    });
-    const auto pending = sim::Spawn(executor_, resolver_.Resolve(lock_));
-    while (executor_.RunOne()) {
     }
-    if (!pending->done()) return Explained(Stuck("the call does not end"));
-    Result finding = Check(pending->Take());
-    return finding ? Explained(*std::move(finding)) : finding;
+    return cluster_.Explained(cluster_.Run());
   }
 
  private:
-  Result Check(const absl::Status& result) const {
-    const kvrpcpb::CheckTxnStatusRequest* question = nullptr;
-    const kvrpcpb::ResolveLockRequest* resolve = nullptr;
-    uint64_t newest = 0;
-    for (const ScriptedCluster::Call& call : cluster_.calls()) {
-      if (call.timestamp != 0) newest = call.timestamp;
-      if (const auto* found = std::get_if<kvrpcpb::CheckTxnStatusRequest>(&call.request)) {
-        if (call.key != lock_.primary_lock()) {
-          return Wrong(Concat("only the region of the primary ", Quote(lock_.primary_lock()),
-                              " knows how the transaction has ended, not that of ",
-                              Quote(call.key)));
-        }
-        question = found;
-      }
-      if (const auto* found = std::get_if<kvrpcpb::ResolveLockRequest>(&call.request)) {
-        if (call.key != lock_.key()) {
-          return Wrong(Concat("the lock is in the region of ", Quote(lock_.key()),
-                              ", not in that of ", Quote(call.key)));
-        }
-        resolve = found;
-      }
+  FakeStores& stores() { return cluster_.stores(); }
+
+  // Lets time pass, or lets the owner of the lock end its transaction.
+  void ChangeTransactionOf(const kvrpcpb::LockInfo& lock) {
+    const uint64_t start = lock.lock_version();
+    if (stores().at(lock.primary_lock()).locked_by == start && random_.OneIn(2)) {
+      stores().End(lock.primary_lock(), start, random_.OneIn(3) ? 0 : cluster_.NewTimestamp());
+    } else {
+      cluster_.clock().Advance(milliseconds(Draw(random_, {.high = 100'000, .usual = 3000})));
     }
-    if (question == nullptr) return Wrong("the client does not ask how the transaction has ended");
-    if (Result finding = CheckQuestion(*question, newest)) return finding;
-    return CheckEnd(result, resolve);
   }
 
-  Result CheckQuestion(const kvrpcpb::CheckTxnStatusRequest& question, uint64_t newest) const {
-    if (question.primary_key() != lock_.primary_lock() || question.lock_ts() != kStart) {
-      return Wrong(Concat("the question is about transaction ", question.lock_ts(), " at key ",
-                          Quote(question.primary_key())));
-    }
-    if (newest == 0 || question.current_ts() != newest) {
-      return Wrong(Concat("current_ts must be a new timestamp, but it is ", question.current_ts(),
-                          ". Otherwise, the lock never expires, or too early"));
-    }
-    if (question.met_lock_ttl() != lock_.lock_ttl()) {
-      return Wrong(Concat("met_lock_ttl must be that of the lock, ", lock_.lock_ttl(), ", not ",
-                          question.met_lock_ttl(),
-                          ". Otherwise, the store may roll back a healthy ",
-                          "transaction whose primary is not locked yet"));
+  Result Resolve(const kvrpcpb::LockInfo& lock) {
+    const size_t first = cluster_.calls().size();
+    const auto pending = sim::Spawn(cluster_.executor(), resolver_.Resolve(lock));
+    if (Result finding = cluster_.Run([&] { return pending->done(); })) return finding;
+    if (!pending->done()) return Stuck("the call does not end");
+    const absl::Status result = pending->Take();
+    if (Result finding = CheckQuestions(lock, first)) return finding;
+    if (Result finding = CheckMemory(lock.lock_version())) return finding;
+    return result.ok() ? CheckResolved(lock, first) : CheckError(result, first);
+  }
+
+  // Checks the status checks among the calls from number `first` on.
+  Result CheckQuestions(const kvrpcpb::LockInfo& lock, size_t first) const {
+    kvrpcpb::CheckTxnStatusRequest expected;
+    expected.set_primary_key(lock.primary_lock());
+    expected.set_lock_ts(lock.lock_version());
+    expected.set_met_lock_ttl(lock.lock_ttl());
+    for (size_t i = first; i < cluster_.calls().size(); ++i) {
+      const ClusterCall& call = cluster_.calls()[i];
+      if (call.timestamp != 0) expected.set_current_ts(call.timestamp);
+      if (call.As<kvrpcpb::CheckTxnStatusRequest>() == nullptr) continue;
+      kvrpcpb::CheckTxnStatusRequest question = *call.As<kvrpcpb::CheckTxnStatusRequest>();
+      question.clear_context();
+      if (expected.current_ts() == 0 || question.current_ts() != expected.current_ts()) {
+        return Wrong(Concat("current_ts must be a new timestamp, but it is ", question.current_ts(),
+                            "; otherwise, the lock never expires, or too early"));
+      }
+      if (question.met_lock_ttl() != lock.lock_ttl()) {
+        return Wrong(Concat("met_lock_ttl must be that of the lock, not ", question.met_lock_ttl(),
+                            "; otherwise, the store may roll back a healthy transaction whose ",
+                            "primary is not locked yet"));
+      }
+      if (question.SerializeAsString() == expected.SerializeAsString()) continue;
+      const std::string asked = Quote(question.primary_key());
+      question.clear_primary_key();
+      return Wrong(Concat("the status check at key ", asked, " must be about this lock, and set ",
+                          "no other field, but it has ", question.ShortDebugString()));
     }
     return std::nullopt;
   }
 
-  Result CheckEnd(const absl::Status& result, const kvrpcpb::ResolveLockRequest* resolve) const {
-    const bool is_clear = state_ == State::kCommitted || state_ == State::kRolledBack;
-    if (!is_clear) {
-      if (resolve != nullptr) return Wrong("the client resolves the lock without knowing the end");
-      if (result.ok()) return Wrong("the lock is still there, but the result is OK");
-      if (state_ == State::kRunning && !absl::IsUnavailable(result)) {
-        return Wrong("the caller must try again later, so the result must be kUnavailable, not " +
-                     result.ToString());
+  Result CheckMemory(uint64_t start) {
+    const std::optional<uint64_t> remembered = resolver_.Recall(start);
+    if (!remembered || remembered == stores().EndOf(start)) return std::nullopt;
+    return Wrong(Concat("Remember() gets the commit timestamp ", *remembered,
+                        ", but the transaction has not ended in this way"));
+  }
+
+  Result CheckResolved(const kvrpcpb::LockInfo& lock, size_t first) {
+    for (size_t i = first; i < cluster_.calls().size(); ++i) {
+      if (IsRunning(cluster_.calls()[i])) {
+        return Wrong("the transaction is running, so the result must be kUnavailable, not OK");
       }
-      return std::nullopt;
     }
-    if (resolve == nullptr) return Wrong("the lock stays, although its transaction has ended");
-    if (result.ok() == is_refused_) {
-      return Wrong(Concat(is_refused_ ? "the store could not resolve the lock" : "the lock is gone",
-                          ", but the result is ", result.ToString()));
+    for (const auto& [name, key] : stores().keys()) {
+      if (key.locked_by != lock.lock_version() || !cluster_.AreTogether(name, lock.key())) continue;
+      return Wrong(
+          Concat("the result is OK, but key ", Quote(name), " of the same region is still locked"));
     }
-    if (resolve->start_version() != kStart || resolve->commit_version() != commit_) {
-      return Wrong(Concat("the client resolves the locks of transaction ", resolve->start_version(),
-                          " with the commit timestamp ", resolve->commit_version(), ", not ",
-                          commit_));
-    }
+    CountWork("resolved locks");
     return std::nullopt;
   }
 
-  Finding Explained(Finding finding) const {
-    finding.program =
-        Concat("a client finds a lock of transaction ", kStart, " at key ", Quote(lock_.key()),
-               "; the transaction ", kStates.at(static_cast<size_t>(state_)), '\n');
-    finding.events = cluster_.Events();
-    return finding;
+  // An error must be that of the last call.
+  Result CheckError(const absl::Status& result, size_t first) const {
+    if (first == cluster_.calls().size()) {
+      return Wrong("the client does not ask how the transaction has ended, and returns " +
+                   result.ToString());
+    }
+    const ClusterCall& last = cluster_.calls().back();
+    if (IsRunning(last)) {
+      CountWork("running transactions");
+      if (absl::IsUnavailable(result)) return std::nullopt;
+      return Wrong("the caller must try again later, so the result must be kUnavailable, not " +
+                   result.ToString());
+    }
+    if (!last.KeyErrors().empty()) {
+      if (!absl::IsUnavailable(result)) return std::nullopt;
+      return Remark(
+          "an error of the store does not mean that the transaction is running, but the result "
+          "is " +
+          result.ToString());
+    }
+    if (last.status.code() == result.code()) return std::nullopt;
+    return Wrong(Concat("the last call has returned ", last.status.ToString(),
+                        ", but the result is ", result.ToString()));
+  }
+
+  static bool IsRunning(const ClusterCall& call) {
+    const auto* status = call.Got<kvrpcpb::CheckTxnStatusResponse>();
+    return status != nullptr && status->lock_ttl() != 0;
   }
 
   Random random_;
-  const State state_;
-  sim::SimClock clock_;
-  sim::SimExecutor executor_;
-  ScriptedCluster cluster_;
-  LockResolver resolver_;
-  kvrpcpb::LockInfo lock_;
-  uint64_t commit_ = 0;
-  bool is_refused_ = false;  // The store answers a KvResolveLock with an error.
+  FaultyCluster cluster_;
+  LockResolver resolver_{cluster_};
+  const uint64_t steps_;
+  std::vector<kvrpcpb::LockInfo> locks_;
 };
 
 Result RunSeed(uint64_t seed) {
-  return Guarded([&] { return Scene(seed).Run(); });
+  return CheckClientPlan(
+      seed,
+      {.keys = {.low = 1, .high = 20, .usual = 3, .rare = 8},
+       .others = {.low = 1, .high = 20, .usual = 3, .rare = 8}},
+      [](const ClientPlan& plan) { return Scene(plan, DrawLockedKeys(plan)).Run(); });
 }
 
 }  // namespace txn_locks

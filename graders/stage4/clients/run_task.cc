@@ -1,133 +1,227 @@
-// Task 4d-run checks when Database::Run() calls a body again.
+// Task 4d-run checks when Database::Run() calls a body again, and what it returns. The first
+// attempts have conflicts, and any call can fail.
 #include <algorithm>
-#include <set>
+#include <optional>
+#include <utility>
 
 #include "common/base/status.h"
 #include "common/client/txn/database.h"
+#include "common/env/coroutine.h"
 #include "graders/sim/coroutines.h"
-#include "graders/stage4/clients/scripted_cluster.h"
+#include "graders/stage4/clients/faulty_cluster.h"
 #include "graders/stage4/clients/tasks.h"
 
 namespace tinykv::grading {
 namespace txn_run {
 
-enum class End {
-  kCommits,    // after some conflicts
-  kBodyFails,  // The body itself returns an error after some conflicts.
-  kUnknown,    // It is unknown whether the last commit was successful.
-  kConflicts,  // There is always another conflict.
+// Body says what the body does after the conflicts.
+enum class Body { kWrites, kWritesNothing, kFails, kAlwaysLoses };
+
+// An Attempt is one call of the body.
+struct Attempt {
+  uint64_t start = 0;
+  uint64_t begun_after = 0;  // This timestamp is from the end of the previous body.
+  Duration called = {};
+  bool has_old_writes = false;
+  bool has_writes = false;
+  absl::Status error = {};
+  // The next members are about the calls of its commit.
+  bool has_requests = false;
+  bool has_lost = false;
+  bool may_have_lost = false;  // It is also correct to report a conflict.
 };
-constexpr std::array<std::string_view, 4> kEnds = {"is committed", "the body returns an error",
-                                                   "gets no answer to its commit",
-                                                   "there is another conflict, again and again"};
+
+Keys DrawBaseKeys(const ClientPlan& plan) {
+  Random random(plan.seed);
+  return DrawKeys(random, plan.keys, {.low = 1, .high = 20, .usual = 3});
+}
 
 class Scene {
  public:
-  explicit Scene(uint64_t seed)
-      : random_(seed),
-        end_(static_cast<End>(seed % kEnds.size())),
-        conflicts_(end_ == End::kConflicts ? 1'000'000 : random_.Uniform(4)),
-        // Even with the code of a conflict, an error of the body is no reason for another attempt.
-        body_error_(
-            seed / kEnds.size() % 2 == 0 ? absl::StatusCode::kNotFound : absl::StatusCode::kAborted,
-            "the body does not like the data"),
-        executor_(clock_, random_.Fork()),
-        cluster_(executor_, random_.Fork()),
-        database_(cluster_, clock_, executor_,
-                  {.deadline = std::chrono::seconds(2), .seed = seed}) {}
+  explicit Scene(const ClientPlan& plan)
+      : random_(plan.seed + 2),
+        keys_(DrawBaseKeys(plan)),
+        conflicts_(plan.others),
+        body_(random_.OneIn(2) ? Body::kWrites : static_cast<Body>(random_.Between(1, 3))),
+        cluster_(plan, keys_, 3 * plan.others + 5),
+        database_(cluster_, cluster_.clock(), cluster_.executor(), cluster_.options()) {
+    const uint64_t permille = Draw(random_, {.high = 1500, .usual = 2, .limits = {1000}});
+    const uint64_t least = body_ == Body::kAlwaysLoses ? 40 : 0;  // This limits the attempts.
+    body_time_ = cluster_.options().deadline * static_cast<int64_t>(least + permille) / 1000;
+  }
+  ~Scene() { cluster_.Stop(); }
+
+  Scene(const Scene&) = delete;
+  Scene& operator=(const Scene&) = delete;
 
   Result Run() {
-    cluster_.SetAnswer([this](const TxnRequest& request) { return AnswerTo(request); });
-    const auto pending =
-        sim::Spawn(executor_, database_.Run([this](Transaction& txn) { return Body(txn); }));
-    while (executor_.RunOne()) {
-    }
-    if (!pending->done()) return Explained(Stuck("the call does not end"));
-    Result finding = Check(pending->Take());
-    return finding ? Explained(*std::move(finding)) : finding;
+    const Duration called = cluster_.clock().Now();
+    const auto pending = sim::Spawn(
+        cluster_.executor(), database_.Run([this](Transaction& txn) { return RunBody(txn); }));
+    Result finding = cluster_.Run([&] { return pending->done(); });
+    if (!finding && !pending->done()) finding = Stuck("the call does not end");
+    if (finding) return cluster_.Explained(finding);
+    const absl::StatusOr<uint64_t> result = pending->Take();
+    const Duration took = cluster_.clock().Now() - called;
+    finding = cluster_.Run();
+    ReadCalls();
+    if (!finding) finding = CheckAttempts();
+    if (!finding) finding = result.ok() ? CheckSuccess(*result) : CheckError(result.status(), took);
+    if (!finding) CountWork(result.ok() ? "successes" : "errors");
+    return cluster_.Explained(finding);
   }
 
  private:
-  asio::awaitable<absl::Status> Body(Transaction& txn) {
-    if (!txn.writes()->empty()) has_old_writes_ = true;
-    snapshots_.push_back(txn.timestamp());
-    txn.Put("a", std::to_string(snapshots_.size()));
-    const bool fails = end_ == End::kBodyFails && snapshots_.size() > conflicts_;
-    co_return fails ? body_error_ : absl::OkStatus();
+  // Each attempt has its own keys, so it meets no lock and needs no LockResolver.
+  asio::awaitable<absl::Status> RunBody(Transaction& txn) {
+    Attempt attempt = {.start = txn.timestamp(),
+                       .begun_after = last_timestamp_,
+                       .called = cluster_.clock().Now(),
+                       .has_old_writes = !txn.writes()->empty()};
+    co_await SleepFor(cluster_.executor(), body_time_);
+    const bool loses = attempts_.size() < conflicts_ || body_ == Body::kAlwaysLoses;
+    const auto own = [&](const std::string& key) { return Concat(key, '/', attempts_.size()); };
+    attempt.has_writes =
+        loses || body_ == Body::kWrites || (body_ == Body::kFails && random_.OneIn(2));
+    const uint64_t op = random_.Uniform(4);
+    for (const std::string& key : attempt.has_writes ? keys_ : Keys()) {
+      if (op == 0) txn.Lock(own(key));
+      if (op == 1) txn.Delete(own(key));
+      if (op > 1) txn.Put(own(key), "value");
+    }
+    const uint64_t winner = cluster_.NewTimestamp();
+    last_timestamp_ = cluster_.NewTimestamp();
+    if (loses) {
+      cluster_.stores().End(own(keys_[random_.Uniform(keys_.size())]), winner, last_timestamp_);
+    } else if (body_ == Body::kFails) {
+      attempt.error = DrawError();
+    }
+    attempts_.push_back(attempt);
+    co_return attempt.error;
   }
 
-  absl::StatusOr<TxnResponse> AnswerTo(const TxnRequest& request) {
-    TxnResponse response = Success(request);
-    if (const auto* prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request)) {
-      if (snapshots_.size() <= conflicts_) {
-        std::get<kvrpcpb::PrewriteResponse>(response)
-            .add_errors()
-            ->mutable_conflict()
-            ->set_start_ts(prewrite->start_version());
-      }
-      return response;
-    }
-    if (std::holds_alternative<kvrpcpb::CommitRequest>(request) && end_ == End::kUnknown) {
-      return DeadlineExceeded("the store does not answer");
-    }
-    return response;
+  // Even if it looks like a conflict, an error of the body is no reason for another attempt.
+  absl::Status DrawError() {
+    constexpr char kText[] = "the body does not like the data";
+    if (random_.OneIn(4)) return Conflict(keys_.front(), kText);
+    constexpr auto kLastCode = static_cast<uint64_t>(absl::StatusCode::kUnauthenticated);
+    return {static_cast<absl::StatusCode>(random_.Between(1, kLastCode)), kText};
   }
 
-  Result Check(const absl::StatusOr<uint64_t>& result) const {
-    const std::string text = result.ok() ? "success" : result.status().ToString();
-    const std::set<uint64_t> different(snapshots_.begin(), snapshots_.end());
-    if (different.size() != snapshots_.size()) {
-      return Wrong(
-          "after a conflict, the body gets the same snapshot again. It would decide with "
-          "old data, and overwrite what the other transaction has written");
+  void ReadCalls() {
+    for (const ClusterCall& call : cluster_.calls()) {
+      has_failed_call_ |= !call.status.ok() || call.HasFailedForGood();
+      const auto attempt = std::ranges::lower_bound(attempts_, call.Start(), {}, &Attempt::start);
+      if (attempt == attempts_.end() || attempt->start != call.Start()) continue;
+      attempt->has_requests = true;
+      attempt->has_lost |= call.HasConflict();
+      // After a failed commit in one phase, the client ends its own transaction.
+      const auto* prewrite = call.As<kvrpcpb::PrewriteRequest>();
+      const bool is_fenced = prewrite != nullptr && prewrite->key_count() != 0 &&
+                             cluster_.stores().EndOf(attempt->start) == 0u;
+      attempt->may_have_lost |=
+          attempt->has_lost || is_fenced || call.fault == CallFault::kRolledBack;
     }
-    if (has_old_writes_) return Wrong("the body finds writes of the failed transaction");
-    if (end_ == End::kConflicts) {
-      if (snapshots_.size() < 3) return Wrong("the body is not called again after a conflict");
-      if (absl::IsAborted(result.status())) return std::nullopt;
-      return Wrong("after too many conflicts, the result must be kAborted, not " + text);
-    }
-    if (snapshots_.size() <= conflicts_)
-      return Wrong("the body is not called again after a conflict");
-    if (snapshots_.size() > conflicts_ + 1) {
-      if (end_ == End::kBodyFails) {
-        return Wrong("the body is called again, although it has returned " +
-                     body_error_.ToString());
+  }
+
+  uint64_t CommitOf(const Attempt& attempt) {
+    return cluster_.stores().EndOf(attempt.start).value_or(0);
+  }
+
+  Result CheckAttempts() {
+    for (size_t i = 0; i < attempts_.size(); ++i) {
+      const Attempt& attempt = attempts_[i];
+      if (attempt.start <= attempt.begun_after) {
+        return Wrong(
+            "after a conflict, the body gets a snapshot from before that conflict. It would decide "
+            "with old data");
       }
-      return Wrong(Concat("the body is called again, although the transaction ",
-                          kEnds.at(static_cast<size_t>(end_))));
+      if (attempt.has_old_writes) return Wrong("the body finds writes of the failed transaction");
+      if (!attempt.error.ok() && CommitOf(attempt) != 0) {
+        return Wrong("the body has returned an error, but its writes are committed");
+      }
+      if (i + 1 == attempts_.size()) break;
+      if (Result finding = CheckRepetition(attempt, attempts_[i + 1])) return finding;
     }
-    const bool is_right = end_ == End::kCommits     ? result.ok()
-                          : end_ == End::kBodyFails ? result.status().code() == body_error_.code()
-                                                    : MayHaveCommitted(result.status());
-    if (!is_right) return Wrong("the result is " + text);
     return std::nullopt;
   }
 
-  Finding Explained(Finding finding) const {
-    finding.program =
-        Concat("a transaction ",
-               conflicts_ < 10 ? Concat("has ", conflicts_, " conflicts, and then ") : "",
-               kEnds.at(static_cast<size_t>(end_)), '\n');
-    finding.events = cluster_.Events();
-    finding.events.resize(std::min<size_t>(finding.events.size(), 40));
-    return finding;
+  Result CheckRepetition(const Attempt& attempt, const Attempt& next) {
+    const std::string again = "the body is called again, although ";
+    if (!attempt.error.ok()) return Wrong(again + "it has returned " + attempt.error.ToString());
+    if (!attempt.has_writes) return Wrong(again + "it has written nothing");
+    if (CommitOf(attempt) != 0) {
+      return Wrong(Concat(again, "transaction ", attempt.start, " is committed"));
+    }
+    if (!attempt.may_have_lost) {
+      return Remark(Concat(again, "transaction ", attempt.start, " has had no conflict"));
+    }
+    const Duration took = next.called - attempts_[1].called;
+    if (!cluster_.has_faults() && took > cluster_.options().deadline + cluster_.Tolerance()) {
+      return Wrong(Concat(again, "the attempts have already taken ", MillisText(took)));
+    }
+    CountWork("repeated transactions");
+    return std::nullopt;
+  }
+
+  Result CheckSuccess(uint64_t result) {
+    if (attempts_.empty()) return Wrong("Run() succeeds without calling the body");
+    const Attempt& last = attempts_.back();
+    if (!last.error.ok())
+      return Wrong("Run() succeeds, but the body returns " + last.error.ToString());
+    const uint64_t expected = last.has_writes ? CommitOf(last) : last.start;
+    if (expected == 0) return Wrong("Run() succeeds, but the transaction is not committed");
+    if (result == expected) return std::nullopt;
+    return Wrong(Concat("Run() must return the timestamp of the ",
+                        last.has_writes ? "commit, " : "snapshot, ", expected, ", not ", result));
+  }
+
+  Result CheckError(const absl::Status& error, Duration took) {
+    const Attempt last = attempts_.empty() ? Attempt() : attempts_.back();
+    const std::string text = error.ToString();
+    if (!last.error.ok()) {
+      if (error == last.error) return std::nullopt;
+      std::string sentence =
+          Concat("the body returns ", last.error.ToString(), ", but Run() ", text);
+      const bool is_similar = error.code() == last.error.code() && !MayHaveCommitted(error);
+      return is_similar ? Remark(std::move(sentence)) : Wrong(std::move(sentence));
+    }
+    if (CommitOf(last) != 0 && !MayHaveCommitted(error)) {
+      return Wrong("the transaction is committed, but Run() says that it has failed: " + text);
+    }
+    if (MayHaveCommitted(error) && (!last.has_requests || !has_failed_call_)) {
+      return Wrong("nothing can have been committed, but Run() returns " + text);
+    }
+    const bool is_late = took >= cluster_.options().deadline - cluster_.Tolerance();
+    if (absl::IsAborted(error)) {
+      if (is_late && (last.may_have_lost || cluster_.has_faults())) return std::nullopt;
+      return Wrong(Concat("kAborted means that there were conflicts until the deadline, but after ",
+                          MillisText(took), " Run() returns ", text));
+    }
+    if (has_failed_call_ || (is_late && cluster_.has_faults())) return std::nullopt;
+    return Wrong(last.has_lost
+                     ? "after too many conflicts, the result must be kAborted, not " + text
+                     : "nothing has failed, but Run() returns " + text);
   }
 
   Random random_;
-  const End end_;
-  const size_t conflicts_;
-  const absl::Status body_error_;
-  sim::SimClock clock_;
-  sim::SimExecutor executor_;
-  ScriptedCluster cluster_;
+  const Keys keys_;
+  const uint64_t conflicts_;
+  const Body body_;
+  Duration body_time_ = {};
+  FaultyCluster cluster_;
   Database database_;
-  std::vector<uint64_t> snapshots_;  // of each call of the body
-  bool has_old_writes_ = false;
+  std::vector<Attempt> attempts_;
+  uint64_t last_timestamp_ = 0;
+  bool has_failed_call_ = false;
 };
 
 Result RunSeed(uint64_t seed) {
-  return Guarded([&] { return Scene(seed).Run(); });
+  return CheckClientPlan(seed,
+                         {.keys = {.low = 1, .high = 20, .usual = 3, .rare = 8},
+                          .regions = {.low = 1, .high = 3},
+                          .others = {.high = 300, .usual = 3, .rare = 12}},
+                         [](const ClientPlan& plan) { return Scene(plan).Run(); });
 }
 
 }  // namespace txn_run

@@ -11,6 +11,7 @@
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
 #include "common/storage/region_keys.h"
+#include "graders/task/values.h"
 
 namespace tinykv::grading {
 namespace {
@@ -44,6 +45,17 @@ TxnFaults DrawTxnFaults(Random& random) {
           .deaths_per_10000 = maybe(60)};
 }
 
+TransactionOptions DrawTxnOptions(uint64_t seed) {
+  Random random(~seed);
+  if (random.OneIn(2)) return {.seed = seed};
+  const auto draw = [&](const Values& values) { return milliseconds(Draw(random, values)); };
+  return {.lock_ttl = draw({.low = 500, .high = 5000, .usual = 3000}),
+          .lock_wait_max = draw({.high = 1000, .usual = 40}),
+          .backoff_min = draw({.low = 1, .high = 50, .usual = 4}),
+          .backoff_max = draw({.low = 50, .high = 500, .usual = 200}),
+          .seed = seed};
+}
+
 SimTxnLink::SimTxnLink(TxnStores& stores, Executor& executor, const Clock& clock,
                        const TxnFaults& faults, std::vector<std::string> bounds, Random random)
     : stores_(stores),
@@ -57,6 +69,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> SimTxnLink::Timestamp() {
   co_await Step();
   const uint64_t timestamp = stores_.NewTimestamp();
   co_await Step();
+  stores_.watch().OnTimestamp(timestamp);
   co_return timestamp;
 }
 
@@ -74,6 +87,7 @@ asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::Send(KeySpan keys, TxnR
 
 template <typename Request>
 asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::SendTyped(KeySpan keys, Request request) {
+  stores_.watch().OnRequest(number_, request);
   EncodedKeys encoded = KeyBounds(keys, request);
   const Duration deadline = clock_.Now() + kCallTimeout;
   while (true) {
@@ -109,6 +123,7 @@ asio::awaitable<absl::StatusOr<TxnResponse>> SimTxnLink::SendTyped(KeySpan keys,
       TKV_CO_ASSIGN_OR_RETURN(const bool goes_on,
                               ContinueScan(route->region, response, request, encoded));
       if (goes_on) continue;
+      stores_.watch().OnResponse(request, response);
       co_return response;
     }
     const errorpb::Error& error = response.region_error();

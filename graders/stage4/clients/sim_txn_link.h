@@ -17,6 +17,7 @@
 #include "common/base/random.h"
 #include "common/client/region_routes.h"
 #include "common/client/txn/cluster.h"
+#include "common/client/txn/transaction_options.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "graders/stage4/clients/txn_stores.h"
@@ -41,6 +42,9 @@ struct TxnFaults {
 // Draws the faults of a run. Many runs lack some kinds of faults, so that these do not hide errors
 // that need calm.
 TxnFaults DrawTxnFaults(Random& random);
+
+// Draws the options of a client, except for its deadline. Half of the clients keep the defaults.
+TransactionOptions DrawTxnOptions(uint64_t seed);
 
 class SimTxnLink final : public Cluster {
  public:
@@ -77,6 +81,7 @@ class SimTxnLink final : public Cluster {
   Duration RandomDuration(Duration longest);
 
   TxnStores& stores_;
+  const uint64_t number_ = stores_.NewClientNumber();
   Executor& executor_;
   const Clock& clock_;
   const TxnFaults faults_;

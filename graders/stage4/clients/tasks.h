@@ -5,7 +5,7 @@
 
 namespace tinykv::grading {
 
-Task TxnCommit();   // commit_task.cc
+Task TxnCommit();   // clients_task.cc
 Task TxnLocks();    // locks_task.cc
 Task TxnRun();      // run_task.cc
 Task TxnClients();  // clients_task.cc

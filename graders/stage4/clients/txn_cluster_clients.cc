@@ -23,6 +23,12 @@ constexpr Duration kLateMax = std::chrono::seconds(12);
 // The faults of the stores are short, so a short deadline makes more outcomes unknown.
 constexpr Duration kTxnDeadline = std::chrono::seconds(3);
 
+TransactionOptions OptionsOfClient(uint64_t seed) {
+  TransactionOptions options = DrawTxnOptions(seed);
+  options.deadline = kTxnDeadline;
+  return options;
+}
+
 TxnFaults FaultsOf(const RegionsPlan& plan, Random& random) {
   TxnFaults faults = DrawTxnFaults(random);
   faults.lost = plan.loss_percent;
@@ -36,7 +42,7 @@ TxnClusterClients::Client::Client(std::string client_name, TxnClusterStores& sto
                                   Random random)
     : name(std::move(client_name)),
       link(stores, executor, clock, faults, TxnWorkloadBounds(), random.Fork()),
-      database(link, clock, executor, {.deadline = kTxnDeadline, .seed = random.Next()}) {}
+      database(link, clock, executor, OptionsOfClient(random.Next())) {}
 
 TxnClusterClients::TxnClusterClients(sim::World& world, const RegionsPlan& plan,
                                      FindStore find_store, std::optional<TxnWorkload> workload)
@@ -151,6 +157,7 @@ asio::awaitable<absl::StatusOr<std::vector<kvrpcpb::LockInfo>>> TxnClusterClient
 }
 
 Result TxnClusterClients::Check() const {
+  if (stores_.watch().finding()) return stores_.watch().finding();
   return CheckTxnHistory({.transactions = recorder_.transactions(), .versions = versions_.All()});
 }
 

@@ -150,6 +150,7 @@ class Scene {
     for (const auto& network : networks_) {
       if (const auto thrown = network->link().exception()) std::rethrow_exception(thrown);
     }
+    if (server_.watch().finding()) return server_.watch().finding();
     for (const auto& pending : running) {
       if (!pending->done()) return Stuck("a client waits for something that will never happen");
       const absl::Status status = pending->Take();

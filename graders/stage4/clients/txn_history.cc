@@ -13,6 +13,17 @@ namespace {
 
 constexpr size_t kTxnsShown = 30;
 
+void CountTxnWork(const check::TxnHistory& history) {
+  using Kind = check::TxnStep::Kind;
+  for (const check::RecordedTxn& txn : history.transactions) {
+    const bool is_committed = txn.told == check::RecordedTxn::Told::kCommitted;
+    if (is_committed && txn.commit > txn.start) CountWork("committed transactions");
+    CountWork("reads", std::ranges::count_if(txn.steps, [](const check::TxnStep& step) {
+                return step.value ? step.kind == Kind::kGet : !step.pairs.empty();
+              }));
+  }
+}
+
 }  // namespace
 
 asio::awaitable<absl::Status> RemoveLocks(Cluster& cluster, Executor& executor, FindLocks find) {
@@ -30,7 +41,10 @@ asio::awaitable<absl::Status> RemoveLocks(Cluster& cluster, Executor& executor, 
 
 Result CheckTxnHistory(const check::TxnHistory& history) {
   const auto error = check::CheckSnapshotIsolation(history);
-  if (!error) return std::nullopt;
+  if (!error) {
+    CountTxnWork(history);
+    return std::nullopt;
+  }
   Finding finding = Wrong(error->explanation);
   const auto& txns = history.transactions;
   for (size_t i = txns.size() - std::min(txns.size(), kTxnsShown); i < txns.size(); ++i) {

@@ -23,7 +23,7 @@ using FindLocks = std::function<asio::awaitable<absl::StatusOr<std::vector<kvrpc
 // outlive the coroutine. Errors: those of `find` and of LockResolver.
 asio::awaitable<absl::Status> RemoveLocks(Cluster& cluster, Executor& executor, FindLocks find);
 
-// Checks a complete history. A finding shows the last transactions.
+// Checks a complete history, and counts its work. A finding shows the last transactions.
 Result CheckTxnHistory(const check::TxnHistory& history);
 
 }  // namespace tinykv::grading

@@ -13,6 +13,7 @@
 #include "common/client/aim.h"
 #include "common/client/region_routes.h"
 #include "common/client/txn/cluster.h"
+#include "graders/stage4/clients/client_watch.h"
 
 namespace tinykv::grading {
 
@@ -34,6 +35,16 @@ class TxnStores {
 
   // Changes the region of a storage key, its peers or its leader.
   virtual void ChangeRegion(const std::string& key, Random& random) = 0;
+
+  // The links show all requests of their clients to this watch.
+  ClientWatch& watch() { return watch_; }
+  const ClientWatch& watch() const { return watch_; }
+  // Returns 1, 2, … as the numbers of new clients.
+  uint64_t NewClientNumber() { return ++clients_; }
+
+ private:
+  ClientWatch watch_;
+  uint64_t clients_ = 0;
 };
 
 }  // namespace tinykv::grading

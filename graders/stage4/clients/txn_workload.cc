@@ -8,6 +8,8 @@
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/storage/txn_records.h"
+#include "graders/task/values.h"
 
 namespace tinykv::grading {
 namespace {
@@ -54,7 +56,9 @@ Step Append(TxnSteps& txn, const std::string& name, Random& random) {
   for (const std::string& key : keys) {
     TKV_CO_ASSIGN_OR_RETURN(const auto value, co_await txn.Get(key));
     // Long values are stored in another place than short ones.
-    const std::string end(random.OneIn(8) ? 300 : 0, '.');
+    const Values sizes = {
+        .high = 1000, .usual = 0, .limits = {tinykv::txn::kShortValueBytesMax}, .rare = 4};
+    const std::string end(Draw(random, sizes), '.');
     txn.Put(key, Concat(value.value_or(""), ' ', name, end));
   }
   co_return absl::OkStatus();
@@ -70,14 +74,14 @@ Step Count(TxnSteps& txn, Random& random) {
 }
 
 Step InsertAndScan(TxnSteps& txn, const std::string& name, Random& random) {
-  for (uint64_t i = random.Uniform(4); i > 0; --i) {
+  for (uint64_t i = Draw(random, {.high = 30, .usual = 3, .rare = 16}); i > 0; --i) {
     const std::string key =
         KeyOfNumber(random.Uniform(kSharedKeys)) + KeyOfNumber(random.Uniform(6));
     random.OneIn(4) ? txn.Delete(key) : txn.Put(key, name);
   }
   const std::string start = random.OneIn(2) ? KeyOfNumber(random.Uniform(kSharedKeys)) : "";
   const std::string end = random.OneIn(2) ? KeyOfNumber(random.Uniform(kSharedKeys)) : "";
-  const size_t limit = random.OneIn(2) ? random.Between(1, 8) : Snapshot::kNoLimit;
+  const size_t limit = random.OneIn(2) ? Draw(random, {.low = 1}) : Snapshot::kNoLimit;
   co_return (co_await txn.Scan(start, end, limit, random.OneIn(3))).status();
 }
 

@@ -51,9 +51,11 @@ Result TxnWorld::Run() {
     running.push_back(
         sim::Spawn(store_.executor(), CollectGarbage(AddClient(faults_), random_.Fork())));
   }
-  while (store_.RunOne()) {
+  const Result& broken = server_->watch().finding();
+  while (!broken && store_.RunOne()) {
   }
   RethrowExceptions();
+  if (broken) return broken;
   for (size_t i = 0; i < running.size(); ++i) {
     const Client& client = *clients_[i];
     if (running[i]->done()) {
@@ -66,6 +68,7 @@ Result TxnWorld::Run() {
   const auto settled =
       store_.RunToEnd(RemoveLocks(calm.link, store_.executor(), [this] { return ReadAllLocks(); }));
   RethrowExceptions();
+  if (broken) return broken;
   if (!settled) return Stuck("the locks that dead clients have left can't be removed");
   if (!settled->ok()) return WrongUnlessNotStarted(*settled, settled->ToString());
   const auto read = store_.RunToEnd(ReadHistory());
@@ -75,7 +78,7 @@ Result TxnWorld::Run() {
   while (store_.RunOne()) {
   }
   has_ended_ = true;
-  return finding;
+  return broken ? broken : finding;
 }
 
 void TxnWorld::RethrowExceptions() const {
@@ -129,7 +132,7 @@ TxnWorld::Client::Client(std::string client_name, SimTxnServer& server, SimStore
                          const TxnFaults& faults, Random random)
     : name(std::move(client_name)),
       link(server, store.executor(), store.clock(), faults, TxnWorkloadBounds(), random.Fork()),
-      database(link, store.clock(), store.executor(), {.seed = random.Next()}) {}
+      database(link, store.clock(), store.executor(), DrawTxnOptions(random.Next())) {}
 
 TxnWorld::Client& TxnWorld::AddClient(const TxnFaults& faults) {
   std::string name = Concat("client ", clients_.size() + 1);
