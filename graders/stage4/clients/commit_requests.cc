@@ -26,7 +26,7 @@ bool IsSmall(const CommitRecord& record) {
   return bytes <= 8 << 10 && record.writes.size() <= 128;
 }
 
-Result CheckWrites(const CommitRecord& record, const ClusterCall& call) {
+Result CheckSentWrites(const CommitRecord& record, const ClusterCall& call) {
   size_t bytes = 0;
   const std::vector<const std::string*> keys = call.NamedKeys();
   for (const std::string* key : keys) {
@@ -121,8 +121,8 @@ Result CheckRegionsAreParallel(const CommitRecord& record) {
       last_prewrite = std::max(last_prewrite, call.answered);
     }
     if (call.As<Request>() == nullptr) continue;
-    if (!kIsPrewrite && (primary == nullptr || call.Names(*primary))) continue;
     firsts.try_emplace(record.cluster.FirstRegionOf(call.key), &call);
+    if (!kIsPrewrite && (primary == nullptr || call.Names(*primary))) continue;
     first_answer = std::min(first_answer, call.answered);
   }
   for (const auto& [region, call] : firsts) {
@@ -165,12 +165,13 @@ Result CheckDeadline(const CommitRecord& record) {
 // Checks that the call has not returned because of an answer of the clean-up.
 Result CheckCallerDoesNotWait(const CommitRecord& record) {
   const std::string* primary = record.cluster.stores().PrimaryOf(record.start);
-  bool needs_rollback = false;  // After an attempt in one phase, a rollback decides the result.
+  bool needs_rollback = false;  // After an attempt to commit, a rollback may decide the result.
   for (const ClusterCall& call : record.cluster.calls()) {
     if (call.Start() != record.start || primary == nullptr) continue;
     if (const auto* prewrite = call.As<PrewriteRequest>()) {
       needs_rollback |= prewrite->key_count() != 0;
     }
+    needs_rollback |= call.As<CommitRequest>() != nullptr && !call.HasConflict();
     const bool cleans_up = (call.As<CommitRequest>() != nullptr && !call.Names(*primary)) ||
                            (call.As<BatchRollbackRequest>() != nullptr && !needs_rollback);
     if (!cleans_up || call.answered != record.returned) continue;
@@ -224,7 +225,7 @@ Result CheckCommitRequests(const CommitRecord& record) {
   namespace checks = commit_requests;
   for (const ClusterCall& call : record.cluster.calls()) {
     if (call.Start() != record.start) continue;
-    if (Result finding = checks::CheckWrites(record, call)) return finding;
+    if (Result finding = checks::CheckSentWrites(record, call)) return finding;
     if (Result finding = checks::CheckTtl(record, call)) return finding;
   }
   for (const auto check :

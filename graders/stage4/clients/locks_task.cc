@@ -76,7 +76,7 @@ class Scene {
     const absl::Status result = pending->Take();
     if (Result finding = CheckQuestions(lock, first)) return finding;
     if (Result finding = CheckMemory(lock.lock_version())) return finding;
-    return result.ok() ? CheckResolved(lock, first) : CheckError(result, first);
+    return result.ok() ? CheckResolved(lock, first) : CheckResolveError(result, first);
   }
 
   // Checks the status checks among the calls from number `first` on.
@@ -132,7 +132,7 @@ class Scene {
   }
 
   // An error must be that of the last call.
-  Result CheckError(const absl::Status& result, size_t first) const {
+  Result CheckResolveError(const absl::Status& result, size_t first) const {
     if (first == cluster_.calls().size()) {
       return Wrong("the client does not ask how the transaction has ended, and returns " +
                    result.ToString());

@@ -66,7 +66,8 @@ class Scene {
     finding = cluster_.Run();
     ReadCalls();
     if (!finding) finding = CheckAttempts();
-    if (!finding) finding = result.ok() ? CheckSuccess(*result) : CheckError(result.status(), took);
+    if (!finding)
+      finding = result.ok() ? CheckRunSuccess(*result) : CheckRunError(result.status(), took);
     if (!finding) CountWork(result.ok() ? "successes" : "errors");
     return cluster_.Explained(finding);
   }
@@ -164,7 +165,7 @@ class Scene {
     return std::nullopt;
   }
 
-  Result CheckSuccess(uint64_t result) {
+  Result CheckRunSuccess(uint64_t result) {
     if (attempts_.empty()) return Wrong("Run() succeeds without calling the body");
     const Attempt& last = attempts_.back();
     if (!last.error.ok())
@@ -176,7 +177,7 @@ class Scene {
                         last.has_writes ? "commit, " : "snapshot, ", expected, ", not ", result));
   }
 
-  Result CheckError(const absl::Status& error, Duration took) {
+  Result CheckRunError(const absl::Status& error, Duration took) {
     const Attempt last = attempts_.empty() ? Attempt() : attempts_.back();
     const std::string text = error.ToString();
     if (!last.error.ok()) {
