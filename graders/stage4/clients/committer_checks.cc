@@ -16,18 +16,20 @@ namespace committer_checks {
 
 using std::chrono::milliseconds;
 
+constexpr uint64_t kRequestBytesMax = 1 << 20;
 constexpr uint64_t kKeyBytesMax = 16 << 10;
 constexpr uint64_t kAgeMaxMs = uint64_t{1} << 33;  // of a transaction when it commits
 
-// Divides `total` into `count` parts, which are equal in some runs.
+// Divides `total` into `count` parts. They are equal, or all differ, or one has nearly everything.
 std::vector<uint64_t> Divide(Random& random, uint64_t total, size_t count) {
-  const bool is_even = random.OneIn(2);
+  const uint64_t shape = random.Uniform(3);
   std::vector<uint64_t> parts;
   for (size_t left = count; left > 0; --left) {
-    parts.push_back(is_even || left == 1 ? total / left : random.Between(0, total));
+    const uint64_t part_max = shape == 1 ? total : total / (4 * count);
+    parts.push_back(shape == 0 || left == 1 ? total / left : random.Between(0, part_max));
     total -= parts.back();
   }
-  random.Shuffle(parts);
+  if (random.OneIn(2)) random.Shuffle(parts);
   return parts;
 }
 
@@ -176,12 +178,17 @@ class Scene {
   CommitRecord record_;
 };
 
-Result RunPlan(const ClientPlan& plan) { return Scene(plan, DrawWrites(plan)).Run(); }
+Result RunPlan(ClientPlan plan) {
+  // A large transaction reaches the limit of a request only if it has few regions.
+  if (plan.bytes >= kRequestBytesMax && plan.seed % 4 != 0) plan.regions = 1;
+  return Scene(plan, DrawWrites(plan)).Run();
+}
 
 }  // namespace committer_checks
 
 Result CheckCommitter(uint64_t seed) {
-  const Values bytes = {.high = 5 << 19, .usual = 200, .limits = {1 << 20}, .rare = 5};
+  const Values bytes = {
+      .high = 5 << 19, .usual = 200, .limits = {committer_checks::kRequestBytesMax}, .rare = 4};
   return CheckClientPlan(seed, {.bytes = bytes}, committer_checks::RunPlan);
 }
 

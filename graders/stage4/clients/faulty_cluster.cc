@@ -61,11 +61,15 @@ FaultyCluster::FaultyCluster(const ClientPlan& plan, Keys keys, uint64_t calls)
   for (uint64_t count = fault_random_.Between(1, 3); count > 0; --count) {
     kinds_.push_back(static_cast<CallFault>(fault_random_.Between(1, kCallFaults)));
   }
+  // Only long troubles reach the limits of the options, so they are more frequent.
+  if (fault_random_.OneIn(3)) {
+    kinds_.back() = fault_random_.OneIn(2) ? CallFault::kOutage : CallFault::kSlowRequest;
+  }
   // Clients that pause after each failed call would take long to repeat large requests.
   const uint64_t attempts_max = plan.bytes + 100 * plan.keys > 10'000 ? 4 : 300;
   down_call_time_ =
       options().deadline /
-      static_cast<int64_t>(Draw(fault_random_, {.low = 4, .high = attempts_max, .usual = 20}));
+      static_cast<int64_t>(Draw(fault_random_, {.low = 4, .high = attempts_max, .usual = 120}));
 }
 
 uint64_t FaultyCluster::AddOther(const Keys& keys, OtherState state, Duration life) {
@@ -214,8 +218,9 @@ Duration FaultyCluster::LongDelay() {
 }
 
 absl::Status FaultyCluster::TemporaryError() {
-  return fault_random_.OneIn(3) ? DeadlineExceeded("the server does not answer")
-                                : Unavailable("there is no leader");
+  const bool is_silent = options().seed % 2 == 0 && fault_random_.OneIn(2);
+  return is_silent ? DeadlineExceeded("the server does not answer")
+                   : Unavailable("there is no leader");
 }
 
 absl::StatusOr<TxnResponse> FaultyCluster::Arrive(ClusterCall& call, const KeySpan& span) {
