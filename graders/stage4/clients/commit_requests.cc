@@ -138,11 +138,11 @@ Result CheckRegionsAreParallel(const CommitRecord& record) {
 }
 
 // Checks that no request is repeated long after the deadline. The time begins again with each
-// answer of a store, and with each split.
+// answer of a store, and with each split, which a lost answer may also hide.
 Result CheckDeadline(const CommitRecord& record) {
   std::vector<Duration> answers = {record.called};
   for (const ClusterCall& call : record.cluster.calls()) {
-    if (call.fault == CallFault::kSplit) return std::nullopt;
+    if (call.fault == CallFault::kSplit || call.fault == CallFault::kLostAnswer) return {};
     const bool is_beat = call.As<TxnHeartBeatRequest>() != nullptr;
     if (call.status.ok() && !is_beat) answers.push_back(call.answered);
   }

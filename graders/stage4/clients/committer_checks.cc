@@ -189,7 +189,14 @@ Result RunPlan(ClientPlan plan) {
 Result CheckCommitter(uint64_t seed) {
   const Values bytes = {
       .high = 5 << 19, .usual = 200, .limits = {committer_checks::kRequestBytesMax}, .rare = 4};
-  return CheckClientPlan(seed, {.bytes = bytes}, committer_checks::RunPlan);
+  Result finding = CheckClientPlan(seed, {.bytes = bytes}, committer_checks::RunPlan);
+  // Tiny commits take little time, and each of their few calls soon meets each fault.
+  const ClientRanges tiny = {.keys = {.low = 1, .high = 4}, .regions = {.low = 1, .high = 2}};
+  Random random(seed);
+  for (int i = 0; i < 2 && !finding; ++i) {
+    finding = CheckClientPlan(random.Next(), tiny, committer_checks::RunPlan);
+  }
+  return finding;
 }
 
 Result CheckCommitterAtLocks(uint64_t seed) {

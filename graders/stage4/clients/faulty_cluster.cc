@@ -230,11 +230,12 @@ absl::StatusOr<TxnResponse> FaultyCluster::Arrive(ClusterCall& call, const KeySp
     down_until_ = fault_random_.OneIn(2) ? Duration::max() : clock_.Now() + LongDelay();
   }
   if (clock_.Now() < down_until_ && AreTogether(down_key_, call.key)) call.fault = kOutage;
-  if (call.fault == kSplit) {
+  const auto split = [&] {
     const std::vector<const std::string*> named = call.NamedKeys();
     bounds_.insert(named.size() > 1 ? *named[fault_random_.Between(1, named.size() - 1)]
                                     : keys_[fault_random_.Uniform(keys_.size())]);
-  }
+  };
+  if (call.fault == kSplit) split();
   if (const std::string* primary = stores_.PrimaryOf(call.Start()); call.fault == kRolledBack) {
     if (primary != nullptr) stores_.End(*primary, call.Start(), 0);
     if (primary == nullptr) call.fault = kNone;
@@ -248,6 +249,8 @@ absl::StatusOr<TxnResponse> FaultyCluster::Arrive(ClusterCall& call, const KeySp
   }
   // After all these errors, this request or an earlier copy may have been handled.
   if (call.fault == kLostAnswer || fault_random_.OneIn(2)) Deliver(call, span).IgnoreError();
+  // A split is a common reason for a lost answer.
+  if (call.fault == kLostAnswer && fault_random_.OneIn(2)) split();
   if (call.fault == kRefused) return faulty_cluster::FinalError(fault_random_);
   if (call.fault != kStoreError) return TemporaryError();
   return faulty_cluster::WithAbort(FakeStores().Handle(*call.request, {}));

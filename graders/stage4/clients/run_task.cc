@@ -27,6 +27,7 @@ struct Attempt {
   absl::Status error = {};
   // The next members are about the calls of its commit.
   bool has_requests = false;
+  bool has_tried_commit = false;  // A request could have committed it.
   bool has_lost = false;
   bool may_have_lost = false;  // It is also correct to report a conflict.
 };
@@ -116,10 +117,12 @@ class Scene {
       if (attempt == attempts_.end() || attempt->start != call.Start()) continue;
       attempt->has_requests = true;
       attempt->has_lost |= call.HasConflict();
-      // After a failed commit in one phase, the client ends its own transaction.
       const auto* prewrite = call.As<kvrpcpb::PrewriteRequest>();
-      const bool is_fenced = prewrite != nullptr && prewrite->key_count() != 0 &&
-                             cluster_.stores().EndOf(attempt->start) == 0u;
+      attempt->has_tried_commit |= call.As<kvrpcpb::CommitRequest>() != nullptr ||
+                                   (prewrite != nullptr && prewrite->key_count() != 0);
+      // After an attempt to commit has failed, the client may end its own transaction.
+      const bool is_fenced =
+          attempt->has_tried_commit && cluster_.stores().EndOf(attempt->start) == 0u;
       attempt->may_have_lost |=
           attempt->has_lost || is_fenced || call.fault == CallFault::kRolledBack;
     }
@@ -155,6 +158,8 @@ class Scene {
       return Wrong(Concat(again, "transaction ", attempt.start, " is committed"));
     }
     if (!attempt.may_have_lost) {
+      if (attempt.has_tried_commit)
+        return Wrong(Concat(again, "the outcome of transaction ", attempt.start, " is unknown"));
       return Remark(Concat(again, "transaction ", attempt.start, " has had no conflict"));
     }
     const Duration took = next.called - attempts_[1].called;
