@@ -151,6 +151,7 @@ asio::awaitable<absl::Status> Committer::ForBatches(Keys keys, SendKeys send) {
       for (Keys& batch : batches) parts.push_back(ForBatches(std::move(batch), send));
       absl::Status first_error;
       for (const absl::Status& result : co_await RunAll(std::move(parts))) {
+        if (result.ok()) continue;
         // A batch is cancelled because of the error of another one.
         if (first_error.ok() || absl::IsCancelled(first_error)) first_error = result;
       }
