@@ -17,6 +17,7 @@ tinykv_library(cluster_world
     promises.cc
     read_latency.cc
     region_clients.cc
+    region_watch.cc
     regions_plan.cc
     regions_world.cc
     regions_world_checks.cc

@@ -158,6 +158,7 @@ void RegionClients::OnReply(size_t number, const ClientReply& reply) {
   if (reply.ok()) {
     const bool is_get = client.request.type == Type::kGet;
     (is_get ? client.has_got : client.has_put) = true;
+    CountWork("answered requests");
     if (is_get) {
       recorder_.Return(client.operation, *reply);
     } else {

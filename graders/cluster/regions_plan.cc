@@ -5,6 +5,7 @@
 #include "common/base/strings.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
+#include "graders/task/values.h"
 
 namespace tinykv::grading {
 namespace {
@@ -44,7 +45,9 @@ rc::Gen<RegionsPlan> AnyRegionsPlan(const RegionsPlanKind& kind) {
       Set(&RegionsPlan::hold_ms, gen::element<uint32_t>(0, 0, 1000, 3000)),
       Set(&RegionsPlan::idle_ticks, gen::element<uint32_t>(100, 20, 5)),
       Set(&RegionsPlan::faulty_ms, InRange<uint32_t>(kChangesMsMin, kChangesMsMax)),
-      Set(&RegionsPlan::faults, AnyWorldFaults(kind.faults, kChangesMsMax)));
+      Set(&RegionsPlan::faults, AnyWorldFaults(kind.faults, kChangesMsMax)),
+      Set(&RegionsPlan::id_origin,
+          kind.large_ids ? AnyOrigin(150, uint64_t{1} << 63) : gen::just<uint64_t>(0)));
 }
 
 RegionsPlan ScriptedPlan(uint64_t seed, uint64_t cut_store, uint64_t cut_write) {

@@ -56,6 +56,9 @@ struct RegionsPlan {
   // Faults and changes occur during this time. Afterwards, all faults are repaired.
   uint32_t faulty_ms = 6000;
   std::vector<WorldFault> faults = {};
+
+  // This is added to the ids of new regions and peers. REQUIRES: it is 0 with a scheduler.
+  uint64_t id_origin = 0;
 };
 
 // Returns key `number` of the clients. Regions are split at such keys.
@@ -67,6 +70,7 @@ struct RegionsPlanKind {
   WorldFaultKind faults = {};
   bool bad_links = false;
   bool compaction = false;  // Logs are short, so that a lagging store needs a snapshot.
+  bool large_ids = false;
 };
 rc::Gen<RegionsPlan> AnyRegionsPlan(const RegionsPlanKind& kind);
 

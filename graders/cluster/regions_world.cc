@@ -34,8 +34,8 @@ constexpr Duration kScheduledLimit = seconds(300);
 constexpr scheduler::StoreLimits kStoreLimits = {.silence_max = seconds(15),
                                                  .down_time_max = seconds(30)};
 constexpr uint64_t kFirstMembers = 3;
-// CheckLeases() runs once in this many events.
-constexpr uint64_t kCheckLeasesEvery = 8;
+// WatchRegions() runs once in this many events.
+constexpr uint64_t kWatchRegionsEvery = 8;
 constexpr size_t kRegionEventsShown = 80;
 
 sim::FaultPlan GoodDiskOf(const RegionsPlan& plan) {
@@ -113,8 +113,8 @@ RegionsWorld::RegionsWorld(const RegionsPlan& plan, bool keep_trace,
     prepare_error_ = schedulers_->prepare_error();
   }
   world_.SetObserver([this] {
-    if (++events_ % kCheckLeasesEvery == 0) {
-      CheckLeases();
+    if (++events_ % kWatchRegionsEvery == 0) {
+      WatchRegions();
       NoteChanges();
     }
     if (world_.trace().keeps()) NoteViews();
@@ -233,6 +233,7 @@ void RegionsWorld::ScheduleSupervisor() {
         world_.Crash(store, sim::CrashKind::kPower);
         disk.SetFaults(GoodDiskOf(plan_));
         world_.Start(store);
+        CountWork("power failures");
       }
       if (process == nullptr || process->error().ok()) continue;
       if (world_.machine(store).disk().halted()) continue;
@@ -251,6 +252,7 @@ void RegionsWorld::ScheduleDeath() {
     world_.trace().AddNote(world_.clock().Now(), store, "is destroyed forever");
     world_.Crash(store, sim::CrashKind::kTotalLoss);
     processes_.erase(store);
+    CountWork("destroyed stores");
   });
 }
 
@@ -331,12 +333,16 @@ void RegionsWorld::Ask(const Led& led, const raft_cmdpb::AdminRequest& admin) {
   world_.trace().AddNote(
       world_.clock().Now(), led.store->id(),
       Concat("region ", region.id(), ": is asked for ", admin.ShortDebugString()));
-  led.store->store().Propose(std::move(command), [this, id = region.id()](const auto& status) {
-    if (status.ok()) ++changes_;
-    world_.trace().AddNote(
-        world_.clock().Now(), 0,
-        Concat("region ", id, ": ", status.ok() ? "was changed" : MessageOf(status)));
-  });
+  const raft_cmdpb::AdminCmdType type = admin.cmd_type();
+  led.store->store().Propose(
+      std::move(command), [this, type, id = region.id()](const auto& status) {
+        if (status.ok()) ++changes_;
+        if (status.ok() && type == raft_cmdpb::Split) CountWork("splits");
+        if (status.ok() && type == raft_cmdpb::ChangePeer) CountWork("changes of members");
+        world_.trace().AddNote(
+            world_.clock().Now(), 0,
+            Concat("region ", id, ": ", status.ok() ? "was changed" : MessageOf(status)));
+      });
 }
 
 raft_cmdpb::AdminRequest RegionsWorld::TransferOf(const metapb::Region& region) {

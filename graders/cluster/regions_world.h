@@ -1,9 +1,9 @@
 // RegionsWorld runs a RegionsPlan: it simulates whole stores, whose regions split, move and change
 // their leaders while clients read and write.
 //
-// At first, faults occur. No client may see a wrong result, and no two stores may have a lease for
-// the same key. Then all faults are repaired. Every client must make progress, and each region must
-// end with equal data on its members and with nothing on other stores.
+// At first, faults occur. No client may see a wrong result, and the rules of RegionWatch must hold.
+// Then all faults are repaired. Every client must make progress, and each region must end with
+// equal data on its members and with nothing on other stores.
 //
 // If the plan has a scheduler, one store may be destroyed forever. Before that, no region may lose
 // its third member again. In the end, the scheduler must be quiet, and each region must have three
@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "graders/cluster/region_watch.h"
 #include "graders/cluster/regions_plan.h"
 #include "graders/cluster/scheduler_group.h"
 #include "graders/cluster/store_process.h"
@@ -80,14 +81,14 @@ class RegionsWorld {
   void Change(const Led& led);
   void Ask(const Led& led, const raft_cmdpb::AdminRequest& admin);
   // Returns an id for a region or a peer.
-  virtual uint64_t NewId() { return ++next_id_; }
+  virtual uint64_t NewId() { return plan_.id_origin + ++next_id_; }
   // Return requests for a region.
   raft_cmdpb::AdminRequest SplitOf(const metapb::Region& region, const std::string& key);
   raft_cmdpb::AdminRequest TransferOf(const metapb::Region& region);
   raft_cmdpb::AdminRequest MoveOf(const metapb::Region& region, uint64_t leader, uint64_t store);
 
-  // Notes a finding if two stores have a lease for the same key.
-  void CheckLeases();
+  // Notes the finding of the RegionWatch, if it has one.
+  void WatchRegions();
   Result Found();
   bool IsOver() { return Found().has_value(); }
   // Notes the time if the regions, their members or their leaders have changed. Notes a finding if
@@ -119,6 +120,7 @@ class RegionsWorld {
   const std::unique_ptr<WorldClients> clients_;
   Random random_;  // for changes of regions
   absl::Status prepare_error_;
+  RegionWatch region_watch_;
   Result finding_;
   std::vector<std::array<uint64_t, 5>> last_regions_;
   Duration last_change_{0};

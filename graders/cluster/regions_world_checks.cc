@@ -25,31 +25,14 @@ constexpr int kReplicas = 3;
 
 }  // namespace
 
-void RegionsWorld::CheckLeases() {
-  struct Lease {
-    uint64_t store;
-    const metapb::Region* region;
-  };
-  std::vector<Lease> leases;
+void RegionsWorld::WatchRegions() {
+  std::vector<RegionWatch::Running> stores;
+  stores.reserve(processes_.size());
   for (const auto& [store, process] : processes_) {
     if (Working(store) == nullptr) continue;
-    const Duration now = world_.machine(store).clock().Now();
-    for (const auto& [id, peer] : process->store().peers()) {
-      const auto view = process->store().views().Find(id);
-      if (view == nullptr || !view->HoldsLease(now)) continue;
-      for (const Lease& other : leases) {
-        raftstore::RegionMap map;
-        map.Set(*other.region);
-        metapb::Region region = view->description;
-        region.set_id(0);  // Also find another lease for the same region.
-        if (other.store == store || map.FindOverlap(region) == nullptr) continue;
-        finding_ = Wrong(Concat("stores ", other.store, " and ", store,
-                                " both have a lease for keys of regions ", other.region->id(),
-                                " and ", id, ", so one of them may return old values"));
-      }
-      leases.push_back({.store = store, .region = &view->description});
-    }
+    stores.push_back({.store = &process->store(), .now = world_.machine(store).clock().Now()});
   }
+  if (!finding_) finding_ = region_watch_.Check(stores);
 }
 
 Result RegionsWorld::Found() {

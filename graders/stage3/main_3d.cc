@@ -47,7 +47,9 @@ Result RunServers(uint64_t seed) {
                {[&] { return GrowRawKeys(cluster, seed); },
                 [&] { return cluster.KillLeaderOf("m"); }, [&] { return cluster.AddStore(); },
                 [&] { return cluster.KillAll(); }, [&] { return load.Finish(); }});
-  return cluster.Run(steps);
+  Result finding = cluster.Run(steps);
+  if (!finding) CountWork("steps with real servers", steps.size());
+  return finding;
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "graders/stage3/region_tasks.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
+#include "graders/task/values.h"
 #include "stage3-multiraft/raftstore/stranger_policy.h"
 
 namespace tinykv::grading {
@@ -23,7 +24,7 @@ constexpr uint64_t kRegion = 7;
 constexpr uint64_t kReporter = 7;  // a value of Program::sender
 constexpr char kAllKeys[] = "abcdefgh";
 
-// Event is one change of the region's members. Each event increases conf_ver by one.
+// Event is one change of the region's members. It stands for Program::stride changes.
 enum class Event { kAddHere, kRemoveHere, kElsewhere };
 
 struct KeyRange {
@@ -38,6 +39,11 @@ struct Program {
   uint64_t type = 0;      // selects the type of the message
   KeyRange region = {.begin = 2, .length = 2};
   std::vector<KeyRange> others = {};  // the other regions of the store
+  uint64_t origin = 0;                // Ids and epochs begin after this number.
+  uint64_t stride = 1;
+  uint64_t events_per_split = 0;  // 0: the region never splits
+  // A split has created the region without a peer here, and the store has left a tombstone.
+  bool was_split_off = false;
 };
 
 // Scene is what follows from a program.
@@ -50,16 +56,34 @@ struct Scene {
 
 const std::vector<raft::MessageBody>& Messages() {
   static const std::vector<raft::MessageBody> messages = {
-      raft::Append{}, raft::Heartbeat{}, raft::RequestVote{}, raft::PreVote{},
-      raft::Vote{},   raft::AppendAck{}, raft::TimeoutNow{},  raft::HeartbeatResponse{}};
+      raft::Append{},         raft::Heartbeat{},
+      raft::RequestVote{},    raft::PreVote{},
+      raft::Snapshot{},       raft::Sleep{},
+      raft::Vote{},           raft::AppendAck{},
+      raft::TimeoutNow{},     raft::HeartbeatResponse{},
+      raft::AppendRefusal{},  raft::PreVoteResponse{},
+      raft::TransferLeader{}, raft::AskTerm{},
+      raft::TellTerm{},       raft::UnknownMessage{.type = 99}};
   return messages;
 }
-constexpr uint64_t kCreating = 4;  // the number of messages that only leaders and candidates send
+constexpr uint64_t kCreating = 6;  // the number of messages that only leaders and candidates send
 
-// Returns the region's peer on this store after the first `count` events. Peers have the ids 10,
-// 11, …
+uint64_t ConfVerAfter(const Program& program, size_t count) {
+  return program.origin + 1 + count * program.stride;
+}
+
+metapb::RegionEpoch EpochWith(const Program& program, uint64_t conf_ver) {
+  const uint64_t events = (conf_ver - program.origin - 1) / program.stride;
+  const uint64_t splits = program.events_per_split == 0 ? 0 : events / program.events_per_split;
+  metapb::RegionEpoch epoch;
+  epoch.set_conf_ver(conf_ver);
+  epoch.set_version(program.origin + 3 + splits);
+  return epoch;
+}
+
+// Returns the region's peer on this store after the first `count` events.
 PeerId PeerAfter(const Program& program, size_t count) {
-  PeerId last = 9;
+  PeerId last = program.origin + 2;
   bool is_here = false;
   for (size_t i = 0; i < count; ++i) {
     if (program.history[i] == Event::kAddHere && !is_here) {
@@ -88,16 +112,19 @@ std::optional<Scene> SceneOf(const Program& program) {
   }
   if (senders.empty()) return std::nullopt;
   if (removed_after > 0) {
-    scene.reported_at = 1 + removed_after + program.reported % (end - removed_after + 1);
+    scene.reported_at =
+        ConfVerAfter(program, removed_after + program.reported % (end - removed_after + 1));
+  } else if (program.was_split_off) {
+    scene.reported_at = ConfVerAfter(program, 0);
   }
-  if (scene.reported_at && program.sender == kReporter) {
+  if (removed_after > 0 && program.sender == kReporter) {
     // The leader that has reported the removal may still have a message for the removed peer.
     scene.known = *scene.reported_at;
     scene.receiver = scene.removed;
     return scene;
   }
   const size_t sender = senders[program.sender % senders.size()];
-  scene.known = 1 + sender;
+  scene.known = ConfVerAfter(program, sender);
   scene.receiver = PeerAfter(program, sender);
   return scene;
 }
@@ -108,7 +135,7 @@ metapb::Region RegionWith(uint64_t id, const KeyRange& range) {
   const uint64_t end = begin + range.length;
   metapb::Region region;
   region.set_id(id);
-  region.set_start_key(std::string(1, kAllKeys[begin]));
+  if (begin > 0) region.set_start_key(std::string(1, kAllKeys[begin]));
   if (end < size) region.set_end_key(std::string(1, kAllKeys[end]));
   return region;
 }
@@ -138,7 +165,7 @@ std::vector<metapb::Region> OthersOf(const Program& program) {
 
 rc::Gen<KeyRange> AnyRange() {
   return Build<KeyRange>(Set(&KeyRange::begin, InRange<uint64_t>(0, 8)),
-                         Set(&KeyRange::length, InRange<uint64_t>(1, 5)));
+                         Set(&KeyRange::length, Any({.low = 1, .high = 8, .usual = 3})));
 }
 
 rc::Gen<Program> AnyProgram() {
@@ -148,9 +175,14 @@ rc::Gen<Program> AnyProgram() {
       Set(&Program::history, gen::resize(8, gen::container<std::vector<Event>>(event))),
       Set(&Program::reported, InRange<uint64_t>(0, 8)),
       Set(&Program::sender, InRange<uint64_t>(0, 8)),
-      Set(&Program::type, InRange<uint64_t>(0, Messages().size())),
+      Set(&Program::type,
+          gen::oneOf(InRange<uint64_t>(0, kCreating), InRange<uint64_t>(0, Messages().size()))),
       Set(&Program::region, AnyRange()),
-      Set(&Program::others, gen::resize(4, gen::container<std::vector<KeyRange>>(AnyRange()))));
+      Set(&Program::others, gen::resize(4, gen::container<std::vector<KeyRange>>(AnyRange()))),
+      Set(&Program::origin, AnyOrigin(/*span=*/8, uint64_t{1} << 63)),
+      Set(&Program::stride, Any({.low = 1, .high = uint64_t{1} << 32, .usual = 1})),
+      Set(&Program::events_per_split, InRange<uint64_t>(0, 4)),
+      Set(&Program::was_split_off, gen::element(false, true)));
 }
 
 raft::Message MessageOf(const Program& program, const Scene& scene) {
@@ -163,7 +195,7 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
   out << "the members of region " << kRegion << " change; on store 1 it has these peers:\n";
   for (size_t count = 0; count <= program.history.size(); ++count) {
     const PeerId peer = PeerAfter(program, count);
-    out << "  conf_ver " << 1 + count << ": "
+    out << "  " << EpochWith(program, ConfVerAfter(program, count)).ShortDebugString() << ": "
         << (peer == raft::kNone ? "none" : Concat("peer ", peer)) << '\n';
   }
   if (scene->reported_at) {
@@ -219,11 +251,13 @@ Result Run(const Program& program) {
   const std::optional<Scene> scene = SceneOf(program);
   if (!scene) return std::nullopt;
   metapb::Region region = RegionWith(kRegion, program.region);
-  region.mutable_region_epoch()->set_conf_ver(scene->known);
+  *region.mutable_region_epoch() = EpochWith(program, scene->known);
   raftstore::RegionMap map;
   for (const metapb::Region& other : OthersOf(program)) map.Set(other);
   metapb::Region tombstone;
-  tombstone.mutable_region_epoch()->set_conf_ver(scene->reported_at.value_or(0));
+  tombstone.set_id(kRegion);
+  if (scene->reported_at)
+    *tombstone.mutable_region_epoch() = EpochWith(program, *scene->reported_at);
   const raft::Message message = MessageOf(program, *scene);
   const Reaction reaction =
       raftstore::JudgeStranger({.message = message,
@@ -235,9 +269,14 @@ Result Run(const Program& program) {
   // The tombstone is newer than this message for a new peer. The store may drop the message,
   // because later ones will come.
   const bool may_drop = scene->reported_at && *scene->reported_at > scene->known;
+  CountWork(right.reaction == Reaction::kDrop ? "messages to drop" : "messages for new peers");
   if (reaction == right.reaction || (may_drop && reaction == Reaction::kDrop)) return std::nullopt;
-  return Wrong(Concat("JudgeStranger() returns ", NameOf(reaction), ", but must return ",
-                      NameOf(right.reaction), ": ", right.why));
+  const std::string sentence =
+      Concat("JudgeStranger() returns ", NameOf(reaction), ", but must return ",
+             NameOf(right.reaction), ": ", right.why);
+  // A heartbeat follows these messages of a leader, so a store loses only time if it drops them.
+  const bool is_rare = raft::Is<raft::Snapshot>(message) || raft::Is<raft::Sleep>(message);
+  return is_rare && reaction == Reaction::kDrop ? Remark(sentence) : Wrong(sentence);
 }
 
 Result RunSeed(uint64_t seed) { return CheckProgram<Program>(seed, AnyProgram(), Run); }

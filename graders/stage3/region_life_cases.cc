@@ -1,0 +1,419 @@
+// This file sends a LoneStore messages from all moments of a history, in any order. A LifeWatch
+// checks what must never happen. If a message finds the store at rest, this file also checks what
+// the message must bring about.
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "common/base/status.h"
+#include "common/base/strings.h"
+#include "graders/cluster/region_watch.h"
+#include "graders/stage3/life_watch.h"
+#include "graders/stage3/region_cases.h"
+#include "graders/task/values.h"
+#include "stage2-raftkv/raft/wire.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/raftstore/region_extensions.h"
+
+namespace tinykv::grading {
+namespace region_life {
+
+using raft_serverpb::RaftMessage;
+using raftstore::Peer;
+
+// A store may leave its work to a later tick, or wait until a message comes again.
+constexpr int kTicksMax = 50;
+constexpr int kTurnsMax = 1000;
+
+class Session {
+ public:
+  Session(const DrawnProgram& program, bool with_faults, std::vector<std::string>& done)
+      : done_(done),
+        with_faults_(with_faults),
+        history_(DrawHistory(program, done)),
+        lone_(history_.store, program.seed),
+        watch_(history_, lone_) {}
+  // A closing store may call the policy, which uses the watch.
+  ~Session() { lone_.FailPower(); }
+
+  Result Run(const DrawnProgram& program) {
+    if (!lone_.OpenEngines().ok()) return Wrong("the engines do not open");
+    if (program.seed % 3 != 0) {
+      const RegionMoment& first = history_.regions.begin()->second.moments[0];
+      done_.push_back(Concat("at first, the store has region ", first.region.id()));
+      if (Result found = Install(first)) return found;
+    }
+    Result found = Start();
+    for (size_t i = 0; !found && !is_over_ && i < program.steps.size(); ++i) {
+      Random random(program.steps[i]);
+      found = Do(random);
+    }
+    if (!found && !is_over_ && with_faults_) found = Restart();
+    return found || is_over_ ? found : Settle();
+  }
+
+  // Returns whether the run had a situation that earlier versions of the course did not test.
+  bool is_rare() const { return is_rare_; }
+
+ private:
+  // ---- steps ----
+
+  Result Do(Random& random) {
+    const auto& [id, region] = *std::next(
+        history_.regions.begin(), random.OneIn(4) ? 0 : random.Uniform(history_.regions.size()));
+    const uint64_t kind = random.Uniform(with_faults_ ? 28 : 24);
+    if (kind < 20) return Send(random, DrawMessage(random, kind, region));
+    if (kind < 23) return InstallSnapshot(random, region);
+    if (kind < 24) {
+      const uint64_t ticks = Draw(random, {.low = 1, .high = 250, .usual = 3, .rare = 8});
+      done_.push_back(Counted(ticks, "tick"));
+      Result found;
+      for (uint64_t i = 0; !found && i < ticks; ++i) found = Tick();
+      is_at_rest_ = false;
+      return found;
+    }
+    if (kind == 24) return Restart();
+    BreakDisk(random);
+    return std::nullopt;
+  }
+
+  RaftMessage DrawMessage(Random& random, uint64_t kind, const RegionHistory& region) {
+    const auto any_moment = [&] { return &region.moments[random.Uniform(region.moments.size())]; };
+    const metapb::Region* known = &any_moment()->region;
+    const Peer* peer = lone_.store().peer(known->id());
+    metapb::Peer to = MemberOn(any_moment()->region, history_.store);
+    if (peer != nullptr && (kind < 7 || !random.OneIn(4))) to = peer->self();
+    raft::Term& term = terms_.try_emplace(known->id(), kHistoryTerm).first->second;
+    term += random.Uniform(2);
+    RaftMessage message = EnvelopeOf(*known, MemberOn(*known, history_.store + 1), to);
+    const bool is_member = raftstore::FindPeer(*known, to.id()) != nullptr;
+    if (kind >= 18) {
+      message.mutable_asking_peer()->set_id(history_.store);
+      message.mutable_asking_peer()->set_store_id(history_.store + 4);
+      *message.mutable_from_peer() = message.asking_peer();
+      return message;
+    }
+    // No leader says that a member was removed. But only a newer sender would be believed.
+    const bool is_harmless = is_at_rest_ && peer != nullptr && peer->self().id() == to.id() &&
+                             known->region_epoch().conf_ver() <= ConfVerOf(*peer);
+    if (kind >= 14 && to.id() != 0 && (!is_member || is_harmless)) {
+      message.set_is_tombstone(true);
+      return message;
+    }
+    // Leaders and candidates write only to members. Answers may be for any peer.
+    for (int i = 0; i < 4 && kind < 7 && MemberOn(*known, history_.store).id() != to.id(); ++i) {
+      known = &any_moment()->region;
+    }
+    const metapb::Peer member = MemberOn(*known, history_.store);
+    if (kind >= 13 || member.id() == 0) {
+      const std::vector<raft::MessageBody> answers = {raft::Vote{}, raft::PreVoteResponse{},
+                                                      raft::AppendAck{}, raft::AppendRefusal{},
+                                                      raft::HeartbeatResponse{}};
+      return With(message, term, answers[random.Uniform(answers.size())]);
+    }
+    message = EnvelopeOf(*known, MemberOn(*known, history_.store + (kind < 9 ? 1 : 2)), member);
+    message.set_start_key(known->start_key());
+    message.set_end_key(known->end_key());
+    const raft::EntryId last = {.index = 100, .term = kHistoryTerm};
+    if (kind == 12) return With(message, term, raft::PreVote{.last = last});
+    if (kind >= 9) return With(message, term, raft::RequestVote{.last = last, .by_leader = true});
+    if (kind >= 7 || peer == nullptr) return With(message, term, raft::Heartbeat{});
+    return With(message, term, DrawAppend(random, region, peer->core().log().committed()));
+  }
+
+  static raft::Append DrawAppend(Random& random, const RegionHistory& region, raft::Index after) {
+    const size_t first = std::max(after, raft::kBootstrapEntry.index) - raft::kBootstrapEntry.index;
+    const raft::Entry& previous = region.moments.at(first).entry;
+    raft::Append append = {.previous = {.index = previous.index, .term = previous.term}};
+    const size_t last = first + Draw(random, {.low = 1, .high = 10, .usual = 2});
+    for (size_t i = first + 1; i <= last && i < region.moments.size(); ++i) {
+      append.entries.push_back(region.moments[i].entry);
+    }
+    append.commit = previous.index + append.entries.size();
+    return append;
+  }
+
+  Result Send(Random& random, const RaftMessage& message) {
+    static constexpr const char* kPaces[] = {"; the store's turn does not end yet",
+                                             "; the applier waits", "; the applier waits",
+                                             "; the report of the applier waits"};
+    const uint64_t pace = random.Uniform(10);
+    const bool is_calm = std::exchange(is_at_rest_, false) && pace >= std::size(kPaces);
+    done_.push_back(Describe(message) + (pace < std::size(kPaces) ? kPaces[pace] : ""));
+    const Peer* peer = lone_.store().peer(message.region_id());
+    const LifeWatch::Life& life = watch_.life(message.region_id());
+    const bool ends = watch_.OnMessage(message);
+    // In the first case, a split may create a region while its peer ends. In the second, the
+    // disk has the votes of another peer than the one that begins.
+    is_rare_ |= !is_calm && life.proven_at > 0 && life.invited != 0 && life.removed == 0 &&
+                (peer == nullptr || !peer->HasRegion()) && IsAboutToSplitOff(message.region_id());
+    is_rare_ |= IsForMember(message) && life.dormant != 0 && life.dormant != message.to_peer().id();
+    if (is_calm) return CheckEffect(message, ends);
+    lone_.Deliver(message);
+    if (pace == 0) return std::nullopt;
+    if (pace >= std::size(kPaces)) return Settle();
+    Result found = Work(/*with_applier=*/false);
+    if (!found && pace == 3) lone_.RunApplier();
+    return found;
+  }
+
+  // Writes what a snapshot would leave in the kv engine, and restarts the store.
+  Result InstallSnapshot(Random& random, const RegionHistory& region) {
+    const RegionMoment& moment = region.moments[random.Uniform(region.moments.size())];
+    const uint64_t id = moment.region.id();
+    const Peer* peer = lone_.store().peer(id);
+    const bool waits = is_at_rest_ && !may_stop_ && peer != nullptr && !peer->HasRegion() &&
+                       peer->core().term() >= kHistoryTerm &&
+                       raftstore::FindPeer(moment.region, peer->self().id()) != nullptr;
+    if (!waits || HasKeysOf(moment.region) || IsBeforeItsPeers(moment.region)) return std::nullopt;
+    done_.push_back(Concat("region ", id, ": a snapshot up to entry ", moment.entry.index));
+    watch_.life(id).snapshot = moment.entry.index;
+    if (Result found = Install(moment)) return found;
+    return Restart();
+  }
+
+  Result Install(const RegionMoment& moment) {
+    lsm::WriteBatch batch;
+    history_.Put(moment, batch);
+    if (lone_.engines().kv.Write({.sync = true}, batch).ok()) return std::nullopt;
+    return Wrong("the kv engine refuses a write");
+  }
+
+  void BreakDisk(Random& random) {
+    const uint64_t change = Draw(random, {.low = 1, .high = 40, .usual = 6});
+    const bool halts = !random.OneIn(3);
+    done_.push_back(Concat(halts ? "the power will fail" : "the disk will report an error",
+                           " at change ", change, " of the disk from now"));
+    if (lone_.disk().halted()) return;
+    lone_.disk().SetFaults(halts ? sim::FaultPlan{.halt_at_change = change}
+                                 : sim::FaultPlan{.failed_change = {{.at = change}}});
+    may_stop_ = true;
+  }
+
+  // ---- the store ----
+
+  Result Start() {
+    raftstore::Extensions extensions = raftstore::RegionExtensions();
+    extensions.policy = [this, judge = extensions.policy](const raftstore::Stranger& stranger) {
+      map_size_ = stranger.map.size();
+      if (!history_.regions.contains(stranger.region.id())) return raftstore::Reaction::kDrop;
+      const raftstore::Reaction reaction = judge(stranger);
+      const metapb::Region& first = history_.regions.at(stranger.region.id()).moments[0].region;
+      const bool is_first = stranger.message.to == MemberOn(first, history_.store).id();
+      if (reaction == raftstore::Reaction::kBegin && !is_first) has_later_peer_.insert(first.id());
+      if (!policy_finding_) policy_finding_ = watch_.OnStranger(stranger, reaction);
+      return reaction;
+    };
+    if (const absl::Status status = lone_.Start(std::move(extensions)); !status.ok()) {
+      return Wrong(Concat("the store does not start: ", MessageOf(status)));
+    }
+    is_at_rest_ = may_stop_ = false;
+    for (const auto& [id, peer] : lone_.store().peers())
+      is_over_ |= IsBeforeItsPeers(peer->region());
+    return watch_.CheckPeers();
+  }
+
+  Result Restart() {
+    done_.push_back("the power fails, and the store starts again");
+    lone_.FailPower();
+    ++restarts_;
+    CountWork("restarts of one store");
+    watch_.OnRestart();
+    if (!lone_.OpenEngines().ok()) return Wrong("the engines do not open");
+    return Start();
+  }
+
+  // Runs the store until it has nothing to do, and restarts it after a fault.
+  Result Work(bool with_applier) {
+    for (int turn = 0; turn < kTurnsMax; ++turn) {
+      const bool has_run = lone_.RunStore() || (with_applier && lone_.RunApplier());
+      const absl::Status status = lone_.store().status();
+      if (lone_.disk().halted() || (may_stop_ && !status.ok())) return Restart();
+      if (!status.ok()) return Wrong(Concat("the store has stopped: ", MessageOf(status)));
+      if (policy_finding_ || !has_run) return policy_finding_;
+      if (Result found = watch_.CheckPeers()) return found;
+    }
+    return Stuck(Concat("the store is still busy after ", kTurnsMax, " turns without a message"));
+  }
+
+  Result Tick() {
+    if (Result found = Work(/*with_applier=*/false)) return found;
+    watch_.OnTick();
+    lone_.Tick();
+    return Work(/*with_applier=*/false);
+  }
+
+  // Runs the store until `check` finds nothing, or until a restart makes it void.
+  Result Await(const std::function<Result()>& check, const RaftMessage* repeated = nullptr) {
+    const uint64_t restarts = restarts_;
+    for (int tick = 0;; ++tick) {
+      Result found = Work(/*with_applier=*/true);
+      if (found || restarts_ != restarts) return found;
+      found = check();
+      if (!found || tick == kTicksMax) return found;
+      if ((found = Tick())) return found;
+      if (repeated != nullptr && restarts_ == restarts) lone_.Deliver(*repeated);
+    }
+  }
+
+  // Lets the store come to rest, and checks its engines and its map.
+  Result Settle() {
+    const uint64_t restarts = restarts_;
+    Result found = Await([this] { return watch_.CheckAtRest(); });
+    if (found || restarts_ != restarts) return found;
+    metapb::Region unknown;  // A message for this region shows the map to the policy.
+    unknown.set_id(history_.store);
+    const RegionMoment& first = history_.regions.begin()->second.moments[0];
+    const RaftMessage probe = With(EnvelopeOf(unknown, MemberOn(first.region, history_.store + 1),
+                                              MemberOn(first.region, history_.store)),
+                                   kHistoryTerm, raft::Heartbeat{});
+    map_size_.reset();
+    lone_.Deliver(probe);
+    found = Await([this] { return CheckMap(); }, &probe);
+    is_at_rest_ = restarts_ == restarts;
+    return found;
+  }
+
+  // ---- checks ----
+
+  Result CheckMap() {
+    const size_t held = std::ranges::count_if(
+        lone_.store().peers(), [](const auto& entry) { return entry.second->HasRegion(); });
+    if (map_size_.value_or(held) == held) return std::nullopt;
+    return Wrong(
+        Concat("the store has ", Counted(held, "region"), ", but its map has ", *map_size_));
+  }
+
+  // Delivers a message to a store that is at rest. `ends` says whether it proves a removal.
+  Result CheckEffect(const RaftMessage& message, bool ends) {
+    const uint64_t region = message.region_id();
+    const raft::PeerId to = message.to_peer().id();
+    const LifeWatch::Life before = watch_.life(region);
+    const std::string name = Concat("peer ", ends ? before.peer : to, " of region ", region);
+    const bool is_live = IsForMember(message) && !watch_.IsProvenRemoved(to);
+    const bool begins =
+        is_live && before.peer == 0 && (before.dormant == 0 || before.dormant == to) &&
+        message.region_epoch().conf_ver() >= before.proven_at && !HasKeysOf(message);
+    const auto has_ended = [&]() -> Result {
+      if (watch_.life(region).peer != before.peer) return std::nullopt;
+      return Stuck(
+          Concat("the last message proves the removal of ", name, ", but it does not end"));
+    };
+    const auto has_arrived = [&]() -> Result {
+      const Peer* peer = lone_.store().peer(region);
+      if (peer == nullptr) return Stuck("the last message must create " + name + ", but does not");
+      const bool has_term = message.message().msg_type() != eraftpb::MsgRequestPreVote;
+      if (!has_term || peer->core().term() >= message.message().term()) return std::nullopt;
+      return Wrong(
+          Concat(name, " has not got the last message: it is in term ", peer->core().term()));
+    };
+    lone_.sent().clear();
+    lone_.Deliver(message);
+    Result found;
+    if (ends) {
+      found = Await(has_ended, &message);
+    } else if (begins || (is_live && before.peer == to)) {
+      found = Await(has_arrived);
+    } else if (message.has_asking_peer() && MustPassOn(message, before)) {
+      found = Await([&] { return CheckPassedOn(message, before); });
+    }
+    return found ? found : Settle();
+  }
+
+  bool MustPassOn(const RaftMessage& question, const LifeWatch::Life& life) {
+    if (const Peer* peer = lone_.store().peer(question.region_id())) {
+      return peer->self().id() == question.to_peer().id() &&
+             raftstore::FindPeer(peer->region(), peer->core().leader()) != nullptr;
+    }
+    return life.removed != 0 &&
+           question.region_epoch().conf_ver() <
+               history_.regions.at(question.region_id()).removals.at(life.removed);
+  }
+
+  Result CheckPassedOn(const RaftMessage& question, const LifeWatch::Life& life) {
+    for (const RaftMessage& sent : lone_.sent()) {
+      // A store with a tombstone ignores a question that seems to know more than it does.
+      const bool is_modest = life.peer != 0 || sent.region_epoch().conf_ver() <= life.proven_at;
+      const uint64_t store = sent.to_peer().store_id() - history_.store;
+      if (sent.region_id() == question.region_id() && store >= 1 && store <= 3 && is_modest &&
+          sent.asking_peer().SerializeAsString() == question.asking_peer().SerializeAsString()) {
+        return std::nullopt;
+      }
+    }
+    return Stuck(Concat("the store has ", life.peer != 0 ? "a follower" : "a newer tombstone",
+                        ", but does not pass the last question on to a member, with the peer that "
+                        "asks and an epoch that it knows"));
+  }
+
+  // ---- what the test knows ----
+
+  static uint64_t ConfVerOf(const Peer& peer) { return peer.region().region_epoch().conf_ver(); }
+
+  // Returns whether a region of the store has some of the keys.
+  bool HasKeysOf(const metapb::Region& region) {
+    return std::ranges::any_of(lone_.store().peers(), [&](const auto& entry) {
+      return entry.second->HasRegion() && raftstore::SharesKeys(entry.second->region(), region);
+    });
+  }
+  bool HasKeysOf(const RaftMessage& message) {
+    metapb::Region region;
+    region.set_start_key(message.start_key());
+    region.set_end_key(message.end_key());
+    return HasKeysOf(region);
+  }
+  bool IsAboutToSplitOff(uint64_t region) {
+    return HasKeysOf(history_.regions.at(region).moments[0].region);
+  }
+
+  // Returns whether `region` would split off a region that already has a later peer here than the
+  // one in the command. The contract leaves open what such a peer knows about its membership.
+  bool IsBeforeItsPeers(const metapb::Region& region) {
+    return std::ranges::any_of(has_later_peer_, [&](uint64_t id) {
+      const metapb::Region& first = history_.regions.at(id).moments[0].region;
+      return region.peers_size() > 0 && watch_.life(id).removed == 0 &&
+             raftstore::SharesKeys(region, first) &&
+             region.region_epoch().version() < first.region_epoch().version();
+    });
+  }
+
+  static std::string Describe(const RaftMessage& message) {
+    const std::string what = message.is_tombstone() ? "a tombstone message"
+                             : message.has_asking_peer()
+                                 ? "the question whether a peer was removed"
+                                 : ToString(raft::FromWire(message.message()));
+    return Concat("region ", message.region_id(), ", conf_ver ", message.region_epoch().conf_ver(),
+                  ", to peer ", message.to_peer().id(), ": ", what);
+  }
+
+  std::vector<std::string>& done_;
+  const bool with_faults_;
+  const ClusterHistory history_;
+  LoneStore lone_;
+  LifeWatch watch_;
+  std::map<uint64_t, raft::Term> terms_;  // of the last message for each region
+  std::set<uint64_t> has_later_peer_;
+  std::optional<size_t> map_size_;  // at the last call of the policy
+  Result policy_finding_;
+  uint64_t restarts_ = 0;
+  bool is_at_rest_ = false;
+  bool may_stop_ = false;  // whether the disk has or had a fault since the start of the store
+  bool is_rare_ = false;
+  bool is_over_ = false;
+};
+
+}  // namespace region_life
+
+Result CheckRegionLife(uint64_t seed, bool with_faults) {
+  return CheckDrawn(seed, 80, [=](const DrawnProgram& program, std::vector<std::string>& done) {
+    region_life::Session session(program, with_faults, done);
+    Result found = Guarded([&] { return session.Run(program); });
+    const bool is_excused = found && found->verdict != Verdict::kNotStarted && session.is_rare();
+    return is_excused ? Remark(found->sentence) : found;
+  });
+}
+
+}  // namespace tinykv::grading
