@@ -236,6 +236,7 @@ void SchedulerWorld::OnTimestamp(const Question& question, const schedulerpb::Ti
                             next->first, " overlap"));
   }
   taken_[last] = first;
+  CountWork("requests for timestamps");
   highest_timestamp_ = std::max(highest_timestamp_, last);
   const Duration now = world_.clock().Now();
   if (last_answer_ > Duration::zero()) longest_gap_ = std::max(longest_gap_, now - last_answer_);

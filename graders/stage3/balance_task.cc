@@ -3,6 +3,7 @@
 #include <cmath>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/base/strings.h"
 #include "graders/stage3/placement_scene.h"
@@ -74,14 +75,21 @@ Result Judge(const std::string& function, const std::optional<scheduler::Operato
              const PlacementScene& scene,
              Worth (*worth)(const PlacementScene&, const PlannedChange&)) {
   if (returned) {
-    const PlannedChange plan = ChangeOf(returned);
-    const Worth made = worth(scene, plan);
+    const PlannedChange plan = ChangeOf(returned, scene);
+    Worth made = worth(scene, plan);
+    if (made.harm.empty()) made.harm = FlawOf(*returned, scene);
+    CountWork(plan.add != 0 ? "planned moves" : "planned transfers");
     if (made.harm.empty()) return std::nullopt;
     return Wrong(Concat(function, " plans to ", Describe(plan), ", but ", made.harm, made.result));
   }
-  const StoreId ids = scene.stores.size() + 1;
-  for (StoreId code = 1; code < ids * ids * ids; ++code) {
-    const PlannedChange change = {code % ids, code / ids % ids, code / ids / ids};
+  std::vector<PlannedChange> changes;
+  for (const StoreId peer : scene.peers) {
+    changes.push_back({.leader = peer});
+    for (const StoreId to : scene.Targets()) {
+      changes.push_back({.add = to, .leader = peer == scene.leader ? to : 0, .remove = peer});
+    }
+  }
+  for (const PlannedChange& change : changes) {
     const Worth missed = worth(scene, change);
     if (!missed.is_needed) continue;
     return Stuck(Concat(function, " does nothing, but it could ", Describe(change), missed.result));
@@ -100,6 +108,7 @@ Result Check(const PlacementScene& scene) {
   for (PlacedStore& store : calm.stores) {
     store.silence = {};
     store.state = metapb::Up;
+    store.is_stopping = store.is_lost = false;
   }
   return Judge("if all stores are Up and none is silent, BalanceRegion()",
                BalanceRegion(ReportOf(calm), TableOf(calm)), calm, WorthOfMove);

@@ -6,69 +6,21 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "graders/stage3/drawn_program.h"
 #include "graders/stage3/scheduler_tasks.h"
-#include "graders/task/described_program.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
+#include "graders/task/values.h"
 #include "stage3-multiraft/scheduler/next_step.h"
-#include "stage3-multiraft/scheduler/scheduler_test_util.h"
 
 namespace tinykv::grading {
 namespace next_step {
 
-namespace gen = rc::gen;
 using scheduler::AddPeer;
 using scheduler::FindPeer;
 using scheduler::IsPending;
 using scheduler::Operator;
 using scheduler::Order;
-using scheduler::PeerOn;
 using scheduler::RegionReport;
 using scheduler::RemovePeer;
-
-// The region has peers on the stores 1, 2 and 3, and store 1 leads it.
-enum class Plan { kAdd, kMoveLeader, kMoveFollower, kTransfer, kRemoveLeader, kRemoveFollower };
-
-struct Step {
-  enum class Kind { kReport, kLoseOrder, kGetData, kElect, kSplit, kAddOther, kRemoveNew };
-  Kind kind = Kind::kReport;
-  uint64_t value = 0;  // selects the new leader, or the store of the administrator's peer
-};
-
-struct Program {
-  Plan plan = Plan::kMoveLeader;
-  std::vector<Step> steps = {};
-};
-
-rc::Gen<Program> AnyProgram() {
-  using Kind = Step::Kind;
-  const auto step =
-      Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{10, Kind::kReport},
-                                                               {3, Kind::kLoseOrder},
-                                                               {5, Kind::kGetData},
-                                                               {3, Kind::kElect},
-                                                               {2, Kind::kSplit},
-                                                               {2, Kind::kAddOther},
-                                                               {1, Kind::kRemoveNew}})),
-                  Set(&Step::value, InRange<uint64_t>(0, 5)));
-  return Build<Program>(
-      Set(&Program::plan,
-          gen::element(Plan::kMoveLeader, Plan::kMoveFollower, Plan::kAdd, Plan::kTransfer,
-                       Plan::kRemoveLeader, Plan::kRemoveFollower)),
-      Set(&Program::steps, gen::resize(20, gen::container<std::vector<Step>>(step))));
-}
-
-Operator OperatorFor(Plan plan, const RegionReport& region) {
-  Operator made;
-  if (plan == Plan::kAdd) made = scheduler::PlanAddition(region, 4);
-  if (plan == Plan::kMoveLeader) made = scheduler::PlanMove(region, PeerOn(1), 4);
-  if (plan == Plan::kMoveFollower) made = scheduler::PlanMove(region, PeerOn(2), 4);
-  if (plan == Plan::kTransfer) made = scheduler::PlanTransfer(region, 3);
-  if (plan == Plan::kRemoveLeader) made = scheduler::PlanRemoval(region, PeerOn(1), 3);
-  if (plan == Plan::kRemoveFollower) made = scheduler::PlanRemoval(region, PeerOn(2), 3);
-  if (made.add.store_id() != 0) made.add.set_id(PeerOn(4).id());
-  return made;
-}
 
 std::string Describe(const scheduler::Step& step) {
   switch (step.kind) {
@@ -94,55 +46,48 @@ std::string Describe(const scheduler::Step& step) {
 
 class Session {
  public:
-  Session(const Program& program, std::vector<std::string>& done)
-      : done_(done), plan_(OperatorFor(program.plan, region_)) {
-    std::string parts = "the region has peers on stores 1, 2 and 3, and store 1 leads; the plan:";
-    if (plan_.add.store_id() != 0) parts += Concat(" add a peer on store 4;");
-    if (plan_.leader != 0) parts += Concat(" make store ", plan_.leader, " the leader;");
-    if (plan_.remove.store_id() != 0) {
-      parts += Concat(" remove the peer on store ", plan_.remove.store_id(), ";");
+  Session(const DrawnProgram& program, std::vector<std::string>& done)
+      : done_(done), last_id_(program.origin) {
+    Random random(program.seed);
+    metapb::Region& region = *region_.mutable_region();
+    region.set_id(++last_id_);
+    region.mutable_region_epoch()->set_version(program.origin + random.Between(1, 8));
+    region.mutable_region_epoch()->set_conf_ver(program.origin + random.Between(1, 8));
+    std::vector<metapb::Peer> peers(1 + Draw(random, {.low = 1, .high = 9, .usual = 4}));
+    for (metapb::Peer& peer : peers) peer = NewPeerOn(++last_id_);
+    random.Shuffle(peers);
+    for (size_t i = 1; i < peers.size(); ++i) *region.add_peers() = peers[i];
+    Lead(AnyMember(random));
+    // Other peers lag, perhaps forever. A plan waits only for its new peer.
+    for (const metapb::Peer& peer : region.peers()) {
+      if (peer.id() != region_.leader().id() && random.OneIn(5))
+        *region_.add_pending_peers() = peer;
     }
-    parts.pop_back();
-    done_.push_back(parts);
+    DrawPlan(random, peers[0]);
   }
 
-  Result Do(const Step& step) {
+  Result Do(Random& random) {
     if (has_ended_) return std::nullopt;
-    metapb::Region& region = *region_.mutable_region();
-    switch (step.kind) {
-      case Step::Kind::kReport:
-      case Step::Kind::kLoseOrder:
-        return Report(step.kind == Step::Kind::kLoseOrder);
-      case Step::Kind::kGetData:
-        if (region_.pending_peers().empty()) break;
-        region_.clear_pending_peers();
-        done_.push_back("the new peer gets its data");
-        break;
-      case Step::Kind::kElect: {
-        const metapb::Peer& next = region.peers(static_cast<int>(step.value) % region.peers_size());
-        if (IsPending(region_, next.id())) break;
-        Lead(next);
-        done_.push_back(Concat("the region elects store ", next.store_id()));
-        break;
-      }
-      case Step::Kind::kSplit:
-        region.mutable_region_epoch()->set_version(region.region_epoch().version() + 1);
-        done_.push_back("the region splits");
-        break;
-      case Step::Kind::kAddOther:
-        AddOther(1 + step.value);
-        break;
-      case Step::Kind::kRemoveNew:
-        if (FindPeer(region_, PeerOn(4).id()) == nullptr || region_.leader().store_id() == 4) break;
-        Change(RemovePeer(region_, PeerOn(4)));
-        is_changed_by_others_ = true;
-        done_.push_back("an administrator removes the new peer on store 4");
-        break;
+    const uint64_t kind = random.Uniform(28);
+    if (kind < 14) return Report(/*loses_order=*/kind < 3);
+    const metapb::Peer member = AnyMember(random);
+    if (kind < 21) {
+      if (!IsPending(region_, plan_.add.id())) return std::nullopt;
+      Erase(plan_.add, *region_.mutable_pending_peers());
+      done_.push_back("the new peer gets its data");
+    } else if (kind < 24) {
+      if (IsPending(region_, member.id())) return std::nullopt;
+      Lead(member);
+      done_.push_back(Concat("the region elects store ", member.store_id()));
+    } else if (kind < 26) {
+      metapb::RegionEpoch& epoch = *region_.mutable_region()->mutable_region_epoch();
+      epoch.set_version(epoch.version() + 1);
+      done_.push_back("the region splits");
+    } else {
+      Interfere(random, member);
     }
     return std::nullopt;
   }
-
-  Result Finish() { return std::nullopt; }
 
  private:
   struct Expected {
@@ -150,14 +95,56 @@ class Session {
     std::string reason = {};
   };
 
-  // The store may be one of the plan, but the peer is another one.
-  void AddOther(StoreId store) {
-    if (scheduler::FindPeerOn(region_, store) != nullptr) return;
-    metapb::Peer peer = PeerOn(store);
-    peer.set_id(peer.id() + 1000);
-    Change(AddPeer(region_, peer));
+  metapb::Peer NewPeerOn(StoreId store) {
+    metapb::Peer peer;
+    peer.set_store_id(store);
+    peer.set_id(++last_id_);
+    return peer;
+  }
+
+  const metapb::Peer& AnyMember(Random& random) const {
+    return region_.region().peers(static_cast<int>(random.Uniform(region_.region().peers_size())));
+  }
+
+  // Draws any combination of the three parts.
+  void DrawPlan(Random& random, const metapb::Peer& added) {
+    plan_.conf_ver = region_.region().region_epoch().conf_ver();
+    if (!random.OneIn(3)) plan_.add = added;
+    if (!random.OneIn(3)) plan_.remove = AnyMember(random);
+    const metapb::Peer& next = plan_.add.id() != 0 && random.OneIn(2) ? added : AnyMember(random);
+    const bool may_lead = next.id() != plan_.remove.id() && !IsPending(region_, next.id());
+    if (may_lead && !random.OneIn(3)) plan_.leader = next.store_id();
+    if (plan_.leader == 0 && plan_.remove.id() == 0) plan_.add = added;
+    std::string parts = Concat("the region has peers on stores", StoresOf(region_), "; the plan:");
+    if (plan_.add.id() != 0) parts += Concat(" add a peer on store ", added.store_id(), ";");
+    if (plan_.leader != 0) parts += Concat(" make store ", plan_.leader, " the leader;");
+    if (plan_.remove.id() != 0) {
+      parts += Concat(" remove the peer on store ", plan_.remove.store_id(), ";");
+    }
+    parts.pop_back();
+    done_.push_back(parts);
+  }
+
+  // An administrator changes the peers. The store may be one of the plan, but the change is not.
+  void Interfere(Random& random, const metapb::Peer& member) {
+    const uint64_t kind = random.Uniform(6);
+    if (kind < 2) {
+      if (member.id() == region_.leader().id() || member.id() == plan_.remove.id()) return;
+      Change(RemovePeer(region_, member));
+      done_.push_back(Concat("an administrator removes the peer on store ", member.store_id()));
+    } else if (kind < 5) {
+      StoreId store = (kind == 2 ? plan_.remove : plan_.add).store_id();
+      if (store == 0 || scheduler::FindPeerOn(region_, store) != nullptr) store = ++last_id_;
+      Change(AddPeer(region_, NewPeerOn(store)));
+      done_.push_back(Concat("an administrator adds a peer on store ", store));
+    } else {
+      const uint64_t times =
+          Draw(random, {.low = 1, .high = uint64_t{1} << 32, .usual = 1, .rare = 2});
+      metapb::RegionEpoch& epoch = *region_.mutable_region()->mutable_region_epoch();
+      epoch.set_conf_ver(epoch.conf_ver() + 2 * times);
+      done_.push_back(Concat("an administrator adds and removes ", Counted(times, "peer")));
+    }
     is_changed_by_others_ = true;
-    done_.push_back(Concat("an administrator adds peer ", peer.id(), " on store ", store));
   }
 
   Result Report(bool loses_order) {
@@ -176,6 +163,7 @@ class Session {
                               ? Concat("; the orders differ: ", step.order.ShortDebugString())
                               : ""));
     }
+    CountWork("steps of plans");
     has_ended_ =
         step.kind == scheduler::Step::Kind::kDone || step.kind == scheduler::Step::Kind::kObsolete;
     if (step.kind != scheduler::Step::Kind::kOrder) return std::nullopt;
@@ -195,19 +183,20 @@ class Session {
       return {{.kind = Kind::kOrder, .order = AddPeer(region_, plan_.add)},
               "the new peer comes first"};
     }
-    if (!region_.pending_peers().empty()) {
+    if (IsPending(region_, plan_.add.id())) {
       return {{.kind = Kind::kWait}, "the new peer has no data yet"};
     }
     if (plan_.leader != 0 && leader != plan_.leader) {
-      return {
-          {.kind = Kind::kOrder, .order = scheduler::TransferLeader(region_, PeerOn(plan_.leader))},
-          Concat("store ", leader, " still leads")};
+      return {{.kind = Kind::kOrder,
+               .order = scheduler::TransferLeader(region_,
+                                                  *scheduler::FindPeerOn(region_, plan_.leader))},
+              Concat("store ", leader, " still leads")};
     }
     if (plan_.remove.store_id() == 0 || IsRemoved()) {
       return {{.kind = Kind::kDone}, "all parts are executed"};
     }
     if (leader == plan_.remove.store_id()) {
-      return {{.kind = Kind::kObsolete}, "the peer to remove has become the leader"};
+      return {{.kind = Kind::kObsolete}, "the peer to remove leads, and has no successor"};
     }
     return {{.kind = Kind::kOrder, .order = RemovePeer(region_, plan_.remove)},
             "only this part is left"};
@@ -239,57 +228,41 @@ class Session {
     }
   }
 
+  static void Erase(const metapb::Peer& erased,
+                    google::protobuf::RepeatedPtrField<metapb::Peer>& peers) {
+    const auto is_erased = [&](const metapb::Peer& peer) { return peer.id() == erased.id(); };
+    peers.erase(std::remove_if(peers.begin(), peers.end(), is_erased), peers.end());
+  }
+
   void Change(const Order& order) {
     const schedulerpb::ChangePeer& change = order.change_peer();
     metapb::Region& region = *region_.mutable_region();
     if (change.change_type() == eraftpb::AddNode) {
       *region.add_peers() = change.peer();
     } else {
-      const auto remove_from = [&](auto& peers) {
-        const auto is_removed = [&](const auto& peer) { return peer.id() == change.peer().id(); };
-        peers.erase(std::remove_if(peers.begin(), peers.end(), is_removed), peers.end());
-      };
-      remove_from(*region.mutable_peers());
-      remove_from(*region_.mutable_pending_peers());
+      Erase(change.peer(), *region.mutable_peers());
+      Erase(change.peer(), *region_.mutable_pending_peers());
     }
     region.mutable_region_epoch()->set_conf_ver(region.region_epoch().conf_ver() + 1);
   }
 
   std::vector<std::string>& done_;
-  RegionReport region_ = scheduler::ReportOf({.conf_ver = 7});
-  const Operator plan_;
+  uint64_t last_id_;
+  RegionReport region_;
+  Operator plan_;
   bool is_changed_by_others_ = false;
   bool has_ended_ = false;
 };
 
-std::ostream& operator<<(std::ostream& out, const Program& program) {
-  return DescribeSteps<Session>(out, program);
-}
-
-// The peer on store 2 lags, perhaps forever. Plans that remove it must not wait for it.
-Result CheckLaggingPeer() {
-  for (const Plan kind : {Plan::kRemoveFollower, Plan::kMoveFollower}) {
-    RegionReport region = scheduler::ReportOf({.conf_ver = 7});
-    *region.add_pending_peers() = PeerOn(2);
-    const Operator plan = OperatorFor(kind, region);
-    if (kind == Plan::kMoveFollower) {
-      *region.mutable_region()->add_peers() = plan.add;
-      region.mutable_region()->mutable_region_epoch()->set_conf_ver(8);
-    }
-    const scheduler::Step step = NextStep(plan, region);
-    const scheduler::Step right = {.kind = scheduler::Step::Kind::kOrder,
-                                   .order = RemovePeer(region, plan.remove)};
-    if (Describe(step) == Describe(right)) continue;
-    return Wrong(Concat("NextStep() returns ", Describe(step), ", but must return ",
-                        Describe(right),
-                        ": this peer is pending, but a plan waits only for its new peer"));
-  }
-  return std::nullopt;
-}
-
 Result RunSeed(uint64_t seed) {
-  if (Result found = CheckSteps<Session, Program>(seed, AnyProgram())) return found;
-  return Guarded(CheckLaggingPeer);
+  return CheckDrawn(seed, 40, [](const DrawnProgram& program, std::vector<std::string>& done) {
+    Session session(program, done);
+    for (const uint64_t step : program.steps) {
+      Random random(step);
+      if (Result found = session.Do(random)) return found;
+    }
+    return Result();
+  });
 }
 
 }  // namespace next_step

@@ -105,6 +105,8 @@ Result CheckRegions(const FakeCluster& cluster, size_t replicas) {
                         ", and all have reported; but the scheduler knows ", known.size(),
                         known.IsComplete() ? "" : ", and lacks some keys"));
   }
+  CountWork("regions at rest", cluster.regions().size());
+  CountWork("orders", cluster.cost().orders);
   return CheckLoads(cluster);
 }
 

@@ -7,6 +7,7 @@
 #include <rapidcheck.h>
 
 #include <algorithm>
+#include <array>
 #include <compare>
 #include <cstdint>
 #include <iosfwd>
@@ -24,12 +25,15 @@ struct PlacedStore {
   Duration silence{0};  // the time since its last report
   metapb::StoreState state = metapb::Up;
   bool is_busy = false;
+  bool is_stopping = false;  // It has said so in its last report.
+  bool is_lost = false;      // It will not come back.
   uint64_t disk_mib = 1000;
   uint64_t others_mib = 0;      // the data of other regions
   uint64_t others_leaders = 0;  // the number of other, idle regions that it leads
   uint64_t hot_requests = 0;    // per second, to one more region that it leads; 0 if there is none
   uint64_t zone = 0;            // 0 if its location is unknown
   uint64_t rack = 0;
+  uint64_t host = 0;
 };
 
 // PlannedChange is an operator without its details. All members are stores, or 0.
@@ -42,13 +46,17 @@ struct PlannedChange {
 };
 
 struct PlacementScene {
-  std::vector<PlacedStore> stores = {};  // with the ids 1, 2, …
+  std::vector<PlacedStore> stores = {};  // with the numbers 1, 2, …
   size_t replicas = 3;
   std::set<StoreId> peers = {};  // the stores that have one
   StoreId leader = 1;
   std::vector<bool> lacks_data = {};  // for each store, whether its peer still waits for data
   uint64_t size_mib = 10;
   uint64_t requests = 0;  // per second
+  scheduler::StoreLimits limits = {};
+  // The scheduler sees ids and a conf_ver that are higher by this, and peers in a random order.
+  uint64_t origin = 0;
+  uint64_t order = 0;
 
   const PlacedStore& At(StoreId id) const { return stores.at(id - 1); }
   bool LacksData(StoreId id) const { return peers.contains(id) && lacks_data.at(id - 1); }
@@ -64,9 +72,9 @@ struct PlacementScene {
   uint64_t LeaderLoadOf(StoreId id) const;
   // Returns how full the disk is with or without a peer of this region; 1 means full.
   double FillOf(StoreId id, bool with_peer) const;
-  // Counts the other peers in the same zone, and those on the same rack. Fewer are better. The peer
-  // on `except` does not count.
-  std::pair<int, int> Closeness(StoreId id, StoreId except) const;
+  // Counts the other peers in the same zone, on the same rack, and on the same host. Fewer are
+  // better. The peer on `except` does not count.
+  std::array<int, 3> Closeness(StoreId id, StoreId except) const;
 
   // Returns the stores that may get a new peer.
   std::set<StoreId> Targets() const;
@@ -83,7 +91,9 @@ rc::Gen<PlacementScene> AnyPlacementScene(bool is_healthy);
 scheduler::RegionReport ReportOf(const PlacementScene& scene);
 scheduler::StoreTable TableOf(const PlacementScene& scene);
 
-PlannedChange ChangeOf(const std::optional<scheduler::Operator>& plan);
+PlannedChange ChangeOf(const std::optional<scheduler::Operator>& plan, const PlacementScene& scene);
+// Returns what is wrong with the details of a plan, or "".
+std::string FlawOf(const scheduler::Operator& plan, const PlacementScene& scene);
 // Returns a text such as "add a peer on store 4 and remove the one on store 1".
 std::string Describe(const PlannedChange& change);
 

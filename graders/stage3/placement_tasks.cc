@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/check.h"
 #include "common/base/strings.h"
 #include "graders/stage3/placement_checks.h"
 #include "graders/stage3/scheduler_tasks.h"
@@ -63,7 +64,7 @@ Result RunMoves(const MovesPlan& plan) {
   cluster.CreateRegions(plan.stores * plan.regions_per_store, kRegionBytesMax);
   for (size_t i = 0; i < plan.new_stores; ++i) cluster.AddStore(kDiskBytes);
   const StoreId first = cluster.stores().begin()->first;
-  if (plan.drains && !cluster.SetState(first, metapb::Offline).ok()) return std::nullopt;
+  TKV_CHECK(!plan.drains || cluster.SetState(first, metapb::Offline).ok());
   const auto before = cluster.MeasureStores();
 
   Result found = Settle(cluster);

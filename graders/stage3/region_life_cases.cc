@@ -329,7 +329,7 @@ class Session {
       return peer->self().id() == question.to_peer().id() &&
              raftstore::FindPeer(peer->region(), peer->core().leader()) != nullptr;
     }
-    return life.removed != 0 &&
+    return life.removed != 0 && question.to_peer().id() != raft::kNone &&
            question.region_epoch().conf_ver() <
                history_.regions.at(question.region_id()).removals.at(life.removed);
   }

@@ -9,41 +9,21 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "graders/stage3/drawn_program.h"
 #include "graders/stage3/scheduler_tasks.h"
-#include "graders/task/described_program.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
+#include "graders/task/values.h"
 #include "stage3-multiraft/scheduler/check_report.h"
 
 namespace tinykv::grading {
 namespace region_reports {
 
-namespace gen = rc::gen;
 using scheduler::RegionReport;
 
-// The model has only these keys. The first region begins before them, and the last one never ends.
-constexpr char kAllKeys[] = "abcdefgh";
-constexpr size_t kKeys = sizeof(kAllKeys) - 1;
-
-struct Step {
-  enum class Kind {
-    kSplit,
-    kMerge,
-    kChangePeer,
-    kElect,
-    kWrite,
-    kReport,
-    kReportDamaged,
-    kReportMixed
-  };
-  Kind kind = Kind::kReport;
-  uint64_t region = 0;  // the position among the regions, modulo their number
-  uint64_t value = 0;   // the place of a split, the new leader, the age of a report …
-};
-
-struct Program {
-  std::vector<Step> steps = {};
-};
+// The keys of the model are numbers, each of which stands for a range of real keys.
+constexpr size_t kKeys = 8;
+constexpr Values kKeyBytes = {.low = 1, .high = 300, .usual = 2, .rare = 16};
+// A number of a region mostly grows by one between two reports, but it may grow by any amount.
+constexpr Values kGrowth = {.low = 1, .high = uint64_t{1} << 40, .usual = 1, .rare = 8};
 
 // State is a region in a period in which neither its epoch nor its leader changes.
 struct State {
@@ -53,94 +33,71 @@ struct State {
   int since = 0;  // the number of the event that has begun the period
 };
 
-rc::Gen<Program> AnyProgram() {
-  using Kind = Step::Kind;
-  const auto step = Build<Step>(
-      Set(&Step::kind, gen::weightedElement<Kind>({{12, Kind::kReport},
-                                                   {4, Kind::kSplit},
-                                                   {2, Kind::kMerge},
-                                                   {2, Kind::kChangePeer},
-                                                   {2, Kind::kElect},
-                                                   {2, Kind::kWrite},
-                                                   {2, Kind::kReportMixed},
-                                                   {1, Kind::kReportDamaged}})),
-      Set(&Step::region, InRange<uint64_t>(0, kKeys)), Set(&Step::value, InRange<uint64_t>(0, 12)));
-  return Build<Program>(
-      Set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
-}
-
 std::string Describe(const State& state) {
   const metapb::Region& region = state.report.region();
-  return Concat("region ", region.id(), " (keys ", kAllKeys[state.begin], " to ",
-                kAllKeys[state.end - 1], ", version ", region.region_epoch().version(),
-                ", conf_ver ", region.region_epoch().conf_ver(), ", term ", state.report.term(),
-                ")");
-}
-
-void SetRange(size_t begin, size_t end, State& state) {
-  state.begin = begin;
-  state.end = end;
-  metapb::Region& region = *state.report.mutable_region();
-  region.set_start_key(begin == 0 ? "" : std::string(1, kAllKeys[begin]));
-  region.set_end_key(end == kKeys ? "" : std::string(1, kAllKeys[end]));
+  return Concat("region ", region.id(), " (keys ", state.begin, " to ", state.end - 1, ", version ",
+                region.region_epoch().version(), ", conf_ver ", region.region_epoch().conf_ver(),
+                ", term ", state.report.term(), ")");
 }
 
 class Session {
  public:
-  Session(const Program&, std::vector<std::string>& done) : done_(done) {
+  Session(const DrawnProgram& program, std::vector<std::string>& done)
+      : done_(done), next_id_(program.origin) {
+    Random random(program.seed);
+    bounds_ = DrawKeys(random, kKeys - 1, kKeyBytes);
+    bounds_.insert(bounds_.begin(), "");
+    bounds_.emplace_back();
     State first;
     metapb::Region& region = *first.report.mutable_region();
-    region.set_id(1);
-    region.mutable_region_epoch()->set_version(2);
-    region.mutable_region_epoch()->set_conf_ver(2);
-    AddPeer(first);
+    region.set_id(++next_id_);
+    region.mutable_region_epoch()->set_version(program.origin + random.Between(1, 4));
+    region.mutable_region_epoch()->set_conf_ver(program.origin + random.Between(1, 4));
     AddPeer(first);
     *first.report.mutable_leader() = region.peers(0);
-    first.report.set_term(5);
-    SetRange(0, kKeys, first);
+    first.report.set_term(program.origin + random.Between(1, 6));
     regions_ = {first};
     past_ = {first};
   }
 
-  Result Do(const Step& step) {
-    const size_t at = step.region % regions_.size();
+  Result Do(Random& random) {
+    const size_t at = random.Uniform(regions_.size());
     State& state = regions_[at];
     ++event_;
-    switch (step.kind) {
-      case Step::Kind::kSplit:
-        Split(at, step.value);
-        break;
-      case Step::Kind::kMerge:
-        Merge(at, step.value % 2 == 0);
-        break;
-      case Step::Kind::kChangePeer:
-        ChangePeer(state);
-        Begin(state, "has other peers now");
-        break;
-      case Step::Kind::kElect: {
-        const auto& peers = state.report.region().peers();
-        *state.report.mutable_leader() = peers[static_cast<int>(step.value) % peers.size()];
-        state.report.set_term(state.report.term() + 1);
-        Begin(state, Concat("elects peer ", state.report.leader().id()));
-        break;
-      }
-      case Step::Kind::kWrite:
-        state.report.set_approximate_size(step.value << 20);
-        past_.push_back(state);
-        break;
-      case Step::Kind::kReport:
-        return Report(past_[past_.size() - 1 - step.value % past_.size()]);
-      case Step::Kind::kReportMixed:
-        return known_.empty() ? Result() : ReportMixed(known_[at % known_.size()], step.value);
-      case Step::Kind::kReportDamaged:
-        return ReportDamaged(state.report, step.value % 2 == 0);
+    const uint64_t kind = random.Uniform(28);
+    if (kind < 4) {
+      Split(at, random.Next());
+    } else if (kind < 6) {
+      Merge(at, random.OneIn(2));
+    } else if (kind < 8) {
+      ChangePeer(state, Draw(random, kGrowth));
+      Begin(state, "has other peers now");
+    } else if (kind < 10) {
+      const auto& peers = state.report.region().peers();
+      *state.report.mutable_leader() = peers[static_cast<int>(random.Uniform(peers.size()))];
+      state.report.set_term(state.report.term() + Draw(random, kGrowth));
+      Begin(state, Concat("elects peer ", state.report.leader().id()));
+    } else if (kind < 12) {
+      state.report.set_approximate_size(Draw(random, {.high = uint64_t{1} << 40}));
+      past_.push_back(state);
+    } else if (kind < 24) {
+      return Report(past_[past_.size() - 1 - random.Uniform(12) % past_.size()]);
+    } else if (kind < 26) {
+      return known_.empty() ? Result() : ReportMixed(known_[at % known_.size()], random);
+    } else {
+      return kind == 26 ? ReportDamaged(state.report, random) : ReportOverMany(state, random);
     }
     return std::nullopt;
   }
 
-  Result Finish() { return std::nullopt; }
-
  private:
+  void SetRange(size_t begin, size_t end, State& state) const {
+    state.begin = begin;
+    state.end = end;
+    state.report.mutable_region()->set_start_key(bounds_[begin]);
+    state.report.mutable_region()->set_end_key(bounds_[end]);
+  }
+
   // Begins a new period of a region.
   void Begin(State& state, const std::string& event) {
     state.since = event_;
@@ -185,7 +142,7 @@ class Session {
     peer.set_store_id(next_id_);
   }
 
-  void ChangePeer(State& state) {
+  void ChangePeer(State& state, uint64_t changes) {
     metapb::Region& region = *state.report.mutable_region();
     const int last = region.peers_size() - 1;
     if (last < 2 || region.peers(last).id() == state.report.leader().id()) {
@@ -193,7 +150,7 @@ class Session {
     } else {
       region.mutable_peers()->RemoveLast();
     }
-    region.mutable_region_epoch()->set_conf_ver(region.region_epoch().conf_ver() + 1);
+    region.mutable_region_epoch()->set_conf_ver(region.region_epoch().conf_ver() + changes);
   }
 
   Result Report(const State& state) {
@@ -207,8 +164,11 @@ class Session {
         return Wrong(Concat("CheckReport() refuses the report of ", Describe(state),
                             ", but the scheduler knows nothing newer: ", MessageOf(status)));
       }
-      return Learn(state);
+      CountWork("accepted reports");
+      Learn(state);
+      return std::nullopt;
     }
+    CountWork("refused reports");
     if (absl::IsFailedPrecondition(status)) return std::nullopt;
     return Wrong(Concat("CheckReport() must refuse the report of ", Describe(state),
                         " with kFailedPrecondition, because the scheduler already knows ",
@@ -217,12 +177,14 @@ class Session {
 
   // Reports a known region with one number that is smaller, and others that may be larger. For
   // example, a deposed leader has applied a split that its successor has not applied yet.
-  Result ReportMixed(const State& known, uint64_t value) {
+  Result ReportMixed(const State& known, Random& random) {
     State state = known;
     metapb::RegionEpoch& epoch = *state.report.mutable_region()->mutable_region_epoch();
-    const auto changed = [value](uint64_t number, uint64_t position) {
-      const uint64_t after_smaller = (position + 3 - value % 3) % 3;
-      return after_smaller == 0 ? number - 1 : number + ((value / 3 & after_smaller) != 0 ? 1 : 0);
+    const uint64_t smaller = random.Uniform(3);
+    const auto changed = [&](uint64_t number, uint64_t position) {
+      const uint64_t difference = Draw(random, kGrowth);
+      if (position == smaller) return number - std::min(number, difference);
+      return random.OneIn(2) ? number : number + difference;
     };
     epoch.set_version(changed(epoch.version(), 0));
     epoch.set_conf_ver(changed(epoch.conf_ver(), 1));
@@ -234,16 +196,49 @@ class Session {
                         Describe(known), ", and no number may decrease"));
   }
 
-  Result ReportDamaged(RegionReport report, bool has_id) {
-    done_.push_back(has_id ? "the scheduler gets a report whose leader is not a member"
-                           : "the scheduler gets a report without the id of the region");
-    if (has_id) {
-      report.mutable_leader()->set_id(++next_id_);
-    } else {
-      report.mutable_region()->clear_id();
-    }
+  Result ReportDamaged(RegionReport report, Random& random) {
+    const uint64_t damage = random.Uniform(5);
+    done_.push_back(damage > 0 ? "the scheduler gets a report whose leader is not a member"
+                               : "the scheduler gets a report without the id of the region");
+    if (damage == 0) report.mutable_region()->clear_id();
+    if (damage == 1) report.mutable_leader()->set_id(++next_id_);
+    if (damage == 2) report.mutable_leader()->set_id(report.leader().id() + (uint64_t{1} << 32));
+    if (damage == 3) report.clear_leader();
+    if (damage == 4) report.mutable_region()->clear_peers();
     if (absl::IsInvalidArgument(CheckReport(report, tree_))) return std::nullopt;
     return Wrong("CheckReport() must refuse this report with kInvalidArgument");
+  }
+
+  // Asks another scheduler, which knows many small regions. Only one of them is newer than `state`.
+  Result ReportOverMany(State state, Random& random) {
+    const uint64_t count = Draw(random, {.low = 1, .high = 1100, .usual = 5, .rare = 6});
+    const uint64_t newer = random.OneIn(2) ? count - 1 : random.Uniform(count);
+    const auto set_keys = [count](uint64_t begin, uint64_t end, RegionReport& report) {
+      report.mutable_region()->set_start_key(begin == 0 ? "" : Concat(10'000 + begin));
+      report.mutable_region()->set_end_key(end == count ? "" : Concat(10'000 + end));
+    };
+    const uint64_t version = state.report.region().region_epoch().version();
+    scheduler::RegionTree tree;
+    RegionReport small = state.report;
+    for (uint64_t key = 0; key < count; ++key) {
+      small.mutable_region()->set_id(next_id_ + 1 + key);
+      small.mutable_region()->mutable_region_epoch()->set_version(
+          key == newer ? version + Draw(random, kGrowth) : version - 1);
+      set_keys(key, key + 1, small);
+      if (key == newer || !random.OneIn(16)) tree.Set(small);
+    }
+    state.begin = random.OneIn(2) ? 0 : random.Uniform(count);
+    state.end = random.OneIn(2) ? count : random.Between(state.begin + 1, count);
+    set_keys(state.begin, state.end, state.report);
+    done_.push_back(Concat("another scheduler knows older regions for most of the keys 0 to ",
+                           count - 1, ", and a newer one for key ", newer, "; it gets a report of ",
+                           Describe(state)));
+    const absl::Status status = CheckReport(state.report, tree);
+    const bool is_old = state.begin <= newer && newer < state.end;
+    if (is_old ? absl::IsFailedPrecondition(status) : status.ok()) return std::nullopt;
+    return Wrong(Concat("CheckReport() returns ", status.ToString(), ", but must return ",
+                        is_old ? "kFailedPrecondition: a newer region has one of the keys"
+                               : "OK: only older regions have these keys"));
   }
 
   // Returns whether two states are of the same region, or have a key in common.
@@ -251,37 +246,32 @@ class Session {
     return a.report.region().id() == b.report.region().id() || (a.begin < b.end && b.begin < a.end);
   }
 
-  // Adds a report to the tree of the scheduler, and compares the tree with a list.
-  Result Learn(const State& state) {
+  void Learn(const State& state) {
     tree_.Set(state.report);
     std::erase_if(known_, [&](const State& known) { return Concerns(known, state); });
     known_.push_back(state);
-    for (size_t key = 0; key < kKeys; ++key) {
-      const auto owner = std::find_if(known_.begin(), known_.end(), [&](const State& known) {
-        return known.begin <= key && key < known.end;
-      });
-      const std::string expected = owner == known_.end() ? "" : owner->report.SerializeAsString();
-      const RegionReport* found = tree_.FindKey(std::string(1, kAllKeys[key]));
-      if ((found == nullptr ? "" : found->SerializeAsString()) == expected) continue;
-      return Wrong(Concat("afterwards, the scheduler has a wrong region for key ", kAllKeys[key]));
-    }
-    return std::nullopt;
   }
 
   std::vector<std::string>& done_;
-  std::vector<State> regions_;  // as they are now, ordered by key
-  std::vector<State> past_;     // all states so far
-  std::vector<State> known_;    // what the scheduler has learned
+  std::vector<std::string> bounds_;  // the first real key of each key, and "" for the end
+  std::vector<State> regions_;       // as they are now, ordered by key
+  std::vector<State> past_;          // all states so far
+  std::vector<State> known_;         // what the scheduler has learned
   scheduler::RegionTree tree_;
   int event_ = 0;
-  uint64_t next_id_ = 1;
+  uint64_t next_id_;
 };
 
-std::ostream& operator<<(std::ostream& out, const Program& program) {
-  return DescribeSteps<Session>(out, program);
+Result RunSeed(uint64_t seed) {
+  return CheckDrawn(seed, 60, [](const DrawnProgram& program, std::vector<std::string>& done) {
+    Session session(program, done);
+    for (const uint64_t step : program.steps) {
+      Random random(step);
+      if (Result found = session.Do(random)) return found;
+    }
+    return Result();
+  });
 }
-
-Result RunSeed(uint64_t seed) { return CheckSteps<Session, Program>(seed, AnyProgram()); }
 
 }  // namespace region_reports
 

@@ -69,11 +69,12 @@ class Session {
     if (!has_failed) {
       if (Result found = CheckReport(id, ends, begun)) return found;
     }
-    if (fault <= 2) {
+    // An applier need not sync a change of the members, or a split that creates no region.
+    const bool is_open = has_failed || (!ends && begun.empty());
+    if (fault > 2) {
+      TKV_CHECK(bench_.kv().SyncLog().ok());
+    } else {
       done_.push_back("the power fails");
-      // An applier need not sync a change of the members, or a split that creates no region.
-      if (!has_failed && !ends && begun.empty()) bench_.kv().SyncLog().IgnoreError();
-      const bool is_open = has_failed || (!ends && begun.empty());
       bench_.FailPower();
       bench_.disk().SetFaults({});
       TKV_CHECK(bench_.Open().ok());

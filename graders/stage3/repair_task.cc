@@ -2,6 +2,7 @@
 // It checks that each plan is safe, and that the result is good. repair_region.h has these
 // promises.
 #include <algorithm>
+#include <array>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,7 +16,7 @@
 namespace tinykv::grading {
 namespace repair {
 
-constexpr size_t kPlansMax = 20;
+constexpr size_t kPlansMax = 40;
 
 template <typename Predicate>
 bool Any(const std::set<StoreId>& stores, Predicate holds) {
@@ -65,14 +66,14 @@ std::string_view DangerOf(const PlacementScene& scene, const PlannedChange& plan
 // Returns whether a target would take a peer out of a shared zone, or off a shared rack.
 bool IsCrowded(const PlacementScene& scene) {
   const auto sharing = std::ranges::count_if(
-      scene.peers, [&](StoreId id) { return scene.Closeness(id, id).first > 0; });
+      scene.peers, [&](StoreId id) { return scene.Closeness(id, id)[0] > 0; });
   return Any(scene.peers, [&](StoreId peer) {
-    const auto [in_zone, on_rack] = scene.Closeness(peer, peer);
+    const auto [in_zone, on_rack, on_host] = scene.Closeness(peer, peer);
     return Any(scene.Targets(), [&, zone = in_zone, rack = on_rack](StoreId target) {
-      const std::pair<int, int> there = scene.Closeness(target, /*except=*/0);
+      const std::array<int, 3> there = scene.Closeness(target, /*except=*/0);
       const bool is_same_zone = scene.At(target).zone == scene.At(peer).zone;
-      return (zone > 0 && there.first == 0) ||
-             (rack > 0 && sharing == zone + 1 && is_same_zone && there.second == 0);
+      return (zone > 0 && there[0] == 0) ||
+             (rack > 0 && sharing == zone + 1 && is_same_zone && there[1] == 0);
     });
   });
 }
@@ -124,13 +125,14 @@ Result Check(const PlacementScene& begin) {
   };
   while (executed.size() < kPlansMax) {
     const auto returned = RepairRegion(ReportOf(scene), scene.replicas, TableOf(scene));
-    const PlannedChange plan = ChangeOf(returned);
+    const PlannedChange plan = ChangeOf(returned, scene);
     if (returned && plan == PlannedChange{}) {
       return found(Wrong("RepairRegion() returns a plan that changes nothing, or names store 0"));
     }
     // A leader that cannot hand over stays, and so does everything else.
     const bool is_void = plan.remove == scene.leader && plan.leader == 0;
-    std::string_view danger = plan == PlannedChange{} ? "" : DangerOf(scene, plan);
+    std::string danger(plan == PlannedChange{} ? "" : DangerOf(scene, plan));
+    if (returned && danger.empty()) danger = FlawOf(*returned, scene);
     if (plan != PlannedChange{} && IsPerfect(scene)) danger = "there is nothing to improve";
     if (copied.contains(plan.remove) && begin.IsHealthy() && AllStay(begin)) {
       danger = "an earlier plan has copied the region there";
@@ -142,6 +144,7 @@ Result Check(const PlacementScene& begin) {
       if (is_void || NeedOf(scene).empty()) return std::nullopt;
       return found(Stuck(Concat("RepairRegion() does nothing, but ", NeedOf(scene))));
     }
+    CountWork("executed plans");
     executed.push_back(Describe(plan));
     if (plan.add != 0) copied.insert(plan.add);
     scene.Execute(plan);

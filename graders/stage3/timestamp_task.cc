@@ -1,78 +1,53 @@
 // Task 3c-timestamps asks a scheduler for timestamps. Its clock jumps, and sometimes another
 // scheduler takes over. The task knows the highest timestamp that may be in use.
 #include <algorithm>
+#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "graders/stage3/drawn_program.h"
 #include "graders/stage3/scheduler_tasks.h"
-#include "graders/task/described_program.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
+#include "graders/task/values.h"
 #include "stage3-multiraft/scheduler/timestamp_window.h"
 
 namespace tinykv::grading {
 namespace timestamps {
 
-namespace gen = rc::gen;
 using scheduler::TimestampWindow;
 
 constexpr uint32_t kLogicals = TimestampWindow::kLogicals;
-
-struct Step {
-  enum class Kind { kTake, kRenew, kReplace, kReplaceAfterSave };
-  Kind kind = Kind::kTake;
-  int64_t passed_ms = 0;  // The clock changes by this time before the step.
-  // If this is not 0, the clock is instead this long before the bound. Chance rarely gets so close.
-  int64_t before_bound_ms = 0;
-  uint32_t count = 1;
-};
-
-struct Program {
-  std::vector<Step> steps = {};
-};
-
-rc::Gen<Program> AnyProgram() {
-  const auto step = Build<Step>(
-      Set(&Step::kind, gen::weightedElement<Step::Kind>({{6, Step::Kind::kTake},
-                                                         {4, Step::Kind::kRenew},
-                                                         {1, Step::Kind::kReplace},
-                                                         {1, Step::Kind::kReplaceAfterSave}})),
-      Set(&Step::passed_ms, gen::weightedOneOf<int64_t>({{4, gen::element<int64_t>(0, 0, 1)},
-                                                         {3, InRange<int64_t>(1, 3100)},
-                                                         {1, InRange<int64_t>(-5000, 0)}})),
-      Set(&Step::before_bound_ms,
-          gen::weightedElement<int64_t>({{12, 0}, {2, 1}, {1, 2}, {1, 1000}})),
-      Set(&Step::count,
-          gen::element<uint32_t>(1, 1, 2, 100, kLogicals - 1, kLogicals, 0, kLogicals + 1)));
-  return Build<Program>(
-      Set(&Program::steps, gen::resize(20, gen::container<std::vector<Step>>(step))));
-}
+// A timestamp must fit into one signed number, also after many jumps of the clock.
+constexpr uint64_t kStartMsMax = uint64_t{1} << 44;
+constexpr uint64_t kJumpMsMax = uint64_t{1} << 33;
 
 class Session {
  public:
-  Session(const Program&, std::vector<std::string>& done) : done_(done) {}
+  Session(const DrawnProgram& program, std::vector<std::string>& done)
+      : done_(done), now_ms_(static_cast<int64_t>(10'000 + program.origin % kStartMsMax)) {}
 
-  Result Do(const Step& step) {
-    now_ms_ =
-        step.before_bound_ms > 0 ? bound_ms_ - step.before_bound_ms : now_ms_ + step.passed_ms;
-    now_ms_ = std::max<int64_t>(now_ms_, 1);
+  Result Do(Random& random) {
+    MoveClock(random);
     const std::string clock = Concat("at ", now_ms_, " ms: ");
-    switch (step.kind) {
-      case Step::Kind::kTake:
-        done_.push_back(Concat(clock, "take ", Counted(step.count, "timestamp")));
-        return Take(step.count);
-      case Step::Kind::kRenew:
-        done_.push_back(Concat(clock, "renew the bound, which is ", bound_ms_, " ms"));
-        return Renew(/*learns=*/true);
-      case Step::Kind::kReplaceAfterSave:
-        done_.push_back(Concat(clock, "save a new bound, but lose the answer"));
-        if (Result found = Renew(/*learns=*/false)) return found;
-        break;
-      case Step::Kind::kReplace:
-        break;
+    const uint64_t kind = random.Uniform(14);
+    if (kind < 8) {
+      const auto left = static_cast<uint64_t>(kLogicals - 1 - logical_);
+      const auto count =
+          static_cast<uint32_t>(Draw(random, {.high = std::numeric_limits<uint32_t>::max(),
+                                              .limits = {kLogicals, left, left},
+                                              .rare = 1 + random.Uniform(2)}));
+      done_.push_back(Concat(clock, "take ", Counted(count, "timestamp")));
+      return Take(count);
+    }
+    if (kind < 12) {
+      done_.push_back(Concat(clock, "renew the bound, which is ", bound_ms_, " ms"));
+      return Renew(/*learns=*/true);
+    }
+    if (kind == 12) {
+      done_.push_back(Concat(clock, "save a new bound, but lose the answer"));
+      if (Result found = Renew(/*learns=*/false)) return found;
     }
     done_.push_back(Concat(clock, "another scheduler takes over, with the bound ", saved_ms_));
     window_ = TimestampWindow(saved_ms_);
@@ -82,19 +57,37 @@ class Session {
     return std::nullopt;
   }
 
-  Result Finish() { return std::nullopt; }
-
  private:
+  void MoveClock(Random& random) {
+    const uint64_t kind = random.Uniform(10);
+    const auto distance = static_cast<int64_t>(
+        Draw(random,
+             {.high = kJumpMsMax, .usual = random.OneIn(2) ? 2U : 3100U, .limits = {1000, 3000}}));
+    if (kind < 2) now_ms_ += distance;
+    if (kind == 2) now_ms_ -= distance;
+    // Chance rarely brings the clock close to the bound, or to the last timestamp.
+    const int64_t beside = static_cast<int64_t>(random.Uniform(4)) - 2;
+    if (kind == 3 && bound_ms_ > 0) now_ms_ = bound_ms_ + beside;
+    if (kind == 4 && bound_ms_ > 0) now_ms_ = bound_ms_ + beside - 1000;
+    if (kind == 5 && physical_ > 0) now_ms_ = physical_ + beside;
+    now_ms_ = std::max<int64_t>(now_ms_, 1);
+  }
+
   Result Renew(bool learns) {
     const std::optional<int64_t> bound = window_.NextBound(now_ms_);
-    // Between two milliseconds, both of them count as the next timestamp.
     const int64_t latest = std::max(now_ms_, physical_);
-    if (bound != BoundAfter(latest) && bound != BoundAfter(latest + 1)) {
-      const std::optional<int64_t> expected = BoundAfter(latest);
-      return Wrong(Concat("NextBound() returns ", bound ? std::to_string(*bound) : "nothing",
-                          ", but must return ", expected ? std::to_string(*expected) : "nothing",
-                          ": the next timestamp belongs to ", latest, " ms"));
+    const std::optional<int64_t> expected = BoundAfter(latest);
+    // After the last timestamp of a millisecond, both milliseconds count as the next timestamp.
+    const bool is_between = logical_ == kLogicals - 1 && now_ms_ <= physical_;
+    const bool is_close = bound == BoundAfter(latest + 1);
+    if (bound != expected && !(is_between && is_close)) {
+      const std::string sentence =
+          Concat("NextBound() returns ", bound ? std::to_string(*bound) : "nothing",
+                 ", but must return ", expected ? std::to_string(*expected) : "nothing",
+                 ": the next timestamp belongs to ", latest, " ms");
+      if (Result found = is_close ? Remark(sentence) : Wrong(sentence)) return found;
     }
+    CountWork("bounds");
     if (!bound) return std::nullopt;
     saved_ms_ = *bound;
     if (!learns) return std::nullopt;
@@ -112,7 +105,8 @@ class Session {
     const absl::StatusOr<schedulerpb::Timestamp> taken = window_.Take(count, now_ms_);
     if (count == 0 || count > kLogicals) {
       if (absl::IsInvalidArgument(taken.status())) return std::nullopt;
-      return Wrong("Take() must return kInvalidArgument: no millisecond has so many timestamps");
+      return Wrong(Concat("Take() must return kInvalidArgument: it gives out 1 to ", kLogicals,
+                          " timestamps"));
     }
     const bool fits = logical_ + count < kLogicals;
     const int64_t physical = now_ms_ > physical_ ? now_ms_ : physical_ + (fits ? 0 : 1);
@@ -145,6 +139,13 @@ class Session {
       return Wrong(Concat(returned, ", but these timestamps belong to ", physical,
                           " ms: they follow the clock, or else the last timestamp"));
     }
+    const int64_t next = physical == physical_ ? logical_ + 1 : 0;
+    if (first != next) {
+      Result found = Remark(Concat(returned, ", but the first of these timestamps must be number ",
+                                   next, ", which follows the last one"));
+      if (found) return found;
+    }
+    CountWork("requests for timestamps");
     physical_ = highest.physical();
     logical_ = highest.logical();
     return std::nullopt;
@@ -152,7 +153,7 @@ class Session {
 
   std::vector<std::string>& done_;
   TimestampWindow window_{0};
-  int64_t now_ms_ = 10'000;
+  int64_t now_ms_;
   int64_t saved_ms_ = 0;  // the bound that the next scheduler will find
   int64_t bound_ms_ = 0;  // the bound that this scheduler knows
   // The highest timestamp that may be in use.
@@ -160,11 +161,16 @@ class Session {
   int64_t logical_ = -1;
 };
 
-std::ostream& operator<<(std::ostream& out, const Program& program) {
-  return DescribeSteps<Session>(out, program);
+Result RunSeed(uint64_t seed) {
+  return CheckDrawn(seed, 40, [](const DrawnProgram& program, std::vector<std::string>& done) {
+    Session session(program, done);
+    for (const uint64_t step : program.steps) {
+      Random random(step);
+      if (Result found = session.Do(random)) return found;
+    }
+    return Result();
+  });
 }
-
-Result RunSeed(uint64_t seed) { return CheckSteps<Session, Program>(seed, AnyProgram()); }
 
 }  // namespace timestamps
 

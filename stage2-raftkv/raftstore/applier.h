@@ -54,7 +54,8 @@ struct CaptureRegion {
   absl::AnyInvocable<void(const AppliedRegion&, std::unique_ptr<const lsm::Snapshot>)> take = {};
 };
 
-// EndRegion removes a region from this store. A tombstone remains, which records the removal.
+// EndRegion removes a region from this store. A tombstone remains, which records the removal. A
+// split may bring the data of a peer that was still waiting for it. This data is deleted, too.
 struct EndRegion {
   metapb::Region last = {};  // becomes the tombstone
   bool has_data = true;      // false if the peer was still waiting for its data

@@ -108,7 +108,11 @@ absl::Status RegionLife::OnApplied(const Applied& applied) {
   // region's leader campaigns at once, clients hardly notice the split.
   const bool campaigns = services_.peers.at(applied.region)->core().role() == raft::Role::kLeader;
   for (const metapb::Region& region : applied.begun) {
-    births_[region.id()] = {.region = region, .campaigns = campaigns};
+    if (ending_.contains(region.id())) {
+      services_.map.Remove(region.id());  // The applier is about to delete the new data.
+    } else {
+      births_[region.id()] = {.region = region, .campaigns = campaigns};
+    }
   }
   return absl::OkStatus();
 }
@@ -128,7 +132,20 @@ absl::Status RegionLife::EndTurn() {
 }
 
 absl::Status RegionLife::Begin(const Birth& birth) {
-  if (birth.region.peers().empty()) return services_.start_empty(birth.region, birth.self);
+  if (birth.region.peers().empty()) {
+    // A peer without data does not start with its store, so the disk may have the votes of another
+    // one. The peer with the lower id was removed.
+    const RegionId region = birth.region.id();
+    TKV_ASSIGN_OR_RETURN(const raft::PeerId saved, ReadPeerId(services_.engines.raft, region));
+    if (saved > birth.self.id()) {
+      kept_.erase(region);
+      return absl::OkStatus();
+    }
+    if (saved != raft::kNone && saved < birth.self.id()) {
+      TKV_RETURN_IF_ERROR(DeletePeer(services_.engines.raft, region));
+    }
+    return services_.start_empty(birth.region, birth.self);
+  }
   TKV_ASSIGN_OR_RETURN(const bool has_peer, services_.start(birth.region, birth.campaigns));
   if (!has_peer) LeaveTombstone({.last = birth.region});
   return absl::OkStatus();
@@ -146,6 +163,7 @@ void RegionLife::End(const Incoming& tombstone) {
   *end.last.add_peers() = tombstone.from;  // OnStranger() passes questions on to it.
   *end.last.add_peers() = peer->second->self();
   services_.stop(tombstone.region);
+  births_.erase(tombstone.region);  // A split may have brought the data in this turn.
   LeaveTombstone(std::move(end));
 }
 

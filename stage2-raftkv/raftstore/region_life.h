@@ -8,6 +8,8 @@
 // was removed. As soon as a majority knows of the removal, the leader answers with a message that
 // `is_tombstone` (peer_removal.cc).
 //
+// A later peer of a region has a higher id than the earlier ones on the same store.
+//
 // These promises hold even if the power fails at any write:
 //   1. A peer ends only if a message proves its removal. This is a tombstone message for it, from a
 //      sender that knows a newer conf_ver, or the same one if the peer has applied its removal. Or
