@@ -299,7 +299,8 @@ class Session {
         is_live && before.peer == 0 && (before.dormant == 0 || before.dormant == to) &&
         message.region_epoch().conf_ver() >= before.proven_at && !HasKeysOf(message);
     const auto has_ended = [&]() -> Result {
-      if (watch_.life(region).peer != before.peer) return std::nullopt;
+      // The peer may have ended, or may now know as much as the sender.
+      if (!watch_.OnMessage(message)) return std::nullopt;
       return Stuck(
           Concat("the last message proves the removal of ", name, ", but it does not end"));
     };
