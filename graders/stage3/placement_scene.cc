@@ -76,7 +76,7 @@ PlacementScene DrawScene(const Draft& draft, bool is_healthy) {
   if (random.OneIn(3)) {
     scene.limits.silence_max = seconds(Draw(random, {.low = 1, .high = 3600, .usual = 60}));
     scene.limits.down_time_max = scene.limits.silence_max * random.Between(2, 100);
-    scene.limits.fill_max = static_cast<double>(random.Between(50, 100)) / 100;
+    scene.limits.fill_max = static_cast<double>(random.Between(50, 99)) / 100;
   }
   scene.replicas = random.OneIn(2) ? 3 : Draw(random, {.low = 1, .high = 9, .usual = 5});
   scene.size_mib = Draw(random, {.high = 500, .usual = 96}) * draft.size_unit;
