@@ -19,6 +19,7 @@ tinykv_library(cluster_world
     power_cuts.cc
     read_latency.cc
     region_clients.cc
+    region_watch.cc
     regions_plan.cc
     regions_world.cc
     regions_world_checks.cc
