@@ -1,14 +1,24 @@
 # stage4a_tasks contains the tasks of part 4a.
 tinykv_library(stage4a_tasks
-  SOURCES planned_versions.cc record_tasks.cc record_text.cc txn_model.cc version_tasks.cc
+  SOURCES
+    faulty_storage.cc
+    planned_run.cc
+    planned_versions.cc
+    reader_calls.cc
+    record_tasks.cc
+    record_text.cc
+    txn_model.cc
+    version_tasks.cc
   DEPENDS grader_task model_storage stage4_mvcc)
 tinykv_program(grade-4a SOURCES main_4a.cc DEPENDS stage4a_tasks)
 
 # stage4bc_tasks contains the tasks of parts 4b and 4c.
 tinykv_library(stage4bc_tasks
   SOURCES
+    latch_checks.cc
     pair_run.cc
     pair_task.cc
+    planned_requests.cc
     read_tasks.cc
     request_task.cc
     sequence_task.cc

@@ -200,19 +200,24 @@ Result CheckAll(bool has_all_requests, const std::vector<size_t>& numbers) {
     if (Result finding = CheckScene(scenes.at(i), search)) return finding;
   }
   NoteForReport(Concat(search.runs(), " runs of two requests"));
-  return has_all_requests ? CheckResolving() : CheckWaiting();
+  CountWork("runs of two requests", search.runs());
+  return std::nullopt;
 }
 
 }  // namespace txn_pairs
 
 Task WritePairs() {
-  return {.id = "4b-pairs", .run = [](uint64_t) {
-            return txn_pairs::CheckAll(false, {0, 7, 9, 14, 18, 27, 36, 45, 48, 49});
+  return {.id = "4b-pairs", .run = [](uint64_t seed) {
+            Result finding = txn_pairs::CheckAll(false, {0, 7, 9, 14, 18, 27, 36, 45, 48, 49});
+            return finding ? finding : CheckWaiting(seed);
           }};
 }
 
 Task AllPairs() {
-  return {.id = "4c-pairs", .run = [](uint64_t) { return txn_pairs::CheckAll(true, {0, 27, 48}); }};
+  return {.id = "4c-pairs", .run = [](uint64_t) {
+            Result finding = txn_pairs::CheckAll(true, {0, 27, 48});
+            return finding ? finding : CheckResolving();
+          }};
 }
 
 }  // namespace tinykv::grading

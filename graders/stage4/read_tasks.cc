@@ -1,125 +1,99 @@
 // Tasks 4b-get and 4c-scan read keys with versions and locks, while the storage fails sometimes.
-#include <ostream>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "common/base/strings.h"
-#include "graders/stage4/planned_versions.h"
+#include "graders/stage4/planned_requests.h"
+#include "graders/stage4/planned_run.h"
 #include "graders/stage4/tasks.h"
 #include "graders/stage4/txn_session.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
 
 namespace tinykv::grading {
 namespace txn_reads {
 
-namespace gen = rc::gen;
+// Each read runs twice: on a working storage, and on one that fails with this seed.
+using Read = std::pair<TxnRequest, uint64_t>;
 
-struct Read {
-  bool is_scan = false;
-  int key = 0;
-  int end_key = 0;
-  uint64_t version = 0;
-  uint32_t limit = 0;
-  bool is_reverse = false;
-  TxnFault fault = {};
-};
-
-struct Program {
-  PlannedVersions content = {};
-  std::vector<Read> reads = {};
-};
-
-TxnRequest RequestOf(const Read& read) {
-  if (!read.is_scan) {
-    kvrpcpb::GetRequest request;
-    request.set_key(KeyOf(read.key));
-    request.set_version(read.version);
-    return request;
-  }
-  kvrpcpb::ScanRequest request;
-  // Some scans have no start or no end.
-  if (read.key > 0) request.set_start_key(KeyOf(read.key));
-  if (read.end_key > 0) request.set_end_key(KeyOf(read.end_key));
-  request.set_version(read.version);
-  request.set_limit(read.limit);
-  request.set_reverse(read.is_reverse);
-  return request;
-}
-
-std::ostream& operator<<(std::ostream& out, const Program& program) {
-  out << program.content;
-  for (const Read& read : program.reads) {
-    out << ToText(RequestOf(read)) << ToText(read.fault) << '\n';
-  }
-  return out;
-}
-
-rc::Gen<Program> AnyProgram(bool has_scans) {
-  using Kind = TxnFault::Kind;
-  using Call = ModelStorage::Call;
-  const auto fault =
-      Build<TxnFault>(Set(&TxnFault::kind,
-                          gen::weightedElement<Kind>(
-                              {{10, Kind::kNone}, {1, Kind::kRegionError}, {1, Kind::kDiskError}})),
-                      Set(&TxnFault::call,
-                          gen::element(Call::kReader, Call::kGet, Call::kCovers, Call::kIterator)));
-  const auto read = Build<Read>(
-      Set(&Read::is_scan, gen::just(has_scans)), Set(&Read::key, AnyVersionedKey()),
-      Set(&Read::end_key, AnyVersionedKey()), Set(&Read::version, AnyTimestamp()),
-      Set(&Read::limit, gen::weightedOneOf<uint32_t>(
-                            {{8, InRange<uint32_t>(1, 8)}, {1, gen::element<uint32_t>(0, ~0U)}})),
-      Set(&Read::is_reverse, gen::element(false, true)), Set(&Read::fault, fault));
-  return Build<Program>(Set(&Program::content, AnyVersions()),
-                        Set(&Program::reads, gen::container<std::vector<Read>>(read)));
-}
-
-Result Run(const Program& program) {
-  TxnSession session(ModelOf(program.content));
-  for (const Read& read : program.reads) {
-    if (Result finding = session.Check(RequestOf(read), read.fault)) return finding;
+Result RunReads(const std::vector<Read>& reads, TxnModel model, const std::vector<size_t>& steps) {
+  TxnSession session(std::move(model));
+  for (const size_t step : steps) {
+    const auto& [request, fault_seed] = reads[step];
+    if (Result finding = session.Check(request)) return finding;
+    const StorageFault fault = {.seed = fault_seed, .calls = session.seen().calls - 1};
+    if (Result finding = session.Check(request, fault)) return finding;
   }
   return std::nullopt;
 }
 
-// The first keys in its direction are enough for the scan. After them, there are many locks.
-Result CheckSteps(bool is_reverse) {
-  constexpr int kLocks = 2000;
-  constexpr int64_t kStepsMax = 300;
+PlannedRun DrawReads(bool has_scans, PlannedVersions& plan) {
+  PlannedRun planned;
+  std::vector<Read> reads;
+  for (size_t i = plan.AnyStepCount(); i > 0; --i) {
+    TxnRequest request = has_scans ? DrawScan(plan) : DrawGet(plan);
+    planned.steps.push_back(ToText(request));
+    reads.emplace_back(std::move(request), plan.random().Next());
+  }
+  planned.run = std::bind_front(RunReads, std::move(reads));
+  return planned;
+}
+
+// Crowd describes the many keys that follow the first three of a scan.
+enum class Crowd { kNewerLocks, kBlockingLocks, kOnlyBlockingLocks, kPairs };
+
+Result CheckSteps(Crowd crowd) {
+  constexpr int kKeys = 2000;
+  constexpr uint64_t kCallsMax = 300;
+  const TxnModel::End put = {txn::RecordKind::kPut, At(2), At(3), "v"};
   TxnModel model;
   for (const char* key : {"a", "b", "c", "x", "y", "z"}) {
-    model.keys[key].Finish({txn::RecordKind::kPut, At(2), At(3), "v"});
+    if (crowd != Crowd::kOnlyBlockingLocks) model.keys[key].Finish(put);
   }
-  for (int i = 0; i < kLocks; ++i) {
-    model.keys[Concat("locked ", i)].lock = {txn::RecordKind::kPut, At(9), 3000, "locked 0", "v"};
+  for (int i = 0; i < kKeys; ++i) {
+    TxnModel::Key& key = model.keys[Concat("many ", i)];
+    const uint64_t start = At(crowd == Crowd::kNewerLocks ? 9 : 4);
+    if (crowd == Crowd::kPairs) {
+      key.Finish(put);
+    } else {
+      key.lock = {txn::RecordKind::kPut, start, 3000, "many 0", "v"};
+    }
   }
   TxnSession session(std::move(model));
-  Read read{.is_scan = true, .version = At(5), .limit = 3, .is_reverse = is_reverse};
-  if (Result finding = session.Check(RequestOf(read))) return finding;
-  if (session.seen().iterator_steps <= kStepsMax) return std::nullopt;
-  return Wrong(Concat(is_reverse ? "a reverse" : "a", " KvScan has moved its iterators ",
-                      session.seen().iterator_steps,
-                      " times to return three pairs, because there are ", kLocks,
-                      " locks after them; the limit is ", kStepsMax));
+  for (const bool is_reverse : {false, true}) {
+    kvrpcpb::ScanRequest request;
+    request.set_version(At(5));
+    request.set_limit(3);
+    request.set_reverse(is_reverse);
+    if (Result finding = session.Check(request)) return finding;
+    if (session.seen().calls <= kCallsMax) continue;
+    std::string sentence =
+        Concat(ToText(request), " has called the storage ", session.seen().calls,
+               " times to return three pairs, because thousands of ",
+               crowd == Crowd::kPairs ? "pairs" : "locks", " follow; the limit is ", kCallsMax);
+    return crowd == Crowd::kPairs ? Remark(std::move(sentence)) : Wrong(std::move(sentence));
+  }
+  return std::nullopt;
 }
 
 Result RunScans(uint64_t seed) {
-  constexpr uint64_t kSeedsPerStepCheck = 100;
-  if (seed % kSeedsPerStepCheck == 1) {
-    for (const bool is_reverse : {false, true}) {
-      if (Result finding = Guarded([&] { return CheckSteps(is_reverse); })) return finding;
-    }
+  constexpr uint64_t kSeedsPerStepCheck = 250;
+  Result finding = CheckPlannedRun(seed, {.keys_max = 5000, .txns_max = 300},
+                                   std::bind_front(DrawReads, /*has_scans=*/true));
+  if (seed % kSeedsPerStepCheck != 1) return finding;
+  for (const Crowd crowd :
+       {Crowd::kNewerLocks, Crowd::kBlockingLocks, Crowd::kOnlyBlockingLocks, Crowd::kPairs}) {
+    if (!finding) finding = CheckSteps(crowd);
   }
-  return CheckProgram<Program>(seed, AnyProgram(true), Run);
+  return finding;
 }
 
 }  // namespace txn_reads
 
 Task ReadKey() {
   return {.id = "4b-get", .run = [](uint64_t seed) {
-            return CheckProgram<txn_reads::Program>(seed, txn_reads::AnyProgram(false),
-                                                    txn_reads::Run);
+            return CheckPlannedRun(seed, {.keys_max = 10, .txns_max = 300},
+                                   std::bind_front(txn_reads::DrawReads, /*has_scans=*/false));
           }};
 }
 

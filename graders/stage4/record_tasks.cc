@@ -3,99 +3,116 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "common/base/key_codec.h"
 #include "common/base/strings.h"
-#include "graders/stage4/planned_versions.h"
+#include "graders/stage4/faulty_storage.h"
+#include "graders/stage4/planned_run.h"
 #include "graders/stage4/record_text.h"
 #include "graders/stage4/tasks.h"
-#include "graders/task/property.h"
 #include "stage4-txn/mvcc/mvcc_writer.h"
 
 namespace tinykv::grading {
 namespace record_tasks {
 
-// The transaction that writes. It is newer than all others.
-constexpr uint64_t kStartMs = 1'000'000;
+using txn::RecordKind;
 
-void Apply(const WriteSet& writes, Content& content) {
-  for (const Modify& modify : writes.modifies()) {
-    const Place place{modify.column_family, modify.key};
-    if (modify.type == Modify::Type::kPut) {
-      content[place] = modify.value;
-    } else {
-      content.erase(place);
-    }
-  }
+// Call is a call of the writer for one key. `apply` makes it, and changes `key` accordingly. It
+// returns false if the state of the key forbids the call. `stored` is the record of its lock.
+struct Call {
+  std::string text = {};
+  std::function<bool(TxnModel::Key& key, const std::optional<txn::LockRecord>& stored,
+                     txn::MvccWriter& writer)>
+      apply = {};
+};
+
+Call DrawLock(PlannedVersions& plan, const std::string& name) {
+  const uint64_t choice = plan.random().Uniform(5);
+  const RecordKind other = choice == 0 ? RecordKind::kDelete : RecordKind::kLock;
+  const DrawnTxn txn = plan.AnyTxn();
+  const txn::LockRecord lock = {.kind = choice > 1 ? RecordKind::kPut : other,
+                                .start = plan.random().OneIn(2) ? txn.start : txn.late_commit,
+                                .ttl_ms = plan.AnyMilliseconds(),
+                                .primary = plan.AnyKey()};
+  const std::string value = plan.AnyValue();
+  return {Concat("Lock() of key ", Shown(name), ' ', RecordText(lock), " with the value ",
+                 Shown(value)),
+          [=](TxnModel::Key& key, const auto&, txn::MvccWriter& writer) {
+            if (key.lock || key.EndOf(lock.start) != nullptr) return false;
+            writer.Lock(name, lock, value);
+            key.lock = {lock.kind, lock.start, lock.ttl_ms, lock.primary,
+                        lock.kind == RecordKind::kPut ? value : ""};
+            return true;
+          }};
 }
 
-txn::LockRecord LockOf(const std::string& key, const Content& content) {
-  return *txn::DecodeLock(content.at({ColumnFamily::kLock, EncodeBytes(key)}));
+Call DrawCommit(PlannedVersions& plan, const std::string& name) {
+  const uint64_t commit = plan.AnyTxn().late_commit;
+  return {Concat("Commit() of the lock of key ", Shown(name), ", if any, at ", TimeText(commit)),
+          [=](TxnModel::Key& key, const auto& stored, txn::MvccWriter& writer) {
+            if (!stored) return false;
+            writer.Commit(name, *stored, commit);
+            key.Finish({stored->kind, stored->start, commit, key.lock->value});
+            key.lock.reset();
+            return true;
+          }};
 }
 
-// These functions call the writer for one key, and change the model accordingly.
-
-void Lock(const std::string& name, TxnModel::Key& key, const Content&, txn::MvccWriter& writer) {
-  if (key.lock) return;
-  // The new lock has the kind and the value of the oldest record.
-  const TxnModel::End end = key.ends.empty() ? TxnModel::End() : key.ends.begin()->second;
-  const auto kind = end.kind == txn::RecordKind::kRollback ? txn::RecordKind::kLock : end.kind;
-  const bool has_value = kind == txn::RecordKind::kPut;
-  key.lock = {kind, At(kStartMs), 3000, "primary", has_value ? end.value : ""};
-  writer.Lock(name, {.kind = kind, .start = At(kStartMs), .ttl_ms = 3000, .primary = "primary"},
-              has_value ? end.value : "does not count");
+Call DrawRollBack(PlannedVersions& plan, const std::string& name) {
+  const uint64_t other = plan.AnyTxn().start;
+  const bool ends_lock = !plan.random().OneIn(3);
+  return {Concat("RollBack() at key ", Shown(name), ends_lock ? " of its lock, or else" : "",
+                 " of transaction ", TimeText(other)),
+          [=](TxnModel::Key& key, const auto& stored, txn::MvccWriter& writer) {
+            const uint64_t start = ends_lock && stored ? stored->start : other;
+            if (key.EndOf(start) != nullptr) return false;
+            writer.RollBack(name, start, key.IsLockedBy(start) ? stored : std::nullopt);
+            if (key.IsLockedBy(start)) key.lock.reset();
+            key.Finish({RecordKind::kRollback, start, start});
+            return true;
+          }};
 }
 
-void Commit(const std::string& name, TxnModel::Key& key, const Content& content,
-            txn::MvccWriter& writer) {
-  if (!key.lock) return;
-  writer.Commit(name, LockOf(name, content), At(kStartMs));
-  key.Finish({key.lock->kind, key.lock->start, At(kStartMs), key.lock->value});
-  key.lock.reset();
-}
-
-void RollBack(const std::string& name, TxnModel::Key& key, const Content& content,
-              txn::MvccWriter& writer) {
-  // Half of the locks belong to another transaction.
-  const bool is_own = key.lock && key.lock->primary == name;
-  const uint64_t start = is_own ? key.lock->start : At(kStartMs);
-  writer.RollBack(name, start, is_own ? std::optional(LockOf(name, content)) : std::nullopt);
-  if (is_own) key.lock.reset();
-  key.Finish({txn::RecordKind::kRollback, start, start});
-}
-
-template <typename Write>
-Result CheckWrites(const PlannedVersions& plan, std::string_view what, Write write) {
-  TxnModel model = ModelOf(plan);
-  const Content before = model.ToContent();
+// Makes the calls on one writer, and compares all column families afterwards.
+Result CheckWrites(const std::vector<std::pair<std::string, Call>>& calls, TxnModel model,
+                   const std::vector<size_t>& steps) {
+  Content content = model.ToContent();
   txn::MvccWriter writer;
-  for (auto& [name, key] : model.keys) write(name, key, before, writer);
-  Content found = before;
-  Apply(std::move(writer).Take(), found);
-  const std::string difference = RecordDifference(model.ToContent(), found);
+  for (const size_t step : steps) {
+    const auto& [name, call] = calls[step];
+    const auto lock = content.find({ColumnFamily::kLock, EncodeBytes(name)});
+    std::optional<txn::LockRecord> stored;
+    if (lock != content.end()) stored = *txn::DecodeLock(lock->second);
+    if (call.apply(model.keys[name], stored, writer)) CountWork("written keys");
+  }
+  ApplyWrites(std::move(writer).Take(), content);
+  const std::string difference = RecordDifference(model.ToContent(), content);
   if (difference.empty()) return std::nullopt;
-  return Wrong(Concat("after ", what, " for each key, ", difference));
+  return Wrong(Concat("after the writes of the MvccWriter are applied, ", difference));
 }
 
-template <typename Write>
-std::function<Result(uint64_t)> RunWith(std::string_view what, Write write) {
-  return [what, write](uint64_t seed) {
-    return CheckProgram<PlannedVersions>(seed, AnyVersions(), [&](const PlannedVersions& plan) {
-      return CheckWrites(plan, what, write);
-    });
+Task TaskOf(std::string id, Call (*draw_call)(PlannedVersions&, const std::string&)) {
+  const auto draw = [draw_call](PlannedVersions& plan) {
+    PlannedRun planned;
+    std::vector<std::string> keys = plan.keys();
+    plan.random().Shuffle(keys);
+    std::vector<std::pair<std::string, Call>> calls;
+    for (const std::string& key : keys) {
+      planned.steps.push_back(calls.emplace_back(key, draw_call(plan, key)).second.text);
+    }
+    planned.run = std::bind_front(CheckWrites, std::move(calls));
+    return planned;
   };
+  return {.id = std::move(id), .run = [draw](uint64_t seed) {
+            return CheckPlannedRun(seed, {.keys_max = 1100, .txns_max = 10, .rare = 40}, draw);
+          }};
 }
 
 }  // namespace record_tasks
 
-Task RecordLock() {
-  return {.id = "4a-lock", .run = record_tasks::RunWith("Lock()", record_tasks::Lock)};
-}
-Task RecordCommit() {
-  return {.id = "4a-commit", .run = record_tasks::RunWith("Commit()", record_tasks::Commit)};
-}
-Task RecordRollback() {
-  return {.id = "4a-rollback", .run = record_tasks::RunWith("RollBack()", record_tasks::RollBack)};
-}
+Task RecordLock() { return record_tasks::TaskOf("4a-lock", record_tasks::DrawLock); }
+Task RecordCommit() { return record_tasks::TaskOf("4a-commit", record_tasks::DrawCommit); }
+Task RecordRollback() { return record_tasks::TaskOf("4a-rollback", record_tasks::DrawRollBack); }
 
 }  // namespace tinykv::grading

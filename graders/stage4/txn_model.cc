@@ -55,6 +55,12 @@ absl::Status AddRecord(const Place& place, const Content& content, TxnModel& mod
 
 }  // namespace
 
+txn::LockRecord TxnModel::Lock::ToRecord() const {
+  return {kind, start, ttl_ms, primary, IfShort(value, kind)};
+}
+
+txn::WriteRecord TxnModel::End::ToRecord() const { return {kind, start, IfShort(value, kind)}; }
+
 const TxnModel::End* TxnModel::Key::VisibleAt(uint64_t timestamp) const {
   const End* visible = nullptr;
   for (const auto& [start, end] : ends) {
@@ -106,13 +112,12 @@ Content TxnModel::ToContent() const {
   Content content;
   for (const auto& [name, key] : keys) {
     if (const auto& lock = key.lock) {
-      content[{ColumnFamily::kLock, EncodeBytes(name)}] = Encode(txn::LockRecord{
-          lock->kind, lock->start, lock->ttl_ms, lock->primary, IfShort(lock->value, lock->kind)});
+      content[{ColumnFamily::kLock, EncodeBytes(name)}] = Encode(lock->ToRecord());
       AddLongValue(name, lock->start, lock->kind, lock->value, content);
     }
     for (const auto& [start, end] : key.ends) {
       content[{ColumnFamily::kWrite, Encode(txn::VersionKey{name, end.timestamp})}] =
-          Encode(txn::WriteRecord{end.kind, start, IfShort(end.value, end.kind)});
+          Encode(end.ToRecord());
       AddLongValue(name, start, end.kind, end.value, content);
     }
   }

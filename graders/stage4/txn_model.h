@@ -30,6 +30,7 @@ class TxnModel {
     std::string primary = {};
     std::string value = {};
 
+    txn::LockRecord ToRecord() const;
     bool operator==(const Lock&) const = default;
   };
   // End says how a transaction has ended at a key.
@@ -39,6 +40,7 @@ class TxnModel {
     uint64_t timestamp = 0;  // the commit timestamp, or the start timestamp after a rollback
     std::string value = {};
 
+    txn::WriteRecord ToRecord() const;
     bool operator==(const End&) const = default;
   };
   struct Key {

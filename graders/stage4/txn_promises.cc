@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <variant>
+#include <vector>
 
 #include "common/base/strings.h"
 
@@ -53,8 +54,9 @@ class Judge {
     std::visit([this](const auto& one) { Claims(one); }, request);
     std::string of_answer = std::exchange(broken_, "");
     if (&before_ == &after_) return of_answer;
-    for (const TxnModel* model : {&before_, &after_}) {
-      for (const auto& [name, key] : model->keys) Change(name, before_.Of(name), after_.Of(name));
+    for (const auto& [name, key] : before_.keys) Change(name, key, after_.Of(name));
+    for (const auto& [name, key] : after_.keys) {
+      if (!before_.keys.contains(name)) Change(name, Key(), key);
     }
     return broken_.empty() ? of_answer : broken_;
   }
@@ -67,8 +69,29 @@ class Judge {
     if (!holds && broken_.empty()) broken_ = otherwise;
   }
   template <typename Response>
-  const Response& As() const {
-    return std::any_cast<const Response&>(answer_.response);
+  const Response& As() {
+    const auto& response = std::any_cast<const Response&>(answer_.response);
+    OnlyKnownFields(response);
+    return response;
+  }
+
+  // The fields from number 100 on belong to features that no request here asks for.
+  void OnlyKnownFields(const google::protobuf::Message& message) {
+    const google::protobuf::Reflection& reflection = *message.GetReflection();
+    std::vector<const google::protobuf::FieldDescriptor*> fields;
+    reflection.ListFields(message, &fields);
+    Require(message.GetDescriptor() != kvrpcpb::KeyError::descriptor() || fields.size() == 1,
+            "exactly one field of a KeyError must be set");
+    for (const google::protobuf::FieldDescriptor* field : fields) {
+      if (field->number() >= 100 || field->name() == "region_error") {
+        Require(false, Concat("the field `", field->name(), "` must not be set"));
+      }
+      if (field->message_type() == nullptr) continue;
+      if (!field->is_repeated()) OnlyKnownFields(reflection.GetMessage(message, field));
+      for (int i = 0; field->is_repeated() && i < reflection.FieldSize(message, field); ++i) {
+        OnlyKnownFields(reflection.GetRepeatedMessage(message, field, i));
+      }
+    }
   }
 
   // ---- how records may change ----
@@ -78,7 +101,8 @@ class Judge {
     const uint64_t start = leave_.start;
     Require(leave_.keys.contains(name), name, "has changed, which such an answer does not allow");
     for (const auto& [txn, end] : old.ends) {
-      Require(now.EndOf(txn) != nullptr && *now.EndOf(txn) == end, name,
+      if (now.EndOf(txn) != nullptr && *now.EndOf(txn) == end) continue;
+      Require(false, name,
               Concat("has lost the end of transaction ", TimeText(txn), ", which is final"));
     }
     Require(!old.lock || old.IsLockedBy(start) || old.lock == now.lock, name,
@@ -273,7 +297,6 @@ class Judge {
     if (key.lock && key.IsLockedBy(start)) ttl_ms = key.lock->ttl_ms;
     const bool is_alive =
         ttl_ms > 0 && MillisecondsOf(request.current_ts()) < MillisecondsOf(start) + ttl_ms;
-    Require(!response.has_error(), "nothing has failed");
     Require(response.lock_ttl() == 0 || response.commit_version() == 0, "both cannot be true");
     if (response.lock_ttl() != 0) {
       Require(is_alive, name, "shows that the transaction has ended, expired, or cannot commit");
@@ -297,10 +320,12 @@ class Judge {
   void Claims(const kvrpcpb::ResolveLockRequest& request) {
     const uint64_t start = request.start_version();
     leave_ = {start, {}, {}, request.commit_version(), request.commit_version() == 0};
-    Require(!As<kvrpcpb::ResolveLockResponse>().has_error(), "nothing has failed");
+    const bool has_failed = !answer_.response.has_value();
+    Require(has_failed || !As<kvrpcpb::ResolveLockResponse>().has_error(), "nothing has failed");
     for (const auto& [name, key] : before_.keys) {
       if (key.IsLockedBy(start)) leave_.keys.insert(name);
-      Require(!after_.Of(name).IsLockedBy(start), name, "still has a lock of this transaction");
+      Require(has_failed || !after_.Of(name).IsLockedBy(start), name,
+              "still has a lock of this transaction");
     }
   }
 

@@ -12,7 +12,7 @@
 namespace tinykv::grading {
 
 // Returns a sentence that says what is wrong, or "" if nothing is. `before` and `after` are the
-// storage before and after the request.
+// storage before and after the request. The answer of a KvResolveLock that has failed is empty.
 std::string BrokenPromise(const TxnModel& before, const TxnRequest& request, const Answer& answer,
                           const TxnModel& after);
 

@@ -10,14 +10,21 @@
 namespace tinykv::grading {
 namespace {
 
+// Describes the first items.
 template <typename Items, typename Describe>
 std::string Joined(const Items& items, Describe describe) {
+  constexpr int kItemsMax = 8;
   std::string text;
-  for (const auto& item : items) text += Concat(text.empty() ? "" : ", ", describe(item));
+  int count = 0;
+  for (const auto& item : items) {
+    if (++count > kItemsMax) return Concat(text, ", … (", items.size(), " in all)");
+    text += Concat(text.empty() ? "" : ", ", describe(item));
+  }
   return text;
 }
 
-std::string ListOfKeys(const google::protobuf::RepeatedPtrField<std::string>& keys) {
+template <typename Keys>
+std::string ListOfKeys(const Keys& keys) {
   return keys.empty() ? "no keys" : Joined(keys, [](const std::string& key) { return Shown(key); });
 }
 
@@ -188,6 +195,8 @@ std::string ToText(const Answer& answer) {
 std::string ToText(const TxnRequest& request) {
   return std::visit([](const auto& one) { return RequestText(one); }, request);
 }
+
+std::string KeysText(const std::vector<std::string>& keys) { return ListOfKeys(keys); }
 
 kvrpcpb::Context& ContextOf(TxnRequest& request) {
   return std::visit([](auto& one) -> kvrpcpb::Context& { return *one.mutable_context(); }, request);

@@ -5,6 +5,7 @@
 #include <any>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include <asio/awaitable.hpp>
 
@@ -33,6 +34,9 @@ std::string ToText(const Answer& answer);
 
 // Returns a text such as: KvCommit of transaction 10 at 15, keys "a" and "b".
 std::string ToText(const TxnRequest& request);
+
+// Returns a text such as: "a", "b". It names only the first of many keys.
+std::string KeysText(const std::vector<std::string>& keys);
 
 kvrpcpb::Context& ContextOf(TxnRequest& request);
 

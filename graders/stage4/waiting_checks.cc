@@ -1,24 +1,35 @@
 #include "graders/stage4/waiting_checks.h"
 
 #include <algorithm>
-#include <map>
+#include <array>
+#include <chrono>
 #include <memory>
 #include <optional>
-#include <set>
+#include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
-#include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/base/strings.h"
 #include "common/storage/region_error.h"
-#include "graders/stage4/txn_scene.h"
+#include "graders/stage1/model_storage.h"
+#include "graders/stage4/latch_checks.h"
+#include "graders/stage4/planned_run.h"
 #include "graders/stage4/txn_session.h"
 
 namespace tinykv::grading {
 namespace waiting_checks {
 
 using txn::Latches;
+using txn::RecordKind;
+
+// TxnParts has the handlers, and all that they need.
+struct TxnParts {
+  sim::SimClock clock;
+  sim::SimExecutor executor{clock};
+  ModelStorage storage{executor};
+  txn::TxnHandlers handlers{storage, executor, {}};
+};
 
 // While the first request uses "c", the second one waits for it, and the third one waits for the
 // second one. If a request takes its latches one after the other, the last two then block each
@@ -28,8 +39,8 @@ Result CheckOrderOfLatches() {
   std::vector<TxnRequest> requests;
   for (size_t i = 0; i < keys.size(); ++i) {
     kvrpcpb::CommitRequest request;
-    request.set_start_version(At(10 * i));
-    request.set_commit_version(At(10 * i + 5));
+    request.set_start_version(At(10 + 10 * i));
+    request.set_commit_version(At(15 + 10 * i));
     request.mutable_keys()->Assign(keys[i].begin(), keys[i].end());
     requests.emplace_back(std::move(request));
   }
@@ -46,234 +57,250 @@ Result CheckOrderOfLatches() {
   return finding;
 }
 
-// After a split, a request may have keys on both sides of the region's end.
-Result CheckEndOfRegion() {
-  for (const std::vector<std::string>& keys : {std::vector<std::string>{"a", "z"}, {"z", "a"}}) {
-    kvrpcpb::PrewriteRequest prewrite;
-    prewrite.set_start_version(At(10));
-    prewrite.set_primary_lock("a");
-    for (const std::string& key : keys) prewrite.add_mutations()->set_key(key);
-    const TxnRequest request = prewrite;
-    TxnParts parts;
-    parts.storage.EndRegionAt(EncodeBytes("m"));
-    const auto pending = sim::Spawn(parts.executor, Serve(parts.handlers, request));
-    parts.executor.RunUntilIdle();
-    if (pending->done() && RegionErrorOf(pending->Take().status())) continue;
-    return Wrong(Concat("the region ends before key \"m\", so ", ToText(request),
-                        " must get the error of Covers()"));
-  }
-  return std::nullopt;
-}
+// RunnerCase is one call of CommandRunner::Run(). An earlier command holds one of its keys, and a
+// later one asks for one of them while `decide` runs.
+struct RunnerCase {
+  enum class Event { kNone, kDecideFails, kLeaderChanges, kQueueIsFull };
 
-// Queue has commands that hold their latches until End() is called.
-class Queue {
+  std::vector<std::string> keys = {};
+  std::string earlier_key = {};
+  std::string later_key = {};
+  WriteSet writes = {};
+  Event event = Event::kNone;
+};
+
+class RunnerStage {
  public:
-  // Returns the number of the new command. Without keys, it waits for all earlier ones.
-  size_t Add(std::vector<std::string> keys) {
-    held_.emplace_back();
-    results_.push_back(sim::Spawn(executor_, Run(held_.size() - 1, std::move(keys))));
-    executor_.RunUntilIdle();
-    return held_.size() - 1;
+  explicit RunnerStage(RunnerCase drawn) : case_(std::move(drawn)) {
+    // During each pause of the storage, the other commands do all that they can.
+    storage_.SetPause([this](ModelStorage::Moment, const kvrpcpb::Context&) {
+      return SleepFor(executor_, std::chrono::milliseconds(1));
+    });
+    for (const Modify& modify : case_.writes.modifies()) {
+      storage_.content()[{modify.column_family, modify.key}] = "old";
+    }
   }
-  bool IsWaiting(size_t command) const { return !results_[command]->done(); }
-  absl::Status ResultOf(size_t command) { return results_[command]->Take(); }
-  void End(size_t command) {
-    if (!IsWaiting(command)) ResultOf(command).IgnoreError();  // This passes exceptions on.
-    held_[command].reset();
+
+  Result CheckRun() {
+    using Event = RunnerCase::Event;
+    Content right = storage_.content();
+    if (case_.event == Event::kNone) ApplyWrites(case_.writes, right);
+    sim::Spawn(executor_, HoldEarlierKey());
     executor_.RunUntilIdle();
+    for (size_t i = 0; case_.event == Event::kQueueIsFull && i < Latches::kWaitingMax; ++i) {
+      sim::Spawn(executor_, Look(case_.earlier_key));
+    }
+    executor_.RunUntilIdle();
+    const auto decide = [this](const txn::MvccReader&) { return Decide(); };
+    const auto run = sim::Spawn(executor_, runner_.Run(context_, case_.keys, decide));
+    RunAll();
+    const bool was_early = decisions_ > 0;
+    earlier_.reset();
+    RunAll();
+    if (!run->done()) return Stuck("Run() never returns");
+    const absl::Status status = run->Take();
+    if (was_early) return Wrong("Run() calls `decide` while an earlier command holds a key");
+    if (decisions_ > 1) return Wrong("Run() calls `decide` more than once");
+    if (const std::string wanted = MissedResult(status); !wanted.empty()) {
+      return Wrong(Concat("Run() returns ", StatusText(status), " instead of ", wanted));
+    }
+    if (const std::string difference = Difference(right, storage_.content()); !difference.empty()) {
+      return Wrong(Concat("after Run(), ", difference));
+    }
+    if (decisions_ > 0 && !seen_later_) return Stuck("Run() does not release its latches");
+    if (decisions_ > 0 && *seen_later_ != right) {
+      return Wrong("a later command gets its latch before the write of Run() is done");
+    }
+    CountWork("commands of the runner");
+    return std::nullopt;
   }
 
  private:
-  asio::awaitable<absl::Status> Run(size_t command, std::vector<std::string> keys) {
-    if (keys.empty()) co_return co_await latches_.WaitForAll();
+  static absl::Status DecideError() { return absl::NotFoundError("the error of `decide`"); }
+
+  void RunAll() {
+    while (executor_.RunOne()) {
+    }
+  }
+
+  asio::awaitable<absl::Status> HoldEarlierKey() {
+    std::vector<std::string> keys(1, case_.earlier_key);
     TKV_CO_ASSIGN_OR_RETURN(Latches::Held held, co_await latches_.Acquire(std::move(keys)));
-    held_[command] = std::make_unique<Latches::Held>(std::move(held));
+    earlier_ = std::make_unique<Latches::Held>(std::move(held));
     co_return absl::OkStatus();
   }
 
+  // Notes the content of the storage as soon as it holds the latch of `key`.
+  asio::awaitable<absl::Status> Look(std::string key) {
+    std::vector<std::string> keys(1, std::move(key));
+    const absl::StatusOr<Latches::Held> held = co_await latches_.Acquire(std::move(keys));
+    if (decisions_ > 0) seen_later_ = storage_.content();
+    co_return held.status();
+  }
+
+  absl::StatusOr<WriteSet> Decide() {
+    if (++decisions_ > 1) return case_.writes;
+    sim::Spawn(executor_, Look(case_.later_key));
+    if (case_.event == RunnerCase::Event::kLeaderChanges) storage_.ChangeLeaderTwice();
+    if (case_.event == RunnerCase::Event::kDecideFails) return DecideError();
+    return case_.writes;
+  }
+
+  // Returns the result that `status` should be, or "" if it is right.
+  std::string MissedResult(const absl::Status& status) const {
+    const errorpb::Error error = RegionErrorOf(status).value_or(errorpb::Error());
+    switch (case_.event) {
+      case RunnerCase::Event::kDecideFails:
+        return status == DecideError() ? "" : "the error of `decide`";
+      case RunnerCase::Event::kLeaderChanges:
+        return error.has_stale_command() ? "" : "the storage's error \"stale command\"";
+      case RunnerCase::Event::kQueueIsFull:
+        return error.has_server_is_busy() ? "" : "the latches' error \"server is busy\"";
+      case RunnerCase::Event::kNone:
+        break;
+    }
+    return status.ok() ? "" : "OK";
+  }
+
+  const RunnerCase case_;
+  const kvrpcpb::Context context_;
   sim::SimClock clock_;
   sim::SimExecutor executor_{clock_};
+  ModelStorage storage_{executor_};
   Latches latches_{executor_};
-  std::vector<std::unique_ptr<Latches::Held>> held_;
-  std::vector<std::shared_ptr<sim::Pending<absl::Status>>> results_;
+  txn::CommandRunner runner_{storage_, latches_};
+  std::unique_ptr<Latches::Held> earlier_;
+  int decisions_ = 0;
+  std::optional<Content> seen_later_;
 };
 
-// Lets random commands come and go. A command must wait exactly while an earlier one has its key.
-Result CheckQueue(Queue& queue, Random& random) {
-  std::map<size_t, std::string> keys;  // of the commands that have not ended; one letter each
-  std::string story;
-  for (int step = 0; step < 40 || !keys.empty(); ++step) {
-    if (step < 40 && (keys.empty() || random.OneIn(2))) {
-      std::vector<std::string> wanted(random.Between(1, 3));
-      std::string letters;
-      for (std::string& key : wanted) letters += key = {static_cast<char>('a' + random.Uniform(6))};
-      const size_t command = queue.Add(wanted);
-      keys[command] = letters;
-      story += Concat("command ", command, " asks for the keys ", letters, '\n');
+PlannedRun DrawRunnerCase(PlannedVersions& plan) {
+  constexpr std::array kEvents = {"", "; `decide` fails", "; the leader changes after the read",
+                                  "; kWaitingMax more commands wait for the earlier one"};
+  Random& random = plan.random();
+  RunnerCase drawn = {.keys = plan.keys()};
+  if (random.OneIn(3)) drawn.keys.push_back(plan.AnyKey());
+  random.Shuffle(drawn.keys);
+  // The keys at the ends are the easiest to miss.
+  drawn.earlier_key = random.OneIn(3) ? drawn.keys.back() : plan.AnyKey();
+  drawn.later_key = random.OneIn(3) ? plan.keys().back() : plan.AnyKey();
+  if (random.OneIn(3)) drawn.event = static_cast<RunnerCase::Event>(random.Between(1, 3));
+  for (uint64_t i = random.Between(1, 3); i > 0; --i) {
+    const auto family = static_cast<ColumnFamily>(random.Uniform(kColumnFamilyNames.size()));
+    std::string key = Encode(txn::VersionKey{plan.AnyKey(), i});
+    if (random.OneIn(2)) {
+      drawn.writes.Put(family, std::move(key), "new");
     } else {
-      const auto any = std::next(keys.begin(), static_cast<int64_t>(random.Uniform(keys.size())));
-      const size_t command = queue.IsWaiting(any->first) ? keys.begin()->first : any->first;
-      queue.End(command);
-      keys.erase(command);
-      story += Concat("command ", command, " ends\n");
-    }
-    std::string taken;
-    for (const auto& [command, letters] : keys) {
-      const bool is_behind = letters.find_first_of(taken) != std::string::npos;
-      taken += letters;
-      if (queue.IsWaiting(command) == is_behind) continue;
-      Finding finding = Wrong(Concat("command ", command,
-                                     is_behind ? " has its latches before an earlier one has ended"
-                                               : " waits, although no earlier one has its keys"));
-      finding.program = story;
-      return finding;
+      drawn.writes.Delete(family, std::move(key));
     }
   }
-  return std::nullopt;
-}
-
-Result CheckWaitForAll(Queue& queue) {
-  const size_t first = queue.Add({"hot"});
-  const size_t second = queue.Add({"hot"});
-  const size_t all = queue.Add({});
-  if (!queue.IsWaiting(all)) {
-    queue.End(all);
-    return Wrong("WaitForAll() returns while a command holds a latch");
-  }
-  queue.End(first);
-  if (!queue.IsWaiting(all)) {
-    return Wrong("WaitForAll() returns before the end of a command that was waiting for a latch");
-  }
-  queue.End(second);
-  if (queue.IsWaiting(all)) return Stuck("WaitForAll() waits although no command holds a latch");
-  return std::nullopt;
-}
-
-Result CheckLimits(Queue& queue) {
-  const size_t holder = queue.Add({"hot"});
-  for (size_t i = 1; i <= Latches::kWaitingMax; ++i) {
-    if (!queue.IsWaiting(queue.Add({"hot"}))) return Wrong(Concat(i, " commands may not wait"));
-  }
-  const size_t last = queue.Add({"cold", "hot"});
-  const auto error = queue.IsWaiting(last) ? std::nullopt : RegionErrorOf(queue.ResultOf(last));
-  if (!error || !error->has_server_is_busy()) {
-    return Wrong("kWaitingMax commands wait for a key, so the next one must get 'server is busy'");
-  }
-  const size_t other = queue.Add({"cold"});
-  if (queue.IsWaiting(other)) return Stuck("a refused command keeps the latch of another key");
-  for (size_t command = holder; command <= other; ++command) queue.End(command);
-  return std::nullopt;
-}
-
-// A request resolves a lock that it has just found. Before it can do this, the transaction ends by
-// itself, and another one locks the key.
-Result CheckLateResolve() {
-  const TxnScene scene = AllScenes(true).front();
-  const std::vector<TxnRequest> commands = CommandsOf(scene);
-  const auto next = std::find_if(commands.begin() + 1, commands.end(), [](const auto& command) {
-    return std::holds_alternative<kvrpcpb::PrewriteRequest>(command);
-  });
-  // The first commands are: prewrite, commit, roll back, resolve by a commit, resolve by a
-  // rollback.
-  for (const size_t end : {1, 2}) {
-    TxnSession others(scene.begin);
-    if (Result finding = others.Check(commands[0])) return finding;
-    auto parts = std::make_unique<TxnParts>();
-    parts->storage.content() = others.content();
-    if (Result finding = others.Check(commands[end])) return finding;
-    if (Result finding = others.Check(*next)) return finding;
-    bool has_ended = false;
-    parts->storage.SetPause([&](ModelStorage::Moment moment, const kvrpcpb::Context&) {
-      if (moment == ModelStorage::Moment::kAfterReader && !std::exchange(has_ended, true)) {
-        parts->storage.content() = others.content();
-      }
-      return SwitchTo(parts->executor);
-    });
-    const auto pending = sim::Spawn(parts->executor, Serve(parts->handlers, commands[end + 2]));
-    parts->executor.RunUntilIdle();
-    if (pending->done()) pending->Take().IgnoreError();
-    const std::string difference = RecordDifference(others.content(), parts->storage.content());
-    if (difference.empty()) continue;
-    Finding finding =
-        Wrong(Concat("a KvResolveLock has found a lock, but before it could resolve it, "
-                     "the next two requests were executed; now, ",
-                     difference));
-    finding.program =
-        Concat(ToText(commands[end + 2]), '\n', ToText(commands[end]), '\n', ToText(*next), '\n');
+  std::string text = Concat("Run() for ", KeysText(drawn.keys), "; an earlier command holds ",
+                            Shown(drawn.earlier_key), ", and a later one asks for ",
+                            Shown(drawn.later_key), kEvents.at(static_cast<size_t>(drawn.event)));
+  const auto run = [drawn](const TxnModel&, const std::vector<size_t>& steps) -> Result {
+    if (steps.empty()) return std::nullopt;
+    auto stage = std::make_unique<RunnerStage>(drawn);
+    Result finding = Guarded([&] { return stage->CheckRun(); });
+    if (finding) KeepForever(std::move(stage));
     return finding;
-  }
-  return std::nullopt;
+  };
+  return {.steps = {std::move(text)}, .run = run};
 }
 
-asio::awaitable<void> NoPause() { co_return; }
+kvrpcpb::ResolveLockRequest ResolveRequest(bool commits) {
+  kvrpcpb::ResolveLockRequest request;
+  request.set_start_version(At(10));
+  request.set_commit_version(commits ? At(15) : 0);
+  return request;
+}
 
-// The storage answers at once, like that of stage 1. So only the handler can let other tasks run.
-Result CheckLongResolve() {
-  constexpr int kLocks = 4200;
-  constexpr size_t kKeysMax = 4096;
+// Returns the key with this number. Keys are in the order of their numbers.
+std::string NumberedKey(size_t number) { return Concat('k', 100'000 + number); }
+
+// Returns a model in which transaction 10 has locked `count` keys.
+TxnModel LockedKeys(size_t count) {
   TxnModel model;
-  for (int i = 0; i < kLocks; ++i) {
-    model.keys[Concat(i)].lock = {txn::RecordKind::kDelete, At(10), 5, "0"};
+  for (size_t i = 0; i < count; ++i) {
+    model.keys[NumberedKey(i)].lock = {RecordKind::kDelete, At(10), 5, NumberedKey(0)};
   }
+  return model;
+}
+
+// A request has just found the locks of a transaction. Before it can resolve them, the transaction
+// ends at one key by itself, and perhaps another one locks this key.
+Result CheckLateResolve(size_t locks, bool commits, bool is_locked_again) {
+  const TxnModel::End end = {commits ? RecordKind::kDelete : RecordKind::kRollback, At(10),
+                             At(commits ? 15 : 10)};
+  const std::string key = NumberedKey(locks > 1 ? 1 : 0);
   auto parts = std::make_unique<TxnParts>();
+  TxnModel model = LockedKeys(locks);
   parts->storage.content() = model.ToContent();
-  size_t writes_before_other_task = 0;
-  parts->storage.SetPause([&](ModelStorage::Moment moment, const kvrpcpb::Context&) {
-    const std::vector<WriteSet>& writes = parts->storage.seen().writes;
-    if (moment == ModelStorage::Moment::kAfterWrite && writes.size() == 1) {
-      parts->executor.Post([&] { writes_before_other_task = writes.size(); });
+  model.keys[key] = {.ends = {{end.start, end}}};
+  if (is_locked_again) model.keys[key].lock = {RecordKind::kPut, At(20), 5, key, "other"};
+  parts->storage.SetPause([&storage = parts->storage, &executor = parts->executor,
+                           later = std::optional(model.ToContent())](
+                              ModelStorage::Moment moment, const kvrpcpb::Context&) mutable {
+    if (moment == ModelStorage::Moment::kAfterReader && later) {
+      storage.content() = *std::exchange(later, std::nullopt);
     }
-    return NoPause();
+    return SwitchTo(executor);
   });
-  kvrpcpb::ResolveLockRequest resolve;
-  resolve.set_start_version(At(10));
-  resolve.set_commit_version(At(15));
-  const TxnRequest request = resolve;
+  for (auto& [name, other] : model.keys) {
+    if (name != key) other = {.ends = {{end.start, end}}};
+  }
+  const TxnRequest request = ResolveRequest(commits);
   const auto pending = sim::Spawn(parts->executor, Serve(parts->handlers, request));
-  parts->executor.RunUntilIdle();
-  const std::string what = Concat("a KvResolveLock of ", kLocks, " locks ");
+  while (!pending->done() && parts->executor.RunOne()) {
+  }
+  const std::string what = Concat(ToText(request), " has found ", Counted(locks, "lock"),
+                                  "; then the transaction ends at ", Shown(key), " by itself",
+                                  is_locked_again ? ", and another one locks this key" : "");
   if (!pending->done()) {
     KeepForever(std::move(parts));
-    return Stuck(what + "is never answered");
+    return Stuck(what + "; the request is never answered");
   }
-  if (!pending->Take().ok() || !FamilyOf(parts->storage.content(), ColumnFamily::kLock).empty()) {
-    return Wrong(what + "does not remove them all");
-  }
-  const size_t writes = parts->storage.seen().writes.size();
-  for (const WriteSet& write : parts->storage.seen().writes) {
-    std::set<std::string> keys;
-    for (const Modify& modify : write.modifies()) {
-      if (modify.column_family == ColumnFamily::kLock) keys.insert(modify.key);
-    }
-    if (keys.size() <= kKeysMax) continue;
-    return Wrong(
-        Concat(what, "changes ", keys.size(), " keys in one write; the limit is ", kKeysMax));
-  }
-  if (writes_before_other_task == writes) return Wrong(what + "lets no other task run meanwhile");
-  return std::nullopt;
+  const absl::StatusOr<Answer> answer = pending->Take();
+  const std::string difference = RecordDifference(model.ToContent(), parts->storage.content());
+  if (!difference.empty()) return Wrong(Concat(what, "; after the request, ", difference));
+  if (answer.ok() && answer->text == "OK") return std::nullopt;
+  return Wrong(Concat(what, "; the request must succeed, but was answered with: ",
+                      answer.ok() ? ToText(*answer) : StatusText(answer.status())));
+}
+
+// The transaction has more locks than one write may change. In their middle are as many of another.
+Result CheckLongResolve(bool commits) {
+  constexpr size_t kLocks = 4200;
+  TxnModel model = LockedKeys(2 * kLocks);
+  for (size_t i = 300; i < 300 + kLocks; ++i) model.keys[NumberedKey(i)].lock->start += 1;
+  return TxnSession(std::move(model)).Check(ResolveRequest(commits));
 }
 
 }  // namespace waiting_checks
 
-Result CheckWaiting() {
-  if (Result finding = waiting_checks::CheckOrderOfLatches()) return finding;
-  if (Result finding = waiting_checks::CheckEndOfRegion()) return finding;
-  auto queue = std::make_unique<waiting_checks::Queue>();
-  Random random(1);
-  Result finding = Guarded([&]() -> Result {
-    for (int round = 0; round < 50; ++round) {
-      if (Result found = CheckQueue(*queue, random)) return found;
-    }
-    if (Result found = CheckWaitForAll(*queue)) return found;
-    return CheckLimits(*queue);
-  });
-  if (finding) KeepForever(std::move(queue));
-  return finding;
+Result CheckWaiting(uint64_t seed) {
+  Random seeds(seed);
+  for (int round = 0; round < 400; ++round) {
+    if (Result finding = CheckLatches(seeds.Next())) return finding;
+  }
+  for (int round = 0; round < 200; ++round) {
+    Result finding = CheckPlannedRun(seeds.Next(), {.keys_max = 4200, .rare = 8},
+                                     waiting_checks::DrawRunnerCase);
+    if (finding) return finding;
+  }
+  return waiting_checks::CheckOrderOfLatches();
 }
 
 Result CheckResolving() {
-  if (Result finding = waiting_checks::CheckLateResolve()) return finding;
-  return waiting_checks::CheckLongResolve();
+  for (const size_t locks : {1, 3, 1100}) {
+    for (const bool commits : {true, false}) {
+      for (const bool is_locked_again : {true, false}) {
+        Result finding = waiting_checks::CheckLateResolve(locks, commits, is_locked_again);
+        if (finding) return finding;
+      }
+    }
+  }
+  if (Result finding = waiting_checks::CheckLongResolve(/*commits=*/true)) return finding;
+  return waiting_checks::CheckLongResolve(/*commits=*/false);
 }
 
 }  // namespace tinykv::grading

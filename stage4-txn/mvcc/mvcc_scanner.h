@@ -39,6 +39,7 @@ class MvccScanner {
 
   // Returns the next key in the range that has a value at the timestamp, with this value. Returns
   // nothing at the end of the range. Each key appears at most once.
+  // Errors: those of the reader, unchanged; an error such as kDataLoss for a damaged record.
   absl::StatusOr<std::optional<Pair>> Next();
 
  private:

@@ -44,7 +44,7 @@ class Latches {
   // Errors: "server is busy" if kWaitingMax commands wait for one of the keys.
   asio::awaitable<absl::StatusOr<Held>> Acquire(std::vector<std::string> keys);
 
-  // Waits until all commands have ended that hold or await latches now.
+  // Waits until all commands have ended that hold or await latches now, but for no later one.
   // Errors: it may be busy like Acquire() for their keys.
   asio::awaitable<absl::Status> WaitForAll();
 
