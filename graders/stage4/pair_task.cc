@@ -215,8 +215,8 @@ Task WritePairs() {
 
 Task AllPairs() {
   return {.id = "4c-pairs", .run = [](uint64_t) {
-            Result finding = txn_pairs::CheckAll(true, {0, 27, 48});
-            return finding ? finding : CheckResolving();
+            Result finding = CheckResolving();
+            return finding ? finding : txn_pairs::CheckAll(true, {0, 27, 48});
           }};
 }
 

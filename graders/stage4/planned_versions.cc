@@ -67,7 +67,7 @@ PlannedVersions::PlannedVersions(uint64_t seed, bool is_plain, const PlanSizes& 
   if (txns > 20) keys = std::min<uint64_t>(keys, 3);
   is_large_ = std::max(keys, txns) > planned::kSmallMax;
   value_sizes_ = {.high = 600, .limits = {txn::kShortValueBytesMax}, .rare = is_large_ ? 8U : 2U};
-  if (!is_large_ && random_.OneIn(16)) value_sizes_.high = 70'000;
+  if (!is_large_ && random_.OneIn(16)) value_sizes_.high = (1 << 16) + 1;
   if (keys * txns <= 4 && random_.OneIn(12)) {
     value_sizes_.high = planned::kValueBytesMax;
     is_large_ = true;

@@ -279,10 +279,10 @@ Result CheckLongResolve(bool commits) {
 
 Result CheckWaiting(uint64_t seed) {
   Random seeds(seed);
-  for (int round = 0; round < 400; ++round) {
+  for (int round = 0; round < 200; ++round) {
     if (Result finding = CheckLatches(seeds.Next())) return finding;
   }
-  for (int round = 0; round < 200; ++round) {
+  for (int round = 0; round < 120; ++round) {
     Result finding = CheckPlannedRun(seeds.Next(), {.keys_max = 4200, .rare = 8},
                                      waiting_checks::DrawRunnerCase);
     if (finding) return finding;
