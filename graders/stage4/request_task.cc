@@ -29,15 +29,18 @@ Task TaskOf(std::string id, bool has_all_requests, const PlanSizes& sizes) {
     };
     return planned;
   };
-  return {.id = std::move(id),
-          .run = [draw, sizes](uint64_t seed) { return CheckPlannedRun(seed, sizes, draw); }};
+  return {.id = std::move(id), .run = [draw, sizes](uint64_t seed) {
+            // Thousands of keys take long, so they are rare. Hundreds can be more common.
+            constexpr PlanSizes kHundredsOfKeys = {.keys_max = 300, .txns_max = 10, .rare = 1};
+            return CheckPlannedRun(seed, seed % 16 == 0 ? kHundredsOfKeys : sizes, draw);
+          }};
 }
 
 }  // namespace txn_requests
 
 Task WriteRequests() {
   return txn_requests::TaskOf("4b-requests", false,
-                              {.keys_max = 4200, .txns_max = 1100, .rare = 40});
+                              {.keys_max = 4200, .txns_max = 1100, .rare = 60});
 }
 
 Task AllRequests() {
