@@ -299,6 +299,13 @@ Result CheckResolving() {
       }
     }
   }
+  // The storage fails in any portion.
+  for (uint64_t seed = 1; seed <= 30; ++seed) {
+    TxnSession session(waiting_checks::LockedKeys(600));
+    Result finding = session.Check(waiting_checks::ResolveRequest(seed % 2 == 0),
+                                   {.seed = seed, .calls = 8, .spares_reads = true});
+    if (finding) return finding;
+  }
   if (Result finding = waiting_checks::CheckLongResolve(/*commits=*/true)) return finding;
   return waiting_checks::CheckLongResolve(/*commits=*/false);
 }
