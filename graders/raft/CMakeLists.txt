@@ -1,8 +1,12 @@
 # raft_world simulates a Raft group, with faults, invariants, scripts and exhaustive search.
 tinykv_library(raft_world
   SOURCES
+    drawn_steps.cc
+    leader_watch.cc
+    lone_member.cc
     message_pattern.cc
     offer_trace.cc
+    other_members.cc
     raft_group.cc
     raft_history.cc
     raft_invariants.cc
@@ -15,6 +19,8 @@ tinykv_library(raft_world
     script_expect.cc
     script_group.cc
     script_task.cc
+    step_watch.cc
+    step_watch_effects.cc
     transfer_watch.cc
     world_faults.cc
   DEPENDS grader_task sim trace_page stage2_raft stage2_raft_wire)

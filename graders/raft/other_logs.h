@@ -1,6 +1,7 @@
 // OtherLogsThan() returns logs of other members that a test of votes needs.
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "stage2-raftkv/raft/types.h"
@@ -14,13 +15,14 @@ struct OtherLog {
 };
 
 // Returns one log for each case in the comparison with a log that ends with `last`, such as a
-// longer log or a newer last term (Raft paper 5.4.1). The empty log is always among them.
-inline std::vector<OtherLog> OtherLogsThan(const raft::EntryId& last) {
+// longer log or a newer last term (Raft paper 5.4.1). The empty log is always among them. The
+// other indexes and terms differ by `distance`.
+inline std::vector<OtherLog> OtherLogsThan(const raft::EntryId& last, uint64_t distance = 1) {
   const auto [index, term] = last;
-  std::vector<OtherLog> logs = {{{index, term}, true}, {{1, term + 1}, true}};
-  if (index > 0) logs.insert(logs.end(), {{{index + 1, term}, true}, {{0, 0}, false}});
-  if (index > 1) logs.push_back({{index - 1, term}, false});
-  if (term > 1) logs.push_back({{index + 1, term - 1}, false});
+  std::vector<OtherLog> logs = {{{index, term}, true}, {{1, term + distance}, true}};
+  if (index > 0) logs.insert(logs.end(), {{{index + distance, term}, true}, {{0, 0}, false}});
+  if (index > distance) logs.push_back({{index - distance, term}, false});
+  if (term > distance) logs.push_back({{index + distance, term - distance}, false});
   return logs;
 }
 

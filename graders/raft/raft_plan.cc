@@ -7,6 +7,7 @@
 #include "common/base/strings.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
+#include "graders/task/values.h"
 
 namespace tinykv::grading {
 namespace {
@@ -14,6 +15,7 @@ namespace {
 namespace gen = rc::gen;
 
 constexpr uint32_t kFaultyMsMax = 12'000;
+constexpr uint64_t kOriginMax = uint64_t{1} << 62;
 
 // Generates true in `percent` percent of the plans. Shrinks to false.
 rc::Gen<bool> Sometimes(int percent) {
@@ -92,7 +94,12 @@ rc::Gen<RaftPlan> AnyPlanWithoutFeatures(const RaftPlanKind& kind) {
                                              .partitions = kind.partitions,
                                              .promises = kind.crashes,
                                              .leaders = true},
-                                            kFaultyMsMax)));
+                                            kFaultyMsMax)),
+      Set(&RaftPlan::index_origin, AnyOrigin(50, kOriginMax)),
+      Set(&RaftPlan::term_origin, AnyOrigin(8, kOriginMax)),
+      // Longer timeouts would leave too few elections in a run.
+      Set(&RaftPlan::election_ticks, Any({.low = 10, .high = 14, .usual = 10})),
+      Set(&RaftPlan::heartbeat_ticks, Any({.low = 1, .high = 3, .usual = 1, .rare = 2})));
 }
 
 }  // namespace
@@ -120,6 +127,14 @@ rc::Gen<RaftPlan> AnyRaftPlan(const RaftPlanKind& kind) {
 
 std::ostream& operator<<(std::ostream& out, const RaftPlan& plan) {
   out << Counted(plan.members, "member") << ExtrasOf(plan) << '\n';
+  if (plan.index_origin > 0 || plan.term_origin > 0) {
+    out << "indexes begin " << plan.index_origin << " higher than usual, and terms "
+        << plan.term_origin << " higher\n";
+  }
+  if (plan.election_ticks != RaftPlan().election_ticks || plan.heartbeat_ticks > 1) {
+    out << "election_ticks is " << plan.election_ticks << ", and heartbeat_ticks is "
+        << plan.heartbeat_ticks << '\n';
+  }
   if (plan.drift_percent > 0) {
     out << "clocks run up to " << plan.drift_percent << " % too fast or too slow\n";
   }

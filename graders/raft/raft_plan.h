@@ -18,7 +18,12 @@ namespace tinykv::grading {
 struct RaftPlan {
   uint64_t seed = 0;
   uint64_t members = 3;
+  // The group begins this much after the usual index and term (raft/bootstrap.h).
+  uint64_t index_origin = 0;
+  uint64_t term_origin = 0;
   // These are options of the core.
+  uint64_t election_ticks = raft::RaftOptions().election_ticks;
+  uint64_t heartbeat_ticks = raft::RaftOptions().heartbeat_ticks;
   bool pre_vote = false;
   bool check_quorum = false;
   bool lease = false;

@@ -1,5 +1,6 @@
 #include "graders/raft/raft_process.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "common/base/check.h"
@@ -48,7 +49,8 @@ RaftProcess::RaftProcess(sim::Machine& machine, const Setup& setup, RaftDisk& di
       disk_(disk),
       observer_(observer),
       executor_(machine.NewExecutor()),
-      member_(setup.options, disk, machine.clock(), setup.features) {
+      member_(setup.options, disk, machine.clock(), setup.features),
+      watch_(member_.core(), setup.features != nullptr) {
   machine_.transport().SetReceiver(OneByOne([this](StoreId, std::string message) {
     // Messages that arrive while the actor is busy must wait.
     executor_.Post([this, message = std::move(message)] { OnMessage(message); });
@@ -62,14 +64,14 @@ RaftProcess::~RaftProcess() { observer_.OnEnd(id()); }
 
 void RaftProcess::ScheduleTick() {
   executor_.PostAfter(kRaftTick, [this] {
-    Input([](raft::RaftNode& node) { node.Tick(); });
+    Input([this](raft::RaftNode& node) { watch_.Tick(node); });
     ScheduleTick();
   });
 }
 
 void RaftProcess::OnMessage(const std::string& bytes) {
   const raft::Message message = DecodeFromWire(bytes);
-  Input([&](raft::RaftNode& node) { node.StepChecked(message); });
+  Input([&](raft::RaftNode& node) { watch_.Step(node, message); });
 }
 
 void RaftProcess::Propose(std::vector<std::string> data) {
@@ -81,7 +83,7 @@ void RaftProcess::Propose(std::vector<std::string> data) {
       size_t bytes = 0;
       for (const std::string& one : data) bytes += one.size();
       const absl::Status status =
-          node.Propose(raft::EntryType::kNormal, {data.begin(), data.end()});
+          watch_.Propose(node, raft::EntryType::kNormal, {data.begin(), data.end()});
       observer_.OnProposal(core, uncommitted, bytes, status.ok());
     });
   });
@@ -91,6 +93,7 @@ void RaftProcess::Read(uint64_t request) {
   executor_.Post([this, request] {
     Input([&](raft::RaftNode& node) {
       if (!node.ReadIndex(request).ok()) observer_.OnReadRefused(id(), request);
+      watch_.OnOtherInput(node.core(), "ReadIndex()");
     });
   });
 }
@@ -102,7 +105,7 @@ void RaftProcess::ChangeMember(raft::PeerId peer, bool is_member) {
       const bool changes = is_member ? next.insert(peer).second : next.erase(peer) > 0;
       if (!changes || next.empty()) return;
       if (!setup_.features && !MayChangeMembers(node.core())) return;
-      node.Propose(raft::EntryType::kConfChange, {EncodeMembers(next)}).IgnoreError();
+      watch_.Propose(node, raft::EntryType::kConfChange, {EncodeMembers(next)}).IgnoreError();
     });
   });
 }
@@ -110,7 +113,7 @@ void RaftProcess::ChangeMember(raft::PeerId peer, bool is_member) {
 void RaftProcess::Transfer(raft::PeerId target) {
   executor_.Post([this, target] {
     Input([&](raft::RaftNode& node) {
-      node.StepChecked({.from = target, .to = id(), .body = raft::TransferLeader{}});
+      watch_.Step(node, {.from = target, .to = id(), .body = raft::TransferLeader{}});
     });
   });
 }
@@ -134,7 +137,9 @@ void RaftProcess::ScheduleWrite() {
 
 void RaftProcess::StartWrite() {
   write_is_scheduled_ = false;
-  Send(member_.TakeReady());
+  const std::vector<raft::Message> early = member_.TakeReady();
+  watch_.OnReady(member_.core(), member_.ready(), early);
+  Send(early);
   observer_.OnReady(*this);
   // Write in the middle of the delay. So a crash can happen before the write, or between the write
   // and the sending of the messages.
@@ -148,7 +153,11 @@ void RaftProcess::StartWrite() {
 
 void RaftProcess::FinishWrite() {
   const bool wants_snapshot = member_.ready().snapshot_wanted;
+  const bool switches = std::ranges::any_of(
+      member_.ready().committed,
+      [](const raft::Entry& entry) { return entry.type == raft::EntryType::kConfChange; });
   Send(member_.FinishReady());
+  watch_.OnAdvance(member_.core(), switches);
   observer_.OnEvent(*this);
   observer_.OnReads(id(), member_.TakeReads());
   if (wants_snapshot) ScheduleSnapshot();
@@ -161,7 +170,10 @@ void RaftProcess::ScheduleSnapshot() {
   snapshot_is_scheduled_ = true;
   executor_.PostAfter(Draw(setup_.write_delay_max), [this, snapshot = member_.CreateSnapshot()] {
     snapshot_is_scheduled_ = false;
-    Input([&](raft::RaftNode& node) { node.ProvideSnapshot(snapshot); });
+    Input([&](raft::RaftNode& node) {
+      node.ProvideSnapshot(snapshot);
+      watch_.OnOtherInput(node.core(), "ProvideSnapshot()");
+    });
   });
 }
 

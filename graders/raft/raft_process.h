@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "graders/raft/raft_member.h"
+#include "graders/raft/step_watch.h"
 #include "graders/sim/machine.h"
 
 namespace tinykv::grading {
@@ -51,6 +52,8 @@ class RaftProcess final : public sim::Process {
 
   raft::PeerId id() const { return machine_.id(); }
   const RaftMember& member() const { return member_; }
+  // Returns the first promise about a single step that the member has broken.
+  const Result& broken_step() const { return watch_.finding(); }
 
   // Ends all delays.
   void MakeFast() { setup_.ready_delay_max = setup_.write_delay_max = {}; }
@@ -86,6 +89,7 @@ class RaftProcess final : public sim::Process {
   RaftObserver& observer_;
   Executor& executor_;
   RaftMember member_;
+  StepWatch watch_;
   bool write_is_scheduled_ = false;
   bool snapshot_is_scheduled_ = false;
 };

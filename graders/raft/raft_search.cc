@@ -412,6 +412,7 @@ Result SearchAll(const std::string& task, const std::vector<SearchCase>& cases) 
                         report.is_complete ? ", complete\n" : ", incomplete\n");
     if (report.finding) return std::move(report.finding);
   }
+  CountWork("searched states", states);
   NoteForReport(Concat(states, " states, ", transitions, " transitions; ", complete, " of ",
                        cases.size(), " cases are complete"));
   return std::nullopt;

@@ -45,11 +45,14 @@ RaftWorld::~RaftWorld() {
 void RaftWorld::AddMembers() {
   raft::Membership members;
   for (PeerId id = 1; id <= plan_.members; ++id) members.insert(id);
+  raft::StoredState stored = raft::Bootstrapped(members);
+  stored.applied = stored.hard_state.commit = stored.last_included.index += plan_.index_origin;
+  stored.hard_state.term = stored.last_included.term += plan_.term_origin;
   for (const PeerId id : members) {
     const auto drift = static_cast<int64_t>(plan_.drift_percent) * 10'000;
     const auto drawn = drift == 0 ? 0 : world_.random().Uniform(2 * static_cast<uint64_t>(drift));
     const auto rate = static_cast<int32_t>(static_cast<int64_t>(drawn) - drift);
-    const RaftDisk& disk = disks_.emplace(id, RaftDisk(raft::Bootstrapped(members))).first->second;
+    const RaftDisk& disk = disks_.emplace(id, RaftDisk(stored)).first->second;
     group_.push_back({.id = id, .disk = &disk});
     processes_[id] = nullptr;
     RaftObserver& observer = *this;
@@ -62,6 +65,8 @@ void RaftWorld::AddMembers() {
 
 RaftProcess::Setup RaftWorld::SetupOf(PeerId id) {
   raft::RaftOptions options{.id = id, .random_seed = plan_.seed * 31 + id};
+  options.election_ticks = static_cast<uint32_t>(plan_.election_ticks);
+  options.heartbeat_ticks = static_cast<uint32_t>(plan_.heartbeat_ticks);
   options.pre_vote = plan_.pre_vote;
   options.check_quorum = plan_.check_quorum;
   if (plan_.lease && plan_.check_quorum) options.lease = {.tick_interval = kRaftTick};
@@ -103,6 +108,7 @@ void RaftWorld::OnEvent(RaftProcess& process) {
   world_.trace().Hash(core.term() * 8 + static_cast<uint64_t>(core.role()));
   world_.trace().Hash(core.log().committed() << 32 | core.log().last_index());
   Note(id, invariants_.OnEvent(group_, id));
+  NoteBrokenStep(process);
   Role& noted = noted_roles_[id];
   if (noted != core.role()) {
     noted = core.role();
@@ -116,6 +122,7 @@ void RaftWorld::OnReady(RaftProcess& process) {
   const PeerId id = process.id();
   const raft::Ready& ready = process.member().ready();
   Note(id, RaftInvariants::OnReady(id, ready, disks_.at(id)));
+  NoteBrokenStep(process);
   for (const uint64_t request : ready.refused_reads) OnReadRefused(id, request);
 }
 
@@ -158,6 +165,12 @@ void RaftWorld::Note(PeerId id, RaftInvariants::Result result) {
   world_.trace().Add(
       {.time = world_.clock().Now(), .kind = sim::TraceEvent::Kind::kViolation, .node = id},
       [&] { return Concat(violation_->invariant, ": ", violation_->sentence); });
+}
+
+void RaftWorld::NoteBrokenStep(const RaftProcess& process) {
+  if (const Result& step = process.broken_step()) {
+    Note(process.id(), RaftViolation{"StepsFollowTheContract", step->sentence});
+  }
 }
 
 void RaftWorld::NoteView(PeerId id) {
@@ -304,6 +317,8 @@ Result RaftWorld::CheckLiveness() {
   world_.RunUntil([&] { return is_over(!invariants_.CheckReadsEnd()); }, kLivenessLimit);
   if (IsOver()) return OverFinding();
   if (const auto waiting = invariants_.CheckReadsEnd()) return Stuck(waiting->sentence);
+  CountWork("committed entries",
+            invariants_.committed() - raft::kBootstrapEntry.index - plan_.index_origin);
   return std::nullopt;
 }
 

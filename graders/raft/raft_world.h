@@ -68,6 +68,7 @@ class RaftWorld final : private RaftObserver {
   std::string DescribeState() const;
 
   void Note(raft::PeerId id, RaftInvariants::Result result);
+  void NoteBrokenStep(const RaftProcess& process);
   void NoteView(raft::PeerId id);
   // Returns whether the run has failed: by a violation, or by too many events.
   bool IsOver() const;

@@ -1,5 +1,7 @@
 #include "graders/raft/script_task.h"
 
+#include <algorithm>
+#include <array>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -31,11 +33,15 @@ std::vector<RaftScript> ScriptsOf(std::string_view folder) {
   return scripts;
 }
 
-// At the open level, students write RaftCore::SwitchMembership() in part 3a. Until then, the tasks
-// of part 2a leave out the scripts that call it.
-bool NeedsLaterPart(const Finding& finding, std::string_view task) {
-  return finding.verdict == Verdict::kNotStarted && task.starts_with("2a") &&
-         finding.sentence.find(" 3A-") != std::string::npos;
+// These scripts of part 2a call RaftCore::SwitchMembership(). At the open level, students write
+// that function in part 3a. Until then, the tasks leave out these scripts, and no others.
+constexpr std::array<std::string_view, 5> kScriptsThatSwitch = {
+    "non-members-have-no-vote", "non-members-do-not-count", "removed-leader",
+    "smaller-group-commits", "snapshot-brings-members"};
+
+bool NeedsLaterPart(const RaftScript& script, const Finding& finding) {
+  return std::ranges::find(kScriptsThatSwitch, script.name) != kScriptsThatSwitch.end() &&
+         finding.sentence.find(" 3A-members ") != std::string::npos;
 }
 
 Result RunWithTrace(const RaftScript& script, const FeatureFactory& features) {
@@ -51,8 +57,7 @@ Result RunWithTrace(const RaftScript& script, const FeatureFactory& features) {
 }
 
 // Returns the first failure. Scripts that reach an open hole do not keep the others from running.
-Result RunScripts(const std::vector<RaftScript>& scripts, std::string_view task,
-                  const FeatureFactory& features) {
+Result RunScripts(const std::vector<RaftScript>& scripts, const FeatureFactory& features) {
   const RaftScript* first_waiting = nullptr;
   size_t passed = 0;
   for (const RaftScript& script : scripts) {
@@ -61,10 +66,11 @@ Result RunScripts(const std::vector<RaftScript>& scripts, std::string_view task,
       ++passed;
     } else if (finding->verdict != Verdict::kNotStarted) {
       return finding;
-    } else if (first_waiting == nullptr && !NeedsLaterPart(*finding, task)) {
+    } else if (first_waiting == nullptr && !NeedsLaterPart(script, *finding)) {
       first_waiting = &script;
     }
   }
+  CountWork("passed scripts", passed);
   if (first_waiting == nullptr) return std::nullopt;
   if (passed > 0) NoteForReport(Concat(passed, " of ", scripts.size(), " scripts pass"));
   return RunWithTrace(*first_waiting, features);  // The trace must be that of the finding.
@@ -73,8 +79,8 @@ Result RunScripts(const std::vector<RaftScript>& scripts, std::string_view task,
 }  // namespace
 
 Task ScriptTask(std::string id, std::string_view folder, FeatureFactory features) {
-  return {.id = id, .run = [task = id, folder, features = std::move(features)](uint64_t) {
-            return RunScripts(ScriptsOf(folder), task, features);
+  return {.id = std::move(id), .run = [folder, features = std::move(features)](uint64_t) {
+            return RunScripts(ScriptsOf(folder), features);
           }};
 }
 

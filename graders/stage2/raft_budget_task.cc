@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/strings.h"
+#include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/raft_group.h"
 #include "graders/raft/scene.h"
@@ -13,8 +14,8 @@ namespace raft_budget {
 
 using raft::Message;
 
-// One in this many seeds also runs the fixed cases.
-constexpr uint64_t kFixedEvery = 1000;
+// One in this many seeds also runs the fixed cases. The task has at least as many seeds.
+constexpr uint64_t kFixedEvery = 500;
 constexpr uint64_t kEntries = 2000;
 constexpr size_t kEntryBytes = 100;
 // Case stops after delivering this many messages. The solution needs only a tenth of them.
@@ -192,13 +193,21 @@ Result RunFixed() {
           CatchUp("a member with an empty log", Stored(1, 0), kEntries, kEntries + 50)) {
     return finding;
   }
-  return Silent();
+  Result finding = Silent();
+  if (!finding) CountWork("fixed cases", 4);
+  return finding;
 }
 
 Result RunSeed(uint64_t seed) {
-  Result finding = CheckProgress(seed);
-  if (!finding && seed % kFixedEvery == 1) finding = RunFixed();
-  return finding ? finding : CheckFlow(seed);
+  Result finding = seed % kFixedEvery == 1 ? RunFixed() : std::nullopt;
+  if (!finding) finding = CheckProgress(seed);
+  if (!finding) finding = CheckFlow(seed);
+  if (finding || !IsLoneSeed(seed)) return finding;
+  using enum LoneStep;
+  return CheckLoneMember(seed, {.steps = {kAppend, kHeartbeat, kElect, kElect, kElect, kVotes,
+                                          kRound, kPropose, kPropose, kPropose, kPropose, kAnswers,
+                                          kAnswers, kAnswers, kAnswers, kAnswers},
+                                .programs = 8});
 }
 
 }  // namespace raft_budget

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/other_logs.h"
 #include "graders/raft/raft_group.h"
@@ -170,6 +171,7 @@ class Session {
                           objection, ": before, the member was in ", before, ", its last entry ",
                           raft::ToString(last)));
     }
+    CountWork(vote->is_granted ? "granted votes" : "refused votes");
     if (vote->is_granted) votes_[term] = request.from;
     return CheckAnswer(*answer);
   }
@@ -216,6 +218,7 @@ class Session {
       log_.assign(theirs.begin(), theirs.begin() + static_cast<ptrdiff_t>(ack->match));
     }
     if (Result finding = CheckCommit(append)) return finding;
+    CountWork("accepted appends");
     return CheckAnswer(*answer);
   }
 
@@ -329,7 +332,11 @@ rc::Gen<Program> AnyProgram(bool with_leaders) {
 
 Task FollowerTask(std::string id, bool with_leaders) {
   return {.id = std::move(id), .run = [with_leaders](uint64_t seed) {
-            return CheckSteps<Session>(seed, AnyProgram(with_leaders));
+            Result finding = CheckSteps<Session>(seed, AnyProgram(with_leaders));
+            if (finding || !IsLoneSeed(seed)) return finding;
+            using enum LoneStep;
+            const LoneSetup follower{.steps = {kAppend, kAppend, kAppend, kHeartbeat}};
+            return CheckLoneMember(seed, with_leaders ? follower : LoneSetup());
           }};
 }
 

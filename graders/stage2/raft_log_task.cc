@@ -1,98 +1,118 @@
-// Task 2a-log compares RaftLog with a plain list of entries after random operations.
+// Task 2a-log makes random calls of all functions of RaftLog, and compares it with a plain list of
+// entries after each call.
 #include <algorithm>
+#include <limits>
+#include <memory>
 #include <optional>
-#include <ostream>
 #include <vector>
 
 #include "common/base/strings.h"
+#include "graders/raft/drawn_steps.h"
 #include "graders/raft/other_logs.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
-#include "graders/task/described_program.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
 #include "stage2-raftkv/raft/raft_log.h"
 
 namespace tinykv::grading {
 namespace raft_log {
 
-namespace gen = rc::gen;
 using raft::Entry;
 using raft::EntryId;
 using raft::Index;
 using raft::RaftLog;
 using raft::Term;
 
-// Before a step runs, its numbers are reduced to the valid range (modulo).
-struct Step {
-  enum class Kind { kAppend, kTryAppend, kTryAppendElsewhere, kCommit, kStable, kApply, kCompact };
-  Kind kind = Kind::kAppend;
-  uint64_t a = 0;
-  uint64_t b = 0;
-  uint64_t c = 0;
-};
-
-struct Program {
-  std::vector<Step> steps = {};
-};
-
-// Model is a simple RaftLog. entries[i] has index i + 1; compacted entries stay in the list.
+// Model is a simple RaftLog. Compacted entries stay in the list.
 struct Model {
+  EntryId base = {};  // the entry before `entries`
   std::vector<Entry> entries = {};
   Index last_included = 0;
   Index committed = 0;
   Index stable = 0;
   Index applied = 0;
 
-  Index last() const { return entries.size(); }
-  Term TermOf(Index index) const { return index == 0 ? 0 : entries[index - 1].term; }
+  Index last() const { return base.index + entries.size(); }
+  // The entries up to `base` all have its term.
+  Entry At(Index index) const {
+    if (index > base.index) return entries[index - base.index - 1];
+    return {.term = index == 0 ? 0 : base.term, .index = index};
+  }
+  EntryId IdOf(Index index) const { return {index, At(index).term}; }
+  std::vector<Entry> Between(Index before, Index end) const {
+    std::vector<Entry> part;
+    for (Index index = before + 1; index <= end; ++index) part.push_back(At(index));
+    return part;
+  }
 };
+
+std::string Describe(const EntryId& id) { return Concat(id.index, '@', id.term); }
 
 std::string Describe(const std::vector<Entry>& entries) {
   if (entries.empty()) return "no entries";
   std::string text = "entries";
-  for (const Entry& entry : entries) text += Concat(' ', entry.index, '@', entry.term);
+  for (size_t i = 0; i < entries.size(); ++i) {
+    if (i < 5 || i + 1 == entries.size())
+      text += ' ' + Describe({entries[i].index, entries[i].term});
+    if (i == 5 && entries.size() > 6) text += " …";
+  }
   return text;
 }
 
 std::string Describe(std::optional<Term> term) { return term ? Concat("term ", *term) : "nothing"; }
 
-// Session runs one program.
-class Session {
+uint64_t DrawCount(Random& random, uint64_t low) {
+  return Draw(random, {.low = low, .high = 1100, .usual = 3, .limits = {64, 1024}, .rare = 32});
+}
+
+// Draws an index from `low` to `high`. It is mostly near `high`, or among the last 300.
+Index DrawIndex(Random& random, Index low, Index high) {
+  return high - Draw(random, {.high = std::min<Index>(high - low, 300), .usual = 4, .rare = 3});
+}
+
+Model PickModel(Settings& settings) {
+  Model model{.base = {.index = settings.PickOrigin()}};
+  Term term = settings.PickOrigin() + 1;
+  if (model.base.index > 0) model.base.term = term;
+  Random random(settings.Pick(0, {.usual = 1000}));
+  for (uint64_t i = settings.Pick(0, {.high = 300, .usual = 5, .rare = 16}); i > 0; --i) {
+    term += random.Uniform(2);
+    model.entries.push_back(DrawEntry(random, {model.last() + 1, term}));
+  }
+  model.last_included = model.base.index;
+  model.stable = model.last();
+  model.committed = random.Between(model.base.index, model.last());
+  model.applied = random.Between(model.base.index, model.committed);
+  return model;
+}
+
+class Session final : public DrawnSession {
  public:
-  Session(const Program&, std::vector<std::string>& done) : log_(RaftLog::Stored{}), done_(done) {
-    scene_.Step("an empty log");
+  Session(Settings& settings, std::vector<std::string>& done)
+      : model_(PickModel(settings)),
+        log_(std::make_unique<RaftLog>(
+            RaftLog::Stored{model_.base, model_.entries, model_.committed, model_.applied})),
+        term_(std::max<Term>(model_.At(model_.last()).term, 1)),
+        done_(done) {
+    if (model_.last() == 0) {
+      scene_.Step("an empty log");
+      return;
+    }
+    Note(Concat("a start with ", Describe(model_.entries), " after ", Describe(model_.base),
+                ", committed ", model_.committed, ", applied ", model_.applied));
   }
 
-  Result Do(const Step& step) {
+  Result Do(Random& random) override {
+    // This is the check of the start.
+    if (Result finding = calls_++ == 0 ? Check(random) : std::nullopt) return finding;
     scene_.EndStep();
-    switch (step.kind) {
-      case Step::Kind::kAppend:
-        return Append(step);
-      case Step::Kind::kTryAppend:
-        return TryAppend(step);
-      case Step::Kind::kTryAppendElsewhere:
-        return TryAppendElsewhere(step);
-      case Step::Kind::kCommit:
-        model_.committed += step.a % (model_.last() - model_.committed + 1);
-        Note(Concat("CommitTo(", model_.committed, ")"));
-        log_.CommitTo(model_.committed);
-        return Check();
-      case Step::Kind::kStable:
-        return Stable(step);
-      case Step::Kind::kApply:
-        return Apply(step);
-      case Step::Kind::kCompact:
-        model_.last_included += step.a % (model_.applied - model_.last_included + 1);
-        Note(Concat("CompactTo(", model_.last_included, ")"));
-        log_.CompactTo(model_.last_included);
-        return Check();
-    }
+    Result finding = Call(random);
+    return finding ? finding : Check(random);
+  }
+
+  Result Finish() override {
+    CountWork("compared calls", calls_);
     return std::nullopt;
   }
-
-  // Every step checks everything, so there is nothing left to do.
-  static Result Finish() { return std::nullopt; }
 
  private:
   void Note(std::string text) {
@@ -100,8 +120,10 @@ class Session {
     done_.push_back(std::move(text));
   }
 
+  std::string Last() const { return done_.empty() ? "the start" : done_.back(); }
+
   void Paint(Picture& picture) const {
-    picture.Add(log_);
+    picture.Add(*log_);
     picture.AddRow({.name = "expected",
                     .facts = Concat("commit ", model_.committed, ", stable ", model_.stable,
                                     ", applied ", model_.applied),
@@ -110,35 +132,64 @@ class Session {
                     .committed = model_.committed});
   }
 
-  // Returns an entry of the current term.
-  Entry NewEntry(Index index) {
-    return {.term = term_, .index = index, .data = Concat('d', ++data_)};
+  Result Call(Random& random) {
+    const uint64_t choice = random.Uniform(40);
+    if (choice < 6) return Append(random);
+    if (choice < 15) return TryAppend(random);
+    if (choice < 18) return TryAppendElsewhere(random);
+    if (choice < 23) return Stable(random);
+    if (choice < 28) return Apply(random);
+    if (choice < 31) return Read(random);
+    if (choice < 36) {
+      const Index index = DrawIndex(random, 0, model_.last());
+      Note(Concat("CommitTo(", index, ")"));
+      model_.committed = std::max(model_.committed, index);
+      log_->CommitTo(index);
+    } else if (choice < 39) {
+      const Index index = DrawIndex(random, 0, model_.applied);
+      Note(Concat("CompactTo(", index, ")"));
+      model_.last_included = std::max(model_.last_included, index);
+      log_ = std::make_unique<RaftLog>(*log_);  // A core is a value, and so is its log.
+      log_->CompactTo(index);
+    } else {
+      term_ += random.Uniform(2);
+      const Index index = model_.committed + DrawDistance(random);
+      Note(Concat("Restore(", Describe({index, term_}), ")"));
+      model_ = {{index, term_}, {}, index, index, index, index};
+      log_->Restore(model_.base);
+    }
+    return std::nullopt;
   }
 
-  Result Append(const Step& step) {
-    term_ += step.a % 2;
-    const Entry entry = NewEntry(model_.last() + 1);
+  Result Append(Random& random) {
+    if (random.OneIn(2)) term_ += DrawDistance(random);
     Note(Concat("Append an entry of term ", term_));
+    Entry entry = DrawEntry(random, {model_.last() + 1, term_});
     model_.entries.push_back(entry);
-    log_.Append({.term = entry.term, .data = entry.data});
-    return Check();
+    entry.index = Draw(random, {});  // The log sets the index.
+    log_->Append(std::move(entry));
+    return std::nullopt;
   }
 
   // Appends entries as a leader would send them. The leader has all committed entries of this log,
-  // perhaps some uncommitted ones, and perhaps entries of a new term after them.
-  Result TryAppend(const Step& step) {
-    const Index previous = step.a % (model_.last() + 1);
-    const Index shared = std::min(model_.last(), std::max(previous, model_.committed) + step.b % 4);
-    std::vector<Entry> theirs = model_.entries;
-    theirs.resize(shared);
-    const bool has_news = step.c % 3 > 0;
-    if (has_news) ++term_;
-    for (uint64_t i = 0; i < step.c % 3; ++i) theirs.push_back(NewEntry(theirs.size() + 1));
+  // perhaps some uncommitted ones, and perhaps other entries after them.
+  Result TryAppend(Random& random) {
+    const Index previous = DrawIndex(random, 0, model_.last());
+    const uint64_t news = DrawCount(random, 0);
+    const Index shared = DrawIndex(
+        random, news == 0 ? previous : std::max(previous, model_.committed), model_.last());
+    std::vector<Entry> sent = model_.Between(previous, shared);
+    // A conflicting entry may also be older than the one that it replaces (Raft paper, Figure 7).
+    Term term = std::max<Term>(model_.At(shared).term, 1);
+    const bool differs = shared == model_.last() || model_.At(shared + 1).term > term;
+    if (news > 0 && (!differs || random.OneIn(2))) term = term_ += DrawDistance(random);
+    for (uint64_t i = 1; i <= news; ++i) sent.push_back(DrawEntry(random, {shared + i, term}));
 
-    const std::vector<Entry> sent(theirs.begin() + static_cast<ptrdiff_t>(previous), theirs.end());
-    const std::optional<Index> got = DoTryAppend({previous, model_.TermOf(previous)}, sent);
-    if (has_news) {
-      model_.entries = theirs;
+    const std::optional<Index> got = DoTryAppend(model_.IdOf(previous), sent);
+    if (news > 0) {
+      model_.entries.resize(shared - model_.base.index);
+      model_.entries.insert(model_.entries.end(), sent.end() - static_cast<ptrdiff_t>(news),
+                            sent.end());
       model_.stable = std::min(model_.stable, shared);
     }
     if (!got && previous < model_.last_included) {
@@ -147,99 +198,136 @@ class Session {
                           ", so it was committed, and both logs have had it"));
     }
     if (!got) return Wrong(Concat(Last(), " is refused, but the log has that entry"));
-    if (*got != theirs.size()) {
-      return Wrong(Concat(Last(), " returns ", *got,
-                          "; the message proves that the logs agree up to ", theirs.size(),
-                          ", no less and no more"));
-    }
-    return Check();
+    if (*got == shared + news) return std::nullopt;
+    return Wrong(Concat(Last(), " returns ", *got,
+                        "; the message proves that the logs agree up to ", shared + news,
+                        ", no less and no more"));
   }
 
-  // Appends entries of a leader after an entry that this log does not have.
-  Result TryAppendElsewhere(const Step& step) {
-    ++term_;
-    const Index previous = model_.committed + 1 + step.a % (model_.last() - model_.committed + 3);
-    std::vector<Entry> sent;
-    for (uint64_t i = 1; i <= step.c % 3; ++i) sent.push_back(NewEntry(previous + i));
-    // If the log has an entry at `previous`, name an entry with another term.
-    const Term term = previous <= model_.last() ? model_.TermOf(previous) + 1 : term_;
-    if (!DoTryAppend({previous, term}, sent)) return Check();
+  // Draws an entry after the committed ones that the log does not have.
+  EntryId DrawAbsent(Random& random) const {
+    if (model_.committed == model_.last() || random.OneIn(3)) {
+      return {model_.last() + DrawDistance(random), term_};
+    }
+    const auto [index, term] = model_.IdOf(DrawIndex(random, model_.committed + 1, model_.last()));
+    const uint64_t distance = DrawDistance(random);
+    return {index, term > distance && random.OneIn(2) ? term - distance : term + distance};
+  }
+
+  Result TryAppendElsewhere(Random& random) {
+    const EntryId previous = DrawAbsent(random);
+    std::vector<Entry> sent(random.Uniform(3));
+    for (size_t i = 0; i < sent.size(); ++i) {
+      sent[i] = DrawEntry(random, {previous.index + 1 + i, std::max(previous.term, term_)});
+    }
+    if (!DoTryAppend(previous, sent)) return std::nullopt;
     return Wrong(Concat(Last(), " is accepted, but the log does not have that entry"));
   }
 
   std::optional<Index> DoTryAppend(const EntryId& previous, const std::vector<Entry>& entries) {
-    Note(Concat("TryAppend after ", previous.index, '@', previous.term, ": ", Describe(entries)));
-    return log_.TryAppend(previous, entries);
+    Note(Concat("TryAppend after ", Describe(previous), ": ", Describe(entries)));
+    return log_->TryAppend(previous, entries);
   }
 
-  Result Stable(const Step& step) {
-    const Index written = std::max(model_.stable, step.a % (model_.last() + 1));
-    // Sometimes another leader has replaced the written entry.
-    const bool is_stale = step.b % 4 == 0 && written > 0;
-    const EntryId id{written, model_.TermOf(written) + (is_stale ? 100 : 0)};
-    if (!is_stale) model_.stable = std::max(model_.stable, written);
-    Note(Concat("StableTo(", id.index, '@', id.term, ")"));
-    log_.StableTo(id);
-    return Check();
+  Result Stable(Random& random) {
+    // Sometimes another leader has replaced the written entry, or a snapshot has overtaken it.
+    const bool is_replaced = random.OneIn(4);
+    const EntryId id =
+        is_replaced ? DrawAbsent(random) : model_.IdOf(DrawIndex(random, 0, model_.last()));
+    Note(Concat("StableTo(", Describe(id), ")"));
+    if (!is_replaced) model_.stable = std::max(model_.stable, id.index);
+    log_->StableTo(id);
+    return std::nullopt;
   }
 
-  Result Apply(const Step& step) {
-    const size_t bytes = step.a % 2 == 0 ? 1 : 1'000'000;
-    Note(Concat("NextToApply(", bytes, " bytes)"));
-    const std::vector<Entry> got = log_.NextToApply(bytes);
-    const auto wrong = [&](const auto&... why) {
-      return Wrong(Concat(Last(), " returns ", Describe(got), why..., ": applied is ",
-                          model_.applied, ", committed ", model_.committed, ", stable ",
-                          model_.stable));
-    };
-    Index last = model_.applied;
-    for (const Entry& entry : got) {
-      if (!MayApply(++last)) return wrong("; it must not return entry ", last);
-      if (!(entry == model_.entries[last - 1])) return wrong("; entry ", last, " is missing");
-    }
-    const bool is_full = bytes == 1 && !got.empty();
-    if (is_full && got.size() > 1) return wrong("; more than one entry exceeds the limit");
-    if (!is_full && MayApply(last + 1)) return wrong("; entry ", last + 1, " is missing");
-    if (got.empty()) return std::nullopt;
-    model_.applied = last;
-    log_.AppliedTo(last);
-    return Check();
+  // Checks the result of the function `name`, which returns as many of `all` as fit into a limit.
+  Result CheckLimited(Random& random, const std::string& name, const std::vector<Entry>& all,
+                      absl::FunctionRef<std::vector<Entry>(size_t)> call) {
+    std::vector<uint64_t> sums = {0};  // The first i entries have sums[i] bytes.
+    for (const Entry& entry : all) sums.push_back(sums.back() + raft::SizeOf(entry));
+    const size_t bytes_max = Draw(random, {.limits = sums, .rare = 1});
+    Note(Concat(name, bytes_max, " bytes)"));
+    const std::vector<Entry> got = call(bytes_max);
+    const auto fitting = std::upper_bound(sums.begin(), sums.end(), bytes_max) - sums.begin() - 1;
+    const size_t count = std::min(all.size(), std::max<size_t>(fitting, 1));
+    const std::vector<Entry> want(all.begin(), all.begin() + static_cast<ptrdiff_t>(count));
+    CountWork("returned entries", got.size());
+    if (got == want) return std::nullopt;
+    return Wrong(Concat(Last(), " returns ", Describe(got), "; it must return ", Describe(want),
+                        ", with ", sums[count], " bytes: applied is ", model_.applied,
+                        ", committed ", model_.committed, ", stable ", model_.stable));
   }
 
-  bool MayApply(Index index) const { return index <= model_.committed && index <= model_.stable; }
+  Result Read(Random& random) {
+    const Index before = random.OneIn(8) ? model_.last() + DrawDistance(random)
+                                         : random.Between(model_.last_included, model_.last());
+    return CheckLimited(random, Concat("EntriesFrom(", before + 1, ", "),
+                        model_.Between(before, model_.last()),
+                        [&](size_t bytes_max) { return log_->EntriesFrom(before + 1, bytes_max); });
+  }
+
+  Result Apply(Random& random) {
+    const Index end = std::min(model_.committed, model_.stable);
+    Result finding = CheckLimited(random, "NextToApply(", model_.Between(model_.applied, end),
+                                  [&](size_t bytes_max) { return log_->NextToApply(bytes_max); });
+    if (finding || end == model_.applied) return finding;
+    scene_.EndStep();
+    model_.applied = DrawIndex(random, model_.applied + 1, end);
+    Note(Concat("AppliedTo(", model_.applied, ")"));
+    log_->AppliedTo(model_.applied);
+    return std::nullopt;
+  }
 
   // Compares the log with the model.
-  Result Check() const {
-    if (log_.last_index() != model_.last()) {
-      return Wrong(Concat("after ", Last(), " the last index is ", log_.last_index(),
-                          "; it should be ", model_.last()));
-    }
-    for (Index index = 0; index <= model_.last() + 2; ++index) {
-      std::optional<Term> want;
-      if (index >= model_.last_included && index <= model_.last()) want = model_.TermOf(index);
-      if (const auto got = log_.TermAt(index); got != want) {
-        return Wrong(Concat("after ", Last(), ", TermAt(", index, ") is ", Describe(got),
-                            "; it should be ", Describe(want), ": the last included entry is ",
-                            model_.last_included, ", the last index ", model_.last()));
-      }
-    }
-    for (Index index = model_.last_included + 1; index <= model_.last(); ++index) {
-      if (!(log_.At(index) == model_.entries[index - 1])) {
-        return Wrong(
-            Concat("after ", Last(), ", entry ", index, " is not the one that belongs there"));
-      }
-    }
-    if (log_.stable() != model_.stable) {
-      return Wrong(Concat("after ", Last(), ", stable is ", log_.stable(), "; it should be ",
-                          model_.stable));
-    }
-    return CheckIsUpToDate();
+  Result Check(Random& random) const {
+    Result finding;
+    const auto compare = [&](const char* name, uint64_t got, uint64_t want) {
+      if (finding || got == want) return;
+      finding = Wrong(Concat("after ", Last(), ' ', name, " is ", got, "; it should be ", want));
+    };
+    const EntryId included = model_.IdOf(model_.last_included);
+    const EntryId last = model_.IdOf(model_.last());
+    compare("the last index", log_->last_index(), last.index);
+    compare("the first index", log_->first_index(), included.index + 1);
+    compare("the last included index", log_->last_included().index, included.index);
+    compare("the last included term", log_->last_included().term, included.term);
+    compare("the index of last()", log_->last().index, last.index);
+    compare("the term of last()", log_->last().term, last.term);
+    compare("committed", log_->committed(), model_.committed);
+    compare("stable", log_->stable(), model_.stable);
+    compare("applied", log_->applied(), model_.applied);
+    if (!finding) finding = CheckEntries(random);
+    return finding ? finding : CheckIsUpToDate(random);
   }
 
-  Result CheckIsUpToDate() const {
-    const EntryId mine{model_.last(), model_.TermOf(model_.last())};
-    for (const OtherLog& other : OtherLogsThan(mine)) {
-      if (log_.IsUpToDate(other.last) == other.is_up_to_date) continue;
+  Result CheckEntries(Random& random) const {
+    const Index first = model_.last_included;
+    std::vector<Index> indexes = {0, first - std::min(first, DrawDistance(random)),
+                                  model_.last() + DrawDistance(random),
+                                  std::numeric_limits<Index>::max()};
+    for (Index index = first; index <= model_.last() + 1; ++index) indexes.push_back(index);
+    for (const Index index : indexes) {
+      std::optional<Term> want;
+      if (index >= first && index <= model_.last()) want = model_.At(index).term;
+      if (const auto got = log_->TermAt(index); got != want) {
+        return Wrong(Concat("after ", Last(), ", TermAt(", index, ") is ", Describe(got),
+                            "; it should be ", Describe(want), ": the last included entry is ",
+                            first, ", the last index ", model_.last()));
+      }
+      if (!want || index == first || log_->At(index) == model_.At(index)) continue;
+      return Wrong(
+          Concat("after ", Last(), ", entry ", index, " is not the one that belongs there"));
+    }
+    const std::vector<Entry> unstable = log_->Unstable();
+    if (unstable == model_.Between(model_.stable, model_.last())) return std::nullopt;
+    return Wrong(Concat("after ", Last(), ", Unstable() returns ", Describe(unstable),
+                        "; it must return all entries after ", model_.stable));
+  }
+
+  Result CheckIsUpToDate(Random& random) const {
+    const EntryId mine = model_.IdOf(model_.last());
+    for (const OtherLog& other : OtherLogsThan(mine, DrawDistance(random))) {
+      if (log_->IsUpToDate(other.last) == other.is_up_to_date) continue;
       return Wrong(Concat("after ", Last(), ", a log that ends with ", raft::ToString(other.last),
                           other.is_up_to_date ? " is" : " is not",
                           " at least as up-to-date as one that ends with ", raft::ToString(mine),
@@ -248,49 +336,18 @@ class Session {
     return std::nullopt;
   }
 
-  std::string Last() const { return done_.back(); }
-
-  RaftLog log_;
   Model model_;
-  Term term_ = 1;  // the newest term
-  uint64_t data_ = 0;
+  std::unique_ptr<RaftLog> log_;
+  Term term_;  // the newest term
+  uint64_t calls_ = 0;
   std::vector<std::string>& done_;
   const Scene scene_{[this](Picture& picture) { Paint(picture); }};
 };
 
-std::ostream& operator<<(std::ostream& out, const Program& program) {
-  return DescribeSteps<Session>(out, program);
-}
-
-rc::Gen<Program> AnyProgram(int steps_max) {
-  using Kind = Step::Kind;
-  const auto step =
-      Build<Step>(Set(&Step::kind, gen::weightedElement<Kind>({{3, Kind::kAppend},
-                                                               {4, Kind::kTryAppend},
-                                                               {2, Kind::kTryAppendElsewhere},
-                                                               {2, Kind::kCommit},
-                                                               {2, Kind::kStable},
-                                                               {2, Kind::kApply},
-                                                               {1, Kind::kCompact}})),
-                  Set(&Step::a, InRange<uint64_t>(0, 60)), Set(&Step::b, InRange<uint64_t>(0, 60)),
-                  Set(&Step::c, InRange<uint64_t>(0, 60)));
-  return Build<Program>(
-      Set(&Program::steps, gen::resize(steps_max, gen::container<std::vector<Step>>(step))));
-}
-
-// Runs the program of `seed`. If it fails, looks for a short program that fails as well. Shrinking
-// is often not enough, because what a step does depends on the steps before it.
 Result RunSeed(uint64_t seed) {
-  Result finding = CheckSteps<Session>(seed, AnyProgram(40));
-  if (!finding || finding->verdict == Verdict::kNotStarted || ShrinkRunsMax() == 0) return finding;
-  for (int steps_max = 1; steps_max <= 8; ++steps_max) {
-    for (uint64_t other = 1; other <= 500; ++other) {
-      Result shorter = CheckSteps<Session>(other, AnyProgram(steps_max));
-      if (shorter && shorter->verdict == finding->verdict) return shorter;
-    }
-  }
-  // The playground shows the last run.
-  return Scene::IsWatched() ? CheckSteps<Session>(seed, AnyProgram(40)) : finding;
+  return CheckDrawnSteps(seed, 50, [](Settings& settings, std::vector<std::string>& done) {
+    return std::make_unique<Session>(settings, done);
+  });
 }
 
 }  // namespace raft_log

@@ -1,65 +1,102 @@
-// This is the part of task 2a-budget that checks Progress::Acknowledge() alone. In a group, the
-// next refusal or heartbeat would hide most of its mistakes.
+// This is the part of task 2a-budget that makes random calls of all functions of one Progress. In a
+// group, the next refusal or heartbeat would hide most of its mistakes.
 #include <algorithm>
 #include <map>
-#include <ostream>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "common/base/strings.h"
+#include "graders/raft/drawn_steps.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
-#include "graders/task/described_program.h"
-#include "graders/task/fields.h"
-#include "graders/task/property.h"
 #include "stage2-raftkv/raft/progress.h"
 
 namespace tinykv::grading {
 namespace raft_progress {
 
-namespace gen = rc::gen;
 using raft::Index;
 using State = raft::Progress::State;
 
-struct Step {
-  enum class Kind { kSend, kAcknowledge, kRefuse, kNeedSnapshot };
-  Kind kind = Kind::kSend;
-  uint64_t a = 0;
+// Facts has everything that the accessors of a Progress show.
+struct Facts {
+  State state = State::kProbe;
+  Index match = 0;
+  Index next = 0;
+  bool may_send = true;
+  bool wants_snapshot = false;
+  size_t messages = 0;  // The contract describes the window only for kReplicate.
+  size_t bytes = 0;
+
+  bool operator==(const Facts&) const = default;
 };
 
-struct Program {
-  std::vector<Step> steps = {};
-};
-
-std::string Encoded(const raft::Progress& progress) {
-  std::string bytes;
-  progress.EncodeTo(bytes);
-  return bytes;
+Facts FactsOf(const raft::Progress& progress) {
+  const bool has_window = progress.state() == State::kReplicate;
+  return {progress.state(),
+          progress.match(),
+          progress.next(),
+          progress.MaySend(),
+          progress.wants_snapshot(),
+          has_window ? progress.in_flight_messages() : 0,
+          has_window ? progress.in_flight_bytes() : 0};
 }
 
-class Session {
+std::string Describe(const Facts& facts) {
+  const std::string window =
+      Concat("kReplicate with ", Counted(facts.messages, "append"), " and ", facts.bytes, " bytes");
+  return Concat(facts.state == State::kProbe       ? "kProbe"
+                : facts.state == State::kReplicate ? window
+                                                   : "kSnapshot",
+                ", match ", facts.match, ", next ", facts.next,
+                facts.may_send ? ", may send" : ", may not send",
+                facts.wants_snapshot ? ", wants a snapshot" : "");
+}
+
+raft::FlowLimits PickLimits(Settings& settings) {
+  raft::FlowLimits limits;
+  limits.in_flight_messages_max = settings.Pick(limits.in_flight_messages_max, {1, 300, 5});
+  limits.in_flight_bytes_max = settings.Pick(limits.in_flight_bytes_max, {.low = 1, .usual = 60});
+  limits.message_bytes_max = settings.Pick(limits.message_bytes_max, {});
+  return limits;
+}
+
+// Each call changes `want_` as the contract says. If the contract allows several values, it takes
+// the one of the student's Progress.
+class Session final : public DrawnSession {
  public:
-  Session(const Program&, std::vector<std::string>& done) : done_(done) {
-    Note(Concat("a Progress begins with next = ", progress_.next()));
+  Session(Settings& settings, std::vector<std::string>& done)
+      : limits_(PickLimits(settings)),
+        want_{.next = settings.PickOrigin() + settings.Pick(10, {1, 20, 20})},
+        ticks_max_(static_cast<uint32_t>(settings.Pick(3, {1, 70'000, 4, {}, 32}))),
+        progress_(want_.next, limits_),
+        highest_(want_.next - 1),
+        done_(done) {
+    Note(Concat("a Progress begins with next = ", want_.next, ", in_flight_messages_max ",
+                limits_.in_flight_messages_max, ", in_flight_bytes_max ",
+                limits_.in_flight_bytes_max));
   }
 
-  Result Do(const Step& step) {
-    if (step.kind == Step::Kind::kAcknowledge) {
-      return Acknowledge(highest_ - std::min(highest_, step.a % 8));
-    }
-    const Index match = progress_.match();
-    if (step.kind == Step::Kind::kSend) {
-      Send(1 + step.a % 3, 10 + step.a);
-    } else if (progress_.state() != State::kSnapshot && progress_.next() > progress_.match() + 1) {
-      Interrupt(step);
-    }
-    if (progress_.match() == match && progress_.next() > match) return std::nullopt;
-    return Wrong(Concat("match was ", match, ", and is now ", progress_.match(), "; next is ",
-                        progress_.next(),
-                        ". Only Acknowledge() moves match, and next is above it"));
+  Result Do(Random& random) override {
+    if (is_over_) return std::nullopt;
+    if (Result finding = Check()) return finding;
+    const uint64_t choice = random.Uniform(20);
+    if (choice < 8) return want_.state == State::kSnapshot ? Wait(random) : Send(random);
+    if (choice < 13) return Acknowledge(random);
+    if (choice < 16) return BackOff(random);
+    if (choice < 18) return Nudge();
+    if (choice == 18 || !want_.may_send) return Wait(random);
+    Note("NeedSnapshot()");
+    progress_.NeedSnapshot();
+    needed_ = want_.next - 1;
+    Enter(State::kSnapshot, progress_.next());
+    return Check();
   }
 
-  static Result Finish() { return std::nullopt; }
+  Result Finish() override {
+    CountWork("calls of a Progress", done_.size());
+    return std::nullopt;
+  }
 
  private:
   void Note(std::string text) {
@@ -67,113 +104,204 @@ class Session {
     done_.push_back(std::move(text));
   }
 
-  void Send(Index entries, size_t bytes) {
-    if (progress_.wants_snapshot()) {
-      snapshot_ = highest_ += entries;
-      Note(Concat("SnapshotSent(", snapshot_, ")"));
-      progress_.SnapshotSent(snapshot_);
-    } else if (progress_.MaySend()) {
-      const Index last = progress_.next() - 1 + entries;
-      highest_ = std::max(highest_, last);
-      if (progress_.state() == State::kReplicate) window_[last] = bytes;
+  void Enter(State state, Index next) {
+    const bool is_snapshot = state == State::kSnapshot;
+    want_ = {state, want_.match, next, !is_snapshot, is_snapshot};
+    window_.clear();
+    snapshot_ = probe_ = 0;
+  }
+
+  // Takes the student's `next` if it is in the range that the contract allows.
+  Index NextUpTo(Index high) const {
+    return std::clamp(progress_.next(), want_.match + 1, std::max(high, want_.match + 1));
+  }
+
+  Result Send(Random& random) {
+    for (uint64_t i = Draw(random, {1, 300, 2, {}, 16}); i > 0 && want_.may_send && !is_over_;
+         --i) {
+      const Index entries = random.OneIn(6) ? 0 : DrawDistance(random);
+      const Index last = want_.next - 1 + entries;
+      const size_t room = limits_.in_flight_bytes_max - want_.bytes;
+      const size_t bytes = entries == 0 ? 0 : Draw(random, {0, uint64_t{1} << 33, 30, {room}, 8});
       Note(Concat("Sent(", last, ", ", bytes, ")"));
       progress_.Sent(last, bytes);
+      highest_ = std::max(highest_, last);
+      if (want_.state == State::kProbe) {
+        probe_ = want_.next;
+        want_.may_send = false;
+        want_.next = progress_.next() == last + 1 ? last + 1 : want_.next;
+      } else if (entries > 0) {
+        want_.next = last + 1;
+        window_[last] = bytes;
+      }
+      if (Result finding = Check(entries == 0 && want_.state == State::kReplicate)) return finding;
     }
+    return std::nullopt;
   }
 
-  void Interrupt(const Step& step) {
-    window_.clear();
-    snapshot_ = 0;
-    if (step.kind == Step::Kind::kNeedSnapshot) {
-      Note("NeedSnapshot()");
-      progress_.NeedSnapshot();
-    } else {
-      // The member may have written the hint before it got the entries up to match.
-      const Index hint = progress_.match() - std::min(progress_.match(), step.a % 3);
-      Note(Concat("BackOff(", progress_.next() - 1, ", ", hint, ")"));
-      progress_.BackOff(progress_.next() - 1, hint);
+  Result Acknowledge(Random& random) {
+    Index index = highest_ - std::min(highest_, DrawDistance(random) - 1);
+    if (random.OneIn(4)) index = want_.match - std::min(want_.match, random.Uniform(2));
+    if (!window_.empty() && random.OneIn(2)) {
+      const auto place = static_cast<ptrdiff_t>(random.Uniform(window_.size()));
+      index = std::next(window_.begin(), place)->first - random.Uniform(2);
     }
-  }
-
-  Result Acknowledge(Index index) {
     Note(Concat("Acknowledge(", index, ")"));
-    const raft::Progress before = progress_;
-    const bool has_changed = progress_.Acknowledge(index);
-    const Index match = progress_.match();
-    if (match != std::max(before.match(), index)) {
-      return Wrong(Concat("match was ", before.match(), ", and is now ", match));
-    }
-    if (has_changed != (match != before.match())) {
+    if (progress_.Acknowledge(index) != (index > want_.match)) {
       return Wrong("Acknowledge() must return whether match has changed");
     }
-    if (progress_.next() <= match) {
-      return Wrong(Concat("next is ", progress_.next(), ", but must be above match, ", match));
+    const bool is_late = index < want_.match;
+    want_.match = std::max(want_.match, index);
+    want_.next = std::max(want_.next, index + 1);
+    window_.erase(window_.begin(), window_.upper_bound(index));
+    // An answer to an earlier append may end kProbe, and any answer that makes the snapshot
+    // needless may end kSnapshot.
+    bool may_end = !is_late;
+    bool must_end = may_end && index + 1 >= (probe_ == 0 ? want_.next : probe_);
+    if (want_.state == State::kSnapshot) {
+      must_end = snapshot_ != 0 && index >= snapshot_;
+      may_end = must_end || want_.match >= needed_;
     }
+    if (want_.state != State::kReplicate &&
+        (must_end || (may_end && progress_.state() != want_.state))) {
+      Enter(
+          must_end || progress_.state() == State::kSnapshot ? State::kReplicate : progress_.state(),
+          NextUpTo(want_.next));
+    }
+    return Check();
+  }
+
+  Result BackOff(Random& random) {
+    // The previous entry of the last append, or of an earlier one.
+    const Index last = probe_ == 0 ? want_.next - 1 : probe_ - 1;
+    Index rejected = random.OneIn(2) ? last : highest_ - std::min(highest_, random.Uniform(4));
+    if (random.OneIn(6)) rejected = want_.match;
+    if (want_.state == State::kReplicate) rejected = std::min(rejected, want_.next - 1);
+    const bool is_probing = want_.state == State::kProbe;
+    // A refusal of an append that could only be sent next is neither late nor possible.
+    if (rejected == 0 || (is_probing && probe_ == 0 && rejected == last)) return std::nullopt;
+    const bool is_last = rejected == last && (is_probing || window_.size() > 1);
+    const Index named = is_last && rejected > want_.match && random.OneIn(4) ? 0 : rejected;
+    const Index hint = rejected - std::min(rejected, DrawDistance(random));
+    Note(Concat("BackOff(", named, ", ", hint, ")"));
+    const bool counts = rejected > want_.match &&
+                        (want_.state == State::kReplicate || (is_probing && rejected == last));
+    if (progress_.BackOff(named, hint) != counts) {
+      return Wrong(Concat(done_.back(), " must return ", counts ? "true" : "false",
+                          " in the state ", Describe(want_),
+                          counts ? "" : ", because this answer is late"));
+    }
+    if (!counts) return Check();
+    const Index suggested = std::max(hint, want_.match) + 1;
+    Enter(State::kProbe, NextUpTo(rejected));
+    if (Result finding = Check()) return finding;
+    if (!is_probing || want_.next == suggested) return std::nullopt;
+    return Remark(Concat("after ", done_.back(), ", next is ", want_.next, ", not ", suggested));
+  }
+
+  Result Nudge() {
+    Note("Nudge()");
+    progress_.Nudge();
+    if (want_.state == State::kReplicate && !want_.may_send) window_.erase(window_.begin());
+    if (want_.state == State::kProbe) {
+      want_.may_send = true;
+      if (probe_ != 0) want_.next = probe_;
+    }
+    return Check();
+  }
+
+  // Calls one of the functions that follow a snapshot. They may be called in any state.
+  Result Wait(Random& random) {
+    const uint64_t choice = random.Uniform(8);
+    bool has_failed = choice == 0;
+    if (has_failed) {
+      Note("SnapshotFailed()");
+      progress_.SnapshotFailed();
+    } else if (choice == 1) {
+      Note("NoteSnapshotAlive()");
+      progress_.NoteSnapshotAlive();
+      ticks_ = 0;
+    } else if (want_.wants_snapshot && choice < 6) {
+      snapshot_ = highest_ += DrawDistance(random);
+      Note(Concat("SnapshotSent(", snapshot_, ")"));
+      progress_.SnapshotSent(snapshot_);
+      want_.wants_snapshot = false;
+      want_.next = NextUpTo(snapshot_ + 1);
+      ticks_ = 0;
+    } else {
+      const uint64_t left = ticks_max_ - (snapshot_ == 0 ? 0 : ticks_);
+      const uint64_t count = Draw(random, {1, left, 2, {left}, 2});
+      Note(Concat("TickSnapshot(", ticks_max_, "), ", Counted(count, "time")));
+      const std::string before = Encoded();
+      for (uint64_t i = 0; i < count; ++i) progress_.TickSnapshot(ticks_max_);
+      ticks_ += count;
+      has_failed = snapshot_ != 0 && count == left;
+      if (FactsOf(progress_) == want_ && Encoded() != before) {
+        return Wrong("EncodeTo() must leave out the ticks");
+      }
+    }
+    if (has_failed && want_.state != State::kSnapshot) return Check(true);
+    if (has_failed) Enter(State::kProbe, snapshot_ == 0 ? NextUpTo(want_.next) : snapshot_ + 1);
+    return Check();
+  }
+
+  std::string Encoded() const {
+    std::string bytes = "other bytes";
+    progress_.EncodeTo(bytes);
+    return bytes;
+  }
+
+  // If `is_remark`, the contract does not clearly forbid a difference, which only ends the program.
+  Result Check(bool is_remark = false) {
+    if (want_.state == State::kReplicate) {
+      want_.messages = window_.size();
+      want_.bytes = 0;
+      for (const auto& [last, bytes] : window_) want_.bytes += bytes;
+      want_.may_send = want_.messages < limits_.in_flight_messages_max &&
+                       want_.bytes < limits_.in_flight_bytes_max;
+    }
+    if (const Facts facts = FactsOf(progress_); facts != want_) {
+      is_over_ = true;
+      const std::string sentence = Concat("after ", done_.back(), ", the Progress is in ",
+                                          Describe(facts), "; it must be in ", Describe(want_));
+      return is_remark ? Remark(sentence) : Wrong(sentence);
+    }
+    const std::string bytes = Encoded();
+    if (!bytes.starts_with("other bytes")) return Wrong("EncodeTo() must append to its argument");
     // The search skips states that it takes for known ones.
-    if (has_changed && Encoded(before) == Encoded(progress_)) {
-      return Wrong("match has changed, but EncodeTo() appends the same bytes as before");
-    }
-    if (Result finding = CheckState(before, index)) return finding;
-    return before.state() == State::kReplicate ? CheckWindow() : std::nullopt;
+    const Facts& known = encodings_.try_emplace(bytes, want_).first->second;
+    if (known == want_) return std::nullopt;
+    return Wrong(Concat("EncodeTo() appends the same bytes in ", Describe(known), " as in ",
+                        Describe(want_)));
   }
 
-  Result CheckState(const raft::Progress& before, Index index) const {
-    const State state = progress_.state();
-    if (before.state() == State::kSnapshot) {
-      if (snapshot_ != 0 && index >= snapshot_ && state == State::kSnapshot) {
-        return Wrong("the member has the snapshot, but the state is still kSnapshot");
-      }
-      if (progress_.match() + 1 < before.next() && state != State::kSnapshot) {
-        return Wrong("the member still needs compacted entries, but kSnapshot has ended");
-      }
-      return std::nullopt;
-    }
-    if (before.state() == State::kProbe && index < before.match()) {
-      return state == State::kProbe ? Result() : Wrong("a late answer must not end kProbe");
-    }
-    // Whether an answer to an earlier append than the probe ends kProbe is left open.
-    const bool is_open = before.state() == State::kProbe && index + 1 < before.next();
-    if (state == State::kReplicate || is_open) return std::nullopt;
-    return Wrong("the member has accepted an append, so the state must be kReplicate");
-  }
-
-  Result CheckWindow() {
-    window_.erase(window_.begin(), window_.upper_bound(progress_.match()));
-    size_t bytes = 0;
-    for (const auto& [last, size] : window_) bytes += size;
-    if (progress_.in_flight_messages() == window_.size() && progress_.in_flight_bytes() == bytes) {
-      return std::nullopt;
-    }
-    return Wrong(Concat(Counted(window_.size(), "append"), " with ", bytes,
-                        " bytes must be in flight, but the window has ",
-                        progress_.in_flight_messages(), " with ", progress_.in_flight_bytes()));
-  }
-
-  std::vector<std::string>& done_;
-  raft::Progress progress_{10, {}};
-  Index highest_ = 9;               // the last entry that the member may have
+  const raft::FlowLimits limits_;
+  Facts want_;
+  const uint32_t ticks_max_;
+  raft::Progress progress_;
+  Index highest_;                   // the last entry that the member may have
+  Index probe_ = 0;                 // the first entry of the last probe; 0 if none was sent
+  Index needed_ = 0;                // the compacted entry that has caused kSnapshot
   Index snapshot_ = 0;              // the last entry of the snapshot that was sent
+  uint64_t ticks_ = 0;              // since the last sign of life of that snapshot
   std::map<Index, size_t> window_;  // the bytes of each unanswered append, by its last entry
+  std::map<std::string, Facts> encodings_;
+  bool is_over_ = false;
+  std::vector<std::string>& done_;
   const Scene scene_{[this](Picture& picture) { picture.Add(progress_); }};
 };
-
-std::ostream& operator<<(std::ostream& out, const Program& program) {
-  return DescribeSteps<Session>(out, program);
-}
-
-rc::Gen<Program> AnyProgram() {
-  using Kind = Step::Kind;
-  const auto kind = gen::weightedElement<Kind>(
-      {{6, Kind::kSend}, {4, Kind::kAcknowledge}, {1, Kind::kRefuse}, {1, Kind::kNeedSnapshot}});
-  const auto step = Build<Step>(Set(&Step::kind, kind), Set(&Step::a, InRange<uint64_t>(0, 24)));
-  return Build<Program>(
-      Set(&Program::steps, gen::resize(30, gen::container<std::vector<Step>>(step))));
-}
 
 }  // namespace raft_progress
 
 Result CheckProgress(uint64_t seed) {
-  return CheckSteps<raft_progress::Session>(seed, raft_progress::AnyProgram());
+  constexpr uint64_t kPrograms = 4;
+  const SessionFactory factory = [](Settings& settings, std::vector<std::string>& done) {
+    return std::make_unique<raft_progress::Session>(settings, done);
+  };
+  for (uint64_t i = 0; i < kPrograms; ++i) {
+    if (Result finding = CheckDrawnSteps(seed * kPrograms + i, 60, factory)) return finding;
+  }
+  return std::nullopt;
 }
 
 }  // namespace tinykv::grading

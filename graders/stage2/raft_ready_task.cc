@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/strings.h"
+#include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/raft_history.h"
 #include "graders/raft/raft_member.h"
@@ -268,6 +269,7 @@ class Session {
   Result Advance() {
     Note("write, and Advance");
     disk_.Write(*ready_);
+    CountWork("applied entries", ready_->committed.size());
     if (!ready_->committed.empty()) applied_ = ready_->committed.back().index;
     core_->Advance(*ready_);
     ready_.reset();
@@ -351,31 +353,11 @@ rc::Gen<Program> AnyProgram() {
       Set(&Program::steps, gen::resize(40, gen::container<std::vector<Step>>(step))));
 }
 
-// A member starts with ten committed entries, of which only three fit into a Ready.
-Result CheckApplyLimit() {
-  raft::StoredState stored{.hard_state = {.term = 1, .commit = 10}, .members = {1, 2, 3}};
-  for (Index index = 1; index <= 10; ++index) {
-    stored.entries.push_back({.term = 1, .index = index, .data = std::string(100, 'x')});
-  }
-  const size_t bytes = raft::SizeOf(stored.entries.front());
-  raft::RaftCore core({.id = 1, .apply_bytes_max = 3 * bytes}, std::move(stored));
-  std::optional<raft::Ready> ready;
-  const Scene scene([&](Picture& picture) {
-    picture.Add(core);
-    if (ready) picture.Add(*ready);
-  });
-  scene.Step("a member starts with ten committed entries, of which three fit into a Ready");
-  scene.Step("TakeReady");
-  ready = core.TakeReady();
-  const size_t count = ready->committed.size();
-  if (count >= 1 && count <= 3) return std::nullopt;
-  return Wrong(Concat("a Ready hands out ", count, " committed entries of ", bytes,
-                      " bytes each; ten are waiting, and options.apply_bytes_max is ", 3 * bytes));
-}
-
 Result RunSeed(uint64_t seed) {
-  if (Result finding = CheckSteps<Session>(seed, AnyProgram())) return finding;
-  return Guarded(CheckApplyLimit);
+  Result finding = CheckSteps<Session>(seed, AnyProgram());
+  if (finding || !IsLoneSeed(seed)) return finding;
+  using enum LoneStep;
+  return CheckLoneMember(seed, {.steps = {kAppend, kAppend, kAppend, kElect, kPropose, kPropose}});
 }
 
 }  // namespace raft_ready

@@ -4,9 +4,11 @@
 #include <set>
 
 #include "common/base/strings.h"
+#include "graders/raft/lone_member.h"
 #include "graders/raft/message_pattern.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
+#include "graders/task/values.h"
 #include "stage2-raftkv/raft/raft_core.h"
 
 namespace tinykv::grading {
@@ -108,6 +110,7 @@ Result CheckMoment(const Moment& moment, uint64_t seed) {
                  " ticks"));
     }
     seen.insert(ticks);
+    CountWork("measured timeouts");
   }
   if (seen.size() == kElectionTicks) return std::nullopt;
   return Wrong(Concat("after ", moment.name, ", only ", seen.size(), " of the ", kElectionTicks,
@@ -173,7 +176,9 @@ Result CheckSplit(uint64_t seed) {
 
 // Checks that a leader sends heartbeats every `heartbeat_ticks`, and never starts an election.
 Result CheckLeader(uint32_t heartbeat_ticks) {
-  RaftCore core({.id = 1, .heartbeat_ticks = heartbeat_ticks}, {.members = {1, 2, 3}});
+  const uint32_t election_ticks = std::max(kElectionTicks, heartbeat_ticks + 1);
+  RaftCore core({.id = 1, .election_ticks = election_ticks, .heartbeat_ticks = heartbeat_ticks},
+                {.members = {1, 2, 3}});
   raft::Ready ready;
   const Scene scene([&](Picture& picture) {
     picture.Add(core);
@@ -188,7 +193,7 @@ Result CheckLeader(uint32_t heartbeat_ticks) {
   ready = core.TakeReady();
   core.Advance(ready);
   uint32_t last = 0;  // the tick of the last heartbeats; the first ones may come early
-  for (uint32_t tick = 1; tick <= 5 * kElectionTicks; ++tick) {
+  for (uint32_t tick = 1; tick <= 5 * election_ticks; ++tick) {
     Tick(core, &scene, tick);
     ready = core.TakeReady();
     core.Advance(ready);
@@ -211,8 +216,15 @@ Result Run(uint64_t seed) {
   }
   if (Result finding = CheckRefusal(seed)) return finding;
   if (Result finding = CheckSplit(seed)) return finding;
-  if (Result finding = CheckLeader(1)) return finding;
-  return CheckLeader(3);
+  Random random(seed);
+  for (int i = 0; i < 20; ++i) {
+    const uint64_t heartbeat_ticks = Draw(random, {.low = 1, .high = 300, .usual = 4});
+    if (Result finding = CheckLeader(static_cast<uint32_t>(heartbeat_ticks))) return finding;
+  }
+  using enum LoneStep;
+  return CheckLoneMember(seed, {.steps = {kTicks, kTicks, kTicks, kTicks, kAppend, kHeartbeat,
+                                          kElect, kVotes, kVotes, kPropose, kRound},
+                                .programs = 200});
 }
 
 }  // namespace raft_timeout

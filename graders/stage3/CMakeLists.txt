@@ -1,6 +1,11 @@
 # stage3a_tasks contains the tasks of part 3a.
 tinykv_library(stage3a_tasks
-  SOURCES member_features.cc member_script_tasks.cc member_search_task.cc member_sim_task.cc
+  SOURCES
+    member_checks.cc
+    member_features.cc
+    member_script_tasks.cc
+    member_search_task.cc
+    member_sim_task.cc
   DEPENDS raft_world stage3_raft)
 tinykv_program(grade-3a SOURCES main_3a.cc DEPENDS stage3a_tasks)
 
