@@ -123,12 +123,14 @@ class Session final : public DrawnSession {
 
   Result Do(Random& random) override {
     scene_.EndStep();
-    if (random.OneIn(setup_.steps.size() + 2) || setup_.steps.empty()) {
+    // The common steps often depose a leader.
+    if (setup_.steps.empty() || random.OneIn(Has(LoneStep::kAnswers) ? 18 : 4)) {
       DoCommon(random);
     } else {
       DoChosen(random, setup_.steps[random.Uniform(setup_.steps.size())]);
     }
     for (uint64_t i = is_slow_ ? random.Uniform(5) : 0; i > 0 && HasWork(); --i) Work();
+    if (Has(LoneStep::kTicks) && !check_ && !finding_) TryTimer();
     return finding_;
   }
 
@@ -239,6 +241,23 @@ class Session final : public DrawnSession {
     const uint64_t timeout = options_.election_ticks;
     const uint64_t count =
         Draw(random, {1, 2 * timeout, options_.heartbeat_ticks + 1, {timeout}, 2});
+    Tick(count);
+  }
+
+  // The next input would hide a wrong election timer. So a copy of the member gets only ticks, and
+  // if it fails, the member gets them, too.
+  void TryTimer() {
+    if (core().role() == raft::Role::kLeader) return;
+    raft::RaftNode node = *node_;
+    StepWatch watch = *watch_;
+    for (uint32_t i = 1; i < 2 * options_.election_ticks && node.core().term() == core().term();
+         ++i) {
+      watch.Tick(node);
+      if (watch.finding()) return Tick(i);
+    }
+  }
+
+  void Tick(uint64_t count) {
     Note(Counted(count, "tick"));
     for (uint64_t i = 0; i < count && !finding_; ++i) {
       clock_.Advance(kTick);

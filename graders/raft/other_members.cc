@@ -38,6 +38,9 @@ raft::PeerId OtherMembers::DrawPeer(Random& random, const raft::RaftCore& core) 
 raft::Message OtherMembers::DrawRequestVote(Random& random, const raft::RaftCore& core) const {
   raft::Message message{DrawPeer(random, core), core.id(),
                         other_members::DrawTerm(random, core.term())};
+  if (core.vote() != raft::kNone && core.vote() != core.id() && random.OneIn(2)) {
+    message = {core.vote(), core.id(), core.term()};  // The candidate asks again.
+  }
   const raft::EntryId last = DrawOtherLast(random, core.log().last());
   // A candidate has no entries of the term in which it wants to lead.
   message.term = std::max(message.term, last.term + 1);
