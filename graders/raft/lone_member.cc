@@ -126,6 +126,8 @@ class Session final : public DrawnSession {
     // The common steps often depose a leader.
     if (setup_.steps.empty() || random.OneIn(Has(LoneStep::kAnswers) ? 18 : 4)) {
       DoCommon(random);
+    } else if (Has(LoneStep::kAnswers) && core().role() != raft::Role::kLeader && random.OneIn(2)) {
+      DoChosen(random, DrawStepToLeadership(random));
     } else {
       DoChosen(random, setup_.steps[random.Uniform(setup_.steps.size())]);
     }
@@ -192,6 +194,14 @@ class Session final : public DrawnSession {
     node_->CompactTo(index);
     watch_->OnOtherInput(core(), "CompactTo()");
     After({});
+  }
+
+  LoneStep DrawStepToLeadership(Random& random) const {
+    if (Has(LoneStep::kSwitch) && core().role() != raft::Role::kFollower && random.OneIn(2)) {
+      return LoneStep::kSwitch;
+    }
+    const bool elects = core().role() == raft::Role::kFollower || random.OneIn(4);
+    return elects ? LoneStep::kElect : LoneStep::kVotes;
   }
 
   void DoChosen(Random& random, LoneStep step) {
@@ -272,8 +282,8 @@ class Session final : public DrawnSession {
     Note(by_leader ? "StartElection(by_leader)" : "StartElection");
     watch_->StartElection(*node_, by_leader);
     After({});
-    if (!Has(LoneStep::kVotes) || random.OneIn(4)) return;
-    for (int i = 0; i < 2 && core().leader() == raft::kNone; ++i) {
+    if (!Has(LoneStep::kVotes)) return;
+    for (uint64_t i = random.Uniform(4); i > 0 && core().leader() == raft::kNone; --i) {
       WorkAll();
       Answer(random, false);
     }

@@ -153,7 +153,9 @@ std::vector<raft::Message> OtherMembers::DrawAnswers(Random& random, const raft:
   const uint32_t percent = random.OneIn(3) ? 60 : 100;
   std::vector<raft::Message> answers;
   const size_t recent = size - std::min(size, 3 * core.members().size());
-  for (size_t i = std::max(std::exchange(requests.seen, size), recent); i < size; ++i) {
+  const size_t first = std::max(requests.seen, recent);
+  requests.seen = random.OneIn(3) ? random.Between(first + 1, size) : size;
+  for (size_t i = first; i < requests.seen; ++i) {
     if (random.Percent(percent)) answers.push_back(DrawAnswer(random, core, requests.all[i]));
   }
   if (random.OneIn(2)) random.Shuffle(answers);
