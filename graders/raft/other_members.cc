@@ -57,9 +57,10 @@ raft::Message OtherMembers::DrawOddMessage(Random& random, const raft::RaftCore&
   raft::Message message{DrawPeer(random, core), core.id(),
                         other_members::DrawTerm(random, core.term()),
                         bodies[random.Uniform(bodies.size())]};
-  // Answers to a leader must fit its requests, and only one peer may act as the leader of a term.
-  const bool may_contradict = core.role() == raft::Role::kLeader &&
-                              (raft::IsResponse(message) || raft::Is<raft::TimeoutNow>(message));
+  // Answers must fit the member's requests, and only one peer may act as the leader of a term.
+  const bool may_contradict = raft::IsResponse(message) ? core.role() != raft::Role::kFollower
+                                                        : raft::Is<raft::TimeoutNow>(message) &&
+                                                              core.role() == raft::Role::kLeader;
   if (message.term == core.term() && (may_contradict || raft::Is<raft::Sleep>(message))) {
     message.term = core.term() > 1 && random.OneIn(2) ? core.term() - 1 : core.term() + 1;
   }
