@@ -13,6 +13,7 @@ tinykv_library(common_base
     env/posix_file_system.cc
     env/prepare_threads.cc
     env/thread_executor.cc
+    base/limit.cc
     base/log.cc
     base/monitor.cc
     base/random.cc

@@ -10,7 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/limit.h"
 #include "common/base/log.h"
+#include "common/base/replaceable.h"
 #include "common/base/status.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
@@ -27,6 +29,7 @@
 #include "stage2-raftkv/server/backup_handler.h"
 #include "stage2-raftkv/server/leader_address.h"
 #include "stage2-raftkv/server/region_report.h"
+#include "stage2-raftkv/server/served_store.h"
 #include "stage2-raftkv/server/watched_disk.h"
 
 namespace tinykv {
@@ -147,6 +150,14 @@ GrpcTransportOptions TransportOptions(const ServerConfig& config, const Server& 
 
 }  // namespace
 
+TKV_REPLACEABLE absl::StatusOr<std::unique_ptr<raftstore::Store>> OpenServedStore(
+    const raftstore::StoreOptions& options, const raftstore::StoreEnvironment& environment,
+    raftstore::Extensions extensions) {
+  return raftstore::Store::Open(options, environment, std::move(extensions));
+}
+
+TKV_REPLACEABLE void CloseServedStore(raftstore::Store& store) { store.Close(); }
+
 StoreServer::StoreServer(const ServerConfig& config, StoreServerOptions options)
     : config_(config),
       options_(std::move(options)),
@@ -234,7 +245,7 @@ absl::Status StoreServer::Close() {
   check_handler_.reset();
   check_thread_.reset();
   // Close the store before the transport that it sends through.
-  store_->Close();
+  CloseServedStore(*store_);
   transport_.reset();
   const absl::Status raft = raft_->Close();
   const absl::Status kv = kv_->Close();
@@ -312,8 +323,9 @@ absl::Status StoreServer::OpenEngines() {
 
   const lsm::Options kv = KvOptions();
   TKV_ASSIGN_OR_RETURN(kv_, OpenEngine(kv, "kv"));
-  snapshots_ =
-      std::make_unique<raftstore::Snapshots>(*kv_, kv, JoinPath(config_.data, "snapshots"), rate_);
+  snapshots_ = std::make_unique<raftstore::Snapshots>(
+      *kv_, kv, JoinPath(config_.data, "snapshots"), rate_,
+      LimitOf("bytes of a chunk of a snapshot", raftstore::kSnapshotChunkBytes, 4 << 10));
   backups_ = std::make_unique<raftstore::Backups>(
       *kv_, kv, std::filesystem::absolute(JoinPath(config_.data, "backups")).string());
   return absl::OkStatus();
@@ -440,9 +452,8 @@ absl::Status StoreServer::OpenStore(Monitor& monitor) {
   raftstore::Extensions extensions = options_.extensions;
   if (options_.has_transactions) extensions.purpose_of = raftstore::PurposeOfRecord;
   TKV_ASSIGN_OR_RETURN(
-      store_,
-      raftstore::Store::Open(OptionsOf(config_, /*has_many_regions=*/!options_.stores_are_fixed),
-                             environment, std::move(extensions)));
+      store_, OpenServedStore(OptionsOf(config_, /*has_many_regions=*/!options_.stores_are_fixed),
+                              environment, std::move(extensions)));
   // The scheduler reports the full disks of its stores.
   if (config_.cluster.scheduler.empty()) {
     monitor.AddCheck([this] { return FindFullDisk(store_->disk_space(), options_); });

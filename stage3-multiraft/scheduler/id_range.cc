@@ -1,11 +1,12 @@
 #include "stage3-multiraft/scheduler/id_range.h"
 
 #include "common/base/check.h"
+#include "common/base/limit.h"
 
 namespace tinykv::scheduler {
 
 std::optional<uint64_t> IdRange::NextBound() const {
-  constexpr uint64_t kRange = 1000;
+  constexpr Limit<uint64_t> kRange = {"ids of a reservation", 1000, 8};
   if (bound_ - next_ > kRange / 2) return std::nullopt;
   return next_ + kRange;
 }

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "common/base/limit.h"
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/client/product/async_commit.h"
@@ -47,7 +48,7 @@ class ProductLocking final : public ClientLocking {
   }
 
  private:
-  static constexpr size_t kPushesMax = 1024;
+  static constexpr Limit<size_t> kPushesMax = {"remembered pushes", 1024};
 
   // Returns false if the transaction has ended, or if its client or its store is too old.
   static asio::awaitable<absl::StatusOr<bool>> Push(Cluster& cluster, const kvrpcpb::LockInfo& lock,

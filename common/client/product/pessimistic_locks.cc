@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/client/txn/services.h"
 #include "common/client/txn/timed_operation.h"
@@ -22,7 +23,7 @@ constexpr Duration kMillisecond = std::chrono::milliseconds(1);
 constexpr Duration kWaitInStoreMax = std::chrono::milliseconds(500);
 // More unanswered heartbeats would only add to the queue of a slow store.
 constexpr int kOpenBeatsMax = 3;
-constexpr size_t kReleasedKeysMax = 128;  // in one request
+constexpr Limit<size_t> kReleasedKeysMax = {"keys of a release", 128};  // in one request
 
 // Returns the ttl for a lock of a transaction that began at `began`.
 uint64_t TtlFromNow(const Services& services, Duration began) {

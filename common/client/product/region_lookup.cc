@@ -2,12 +2,13 @@
 
 #include <utility>
 
+#include "common/base/limit.h"
 #include "common/env/wait_for.h"
 
 namespace tinykv {
 namespace {
 
-constexpr int kRegionsPerLookup = 64;
+constexpr Limit<int> kRegionsPerLookup = {"regions of a lookup", 64};
 constexpr size_t kRememberedAnswersMax = 1024;
 constexpr Duration kPauseAfterLookupError = std::chrono::seconds(5);
 

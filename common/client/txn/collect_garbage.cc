@@ -4,13 +4,14 @@
 #include <string>
 #include <utility>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/client/txn/txn_status.h"
 
 namespace tinykv {
 namespace {
 
-constexpr uint32_t kLocksPerRequest = 256;
+constexpr Limit<uint32_t> kLocksPerRequest = {"locks of a request of the collector", 256};
 constexpr Duration kLongSearch = std::chrono::seconds(1);
 
 // Removes the lock. If its transaction has not ended, rolls it back, whatever the ttl is.

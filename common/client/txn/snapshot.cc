@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/client/txn/lock_quota.h"
 #include "common/client/txn/services.h"
@@ -13,7 +14,7 @@
 namespace tinykv {
 namespace {
 
-constexpr uint32_t kPagePairsMax = 1024;
+constexpr Limit<uint32_t> kPagePairsMax = {"pairs of a page", 1024, 8};
 
 // Returns the first key after `key`.
 std::string After(const std::string& key) { return key + '\0'; }

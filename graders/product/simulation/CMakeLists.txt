@@ -1,19 +1,28 @@
 # This test runs the servers' own code on simulated machines; see docs/simulation.md.
 tinykv_test(simulation_test
   SOURCES
+    backups.cc
+    clients/holds.cc
+    clients/lookups.cc
     clients/mirror.cc
     clients/placement.cc
+    clients/queries.cc
     clients/raw_keys.cc
+    clients/raw_map.cc
+    clients/raw_model.cc
     clients/shared_keys.cc
     clients/shift.cc
     clients/tables.cc
     clients/tikv_client.cc
+    clients/tikv_reader.cc
     clients/tikv_regions.cc
     clients/tikv_resolver.cc
     cluster.cc
     coverage.cc
     faults.cc
     goals.cc
+    limits.cc
+    methods.cc
     operations.cc
     operator.cc
     plan.cc
@@ -28,7 +37,11 @@ tinykv_test(simulation_test
     system/system_calls.cc
     system/thread.cc
     system/thread_pool.cc
-  DEPENDS common_ctl history_check sim stage4_program tinykv_allocator
+    watches/answer_watch.cc
+    watches/copy_watch.cc
+    watches/running_stores.cc
+    watches/traffic.cc
+  DEPENDS common_ctl grader_task history_check sim sql_model stage4_program tinykv_allocator
   LABELS simulation
   SPEED warm)
 # The exported names make the stack of a crash readable.

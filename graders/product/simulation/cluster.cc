@@ -4,8 +4,12 @@
 #include <cstdio>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "common/base/log_output.h"
-#include "graders/product/simulation/system/call.h"
+#include "graders/product/simulation/limits.h"
+#include "graders/product/simulation/watches/answer_watch.h"
+#include "graders/product/simulation/watches/copy_watch.h"
+#include "graders/product/simulation/watches/running_stores.h"
 #include "stage3-multiraft/server/scheduler_program.h"
 #include "stage4-txn/server/stage4_program.h"
 
@@ -50,17 +54,18 @@ Cluster::Cluster(const Plan& plan, Coverage& coverage)
     : plan_(plan),
       coverage_(coverage),
       world_({.seed = plan.seed}),
-      network_(world_, plan.network_delay) {
+      network_(world_, plan.network_delay),
+      running_stores_(std::make_unique<RunningStores>()),
+      answers_(std::make_unique<AnswerWatch>()) {
   logging_cluster = this;
   log::SetOutput([](std::string line) { logging_cluster->OnLogLine(line); });
-  network_.on_success = [this](const Call& call) {
-    if (call.path().ends_with("/Snapshot")) Note(Feature::kSnapshot);
-    if (call.path().ends_with("/KvGC")) Note(Feature::kGarbageCollection);
-    if (call.path() == "/loadpb.Dashboard/Report") loads_reported_[call.client().name()] = Now();
-  };
+  DrawLimits(plan.seed);
+  StartWatches();
   AddSchedulers();
   while (stores_.size() < plan.stores) AddStore();
 }
+
+Cluster::~Cluster() = default;
 
 Host& Cluster::AddStore() {
   std::vector<std::string> flags = plan_.store_flags;
@@ -69,6 +74,7 @@ Host& Cluster::AddStore() {
                         [flags](Host& host) { Serve(host, Stage4Program(), flags); });
   if (plan_.disk_bytes != 0) store.disk().SetCapacity(plan_.disk_bytes);
   store.disk().on_create = [this](const std::string& path) {
+    NoteEvent(path);
     if (path.find("/ingest-") != std::string::npos) ++ingested_tables_;
     if (path.find("/kv/") != std::string::npos && path.ends_with(".sst")) Note(Feature::kNewTable);
   };
@@ -89,6 +95,8 @@ std::vector<Host*> Cluster::servers() const {
   all.insert(all.end(), stores_.begin(), stores_.end());
   return all;
 }
+
+uint64_t Cluster::safe_point() const { return answers_->safe_point(); }
 
 bool Cluster::HasFullDisk() const {
   // The list may change while this thread waits for a disk.
@@ -117,11 +125,38 @@ void Cluster::Log(std::string_view text) const {
                static_cast<int>(text.size()), text.data());
 }
 
+void Cluster::StartWatches() {
+  traffic_.Watch([this](const Exchange& exchange) {
+    answers_->See(exchange);
+    if (!exchange.has_succeeded()) return;
+    if (exchange.path.ends_with("/Snapshot")) Note(Feature::kSnapshot);
+    if (exchange.path.ends_with("/KvGC")) Note(Feature::kGarbageCollection);
+    if (exchange.path == "/loadpb.Dashboard/Report")
+      loads_reported_[exchange.client.name()] = Now();
+  });
+  running_stores_->on_send = [this](const RunningStore&, const raft_serverpb::RaftMessage& sent) {
+    NoteEvent(sent.has_merge() ? raft_serverpb::MergeNote::State_Name(sent.merge().state())
+                               : eraftpb::MessageType_Name(sent.message().msg_type()));
+  };
+  // This function runs between any two events.
+  world_.SetObserver(
+      [this, regions = std::make_shared<CopyWatch>()] { regions->Look(*running_stores_, Now()); });
+}
+
+void Cluster::NoteEvent(std::string_view text) const {
+  if (!on_event) return;
+  std::string kind(text.substr(0, text.find('=')));
+  std::erase_if(kind, absl::ascii_isdigit);
+  on_event(kind, Process::Current());
+}
+
 Host& Cluster::AddHost(std::string name, std::function<void(Host&)> program) {
+  const Duration offset_max =
+      name.starts_with("scheduler") ? plan_.scheduler_clock_error : kClockOffsetMax;
   const auto rate = static_cast<int64_t>(random().Uniform(2 * kClockRatePpmMax)) - kClockRatePpmMax;
   const sim::MachineOptions machine = {
       .clock_rate_ppm = static_cast<int32_t>(rate),
-      .clock_offset = Duration(random().Between(1, kClockOffsetMax.count()))};
+      .clock_offset = Duration(random().Between(1, offset_max.count()))};
   Host& host = hosts_.emplace_back(
       network_,
       Host::Options{std::move(name), machine, plan_.locks_per_preemption, std::move(program)});
@@ -152,6 +187,8 @@ void Cluster::OnLogLine(std::string_view line) {
   line = line.substr(line.find(' ') + 1);
   line.remove_suffix(1);
   Log(line);
+  NoteEvent(line);
+  if (line.starts_with("info the scheduler leads")) answers_->OnElection(Process::Current());
   for (const auto& [event, feature] : kLoggedFeatures) {
     if (line.starts_with(event)) Note(feature);
   }

@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "graders/product/simulation/coverage.h"
 #include "graders/product/simulation/plan.h"
 #include "graders/product/simulation/system/host.h"
+#include "graders/product/simulation/watches/traffic.h"
 
 namespace tinykv::simulation {
 
@@ -27,10 +29,14 @@ template <typename... Parts>
   EndWithFinding(Concat(parts...));
 }
 
+class AnswerWatch;
+class RunningStores;
+
 class Cluster {
  public:
   // Starts the servers. `plan` and `coverage` must outlive the cluster.
   Cluster(const Plan& plan, Coverage& coverage);
+  ~Cluster();
 
   // Add a machine, and start its program. The program of a client may be started again after a
   // crash, so it must keep its state outside.
@@ -42,6 +48,8 @@ class Cluster {
   const Plan& plan() const { return plan_; }
   sim::World& world() { return world_; }
   Network& network() { return network_; }
+  Traffic& traffic() { return traffic_; }
+  RunningStores& running_stores() { return *running_stores_; }
   Random& random() { return world_.random(); }
   Duration Now() const { return world_.clock().Now(); }
 
@@ -49,9 +57,12 @@ class Cluster {
   const std::vector<Host*>& stores() const { return stores_; }
   const std::vector<Host*>& schedulers() const { return schedulers_; }
   std::vector<Host*> servers() const;
+  Host& HostOf(const Process& process) { return hosts_[process.machine().id() - 1]; }
   bool HasStoreAt(const std::string& address) const;
   // Returns how often a store has begun to ingest a table.
   uint64_t ingested_tables() const { return ingested_tables_; }
+  // Returns the highest safe point that a scheduler has told.
+  uint64_t safe_point() const;
   // Returns whether a store has less free space than its reserve.
   bool HasFullDisk() const;
   // Returns whether a scheduler has accepted the load of a running store since this time.
@@ -67,7 +78,14 @@ class Cluster {
   // Writes a line to the log of the simulation, which also has the logs of all programs.
   void Log(std::string_view text) const;
 
+  // This function sees what servers do: the lines that they log, the files that they create, and
+  // the Raft messages that they send. `kind` has no numbers. It may be null, and must not block.
+  std::function<void(const std::string& kind, Process& server)> on_event;
+
  private:
+  // Connects the watches to the calls, to the stores, and to the time between events.
+  void StartWatches();
+  void NoteEvent(std::string_view text) const;
   Host& AddHost(std::string name, std::function<void(Host&)> program);
   void AddSchedulers();
   // Reads a line that a program has logged.
@@ -77,6 +95,9 @@ class Cluster {
   Coverage& coverage_;
   sim::World world_;
   Network network_;
+  Traffic traffic_{network_, coverage_};
+  const std::unique_ptr<RunningStores> running_stores_;
+  const std::unique_ptr<AnswerWatch> answers_;
   std::deque<Host> hosts_;
   std::vector<Host*> stores_;
   std::vector<Host*> schedulers_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "common/base/check.h"
 #include "common/base/strings.h"
 
 namespace tinykv::simulation {
@@ -18,6 +19,7 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "restore",
                                                                    "range deletion",
                                                                    "split on request",
+                                                                   "leader transfer",
                                                                    "async commit",
                                                                    "abandoned commit",
                                                                    "deadlock",
@@ -35,6 +37,8 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "pause",
                                                                    "partition",
                                                                    "slow disk",
+                                                                   "slow thread",
+                                                                   "late call",
                                                                    "full disk",
                                                                    "lost store"};
 
@@ -53,7 +57,19 @@ void Coverage::Note(Feature feature, Duration from, Duration until) {
   }
 }
 
+uint64_t& Coverage::CallsOf(std::string_view path) {
+  const auto method = std::ranges::find_if(
+      methods_, [&](const Method& one) { return one.path[0] == '\0' || one.path.data() == path; });
+  TKV_CHECK(method != methods_.end());
+  TKV_CHECK(path.size() < method->path.size());
+  path.copy(method->path.data(), path.size());
+  return method->calls;
+}
+
 void Coverage::Add(const Coverage& run) {
+  for (const Method& method : run.methods_) {
+    if (method.path[0] != '\0') CallsOf(method.path.data()) += method.calls;
+  }
   for (const uint32_t noted : run.noted_) {
     for (size_t one = 0; one < kFeatures && noted != 0; ++one) {
       for (size_t other = 0; other <= one; ++other) {
@@ -78,6 +94,14 @@ std::vector<std::string> Coverage::MissingPairs() const {
       if (seconds_[one][other] > 0) continue;
       missing.push_back(Concat(kFeatureNames[one], " with ", kFeatureNames[other]));
     }
+  }
+  return missing;
+}
+
+std::vector<std::string> Coverage::MissingMethods() const {
+  std::vector<std::string> missing;
+  for (const Method& method : methods_) {
+    if (method.path[0] != '\0' && method.calls == 0) missing.emplace_back(method.path.data());
   }
   return missing;
 }

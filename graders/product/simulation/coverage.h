@@ -1,5 +1,6 @@
 // Coverage counts what has really happened in simulations: each feature, and each pair of features
-// in the same second. A feature counts when it has succeeded, not when a client has tried it.
+// in the same second. A feature counts when it has succeeded, not when a client has tried it. The
+// same holds for the methods of the servers.
 #pragma once
 
 #include <array>
@@ -25,6 +26,7 @@ enum class Feature {
   kRestore,
   kRangeDeletion,
   kPlacement,
+  kLeaderTransfer,
   kAsyncCommit,
   kAbandonedCommit,  // Its client has reported an async commit, and then left all locks behind.
   // Servers do these.
@@ -44,10 +46,13 @@ enum class Feature {
   kPause,
   kPartition,
   kSlowDisk,
+  kSlowThread,
+  kLateCall,
   kFullDisk,
   kLostStore,
 };
 inline constexpr size_t kFeatures = static_cast<size_t>(Feature::kLostStore) + 1;
+static_assert(kFeatures <= 32);
 
 std::string_view NameOf(Feature feature);
 
@@ -56,6 +61,8 @@ class Coverage {
  public:
   // Notes that `feature` has happened between two times of one run.
   void Note(Feature feature, Duration from, Duration until);
+  // Returns the number of successful calls of a method, for the caller to raise. Adds the method.
+  uint64_t& CallsOf(std::string_view path);
   // Adds what `run` has noted to the counts of this object.
   void Add(const Coverage& run);
 
@@ -63,12 +70,21 @@ class Coverage {
   std::vector<std::string> MissingFeatures() const;
   std::vector<std::string> MissingPairs() const;
 
+  // Returns the paths of the methods without a successful call.
+  std::vector<std::string> MissingMethods() const;
+
   // Returns a table of the counts.
   std::string Table() const;
 
  private:
   static constexpr size_t kSecondsMax = 1024;
 
+  struct Method {
+    std::array<char, 64> path = {};  // empty in the unused ones at the end
+    uint64_t calls = 0;
+  };
+
+  std::array<Method, 256> methods_ = {};
   std::array<uint32_t, kSecondsMax> noted_ = {};  // a bit for each feature
   // The number of seconds with both features. The diagonal has those with one.
   std::array<std::array<uint64_t, kFeatures>, kFeatures> seconds_ = {};

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include "graders/product/simulation/system/call.h"
+
 namespace tinykv::simulation {
 namespace {
 
@@ -12,34 +14,87 @@ using std::chrono::milliseconds;
 // A server has this time for an orderly stop. It is twice the default of shutdown_patience.
 constexpr Duration kStopTimeMax = std::chrono::seconds(20);
 
+bool MayHitClients(Feature fault) {
+  return fault == Feature::kCrash || fault == Feature::kPowerLoss || fault == Feature::kPause;
+}
+
 }  // namespace
 
 Faults::Faults(Cluster& cluster, Duration end) : cluster_(cluster), end_(end) {
   using enum Feature;
-  for (const Feature fault :
-       {kCrash, kPowerLoss, kOrderlyStop, kPause, kPartition, kSlowDisk, kFullDisk, kLostStore}) {
+  for (const Feature fault : {kCrash, kPowerLoss, kOrderlyStop, kPause, kPartition, kSlowDisk,
+                              kSlowThread, kFullDisk, kLostStore}) {
     if (cluster.plan().Has(fault)) kinds_.push_back(fault);
   }
   InjectNext();
   if (cluster.plan().Has(kFullDisk)) WatchDisks();
+  if (cluster.plan().Has(kLateCall)) {
+    cluster.network().delay_of = [this](Call& call) { return Disturb(call); };
+  }
+  if (!cluster.plan().aims_faults) return;
+  cluster.on_event = [this](const std::string& kind, Process& process) {
+    MaybeHit(events_, kind, process);
+  };
+  cluster.traffic().Watch([this](const Exchange& exchange) {
+    if (exchange.stage == Stage::kDelivered || exchange.server == nullptr) return;
+    if (cluster_.Now() >= end_) return;
+    const char* const stage = exchange.stage == Stage::kRequested ? "request " : "response ";
+    MaybeHit(messages_, Concat(stage, exchange.path),
+             random_.OneIn(3) ? exchange.client : *exchange.server);
+  });
 }
 
 void Faults::InjectNext() {
-  cluster_.world().After(milliseconds(random_.Between(100, 5000)), [this] {
+  const uint64_t pause_max = cluster_.plan().aims_faults ? 10'000 : 5000;
+  cluster_.world().After(milliseconds(random_.Between(100, pause_max)), [this] {
     if (cluster_.Now() >= end_ || kinds_.empty()) return;
     const Feature fault = kinds_[random_.Uniform(kinds_.size())];
-    const bool hits_clients =
-        fault == Feature::kCrash || fault == Feature::kPowerLoss || fault == Feature::kPause;
-    if (Host* victim = AnyVictim(hits_clients)) Inject(fault, *victim);
+    if (Host* victim = AnyVictim(MayHitClients(fault))) Inject(fault, *victim);
     InjectNext();
   });
 }
 
+void Faults::MaybeHit(Aim& aim, const std::string& kind, Process& process) {
+  if (cluster_.Now() >= end_ || kinds_.empty()) return;
+  // Clients must get some work done, so few faults overlap.
+  const uint64_t count = ++aim.counts[kind];
+  if (cluster_.Now() < aim.next || running_ > 1 || !random_.OneIn(aim.rarity * count)) return;
+  const Feature fault = kinds_[random_.Uniform(kinds_.size())];
+  Host& victim = cluster_.HostOf(process);
+  const bool is_exposed = std::ranges::count(cluster_.servers(), &victim) > 0 ||
+                          (MayHitClients(fault) && std::ranges::count(clients_, &victim) > 0);
+  if (!is_exposed) return;
+  aim.next = cluster_.Now() + milliseconds(random_.Uniform(4000));
+  // The fault comes at once, or while a request is on its way through a store.
+  const Duration way = 2 * cluster_.plan().network_delay + cluster_.plan().sync_time;
+  const Duration delay(random_.OneIn(2) ? 0 : random_.Uniform(way.count()));
+  cluster_.world().After(delay, [this, fault, kind, &victim] {
+    if (cluster_.Now() >= end_ || !MayHit(victim) || std::ranges::count(kinds_, fault) == 0) return;
+    cluster_.Log(Concat("a fault follows: ", kind));
+    Inject(fault, victim);
+  });
+}
+
+Duration Faults::Disturb(Call& call) {
+  constexpr uint64_t kUsualCalls = 40;
+  if (cluster_.Now() >= end_) return {};
+  auto faults = late_calls_.find(call.path());
+  if (faults == late_calls_.end()) {
+    faults = late_calls_.try_emplace(call.path(), random_.Next(), kUsualCalls).first;
+  }
+  if (!faults->second.HitsNext()) return {};
+  cluster_.Note(Feature::kLateCall);
+  if (random_.OneIn(8))
+    cluster_.world().After({}, [broken = call.connection()] { broken->Break(); });
+  return milliseconds(grading::Draw(random_, {.high = 4000, .usual = 100, .limits = {1000, 3000}}));
+}
+
 void Faults::Inject(Feature fault, Host& victim) {
   sim::World& world = cluster_.world();
-  if (fault == Feature::kPartition) return Partition();
+  if (fault == Feature::kPartition) return Partition(victim);
   if (fault == Feature::kLostStore) return LoseStore(victim);
   if (fault == Feature::kFullDisk) return FillDisk(victim);
+  if (fault == Feature::kSlowThread) return SlowDownThreads(victim);
   cluster_.Log(Concat(NameOf(fault), " of ", victim.name()));
   if (fault == Feature::kOrderlyStop) return StopInOrder(victim);
   if (fault == Feature::kPause) {
@@ -71,16 +126,30 @@ void Faults::StopInOrder(Host& server) {
   };
 }
 
-void Faults::Partition() {
+// Most races need an applier that lags behind, or a command that is slow.
+void Faults::SlowDownThreads(Host& victim) {
+  Process& process = victim.process();
+  std::vector<std::string> names(process.executor_names.begin(), process.executor_names.end());
+  names.resize(2 * names.size(), "apply");
+  process.slow_threads = random_.OneIn(6) ? "commands" : names[random_.Uniform(names.size())];
+  process.stall_max = milliseconds(grading::Draw(random_, {.low = 10, .high = 3000, .usual = 500}));
+  cluster_.Log(Concat("slow thread ", process.slow_threads, " of ", victim.name()));
+  Last(Feature::kSlowThread, &victim, [&process] { process.slow_threads.clear(); });
+}
+
+void Faults::Partition(const Host& victim) {
   if (is_partitioned_) return;
   // Some machines reach both sides.
   std::vector<std::vector<sim::NodeId>> sides(2);
   std::string names;
   std::vector<Host*> hosts = cluster_.servers();
   hosts.insert(hosts.end(), clients_.begin(), clients_.end());
+  const auto is_server = [this](const Host* host) {
+    return std::ranges::count(clients_, host) == 0;
+  };
   for (const Host* host : hosts) {
-    if (random_.OneIn(5)) continue;
-    const bool is_cut_off = random_.OneIn(3);
+    if (host != &victim && random_.OneIn(is_server(host) ? 8 : 2)) continue;
+    const bool is_cut_off = host == &victim || random_.OneIn(5);
     sides[is_cut_off ? 1 : 0].push_back(host->node());
     names += Concat(is_cut_off ? " -" : " +", host->name());
   }
@@ -125,7 +194,7 @@ void Faults::WatchDisks() {
 void Faults::Last(Feature fault, Host* victim, std::function<void()> repair) {
   ++running_;
   if (victim != nullptr) victims_.insert(victim->node());
-  const milliseconds time(random_.Between(10, random_.OneIn(3) ? 10'000 : 2000));
+  const milliseconds time(random_.Between(10, random_.OneIn(5) ? 10'000 : 3000));
   cluster_.world().After(time, [=, this, began = cluster_.Now()] {
     cluster_.Log(
         Concat("end of ", NameOf(fault), victim == nullptr ? "" : " of " + victim->name()));
@@ -136,11 +205,13 @@ void Faults::Last(Feature fault, Host* victim, std::function<void()> repair) {
   });
 }
 
+bool Faults::MayHit(const Host& host) const {
+  return host.is_up() && !host.has_returned() && !victims_.contains(host.node());
+}
+
 Host* Faults::AnyVictim(bool may_be_client) {
   std::vector<Host*> hosts = may_be_client && random_.OneIn(3) ? clients_ : cluster_.servers();
-  std::erase_if(hosts, [this](const Host* host) {
-    return !host->is_up() || host->has_returned() || victims_.contains(host->node());
-  });
+  std::erase_if(hosts, [this](const Host* host) { return !MayHit(*host); });
   return hosts.empty() ? nullptr : hosts[random_.Uniform(hosts.size())];
 }
 

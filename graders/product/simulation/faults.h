@@ -1,13 +1,18 @@
-// Faults injects the faults of a plan into a cluster, at random times. Each fault ends by itself.
+// Faults injects the faults of a plan into a cluster. Each fault ends by itself. Some begin at
+// random times. Others are aimed: they hit a program right after a message or an event of any kind,
+// and rare kinds as often as frequent ones.
 //
 // Thread-safety: none.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "graders/product/simulation/cluster.h"
+#include "graders/task/values.h"
 
 namespace tinykv::simulation {
 
@@ -22,16 +27,30 @@ class Faults {
   bool are_over() const { return cluster_.Now() >= end_ && running_ == 0; }
 
  private:
+  // Aim has the state of the faults that follow messages, or of those that follow events.
+  struct Aim {
+    uint64_t rarity = 1;                          // It divides the probability of a fault.
+    Duration next = {};                           // No fault begins earlier.
+    std::map<std::string, uint64_t> counts = {};  // by kind
+  };
+
   void InjectNext();
+  // May hit `process`, because it has just sent, got or done something of this kind.
+  void MaybeHit(Aim& aim, const std::string& kind, Process& process);
+  // Returns how long a call waits in its server. May also break its connection.
+  Duration Disturb(Call& call);
   void Inject(Feature fault, Host& victim);
   void StopInOrder(Host& server);
-  void Partition();
+  void SlowDownThreads(Host& victim);
+  // Cuts `victim` off from most others, and often some other machines with it.
+  void Partition(const Host& victim);
   void LoseStore(Host& store);
   void FillDisk(Host& server);
   void WatchDisks();
 
   // Begins a fault, and calls `repair` after a random time. `victim` has no other fault meanwhile.
   void Last(Feature fault, Host* victim, std::function<void()> repair);
+  bool MayHit(const Host& host) const;
   // Returns a running program without a fault, or null.
   Host* AnyVictim(bool may_be_client);
 
@@ -41,6 +60,9 @@ class Faults {
   std::vector<Feature> kinds_;
   std::vector<Host*> clients_;
   std::set<sim::NodeId> victims_;
+  Aim messages_ = {.rarity = 12};
+  Aim events_ = {.rarity = 3};
+  std::map<std::string, grading::CallFaults> late_calls_;  // by path
   int running_ = 0;
   bool is_partitioned_ = false;
 };

@@ -62,6 +62,25 @@ absl::Status CheckCopies(Cluster& cluster) {
   return absl::OkStatus();
 }
 
+absl::Status CheckRoutes(Cluster& cluster) {
+  TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
+  ranges::ClusterCaller caller(cluster.OptionsOfClient());
+  schedulerpb::ScanRegionsRequest request;
+  schedulerpb::ScanRegionsResponse told;
+  const char* const path = "/schedulerpb.Scheduler/ScanRegions";
+  TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), caller.AskScheduler(path, request, told)));
+  for (int i = 0; i < told.regions_size(); ++i) {
+    const auto is_same = [&](const RegionLeader& real) {
+      return real.region.SerializeAsString() == told.regions(i).SerializeAsString() &&
+             real.store_id == told.leaders(i).store_id();
+    };
+    if (std::ranges::any_of(status.regions, is_same)) continue;
+    return Unavailable("the scheduler has an old region: ", told.regions(i).ShortDebugString());
+  }
+  if (std::ssize(status.regions) == told.regions_size()) return absl::OkStatus();
+  return Unavailable("the scheduler lacks a region");
+}
+
 absl::Status CheckSplits(Cluster& cluster, const Pairs& data) {
   TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
   std::map<uint64_t, uint64_t> bytes_by_region;

@@ -9,6 +9,9 @@ namespace tinykv::simulation {
 // Each region has a leader and three voters that are up to date. No store has another peer.
 absl::Status CheckCopies(Cluster& cluster);
 
+// The scheduler tells the regions and the leaders that the stores have.
+absl::Status CheckRoutes(Cluster& cluster);
+
 // No region has much more of `data` than cluster.region_bytes.
 absl::Status CheckSplits(Cluster& cluster, const Pairs& data);
 

@@ -5,6 +5,7 @@
 #include <sstream>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
 #include "tools/ctl/repl.h"
 
@@ -23,10 +24,12 @@ void Insist(Cluster& cluster, const std::string& goal, absl::FunctionRef<absl::S
   cluster.Log("could " + goal);
 }
 
-absl::Status RunCtl(Cluster& cluster, const std::string& command) {
+absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time) {
   std::ostringstream output;
   ClientOptions options = cluster.OptionsOfClient();
-  ctl::CommandDeadline deadline(SystemClock(), options.deadline, /*is_chosen=*/false, output);
+  const bool is_chosen = time != Duration(0);
+  if (is_chosen) options.deadline = time;
+  ctl::CommandDeadline deadline(SystemClock(), options.deadline, is_chosen, output);
   options.time_limit = &deadline.limit();
   options.on_attempt = [&deadline](const std::string&, const absl::Status& status) {
     deadline.NoteAttempt(status);
@@ -48,14 +51,20 @@ absl::StatusOr<Pairs> ReadRange(const blocking::Snapshot& snapshot, const std::s
   return pairs;
 }
 
-absl::StatusOr<Pairs> ReadRawKeys(RawClient& client) {
+absl::StatusOr<Pairs> ReadRawKeys(RawClient& client, ColumnFamily family) {
   Pairs pairs;
   while (true) {
     const std::string start = pairs.empty() ? "" : pairs.rbegin()->first + '\0';
-    TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, client.Scan(start, /*limit=*/100));
+    TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page,
+                         client.Scan(start, /*limit=*/20, family));
     if (page.empty()) return pairs;
     for (const KeyValue& pair : page) pairs.emplace(pair.key, pair.value);
   }
+}
+
+bool IsHistoryLost(const absl::Status& status) {
+  return absl::StrContains(status.message(), "deleted") ||
+         absl::StrContains(status.message(), "restore");
 }
 
 std::optional<std::string> FirstDifference(const Pairs& one, const Pairs& other) {

@@ -1,6 +1,7 @@
 #include "graders/product/simulation/operator.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -13,6 +14,9 @@ namespace {
 
 constexpr uint64_t kAddedDiskBytes = 4 << 20;
 
+// These commands change nothing.
+constexpr std::array kViews = {"locks", "check", "operator list", "region list", "gc show"};
+
 }  // namespace
 
 Operator::Operator(Cluster& cluster) : cluster_(cluster), database_(OpenDatabase(cluster)) {}
@@ -20,19 +24,25 @@ Operator::Operator(Cluster& cluster) : cluster_(cluster), database_(OpenDatabase
 void Operator::WorkUntil(Duration end) {
   const Plan& plan = cluster_.plan();
   while (cluster_.Now() < end) {
-    Rest(cluster_, std::chrono::seconds(5));
-    const uint64_t choice = cluster_.random().Uniform(6);
-    if (choice < 2 && plan.Has(Feature::kBackup)) BackUp().IgnoreError();
-    if (choice == 2) Diagnose();
-    if (choice == 3) RunCtl(cluster_, "gc run --before 3s").IgnoreError();
-    if (choice == 4 && cluster_.random().OneIn(3)) RunCtl(cluster_, "compact").IgnoreError();
+    Rest(cluster_, std::chrono::seconds(3));
+    const uint64_t choice = cluster_.random().Uniform(8);
+    if (choice < 3 && plan.Has(Feature::kBackup)) backups_.MakeOne().IgnoreError();
+    if (choice == 3) Diagnose();
+    if (choice == 4) RunCtl(cluster_, "gc run --before 3s").IgnoreError();
+    if (choice == 5 && cluster_.random().OneIn(2)) RunCtl(cluster_, "compact").IgnoreError();
+    if (choice < 6) continue;
+    RunCtl(cluster_, kViews[cluster_.random().Uniform(kViews.size())]).IgnoreError();
   }
 }
 
-void Operator::Restore(const std::function<void(bool is_early)>& reopen) {
-  if (backup_.empty()) Insist(cluster_, "back up", [this] { return BackUp(); });
+void Operator::Restore(const std::function<void()>& reopen) {
+  if (backups_.last().empty() || cluster_.random().OneIn(2)) {
+    Insist(cluster_, "back up", [this] { return backups_.MakeOne(); });
+  }
   Delete("", "");
   Insist(cluster_, "delete the raw keys", [this] { return DeleteRawKeys(); });
+  AwaitLateWrites();
+  backups_.ForgetRawKeys();
   // A restore needs space, so the operator first gets that of the deleted data back.
   Insist(cluster_, "free the disks", [this] {
     if (!cluster_.HasFullDisk()) return absl::OkStatus();
@@ -44,17 +54,16 @@ void Operator::Restore(const std::function<void(bool is_early)>& reopen) {
   // New data would make a repeated command refuse, and might use up the space.
   const bool reopens_early =
       !cluster_.random().OneIn(3) && !cluster_.plan().Has(Feature::kFullDisk);
-  bool is_open = false;
-  const auto observe = cluster_.network().on_success;
-  cluster_.network().on_success = [&](const Call& call) {
-    observe(call);
-    if (reopens_early && call.path().ends_with("/Ingest") && !std::exchange(is_open, true))
-      reopen(true);
-  };
-  std::string command = "restore " + backup_;
+  const auto is_open = std::make_shared<bool>(false);
+  cluster_.traffic().Watch([is_open, reopens_early, &reopen](const Exchange& exchange) {
+    if (!reopens_early || !exchange.has_succeeded() || !exchange.path.ends_with("/Ingest")) return;
+    if (!std::exchange(*is_open, true)) reopen();
+  });
+  std::string command = "restore " + backups_.last();
   Insist(cluster_, "restore a backup", [&] {
     const Duration began = cluster_.Now();
-    absl::Status status = RunCtl(cluster_, std::exchange(command, "restore --resume " + backup_));
+    absl::Status status =
+        RunCtl(cluster_, std::exchange(command, "restore --resume " + backups_.last()));
     if (status.ok()) cluster_.Note(Feature::kRestore, began);
     // The backup of full disks may not fit into the same ones.
     if (!status.ok() && cluster_.HasFullDisk()) {
@@ -64,39 +73,24 @@ void Operator::Restore(const std::function<void(bool is_early)>& reopen) {
     }
     return status;
   });
-  cluster_.network().on_success = observe;
-  if (!is_open) reopen(false);
-
-  Insist(cluster_, "read the restored data", [this]() -> absl::Status {
-    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database_));
-    TKV_ASSIGN_OR_RETURN(const Pairs restored, ReadRange(now, "a/", "a0"));
-    const std::optional<std::string> key = FirstDifference(restored, backed_up_);
-    if (key) Found("the restore of ", backup_, " differs from its snapshot at key ", Quote(*key));
-    return absl::OkStatus();
-  });
+  if (!std::exchange(*is_open, true)) reopen();
+  Insist(cluster_, "read the restored data", [this] { return backups_.CheckRestored(); });
 }
 
 void Operator::Delete(const std::string& start, const std::string& end) {
   Insist(cluster_, Concat("delete the keys from ", Quote(start)),
          [&] { return TryToDelete(start, end); });
-  // An attempt that has timed out may still be running.
-  const auto deletes = [](const Call& call) { return call.path().ends_with("Range"); };
-  Insist(cluster_, "see all deletions end", [&] {
-    return cluster_.network().HasOpenCall(deletes) ? Unavailable("one is running")
-                                                   : absl::OkStatus();
-  });
+  AwaitLateWrites();
 }
 
-absl::Status Operator::BackUp() {
-  const Duration began = cluster_.Now();
-  TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database_));
-  const std::string folder = Concat("/dev/null/backup-", ++attempts_);
-  TKV_RETURN_IF_ERROR(RunCtl(cluster_, Concat("backup --to ", folder, " --at ", now.timestamp())));
-  cluster_.Note(Feature::kBackup, began);
-  if (!RunCtl(cluster_, "verify-backup " + folder).ok()) Found(folder, " is damaged");
-  TKV_ASSIGN_OR_RETURN(backed_up_, ReadRange(now, "a/", "a0"));
-  backup_ = folder;
-  return absl::OkStatus();
+void Operator::AwaitLateWrites() {
+  const auto writes = [](const Call& call) {
+    return call.path().ends_with("Range") || call.path().find("/Raw") != std::string::npos;
+  };
+  Insist(cluster_, "see all writes end", [&] {
+    return cluster_.network().HasOpenCall(writes) ? Unavailable("one is running")
+                                                  : absl::OkStatus();
+  });
 }
 
 // The doctor must notice a server that is down during the whole command.
@@ -132,8 +126,10 @@ absl::Status Operator::TryToDelete(const std::string& start, const std::string& 
 
 absl::Status Operator::DeleteRawKeys() {
   const std::unique_ptr<RawClient> client = RawClient::Open(cluster_.OptionsOfClient()).value();
-  TKV_ASSIGN_OR_RETURN(const Pairs pairs, ReadRawKeys(*client));
-  for (const auto& [key, value] : pairs) TKV_RETURN_IF_ERROR(client->Delete(key));
+  for (const ColumnFamily family : kAllFamilies) {
+    TKV_ASSIGN_OR_RETURN(const Pairs pairs, ReadRawKeys(*client, family));
+    for (const auto& [key, value] : pairs) TKV_RETURN_IF_ERROR(client->Delete(key, family));
+  }
   return absl::OkStatus();
 }
 

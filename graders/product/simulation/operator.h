@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "graders/product/simulation/operations.h"
+#include "graders/product/simulation/backups.h"
 
 namespace tinykv::simulation {
 
@@ -22,22 +22,21 @@ class Operator {
 
   // Deletes all data, and restores the last backup. Calls `reopen`, which must not block, when
   // clients may use other keys than those of the backup. This may be before the restore has ended.
-  void Restore(const std::function<void(bool is_early)>& reopen);
+  void Restore(const std::function<void()>& reopen);
 
   // Deletes the transactional keys of a range.
   void Delete(const std::string& start, const std::string& end);
 
  private:
-  absl::Status BackUp();
+  // Waits for the deletions and raw writes that have timed out, but may still be running.
+  void AwaitLateWrites();
   void Diagnose();
   absl::Status TryToDelete(const std::string& start, const std::string& end);
   absl::Status DeleteRawKeys();
 
   Cluster& cluster_;
   const std::shared_ptr<Database> database_;
-  uint64_t attempts_ = 0;
-  std::string backup_;  // the folder of the last backup, or ""
-  Pairs backed_up_;     // the snapshot at its timestamp
+  Backups backups_{cluster_};
 };
 
 }  // namespace tinykv::simulation

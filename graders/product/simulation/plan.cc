@@ -7,11 +7,14 @@
 #include "absl/strings/str_join.h"
 #include "common/base/random.h"
 #include "common/base/strings.h"
+#include "graders/task/values.h"
 
 namespace tinykv::simulation {
 namespace {
 
+using grading::Draw;
 using std::chrono::microseconds;
+using std::chrono::milliseconds;
 
 constexpr uint64_t kKibibyte = 1024;
 
@@ -22,14 +25,17 @@ uint64_t OneOf(Random& random, std::initializer_list<uint64_t> values) {
 std::set<Feature> DrawFeatures(Random& random) {
   using enum Feature;
   std::set<Feature> features;
-  for (const Feature feature : {kOptimistic, kPessimistic, kTikv, kLargeTxn, kIngestion, kRawKeys,
-                                kChangeStream, kBackup, kRangeDeletion, kPlacement, kMerge}) {
-    if (random.Percent(65)) features.insert(feature);
+  for (const Feature feature :
+       {kOptimistic, kPessimistic, kTikv, kLargeTxn, kIngestion, kRawKeys, kChangeStream, kBackup,
+        kRangeDeletion, kPlacement, kMerge, kGarbageCollection}) {
+    if (random.Percent(80)) features.insert(feature);
   }
-  for (const Feature feature : {kCrash, kPowerLoss, kOrderlyStop, kPause, kPartition, kSlowDisk}) {
-    if (random.Percent(50)) features.insert(feature);
+  for (const Feature feature :
+       {kCrash, kPowerLoss, kOrderlyStop, kPause, kPartition, kSlowDisk, kSlowThread, kLateCall}) {
+    if (random.Percent(60)) features.insert(feature);
   }
-  for (const Feature feature : {kRestore, kFullDisk, kLostStore}) {
+  if (random.Percent(35)) features.insert(kRestore);
+  for (const Feature feature : {kFullDisk, kLostStore}) {
     if (random.Percent(25)) features.insert(feature);
   }
   return features;
@@ -50,14 +56,16 @@ void DrawFlags(Random& random, Plan& plan) {
   const auto set = [](std::vector<std::string>& flags, const char* name, const auto& value) {
     flags.push_back(Concat("--", name, '=', value));
   };
-  set(common, "raft.lease", random.OneIn(3) ? "false" : "true");
-  set(common, "raft.log-entries-max", OneOf(random, {20, 100, 500}));
+  set(common, "raft.lease", random.OneIn(4) ? "false" : "true");
+  set(common, "raft.log-entries-max", Draw(random, {.low = 5, .high = 500, .usual = 60}));
   set(common, "engine.memtable-bytes", plan.memtable_bytes);
   set(common, "engine.block-bytes", OneOf(random, {1, 4, 16}) * kKibibyte);
   set(common, "engine.table-bytes", OneOf(random, {64, 256}) * kKibibyte);
   set(common, "engine.block-cache-bytes", OneOf(random, {64, 1024, 8192}) * kKibibyte);
   set(common, "engine.zstd-level", OneOf(random, {0, 1}));
   set(common, "engine.background-threads", OneOf(random, {1, 2}));
+  set(common, "engine.bloom-bits-per-key", Draw(random, {.high = 64, .usual = 10}));
+  set(common, "raft.snapshot-bytes-per-second", OneOf(random, {0, 0, 512}) * kKibibyte);
   set(common, "raft.disk-reserve", Plan::kReserveBytes);
 
   std::vector<std::string>& store = plan.store_flags = common;
@@ -71,7 +79,8 @@ void DrawFlags(Random& random, Plan& plan) {
 
   std::vector<std::string>& scheduler = plan.scheduler_flags = common;
   set(scheduler, "scheduler.max-store-down-time", Concat(Plan::kStoreDownTime.count(), 's'));
-  set(scheduler, "scheduler.merge-delay", Concat(OneOf(random, {0, 2, 10}), 's'));
+  set(scheduler, "scheduler.merge-delay", Concat(OneOf(random, {0, 0, 2, 10}), 's'));
+  set(scheduler, "scheduler.raw-port-offset", 1);
   set(scheduler, "scheduler.merge-region-bytes", plan.Has(Feature::kMerge) ? plan.region_bytes : 0);
 }
 
@@ -79,23 +88,30 @@ void DrawFlags(Random& random, Plan& plan) {
 
 Plan Plan::Draw(uint64_t seed) {
   Random random(seed);
-  Plan plan = {.seed = seed,
-               .stores = OneOf(random, {3, 3, 4, 5}),
-               .schedulers = OneOf(random, {1, 1, 3}),
-               .features = DrawFeatures(random),
-               .busy_time = std::chrono::seconds(random.Between(15, 40)),
-               .network_delay = microseconds(OneOf(random, {200, 2000, 20'000})),
-               .sync_time = microseconds(OneOf(random, {200, 2000, 20'000})),
-               .locks_per_preemption = OneOf(random, {0, 0, 1000, 100}),
-               .table_data_bytes = OneOf(random, {256, 512, 1024}) * kKibibyte,
-               .shared_keys = OneOf(random, {3, 6, 20}),
-               .region_bytes = OneOf(random, {128, 256, 512}) * kKibibyte,
-               .memtable_bytes = OneOf(random, {64, 128, 256}) * kKibibyte,
-               .manual_gc = random.OneIn(5)};
+  Plan plan = {
+      .seed = seed,
+      .stores = OneOf(random, {3, 3, 4, 5}),
+      .schedulers = OneOf(random, {1, 3}),
+      .features = DrawFeatures(random),
+      .busy_time = std::chrono::seconds(random.Between(20, 35)),
+      .network_delay = microseconds(OneOf(random, {200, 2000, 20'000})),
+      .sync_time = microseconds(OneOf(random, {200, 2000, 20'000})),
+      .locks_per_preemption = OneOf(random, {0, 0, 1000, 100}),
+      .table_data_bytes = OneOf(random, {256, 512, 1024}) * kKibibyte,
+      .think_time = milliseconds(OneOf(random, {100, 200, 300})),
+      .scheduler_clock_error = milliseconds(OneOf(random, {200, 4000})),
+      // The encoding of keys has groups of 8 bytes.
+      .shared_keys = grading::DrawKeys(random, random.Between(12, 30), {.high = 300, .usual = 10}),
+      .hot_keys = grading::Draw(random, {.low = 2, .high = 12, .usual = 6}),
+      .aims_faults = !random.OneIn(4),
+      .region_bytes = OneOf(random, {128, 256, 512}) * kKibibyte,
+      .memtable_bytes = OneOf(random, {64, 128, 256}) * kKibibyte,
+      .manual_gc = random.OneIn(5)};
   if (plan.Has(Feature::kFullDisk)) {
     plan.disk_bytes = kReserveBytes + OneOf(random, {768, 1024, 1536}) * kKibibyte;
     plan.table_data_bytes = plan.disk_bytes;
   }
+  random.Shuffle(plan.shared_keys);
   DrawFlags(random, plan);
   plan.has_only_tikv_clients = plan.Has(Feature::kTikv) && random.OneIn(2);
   if (random.Percent(75)) plan.features.insert(Feature::kAsyncCommit);
@@ -108,6 +124,7 @@ std::string TextOf(const Plan& plan) {
   std::string features;
   for (const Feature feature : plan.features) features += Concat(", ", NameOf(feature));
   if (plan.has_only_tikv_clients) features += ", only TiKV's clients on the shared keys";
+  if (plan.aims_faults) features += ", aimed faults";
   return Concat(Counted(plan.stores, "store"), ", ", Counted(plan.schedulers, "scheduler"),
                 features, "\nbusy for ", plan.busy_time / std::chrono::seconds(1),
                 " s, network delay ", plan.network_delay / microseconds(1), " us, sync ",

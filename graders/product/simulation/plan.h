@@ -32,10 +32,15 @@ struct Plan {
 
   Duration network_delay = {};
   Duration sync_time = {};
-  uint64_t locks_per_preemption = 0;  // see Process
-  uint64_t disk_bytes = 0;            // of each store; 0 means that it never fills up
-  uint64_t table_data_bytes = 0;      // The clients of tables keep about this much.
-  uint64_t shared_keys = 0;
+  uint64_t locks_per_preemption = 0;    // see Process
+  uint64_t disk_bytes = 0;              // of each store; 0 means that it never fills up
+  uint64_t table_data_bytes = 0;        // The clients of tables keep about this much.
+  Duration think_time = {};             // A client of the shared keys rests up to this long.
+  Duration scheduler_clock_error = {};  // The clocks of the schedulers are ahead by up to this.
+  // These are the ends of the shared keys. Most transactions use one of the first `hot_keys`.
+  std::vector<std::string> shared_keys = {};
+  uint64_t hot_keys = 0;
+  bool aims_faults = false;  // Faults also follow right after messages and events.
 
   // The flags have these settings, and all that the goals do not need to know.
   uint64_t region_bytes = 0;

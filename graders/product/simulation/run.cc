@@ -8,6 +8,7 @@
 #include "common/client/cluster_status.h"
 #include "graders/product/simulation/clients/mirror.h"
 #include "graders/product/simulation/clients/txn_client.h"
+#include "graders/product/simulation/faults.h"
 #include "graders/product/simulation/goals.h"
 #include "graders/product/simulation/operator.h"
 
@@ -21,6 +22,8 @@ class Run {
 
   void Play() {
     Insist(cluster_, "start the cluster", [this] { return CheckCopies(cluster_); });
+    // This kind of backup needs a cluster with one region.
+    Reach("copy the first region", [this] { return RunCtl(cluster_, "backup first"); });
     WorkUnderFaults();
     Pairs data = ReadEverything();
     Reach("split the large regions", [&] { return CheckSplits(cluster_, data); });
@@ -54,7 +57,7 @@ class Run {
       operator_.WorkUntil(end - plan_.busy_time * 2 / 3);
       shifts_.back().End();
       operator_.Restore(
-          [&](bool is_early) { shifts_.emplace_back(cluster_, faults, "b/", is_early); });
+          [&] { shifts_.emplace_back(cluster_, faults, "b/", /*follows_restore=*/true); });
     }
     operator_.WorkUntil(std::max(end, cluster_.Now() + std::chrono::seconds(1)));
     shifts_.back().End();
@@ -70,10 +73,13 @@ class Run {
       const std::shared_ptr<Database> database = OpenDatabase(cluster_);
       TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database));
       TKV_ASSIGN_OR_RETURN(data, ReadRange(now, "", ""));
-      TKV_ASSIGN_OR_RETURN(const Pairs raw,
-                           ReadRawKeys(*RawClient::Open(cluster_.OptionsOfClient()).value()));
-      for (const auto& [key, value] : raw) {
-        if (key.find("expiring") == std::string::npos) data["raw " + key] = value;
+      const auto client = RawClient::Open(cluster_.OptionsOfClient()).value();
+      for (const ColumnFamily family : kAllFamilies) {
+        TKV_ASSIGN_OR_RETURN(const Pairs raw, ReadRawKeys(*client, family));
+        for (const auto& [key, value] : raw) {
+          if (key.find("expiring") == std::string::npos)
+            data[Concat("raw ", NameOf(family), ' ', key)] = value;
+        }
       }
       return absl::OkStatus();
     });
@@ -88,7 +94,8 @@ class Run {
   void KeepAbandonedCommit(Pairs& data) {
     const Pairs written = {{"a/abandoned", "first"}, {"z/abandoned", "last"}};
     Reach("keep an abandoned async commit", [&]() -> absl::Status {
-      absl::Status committed = AbandonAsyncCommit(cluster_, {written.begin(), written.end()});
+      absl::Status committed =
+          AbandonCommit(cluster_, {written.begin(), written.end()}, Abandon::kAsyncLocks);
       Thread::Sleep(std::chrono::seconds(2));
       TKV_RETURN_IF_ERROR(RunCtl(cluster_, "gc run --before 1s"));
       return committed;
@@ -103,9 +110,13 @@ class Run {
     });
     if (plan_.Has(Feature::kMerge)) Reach("merge", [this] { return CheckMerges(cluster_); });
     Reach("keep three copies", [this] { return CheckCopies(cluster_); });
+    Reach("tell the regions", [this] { return CheckRoutes(cluster_); });
     Reach("remove a lost store", [this] { return RemoveLostStore(); });
     Reach("report the loads", [this] { return CheckLoads(cluster_); });
     Reach("read the safe point", [this] { return CheckSafePoints(cluster_); });
+    for (const char* command : {"check", "locks", "operator list"}) {
+      Reach(Concat("run ", command), [&] { return RunCtl(cluster_, command); });
+    }
     Reach("get healthy", [this] { return CheckHealth(cluster_); });
   }
 

@@ -20,6 +20,7 @@
 #include "common/base/check.h"
 #include "graders/cluster/test_seeds.h"
 #include "graders/product/simulation/cluster.h"
+#include "graders/product/simulation/methods.h"
 #include "graders/product/simulation/run.h"
 
 namespace tinykv::simulation {
@@ -142,6 +143,8 @@ TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
   if (seeds > 1) std::cout << coverage.Table();
   if (failures > 0) return;
   const std::vector<std::string> none;
+  EXPECT_EQ(seeds >= kUsualSeeds ? WithoutExcused(coverage.MissingMethods()) : none, none)
+      << "No client has called these methods with success. Add calls, or reasons to methods.cc.";
   EXPECT_EQ(seeds >= kSeedsForFeatures ? coverage.MissingFeatures() : none, none);
   EXPECT_EQ(seeds >= kSeedsForPairs ? coverage.MissingPairs() : none, none);
 }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/env/wait_for.h"
@@ -15,10 +16,10 @@ namespace tinykv {
 namespace {
 
 // A step reads this much. Each pair and each seek counts as some additional bytes.
-constexpr int64_t kSweepBytes = 4 << 20;
+constexpr Limit<int64_t> kSweepBytes = {"bytes of a sweep", 4 << 20, 64 << 10};
 constexpr int64_t kPairCostBytes = 256;
 constexpr int64_t kSeekCostBytes = 4 << 10;
-constexpr size_t kExpiredKeysMax = 512;
+constexpr Limit<size_t> kExpiredKeysMax = {"keys of a sweep", 512};
 
 constexpr Duration kSweepInterval = std::chrono::seconds(1);
 // While there is much to delete, the sweeper must keep up with the clients.
@@ -67,7 +68,8 @@ asio::awaitable<Duration> ExpirySweeper::Step() {
     // End the step here, because the coroutine may now run on an actor of the store.
     if (!deleted.ok()) break;
     if (expired.size() == kExpiredKeysMax) co_return kBusySweepInterval;
-    co_return std::max(kBusySweepInterval, kSweepInterval * (kSweepBytes - budget) / kSweepBytes);
+    const int64_t whole = kSweepBytes;
+    co_return std::max(kBusySweepInterval, kSweepInterval * (whole - budget) / whole);
   }
   co_return kSweepInterval;
 }

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "stage3-multiraft/extras/raw/stored_value.h"
@@ -15,7 +16,7 @@ namespace tinykv {
 namespace {
 
 // DeleteRange() deletes keys of about this total size in one write.
-constexpr size_t kDeletedKeyBytesMax = 64 << 10;
+constexpr Limit<size_t> kDeletedKeyBytesMax = {"bytes of a raw deletion", 64 << 10, 8};
 
 // PairList collects the pairs of a response, up to a total size.
 class PairList {

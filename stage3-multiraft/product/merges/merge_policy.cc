@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/limit.h"
 #include "stage3-multiraft/product/merges/merge_command.h"
 #include "stage3-multiraft/scheduler/targets.h"
 
@@ -22,7 +23,7 @@ constexpr Duration kPairTimeMax = std::chrono::minutes(2);
 // A merge delays requests, so busier pairs stay as they are.
 constexpr uint64_t kQuietRequestsMax = 1000;
 // A restore counts as running for at least this time after its last table.
-constexpr Duration kRestorePauseMin = std::chrono::minutes(1);
+constexpr Limit<int> kRestorePauseSecondsMin = {"seconds without merges after an ingestion", 60};
 
 struct MergeLimits {
   uint64_t bytes = 0;
@@ -98,7 +99,8 @@ class MergePlanner {
     }
     // A restore splits all regions first, and may fill the last ones hours later.
     if (std::exchange(ingestions_, ingestions) != ingestions)
-      paused_until_ = now_ + std::max(options_.delay, kRestorePauseMin);
+      paused_until_ = now_ + std::max<Duration>(options_.delay,
+                                                std::chrono::seconds(int{kRestorePauseSecondsMin}));
   }
 
   // Notes the report, and forgets the regions and the pairs that have ended.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 
 namespace tinykv::ranges {
@@ -82,7 +83,8 @@ void AddDeletion(rangepb::DeletedRanges& all, const DeletedRange& range, uint64_
   for (int i = list.size() - 1; i > 0 && list[i - 1].timestamp() > list[i].timestamp(); --i) {
     list.SwapElements(i - 1, i);
   }
-  while (list.size() > 2 && all.ByteSizeLong() > kDeletedRangesBytesMax) {
+  const size_t bytes_max = LimitOf("bytes of all breaks", kDeletedRangesBytesMax, 32);
+  while (list.size() > 2 && all.ByteSizeLong() > bytes_max) {
     // A large deletion has a break for each region. Joining these affects no other keys.
     auto first = std::adjacent_find(list.begin(), list.end(), Adjoin);
     if (first == list.end()) first = list.begin();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/base/key_codec.h"
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "common/storage/timestamp.h"
@@ -14,7 +15,7 @@ namespace tinykv::txn {
 namespace {
 
 constexpr int kTxnsPerResolveMax = 4096;
-constexpr uint64_t kLargeTxnKeysMin = 512;
+constexpr Limit<uint64_t> kLargeTxnKeysMin = {"keys of a large transaction", 512};
 
 using ResolveAnswer = TikvAnswer<kvrpcpb::ResolveLockResponse>;
 

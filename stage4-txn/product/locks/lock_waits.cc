@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
@@ -11,7 +12,7 @@ namespace {
 
 // One report has all changes of this time. Shorter waits cost the detector nothing.
 constexpr Duration kReportDelay = std::chrono::milliseconds(10);
-constexpr size_t kSentBackMax = 4096;
+constexpr Limit<size_t> kSentBackMax = {"waiters that were sent back", 4096};
 // A larger request gets turns only at keys that have a queue.
 constexpr size_t kKeptKeysMax = 64;
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 
 namespace tinykv::txn {
@@ -141,7 +142,8 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> MemoryLocks::Rea
 
 uint64_t MemoryLocks::Hold(const kvrpcpb::Context& read, const WriteSet& locks) {
   MutexLock lock(mutex_);
-  if (table_->size() + locks.modifies().size() > kLocksMax) return 0;
+  const size_t locks_max = LimitOf("locks in memory", kLocksMax, 1);
+  if (table_->size() + locks.modifies().size() > locks_max) return 0;
   const uint64_t group = ++groups_;
   auto table = std::make_shared<Table>(*table_);
   for (const Modify& modify : locks.modifies()) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
@@ -12,9 +13,9 @@ namespace tinykv::txn {
 namespace {
 
 // One command removes this many locks of a region at most, so that it holds no latch for long.
-constexpr size_t kReleasedKeysMax = 256;
+constexpr Limit<size_t> kReleasedKeysMax = {"keys of an unlock", 256};
 // One prewrite removes the locks of this many dead transactions at most.
-constexpr size_t kDeadOwnersMax = 64;
+constexpr Limit<size_t> kDeadOwnersMax = {"dead owners of a request", 64};
 
 }  // namespace
 

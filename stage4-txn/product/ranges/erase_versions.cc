@@ -1,5 +1,6 @@
 #include "stage4-txn/product/ranges/erase_versions.h"
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/storage/txn_records.h"
 
@@ -7,7 +8,7 @@ namespace tinykv::txn {
 namespace {
 
 // A step ends when the keys that it has seen have this size.
-constexpr size_t kStepKeyBytesMax = 128 << 10;
+constexpr Limit<size_t> kStepKeyBytesMax = {"bytes of a step of an erasure", 128 << 10, 256};
 
 }  // namespace
 

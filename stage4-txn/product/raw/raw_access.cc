@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/limit.h"
 #include "common/storage/raw_records.h"
 #include "stage3-multiraft/extras/raw/expiry_sweeper.h"
 #include "stage3-multiraft/product/upgrades/format_level.h"
@@ -103,7 +104,8 @@ class RawKeyAccess final : public RawAccess {
     TKV_CO_ASSIGN_OR_RETURN(const auto reader, co_await shared_.Reader(request.context()));
     RawPageOptions options;
     options.now_ms = raw_.now_ms();
-    options.bytes_max = std::min(options.bytes_max, limits_.scan_bytes_max);
+    options.bytes_max = std::min(LimitOf("bytes of a raw page", options.bytes_max, 8 << 10),
+                                 limits_.scan_bytes_max);
     co_return ReadRawPage(*reader, request, options);
   }
 

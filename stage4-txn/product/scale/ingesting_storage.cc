@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/txn_records.h"
@@ -37,7 +38,7 @@ bool IsWorthTables(const WriteSet& writes) {
     bytes += own;
     largest = std::max(largest, own);
   }
-  return bytes - largest >= kIngestedBytesMin;
+  return bytes - largest >= LimitOf("bytes of an ingestion", kIngestedBytesMin, 8 << 10);
 }
 
 // Returns whether `writes` put a value. Only ordinary writes may use the reserve of a full disk.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "stage4-txn/txn/key_errors.h"
 #include "stage4-txn/txn/txn_handlers.h"
@@ -12,9 +13,9 @@ namespace tinykv::txn {
 namespace {
 
 // A request ends after this many records, or after this size of its changes.
-constexpr int kExaminedRecordsMax = 8192;
-constexpr size_t kChangeBytesMax = 2 << 20;
-constexpr size_t kReportedLocksMax = 64;
+constexpr Limit<int> kExaminedRecordsMax = {"records of a page of changes", 8192, 16};
+constexpr Limit<size_t> kChangeBytesMax = {"bytes of a page of changes", 2 << 20, 512};
+constexpr Limit<size_t> kReportedLocksMax = {"locks of a page of changes", 64, 2};
 
 // Adds the change that a write record stands for, if any. Returns its size.
 absl::StatusOr<size_t> AddChange(StorageReader& reader, VersionKey version, std::string_view record,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "stage4-txn/txn/extras/garbage.h"
 #include "stage4-txn/txn/key_errors.h"
@@ -13,7 +14,7 @@
 namespace tinykv::txn {
 namespace {
 
-constexpr uint32_t kLocksMax = 1024;
+constexpr Limit<uint32_t> kLocksMax = {"locks of a scan", 1024};
 
 }  // namespace
 
@@ -31,7 +32,8 @@ asio::awaitable<absl::StatusOr<std::vector<LockedKey>>> TxnHandlers::KvScanLockI
 
 asio::awaitable<absl::StatusOr<kvrpcpb::ScanLockResponse>> TxnHandlers::KvScanLock(
     const kvrpcpb::ScanLockRequest& request) {
-  const size_t limit = request.limit() == 0 ? kLocksMax : std::min(request.limit(), kLocksMax);
+  const uint32_t most = kLocksMax;
+  const size_t limit = request.limit() == 0 ? most : std::min(request.limit(), most);
   TKV_CO_ASSIGN_OR_RETURN(const auto found,
                           co_await KvScanLockInDetail(request, std::string(), limit));
   // The prewrite of such a transaction would be refused.

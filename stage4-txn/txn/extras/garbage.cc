@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 
@@ -11,8 +12,8 @@ namespace tinykv::txn {
 namespace {
 
 // A search ends after this many records, or when it has found this much garbage.
-constexpr int kRecordsMax = 20'000;
-constexpr size_t kDeletionsMax = 2'000;
+constexpr Limit<int> kRecordsMax = {"records of a search for garbage", 20'000, 32};
+constexpr Limit<size_t> kDeletionsMax = {"deletions of a search for garbage", 2'000, 6};
 
 bool IsData(const WriteRecord& write) {
   return write.kind == RecordKind::kPut || write.kind == RecordKind::kDelete;

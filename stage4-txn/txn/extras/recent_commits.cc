@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/limit.h"
 #include "common/storage/txn_records.h"
 
 namespace tinykv::txn {
@@ -62,7 +63,8 @@ void RecentCommits::Remember(const WriteSet& writes) {
       bytes_ += kRecentRecordBytes + modify.key.size();
     }
   }
-  while (bytes_ > bytes_max_) {
+  const size_t bytes_max = LimitOf("bytes of recent commits", bytes_max_, 256);
+  while (bytes_ > bytes_max) {
     const auto& [timestamp, key] = *records_.begin();
     forgotten_ = std::max(forgotten_, timestamp);
     bytes_ -= kRecentRecordBytes + key.size();

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/cleanup/cleanup.h"
+#include "common/base/limit.h"
 #include "tools/ctl/commands.h"
 #include "tools/ctl/product/backup/remote_cluster.h"
 #include "tools/ctl/product/backup/transfer.h"
@@ -32,15 +33,18 @@ class TransferRun {
                                        "), so the restore uses ordinary writes, which are slower"));
                          }));
     session_.deadline.BeginJob();
-    return backup::Transfer{.cluster = *cluster_,
-                            .disk = PosixFileSystem(),
-                            .workers = *workers_,
-                            .on_note = [this](const std::string& text) { Note(text); },
-                            .on_progress =
-                                [this](const backup::Totals& totals) {
-                                  MutexLock lock(mutex_);
-                                  bar_.Update(totals.records, totals.bytes);
-                                }};
+    backup::Transfer transfer{.cluster = *cluster_,
+                              .disk = PosixFileSystem(),
+                              .workers = *workers_,
+                              .on_note = [this](const std::string& text) { Note(text); },
+                              .on_progress =
+                                  [this](const backup::Totals& totals) {
+                                    MutexLock lock(mutex_);
+                                    bar_.Update(totals.records, totals.bytes);
+                                  }};
+    transfer.chunk_bytes = LimitOf("bytes of a chunk of a backup", transfer.chunk_bytes, 16 << 10);
+    transfer.region_bytes = LimitOf("bytes of a restored region", transfer.region_bytes, 32 << 10);
+    return transfer;
   }
 
  private:

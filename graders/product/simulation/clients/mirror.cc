@@ -3,7 +3,9 @@
 #include <chrono>
 
 #include "absl/strings/match.h"
+#include "common/base/limit.h"
 #include "common/client/txn/blocking.h"
+#include "graders/product/simulation/faults.h"
 #include "graders/product/simulation/operations.h"
 
 namespace tinykv::simulation {
@@ -49,14 +51,23 @@ absl::Status Mirror::Step(Database& database) {
     TKV_ASSIGN_OR_RETURN(copy_, ReadRange(snapshot, start_, end_));
     timestamp_ = snapshot.timestamp();
   }
-  ChangeStream stream = database.Watch(start_, end_, timestamp_);
+  const WatchOptions options = {
+      .batch_bytes_max =
+          LimitOf("bytes of a batch of changes", WatchOptions().batch_bytes_max, 32 << 10)};
+  ChangeStream stream = database.Watch(start_, end_, timestamp_, options);
   TKV_ASSIGN_OR_RETURN(const std::vector<Change> changes, blocking::Next(stream));
+  uint64_t earliest = timestamp_ + 1;
   for (const Change& change : changes) {
+    if (change.timestamp < earliest || change.timestamp > stream.timestamp()) {
+      Found("a change stream from ", timestamp_, " to ", stream.timestamp(), " has ",
+            Quote(change.key), " at ", change.timestamp, " out of order");
+    }
+    earliest = change.timestamp;
     change.value ? void(copy_[change.key] = *change.value) : void(copy_.erase(change.key));
   }
   timestamp_ = stream.timestamp();
   if (!changes.empty()) cluster_.Note(Feature::kChangeStream);
-  if (!is_over_ && !cluster_.random().OneIn(20)) return absl::OkStatus();
+  if (!is_over_ && !cluster_.random().OneIn(8)) return absl::OkStatus();
   TKV_ASSIGN_OR_RETURN(const auto real,
                        ReadRange(blocking::Snapshot(database.ReadAt(timestamp_)), start_, end_));
   if (const auto key = FirstDifference(copy_, real)) {

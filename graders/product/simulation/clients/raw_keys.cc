@@ -1,6 +1,7 @@
 // Raw keys have the names of the shared keys of transactions, and must not disturb those.
 #include <chrono>
 #include <deque>
+#include <set>
 #include <utility>
 
 #include "common/client/attempt.h"
@@ -15,9 +16,7 @@ namespace {
 
 using check::Operation;
 
-constexpr uint64_t kRawKeyCount = 8;
-constexpr std::chrono::seconds kRawTtl{2};
-constexpr std::chrono::seconds kClockError{1};  // The clocks of two machines differ by less.
+constexpr uint64_t kRawKeyCount = 5;
 
 class RawKeys final : public Workload {
  public:
@@ -35,7 +34,7 @@ class RawKeys final : public Workload {
           const auto type = static_cast<Operation::Type>(random_.Uniform(3));
           // The history knows what an error means.
           Run(*client, number, type, random_.Uniform(kRawKeyCount)).IgnoreError();
-          if (random_.OneIn(20)) PutExpiringKey(*client).IgnoreError();
+          if (random_.OneIn(10)) RaceForCounter(*client);
         };
       });
     }
@@ -47,14 +46,6 @@ class RawKeys final : public Workload {
       Insist(cluster_, "read a raw key",
              [&] { return Run(*client, 0, Operation::Type::kGet, key); });
     }
-    Thread::Sleep(kRawTtl + kClockError);
-    Insist(cluster_, "read the expired keys", [&]() -> absl::Status {
-      TKV_ASSIGN_OR_RETURN(const auto next, client->Scan(ExpiringPrefix(), /*limit=*/1));
-      if (!next.empty() && next[0].key.starts_with(ExpiringPrefix())) {
-        Found("the raw key ", next[0].key, " has not expired");
-      }
-      return absl::OkStatus();
-    });
     std::erase_if(history_, [](const Operation& operation) { return operation.key.empty(); });
     // After very many lost answers, the search may give up.
     const auto result = check::CheckLinearizability({history_.begin(), history_.end()});
@@ -68,19 +59,25 @@ class RawKeys final : public Workload {
     int lost_attempts = 0;
   };
 
-  std::string ExpiringPrefix() const { return prefix_ + "expiring/"; }
-
-  absl::Status PutExpiringKey(RawClient& client) {
-    const std::string key = Concat(ExpiringPrefix(), ++moment_);
-    const Duration began = cluster_.Now();
-    TKV_RETURN_IF_ERROR(client.PutWithTtl(key, "value", kRawTtl));
-    TKV_ASSIGN_OR_RETURN(const auto value, client.Get(key));
-    if (!value && cluster_.Now() - began < kRawTtl - kClockError) Found(key, " has expired early");
-    return absl::OkStatus();
+  // Two threads raise a counter at the same moment. Only one swap may reach each number.
+  void RaceForCounter(RawClient& client) {
+    const std::string key = prefix_ + "counter";
+    const auto read = client.Get(key);
+    if (!read.ok()) return;
+    const uint64_t next = std::stoull(read->value_or("0")) + 1;
+    const auto swap = [&] {
+      const auto result = client.CompareAndSwap(key, {.expected = *read, .next = Concat(next)});
+      if (!result.ok() || !result->is_swapped || counted_.insert(next).second) return;
+      Found("two swaps have raised the raw key ", key, " to ", next);
+    };
+    const auto other = MakeThreadExecutor({.name = "swap"});
+    other->Post(swap);
+    swap();
   }
 
   absl::Status Run(RawClient& client, int number, Operation::Type type, uint64_t key) {
-    Operation sent = {number, type, Concat(prefix_, "shared/", key), std::nullopt, ++moment_};
+    Operation sent = {number, type, Concat(prefix_, "shared/", cluster_.plan().shared_keys[key]),
+                      std::nullopt, ++moment_};
     if (type == Operation::Type::kGet) {
       TKV_ASSIGN_OR_RETURN(sent.value, client.Get(sent.key));
       history_.emplace_back(std::move(sent)).returned = ++moment_;
@@ -114,6 +111,7 @@ class RawKeys final : public Workload {
   check::Moment moment_ = 0;
   std::deque<Operation> history_;  // A refused write has no key.
   std::map<int, Write> writing_;   // by client
+  std::set<uint64_t> counted_;
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "graders/check/snapshot_isolation.h"
 #include "graders/product/simulation/clients/shift.h"
 #include "graders/product/simulation/clients/txn_client.h"
+#include "graders/task/values.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
 
 namespace tinykv::simulation {
@@ -26,14 +28,22 @@ class LibraryClient final : public TxnClient {
 
   absl::StatusOr<uint64_t> Begin() override {
     TKV_ASSIGN_OR_RETURN(txn_, WaitFor(InlineExecutor(), database_->Begin()));
+    snapshot_ = txn_.get();
     return txn_->timestamp();
   }
-  absl::StatusOr<Value> Get(const std::string& key) override {
-    return WaitFor(InlineExecutor(), txn_->Get(key));
+  void BeginAt(uint64_t timestamp) override {
+    snapshot_ = &past_.emplace(database_->ReadAt(timestamp));
   }
-  absl::StatusOr<std::vector<KeyValue>> Scan(const std::string& start,
-                                             const std::string& end) override {
-    return WaitFor(InlineExecutor(), txn_->Scan(start, end));
+  absl::StatusOr<Value> Get(const std::string& key) override {
+    return WaitFor(InlineExecutor(), snapshot_->Get(key));
+  }
+  absl::StatusOr<Pairs> GetMany(std::vector<std::string> keys) override {
+    return WaitFor(InlineExecutor(), snapshot_->GetMany(std::move(keys)));
+  }
+  absl::StatusOr<std::vector<KeyValue>> Scan(Range range) override {
+    return WaitFor(InlineExecutor(),
+                   range.is_reverse ? snapshot_->ScanReverse(range.start, range.end, range.limit)
+                                    : snapshot_->Scan(range.start, range.end, range.limit));
   }
   absl::StatusOr<Value> GetForUpdate(const std::string& key) override {
     return WaitFor(InlineExecutor(), txn_->GetForUpdate(key));
@@ -47,6 +57,8 @@ class LibraryClient final : public TxnClient {
  private:
   const std::shared_ptr<Database> database_;
   std::unique_ptr<Transaction> txn_;
+  std::optional<Snapshot> past_;
+  const Snapshot* snapshot_ = nullptr;  // one of these two; null before the first transaction
 };
 
 class SharedKeys final : public Workload {
@@ -55,25 +67,32 @@ class SharedKeys final : public Workload {
       : shift_(shift),
         cluster_(shift.cluster()),
         prefix_(shift.prefix() + "shared/"),
-        is_beside_restore_(shift.is_beside_restore()) {
+        end_(shift.prefix() + "shared0") {
     const Plan& plan = cluster_.plan();
-    const auto add = [&](const char* name, bool is_tikv) {
-      shift.AddClient(name, [this, is_tikv]() -> Shift::Step {
+    const auto add = [&](const char* name, bool is_tikv, bool only_reads = false) {
+      shift.AddClient(name, [this, is_tikv, only_reads]() -> Shift::Step {
         const std::shared_ptr<TxnClient> client =
             is_tikv ? OpenTikvClient(cluster_) : std::make_unique<LibraryClient>(cluster_);
+        if (only_reads)
+          return [this, client, clock = OpenDatabase(cluster_)] { Observe(*client, *clock); };
         return [this, client, is_tikv] { RunTransaction(*client, is_tikv); };
       });
     };
-    if (!plan.Has(Feature::kOptimistic) && !plan.Has(Feature::kPessimistic)) return;
     for (const char* name : {"txn-1", "txn-2"}) add(name, plan.has_only_tikv_clients);
     if (plan.Has(Feature::kTikv)) {
       for (const char* name : {"tikv-1", "tikv-2"}) add(name, /*is_tikv=*/true);
     }
+    add("observer", plan.has_only_tikv_clients || (plan.Has(Feature::kTikv) && random_.OneIn(2)),
+        /*only_reads=*/true);
+    cluster_.traffic().Watch([this](const Exchange& exchange) {
+      if (exchange.stage == Stage::kRequested && exchange.path.ends_with("/KvPrewrite")) {
+        Thread::NotifyAll(this);
+      }
+    });
     historian_ = &cluster_.AddClient(shift.prefix() + "history", [this] { CollectChanges(); });
   }
 
   void Check() override {
-    if (historian_ == nullptr) return;
     is_over_ = true;
     if (!Thread::Await([this] { return historian_->has_returned(); }, std::chrono::minutes(2))) {
       Found("a change stream does not catch up: ", MessageOf(stream_error_));
@@ -82,10 +101,72 @@ class SharedKeys final : public Workload {
   }
 
  private:
-  std::string AnyKey() { return Concat(prefix_, random_.Uniform(cluster_.plan().shared_keys)); }
+  std::string AnyKey() const { return shift_.AnySharedKey(); }
+
+  // Reads while a prewrite is on its way, or reads the past. Old reads may only fail, not be wrong.
+  void Observe(TxnClient& client, Database& clock) {
+    const Plan& plan = cluster_.plan();
+    const bool reads_past = !Thread::Wait(this, plan.think_time) || random_.OneIn(4);
+    if (txns_.empty()) return;
+    Rest(cluster_, plan.network_delay + plan.sync_time);
+    uint64_t timestamp = AnyOldTimestamp();
+    if (!reads_past) {
+      const auto now = blocking::Read(clock);
+      if (!now.ok()) return;
+      timestamp = now->timestamp();
+    }
+    RecordedTxn& txn = observed_.emplace_back(RecordedTxn{
+        .name = "a reader of " + Process::Current().name(), .start = timestamp, .is_past = true});
+    client.BeginAt(timestamp);
+    // A refusal or a fault leaves no step in the history.
+    (random_.OneIn(4) ? Get(client, txn, AnyKey()) : ReadMany(client, txn)).IgnoreError();
+  }
+
+  // Favours the oldest snapshot that must be right, and the edges of commits.
+  uint64_t AnyOldTimestamp() {
+    const uint64_t age = grading::Draw(random_, {.high = txns_.size() - 1, .usual = 30});
+    const RecordedTxn& txn = txns_[txns_.size() - 1 - age];
+    if (random_.OneIn(2) && cluster_.safe_point() != 0) return cluster_.safe_point();
+    return txn.commit == 0 ? txn.start : txn.commit - random_.Uniform(2);
+  }
+
+  static absl::Status Get(TxnClient& client, RecordedTxn& txn, const std::string& key) {
+    TKV_ASSIGN_OR_RETURN(auto value, client.Get(key));
+    txn.steps.push_back({.key = key, .value = std::move(value)});
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadMany(TxnClient& client, RecordedTxn& txn) {
+    if (random_.OneIn(2)) return Scan(client, txn);
+    std::set<std::string> chosen;
+    for (uint64_t count = random_.Between(1, 12); count > 0; --count) chosen.insert(AnyKey());
+    std::vector<std::string> keys(chosen.begin(), chosen.end());
+    random_.Shuffle(keys);
+    TKV_ASSIGN_OR_RETURN(Pairs pairs, client.GetMany(keys));
+    for (const std::string& key : keys) {
+      const auto pair = pairs.extract(key);
+      txn.steps.push_back({.key = key, .value = pair ? pair.mapped() : TxnClient::Value()});
+    }
+    if (!pairs.empty()) Found(txn.name, " has not asked for ", Quote(pairs.begin()->first));
+    return absl::OkStatus();
+  }
+
+  absl::Status Scan(TxnClient& client, RecordedTxn& txn) {
+    check::TxnStep scan = {.kind = StepKind::kScan,
+                           .key = random_.OneIn(2) ? prefix_ : AnyKey(),
+                           .end = random_.OneIn(2) ? end_ : AnyKey(),
+                           .is_reverse = random_.OneIn(2)};
+    if (scan.end < scan.key) std::swap(scan.key, scan.end);
+    if (random_.OneIn(2)) scan.limit = grading::Draw(random_, {});
+    TKV_ASSIGN_OR_RETURN(const auto pairs,
+                         client.Scan({scan.key, scan.end, scan.limit, scan.is_reverse}));
+    for (const KeyValue& pair : pairs) scan.pairs.emplace_back(pair.key, pair.value);
+    txn.steps.push_back(std::move(scan));
+    return absl::OkStatus();
+  }
 
   void RunTransaction(TxnClient& client, bool is_tikv) {
-    Rest(cluster_, std::chrono::milliseconds(300));
+    Rest(cluster_, cluster_.plan().think_time);
     if (collected_ == 0) return;
     const Plan& plan = cluster_.plan();
     const bool is_pessimistic =
@@ -118,12 +199,8 @@ class SharedKeys final : public Workload {
   }
 
   absl::Status Read(TxnClient& client, RecordedTxn& txn, bool is_pessimistic) {
-    if (random_.OneIn(5)) {
-      check::TxnStep scan = {.kind = StepKind::kScan, .key = prefix_, .end = prefix_ + '~'};
-      TKV_ASSIGN_OR_RETURN(const auto pairs, client.Scan(scan.key, scan.end));
-      for (const KeyValue& pair : pairs) scan.pairs.emplace_back(pair.key, pair.value);
-      txn.steps.push_back(std::move(scan));
-    }
+    if (!is_pessimistic && random_.OneIn(3)) TKV_RETURN_IF_ERROR(ReadMany(client, txn));
+    if (is_pessimistic && random_.OneIn(5)) TKV_RETURN_IF_ERROR(Scan(client, txn));
     std::set<std::string> read;
     for (uint64_t reads = random_.Between(1, 3); reads > 0; --reads) {
       const std::string key = AnyKey();
@@ -145,11 +222,14 @@ class SharedKeys final : public Workload {
   // Each transaction puts a value that begins with its start timestamp.
   absl::Status Write(TxnClient& client, RecordedTxn& txn) {
     TxnClient::Writes writes;
-    if (random_.OneIn(4)) writes[AnyKey()] = std::nullopt;
+    if (random_.OneIn(3)) writes[AnyKey()] = std::nullopt;
     for (uint64_t puts = random_.Between(1, 2); puts > 0; --puts) {
       // Long values are stored in another place than short ones.
-      const std::string filling(random_.OneIn(4) ? 300 : 0, '.');
-      writes[random_.OneIn(2) ? AnyKey() : LastKeyOf(txn)] = Concat(txn.start, filling);
+      std::string value = Concat(txn.start);
+      value.resize(
+          grading::Draw(random_, {.low = value.size(), .high = 400, .limits = {255}, .rare = 2}),
+          '.');
+      writes[random_.OneIn(2) ? AnyKey() : LastKeyOf(txn)] = std::move(value);
     }
     for (const auto& [key, value] : writes) {
       txn.steps.push_back({value ? StepKind::kPut : StepKind::kDelete, key, value});
@@ -178,14 +258,18 @@ class SharedKeys final : public Workload {
       const auto now = blocking::Read(*database);
       if (now.ok() && hold(kSet, now->timestamp())) collected_ = now->timestamp();
     }
-    ChangeStream stream = database->Watch(prefix_, prefix_ + '~', collected_);
+    ChangeStream stream = database->Watch(prefix_, end_, collected_);
     for (bool is_last = false; !is_last || !stream_error_.ok();) {
       Rest(cluster_, std::chrono::seconds(2));
       is_last = is_over_;
       const auto changes = blocking::Next(stream);
       stream_error_ = changes.status();
-      // A restore ends all streams, and the history can then not be checked.
-      if (is_beside_restore_ && absl::StrContains(stream_error_.message(), "restore")) break;
+      // A restore ends all streams, and the history can then not be checked. The scheduler may also
+      // join its break with that of a later deletion.
+      const auto says = [&](const char* text) {
+        return absl::StrContains(stream_error_.message(), text);
+      };
+      if (shift_.follows_restore() && (says("restore") || says("with its history"))) break;
       if (!changes.ok()) continue;
       for (const Change& change : *changes) changes_[change.timestamp].push_back(change);
       hold(kSet, OldestNeeded(stream.timestamp()));
@@ -204,13 +288,14 @@ class SharedKeys final : public Workload {
 
   void CheckHistory() const {
     check::TxnHistory history = {.transactions = {txns_.begin(), txns_.end()}};
+    history.transactions.insert(history.transactions.end(), observed_.begin(), observed_.end());
     std::map<uint64_t, const RecordedTxn*> by_start;
     for (const RecordedTxn& txn : txns_) by_start[txn.start] = &txn;
     for (const auto& [commit, changes] : changes_) {
       uint64_t start = 0;
       std::set<std::string> keys;
       for (const Change& change : changes)
-        start = change.value ? std::stoull(*change.value) : start;
+        start = change.value ? std::strtoull(change.value->c_str(), nullptr, 10) : start;
       if (!by_start.contains(start)) Found("the commit at ", commit, " belongs to no transaction");
       for (const auto& [timestamp, key, value] : changes) {
         if (!keys.insert(key).second) Found("a change stream has repeated ", key, " at ", commit);
@@ -229,10 +314,11 @@ class SharedKeys final : public Workload {
   const Shift& shift_;
   Cluster& cluster_;
   const std::string prefix_;
-  const bool is_beside_restore_;
+  const std::string end_;
   Random random_ = cluster_.random().Fork();
   check::Moment moment_ = 0;
   std::deque<RecordedTxn> txns_;
+  std::deque<RecordedTxn> observed_;
   std::map<std::string, uint64_t> running_;  // the start of the transaction of each client
   std::map<std::string, uint64_t> owners_;   // the start timestamps, by locked key
 

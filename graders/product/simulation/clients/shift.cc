@@ -3,7 +3,9 @@
 #include <chrono>
 #include <utility>
 
+#include "graders/product/simulation/faults.h"
 #include "graders/product/simulation/system/call.h"
+#include "graders/task/values.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -13,14 +15,20 @@ constexpr std::chrono::seconds kLastStepTime{90};
 
 }  // namespace
 
-Shift::Shift(Cluster& cluster, Faults& faults, std::string prefix, bool is_beside_restore)
+Shift::Shift(Cluster& cluster, Faults& faults, std::string prefix, bool follows_restore)
     : cluster_(cluster),
       faults_(faults),
       prefix_(std::move(prefix)),
-      is_beside_restore_(is_beside_restore) {
+      follows_restore_(follows_restore) {
   workloads_.push_back(StartSharedKeys(*this));
   workloads_.push_back(StartTables(*this));
-  if (cluster.plan().Has(Feature::kRawKeys)) workloads_.push_back(StartRawKeys(*this));
+  if (cluster.plan().Has(Feature::kRawKeys)) {
+    workloads_.push_back(StartRawKeys(*this));
+    workloads_.push_back(StartRawModel(*this));
+  }
+  StartQueries(*this);
+  StartLookups(*this);
+  StartHolds(*this);
   if (cluster.plan().Has(Feature::kPlacement)) StartPlacement(*this);
 }
 
@@ -52,11 +60,19 @@ void Shift::AddClient(const std::string& name, std::function<Step()> connect) {
   faults_.Expose(client);
 }
 
+std::string Shift::AnySharedKey() const {
+  const Plan& plan = cluster_.plan();
+  Random& random = cluster_.random();
+  const uint64_t index = random.Uniform(random.OneIn(4) ? plan.shared_keys.size() : plan.hot_keys);
+  return Concat(prefix_, "shared/", plan.shared_keys[index]);
+}
+
 std::shared_ptr<Database> OpenDatabase(Cluster& cluster, TransactionOptions options) {
   ClientOptions client = cluster.OptionsOfClient();
   client.batches_requests = cluster.random().OneIn(3);
   options.seed = client.seed;
   options.async_commit = cluster.plan().Has(Feature::kAsyncCommit) && !cluster.random().OneIn(4);
+  options.read_wait_max = std::chrono::milliseconds(grading::Draw(cluster.random(), {.high = 50}));
   return Database::Open(client, options).value();
 }
 

@@ -11,9 +11,10 @@
 
 #include "common/client/txn/database.h"
 #include "graders/product/simulation/cluster.h"
-#include "graders/product/simulation/faults.h"
 
 namespace tinykv::simulation {
+
+class Faults;
 
 // A Workload checks the answers that its clients get. They may crash in the middle of any call, so
 // it records each request before it is sent.
@@ -28,7 +29,7 @@ class Workload {
 class Shift {
  public:
   // Starts the clients that the plan has. Their keys begin with `prefix`.
-  Shift(Cluster& cluster, Faults& faults, std::string prefix, bool is_beside_restore = false);
+  Shift(Cluster& cluster, Faults& faults, std::string prefix, bool follows_restore = false);
 
   // Stops the clients, waits for them, and checks their answers. Blocks the calling thread.
   void End();
@@ -41,8 +42,10 @@ class Shift {
 
   Cluster& cluster() const { return cluster_; }
   const std::string& prefix() const { return prefix_; }
-  // Returns whether a restore of other keys was still running when the shift began.
-  bool is_beside_restore() const { return is_beside_restore_; }
+  // Returns one of the keys that the transactions share.
+  std::string AnySharedKey() const;
+  // Returns whether a restore of other keys has begun before the shift. It may still be running.
+  bool follows_restore() const { return follows_restore_; }
   // Returns whether the clients have been told to stop.
   bool is_over() const { return is_over_; }
 
@@ -50,7 +53,7 @@ class Shift {
   Cluster& cluster_;
   Faults& faults_;
   const std::string prefix_;
-  const bool is_beside_restore_;
+  const bool follows_restore_;
   bool is_over_ = false;
   std::vector<Host*> clients_;
   std::vector<std::unique_ptr<Workload>> workloads_;
@@ -62,8 +65,16 @@ std::unique_ptr<Workload> StartSharedKeys(Shift& shift);
 std::unique_ptr<Workload> StartTables(Shift& shift);
 // Raw keys must be linearizable.
 std::unique_ptr<Workload> StartRawKeys(Shift& shift);
-// Splits and scatters regions on request.
+// One client sends all raw calls of both protocols, and compares each answer with a model.
+std::unique_ptr<Workload> StartRawModel(Shift& shift);
+// Queries of the coprocessor must return what a scan finds.
+void StartQueries(Shift& shift);
+// Splits, scatters and moves regions, and transfers their leaders.
 void StartPlacement(Shift& shift);
+// Sends the lookups of the scheduler and of PD, and checks the answers.
+void StartLookups(Shift& shift);
+// Holds old versions, and tries to raise the safe point above them.
+void StartHolds(Shift& shift);
 
 // Returns a client of the library, with options that the seed has drawn.
 std::shared_ptr<Database> OpenDatabase(Cluster& cluster, TransactionOptions options = {});

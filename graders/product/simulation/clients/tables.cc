@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -10,6 +11,7 @@
 #include "common/client/txn/blocking.h"
 #include "graders/product/simulation/clients/shift.h"
 #include "graders/product/simulation/operations.h"
+#include "graders/task/values.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -28,6 +30,9 @@ struct Table {
   uint64_t writes = 0;        // the number of the last write that has begun
   uint64_t acknowledged = 0;  // and of the last one that is known to be committed
   std::set<uint64_t> failed = {};
+  std::map<uint64_t, uint64_t> commits = {};  // the timestamps of the acknowledged writes
+  uint64_t doomed_at = UINT64_MAX;            // The deletion begins after this timestamp.
+  uint64_t deleted_at = UINT64_MAX;           // the commit of a transaction that has deleted it
   bool may_be_deleted = false;
   bool may_be_torn = false;  // The deletion of a range is atomic only within a region.
   bool is_deleted = false;
@@ -44,6 +49,7 @@ std::string ValueOf(const Table& table, uint64_t write, std::string_view key) {
     const uint64_t word = random.Next();
     value.append(reinterpret_cast<const char*>(&word), sizeof(word));
   }
+  value.resize(table.value_bytes);
   return value;
 }
 
@@ -61,8 +67,10 @@ class Tables final : public Workload {
         Rest(cluster_, std::chrono::milliseconds(200));
         if (tables_.empty()) return;
         // A read may fail while there are faults.
-        Read(*database, random_.OneIn(2) ? *written_ : tables_[random_.Uniform(tables_.size())],
-             /*is_whole=*/random_.OneIn(20))
+        const Table& table =
+            random_.OneIn(2) ? *written_ : tables_[random_.Uniform(tables_.size())];
+        Read(*database, table, /*is_whole=*/random_.OneIn(12),
+             random_.OneIn(3) ? AnyPast(table) : 0)
             .IgnoreError();
       };
     });
@@ -71,7 +79,8 @@ class Tables final : public Workload {
   void Check() override {
     const std::shared_ptr<Database> database = OpenDatabase(cluster_);
     for (const Table& table : tables_) {
-      Insist(cluster_, "read " + table.prefix, [&] { return Read(*database, table, true); });
+      Insist(cluster_, "read " + table.prefix,
+             [&] { return Read(*database, table, true, /*past=*/0); });
     }
   }
 
@@ -92,8 +101,12 @@ class Tables final : public Workload {
     if (random_.OneIn(2)) return Write(database, table);
     // A range deletion does not stop a write whose outcome is still open.
     const bool is_settled = table.acknowledged == table.writes;
+    const auto now = blocking::Read(database);
+    if (!now.ok()) return;
+    written_ = &table;
+    table.doomed_at = now->timestamp();
     table.may_be_deleted = true;
-    table.may_be_torn = plan_.Has(Feature::kRangeDeletion) && is_settled;
+    table.may_be_torn = plan_.Has(Feature::kRangeDeletion) && is_settled && random_.OneIn(2);
     table.is_deleted = (table.may_be_torn ? DeleteRange(cluster_, table.prefix, table.end())
                                           : DeleteRows(database, table))
                            .ok();
@@ -101,13 +114,15 @@ class Tables final : public Workload {
 
   Table& AddTable() {
     Table table = {.prefix = Concat(prefix_, random_.Uniform(10), '-', tables_.size(), '/'),
-                   .rows = random_.Between(20, 100),
-                   .value_bytes = random_.Between(200, 2000),
+                   .rows = grading::Draw(random_, {.low = 2, .high = 100, .usual = 100}),
+                   .value_bytes = grading::Draw(
+                       random_, {.low = 200, .high = 2000, .usual = 2000, .limits = {255}}),
                    .key_step = random_.OneIn(2) ? 1 : random_.Between(2, 1000)};
     if (plan_.Has(Feature::kLargeTxn) && random_.OneIn(3)) {
       table.rows = random_.Between(500, 1500);
       table.value_bytes = random_.Between(8, 40);
     } else if (plan_.Has(Feature::kIngestion) && random_.OneIn(3)) {
+      table.rows = random_.Between(20, 100);
       table.value_bytes = kLoadBytes / table.rows;
     }
     return tables_.emplace_back(std::move(table));
@@ -128,6 +143,7 @@ class Tables final : public Workload {
                         table.value_bytes, " bytes: ", commit.status().ToString()));
     if (commit.ok()) {
       table.acknowledged = number;
+      table.commits[number] = *commit;
       if (table.rows >= 500) cluster_.Note(Feature::kLargeTxn, began);
       const bool is_load = table.rows * table.value_bytes > kLoadBytes / 2;
       if (is_load && cluster_.ingested_tables() > ingested)
@@ -138,21 +154,32 @@ class Tables final : public Workload {
   }
 
   absl::Status DeleteRows(Database& database, Table& table) {
-    written_ = &table;
     const auto commit = blocking::Run(database, [&](blocking::Transaction& txn) {
       for (uint64_t row = 0; row < table.rows; ++row) txn.Delete(table.KeyOf(row));
       return absl::OkStatus();
     });
     cluster_.Log(Concat("deletion of ", table.prefix, ": ", commit.status().ToString()));
+    if (commit.ok()) table.deleted_at = *commit;
     return commit.status();
   }
 
-  // Reads all rows, or a few at each end.
-  absl::Status Read(Database& database, const Table& table, bool is_whole) {
+  // Returns the safe point, or a timestamp at which the table had rows.
+  uint64_t AnyPast(const Table& table) {
+    if (table.commits.empty() || random_.OneIn(2)) return cluster_.safe_point();
+    return std::next(table.commits.begin(), random_.Uniform(table.commits.size()))->second;
+  }
+
+  // Reads all rows, or a few at each end. `past` is a timestamp, or 0 for a new one.
+  absl::Status Read(Database& database, const Table& table, bool is_whole, uint64_t past) {
     constexpr size_t kFewRows = 2;
-    const uint64_t acknowledged = table.acknowledged;
-    const bool was_deleted = table.is_deleted;
-    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, blocking::Read(database));
+    uint64_t acknowledged = past == 0 ? table.acknowledged : 0;
+    for (const auto& [number, commit] : table.commits) {
+      if (commit <= past) acknowledged = number;
+    }
+    const bool was_deleted = past == 0 ? table.is_deleted : table.deleted_at <= past;
+    TKV_ASSIGN_OR_RETURN(
+        const blocking::Snapshot snapshot,
+        past == 0 ? blocking::Read(database) : blocking::Snapshot(database.ReadAt(past)));
     const size_t limit = is_whole ? Snapshot::kNoLimit : kFewRows;
     TKV_ASSIGN_OR_RETURN(auto rows, snapshot.Scan(table.prefix, table.end(), limit));
     if (!is_whole) {
@@ -160,8 +187,9 @@ class Tables final : public Workload {
       rows.insert(rows.end(), last.rbegin(), last.rend());
     }
     const std::string what = Concat("a reader of ", table.prefix, " at ", snapshot.timestamp());
+    const bool is_doomed = snapshot.timestamp() > table.doomed_at;
     if (rows.empty()) {
-      if (acknowledged > 0 && !table.may_be_deleted) Found(what, " misses write ", acknowledged);
+      if (acknowledged > 0 && !is_doomed) Found(what, " misses write ", acknowledged);
       return absl::OkStatus();
     }
     if (was_deleted) Found(what, " sees ", rows.front().key, " after its deletion");
@@ -170,13 +198,17 @@ class Tables final : public Workload {
     if (number > table.writes || table.failed.contains(number)) {
       Found(what, " sees write ", number, ", which was not committed");
     }
+    if (table.commits.contains(number) && table.commits.at(number) > snapshot.timestamp()) {
+      Found(what, " sees write ", number, ", which was committed later");
+    }
     const auto is_same = [&](const KeyValue& row) {
       return row.value == ValueOf(table, number, row.key);
     };
     const bool is_complete = rows.size() == (is_whole ? table.rows : 2 * kFewRows) &&
                              rows.front().key == table.KeyOf(0) &&
                              rows.back().key == table.KeyOf(table.rows - 1);
-    if (!std::ranges::all_of(rows, is_same) || (!is_complete && !table.may_be_torn)) {
+    if (!std::ranges::all_of(rows, is_same) ||
+        (!is_complete && !(table.may_be_torn && is_doomed))) {
       Found(what, " does not see exactly the rows of write ", number);
     }
     return absl::OkStatus();

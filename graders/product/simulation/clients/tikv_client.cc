@@ -9,6 +9,7 @@
 #include "common/client/txn/blocking.h"
 #include "common/storage/timestamp.h"
 #include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/clients/tikv_reader.h"
 #include "graders/product/simulation/clients/tikv_regions.h"
 #include "graders/product/simulation/clients/tikv_resolver.h"
 #include "graders/product/simulation/clients/txn_client.h"
@@ -23,50 +24,31 @@ constexpr int kOptimisticWaitsMax = 10;
 
 class TikvClient final : public TxnClient {
  public:
-  // If `abandons` is true, the client does nothing after an async commit.
-  TikvClient(Cluster& cluster, TikvKind kind, bool abandons)
-      : cluster_(cluster), kind_(kind), abandons_(abandons), regions_(cluster), beats_(cluster) {
+  TikvClient(Cluster& cluster, TikvKind kind, Abandon abandon)
+      : cluster_(cluster), kind_(kind), abandon_(abandon), regions_(cluster), beats_(cluster) {
     Beat(*heart_);
   }
 
   absl::StatusOr<uint64_t> Begin() override {
+    if (random_.OneIn(3)) regions_.RepeatOldWrite();
     TKV_ASSIGN_OR_RETURN(start_, Now());
     for_update_ = 0;
+    existing_.clear();
+    reader_.BeginAt(start_);
     return start_;
   }
+  void BeginAt(uint64_t timestamp) override { reader_.BeginAt(timestamp); }
 
   absl::StatusOr<Value> Get(const std::string& key) override {
-    lockpb::GetRequest request;
-    request.set_key(key);
-    request.set_version(start_);
-    while (true) {
-      TKV_ASSIGN_OR_RETURN(auto got, regions_.Ask<lockpb::GetResponse>(key, "KvGet", request));
-      if (!got.has_error()) return got.not_found() ? Value() : got.value();
-      TKV_RETURN_IF_ERROR(Settle(got.error()));
-    }
+    TKV_ASSIGN_OR_RETURN(Value value, reader_.Get(key));
+    if (value) existing_.insert(key);
+    return value;
   }
-
-  absl::StatusOr<std::vector<KeyValue>> Scan(const std::string& start,
-                                             const std::string& end) override {
-    std::vector<KeyValue> pairs;
-    lockpb::ScanRequest request;
-    request.set_start_key(start);
-    request.set_limit(UINT32_MAX);
-    request.set_version(start_);
-    while (request.start_key() < end) {
-      TKV_ASSIGN_OR_RETURN(const auto route, regions_.Find(request.start_key()));
-      request.set_end_key(route.end.empty() ? end : std::min(end, route.end));
-      TKV_ASSIGN_OR_RETURN(auto page,
-                           regions_.Send<lockpb::ScanResponse>(route, "KvScan", request));
-      const auto locked = std::ranges::find_if(page.pairs(), &lockpb::KvPair::has_error);
-      if (page.has_failure() || locked != page.pairs().end()) {
-        TKV_RETURN_IF_ERROR(Settle(page.has_failure() ? page.failure() : locked->error()));
-        continue;
-      }
-      for (const lockpb::KvPair& pair : page.pairs()) pairs.push_back({pair.key(), pair.value()});
-      request.set_start_key(request.end_key());
-    }
-    return pairs;
+  absl::StatusOr<Pairs> GetMany(std::vector<std::string> keys) override {
+    return reader_.GetMany(std::move(keys));
+  }
+  absl::StatusOr<std::vector<KeyValue>> Scan(Range range) override {
+    return reader_.Scan(std::move(range));
   }
 
   absl::StatusOr<Value> GetForUpdate(const std::string& key) override {
@@ -78,8 +60,11 @@ class TikvClient final : public TxnClient {
     locked_.insert(key);
     request.set_primary_lock(primary_);
     request.set_start_version(start_);
-    request.set_wait_timeout(1000);
+    request.set_wait_timeout(random_.OneIn(4) ? static_cast<int64_t>(random_.Uniform(50)) - 5
+                                              : 1000);
     request.set_return_values(true);
+    const bool forces = kind_ == TikvKind::kGo && random_.OneIn(3);
+    if (forces) request.set_wake_up_mode(lockpb::PessimisticLockRequest::ForceLock);
     while (true) {
       TKV_ASSIGN_OR_RETURN(for_update_, Now());
       request.set_for_update_ts(for_update_);
@@ -87,7 +72,13 @@ class TikvClient final : public TxnClient {
       request.set_lock_ttl(TtlAt(for_update_));
       TKV_ASSIGN_OR_RETURN(auto got, regions_.Ask<lockpb::PessimisticLockResponse>(
                                          key, "KvPessimisticLock", request));
-      if (got.errors().empty()) return got.not_founds(0) ? Value() : got.values(0);
+      if (got.errors().empty() && !forces) return got.not_founds(0) ? Value() : got.values(0);
+      if (got.errors().empty()) {
+        const lockpb::LockResult& result = got.results(0);
+        if (result.type() == lockpb::LockResult::Failed) continue;
+        for_update_ = std::max(for_update_, result.locked_with_conflict_ts());
+        return result.existence() ? result.value() : Value();
+      }
       const lockpb::KeyError& error = got.errors(0);
       if (error.has_deadlock()) return Deadlock(key, "the store has found a cycle");
       const bool may_repeat = error.conflict().reason() == lockpb::WriteConflict::PessimisticRetry;
@@ -101,9 +92,13 @@ class TikvClient final : public TxnClient {
     for (const auto& [key, value] : writes) keys.insert(key);
     prewritten_ = keys;
     is_async_ = cluster_.plan().Has(Feature::kAsyncCommit) && kind_ != TikvKind::kOld &&
-                (abandons_ || !cluster_.random().OneIn(4));
+                (abandons_ ? abandon_ == Abandon::kAsyncLocks : !random_.OneIn(3));
     async_commit_ = 0;
+    const auto& [first_key, first_value] = *writes.begin();
+    inserts_ = first_value && existing_.contains(first_key) && random_.OneIn(10) ? first_key : "";
     TKV_ASSIGN_OR_RETURN(uint64_t commit, Prewrite(std::move(keys), writes));
+    if (!inserts_.empty())
+      Found("transaction ", start_, " has inserted ", Quote(inserts_), ", which exists");
     if (commit == 0 && is_async_) {
       commit = async_commit_;
       FinishAsyncCommit(writes);
@@ -111,9 +106,12 @@ class TikvClient final : public TxnClient {
       TKV_ASSIGN_OR_RETURN(commit, CommitPrimary());
       // Readers finish what is left.
       for (const std::string& key : prewritten_) {
-        if (key != primary_) CommitKey(key, commit).IgnoreError();
+        if (key != primary_ && !abandons_ && !random_.OneIn(10))
+          CommitKey(key, commit).IgnoreError();
       }
     }
+    if (!abandons_ && random_.OneIn(4))
+      resolver_.AskAboutEnd(primary_, *prewritten_.rbegin(), start_);
     locked_.clear();
     prewritten_.clear();
     return commit;
@@ -177,6 +175,7 @@ class TikvClient final : public TxnClient {
       const bool is_put = write != writes.end() && write->second.has_value();
       mutation.set_op(is_put ? tikvpb::Put : (write == writes.end() ? tikvpb::Lock : tikvpb::Del));
       if (is_put) mutation.set_value(*write->second);
+      if (key == inserts_) mutation.set_op(tikvpb::Insert);
       if (for_update_ == 0) continue;
       request.add_pessimistic_actions(locked_.contains(key)
                                           ? lockpb::PrewriteRequest::NeedLock
@@ -193,13 +192,13 @@ class TikvClient final : public TxnClient {
     }
     if (kind_ == TikvKind::kRust) request.clear_min_commit_ts();
     // A store then falls back to two phases, even if others have not.
-    if (kind_ == TikvKind::kGo && cluster_.random().OneIn(20)) request.set_max_commit_ts(start_);
+    if (kind_ == TikvKind::kGo && random_.OneIn(20)) request.set_max_commit_ts(start_);
     if (abandons_) request.set_lock_ttl(kAbandonedTtlMillis);
   }
 
   // Prewrites one region after the other. Returns the timestamp of a one-phase commit, or 0.
   absl::StatusOr<uint64_t> Prewrite(std::set<std::string> keys, const Writes& writes) {
-    const bool tries_one_phase = !abandons_ && cluster_.random().OneIn(is_async_ ? 5 : 2);
+    const bool tries_one_phase = !abandons_ && random_.OneIn(is_async_ ? 5 : 2);
     bool may_be_committed = false;
     const auto give_up = [&](const absl::Status& reason) {
       return may_be_committed ? LeaveOpen(reason) : reason;
@@ -221,7 +220,7 @@ class TikvClient final : public TxnClient {
         if (is_async_) TKV_RETURN_IF_ERROR(NoteAsyncLocks(request, got->min_commit_ts()));
         for (const tikvpb::Mutation& mutation : request.mutations()) keys.erase(mutation.key());
         // A client may also die between two regions.
-        if (is_async_ && !keys.empty() && !abandons_ && cluster_.random().OneIn(20)) {
+        if (is_async_ && !keys.empty() && !abandons_ && random_.OneIn(20)) {
           return LeaveOpen(absl::CancelledError());
         }
       } else {
@@ -246,11 +245,11 @@ class TikvClient final : public TxnClient {
   void FinishAsyncCommit(const Writes& writes) {
     cluster_.Note(Feature::kAsyncCommit);
     if (abandons_) return;
-    const bool dies = cluster_.random().OneIn(10);
+    const bool dies = random_.OneIn(10);
     if (dies) CheckNewestValue(writes);
     if (dies) cluster_.Note(Feature::kAbandonedCommit);
     for (const std::string& key : prewritten_) {
-      if (!dies || cluster_.random().OneIn(4)) CommitKey(key, async_commit_).IgnoreError();
+      if (!dies || random_.OneIn(4)) CommitKey(key, async_commit_).IgnoreError();
     }
   }
 
@@ -269,16 +268,43 @@ class TikvClient final : public TxnClient {
 
   absl::StatusOr<uint64_t> CommitPrimary() {
     // A client may die at any time, and this is the worst one.
-    if (cluster_.random().OneIn(50)) return LeaveOpen(absl::CancelledError());
+    if (random_.OneIn(50)) return LeaveOpen(absl::CancelledError());
+    const bool lacks_lock = random_.OneIn(3) && IsPrimaryUnlisted();
     for (bool is_first = true;; is_first = false) {
       absl::StatusOr<uint64_t> commit = Now();
       if (!commit.ok()) return is_first ? commit.status() : LeaveOpen(commit.status());
       const auto got = CommitKey(primary_, *commit);
       if (!got.ok()) return LeaveOpen(got.status());
+      if (!got->has_error() && lacks_lock) {
+        Found("KvScanLock has missed the primary lock of transaction ", start_);
+      }
       if (!got->has_error()) return commit;
       // The record of an earlier attempt may be older than the safe point, so no error is final.
       if (!got->error().has_commit_ts_expired()) return LeaveOpen(absl::AbortedError("refused"));
     }
+  }
+
+  // Returns whether a scan of locks covers the primary key, and does not have its lock.
+  bool IsPrimaryUnlisted() {
+    tikvpb::ScanLockRequest request;
+    request.set_max_version(start_ + random_.Uniform(2) * (uint64_t{1} << 32));
+    request.set_start_key(primary_);
+    if (random_.OneIn(2)) request.set_end_key(*prewritten_.rbegin() + '\0');
+    request.set_limit(random_.Uniform(3));
+    const auto got = regions_.Ask<lockpb::ScanLockResponse>(primary_, "KvScanLock", request);
+    if (!got.ok() || got->has_error()) return false;
+    std::string next = primary_;
+    for (const lockpb::LockInfo& lock : got->locks()) {
+      if (lock.key() < next || (!request.end_key().empty() && lock.key() >= request.end_key()) ||
+          lock.lock_version() > request.max_version() ||
+          (request.limit() != 0 && std::cmp_greater(got->locks_size(), request.limit()))) {
+        Found("KvScanLock {", request.ShortDebugString(), "} has returned ",
+              got->ShortDebugString());
+      }
+      next = lock.key() + '\0';
+    }
+    return got->locks().empty() || got->locks(0).key() != primary_ ||
+           got->locks(0).lock_version() != start_;
   }
 
   absl::StatusOr<lockpb::CommitResponse> CommitKey(const std::string& key, uint64_t commit) {
@@ -298,17 +324,22 @@ class TikvClient final : public TxnClient {
 
   Cluster& cluster_;
   const TikvKind kind_;
-  const bool abandons_;
+  Random& random_ = cluster_.random();
+  const Abandon abandon_;
+  const bool abandons_ = abandon_ != Abandon::kNothing;
   const std::shared_ptr<Database> timestamps_ = OpenDatabase(cluster_);
   TikvRegions regions_;
   TikvRegions beats_;
   TikvResolver resolver_{cluster_, regions_, kind_};
+  TikvReader reader_{cluster_, regions_, resolver_, [this] { return Now(); }};
 
   uint64_t start_ = 0;
-  uint64_t for_update_ = 0;    // 0 in an optimistic transaction
-  std::string primary_;        // empty while the transaction can have no lock
-  bool is_async_ = false;      // All locks so far are async.
-  uint64_t async_commit_ = 0;  // their largest min_commit_ts
+  uint64_t for_update_ = 0;         // 0 in an optimistic transaction
+  std::string primary_;             // empty while the transaction can have no lock
+  bool is_async_ = false;           // All locks so far are async.
+  uint64_t async_commit_ = 0;       // their largest min_commit_ts
+  std::set<std::string> existing_;  // Get() has found these keys.
+  std::string inserts_;             // one of them, whose prewrite must fail, or ""
   // These keys may have a lock of the transaction.
   std::set<std::string> locked_;
   std::set<std::string> prewritten_;
@@ -322,11 +353,11 @@ std::unique_ptr<TxnClient> OpenTikvClient(Cluster& cluster) {
   using enum TikvKind;
   constexpr std::array kKinds = {kGo, kGo, kRust, kOld};
   const TikvKind kind = kKinds[cluster.random().Uniform(kKinds.size())];
-  return std::make_unique<TikvClient>(cluster, kind, /*abandons=*/false);
+  return std::make_unique<TikvClient>(cluster, kind, Abandon::kNothing);
 }
 
-absl::Status AbandonAsyncCommit(Cluster& cluster, const TxnClient::Writes& writes) {
-  TikvClient client(cluster, TikvKind::kGo, /*abandons=*/true);
+absl::Status AbandonCommit(Cluster& cluster, const TxnClient::Writes& writes, Abandon abandon) {
+  TikvClient client(cluster, TikvKind::kGo, abandon);
   TKV_RETURN_IF_ERROR(client.Begin().status());
   absl::Status committed = client.Commit(writes).status();
   client.End();

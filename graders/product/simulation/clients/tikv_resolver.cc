@@ -21,20 +21,36 @@ bool HasExpired(const lockpb::LockInfo& lock, uint64_t now) {
 
 }  // namespace
 
-absl::Status TikvResolver::Settle(const lockpb::LockInfo& lock, uint64_t now) {
+absl::Status TikvResolver::Settle(const lockpb::LockInfo& lock, uint64_t now, Reading* reading) {
+  Random& random = cluster_.random();
+  if (kind_ != TikvKind::kGo || random.OneIn(3)) reading = nullptr;
+  const int passed = reading == nullptr ? 0 : reading->passed.resolved_locks_size();
   const bool cleans_up = kind_ == TikvKind::kOld && !IsPessimistic(lock) && HasExpired(lock, now);
-  TKV_ASSIGN_OR_RETURN(const End end,
-                       cleans_up ? CleanUp(lock) : CheckStatus(lock, now, /*is_forced=*/false));
+  TKV_ASSIGN_OR_RETURN(const End end, cleans_up
+                                          ? CleanUp(lock)
+                                          : CheckStatus(lock, now, /*is_forced=*/false, reading));
   if (!end) {
-    Thread::Sleep(kLockPause);
+    const bool is_pushed = reading != nullptr && reading->passed.resolved_locks_size() > passed;
+    if (!is_pushed) Thread::Sleep(kLockPause);
     return absl::OkStatus();
   }
   if (IsPessimistic(lock)) return Unlock(lock.key(), lock.lock_version());
+  if (reading != nullptr && !lock.use_async_commit()) {
+    const bool is_visible = *end != 0 && *end <= reading->timestamp;
+    is_visible ? reading->passed.add_committed_locks(lock.lock_version())
+               : reading->passed.add_resolved_locks(lock.lock_version());
+    return absl::OkStatus();
+  }
   tikvpb::ResolveLockRequest resolve;
-  resolve.set_start_version(lock.lock_version());
-  resolve.set_commit_version(*end);
-  if (cluster_.random().OneIn(2) || (kind_ == TikvKind::kGo && lock.use_async_commit())) {
+  if (random.OneIn(2) || (kind_ == TikvKind::kGo && lock.use_async_commit())) {
     resolve.add_keys(lock.key());
+  }
+  if (resolve.keys().empty() && random.OneIn(2)) {
+    resolve.add_txn_infos()->set_txn(lock.lock_version());
+    resolve.mutable_txn_infos(0)->set_status(*end);
+  } else {
+    resolve.set_start_version(lock.lock_version());
+    resolve.set_commit_version(*end);
   }
   TKV_ASSIGN_OR_RETURN(const auto resolved, regions_.Ask<kvrpcpb::ResolveLockResponse>(
                                                 lock.key(), "KvResolveLock", resolve));
@@ -45,12 +61,29 @@ absl::Status TikvResolver::Unlock(const std::string& key, uint64_t start) {
   lockpb::PessimisticRollbackRequest request;
   request.set_start_version(start);
   request.set_for_update_ts(UINT64_MAX);
-  request.add_keys(key);
+  if (!cluster_.random().OneIn(4)) request.add_keys(key);
   return regions_.Ask<lockpb::PrewriteResponse>(key, "KVPessimisticRollback", request).status();
 }
 
+void TikvResolver::AskAboutEnd(const std::string& primary, const std::string& key, uint64_t start) {
+  lockpb::LockInfo lock;  // It has expired.
+  lock.set_primary_lock(primary);
+  lock.set_lock_version(start);
+  lock.set_key(key);
+  lockpb::CheckSecondaryLocksRequest secondary;
+  secondary.set_start_version(start);
+  secondary.add_keys(key);
+  const uint64_t choice = cluster_.random().Uniform(3);
+  if (choice == 0) CleanUp(lock).IgnoreError();
+  if (choice == 1) CheckStatus(lock, start, /*is_forced=*/false).IgnoreError();
+  if (choice != 2) return;
+  regions_.Ask<lockpb::CheckSecondaryLocksResponse>(key, "KvCheckSecondaryLocks", secondary)
+      .IgnoreError();
+}
+
 absl::StatusOr<TikvResolver::End> TikvResolver::CheckStatus(const lockpb::LockInfo& lock,
-                                                            uint64_t now, bool is_forced) {
+                                                            uint64_t now, bool is_forced,
+                                                            Reading* reading) {
   lockpb::CheckTxnStatusRequest request;
   request.set_primary_key(lock.primary_lock());
   request.set_lock_ts(lock.lock_version());
@@ -59,8 +92,13 @@ absl::StatusOr<TikvResolver::End> TikvResolver::CheckStatus(const lockpb::LockIn
   request.set_resolving_pessimistic_lock(IsPessimistic(lock));
   request.set_verify_is_primary(true);
   request.set_force_sync_commit(is_forced);
+  if (reading != nullptr) request.set_caller_start_ts(reading->timestamp);
   TKV_ASSIGN_OR_RETURN(const auto status, regions_.Ask<lockpb::CheckTxnStatusResponse>(
                                               lock.primary_lock(), "KvCheckTxnStatus", request));
+  if (reading != nullptr && status.action() == lockpb::MinCommitTSPushed) {
+    reading->passed.add_resolved_locks(lock.lock_version());
+    return End();
+  }
   const lockpb::LockInfo& primary = status.lock_info();
   if (kind_ == TikvKind::kGo && !is_forced && primary.use_async_commit() &&
       HasExpired(primary, now)) {

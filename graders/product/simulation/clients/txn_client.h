@@ -16,18 +16,29 @@
 
 namespace tinykv::simulation {
 
+using Pairs = std::map<std::string, std::string>;
+
 class TxnClient {
  public:
   using Value = std::optional<std::string>;
   using Writes = std::map<std::string, Value>;  // nullopt deletes the key
+  struct Range {
+    std::string start;
+    std::string end;  // not empty
+    uint64_t limit = UINT64_MAX;
+    bool is_reverse = false;
+  };
 
   virtual ~TxnClient() = default;
 
   // Returns the start timestamp.
   virtual absl::StatusOr<uint64_t> Begin() = 0;
+  // Begins a transaction that only reads, and needs no End().
+  virtual void BeginAt(uint64_t timestamp) = 0;
   virtual absl::StatusOr<Value> Get(const std::string& key) = 0;
-  virtual absl::StatusOr<std::vector<KeyValue>> Scan(const std::string& start,
-                                                     const std::string& end) = 0;
+  // Returns the keys that exist.
+  virtual absl::StatusOr<Pairs> GetMany(std::vector<std::string> keys) = 0;
+  virtual absl::StatusOr<std::vector<KeyValue>> Scan(Range range) = 0;
   // Errors: one for which IsDeadlock() is true; those of Get().
   virtual absl::StatusOr<Value> GetForUpdate(const std::string& key) = 0;
   // Returns the commit timestamp. MayHaveCommitted() says whether an error is final.
@@ -39,7 +50,13 @@ class TxnClient {
 // Returns a client that behaves as one of TiKV's clients does with its longest timeouts.
 std::unique_ptr<TxnClient> OpenTikvClient(Cluster& cluster);
 
-// Commits `writes` as client-go does with async commit, and leaves locks that live for an hour.
-absl::Status AbandonAsyncCommit(Cluster& cluster, const TxnClient::Writes& writes);
+enum class Abandon {
+  kNothing,
+  kSecondaries,  // The client commits only the primary.
+  kAsyncLocks,   // The client uses async commit, and leaves locks that live for an hour.
+};
+
+// Commits `writes` as client-go does, but leaves locks behind.
+absl::Status AbandonCommit(Cluster& cluster, const TxnClient::Writes& writes, Abandon abandon);
 
 }  // namespace tinykv::simulation

@@ -36,6 +36,7 @@ void Call::Write(Side side, std::string message, Done done) {
   TKV_CHECK(!end.writer);
   if (end.is_over) return done(false);
   if (side == Connection::kServer) Accept();
+  Show(side == Connection::kClient ? Stage::kRequested : Stage::kAnswered, message);
   end.unread_bytes += message.size();
   end.writer = std::move(done);
   connection_->Send(
@@ -101,9 +102,7 @@ void Call::Accept() {
 
 void Call::Finish(const grpc::Status& status) {
   const auto self = shared_from_this();
-  Network& network = connection_->network();
-  network.open_calls_.erase(id_);
-  if (status.ok() && network.on_success) network.on_success(*this);
+  connection_->network().open_calls_.erase(id_);
   awaits_cancel_ = nullptr;
   ends_[Connection::kServer].inbox.clear();
   Stop(Connection::kServer);
@@ -116,6 +115,10 @@ void Call::Finish(const grpc::Status& status) {
 void Call::OnCancel(std::function<void()> cancelled) {
   if (is_cancelled_) return cancelled();
   if (!ends_[Connection::kServer].is_over) awaits_cancel_ = std::move(cancelled);
+}
+
+void Call::Show(Stage stage, const std::string& message) {
+  connection_->network().on_message(*this, stage, shown_[static_cast<size_t>(stage)]++, message);
 }
 
 void Call::OnBreak(const grpc::Status& status) {
@@ -157,6 +160,7 @@ void Call::Continue(Side side) {
   }
   std::string message = std::move(end.inbox.front());
   end.inbox.pop_front();
+  if (side == Connection::kClient) Show(Stage::kDelivered, message);
   End& other = ends_[OtherSide(side)];
   other.unread_bytes -= message.size();
   if (other.unread_bytes <= kWindowBytes) Fire(other.writer, true);

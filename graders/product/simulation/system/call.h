@@ -31,7 +31,9 @@ class Call : public std::enable_shared_from_this<Call> {
 
   Call(std::shared_ptr<Connection> connection, std::string path);
 
+  uint64_t id() const { return id_; }
   const std::string& path() const { return path_; }
+  const std::shared_ptr<Connection>& connection() const { return connection_; }
   const Metadata& metadata() const { return metadata_; }
   Process& client() const { return connection_->client(); }
   // Returns null until the server has accepted the connection.
@@ -70,6 +72,7 @@ class Call : public std::enable_shared_from_this<Call> {
     bool is_over = false;
   };
 
+  void Show(Stage stage, const std::string& message);
   void OnBreak(const grpc::Status& status);
   void EndAtClient(const grpc::Status& status);
   void CancelAtServer();
@@ -83,6 +86,7 @@ class Call : public std::enable_shared_from_this<Call> {
   const std::string path_;
   Metadata metadata_;
   std::array<End, 2> ends_;
+  std::array<uint64_t, 3> shown_ = {};  // the number of messages at each Stage
 
   bool is_accepted_ = false;
   std::optional<grpc::Status> status_;

@@ -54,7 +54,7 @@ class ServedUnary final : public ServerCall, public UnaryCall {
 
   void Start(const Rpc& rpc) {
     call_->Read(Connection::kServer, [this, &rpc](std::optional<std::string> request) {
-      process().CallBack([this, &rpc, arrived = std::move(request)] {
+      CallBackAfter(DrawDelay(), [this, &rpc, arrived = std::move(request)] {
         if (!arrived) return Send(grpc::Status::CANCELLED);
         request_bytes_ = ToByteBuffer(*arrived);
         const absl::Status admitted = Admit(rpc.role);
@@ -64,7 +64,24 @@ class ServedUnary final : public ServerCall, public UnaryCall {
   }
 
  private:
+  Duration DrawDelay() const {
+    const auto& delay_of = process().network().delay_of;
+    return delay_of ? delay_of(*call_) : Duration(0);
+  }
+
+  void CallBackAfter(Duration delay, std::function<void()> task) {
+    if (delay == Duration(0)) return process().CallBack(std::move(task));
+    process().network().world().After(
+        delay, [&server = process(), late = std::move(task)] { server.CallBack(late); });
+  }
+
   void Send(const grpc::Status& status) override {
+    const Duration delay = DrawDelay();
+    if (delay == Duration(0)) return SendNow(status);
+    CallBackAfter(delay, [this, status] { SendNow(status); });
+  }
+
+  void SendNow(const grpc::Status& status) {
     if (status.ok()) call_->Write(Connection::kServer, ToString(response_bytes_), [](bool) {});
     call_->Finish(status);
     delete this;
@@ -177,7 +194,10 @@ class SimulatedPort final : public Port {
 
   void Serve(std::vector<Rpc> rpcs, const ServerOptions& /*options*/, CallRules& rules,
              ConnectionWatch& /*watch*/) override {
-    for (Rpc& rpc : rpcs) TKV_CHECK(rpcs_.emplace(rpc.path, rpc).second);
+    for (Rpc& rpc : rpcs) {
+      process_.network().on_method(rpc.path);
+      TKV_CHECK(rpcs_.emplace(rpc.path, rpc).second);
+    }
     const auto serve = [this, &rules](const std::shared_ptr<Call>& call) { Take(call, rules); };
     TKV_CHECK(process_.network().Listen(address_, {&process_, serve}));
     SetServing(true);

@@ -15,7 +15,9 @@ constexpr Duration kRepeatDelay = std::chrono::milliseconds(200);
 
 }  // namespace
 
-std::string Network::AddressOf(sim::NodeId node) { return Concat("127.0.0.", node, ":20160"); }
+std::string Network::AddressOf(sim::NodeId node, int port_offset) {
+  return Concat("127.0.0.", node, ':', 20160 + port_offset);
+}
 
 bool Network::Listen(const std::string& address, Listener listener) {
   return listeners_.emplace(address, std::move(listener)).second;
@@ -24,7 +26,7 @@ bool Network::Listen(const std::string& address, Listener listener) {
 std::shared_ptr<Connection> Network::Connect(Process& client, const std::string& address,
                                              const Timeouts& timeouts) {
   sim::NodeId server = world_.node_count();
-  while (server > 0 && AddressOf(server) != address) --server;
+  while (server > 0 && AddressOf(server) != address && AddressOf(server, 1) != address) --server;
   TKV_CHECK(server != 0 && "programs know only the addresses of machines");
   auto connection = std::make_shared<Connection>(*this, client, server, timeouts);
   connections_[connection->id_] = connection;

@@ -30,6 +30,13 @@ struct Listener {
   std::function<void(const std::shared_ptr<Call>&)> serve = {};
 };
 
+// A message of a call is seen at one of these stages.
+enum class Stage {
+  kRequested,  // The client has written it.
+  kAnswered,   // The server has written it. It may never arrive.
+  kDelivered,  // The client has read this message of the server.
+};
+
 class Network {
  public:
   struct Timeouts {
@@ -40,8 +47,8 @@ class Network {
   // `world` must outlive the network. A frame takes up to `delay`.
   Network(sim::World& world, Duration delay) : world_(world), delay_(delay) {}
 
-  // Returns the address at which the server of a machine listens.
-  static std::string AddressOf(sim::NodeId node);
+  // Returns the address at which the server of a machine listens, or a port above that.
+  static std::string AddressOf(sim::NodeId node, int port_offset = 0);
 
   // Returns false if the address is taken.
   bool Listen(const std::string& address, Listener listener);
@@ -60,8 +67,13 @@ class Network {
 
   sim::World& world() const { return world_; }
 
-  // This function sees each call that a server finishes with the status OK. It may be null.
-  std::function<void(const Call&)> on_success;
+  // These functions see the path of each method that a server registers, and each message.
+  // `number` counts the earlier messages of the call at this stage. They must not block.
+  std::function<void(const std::string& path)> on_method;
+  std::function<void(Call&, Stage, uint64_t number, const std::string& message)> on_message;
+  // A server waits for the time that this function returns before it handles a unary call, and
+  // again before it answers. It may be null.
+  std::function<Duration(Call&)> delay_of;
 
  private:
   friend class Call;

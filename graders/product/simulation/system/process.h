@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -67,6 +68,11 @@ class Process {
   bool has_ended() const { return has_ended_; }
 
   bool is_serving = false;  // the answer of the server to gRPC's health checks
+  int held_mutexes = 0;     // by all threads together
+  std::set<std::string> executor_names;
+  // The threads with this name often lose their processor, for up to `stall_max`.
+  std::string slow_threads;
+  Duration stall_max = {};
 
  private:
   static constexpr int kGrpcThreads = 4;

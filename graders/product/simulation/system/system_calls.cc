@@ -71,18 +71,28 @@ int __real_pthread_mutex_unlock(pthread_mutex_t* mutex);
 
 int __wrap_pthread_mutex_lock(pthread_mutex_t* mutex) {
   constexpr Duration kPreemptionMax = std::chrono::milliseconds(2);
+  constexpr uint64_t kLocksPerStall = 12;
   if (Thread::Current() == nullptr) return __real_pthread_mutex_lock(mutex);
-  const uint64_t period = Process::Current().locks_per_preemption();
-  tinykv::Random& random = Process::Current().machine().random();
+  Process& process = Process::Current();
+  const uint64_t period = process.locks_per_preemption();
+  tinykv::Random& random = process.machine().random();
   if (period != 0 && random.OneIn(period)) {
     Thread::Sleep(Duration(random.Uniform(kPreemptionMax.count())));
   }
+  if (!process.slow_threads.empty() && process.slow_threads == Thread::Current()->name() &&
+      random.OneIn(kLocksPerStall)) {
+    Thread::Sleep(Duration(random.Uniform(process.stall_max.count())));
+  }
   while (pthread_mutex_trylock(mutex) != 0) Thread::Wait(mutex);
+  ++process.held_mutexes;
   return 0;
 }
 
 int __wrap_pthread_mutex_unlock(pthread_mutex_t* mutex) {
-  if (Thread::Current() != nullptr) Thread::NotifyOne(mutex);
+  if (Thread::Current() != nullptr) {
+    --Process::Current().held_mutexes;
+    Thread::NotifyOne(mutex);
+  }
   return __real_pthread_mutex_unlock(mutex);
 }
 

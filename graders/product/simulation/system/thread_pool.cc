@@ -41,6 +41,8 @@ class ThreadPool final : public Executor {
 
   bool RunOne() override { return false; }
 
+  bool is_idle() const { return running_ == 0; }
+
  private:
   void Work() {
     while (!tasks_.empty() || !is_closing_) {
@@ -50,7 +52,9 @@ class ThreadPool final : public Executor {
       }
       Task task = std::move(tasks_.front());
       tasks_.pop_front();
+      ++running_;
       task();
+      --running_;
     }
     --threads_;
     Thread::NotifyAll(&threads_);
@@ -63,13 +67,17 @@ class ThreadPool final : public Executor {
   std::map<uint64_t, Task> timers_;
   uint64_t last_timer_ = 0;
   int threads_ = 0;  // They start when they are needed.
+  int running_ = 0;  // the tasks that have begun, and not ended
   bool is_closing_ = false;
 };
 
 }  // namespace
 
 std::unique_ptr<Executor> MakeThreadPool(Process& process, const ThreadExecutorOptions& options) {
+  process.executor_names.insert(options.name);
   return std::make_unique<ThreadPool>(process, options);
 }
+
+bool IsBetweenTasks(const Executor& pool) { return static_cast<const ThreadPool&>(pool).is_idle(); }
 
 }  // namespace tinykv::simulation

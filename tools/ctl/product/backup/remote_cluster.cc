@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/key_codec.h"
+#include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/client/connection.h"
 #include "common/client/raw_mode.h"
@@ -27,7 +28,7 @@ constexpr int kAddressesMax = 16;
 constexpr uint64_t kMessageBytesMax = 129 << 20;
 
 // The number of pairs in a page follows their size.
-constexpr uint64_t kPageBytes = 1 << 20;
+constexpr Limit<uint64_t> kPageBytes = {"bytes of a page of a backup", 1 << 20, 2 << 10};
 constexpr uint32_t kPagePairsMax = 4096;
 
 // Without ingestion, a step writes this much.

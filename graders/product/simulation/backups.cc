@@ -1,0 +1,126 @@
+#include "graders/product/simulation/backups.h"
+
+#include <utility>
+
+#include "common/storage/raw_records.h"
+#include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/clients/txn_client.h"
+#include "tools/ctl/product/backup/chain.h"
+
+namespace tinykv::simulation {
+namespace {
+
+Pairs PartOf(const Pairs& pairs, const std::string& start, const std::string& end) {
+  return {pairs.lower_bound(start), end.empty() ? pairs.end() : pairs.lower_bound(end)};
+}
+
+}  // namespace
+
+Backups::Backups(Cluster& cluster)
+    : cluster_(cluster),
+      database_(OpenDatabase(cluster)),
+      raw_(RawClient::Open(cluster.OptionsOfClient()).value()) {}
+
+absl::Status Backups::MakeOne() {
+  const Duration began = cluster_.Now();
+  const bool continues = !unfinished_.empty();
+  std::string command = std::exchange(unfinished_, "");
+  if (!continues) {
+    TKV_ASSIGN_OR_RETURN(command, Prepare());
+  }
+  // A short deadline lets a fault interrupt the command.
+  const bool hurries = !continues && cluster_.random().OneIn(2);
+  const absl::Status status = RunCtl(cluster_, command, std::chrono::seconds(hurries ? 1 : 0));
+  if (!status.ok() && !continues) unfinished_ = command;
+  TKV_RETURN_IF_ERROR(status);
+  cluster_.Note(Feature::kBackup, began);
+  if (!RunCtl(cluster_, "verify-backup " + folder_).ok()) Found(folder_, " is damaged");
+  absl::StatusOr<Content> content = ReadFolder();
+  if (!content.ok()) Found("cannot read ", folder_, ": ", MessageOf(content.status()));
+  for (const auto& [name, value] : raw_keys_) {
+    const auto found = content->raw.find(name);
+    if (found != content->raw.end() && found->second == value) continue;
+    Found(folder_, " differs from the cluster at the raw key ", Quote(name.second));
+  }
+  Insist(cluster_, "compare " + folder_, [&] { return CompareWithSnapshot(*content); });
+  last_ = folder_;
+  content_ = *std::move(content);
+  RunCtl(cluster_, "gc release backup").IgnoreError();  // The hold also expires.
+  return absl::OkStatus();
+}
+
+absl::Status Backups::CheckRestored() {
+  TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database_));
+  TKV_ASSIGN_OR_RETURN(const Pairs restored, ReadRange(now, "a/", "a0"));
+  if (const auto key = FirstDifference(restored, PartOf(content_.pairs, "a/", "a0"))) {
+    Found("the restore of ", last_, " differs from its snapshot at key ", Quote(*key));
+  }
+  for (const auto& [name, expected] : content_.raw) {
+    const auto& [family, key] = name;
+    if (expected.expires && key.starts_with("a/expiring/")) continue;
+    TKV_ASSIGN_OR_RETURN(const auto value, raw_->Get(key, family));
+    TKV_ASSIGN_OR_RETURN(const auto ttl, raw_->GetTtl(key, family));
+    if (value && ttl && RawValue{*value, ttl->count() != 0} == expected) continue;
+    Found("the restore of ", last_, " differs from it at the raw key ", Quote(key));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> Backups::Prepare() {
+  Random& random = cluster_.random();
+  folder_ = Concat("/dev/null/backup-", ++attempts_);
+  const std::string key = Concat("a/operator/", attempts_);
+  const ColumnFamily family = kAllFamilies[random.Uniform(kAllFamilies.size())];
+  const std::chrono::hours ttl(random.Uniform(2));
+  if (raw_->PutWithTtl(key, folder_, ttl, family).ok()) {
+    raw_keys_[{family, key}] = {folder_, ttl.count() != 0};
+  }
+  // This hold keeps the snapshot for the comparison.
+  TKV_RETURN_IF_ERROR(RunCtl(cluster_, "gc hold backup --ttl 40s"));
+  const std::string value = folder_ + std::string(random.OneIn(2) ? 300 : 0, '.');
+  const TxnClient::Writes writes = {{"a/operator", value},
+                                    {Concat("a/unfinished/", attempts_ % 3), value},
+                                    {Concat("a/unfinished/", (attempts_ + 2) % 3), std::nullopt}};
+  if (!random.OneIn(4)) AbandonCommit(cluster_, writes, Abandon::kSecondaries).IgnoreError();
+  std::string command = "backup --to " + folder_;
+  if (!last_.empty() && random.OneIn(2)) command += " --base " + last_;
+  if (random.OneIn(2)) return command;
+  TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database_));
+  return Concat(command, " --at ", now.timestamp());
+}
+
+absl::StatusOr<Backups::Content> Backups::ReadFolder() const {
+  namespace backup = ctl::backup;
+  TKV_ASSIGN_OR_RETURN(const auto chain, backup::OpenChain(PosixFileSystem(), folder_, {}));
+  Content content = {.timestamp = chain.front().manifest.encoding.timestamp};
+  for (backup::RecordSource records = backup::ReadChain(PosixFileSystem(), chain, {});;) {
+    TKV_ASSIGN_OR_RETURN(std::optional<backup::Record> record, records());
+    if (!record) return content;
+    if (record->position.family != backup::kRawRecords) {
+      content.pairs[record->position.key] = std::move(record->value);
+      continue;
+    }
+    const RawKey raw = DecodeRawRecordKey(record->position.key).value();
+    content.raw[{raw.column_family, raw.key}] = {std::move(record->value), record->expires_ms != 0};
+  }
+}
+
+// A range deletion makes the snapshot of a table unreadable, so the other keys are read apart.
+absl::Status Backups::CompareWithSnapshot(const Content& content) {
+  const blocking::Snapshot snapshot(database_->ReadAt(content.timestamp));
+  const std::vector<std::string> bounds = {"", "a/table/", "a/table0", "b/table/", "b/table0", ""};
+  for (size_t i = 0; i + 1 < bounds.size(); ++i) {
+    const absl::StatusOr<Pairs> real = ReadRange(snapshot, bounds[i], bounds[i + 1]);
+    if (IsHistoryLost(real.status())) {
+      cluster_.Log(Concat("cannot compare a part of ", folder_, ": ", MessageOf(real.status())));
+      continue;
+    }
+    TKV_RETURN_IF_ERROR(real.status());
+    if (const auto key = FirstDifference(*real, PartOf(content.pairs, bounds[i], bounds[i + 1]))) {
+      Found(folder_, " differs from the snapshot at ", content.timestamp, " at key ", Quote(*key));
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace tinykv::simulation

@@ -1,0 +1,62 @@
+// Backups makes backups with tinykv-ctl, and compares each with the snapshot at its timestamp. They
+// are full or incremental, are continued after an error, and meet the locks of a transaction that
+// has committed. All calls block.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "graders/product/simulation/operations.h"
+
+namespace tinykv::simulation {
+
+class Backups {
+ public:
+  // `cluster` must outlive this object.
+  explicit Backups(Cluster& cluster);
+
+  absl::Status MakeOne();
+
+  // Returns the folder of the last backup, or "".
+  const std::string& last() const { return last_; }
+  // Compares the keys of the first shift with the last backup. Errors: those of reads.
+  absl::Status CheckRestored();
+  // Notes that the operator has deleted all keys.
+  void ForgetRawKeys() { raw_keys_.clear(); }
+
+ private:
+  struct RawValue {
+    std::string value;
+    bool expires = false;
+
+    bool operator==(const RawValue&) const = default;
+  };
+  using RawPairs = std::map<std::pair<ColumnFamily, std::string>, RawValue>;
+  struct Content {
+    uint64_t timestamp = 0;
+    Pairs pairs = {};
+    RawPairs raw = {};
+  };
+
+  // Writes keys that the next backup must have. Returns the command for that backup.
+  absl::StatusOr<std::string> Prepare();
+  absl::StatusOr<Content> ReadFolder() const;
+  absl::Status CompareWithSnapshot(const Content& content);
+
+  Cluster& cluster_;
+  const std::shared_ptr<Database> database_;
+  const std::unique_ptr<RawClient> raw_;
+  uint64_t attempts_ = 0;
+  std::string folder_;      // of the last attempt
+  std::string unfinished_;  // its command if it has failed once, or else ""
+  RawPairs raw_keys_;       // Nothing changes these keys.
+  std::string last_;
+  Content content_;  // of the last backup
+};
+
+}  // namespace tinykv::simulation

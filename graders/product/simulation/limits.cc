@@ -1,0 +1,36 @@
+#include "graders/product/simulation/limits.h"
+
+#include <cstdio>
+#include <string_view>
+
+#include "absl/container/flat_hash_map.h"
+#include "common/base/limit.h"
+#include "common/base/strings.h"
+#include "graders/task/values.h"
+
+namespace tinykv {
+namespace {
+
+uint64_t seed_of_limits = 0;
+
+// The result depends on no other limit, so a new one does not change the others.
+uint64_t DrawLimit(std::string_view name, uint64_t usual, uint64_t least) {
+  Random random(Random(seed_of_limits).Next() ^ std::hash<std::string_view>()(name));
+  if (usual <= least || random.OneIn(4)) return usual;
+  const uint64_t value = grading::Draw(random, {.low = least, .high = usual, .usual = 4 * least});
+  std::fputs(Concat("limit of the ", name, ": ", value, '\n').c_str(), stderr);
+  return value;
+}
+
+}  // namespace
+
+void simulation::DrawLimits(uint64_t seed) { seed_of_limits = seed; }
+
+uint64_t LimitOf(const char* name, uint64_t usual, uint64_t least) {
+  static absl::flat_hash_map<const void*, uint64_t> drawn;
+  const auto [found, is_new] = drawn.try_emplace(name);
+  if (is_new) found->second = DrawLimit(name, usual, least);
+  return found->second;
+}
+
+}  // namespace tinykv

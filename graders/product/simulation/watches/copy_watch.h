@@ -1,0 +1,42 @@
+// CopyWatch looks at the copies of the regions, also at those that no client reads:
+//
+//   1. All copies that have applied the same entry have the same bounds, members and records.
+//   2. A copy that is frozen for a merge has no lease.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "graders/product/simulation/watches/running_stores.h"
+
+namespace tinykv::simulation {
+
+class CopyWatch {
+ public:
+  // Looks at the stores, unless it has done so a moment ago. REQUIRES: called between events.
+  void Look(RunningStores& stores, Duration now);
+
+ private:
+  // Copies are the copies of a region that have applied the same entry.
+  struct Copies {
+    std::string summary;
+    std::set<const RunningStore*> seen;
+    std::string first_store;
+  };
+
+  // Runs on the actor of the store.
+  void Compare(const RunningStore& store, const raftstore::Peer& peer);
+
+  Duration next_leases_ = {};
+  Duration next_records_ = {};
+  // The key says whether the region is the scheduler's, and has its id and the index.
+  std::map<std::tuple<bool, uint64_t, uint64_t>, Copies> copies_;
+};
+
+}  // namespace tinykv::simulation
