@@ -59,7 +59,7 @@ Cluster::Cluster(const Plan& plan, Coverage& coverage)
       answers_(std::make_unique<AnswerWatch>()) {
   logging_cluster = this;
   log::SetOutput([](std::string line) { logging_cluster->OnLogLine(line); });
-  DrawLimits(plan.seed);
+  DrawLimits(plan.seed, plan.network_delay + plan.sync_time);
   StartWatches();
   AddSchedulers();
   while (stores_.size() < plan.stores) AddStore();

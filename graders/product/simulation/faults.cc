@@ -32,6 +32,8 @@ Faults::Faults(Cluster& cluster, Duration end) : cluster_(cluster), end_(end) {
     cluster.network().delay_of = [this](Call& call) { return Disturb(call); };
   }
   if (!cluster.plan().aims_faults) return;
+  for (Aim* aim : {&messages_, &events_})
+    aim->next = cluster.Now() + milliseconds(random_.Uniform(5000));
   cluster.on_event = [this](const std::string& kind, Process& process) {
     MaybeHit(events_, kind, process);
   };
@@ -45,7 +47,7 @@ Faults::Faults(Cluster& cluster, Duration end) : cluster_(cluster), end_(end) {
 }
 
 void Faults::InjectNext() {
-  const uint64_t pause_max = cluster_.plan().aims_faults ? 10'000 : 5000;
+  const uint64_t pause_max = cluster_.plan().aims_faults ? 15'000 : 5000;
   cluster_.world().After(milliseconds(random_.Between(100, pause_max)), [this] {
     if (cluster_.Now() >= end_ || kinds_.empty()) return;
     const Feature fault = kinds_[random_.Uniform(kinds_.size())];
@@ -58,13 +60,14 @@ void Faults::MaybeHit(Aim& aim, const std::string& kind, Process& process) {
   if (cluster_.Now() >= end_ || kinds_.empty()) return;
   // Clients must get some work done, so few faults overlap.
   const uint64_t count = ++aim.counts[kind];
-  if (cluster_.Now() < aim.next || running_ > 1 || !random_.OneIn(aim.rarity * count)) return;
+  const uint64_t rarity = aim.rarity * count * (running_ == 0 ? 1 : 8);
+  if (cluster_.Now() < aim.next || running_ > 1 || !random_.OneIn(rarity)) return;
   const Feature fault = kinds_[random_.Uniform(kinds_.size())];
   Host& victim = cluster_.HostOf(process);
   const bool is_exposed = std::ranges::count(cluster_.servers(), &victim) > 0 ||
                           (MayHitClients(fault) && std::ranges::count(clients_, &victim) > 0);
   if (!is_exposed) return;
-  aim.next = cluster_.Now() + milliseconds(random_.Uniform(4000));
+  aim.next = cluster_.Now() + milliseconds(random_.Between(1000, 8000));
   // The fault comes at once, or while a request is on its way through a store.
   const Duration way = 2 * cluster_.plan().network_delay + cluster_.plan().sync_time;
   const Duration delay(random_.OneIn(2) ? 0 : random_.Uniform(way.count()));
@@ -194,7 +197,7 @@ void Faults::WatchDisks() {
 void Faults::Last(Feature fault, Host* victim, std::function<void()> repair) {
   ++running_;
   if (victim != nullptr) victims_.insert(victim->node());
-  const milliseconds time(random_.Between(10, random_.OneIn(5) ? 10'000 : 3000));
+  const milliseconds time(random_.Between(10, random_.OneIn(6) ? 10'000 : 3000));
   cluster_.world().After(time, [=, this, began = cluster_.Now()] {
     cluster_.Log(
         Concat("end of ", NameOf(fault), victim == nullptr ? "" : " of " + victim->name()));

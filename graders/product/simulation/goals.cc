@@ -70,12 +70,13 @@ absl::Status CheckRoutes(Cluster& cluster) {
   const char* const path = "/schedulerpb.Scheduler/ScanRegions";
   TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), caller.AskScheduler(path, request, told)));
   for (int i = 0; i < told.regions_size(); ++i) {
-    const auto is_same = [&](const RegionLeader& real) {
-      return real.region.SerializeAsString() == told.regions(i).SerializeAsString() &&
-             real.store_id == told.leaders(i).store_id();
-    };
-    if (std::ranges::any_of(status.regions, is_same)) continue;
-    return Unavailable("the scheduler has an old region: ", told.regions(i).ShortDebugString());
+    const RegionLeader* const real = status.LeaderOf(told.regions(i).id());
+    if (real == nullptr) return Unavailable("the scheduler keeps region ", told.regions(i).id());
+    const std::string known =
+        Concat(told.regions(i).ShortDebugString(), " led on store ", told.leaders(i).store_id());
+    const std::string current =
+        Concat(real->region.ShortDebugString(), " led on store ", real->store_id);
+    if (known != current) return Unavailable("the scheduler has ", known, " instead of ", current);
   }
   if (std::ssize(status.regions) == told.regions_size()) return absl::OkStatus();
   return Unavailable("the scheduler lacks a region");

@@ -4,9 +4,12 @@
 
 #include <cstdint>
 
+#include "common/env/clock.h"
+
 namespace tinykv::simulation {
 
 // Lets `seed` determine all limits. A limit is drawn and logged when a program first needs it.
-void DrawLimits(uint64_t seed);
+// Pages are larger if `round_trip` is long, so that the cluster reaches its goals in time.
+void DrawLimits(uint64_t seed, Duration round_trip);
 
 }  // namespace tinykv::simulation

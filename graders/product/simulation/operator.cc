@@ -24,13 +24,15 @@ Operator::Operator(Cluster& cluster) : cluster_(cluster), database_(OpenDatabase
 void Operator::WorkUntil(Duration end) {
   const Plan& plan = cluster_.plan();
   while (cluster_.Now() < end) {
+    constexpr std::chrono::seconds kDeadline{3};
     Rest(cluster_, std::chrono::seconds(3));
     const uint64_t choice = cluster_.random().Uniform(8);
-    if (choice < 3 && plan.Has(Feature::kBackup)) backups_.MakeOne().IgnoreError();
-    if (choice == 3) Diagnose();
-    if (choice == 4) RunCtl(cluster_, "gc run --before 3s").IgnoreError();
-    if (choice == 5 && cluster_.random().OneIn(2)) RunCtl(cluster_, "compact").IgnoreError();
-    if (choice < 6) continue;
+    if (choice < 4 && plan.Has(Feature::kBackup)) backups_.MakeOne().IgnoreError();
+    if (choice == 4) Diagnose();
+    if (choice == 5) RunCtl(cluster_, "gc run --before 3s", kDeadline).IgnoreError();
+    if (choice == 6 && cluster_.random().OneIn(2))
+      RunCtl(cluster_, "compact", kDeadline).IgnoreError();
+    if (choice < 7) continue;
     RunCtl(cluster_, kViews[cluster_.random().Uniform(kViews.size())]).IgnoreError();
   }
 }
@@ -55,9 +57,9 @@ void Operator::Restore(const std::function<void()>& reopen) {
   const bool reopens_early =
       !cluster_.random().OneIn(3) && !cluster_.plan().Has(Feature::kFullDisk);
   const auto is_open = std::make_shared<bool>(false);
-  cluster_.traffic().Watch([is_open, reopens_early, &reopen](const Exchange& exchange) {
+  cluster_.traffic().Watch([this, is_open, reopens_early, reopen](const Exchange& exchange) {
     if (!reopens_early || !exchange.has_succeeded() || !exchange.path.ends_with("/Ingest")) return;
-    if (!std::exchange(*is_open, true)) reopen();
+    if (!std::exchange(*is_open, true)) cluster_.world().After({}, reopen);
   });
   std::string command = "restore " + backups_.last();
   Insist(cluster_, "restore a backup", [&] {

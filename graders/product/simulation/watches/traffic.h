@@ -47,8 +47,8 @@ class Traffic {
   // The arguments must outlive this object.
   Traffic(Network& network, Coverage& coverage);
 
-  // Shows all later exchanges to `watcher`, which must not block. The streams of Raft messages and
-  // of the reports of regions have no exchanges.
+  // Shows all later exchanges to `watcher`, which must neither block nor call this method. The
+  // streams of Raft messages and of the reports of regions have no exchanges.
   void Watch(Watcher watcher) { watchers_.push_back(std::move(watcher)); }
 
  private:
