@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "common/base/key_codec.h"
 #include "common/client/cluster_status.h"
+#include "common/client/key_at_bound.h"
 #include "common/client/raw_client.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
 #include "stage3-multiraft/scheduler/service/etcd_calls.h"
@@ -70,10 +71,14 @@ absl::Status CheckRoutes(Cluster& cluster) {
   const char* const path = "/schedulerpb.Scheduler/ScanRegions";
   TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), caller.AskScheduler(path, request, told)));
   for (int i = 0; i < told.regions_size(); ++i) {
-    const RegionLeader* const real = status.LeaderOf(told.regions(i).id());
-    if (real == nullptr) return Unavailable("the scheduler keeps region ", told.regions(i).id());
+    metapb::Region& region = *told.mutable_regions(i);
+    for (std::string* bound : {region.mutable_start_key(), region.mutable_end_key()}) {
+      TKV_ASSIGN_OR_RETURN(*bound, KeyAtBound(*bound));
+    }
+    const RegionLeader* const real = status.LeaderOf(region.id());
+    if (real == nullptr) return Unavailable("the scheduler keeps region ", region.id());
     const std::string known =
-        Concat(told.regions(i).ShortDebugString(), " led on store ", told.leaders(i).store_id());
+        Concat(region.ShortDebugString(), " led on store ", told.leaders(i).store_id());
     const std::string current =
         Concat(real->region.ShortDebugString(), " led on store ", real->store_id);
     if (known != current) return Unavailable("the scheduler has ", known, " instead of ", current);

@@ -65,7 +65,7 @@ void DrawFlags(Random& random, Plan& plan) {
   set(common, "engine.zstd-level", OneOf(random, {0, 1}));
   set(common, "engine.background-threads", OneOf(random, {1, 2}));
   set(common, "engine.bloom-bits-per-key", Draw(random, {.high = 64, .usual = 10}));
-  set(common, "raft.snapshot-bytes-per-second", OneOf(random, {0, 0, 512}) * kKibibyte);
+  set(common, "raft.snapshot-bytes-per-second", OneOf(random, {0, 0, 1024}) * kKibibyte);
   set(common, "raft.disk-reserve", Plan::kReserveBytes);
 
   std::vector<std::string>& store = plan.store_flags = common;

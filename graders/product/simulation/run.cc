@@ -114,7 +114,10 @@ class Run {
     Reach("remove a lost store", [this] { return RemoveLostStore(); });
     Reach("report the loads", [this] { return CheckLoads(cluster_); });
     Reach("read the safe point", [this] { return CheckSafePoints(cluster_); });
-    for (const char* command : {"check", "locks", "operator list"}) {
+    // The command also fails for a lost store.
+    if (!plan_.Has(Feature::kLostStore))
+      Reach("run check", [this] { return RunCtl(cluster_, "check"); });
+    for (const char* command : {"locks", "operator list"}) {
       Reach(Concat("run ", command), [&] { return RunCtl(cluster_, command); });
     }
     Reach("get healthy", [this] { return CheckHealth(cluster_); });

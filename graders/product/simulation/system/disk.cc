@@ -7,6 +7,15 @@
 #include "graders/product/simulation/system/thread.h"
 
 namespace tinykv::simulation {
+namespace {
+
+// An incremental backup finds its base through "..", which the simulated files do not know.
+std::string WithoutParents(const std::string& path) {
+  if (path.find("/..") == std::string::npos) return path;
+  return std::filesystem::path(path).lexically_normal();
+}
+
+}  // namespace
 
 class Disk::File final : public WritableFile {
  public:
@@ -44,6 +53,20 @@ absl::StatusOr<std::unique_ptr<WritableFile>> Disk::Create(const std::string& pa
 absl::Status Disk::SyncDirectory(const std::string& path) {
   return Slowly([&] { return files_.SyncDirectory(path); });
 }
+
+absl::StatusOr<std::unique_ptr<RandomAccessFile>> Disk::Open(const std::string& path) {
+  return files_.Open(WithoutParents(path));
+}
+
+absl::StatusOr<std::vector<std::string>> Disk::List(const std::string& path) {
+  return files_.List(WithoutParents(path));
+}
+
+absl::StatusOr<uint64_t> Disk::FileSize(const std::string& path) {
+  return files_.FileSize(WithoutParents(path));
+}
+
+bool Disk::Exists(const std::string& path) { return files_.Exists(WithoutParents(path)); }
 
 absl::Status Disk::Slowly(absl::FunctionRef<absl::Status()> sync) {
   const Duration time(random_.Between(sync_time.count() / 2, sync_time.count()));

@@ -33,9 +33,7 @@ class Disk final : public FileSystem {
   // These methods implement FileSystem.
   absl::StatusOr<std::unique_ptr<WritableFile>> Create(const std::string& path) override;
   absl::Status SyncDirectory(const std::string& path) override;
-  absl::StatusOr<std::unique_ptr<RandomAccessFile>> Open(const std::string& path) override {
-    return files_.Open(path);
-  }
+  absl::StatusOr<std::unique_ptr<RandomAccessFile>> Open(const std::string& path) override;
   absl::Status Rename(const std::string& from, const std::string& to) override {
     return files_.Rename(from, to);
   }
@@ -52,13 +50,9 @@ class Disk final : public FileSystem {
   absl::Status RemoveDirectory(const std::string& path) override {
     return files_.RemoveDirectory(path);
   }
-  absl::StatusOr<std::vector<std::string>> List(const std::string& path) override {
-    return files_.List(path);
-  }
-  absl::StatusOr<uint64_t> FileSize(const std::string& path) override {
-    return files_.FileSize(path);
-  }
-  bool Exists(const std::string& path) override { return files_.Exists(path); }
+  absl::StatusOr<std::vector<std::string>> List(const std::string& path) override;
+  absl::StatusOr<uint64_t> FileSize(const std::string& path) override;
+  bool Exists(const std::string& path) override;
   absl::StatusOr<std::unique_ptr<FileLock>> Lock(const std::string& path) override {
     return files_.Lock(path);
   }
