@@ -83,8 +83,17 @@ absl::Status CheckRoutes(Cluster& cluster) {
         Concat(real->region.ShortDebugString(), " led on store ", real->store_id);
     if (known != current) return Unavailable("the scheduler has ", known, " instead of ", current);
   }
-  if (std::ssize(status.regions) == told.regions_size()) return absl::OkStatus();
-  return Unavailable("the scheduler lacks a region");
+  if (std::ssize(status.regions) != told.regions_size()) {
+    return Unavailable("the scheduler lacks a region");
+  }
+  // Our stores get their ids with another call. AnswerWatch checks that these are new.
+  schedulerpb::AskSplitRequest split;
+  *split.mutable_region() = told.regions(0);
+  schedulerpb::AskSplitResponse ids;
+  TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(),
+                              caller.AskScheduler("/schedulerpb.Scheduler/AskSplit", split, ids)));
+  if (ids.new_peer_ids_size() == split.region().peers_size()) return absl::OkStatus();
+  return Unavailable("the scheduler gives the wrong number of ids for a split");
 }
 
 absl::Status CheckSplits(Cluster& cluster, const Pairs& data) {

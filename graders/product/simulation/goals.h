@@ -9,7 +9,7 @@ namespace tinykv::simulation {
 // Each region has a leader and three voters that are up to date. No store has another peer.
 absl::Status CheckCopies(Cluster& cluster);
 
-// The scheduler tells the regions and the leaders that the stores have.
+// The scheduler tells the regions and the leaders that the stores have, and has ids for a split.
 absl::Status CheckRoutes(Cluster& cluster);
 
 // No region has much more of `data` than cluster.region_bytes.
