@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "common/base/key_codec.h"
 #include "common/client/cluster_status.h"
+#include "common/client/key_at_bound.h"
 #include "common/client/raw_client.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
 #include "stage3-multiraft/scheduler/service/etcd_calls.h"
@@ -60,6 +61,39 @@ absl::Status CheckCopies(Cluster& cluster) {
   for (const RegionLeader& region : status.regions)
     TKV_RETURN_IF_ERROR(CheckCopiesOf(region, status));
   return absl::OkStatus();
+}
+
+absl::Status CheckRoutes(Cluster& cluster) {
+  TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
+  ranges::ClusterCaller caller(cluster.OptionsOfClient());
+  schedulerpb::ScanRegionsRequest request;
+  schedulerpb::ScanRegionsResponse told;
+  const char* const path = "/schedulerpb.Scheduler/ScanRegions";
+  TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), caller.AskScheduler(path, request, told)));
+  for (int i = 0; i < told.regions_size(); ++i) {
+    metapb::Region& region = *told.mutable_regions(i);
+    for (std::string* bound : {region.mutable_start_key(), region.mutable_end_key()}) {
+      TKV_ASSIGN_OR_RETURN(*bound, KeyAtBound(*bound));
+    }
+    const RegionLeader* const real = status.LeaderOf(region.id());
+    if (real == nullptr) return Unavailable("the scheduler keeps region ", region.id());
+    const std::string known =
+        Concat(region.ShortDebugString(), " led on store ", told.leaders(i).store_id());
+    const std::string current =
+        Concat(real->region.ShortDebugString(), " led on store ", real->store_id);
+    if (known != current) return Unavailable("the scheduler has ", known, " instead of ", current);
+  }
+  if (std::ssize(status.regions) != told.regions_size()) {
+    return Unavailable("the scheduler lacks a region");
+  }
+  // Our stores get their ids with another call. AnswerWatch checks that these are new.
+  schedulerpb::AskSplitRequest split;
+  *split.mutable_region() = told.regions(0);
+  schedulerpb::AskSplitResponse ids;
+  TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(),
+                              caller.AskScheduler("/schedulerpb.Scheduler/AskSplit", split, ids)));
+  if (ids.new_peer_ids_size() == split.region().peers_size()) return absl::OkStatus();
+  return Unavailable("the scheduler gives the wrong number of ids for a split");
 }
 
 absl::Status CheckSplits(Cluster& cluster, const Pairs& data) {
