@@ -76,7 +76,9 @@ def copy_added_files(release: Path, student: Path, graded: Path) -> None:
             if path.suffix not in SOURCES:
                 raise Refused("is no C++ file")
             if path.parent.name != "own" or not (release / path.parent).is_dir():
-                raise Refused("is not in a folder own/ of the release")
+                if any(release.glob("*/*/own")) or any(release.glob("*/*/*/own")):
+                    raise Refused("is not in a folder own/ of the release")
+                raise Refused("is new, and this level takes only the files of the hand-out")
             if copied == OWN_FILES_MAX:
                 raise Refused(f"comes after {OWN_FILES_MAX} others")
             (graded / name).write_bytes(read(student, name))

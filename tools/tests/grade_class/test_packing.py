@@ -12,6 +12,7 @@ from tinykv import cli
 from tinykv.classroom import archives, autograde
 from tinykv.console import Failure
 from tinykv.files import walked
+from tinykv.grade import ignored
 from tinykv.workspace import Workspace
 
 from .stand_in import (
@@ -190,7 +191,8 @@ class PackingTest(CourseTest):
         return text.getvalue()
 
     def test_submit_packs_what_the_tree_would_give_and_names_the_rest(self):
-        write(self.release, {"stage1-standalone/own/README.md": ""})
+        digests = ignored.digests_text({"lsm/given.h": (self.release / "lsm/given.h").read_bytes()})
+        write(self.release, {"stage1-standalone/own/README.md": "", ignored.DIGESTS: digests})
         root = self.repository("ann", ({"lsm/given.h": "int Changed();\n"}, EARLY))
         write(root, {STORAGE: HALF[STORAGE].encode("utf-16"), OWN: "int h;\r\n", "lsm/new.h": ""})
         said = self.submit(root)

@@ -101,6 +101,7 @@ class HandoutTest(ScratchTest):
             {
                 *("HANDOUT", "README.md", "course.toml", "tinykv", "docs/book/index.md", "lsm/db.cc"),
                 *("graders/stage1/points.toml", "graders/handout-files.txt"),
+                "graders/handout-digests.txt",
                 "graders/handout-holes.json",
                 *(".github/workflows/classroom.yml", "stage1-standalone/twice.cc"),
             },

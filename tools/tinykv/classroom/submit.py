@@ -6,15 +6,14 @@ import io
 import os
 import runpy
 import zipfile
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
 from .. import course
 from ..console import Failure, say, warn
 from ..flags import Parser
-from ..git import git
-from ..grade import points
+from ..grade import ignored, points
 from ..grade.report import printable
 from ..workspace import HANDOUT, Workspace, shown
 from .autograde import ASSEMBLE
@@ -52,8 +51,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     draft = out.with_name(f"{out.name}.new")
     draft.write_bytes(packed.getvalue())
     os.replace(draft, out)
-    for name in changed_in_vain(workspace, names, rules["SOURCES"]):
-        warn(f"{printable(name)} is not one of your files, so the grading does not take it")
+    for one in ignored.files_of(workspace):
+        warn(f"{printable(one.name)} is not one of your files, so the grading does not take it")
     if holes := open_holes(workspace):
         say(f"holes that are still open: {len(holes)}, such as {holes[0]}")
     say(f"{shown(out)} has {len(names)} files of yours; upload it")
@@ -72,23 +71,6 @@ def own_sources(workspace: Workspace, rules: dict[str, Any]) -> list[str]:
     if len(files) > rules["OWN_FILES_MAX"]:
         raise Failure(f"the grading takes only {rules['OWN_FILES_MAX']} files from own/ folders")
     return [str(file.relative_to(workspace.root)) for file in files]
-
-
-def changed_in_vain(
-    workspace: Workspace, packed: Collection[str], suffixes: tuple[str, ...]
-) -> list[str]:
-    """Returns the other sources that are new or changed. Only git knows them."""
-    if not (workspace.root / ".git").exists():
-        return []
-    given = git(workspace.root, "log", "-1", "--format=%H", "--", HANDOUT).stdout.strip()
-    if not given:
-        return []
-    changes = ("diff", "--numstat", "-z", "--no-renames", "--ignore-cr-at-eol", given)
-    lines = git(workspace.root, *changes).stdout.split("\0")
-    names = [line.split("\t", 2)[-1] for line in lines if not line.startswith("0\t0\t")]
-    new = git(workspace.root, "ls-files", "-z", "--others", "--exclude-standard").stdout
-    names += new.split("\0")
-    return sorted(name for name in names if name.endswith(suffixes) and name not in packed)
 
 
 def open_holes(workspace: Workspace) -> list[str]:

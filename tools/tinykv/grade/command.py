@@ -8,10 +8,10 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from .. import build
-from ..console import Failure
+from ..console import Failure, warn
 from ..flags import Parser, seed, seed_count
 from ..workspace import Workspace
-from . import debug, export, report
+from . import debug, export, ignored, report
 from .grader import SLOWNESS, Options, grade
 from .watch import watch
 
@@ -121,6 +121,8 @@ def run(
     with contextlib.redirect_stdout(sys.stderr) if to_stdout else contextlib.nullcontext():
         graded = grade(workspace, options, quiet=False)
         report.show(graded)
+        for sentence in ignored.warnings(workspace):
+            warn(report.printable(sentence))
         debug.remember(workspace, graded)
         if json and not to_stdout:
             json.write_text(export.as_json(graded), encoding="utf-8")

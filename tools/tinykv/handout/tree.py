@@ -18,6 +18,7 @@ from ..course import FILE as COURSE
 from ..course import OPEN, Course
 from ..files import is_of_product, listed
 from ..git import git
+from ..grade import ignored
 from ..workspace import EDITABLE, HANDOUT, Workspace
 from . import examples, leaks, open_classes, trim
 from .open_classes import OpenClass
@@ -173,7 +174,8 @@ def student_tree(reference: Mapping[str, File], origin_line: str, course: Course
         if name.endswith((".h", ".cc")):
             owner = YOURS.format(part=parts[name]) if name in parts else GIVEN
             tree[name] = replace(file, content=owner.encode() + file.content)
-    return tree
+    given = {name: file.content for name, file in tree.items() if name not in parts}
+    return with_texts(tree, {ignored.DIGESTS: ignored.digests_text(given)})
 
 
 def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course = Course()) -> Tree:

@@ -1,0 +1,94 @@
+"""Finds the sources in a student's tree that the official grading will ignore."""
+
+from __future__ import annotations
+
+import hashlib
+import posixpath
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from .. import cpp_text
+from ..files import listed
+from ..workspace import EDITABLE, Workspace
+
+# Each line of this file has the digest and the name of a source that the hand-out came with.
+DIGESTS = "graders/handout-digests.txt"
+SOURCES = (".h", ".hpp", ".cc", ".cpp")
+BUILD_FILES = ("CMakeLists.txt", ".cmake", ".proto")
+FILES_SHOWN = 10
+
+
+@dataclass(frozen=True)
+class Ignored:
+    """A file that does not count. `user` is a file that counts and includes it, or is empty."""
+
+    name: str
+    is_added: bool
+    user: str = ""
+
+    @property
+    def sentence(self) -> str:
+        """Says what the official grading would do."""
+        if not self.is_added:
+            return (
+                f"{self.name} is changed, but the official grading takes the given version. "
+                "If your code needs the change, it fails there, or does not compile"
+            )
+        begin = f"{self.name} is added, but the official grading does not take it"
+        if self.user:
+            return f"{begin}. {self.user} includes it, so it would not compile, and earn 0 points"
+        if self.name.endswith("_test.cc") or not self.name.endswith((".cc", ".cpp")):
+            return f"{begin}. That does no harm, because no file that counts includes it"
+        return f"{begin}. If your code calls a function in it, it does not link, and earns 0 points"
+
+
+def digest_of(content: bytes) -> str:
+    """Returns a digest that stays the same if an editor changes the line ends."""
+    plain = content.removeprefix(b"\xef\xbb\xbf").replace(b"\r\n", b"\n")
+    return hashlib.sha256(plain).hexdigest()[:16]
+
+
+def digests_text(contents: Mapping[str, bytes]) -> str:
+    """Returns the content of DIGESTS for the files of a hand-out."""
+    names = sorted(name for name in contents if name.endswith((*SOURCES, *BUILD_FILES)))
+    return "".join(f"{digest_of(contents[name])} {name}\n" for name in names)
+
+
+def files_of(workspace: Workspace) -> list[Ignored]:
+    """Returns the sources and build files that are new or changed, but do not count."""
+    root = workspace.root
+    if not (root / DIGESTS).is_file() or not (root / EDITABLE).is_file():
+        return []
+    lines = (root / DIGESTS).read_text("utf-8", "replace").splitlines()
+    given = {line.partition(" ")[2]: line.partition(" ")[0] for line in lines}
+    editable = set((root / EDITABLE).read_text("utf-8", "replace").split())
+    own = {posixpath.join(posixpath.dirname(name), "own") for name in editable}
+    own = {folder for folder in own if (root / folder / "README.md").is_file()}
+    names = [one for one in listed(workspace, (*SOURCES, *BUILD_FILES)) if (root / one).is_file()]
+    counting = [name for name in names if name in editable or posixpath.dirname(name) in own]
+    users = {header: name for name in counting for header in included_by(workspace, name)}
+    # Git may ignore an added header, but the compiler does not.
+    names += [header for header in users if header not in names and header.endswith(SOURCES)]
+    return [
+        Ignored(name, name not in given, users.get(name, ""))
+        for name in names
+        if name not in counting and digest_of((root / name).read_bytes()) != given.get(name)
+    ]
+
+
+def included_by(workspace: Workspace, name: str) -> Iterator[str]:
+    """Yields the files that a source includes, by their paths from the root."""
+    text = (workspace.root / name).read_text("utf-8", "replace")
+    for _, path in cpp_text.includes(text):
+        for folder in (posixpath.dirname(name), "engine-track", ""):
+            header = posixpath.normpath(posixpath.join(folder, path))
+            if (workspace.root / header).is_file():
+                yield header
+                break
+
+
+def warnings(workspace: Workspace) -> list[str]:
+    """Returns a sentence for each file that does not count, the harmful ones first."""
+    found = sorted(files_of(workspace), key=lambda one: not (one.is_added and one.user))
+    more = [f"{len(found) - FILES_SHOWN} more files do not count"] if found[FILES_SHOWN:] else []
+    return [one.sentence for one in found[:FILES_SHOWN]] + more
