@@ -35,6 +35,7 @@ INNER_BYTES_MAX = 64 << 20  # This limits an archive within an archive or a repo
 ARCHIVES_MAX = 20
 DEPTH_MAX = 100
 
+LFS_POINTER = b"version https://git-lfs.github.com/spec/"
 SOURCES = (".h", ".hpp", ".cc", ".cpp")
 ARCHIVE = re.compile(r"(?i)(\.tar)?\.(zip|tar|gz|tgz|bz2|tbz2?|xz|txz|zst|7z|rar)$")
 COMPRESSIONS: dict[bytes, Callable[[IO[bytes]], Any]] = {
@@ -91,6 +92,9 @@ class Files:
         else:
             self.contents[name] = read(size) if size < FILE_BYTES_MAX else bytes(FILE_BYTES_MAX)
             self._bytes += len(self.contents[name])
+        content = self.contents[name] if name.endswith(SOURCES) else self.archives.get(name)
+        if isinstance(content, bytes) and content.startswith(LFS_POINTER):
+            self.notes.append(f"{printable(name)}: this is a pointer of Git LFS, and not the file")
         if len(self.contents) > FILES_MAX or self._bytes > TREE_BYTES_MAX:
             raise Refused(f"it has more than {FILES_MAX} files or {TREE_BYTES_MAX >> 20} MiB")
 

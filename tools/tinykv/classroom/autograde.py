@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 import errno
 import hashlib
 import json
@@ -21,7 +22,7 @@ from ..flags import Parser, seed, whole_number
 from ..grade import points
 from ..grade.report import printable
 from ..workspace import HANDOUT, Workspace, shown
-from . import inside, layout, sandbox
+from . import certificate, inside, layout, sandbox
 from . import kit as kits
 from .archives import SOURCES, Files, MachineFault
 from .kit import Kit
@@ -65,9 +66,12 @@ class Graded:
     trouble: str
 
 
-def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
-    """Runs ./tinykv autograde with the flags in `words`."""
-    parser.epilog = "Run it in a trusted hand-out. Exits 0 only if all tasks have passed."
+def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
+    """Returns the flags. Errors: UsageError."""
+    parser.epilog = (
+        "Run it in a trusted hand-out. Exits 0 only if all tasks have passed, or with "
+        "--certificate, if the code earns the points of the certificate."
+    )
     flag = parser.add_argument
     flag("student", type=Path, metavar="DIR", help="the student's tree, files or archive")
     flag("parts", nargs="*", metavar="PART", help="the parts to grade (default: all)")
@@ -94,7 +98,17 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         action="store_true",
         help='if there is no report, write {"trouble": CAUSE} to --json instead of nothing',
     )
-    read = parser.parse(words, is_mixed=True)
+    about = "check the points of this certificate, with its parts and its seed"
+    flag("--certificate", type=Path, metavar="FILE", help=about)
+    return parser.parse(words, is_mixed=True)
+
+
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv autograde with the flags in `words`."""
+    read = parse(parser, words)
+    claims = certificate.read(read.certificate) if read.certificate else None
+    if claims:
+        read.parts, read.seed_base = [part[0] for part in claims.parts], claims.seed
     end = time.monotonic() + read.minutes * 60 if read.minutes else None
     if not read.student.exists():
         parser.error(f"{read.student}: no such folder")
@@ -108,6 +122,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
             if read.json and read.with_cause:
                 read.json.write_text(json.dumps({"trouble": f"Not graded: {failure}"}))
             raise
+        if claims:
+            certificate.check_code(claims, solution.digest)
         with kits.reserved(workspace):
             kit = checked_kit(workspace, read.parts, None if read.no_sandbox else limits)
             if end:
@@ -118,7 +134,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if read.json:
         cause = json.dumps({"trouble": graded.trouble}) if read.with_cause else ""
         read.json.write_text(graded.report or cause, encoding="utf-8")
-    earned, possible = total(marks_of(workspace, read.parts, graded.report.encode()))
+    marks = marks_of(workspace, read.parts, graded.report.encode())
+    if claims:
+        return 0 if certificate.confirms(claims, marks) else 1
+    earned, possible = total(marks)
     return 0 if earned == possible else 1
 
 

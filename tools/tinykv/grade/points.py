@@ -42,6 +42,7 @@ class Task:
     after: tuple[str, ...] = ()
     # A pass needs at least these counts of work, such as ("acknowledged writes", 500).
     least: tuple[tuple[str, int], ...] = ()
+    usual_seconds: float = 0  # The reference takes about this long. Quick tasks have 0.
 
     def least_in(self, seeds: range) -> list[tuple[str, int]]:
         """Returns the least work for a run of these seeds. A few seeds may happen to see none."""
@@ -146,8 +147,9 @@ TASK_KEYS = {
     "seeds": (int,),
     "limit_seconds": (int, float),
     "least": (dict,),
+    "usual_seconds": (int, float),
 }
-OPTIONAL = {"seeds", "after", "least"}
+OPTIONAL = {"seeds", "after", "least", "usual_seconds"}
 KINDS = {
     str: "a text",
     int: "a whole number",

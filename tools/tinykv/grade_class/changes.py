@@ -6,29 +6,34 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..classroom.marks import total
 from ..console import say
 from ..grade.report import printable
 from .deadlines import shown_time
-from .gradebook import MISSING, Row, as_text, csv_text
+from .gradebook import Row, as_text, csv_text
 from .ledger import Ledger
 
 TITLES = ["time", "id", "name", "old", "new", "reason"]
 
 # The first of these fields of a mark that has changed gives the reason.
 REASONS = {
+    "override": "the override is removed",
     "deadline": "another deadline",
     "digest": "other files count",
     "run": "graded again",
     "penalty": "another penalty",
+    "extras": "another mark or weight in a column",
 }
 
 
 def mark_of(row: Row) -> dict[str, str]:
     """Returns a mark, with all that explains a change of it."""
-    points = "" if row.status == MISSING else f"{row.points} of {total(row.marks)[1]}"
+    points = f"{row.points} of {row.max_points}" if row.has_mark else ""
     deadline = shown_time(row.deadline.timestamp()) if row.deadline else ""
     about = {"deadline": deadline, "digest": row.digest, "run": row.run}
+    if row.student.override:
+        about["override"] = f"override {row.student.override}: {row.student.reason or 'no reason'}"
+    if row.extras:
+        about["extras"] = " ".join(f"{one.points}/{one.max_points}" for one in row.extras)
     return {"name": row.student.name, "points": points, "penalty": str(row.penalty), **about}
 
 
@@ -38,7 +43,10 @@ def record(rows: Sequence[Row], ledger: Ledger, log: Path) -> None:
     changes = []
     for id_, entry in ledger.entries.items():
         old, new = entry.mark, marks.get(id_, {"points": "", "absent": "yes"})
-        if old and old["points"] != new["points"]:
+        if "override" in new and old.get("override") != new["override"]:
+            before = old.get("points", "")
+            changes.append([id_, new["name"], before, new["points"], new["override"]])
+        elif old and old["points"] != new["points"]:
             reasons = [why for key, why in REASONS.items() if old.get(key) != new.get(key)]
             if "absent" in new:
                 reasons = ["not among the submissions; the result is kept"]
@@ -54,7 +62,7 @@ def record(rows: Sequence[Row], ledger: Ledger, log: Path) -> None:
         entry.mark = new
     for _, name, before, after, reason in changes:
         how = f"from {before or 'no mark'} to {after or 'no mark'}"
-        say(f"changed: {printable(name)}: {how} ({reason})")
+        say(f"changed: {printable(name)}: {how} ({printable(reason)})")
     if changes:
         table = [[shown_time(time.time()), *map(as_text, change)] for change in changes]
         text = csv_text(table) if log.exists() else "\ufeff" + csv_text([TITLES, *table])

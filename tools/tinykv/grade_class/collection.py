@@ -28,6 +28,8 @@ from .roster import Student
 
 UNCHECKED = "the deadline was not checked, because this is no repository"
 NO_DEADLINE = "no deadline"
+HEADS_MAX = 100
+UPLOAD = "upload"  # This stands for the head of a source that is no repository.
 
 
 @dataclass(frozen=True)
@@ -93,16 +95,23 @@ class Collector:
         """Returns the new entry of a student. With `is_asked`, it replaces even final work."""
         slots = slots_of(student, self.policy)
         result = Collected(student, copy.deepcopy(entry), slots)
+        head, began = "", time.time()
+        if not entry.seen and not entry.collections and self.ledger.collected_at:
+            result.entry.seen[""] = self.ledger.collected_at  # The student was not on the list.
         with tempfile.TemporaryDirectory(prefix="tinykv-class-") as folder:
             try:
                 source = Source(self, student, slots, Path(folder))
                 result.entry.notes, result.entry.last_commit = source.notes, source.last_commit
                 for slot in slots if source.history else slots[:1]:
                     self._settle(result, source, slot, is_asked)
+                    source.note_doubts(result.entry, slot)
+                head = source.history.head if source.history else UPLOAD
             except (Failure, OSError) as error:
                 result.trouble = printable(str(error))
                 if result.candidates():
                     result.remarks.append(f"the kept work counts, but now {result.trouble}")
+        if head in result.entry.seen or len(result.entry.seen) < HEADS_MAX:
+            result.entry.seen[head] = began
         first = result.entry.collections.get(slots[0].key)
         if first and first.trouble:
             result.trouble = first.trouble
@@ -205,6 +214,22 @@ class Source:
         one, old = new.versions[0], kept.versions[0]
         is_later = old.time is not None and (one.time or 0) >= old.time
         return is_later or any(self.history.follows(v.commit, old.commit) for v in new.versions)
+
+    def note_doubts(self, entry: Entry, slot: Slot) -> None:
+        """Adds to a collection of this run why its commits may be younger than they claim."""
+        kept = entry.collections[slot.key]
+        if not self.history or not slot.end or kept.at != self._began:
+            return
+        for commit in (one.commit for one in kept.versions if one.commit in self._versions):
+            signs = [self.history.false_date(commit, slot.end)]
+            for head, at in entry.seen.items():
+                is_known = head not in ("", UPLOAD) and self.history.follows(head, commit)
+                if at > slot.end and not is_known:
+                    what = "the default branch lacked it" if head else "nothing could be collected"
+                    collected = f"it was collected at {shown_time(self._began)}"
+                    signs.append(f"at {shown_time(at)}, {what}, and {collected}")
+            if sign := next(filter(None, signs), ""):
+                kept.doubts[commit] = f"commit {commit[:10]} is dated in time, but {sign}"
 
     def complete(self, entry: Entry, slot: Slot) -> None:
         """Gets the files of a result that was taken over without them; see earlier.py."""

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import argparse
-import copy
 import fcntl
 import secrets
+import shutil
 import threading
 import time
 import unicodedata
@@ -14,8 +14,9 @@ from concurrent.futures import as_completed
 from dataclasses import replace
 from pathlib import Path
 
+from .. import course
 from ..classroom import autograde, sandbox
-from ..classroom.marks import total
+from ..classroom.marks import marks_of, total
 from ..console import Failure, UsageError, did_you_mean, say, warn
 from ..cost.ladders import Ladder
 from ..cost.measure import covered
@@ -28,11 +29,16 @@ from ..workspace import Workspace, shown
 from . import (
     changes,
     deadlines,
+    decisions,
     earlier,
     gradebook,
+    hand_edits,
+    identities,
     leaderboard,
     platforms,
+    plausibility,
     rows,
+    rules,
     similarity,
     submissions,
 )
@@ -40,39 +46,30 @@ from .collection import Collected, Collector
 from .deadlines import Policy, shown_time
 from .gradebook import Row
 from .grading import Grading
-from .ledger import Entry, Ledger
+from .ledger import Ledger
 from .roster import Student
 
 HELP = """\
 SUBMISSIONS is a folder with a checkout or an archive for each student, an unpacked download of
 Canvas or Moodle, or a roster: a CSV file with the columns name and url, and optionally id, team,
-deadline and commit.
+deadline, commit, override and reason.
 
 The folder of --out gets grades.csv, canvas.csv, moodle.csv, index.html, feedback/ID.txt, the code
 of each student, and the secret first seed in seed-base.txt. Run the command again to continue
 after an interruption. What was collected and graded after its deadline stays, unless --collect or
 --regrade names the student. The command prints each mark that changes; docs/marks.md has the rules.
-Exits 0 if each student has a report, whatever the points."""
+The folder remembers the parts and the flags that decide marks; the value none takes back
+--deadline, --column and --roster. Exits 0 if each student has a report, whatever the points."""
 
 EVERYONE = "all"
 
 
-def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv grade-class with the flags in `words`."""
     read = parse(parser, words)
     release = Workspace(read.release.resolve())
-    try:
-        deadline = deadlines.parse(read.deadline) if read.deadline is not None else None
-    except ValueError as error:
-        raise UsageError(f"--deadline {error}") from None
-    policy = Policy(deadline, read.late_days or 0, read.late_penalty or 0)
-    zone = deadlines.zone_in(read.deadline) if deadline else None
-    students, others = submissions.students_of(read.source, zone)
-    for name in others:
-        warn(f"ignored, since it is neither a student's folder nor an archive: {printable(name)}")
-    to_collect = named(students, read.collect, "--collect")
-    to_grade = named(students, read.regrade, "--regrade")
-    points.load(release).chosen(read.parts, ())
+    if not (read.out / "results" / "ledger").exists():
+        inputs_of(read, release)  # A mistake in the first command must leave no folder behind.
     for name in ("feedback", "results"):
         (read.out / name).mkdir(parents=True, exist_ok=True)
     with (read.out / "results" / ".lock").open("w") as lock:
@@ -80,20 +77,57 @@ def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise Failure(f"another ./tinykv grade-class is using {shown(read.out)}") from None
-        ledger = Ledger(read.out / "results")
-        if ledger.is_new:
-            earlier.take_over(ledger, release, students, policy)
-        parts = parts_of(release, read.parts, policy, ledger)
-        ranked = ladders_of(release, parts, read)
-        seed_base = first_seed(read.out / "seed-base.txt", read.seed_base)
-        announce(policy, students)
-        collector = Collector(release, parts, policy, ledger)
-        collected = collect(collector, students, to_collect, read.jobs or 1)
-        grading = Grading(release, parts, seed_base, limits_of(release, parts, read), ledger)
-        grading.asked = to_grade
-        table = grade(grading, collected, policy, read.jobs or 1)
-        title = read.assignment or f"TinyKV {' '.join(read.parts or parts)}"
-        return publish(table, grading, ranked, title, read.out)
+        return run(read, workspace, release, Ledger(read.out / "results"))
+
+
+def inputs_of(
+    read: argparse.Namespace, release: Workspace
+) -> tuple[Policy, list[Student], list[str]]:
+    """Returns the policy, the students and the ignored files. Errors: UsageError, Failure."""
+    policy = rules.policy_of(read)
+    zone = deadlines.zone_in(read.deadline) if policy.deadline else None
+    students, others = submissions.students_of(read.source, zone)
+    if read.roster not in (None, rules.NONE):
+        students = submissions.with_decisions(students, Path(read.roster))
+    named(students, read.collect, "--collect")
+    named(students, read.regrade, "--regrade")
+    if solved := [part for part in read.parts if part.startswith(course.of(release).solved)]:
+        remedy = "for its marks, check out the earlier release in which it was open"
+        raise UsageError(f"part {solved[0]} is solved in this release; {remedy}")
+    possible = total(marks_of(release, read.parts, b""))[1]
+    decisions.check(students, rules.columns_of(read.column), possible)
+    return policy, students, others
+
+
+def run(read: argparse.Namespace, ours: Workspace, release: Workspace, ledger: Ledger) -> int:
+    """Collects, grades and publishes. Returns the exit status."""
+    had_rules = bool(ledger.rules)
+    rules.complete(read, ledger)
+    policy, students, others = inputs_of(read, release)
+    if not had_rules:
+        rules.check_earlier(read, ledger, students)
+    for name in others:
+        warn(f"ignored, since it is neither a student's folder nor an archive: {printable(name)}")
+    if ledger.is_new:
+        earlier.take_over(ledger, release, students, policy)
+    parts = parts_of(release, read.parts, policy, ledger)
+    ranked = ladders_of(release, parts, read)
+    seed_base = first_seed(read.out / "seed-base.txt", read.seed_base)
+    announce(policy, students)
+    collector, jobs = Collector(release, parts, policy, ledger), read.jobs or 1
+    collected = collect(collector, students, named(students, read.collect, "--collect"), jobs)
+    grading = Grading(release, parts, seed_base, limits_of(release, parts, read), ledger)
+    grading.asked = named(students, read.regrade, "--regrade")
+    table = grade(grading, collected, policy, jobs)
+    hand_edits.keep(read.out, ledger)
+    try:
+        table = decided(similarity.compare(table, grading, ours, read.out / "code"), grading, read)
+        status = publish(table, grading, ranked, read)
+    finally:
+        ledger.written = hand_edits.digests(read.out)
+        ledger.save()
+    decisions.report_open(table)
+    return status
 
 
 def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
@@ -106,11 +140,12 @@ def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
     )
     flag("--release", type=Path, required=True, metavar="DIR", help="your hand-out repository")
     flag("--out", type=Path, required=True, metavar="DIR", help="the folder for the results")
-    flag("--deadline", metavar="TIME", help=f"such as {deadlines.EXAMPLE}")
+    flag("--deadline", metavar="TIME", help=f"such as {deadlines.EXAMPLE}, or {rules.NONE}")
     flag("--seed-base", type=seed, metavar="N", help="the first seed (default: a secret one)")
     for name, low, high, about in (
         ("--late-days", 0, 60, "commits count for this many days after the deadline"),
         ("--late-penalty", 0, 100, "each begun late day costs this percentage of the points"),
+        ("--certificates", 0, 100, "write one for each mark of at least this percentage; 0: none"),
         ("--jobs", 1, 1024, "submissions at a time (default: 1; each uses several processors)"),
         ("--minutes", 1, 1024, "time for one submission (default: 30 and the limits of its tasks)"),
         ("--memory", 2, 1024, "GiB of memory for one submission (default: 4)"),
@@ -122,6 +157,10 @@ def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
     ):
         about += f"; an id, a name or '{EVERYONE}'; may be repeated"
         flag(name, action="append", default=[], metavar="STUDENT", help=about)
+    about = "count a column of the roster: checkoff:3=20 gives 20 points for the best mark, 3"
+    flag("--column", action="append", default=[], metavar="TITLE:BEST=POINTS", help=about)
+    about = "for a folder of submissions: a CSV file with the overrides and further columns"
+    flag("--roster", metavar="FILE", help=about)
     flag("--assignment", metavar="TITLE", help="its title in Canvas (default: TinyKV PART…)")
     flag("--leaderboard", action="store_true", help="rank the class by costs, with pseudonyms")
     read = parser.parse(words, is_mixed=True)
@@ -130,10 +169,6 @@ def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
     for folder in (read.source, read.release):
         if read.out.resolve().is_relative_to(folder.resolve()):
             parser.error(f"--out must not be inside of {folder}")
-    if (read.late_days is None) != (read.late_penalty is None):
-        parser.error("--late-days and --late-penalty require each other")
-    if read.late_days and not read.deadline:
-        parser.error("--late-days requires --deadline")
     return read
 
 
@@ -206,25 +241,12 @@ def announce(policy: Policy, students: Sequence[Student]) -> None:
             warn(f"{printable(other.name)} is in the team of {name}, but has {what}")
 
 
-def entry_of(student: Student, ids: set[str], ledger: Ledger) -> Entry:
-    """Returns the entry of a student. One without kept work gets that of the same source."""
-    own = ledger.entries.get(student.id, Entry())
-    if not own.collections:
-        same = [i for i, one in ledger.entries.items() if one.account == student.account != ""]
-        renamed = [id_ for id_ in same if id_ not in ids and student.id not in ledger.entries]
-        if renamed:
-            ledger.entries[student.id] = ledger.entries.pop(renamed[0])
-        elif team := [ledger.entries[id_] for id_ in same if ledger.entries[id_].collections]:
-            ledger.entries[student.id] = replace(copy.deepcopy(team[0]), mark=own.mark)
-    return replace(ledger.entries.get(student.id, Entry()), account=student.account)
-
-
 def collect(
     collector: Collector, students: Sequence[Student], asked: set[str], jobs: int
 ) -> list[Collected]:
     """Collects all submissions before any is graded, because grading takes long."""
-    ledger, ids = collector.ledger, {one.id for one in students}
-    entries = {one: entry_of(one, ids, ledger) for one in students}
+    ledger, began = collector.ledger, time.time()
+    entries = identities.entries_of(students, ledger)
     ledger.save()
     say(f"collecting {len(students)} submissions …")
     with thread_pool(jobs, threading.Event()) as pool:
@@ -232,6 +254,7 @@ def collect(
         for future in as_completed(futures):
             ledger.entries[future.result().student.id] = future.result().entry
             ledger.save()
+    ledger.collected_at = began
     collected = [future.result() for future in futures]
     end = max(one.slots[-1].end or 0 for one in collected)
     if end > time.time():
@@ -254,13 +277,41 @@ def grade(grading: Grading, collected: Sequence[Collected], policy: Policy, jobs
     return [done[one.student.id] for one in collected]
 
 
+def decided(table: Sequence[Row], grading: Grading, read: argparse.Namespace) -> list[Row]:
+    """Returns the rows with all doubts, and with what people have decided."""
+    shared = identities.shared([row.student for row in table])
+    columns = rules.columns_of(read.column)
+    found = []
+    for row in table:
+        doubts = [*row.doubts, *plausibility.doubts(row, grading), *shared[row.student.id]]
+        entry = grading.ledger.entries[row.student.id]
+        found.append(decisions.applied(replace(row, doubts=doubts), columns, entry))
+    return found
+
+
+def certify(table: Sequence[Row], grading: Grading, title: str, percent: int, folder: Path) -> None:
+    """Writes `folder` anew, with a certificate for each decided mark that reaches `percent`."""
+    shutil.rmtree(folder, ignore_errors=True)
+    if not percent:
+        return
+    folder.mkdir()
+    marked = [row for row in table if row.is_exported and row.status == gradebook.GRADED]
+    good = [row for row in marked if row.points * 100 >= percent * row.max_points]
+    for row in (row for row in good if not row.is_undecided):
+        page = rows.certificate_of(row, grading, title)
+        write_atomically(folder / f"{gradebook.file_name(row.student)}.html", page)
+    waiting = sum(row.is_undecided for row in good)
+    held = f"; {waiting} more wait for your decision" if waiting else ""
+    say(f"certificates in {shown(folder)}: {len(good) - waiting}{held}")
+
+
 def publish(
-    table: Sequence[Row], grading: Grading, ranked: Sequence[Ladder], title: str, out: Path
+    table: Sequence[Row], grading: Grading, ranked: Sequence[Ladder], read: argparse.Namespace
 ) -> int:
     """Writes all files, and prints what needs attention. Returns the exit status."""
-    table = similarity.compare(table, grading, out / "code")
+    out, title = read.out, read.assignment or f"TinyKV {' '.join(read.parts or grading.parts)}"
     for row in table:
-        for remark in row.remarks:
+        for remark in (*row.doubts, *row.remarks) if row.is_undecided else row.remarks:
             warn(f"{printable(row.student.name)}: {remark}")
     if old := sum(grading.ledger.run(r.run).graders != grading.graders for r in table if r.run):
         warn(f"{old} results are from an earlier release; --regrade {EVERYONE} would replace them")
@@ -278,7 +329,7 @@ def publish(
     write_atomically(out / "canvas.csv", platforms.for_canvas(table, title))
     write_atomically(out / "moodle.csv", platforms.for_moodle(table))
     write_atomically(out / "index.html", gradebook.as_page(table))
-    grading.ledger.save()
+    certify(table, grading, title, read.certificates or 0, out / "certificates")
     graded = sum(row.status == gradebook.GRADED for row in table)
     say(f"{graded} of {len(table)} were graded; open {shown(out / 'index.html')}")
     return 0 if graded == len(table) else 1

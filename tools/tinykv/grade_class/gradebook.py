@@ -16,7 +16,7 @@ from urllib.parse import quote
 from ..classroom.marks import Mark, rounded, total
 from ..grade import verdicts
 from .deadlines import shown_time
-from .roster import Student
+from .roster import Student, number_in
 
 GRADED, FAILED, MISSING = "graded", "no report", "no submission"
 
@@ -35,10 +35,26 @@ SIGNS = {"passed": "✓", "failed": "✗", "open": "·"}
 
 
 @dataclass(frozen=True)
+class Extra:
+    """A mark that a person has given, from 0 to `best`. It is None while its cell is empty."""
+
+    title: str
+    mark: float | None
+    best: float
+    max_points: float
+
+    @property
+    def points(self) -> float:
+        """The weighted points."""
+        return rounded((self.mark or 0) / self.best * self.max_points)
+
+
+@dataclass(frozen=True)
 class Row:
     """The result of one student. `notes` may contain text of the student.
 
-    `remarks` are notes that only the instructor sees. `digest` and `run` are names in the ledger.
+    Only the instructor sees `remarks`, and `doubts`, which ask for a decision. `digest` and `run`
+    are names in the ledger.
     """
 
     student: Student
@@ -54,16 +70,60 @@ class Row:
     hours_late: float | None = None  # The last commit came this long after the deadline.
     digest: str = ""
     run: str = ""
+    doubts: Sequence[str] = ()
+    is_decided: bool = False
+    extras: Sequence[Extra] = ()
+
+    @property
+    def graded_points(self) -> float:
+        """The weighted points of the graders, after the penalty."""
+        return rounded(total(self.marks)[0] * (100 - self.penalty) / 100)
+
+    @property
+    def computed_points(self) -> float:
+        """The mark without an override."""
+        return rounded(self.graded_points + sum(one.points for one in self.extras))
+
+    @property
+    def override(self) -> float | None:
+        """The mark that the instructor has set, if any."""
+        return number_in(self.student.override)
 
     @property
     def points(self) -> float:
-        """The weighted points after the penalty."""
-        return rounded(total(self.marks)[0] * (100 - self.penalty) / 100)
+        """The mark."""
+        return self.computed_points if self.override is None else rounded(self.override)
+
+    @property
+    def max_points(self) -> float:
+        """The best possible mark."""
+        return rounded(total(self.marks)[1] + sum(one.max_points for one in self.extras))
+
+    @property
+    def has_mark(self) -> bool:
+        """Whether there is a mark. A failed download must not look like a mark of 0."""
+        return self.status != MISSING or self.override is not None
+
+    @property
+    def lacks_extras(self) -> bool:
+        """Whether the mark waits for a cell of the roster."""
+        is_computed = self.status == GRADED and self.override is None
+        return is_computed and any(one.mark is None for one in self.extras)
+
+    @property
+    def is_exported(self) -> bool:
+        """Whether the mark is complete, and not the possible fault of a machine."""
+        return self.override is not None or (self.status == GRADED and not self.lacks_extras)
+
+    @property
+    def is_undecided(self) -> bool:
+        """Whether the row is flagged, and waits for a decision."""
+        return bool(self.doubts) and not self.is_decided
 
     @property
     def all_notes(self) -> str:
         """The text for the instructor."""
-        return " | ".join([*self.remarks, *self.notes])
+        return " | ".join([*self.doubts, *self.remarks, *self.notes])
 
 
 def file_name(student: Student) -> str:
@@ -92,19 +152,30 @@ def as_csv(rows: Sequence[Row]) -> str:
     titles += ["commit", "processor_seconds", "notes"]
     if any(row.deadline for row in rows):
         titles += ["deadline", "late_days", "points_before_penalty", "last_commit_hours_late"]
-    table: list[Sequence[object]] = [titles]
+    table: list[Sequence[object]]
+    table = [[*titles, *(as_text(title) for title, _ in decided_cells(rows[0], rows))]]
     for row in rows:
-        earned, possible = total(row.marks)
         by_part = [total([one for one in row.marks if one.task.part == part])[0] for part in parts]
-        numbers: list[object] = [row.points, possible, *by_part]
-        lateness: list[object] = [row.late_days, earned]
-        if row.status == MISSING:  # A failed download must not look like a mark of 0.
-            numbers, lateness = ["", possible, *("" for _ in parts)], ["", ""]
+        numbers: list[object] = [row.points if row.has_mark else "", row.max_points]
+        numbers += by_part if row.status != MISSING else ["" for _ in parts]
+        lateness = [row.late_days, total(row.marks)[0]] if row.status != MISSING else ["", ""]
         cells = [as_text(row.student.id), as_text(row.student.name), row.status, *numbers]
         cells += [row.version, row.processor_seconds, as_text(row.all_notes[:1000])]
         cells += [shown_time(row.deadline) if row.deadline else "", *lateness, row.hours_late]
-        table.append(cells[: len(titles)])
+        table.append([*cells[: len(titles)], *(cell for _, cell in decided_cells(row, rows))])
     return "\ufeff" + csv_text(table)
+
+
+def decided_cells(row: Row, rows: Sequence[Row]) -> list[tuple[str, object]]:
+    """Returns the title and the content of each cell that only a class with decisions has."""
+    cells: list[tuple[str, object]] = [
+        (f"{one.title} points", "" if one.mark is None else one.points) for one in row.extras
+    ]
+    if any(one.student.override for one in rows):
+        cells.append(("points_before_override", row.computed_points if row.run else ""))
+        cells.append(("override", row.student.override if row.override is None else row.points))
+        cells.append(("reason", as_text(row.student.reason)))
+    return cells
 
 
 def kind_of(mark: Mark) -> str:
@@ -141,8 +212,9 @@ def student_row(row: Row) -> str:
     )
     if row.status != GRADED:
         cells = f'<td colspan="{len(row.marks)}">{row.status}</td>'
-    points = "" if row.status == MISSING else row.points
+    points = row.points if row.has_mark else ""
     late = f"{row.penalty} % less for late days | " if row.late_days else ""
+    late += f"override {row.student.override}: {row.student.reason} | " * bool(row.student.override)
     notes = escape((late + row.all_notes).removesuffix(" | ")[:200])
     return (
         f'<tr><th><a href="{link}">{escape(row.student.name)}</a></th>'
@@ -160,7 +232,7 @@ def as_page(rows: Sequence[Row]) -> str:
         f"<title>Results of the class</title><style>{STYLE}</style>",
         "<h1>Results of the class</h1>",
         f"<p>{graded} of {len(rows)} submissions were graded. "
-        f"The maximum is {total(rows[0].marks)[1]} points.</p>",
+        f"The maximum is {rows[0].max_points} points.</p>",
         '<h2>Tasks, with the most failures first</h2><table id="tasks">',
         "<thead><tr><th>task<th><th>passed<th>failed<th>not started<th>failures<th>claim</thead>",
         *task_rows(rows),

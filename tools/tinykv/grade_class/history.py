@@ -12,6 +12,7 @@ from ..classroom.archives import Files, MachineFault, relative
 from ..console import Failure
 from ..git import VARIABLES, git
 from ..grade.report import printable
+from .deadlines import shown_time
 
 CLONE_BYTES_MAX = 1 << 30
 CLONE_SECONDS_MAX = 300
@@ -75,6 +76,15 @@ class History:
         tips = self._run("merge-base", "--independent", *found).split() if found else []
         return sorted(tips, key=lambda commit: (-self._times[commit], commit))[:TIPS_MAX]
 
+    def false_date(self, commit: str, deadline: float) -> str:
+        """Returns why the history contradicts that a commit was made in time, or returns ""."""
+        for line in self._run("log", "--format=%H %ct %at", commit).splitlines():
+            other, *times = line.split()
+            if (latest := max(map(int, times or ["0"]))) > deadline:
+                which = "it was written" if other == commit else f"it builds on {other[:10]}, made"
+                return f"{which} at {shown_time(latest)}"
+        return ""
+
     def notes(self, deadline: float | None) -> list[str]:
         """Names the commits and branches that do not count."""
         commits = self._run("rev-list", self.head).split()
@@ -107,6 +117,9 @@ class History:
                 mode, kind, blob, size = about.split()
                 if mode == SYMBOLIC_LINK:
                     files.add_link(name)
+                elif kind == "commit":
+                    note = "ignored, since it is a git submodule; commit its files directly"
+                    files.notes.append(f"{printable(name)}: {note}")
                 elif kind == "blob":
                     files.add(relative(name), int(size), partial(read, blob))
         return files

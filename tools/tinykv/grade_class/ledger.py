@@ -53,6 +53,7 @@ class Collection:
     versions: list[Version]
     trouble: str = ""
     replaces: str = ""  # This note names the earlier collection.
+    doubts: dict[str, str] = field(default_factory=dict)  # The signs of a false date, by commit.
 
 
 @dataclass
@@ -66,6 +67,10 @@ class Entry:
     notes: list[str] = field(default_factory=list)  # These are about the source as a whole.
     last_commit: int | None = None
     mark: dict[str, str] = field(default_factory=dict)  # The last gradebook had this mark.
+    details: dict[str, str] = field(default_factory=dict)  # See identities.py.
+    # The last time at which the default branch had each head. "" stands for a failed attempt.
+    seen: dict[str, float] = field(default_factory=dict)
+    decided: list[str] = field(default_factory=list)  # An override, its reason, and the digest.
 
 
 @dataclass(frozen=True)
@@ -94,6 +99,9 @@ class Ledger:
         self.root, self._file = root, root / "ledger" / "students.json"
         self.entries: dict[str, Entry] = {}
         self.all_parts: list[str] = []  # The parts of the last command that named none.
+        self.rules: dict[str, Any] = {}  # See rules.py.
+        self.written: dict[str, str] = {}  # See hand_edits.py.
+        self.collected_at: float = 0  # The last complete collection has begun at this time.
         self.is_new = not self._file.exists()
         self._runs: dict[str, Run] = {}
         if self.is_new and any(root.glob("files/*")):
@@ -110,6 +118,8 @@ class Ledger:
         if saved["format"] != FORMAT:
             raise Failure(f"a newer ./tinykv has written {shown(self.root)}; update this checkout")
         self.all_parts = saved["all_parts"]
+        self.rules, self.written = saved.get("rules", {}), saved.get("written", {})
+        self.collected_at = saved.get("collected_at", 0)
         for id_, fields in saved["students"].items():
             entry = self.entries[id_] = Entry(**fields)
             for key, one in fields["collections"].items():
@@ -120,6 +130,7 @@ class Ledger:
         """Writes the entries."""
         students = {id_: asdict(entry) for id_, entry in self.entries.items()}
         content = {"format": FORMAT, "all_parts": self.all_parts, "students": students}
+        content |= {"rules": self.rules, "written": self.written, "collected_at": self.collected_at}
         write_atomically(self._file, json.dumps(content, indent=1) + "\n")
 
     def has_files(self, digest: str) -> bool:

@@ -1,15 +1,14 @@
 """Writes the marks in the forms that Canvas and Moodle import.
 
-Students without a report are left out. A 0 might be the machine's fault, and an empty cell would
-delete a mark there.
+Students without a report or an override are left out. A 0 might be the machine's fault, and an
+empty cell would delete a mark there.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..classroom.marks import total
-from .gradebook import GRADED, Row, as_text, csv_text
+from .gradebook import Row, as_text, csv_text
 
 
 def for_canvas(rows: Sequence[Row], title: str) -> str:
@@ -19,9 +18,9 @@ def for_canvas(rows: Sequence[Row], title: str) -> str:
     """
     table: list[list[object]] = [
         ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", as_text(title)],
-        ["Points Possible", "", "", "", "", total(rows[0].marks)[1]],
+        ["Points Possible", "", "", "", "", rows[0].max_points],
     ]
-    for row in (row for row in rows if row.status == GRADED):
+    for row in (row for row in rows if row.is_exported):
         one = row.student
         # Only Canvas's own number goes into ID. Any other number might belong to someone else.
         # The id of an upload is the name of its file.
@@ -37,9 +36,9 @@ def for_moodle(rows: Sequence[Row]) -> str:
     """
     titles = ["Identifier", "Full name", "ID number", "Username", "Email address"]
     table: list[list[object]] = [[*titles, "Grade", "Maximum Grade", "Last modified (grade)"]]
-    for row in (row for row in rows if row.status == GRADED):
+    for row in (row for row in rows if row.is_exported):
         one = row.student
         participant = f"Participant {one.moodle_id}" if one.moodle_id else ""
         cells = [participant, one.name, one.id, one.login, one.email]
-        table.append([*map(as_text, cells), row.points, total(row.marks)[1], "-"])
+        table.append([*map(as_text, cells), row.points, row.max_points, "-"])
     return csv_text(table)

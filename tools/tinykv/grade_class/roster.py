@@ -6,7 +6,7 @@ import csv
 import io
 import re
 import unicodedata
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
 from pathlib import Path
 
@@ -40,9 +40,12 @@ TITLES = {
     "team": (r"team( name| id)?",),
     "deadline": (r"((extended|individual|personal|new) )?deadline",),
     "commit": (r"commit( id| hash| sha)?",),
+    "override": (r"override( mark| points| grade)?",),
+    "reason": (r"override reason|reason for( the)? override", r"reason"),
 }
 NAMING = {"id", "first", "last", "name", "email"}
 NOTHING = re.compile(r"(?i)^(?:[-–—]|n/?a|none|null|no)$")  # People write this for an empty cell.
+KEEP = "keep"  # This override confirms the computed mark.
 NO_TITLES = "no row has a title for the repositories (such as url) and one for the students (name)"
 
 
@@ -62,6 +65,10 @@ class Student:
     moodle_id: str = ""
     uploads: tuple[tuple[str, str], ...] = ()  # The path and the original name of each file.
     is_marked_late: bool = False
+    override: str = ""  # A mark that the instructor has set, KEEP, or nothing.
+    reason: str = ""
+    # The title and the text of each cell of the roster's row.
+    cells: tuple[tuple[str, str], ...] = field(default=(), compare=False)
 
     @property
     def account(self) -> str:
@@ -76,14 +83,20 @@ class Student:
         return any(mine and mine == theirs for mine, theirs in pairs)
 
 
-def read(file: Path, zone: tzinfo | None = None) -> list[Student]:
+def number_in(cell: str) -> float | None:
+    """Returns the number of at least 0 in a cell, with a decimal point or comma, or else None."""
+    is_number = re.fullmatch(r"[0-9]{1,9}(?:\.[0-9]+|,(?![0-9]{3}$)[0-9]+)?", cell.strip())
+    return float(cell.replace(",", ".")) if is_number else None
+
+
+def read(file: Path, zone: tzinfo | None = None, has_urls: bool = True) -> list[Student]:
     """Returns the students of a roster. Errors: Failure that names the line and the cause.
 
     A deadline without a time zone is in `zone`, or else in the local one.
     """
     try:
         with file.open("rb") as opened:
-            return students_of(decoded(opened.read(BYTES_MAX + 1)), zone)
+            return students_of(decoded(opened.read(BYTES_MAX + 1)), zone, has_urls)
     except ValueError as error:
         raise Failure(f"{shown(file)}: {error}") from error
 
@@ -109,15 +122,15 @@ def decoded(content: bytes) -> str:
     return unicodedata.normalize("NFC", text)
 
 
-def students_of(text: str, zone: tzinfo | None = None) -> list[Student]:
+def students_of(text: str, zone: tzinfo | None = None, has_urls: bool = True) -> list[Student]:
     """Finds the separator and the row with the titles, and reads the rows after it."""
     for separator in SEPARATORS:
         for position, (_, cells) in enumerate(rows_of(text, separator, is_strict=False)):
             columns = columns_of(cells)
-            if "url" in columns and NAMING & columns.keys():
+            if ("url" in columns if has_urls else cells[1:]) and NAMING & columns.keys():
                 rows = rows_of(text, separator, is_strict=True)
                 return with_teams(students_in(rows[position + 1 :], cells, columns, zone))
-    raise ValueError(NO_TITLES)
+    raise ValueError(NO_TITLES if has_urls else "no row has a title for the students (name or id)")
 
 
 def rows_of(text: str, separator: str, is_strict: bool) -> list[tuple[int, list[str]]]:
@@ -162,7 +175,11 @@ def students_in(
             continue  # Two lists were joined.
         if any(cells[len(titles) :]):
             raise ValueError(f"line {line} has more cells than there are titles; quote its name")
-        value = {kind: "".join(cells[at : at + 1]) for kind, at in columns.items()}
+        value = {"url": "", **{kind: "".join(cells[at : at + 1]) for kind, at in columns.items()}}
+        if "override" in value and "reason" in value:
+            value["reason"] = " ".join(value["reason"].split())
+        else:
+            value.pop("reason", None)  # It may explain something else, such as an extension.
         if any("\n" in cell or "\r" in cell for cell in value.values()):
             raise ValueError(f"line {line}: a cell has several lines; is a quote not closed?")
         parts = (value.get("first"), value.get("last") or value.get("name"))
@@ -176,10 +193,12 @@ def students_in(
             )
         if not id_:
             raise ValueError(f"line {line} has neither a name nor an id")
-        if lines.setdefault(id_, line) != line:
-            raise ValueError(f"the lines {lines[id_]} and {line} are both for {id_!r}; add ids")
+        if (first := lines.setdefault(id_.casefold() if "@" in id_ else id_, line)) != line:
+            raise ValueError(f"the lines {first} and {line} are both for {id_!r}; add ids")
+        row = tuple(zip(titles, [*cells, *[""] * len(titles)], strict=False))
         try:
-            students.append(with_details(Student(id_, name or id_, value["url"]), value, zone))
+            student = Student(id_, name or id_, value["url"], cells=row)
+            students.append(with_details(student, value, zone))
         except ValueError as error:
             raise ValueError(f"line {line}: {error}") from None
     if not students:
@@ -193,6 +212,9 @@ def with_details(student: Student, value: dict[str, str], zone: tzinfo | None) -
     deadline, commit = (NOTHING.sub("", cells[kind]) for kind in ("deadline", "commit"))
     if commit and not re.fullmatch(r"[0-9a-fA-F]{7,64}", commit):
         raise ValueError(f"the commit {commit!r} must have at least 7 hexadecimal digits")
+    override = NOTHING.sub("", cells["override"]).lower()
+    if override not in ("", KEEP) and number_in(override) is None:
+        raise ValueError(f"the override {override!r} must be a number of points, or {KEEP}")
     participant = re.fullmatch(r"Participant (\d+)", cells["moodle"])
     return replace(
         student,
@@ -203,6 +225,8 @@ def with_details(student: Student, value: dict[str, str], zone: tzinfo | None) -
         login=cells["login"],
         canvas_id=cells["canvas"],
         moodle_id=participant[1] if participant else "",
+        override=override.replace(",", "."),
+        reason=cells["reason"],
     )
 
 

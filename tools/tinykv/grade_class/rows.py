@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 
-from ..classroom import autograde
+from ..classroom import autograde, certificate
 from ..classroom.marks import flags_of, rounded, total
+from ..grade import points
 from ..grade.report import printable
-from . import gradebook
+from . import decisions, gradebook
 from .collection import Collected
 from .deadlines import Policy, shown_time
 from .gradebook import Row
@@ -39,7 +40,9 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
         kept = one.entry.collections.values()
         replaces = [each.replaces for each in kept if version in each.versions and each.replaces]
         remarks = [*one.remarks, *([] if grading.ledger.has_files(version.digest) else [NOT_KEPT])]
-        remarks = [*flags_of(graded.report.encode()), *remarks]
+        counting = [each for slot in one.slots if (each := one.entry.collections.get(slot.key))]
+        dates = [each.doubts.get(version.commit) for each in counting if version in each.versions]
+        doubts = [*flags_of(graded.report.encode()), *filter(None, dates[:1])]
         notes = [graded.trouble, *one.entry.notes, *replaces[:1], *version.notes]
         rows.append(
             replace(
@@ -50,6 +53,7 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
                 version=version.commit,
                 processor_seconds=graded.processor_seconds,
                 remarks=remarks,
+                doubts=doubts,
                 late_days=late_days,
                 penalty=policy.penalty(late_days),
                 digest=version.digest,
@@ -72,11 +76,12 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
 
 def feedback(row: Row, grading: Grading) -> str:
     """Returns the text for the student. It names no other student."""
+    decided = decisions.explanation(row) if row.has_mark else []
+    lines = [f"{printable(row.student.name)}: {row.points} of {row.max_points} points", *decided]
     if row.status == gradebook.MISSING:
-        return f"Not graded: {row.notes[0]}\n"
+        return "\n".join([*(lines if row.has_mark else []), f"Not graded: {row.notes[0]}\n"])
     graded = grading.ledger.run(row.run).graded
     earned, possible = total(row.marks)
-    lines = [f"{printable(row.student.name)}: {row.points} of {possible} points"]
     lines += [f"commit {row.version}"] if row.version else []
     reported = json.loads(graded.report or "{}").get("max_points", possible)
     if reported != possible or any(mark.weight != 1 for mark in row.marks):
@@ -92,3 +97,25 @@ def feedback(row: Row, grading: Grading) -> str:
         lines.append(f"That costs {row.penalty} % of the {earned} points that it has earned.")
     notes = row.notes[1:] if graded.trouble else row.notes
     return "\n".join(lines) + f"\n\n{autograde.feedback(notes, graded)}\n"
+
+
+def certificate_of(row: Row, grading: Grading, title: str) -> str:
+    """Returns the page that certifies a student's result. REQUIRES: the student is graded."""
+    run = grading.ledger.run(row.run)
+    parts = [
+        (part.id, part.title, *total([mark for mark in row.marks if mark.task.part == part.id]))
+        for part in points.load(grading.release).parts
+        if part.id in grading.parts
+    ]
+    claims = certificate.Claims(
+        name=row.student.name,
+        title=title,
+        date=shown_time(run.at).split()[0],
+        parts=parts,
+        mark=f"{row.points} of {row.max_points}",
+        commit=row.version,
+        digest=row.digest,
+        seed=run.seed_base,
+        release=run.release,
+    )
+    return certificate.page_of(claims)

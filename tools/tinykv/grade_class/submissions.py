@@ -55,6 +55,26 @@ def students_of(source: Path, zone: tzinfo | None = None) -> tuple[list[Student]
     return sorted(students, key=lambda student: Path(student.source)), others
 
 
+def with_decisions(students: Sequence[Student], file: Path) -> list[Student]:
+    """Gives each student the override and the cells of the matching row. Errors: Failure."""
+    rows: dict[Student, Student] = {}
+    for row in roster.read(file, has_urls=False):
+        found = [one for one in students if row.id in (one.id, one.canvas_id)]
+        found += [one for one in students if row.canvas_id and one.canvas_id == row.canvas_id]
+        found += [one for one in students if row.moodle_id and one.moodle_id == row.moodle_id]
+        found = found[:1] or [one for one in students if one.name.casefold() == row.name.casefold()]
+        if len(found) > 1 or (found and found[0] in rows):
+            raise Failure(f"{shown(file)}: {row.name!r} is ambiguous; add the id of grades.csv")
+        if not found and row.override:
+            raise Failure(f"{shown(file)}: {row.name!r} has an override, but no submission")
+        rows |= dict.fromkeys(found, row)
+    decided = {
+        one: replace(one, override=row.override, reason=row.reason, cells=row.cells)
+        for one, row in rows.items()
+    }
+    return [decided.get(one, one) for one in students]
+
+
 def is_path(source: str, path: Path) -> bool:
     """Returns whether a cell of a roster names a file or a folder, even one that has vanished."""
     return source.startswith(("./", "../")) or os.path.exists(path)

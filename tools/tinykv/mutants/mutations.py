@@ -1,4 +1,4 @@
-"""Rewrites the exercises of a C++ file so that they contain all their mutants, each behind a switch.
+"""Rewrites the exercises of a C++ file so that they hold all their mutants, behind switches.
 
 The switches are the functions of graders/mutants/switch.h. Like cpp_text.py, this reads code that
 clang-format has formatted: a binary operator has white space on both sides, and the brackets of a

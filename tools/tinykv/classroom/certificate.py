@@ -1,0 +1,108 @@
+"""Writes a student's certificate, and compares one with a new grading of the student's code."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+from html import escape, unescape
+from pathlib import Path
+
+from ..console import Failure, say
+from ..flags import SEED_MAX
+from ..grade.report import printable
+from ..workspace import shown
+from .marks import Mark, total
+
+BYTES_MAX = 1 << 20
+CLAIMS = re.compile(r'<meta name="tinykv-certificate" content="([^"]*)">')
+
+STYLE = """
+@page { margin: 18mm }
+body { font: 12pt/1.4 Georgia, serif; color: #111; background: #fff; max-width: 170mm; margin: auto;
+  padding: 10mm; border: 3pt double #345; box-sizing: border-box; overflow-wrap: anywhere }
+h1, h2, .center { text-align: center } h1 { letter-spacing: .1em; font-weight: normal }
+h2 { font-size: 22pt; margin: .3em 0 }
+table { width: 100%; border-collapse: collapse; font-size: 10.5pt; line-height: 1.2 }
+th, td { padding: .15em .4em; text-align: left; border-bottom: .5pt solid #999 }
+th:first-child, td:first-child { white-space: nowrap }
+th:last-child, td:last-child { text-align: right; white-space: nowrap }
+footer { font-size: 8.5pt; margin-top: 2em } code { font-family: monospace }
+"""
+
+
+@dataclass(frozen=True)
+class Claims:
+    """All that a certificate says. `parts` has the id, title, points and maximum of each part."""
+
+    name: str
+    title: str
+    date: str
+    parts: Sequence[tuple[str, str, float, float]]
+    mark: str  # This includes late days and the instructor's decisions, so no grading can check it.
+    commit: str
+    digest: str
+    seed: int
+    release: str
+
+
+def page_of(claims: Claims) -> str:
+    """Returns a page that needs no other file, and prints on one sheet."""
+    rows = [
+        f"<tr><td>{escape(id_)}<td>{escape(title)}<td>{points:g} of {most:g}"
+        for id_, title, points, most in claims.parts
+    ]
+    origin = {"Commit": claims.commit, "Files": claims.digest, "Hand-out": claims.release}
+    lines = [
+        '<!doctype html>\n<html lang="en"><meta charset="utf-8">',
+        f'<meta name="tinykv-certificate" content="{escape(json.dumps(asdict(claims)))}">',
+        f"<title>Certificate for {escape(claims.name)}</title><style>{STYLE}</style>",
+        f"<h1>Certificate</h1><h2>{escape(claims.name)}</h2>",
+        f'<p class="center">has completed <b>{escape(claims.title)}</b><br>',
+        f"with a mark of {escape(claims.mark)} points, graded on {escape(claims.date)}.</p>",
+        "<table><tr><th>Part<th>Subject<th>Points from the graders",
+        *rows,
+        "</table><footer><p>",
+        *(f"{what}: <code>{escape(text)}</code><br>" for what, text in origin.items() if text),
+        f"First seed: <code>{claims.seed}</code></p>",
+        "<p>To check the points, run this in the hand-out, with this page and the student's code:",
+        "<br><code>./tinykv autograde CODE --certificate PAGE.html</code></p></footer></html>",
+    ]
+    return "\n".join(lines) + "\n"
+
+
+def read(file: Path) -> Claims:
+    """Returns what a certificate says. Errors: Failure if it is none, or its text was changed."""
+    with file.open("rb") as opened:
+        text = opened.read(BYTES_MAX).decode("utf-8-sig", errors="replace")
+    try:
+        claims = Claims(**json.loads(unescape(CLAIMS.findall(text)[0])))
+        is_same = page_of(claims).split() == text.split()
+        is_same &= type(claims.seed) is int and 0 <= claims.seed <= SEED_MAX and bool(claims.parts)
+    except (IndexError, ValueError, TypeError, AttributeError, RecursionError):
+        raise Failure(f"{shown(file)} is no certificate; use the HTML file, not a PDF") from None
+    if not is_same:
+        raise Failure(f"{shown(file)} was changed after it was written")
+    return claims
+
+
+def check_code(claims: Claims, digest: str) -> None:
+    """Raises a Failure unless `digest` is that of the files for which a certificate was written."""
+    if digest != claims.digest:
+        commits = {"of the code": claims.commit, "of the hand-out": claims.release}
+        advice = [f"; check out commit {one} {what}" for what, one in commits.items() if one]
+        raise Failure(printable(f"the certificate is for other files{''.join(advice)}"))
+
+
+def confirms(claims: Claims, marks: Sequence[Mark]) -> bool:
+    """Compares each part of a certificate with a new grading. Returns whether all fit."""
+    is_right = True
+    for id_, _, points, most in claims.parts:
+        earned, possible = total([mark for mark in marks if mark.task.part == id_])
+        is_right &= earned >= points and possible == most
+        says = f"the certificate says {points:g} of {most:g}"
+        say(f"part {id_}: {says}, and the code earns {earned} of {possible}")
+    say(f"the code {'confirms' if is_right else 'does not confirm'} the points of the certificate")
+    say("only the instructor can confirm the name and the final mark")
+    return is_right

@@ -1,0 +1,93 @@
+"""Applies what people have decided: marks that are set by hand, and marks of further columns."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from ..classroom.marks import rounded, total
+from ..console import Failure, did_you_mean, say
+from ..grade.report import printable
+from .gradebook import Extra, Row
+from .ledger import Entry
+from .roster import KEEP, Student, number_in
+
+OTHER_FILES = "the override was decided for other files; change its reason to confirm it"
+
+
+@dataclass(frozen=True)
+class Column:
+    """A column of the roster that counts. Its `best` mark is worth `points`."""
+
+    title: str
+    best: float
+    points: float
+
+    def mark_of(self, student: Student) -> float | None:
+        """Returns the number in a student's cell, or None if it is empty. Errors: Failure."""
+        cells = {title.casefold(): cell for title, cell in student.cells}
+        if self.title.casefold() not in cells and cells:
+            guess = did_you_mean(self.title, [title for title, _ in student.cells])
+            raise Failure(f"the roster has no column '{self.title}'{printable(guess)}")
+        cell = cells.get(self.title.casefold(), "")
+        mark = number_in(cell)
+        if not re.fullmatch(r"[-–—]?", cell) and (mark is None or mark > self.best):
+            found = printable(f"{student.name} has {cell!r} in the column '{self.title}'")
+            raise Failure(f"{found}; it must be a number from 0 to {self.best:g}, or empty")
+        return mark
+
+
+def check(students: Sequence[Student], columns: Sequence[Column], possible: float) -> None:
+    """Raises a Failure for a mark that is out of range. The graders give `possible` points."""
+    if columns and not any(one.cells for one in students):
+        raise Failure("--column needs a roster; for a folder of submissions, add --roster FILE")
+    most = rounded(possible + sum(column.points for column in columns))
+    for one in students:
+        for column in columns:
+            column.mark_of(one)
+        if (number_in(one.override) or 0) > most:
+            name = printable(one.name)
+            raise Failure(f"the override of {name} is {one.override}, but the maximum is {most}")
+
+
+def applied(row: Row, columns: Sequence[Column], entry: Entry) -> Row:
+    """Returns a row with its further marks. Notes in `entry` for which files it was decided."""
+    student = row.student
+    extras = [Extra(one.title, one.mark_of(student), one.best, one.points) for one in columns]
+    decision = [student.override, student.reason]
+    if not student.override or entry.decided[:2] != decision:
+        entry.decided = [*decision, row.digest] if student.override else []
+    is_decided = bool(student.override) and entry.decided[2] == row.digest
+    doubts = [*row.doubts, *([OTHER_FILES] if student.override and not is_decided else [])]
+    return replace(row, extras=extras, doubts=doubts, is_decided=is_decided)
+
+
+def explanation(row: Row) -> list[str]:
+    """Returns the lines that tell a student how people have changed the mark."""
+    possible = total(row.marks)[1]
+    lines = [f"The graders give {row.graded_points} of {possible}."] if row.extras else []
+    for one in row.extras:
+        mark = "not marked yet" if one.mark is None else f"{one.mark:g} of {one.best:g}"
+        lines.append(f"{one.title}: {mark}, which counts as {one.points} of {one.max_points:g}.")
+    if row.student.override == KEEP:
+        lines.append("Your instructor has confirmed this mark.")
+    elif row.student.override:
+        lines.append(f"Your instructor has set the mark to {row.points}.")
+        lines += [f"It would otherwise be {row.computed_points}."] if row.run else []
+    if row.student.override and row.student.reason:
+        lines.append(f"The reason: {printable(row.student.reason)}")
+    return lines
+
+
+def report_open(rows: Sequence[Row]) -> None:
+    """Prints the rows that wait for a person."""
+    if waiting := [row for row in rows if row.lacks_extras]:
+        say("these students lack a mark in a column, so the exports leave them out:")
+        say(f"  {printable(', '.join(row.student.name for row in waiting))}")
+    if flagged := [row for row in rows if row.is_undecided]:
+        say("these rows are flagged and not decided; the exports have their computed marks:")
+        for row in flagged:
+            more = f" (and {len(row.doubts) - 1} more)" if row.doubts[1:] else ""
+            say(f"  {printable(row.student.name)}: {row.doubts[0]}{more}")
+        say(f"to decide, write a mark or '{KEEP}' into the roster's column override")
