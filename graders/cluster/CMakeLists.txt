@@ -1,8 +1,8 @@
 # store_process runs a whole store in a simulated world.
 tinykv_library(store_process SOURCES store_process.cc DEPENDS sim stage2_raftstore)
 
-# store_watch checks a running store from outside.
-tinykv_library(store_watch SOURCES store_watch.cc DEPENDS grader_task stage2_raftstore)
+# store_watch checks running stores and their regions from outside.
+tinykv_library(store_watch SOURCES region_watch.cc store_watch.cc DEPENDS grader_task stage2_raftstore)
 
 # leader_faults lets new leaders fail.
 tinykv_library(leader_faults SOURCES leader_faults.cc DEPENDS raft_world tinykv_proto)
@@ -19,7 +19,6 @@ tinykv_library(cluster_world
     power_cuts.cc
     read_latency.cc
     region_clients.cc
-    region_watch.cc
     regions_plan.cc
     regions_world.cc
     regions_world_checks.cc

@@ -6,8 +6,7 @@
 //      The beginning of the log does not even go back in a crash.
 //   3. The applied entry is a committed entry of the log.
 //   4. The kv engine has applied and compacted at least what the peer believes. If both have
-//   applied
-//      the same entry, they have the same region.
+//      applied the same entry, they have the same region.
 //   5. The raft engine has the term, the vote and the last entry of a peer that has nothing to do.
 //
 // The methods read the engines, and skip a check if the read fails. In a simulation, the caller

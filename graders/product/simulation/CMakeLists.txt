@@ -39,9 +39,10 @@ tinykv_test(simulation_test
     system/thread_pool.cc
     watches/answer_watch.cc
     watches/copy_watch.cc
+    watches/course_watches.cc
     watches/running_stores.cc
     watches/traffic.cc
-  DEPENDS common_ctl grader_task history_check sim sql_model stage4_program tinykv_allocator
+  DEPENDS client_watch common_ctl grader_task history_check sim sql_model stage4_program store_watch tinykv_allocator
   LABELS simulation
   SPEED warm)
 # The exported names make the stack of a crash readable.

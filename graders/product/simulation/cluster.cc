@@ -9,6 +9,7 @@
 #include "graders/product/simulation/limits.h"
 #include "graders/product/simulation/watches/answer_watch.h"
 #include "graders/product/simulation/watches/copy_watch.h"
+#include "graders/product/simulation/watches/course_watches.h"
 #include "graders/product/simulation/watches/running_stores.h"
 #include "stage3-multiraft/server/scheduler_program.h"
 #include "stage4-txn/server/stage4_program.h"
@@ -126,21 +127,27 @@ void Cluster::Log(std::string_view text) const {
 }
 
 void Cluster::StartWatches() {
-  traffic_.Watch([this](const Exchange& exchange) {
+  const auto course = std::make_shared<CourseWatches>();
+  traffic_.Watch([this, course](const Exchange& exchange) {
     answers_->See(exchange);
+    course->See(exchange);
     if (!exchange.has_succeeded()) return;
     if (exchange.path.ends_with("/Snapshot")) Note(Feature::kSnapshot);
     if (exchange.path.ends_with("/KvGC")) Note(Feature::kGarbageCollection);
     if (exchange.path == "/loadpb.Dashboard/Report")
       loads_reported_[exchange.client.name()] = Now();
   });
-  running_stores_->on_send = [this](const RunningStore&, const raft_serverpb::RaftMessage& sent) {
+  running_stores_->on_send = [this, course](const RunningStore& sender,
+                                            const raft_serverpb::RaftMessage& sent) {
+    course->OnSend(sender, sent);
     NoteEvent(sent.has_merge() ? raft_serverpb::MergeNote::State_Name(sent.merge().state())
                                : eraftpb::MessageType_Name(sent.message().msg_type()));
   };
   // This function runs between any two events.
-  world_.SetObserver(
-      [this, regions = std::make_shared<CopyWatch>()] { regions->Look(*running_stores_, Now()); });
+  world_.SetObserver([this, course, copies = std::make_shared<CopyWatch>()] {
+    course->Look(*running_stores_, Now());
+    copies->Look(*running_stores_, Now());
+  });
 }
 
 void Cluster::NoteEvent(std::string_view text) const {

@@ -69,7 +69,7 @@ def failed_script(core: Core, task: str) -> tuple[str, str]:
         if run.status != 0 and not run.answer.startswith("not started: "):
             return name, text
         # Like the task, skip the scripts that need a hole of part 3a.
-        if run.status != 0 and "the hole 3A-" not in run.answer:
+        if run.status != 0 and "the hole 3A-members" not in run.answer:
             waiting.append((name, text))
     if waiting:
         return waiting[0]

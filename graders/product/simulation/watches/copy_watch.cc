@@ -8,17 +8,7 @@
 namespace tinykv::simulation {
 namespace {
 
-constexpr Duration kLeaseInterval = std::chrono::milliseconds(10);
 constexpr Duration kRecordInterval = std::chrono::seconds(2);
-
-void CheckFrozenRegions(const RunningStore& running) {
-  for (const auto& [id, peer] : running.store->peers()) {
-    if (!peer->region().has_merge()) continue;
-    const auto view = running.store->views().Find(id);
-    if (view == nullptr || !view->HoldsLease(running.process.machine().clock().Now())) continue;
-    Found("region ", id, " is frozen for a merge, but has a lease on ", running.process.name());
-  }
-}
 
 absl::StatusOr<std::string> SummaryOf(const metapb::Region& region, lsm::DB& kv) {
   std::string summary = Concat("the keys from ", Quote(region.start_key()), " to ",
@@ -45,13 +35,10 @@ absl::StatusOr<std::string> SummaryOf(const metapb::Region& region, lsm::DB& kv)
 }  // namespace
 
 void CopyWatch::Look(RunningStores& stores, Duration now) {
-  if (now < next_leases_) return;
-  next_leases_ = now + kLeaseInterval;
-  const bool compares_records = now >= next_records_;
-  if (compares_records) next_records_ = now + kRecordInterval;
+  if (now < next_look_) return;
+  next_look_ = now + kRecordInterval;
   for (const RunningStore* running : stores.All()) {
-    if (running->is_at_rest()) CheckFrozenRegions(*running);
-    if (!compares_records || !running->has_no_locks()) continue;
+    if (!running->has_no_locks()) continue;
     running->store->Inspect([this, running](const raftstore::Peers& peers) {
       for (const auto& [id, peer] : peers) Compare(*running, *peer);
     });

@@ -1,7 +1,5 @@
-// CopyWatch looks at the copies of the regions, also at those that no client reads:
-//
-//   1. All copies that have applied the same entry have the same bounds, members and records.
-//   2. A copy that is frozen for a merge has no lease.
+// CopyWatch checks that all copies of a region that have applied the same entry have the same
+// bounds, members and records. It also looks at the copies that no client reads.
 //
 // Thread-safety: none.
 #pragma once
@@ -33,8 +31,7 @@ class CopyWatch {
   // Runs on the actor of the store.
   void Compare(const RunningStore& store, const raftstore::Peer& peer);
 
-  Duration next_leases_ = {};
-  Duration next_records_ = {};
+  Duration next_look_ = {};
   // The key says whether the region is the scheduler's, and has its id and the index.
   std::map<std::tuple<bool, uint64_t, uint64_t>, Copies> copies_;
 };

@@ -1,0 +1,44 @@
+// CourseWatches runs the checks of the course's graders on the servers and clients of the product:
+// StoreWatch, RegionWatch and ClientWatch. A broken promise ends the simulation with a finding.
+//
+// Thread-safety: none.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+
+#include "graders/cluster/region_watch.h"
+#include "graders/cluster/store_watch.h"
+#include "graders/product/simulation/watches/running_stores.h"
+#include "graders/product/simulation/watches/traffic.h"
+#include "graders/stage4/clients/client_watch.h"
+
+namespace tinykv::simulation {
+
+class CourseWatches {
+ public:
+  // Checks a Raft message. REQUIRES: called on the thread that sends it.
+  void OnSend(const RunningStore& sender, const raft_serverpb::RaftMessage& sent);
+  // Checks a call of our own protocol.
+  void See(const Exchange& exchange);
+  // Looks at the stores, unless it has done so a moment ago. REQUIRES: called between events.
+  void Look(RunningStores& stores, Duration now);
+
+ private:
+  struct Machine {
+    const RunningStore* last = nullptr;  // This store was opened last.
+    grading::StoreWatch watch = {};
+  };
+
+  grading::StoreWatch& WatchOf(const RunningStore& store);
+
+  std::map<uint64_t, Machine> machines_;
+  std::array<grading::RegionWatch, 2> regions_;  // of the stores, and of the schedulers
+  grading::ClientWatch clients_;
+  std::map<const Process*, uint64_t> senders_;  // Each run of a program has its own number.
+  Duration next_regions_ = {};
+  Duration next_stores_ = {};
+};
+
+}  // namespace tinykv::simulation
