@@ -204,6 +204,8 @@ rc::Gen<ClusterPlan> WithOrigins(rc::Gen<ClusterPlan> plans) {
       Random random(plan.seed ^ 0x44);
       plan.log_begin.index += DrawOrigin(random, 200, kOriginMax);
       plan.log_begin.term += DrawOrigin(random, 10, kOriginMax);
+      // Such a store also has the usual first entry, so no other one may have that index.
+      if (plan.log_begin != raft::kBootstrapEntry) ++plan.log_begin.index;
       return plan;
     });
     return rc::shrinkable::just(moved.value(),

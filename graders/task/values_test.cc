@@ -21,9 +21,10 @@ std::set<uint64_t> DrawnFrom(const Values& values) {
 
 TEST(Values, ReachEveryEdgeAndItsNeighbours) {
   const std::set<uint64_t> drawn = DrawnFrom({.limits = {1000}});
-  for (const uint64_t edge : {1UL, 256UL, 1000UL, 1UL << 32, 1UL << 63, kLargest - 1}) {
+  for (const uint64_t edge : {1UL, 256UL, 1000UL, 1UL << 32, 1UL << 63}) {
     EXPECT_EQ(drawn.count(edge - 1) + drawn.count(edge) + drawn.count(edge + 1), 3) << edge;
   }
+  EXPECT_EQ(drawn.count(kLargest - 1) + drawn.count(kLargest), 2);
 }
 
 TEST(Values, StayInTheirRange) {

@@ -10,6 +10,7 @@
 #include "graders/product/simulation/methods.h"
 #include "graders/task/values.h"
 #include "proto/etcdserverpb.pb.h"
+#include "proto/kvextpb.pb.h"
 #include "proto/pdpb.pb.h"
 #include "stage3-multiraft/extras/tikv/raw_port_mark.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
@@ -243,6 +244,10 @@ class Lookups {
       uint64_t& last = sequences_[address];
       Expect(std::exchange(last, health.feedback().sequence()) < health.feedback().sequence(),
              health);
+    }
+    kvextpb::LockWaitsResponse waits;
+    if (Send(address, "/tinykvpb.TinyKv/KvLockWaits", kvextpb::LockWaitsRequest(), waits)) {
+      Expect(std::ranges::is_sorted(waits.waits(), {}, &kvextpb::LockWait::key), waits);
     }
   }
 
