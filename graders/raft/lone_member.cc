@@ -19,7 +19,7 @@ namespace lone_member {
 constexpr uint64_t kStepsMax = 60;
 constexpr Duration kTick = std::chrono::milliseconds(100);
 // A member hands out at least one entry in each Ready, and no program has nearly so many entries.
-constexpr int kReadysMax = 20'000;
+constexpr int kLoneReadysMax = 20'000;
 
 // LastFeature notes that neither the core nor another feature has handled a message.
 class LastFeature final : public raft::Feature {
@@ -362,7 +362,7 @@ class Session final : public DrawnSession {
   bool HasWork() const { return !finding_ && (ready_ || core().HasReady()); }
 
   void WorkAll() {
-    for (int i = 0; i < 2 * kReadysMax && HasWork(); ++i) Work();
+    for (int i = 0; i < 2 * kLoneReadysMax && HasWork(); ++i) Work();
     if (HasWork()) Fail(Stuck("without further input, the member has Readys without end"));
   }
 

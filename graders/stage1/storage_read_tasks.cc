@@ -53,7 +53,7 @@ struct Program {
   std::vector<Step> steps = {};
 };
 
-constexpr char kLoaded[] = "w";
+constexpr char kFirstWrite[] = "w";
 constexpr int kBounds = 3 * kPlannedKeys + 2;
 
 // Returns no bound, a key, its first byte, all but its last byte, or the empty string.
@@ -103,7 +103,8 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
                                                        "each table file is damaged at byte ",
                                                        "the disk fails (EIO) at change "};
   const Keys keys = PlannedKeys(program.key_seed, lsm::kKeyBytesMax);
-  out << "the engine contains the result of: " << ToText({program.content, kLoaded, keys}) << '\n'
+  out << "the engine contains the result of: " << ToText({program.content, kFirstWrite, keys})
+      << '\n'
       << "open " << Counted(program.readers, "reader") << '\n';
   if (program.fault != kNoFault) out << kFaults.at(program.fault) << program.fault_at << '\n';
   for (size_t i = 0; i < program.steps.size(); ++i) {
@@ -121,7 +122,7 @@ class Session {
         readers_(program.readers) {}
 
   Result Run() {
-    Apply({program_.content, kLoaded, keys_}, content_);
+    Apply({program_.content, kFirstWrite, keys_}, content_);
     absl::Status status = store_.Load(content_);
     if (status.ok()) status = store_.Start();
     if (!status.ok()) return Wrong(status.ToString());

@@ -16,7 +16,7 @@ namespace committer_checks {
 
 using std::chrono::milliseconds;
 
-constexpr uint64_t kRequestBytesMax = 1 << 20;
+constexpr uint64_t kBatchLimitBytes = 1 << 20;
 constexpr uint64_t kKeyBytesMax = 16 << 10;
 constexpr uint64_t kAgeMaxMs = uint64_t{1} << 33;  // of a transaction when it commits
 
@@ -180,7 +180,7 @@ class Scene {
 
 Result RunPlan(ClientPlan plan) {
   // A large transaction reaches the limit of a request only if it has few regions.
-  if (plan.bytes >= kRequestBytesMax && plan.seed % 4 != 0) plan.regions = 1;
+  if (plan.bytes >= kBatchLimitBytes && plan.seed % 4 != 0) plan.regions = 1;
   return Scene(plan, DrawWrites(plan)).Run();
 }
 
@@ -188,7 +188,7 @@ Result RunPlan(ClientPlan plan) {
 
 Result CheckCommitter(uint64_t seed) {
   const Values bytes = {
-      .high = 5 << 19, .usual = 200, .limits = {committer_checks::kRequestBytesMax}, .rare = 4};
+      .high = 5 << 19, .usual = 200, .limits = {committer_checks::kBatchLimitBytes}, .rare = 4};
   Result finding = CheckClientPlan(seed, {.bytes = bytes}, committer_checks::RunPlan);
   // Tiny commits take little time, and each of their few calls soon meets each fault.
   const ClientRanges tiny = {.keys = {.low = 1, .high = 4}, .regions = {.low = 1, .high = 2}};

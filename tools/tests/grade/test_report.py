@@ -234,6 +234,7 @@ class FilesTest(ScratchTest):
                 **{"failed_after": None},
                 **{"sentence": "", "program": "", "shrunk": True, "events": [], "replay": None},
                 **{"note": "", "draws": False, "trace": None, "progress": "", "same_as": None},
+                "remark": "",
             },
         )
         self.assertEqual(tasks[1]["events"], WRONG.events)

@@ -16,7 +16,7 @@ from .patches import MUTANTS, PAIRS, Mutant, Patches, apply
 ID = re.compile(r"[A-Z]\d\d[a-z]?")
 
 # These files decide whether a solution is correct. A planted bug must not change them.
-UNTOUCHABLE = ("graders/", "tools/")
+UNTOUCHABLE = re.compile(r"graders/|tools/(?!ctl/)")
 
 TEST_PROGRAM = re.compile(r"^\s*tinykv_test\(\s*([\w-]+)([^)]*)\)", re.MULTILINE)
 
@@ -80,7 +80,7 @@ def findings(workspace: Workspace) -> list[str]:
 def check_patch(root: Path, mutant: Mutant) -> Iterator[str]:
     """Reports a patch that does not apply or that changes the graders."""
     for name in mutant.files:
-        if name.startswith(UNTOUCHABLE):
+        if UNTOUCHABLE.match(name):
             yield f"changes {name}; a mutant must not change the graders"
     if complaint := apply(root, mutant.patch, check=True):
         yield f"does not apply: {complaint.splitlines()[0]}"
