@@ -255,7 +255,8 @@ class Session {
       if (found || restarts_ != restarts) return found;
       found = check();
       if (!found || tick == kTicksMax) return found;
-      if ((found = Tick())) return found;
+      found = Tick();
+      if (found) return found;
       if (repeated != nullptr && restarts_ == restarts) lone_.Deliver(*repeated);
     }
   }

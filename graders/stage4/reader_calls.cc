@@ -20,7 +20,6 @@ namespace reader_calls {
 
 using Subject = ReaderCall::Subject;
 using Compared = absl::StatusOr<std::string>;
-using txn::RecordKind;
 
 std::string ResultText(const std::string& value) { return Shown(value); }
 std::string ResultText(const txn::LockRecord& lock) { return RecordText(lock); }

@@ -132,7 +132,7 @@ class RunnerStage {
 
   // Notes the content of the storage as soon as it holds the latch of `key`.
   asio::awaitable<absl::Status> Look(std::string key) {
-    std::vector<std::string> keys(1, std::move(key));
+    std::vector<std::string> keys(1, key);
     const absl::StatusOr<Latches::Held> held = co_await latches_.Acquire(std::move(keys));
     if (decisions_ > 0) seen_later_ = storage_.content();
     co_return held.status();

@@ -233,7 +233,7 @@ void ClientWatch::NoteLocks(const kvrpcpb::PrewriteRequest& request,
 void ClientWatch::NoteCommit(const kvrpcpb::CommitRequest& request,
                              const kvrpcpb::CommitResponse& answer) {
   Txn& txn = txns_[request.start_version()];
-  const uint64_t commit = request.commit_version();
+  const auto commit = request.commit_version();
   if (!txn.offers.contains(commit) || !client_watch::Has(request.keys(), txn.primary)) return;
   if (answer.min_commit_ts() != 0) {
     txn.offers.erase(commit);

@@ -127,7 +127,7 @@ std::string ClusterCall::RequestText() const {
 }
 
 std::string ClusterCall::Text(Duration origin) const {
-  const std::string begin = Concat(MillisText(sent - origin), ": ", RequestText());
+  std::string begin = Concat(MillisText(sent - origin), ": ", RequestText());
   if (answered == Duration::max()) return begin;
   return Concat(begin, "; at ", MillisText(answered - origin), ": ",
                 cluster_call::ResultText(*this),

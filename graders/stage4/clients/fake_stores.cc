@@ -118,7 +118,7 @@ kvrpcpb::PrewriteResponse FakeStores::Prewrite(const kvrpcpb::PrewriteRequest& r
 }
 
 kvrpcpb::CheckTxnStatusResponse FakeStores::Status(const kvrpcpb::CheckTxnStatusRequest& request) {
-  const uint64_t start = request.lock_ts();
+  const auto start = request.lock_ts();
   const Key& key = keys_[request.primary_key()];
   const bool is_locked = key.locked_by == start;
   const uint64_t ttl_ms = is_locked ? key.ttl_ms : request.met_lock_ttl();
