@@ -111,9 +111,9 @@ class StepsTest(unittest.TestCase):
         self.assertEqual(is_same, [True] * (len(rows) - 1) + [False])
 
     def test_a_ready_is_shown_until_it_is_written(self) -> None:
-        shown = {
+        shown = {  # This seed finds R59. Some earlier ones find R52, which needs no Ready.
             step["text"]: [row["name"] for row in step["frame"]["rows"]]
-            for step in self.recorded("2a-ready")["steps"][:-1]
+            for step in self.recorded("2a-ready", seed=619)["steps"][:-1]
         }
         self.assertEqual(shown["TakeReady"], ["disk", "Ready: write", "Ready: apply"])
         self.assertEqual(shown["write, and Advance"], ["disk"])
