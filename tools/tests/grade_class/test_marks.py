@@ -92,7 +92,8 @@ class KeepingTest(CourseTest):
         manifest = self.release / "graders/stage1/points.toml"
         manifest.write_text(manifest.read_text().replace("points = 40", "points = 20"))
         self.roster("Ann Ørn,./ann", "bo")
-        self.assertEqual(self.points("--minutes", "9"), {"Ann Ørn": "120", "bo": "0"})
+        marks = self.points("--minutes", "9", "--deadline", "none")
+        self.assertEqual(marks, {"Ann Ørn": "120", "bo": "0"})
         self.assertEqual(self.points(*LATE, "20", "--assignment", "Lab")["Ann Ørn"], "96")
         self.assertEqual((self.runs.call_count, self.builds.call_count), calls)
         feedback = next((self.out / "feedback").glob("Ann_*")).read_text()
@@ -234,7 +235,7 @@ class OutputTest(CourseTest):
         other = {**HALF, RAW: source("1-raw", 'return "a // b"[0];')}
         for name, files in {"ann": RIGHT, "bo": disguised, "cy": other, "x": {}, "y": {}}.items():
             self.tree(name, files)
-        self.roster("ann", "bo", "cy", "di,./cy", "x", "y")
+        self.roster("ann", "bo", "cy,./cy,red", "di,./cy,red", "x", "y", titles="name,url,team")
         rows = self.run_class()
         flagged = {name: row["notes"] for name, row in rows.items() if row["notes"]}
         same = "the code is identical to that of"
