@@ -66,6 +66,7 @@ def main(words: list[str]) -> int:
 def copy_added_files(release: Path, student: Path, graded: Path) -> None:
     """Copies the student's own C++ files, and names those that are ignored."""
     copied = 0
+    has_own_folders = any(release.glob("*/*/own")) or any(release.glob("*/*/*/own"))
     for name in added_files(release, student):
         path = PurePosixPath(name)
         is_plain = all(PLAIN.fullmatch(part) for part in path.parts)
@@ -76,7 +77,7 @@ def copy_added_files(release: Path, student: Path, graded: Path) -> None:
             if path.suffix not in SOURCES:
                 raise Refused("is no C++ file")
             if path.parent.name != "own" or not (release / path.parent).is_dir():
-                if any(release.glob("*/*/own")) or any(release.glob("*/*/*/own")):
+                if has_own_folders:
                     raise Refused("is not in a folder own/ of the release")
                 raise Refused("is new, and this level takes only the files of the hand-out")
             if copied == OWN_FILES_MAX:
