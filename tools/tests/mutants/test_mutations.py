@@ -201,9 +201,10 @@ class ScoreTest(ScratchTest):
             ('["2A-vote"]\n"drop: b;" = "Why."', "has no mutant 'drop: b;'"),
             ('["2A-vote"]\n"drop: a;" = ""', "needs a reason"),
             ('"drop: a;" = "Why."', "must be in the table of its hole"),
-            ("[", "equivalent.toml: "),
+            ('["2A-vote"]\n"Why." = ["drop: a;", "drop: c;"]', "has no mutant 'drop: c;'"),
+            ("[", "2a.toml: "),
         ):
-            self.file(score.EQUIVALENT, text)
+            self.file(f"{score.EQUIVALENT}/2a.toml", text)
             with self.assertRaisesRegex(Failure, message):
                 score.read_equivalent(self.workspace, mutants)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import tomllib
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -15,7 +15,7 @@ from ..handout.tree import read_reference
 from ..workspace import Workspace
 from .generated import Fate, Generated, GeneratedTrials, generate, select
 
-EQUIVALENT = "graders/mutants/equivalent.toml"
+EQUIVALENT = "graders/mutants/equivalent"
 KILLED_PERCENT_MIN = 99
 COLUMNS = ("part", "mutants", "equivalent", "killed", "by the part", "survived", "branches")
 
@@ -34,22 +34,29 @@ class Choice:
 
 def read_equivalent(workspace: Workspace, mutants: Sequence[Generated]) -> set[Generated]:
     """Returns the mutants that are listed as equivalent. Errors: Failure for an outdated entry."""
-    try:
-        listed = tomllib.loads((workspace.root / EQUIVALENT).read_text(encoding="utf-8"))
-    except (OSError, ValueError) as error:
-        raise Failure(f"{EQUIVALENT}: {error}") from error
     known = {(one.mutation.hole, one.mutation.name): one for one in mutants}
     found = set()
-    for hole, reasons in listed.items():
-        if not isinstance(reasons, dict):
-            raise Failure(f"{EQUIVALENT}: '{hole}' must be in the table of its hole")
-        for name, reason in reasons.items():
-            if (hole, name) not in known:
-                raise Failure(f"{EQUIVALENT}: hole {hole} has no mutant '{name}'")
-            if not isinstance(reason, str) or not reason:
-                raise Failure(f"{EQUIVALENT}: the mutant '{name}' of hole {hole} needs a reason")
-            found.add(known[hole, name])
+    for file in sorted((workspace.root / EQUIVALENT).glob("*.toml")):
+        try:
+            for hole, name in listed_in(file.read_text(encoding="utf-8")):
+                if (hole, name) not in known:
+                    raise ValueError(f"hole {hole} has no mutant '{name}'")
+                found.add(known[hole, name])
+        except (OSError, ValueError) as error:
+            raise Failure(f"{EQUIVALENT}/{file.name}: {error}") from error
     return found
+
+
+def listed_in(text: str) -> Iterator[tuple[str, str]]:
+    """Yields the exercise and the name of each mutant in a list. Errors: ValueError."""
+    for hole, rows in tomllib.loads(text).items():
+        if not isinstance(rows, dict):
+            raise ValueError(f"'{hole}' must be in the table of its hole")
+        for key, value in rows.items():
+            reason, names = (key, value) if isinstance(value, list) else (value, [key])
+            if not isinstance(reason, str) or not reason:
+                raise ValueError(f"the mutant '{key}' of hole {hole} needs a reason")
+            yield from ((hole, str(name)) for name in names)
 
 
 def print_list(workspace: Workspace, words: Sequence[str]) -> int:
