@@ -27,7 +27,7 @@ all patches and the pairs in graders/mutants/pairs.txt. It applies each one to a
 in build/mutants, builds it, and runs the tasks or test programs that the patch names. If all of
 them pass, it runs the other tasks of the part, and then the unit tests next to the changed files.
 The tree without bugs must pass first. Patches in graders/self are correct solutions in other
-styles, which must pass.
+styles, which must pass. Ten or more bugs that change only bodies of functions share one build.
 
 Exits 0 only if all bugs are killed and all correct solutions are accepted. If only unit tests kill
 a bug, the table says so, and the command fails unless the patch names one of them. During the run,
@@ -54,7 +54,7 @@ Their verdict is accepted, refused (by that task) or does_not_apply.
 --generate needs no patches. It mutates every statement, condition and constant in the holes and in
 the classes of the open level and of the engine track; an ID is then a stage, a part, a hole or a
 class. Exits 0 if the tasks kill 99 % of the mutants that are not listed in
-graders/mutants/equivalent.toml. --json FILE then gets {"generated": [{"file", "line", "hole",
+graders/mutants/equivalent/. --json FILE then gets {"generated": [{"file", "line", "hole",
 "name", "number", "equivalent", "reached", "task", "how", "seed"}]}; "hole" may be a class."""
 
 

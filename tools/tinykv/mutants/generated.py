@@ -9,16 +9,16 @@ from concurrent.futures import as_completed
 from dataclasses import dataclass
 from pathlib import Path
 
-from .. import copies, holes
+from .. import holes
 from ..console import Failure, Step, UsageError, did_you_mean
-from ..grade import grader, task_process, verdicts
+from ..grade import grader, verdicts
 from ..grade.points import Manifest, Task
 from ..handout.tree import File, Tree, texts_of
 from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .exercises import bodies_of
 from .mutations import Mutation, mutate
-from .trial_tree import PRESET, Broken, Found, TrialTree
+from .trial_tree import Broken, Found, TrialTree
 
 SWITCH = "graders/mutants/switch.h"
 SWITCH_IN_TREE = "common/base/mutant_switch.h"
@@ -32,7 +32,10 @@ MUTANTS_PER_FILE = 512
 # plus some seconds.
 SLOWNESS_MAX = 5
 EXTRA_SECONDS = 3
-MEMORY_BYTES_MAX = 3 << 30
+
+# Most mutants fail at one of the first seeds. So a task that is not quick also has a short run.
+QUICK_SECONDS = 0.5
+SHORT_RUN_DIVISOR = 20
 
 
 @dataclass(frozen=True)
@@ -77,10 +80,14 @@ def generate(reference: Mapping[str, File]) -> tuple[Tree, list[Generated]]:
         text, mutations = mutate(texts[name], bodies, position * MUTANTS_PER_FILE, constants)
         if len(mutations) > MUTANTS_PER_FILE:
             raise Failure(f"{name} has more than {MUTANTS_PER_FILE} mutants; divide it")
-        text = LAST_INCLUDE.sub(f'\\g<0>#include "{SWITCH_IN_TREE}"\n', text)
-        tree[name] = File(text.encode(), reference[name].mode)
+        tree[name] = File(including_switch(text).encode(), reference[name].mode)
         mutants += [Generated(name, mutation) for mutation in mutations]
     return tree, mutants
+
+
+def including_switch(text: str) -> str:
+    """Returns a C++ file that also includes the switches."""
+    return LAST_INCLUDE.sub(f'\\g<0>#include "{SWITCH_IN_TREE}"\n', text)
 
 
 def select(mutants: Sequence[Generated], words: Sequence[str]) -> list[Generated]:
@@ -102,12 +109,11 @@ class GeneratedTrials:
     def __init__(
         self, workspace: Workspace, folder: Path, tree: Tree, manifest: Manifest, seeds: int | None
     ) -> None:
-        self._workspace = workspace
         self._stop = threading.Event()
         self._tree = TrialTree(workspace, folder / "generated", tree, folder / "logs", self._stop)
         self._programs = {part.id: part.program for part in manifest.parts}
         self._options = grader.Options(seeds=seeds)
-        self._map_size = len(bodies_of(tree)) * MUTANTS_PER_FILE
+        self._map_size = len(tree) * MUTANTS_PER_FILE
         self._baselines: list[Baseline] = []
 
     def prepare(self, tasks: Sequence[Task], jobs: int) -> None:
@@ -136,7 +142,8 @@ class GeneratedTrials:
         name = f"build/{task.id}.map"
         file = self._tree.root / name
         file.write_bytes(bytes(self._map_size))
-        found = self._run(task, f"TINYKV_MUTANT_MAP={name}", self._options.limit_seconds(task))
+        seeds, limit = self._options.seeds_of(task), self._options.limit_seconds(task)
+        found = self._run(task, seeds, f"TINYKV_MUTANT_MAP={name}", limit)
         if found.verdict != verdicts.PASSED:
             raise Failure(f"{task.id} does not pass without mutants: {found.sentence}")
         return Baseline(task, found.seconds, file.read_bytes())
@@ -146,27 +153,20 @@ class GeneratedTrials:
 
     def _try(self, mutant: Generated, own_part: bool) -> Fate:
         """Runs the tasks in which the mutant matters: first those of its part, and quick ones."""
-        tasks = [
-            one for one in self._reaching(mutant) if one.task.part == mutant.part or not own_part
-        ]
-        for one in sorted(tasks, key=lambda one: (one.task.part != mutant.part, one.seconds)):
-            limit = one.seconds * SLOWNESS_MAX + EXTRA_SECONDS
-            found = self._run(one.task, f"TINYKV_MUTANT={mutant.mutation.number}", limit)
+        runs = []
+        for one in self._reaching(mutant):
+            if one.task.part == mutant.part or not own_part:
+                seeds = self._options.seeds_of(one.task)
+                runs.append((one.seconds, one.task, seeds))
+                if one.seconds > QUICK_SECONDS and (few := len(seeds) // SHORT_RUN_DIVISOR):
+                    runs.append((one.seconds / SHORT_RUN_DIVISOR, one.task, seeds[:few]))
+        runs.sort(key=lambda run: (run[1].part != mutant.part, run[0]))
+        for seconds, task, seeds in runs:
+            limit = seconds * SLOWNESS_MAX + EXTRA_SECONDS
+            found = self._run(task, seeds, f"TINYKV_MUTANT={mutant.mutation.number}", limit)
             if found.is_kill:
                 return Fate(mutant, self.is_reached(mutant), found)
         return Fate(mutant, self.is_reached(mutant))
 
-    def _run(self, task: Task, variable: str, limit_seconds: float) -> Found:
-        seeds = self._options.seeds_of(task)
-        words = ["prlimit", f"--data={MEMORY_BYTES_MAX}", "--core=0", "env", variable]
-        words += [f"build/{PRESET}/bin/{self._programs[task.part]}", "--task", task.id]
-        words += ["--seed-base", str(seeds[0]), "--seeds", str(len(seeds))]
-        words += ["--no-shrink", "--strict"]
-        ended = task_process.run(
-            copies.command(self._workspace, self._tree.root, words),
-            cwd=self._tree.root,
-            limit_seconds=limit_seconds,
-            stop=self._stop,
-        )
-        judged = verdicts.judge(ended, seeds, limit_seconds, task.least_in(seeds))
-        return Found(task.id, judged.verdict, judged.sentence, judged.seed, ended.seconds)
+    def _run(self, task: Task, seeds: range, variable: str, limit_seconds: float) -> Found:
+        return self._tree.run_task(self._programs[task.part], task, seeds, variable, limit_seconds)

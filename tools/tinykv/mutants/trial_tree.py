@@ -12,6 +12,7 @@ import os
 import re
 import shutil
 import subprocess
+import tempfile
 import threading
 import time
 from collections.abc import Mapping, Sequence
@@ -22,6 +23,7 @@ from .. import copies, gtest_report
 from ..console import duration
 from ..files import listed
 from ..grade import task_process, verdicts
+from ..grade.points import Task
 from ..grade.report import first_error, first_errors
 from ..grade.task_process import Interrupted
 from ..handout.tree import Tree, write_tree
@@ -39,6 +41,9 @@ PROPERTY_RUNS = 300
 SIMULATION = "simulation_test"
 SIMULATION_SEEDS = 200
 SEED_SECONDS_MAX = 20
+
+# A bug may make a task allocate forever.
+MEMORY_BYTES_MAX = 3 << 30
 
 # A cancelled program has this much time to end its child processes.
 END_SECONDS_MAX = 10
@@ -128,7 +133,24 @@ class TrialTree:
         found = self._grade(name, tasks, flags) if tasks else []
         if tests:
             self.build(name, tests)
-        return found + [self._run_test(test, seeds) for test in tests]
+        return found + [self.run_test(test, seeds) for test in tests]
+
+    def run_task(
+        self, program: str, task: Task, seeds: range, variable: str, limit_seconds: float
+    ) -> Found:
+        """Runs a grader that is built, with a variable that sets the switches of switch.h."""
+        words = ["prlimit", f"--data={MEMORY_BYTES_MAX}", "--core=0", "env", variable]
+        words += [f"build/{PRESET}/bin/{program}", "--task", task.id]
+        words += ["--seed-base", str(seeds[0]), "--seeds", str(len(seeds))]
+        words += ["--no-shrink", "--strict"]
+        ended = task_process.run(
+            copies.command(self._checkout, self.root, words),
+            cwd=self.root,
+            limit_seconds=limit_seconds,
+            stop=self._stop,
+        )
+        judged = verdicts.judge(ended, seeds, limit_seconds, task.least_in(seeds))
+        return Found(task.id, judged.verdict, judged.sentence, judged.seed, ended.seconds)
 
     def fails_again(self, name: str, failure: Found) -> bool:
         """Runs only the seed of a failure, as its report tells a student to do."""
@@ -187,13 +209,11 @@ class TrialTree:
                 end(child)
                 raise
 
-    def _run_test(self, program: str, seeds: int | None) -> Found:
-        """Runs a test program until the first case fails."""
-        results = self._logs / f"{self.root.name}-{program}"
-        shutil.rmtree(results, ignore_errors=True)
-        results.mkdir()
+    def run_test(self, program: str, seeds: int | None, *variables: str) -> Found:
+        """Runs a test program that is built, until the first case fails."""
+        results = Path(tempfile.mkdtemp(prefix=f"{program}-", dir=self._logs))
         parameters = f"seed=1 max_success={seeds or PROPERTY_RUNS} noshrink=1"
-        settings = [f"RC_PARAMS={os.environ.get('RC_PARAMS', parameters)}"]
+        settings = [f"RC_PARAMS={os.environ.get('RC_PARAMS', parameters)}", *variables]
         limit = TEST_SECONDS_MAX
         if program == SIMULATION:
             settings.append(f"TINYKV_TEST_SEEDS={seeds or SIMULATION_SEEDS}")

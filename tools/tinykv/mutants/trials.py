@@ -13,15 +13,20 @@ from pathlib import Path
 
 from ..console import Failure, Step, say
 from ..files import write_atomically
-from ..grade.points import Manifest, runs_real_servers
+from ..grade.grader import Options
+from ..grade.points import Manifest, Task, runs_real_servers
 from ..grade.verdicts import NOT_BUILT, NOT_RUN, PASSED, TOO_SLOW
-from ..handout.tree import read_reference
+from ..handout.tree import read_reference, write_tree
 from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .form import test_programs, tests_next_to, unit_tests
 from .patches import Mutant, apply
 from .report import DOES_NOT_APPLY, SURVIVED, Outcome, outcome_of, outcome_of_right
+from .shared_build import with_bugs
 from .trial_tree import Broken, Found, TrialTree
+
+# Fewer bugs are built one by one, which gives each a log and a shrunk example.
+SHARED_BUGS_MIN = 10
 
 
 class Trials:
@@ -36,9 +41,9 @@ class Trials:
         self._stop = threading.Event()
         self._folder = folder
         self._logs = folder / "logs"
-        reference = read_reference(workspace)
+        self._reference = read_reference(workspace)
         self._trees = [
-            TrialTree(workspace, folder / str(number), reference, self._logs, self._stop)
+            TrialTree(workspace, folder / str(number), self._reference, self._logs, self._stop)
             for number in range(1, jobs + 1)
         ]
 
@@ -50,6 +55,11 @@ class Trials:
         with private():
             self._build_reference(mutants)
             self._check_reference(mutants)
+            killed = set()
+            for outcome in self._kills_in_shared_build(mutants):
+                killed.add(outcome.mutant)
+                yield outcome
+            rest = [mutant for mutant in mutants if mutant not in killed]
             free = list(self._trees)
 
             def try_one(mutant: Mutant) -> Outcome:
@@ -60,14 +70,61 @@ class Trials:
                     free.append(tree)
 
             with thread_pool(len(self._trees), self._stop) as pool:
-                for future in as_completed([pool.submit(try_one, mutant) for mutant in mutants]):
+                for future in as_completed([pool.submit(try_one, mutant) for mutant in rest]):
                     yield future.result()
+
+    def _kills_in_shared_build(self, mutants: Sequence[Mutant]) -> Iterator[Outcome]:
+        """Builds many bugs at once, and yields those that a named task or test kills."""
+        changed, numbers = with_bugs(self._reference, mutants)
+        if len(numbers) < SHARED_BUGS_MIN:
+            return
+        tree = self._trees[0]
+        try:
+            write_tree(changed, tree.root)
+            with Step(f"building {len(numbers)} bugs at once"):
+                tree.build("shared", self._targets(list(numbers)))
+            with thread_pool(len(self._trees), self._stop) as pool:
+                futures = [pool.submit(self._try_switch, *one) for one in numbers.items()]
+                outcomes = (future.result() for future in as_completed(futures))
+                yield from filter(None, outcomes)
+        except Broken as broken:
+            say(f"each bug gets its own build, because {broken}")
+        finally:
+            tree.restore()
+
+    def _try_switch(self, mutant: Mutant, number: int) -> Outcome | None:
+        """Turns a bug of the shared build on. Returns None unless it is killed repeatably."""
+        tree, variable = self._trees[0], f"TINYKV_MUTANT={number}"
+        options = Options(seeds=self._seeds)
+        programs = {part.id: part.program for part in self._manifest.parts}
+
+        def run(task: Task, seeds: range) -> Found:
+            limit = options.limit_seconds(task)
+            return tree.run_task(programs[task.part], task, seeds, variable, limit)
+
+        found = []
+        named = [task for task in self._manifest.tasks if task.id in mutant.tasks]
+        for task in sorted(named, key=lambda task: task.usual_seconds):
+            found.append(one := run(task, options.seeds_of(task)))
+            if one.is_kill:
+                alone = range(one.seed or 0, (one.seed or 0) + 1)
+                is_repeatable = not must_repeat(one) or run(task, alone).is_kill
+                return outcome_of(mutant, found, ()) if is_repeatable else None
+        for test in mutant.tests:
+            found.append(tree.run_test(test, self._seeds, variable))
+            if found[-1].is_kill:
+                return outcome_of(mutant, found, unit_tests(self._tests))
+        return None
+
+    def _targets(self, mutants: Sequence[Mutant]) -> list[str]:
+        """Returns the graders and the test programs that the patches need."""
+        parts = self._parts(mutants)
+        programs = [part.program for part in self._manifest.parts if part.id in parts]
+        return list(dict.fromkeys([*programs, *tests_of(mutants)]))
 
     def _build_reference(self, mutants: Sequence[Mutant]) -> None:
         """Builds the graders and tests in all trees, without a bug."""
-        parts = self._parts(mutants)
-        programs = [part.program for part in self._manifest.parts if part.id in parts]
-        targets = list(dict.fromkeys([*programs, *tests_of(mutants)]))
+        targets = self._targets(mutants)
         for tree in self._trees:
             tree.restore()
             with Step(f"building {' and '.join(targets)} in {shown(tree.root)}"):

@@ -1,0 +1,77 @@
+"""Runs many bugs from one build, in a small course whose grader is really compiled."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+from unittest import mock
+
+from tinykv.mutants import command, score, trials
+from tinykv.mutants.generated import SWITCH
+from tinykv.workspace import here
+
+from .course import SCRIPT, SOURCE, MutantsTest, patch
+
+INCLUDE = "#include <cstdio>\n\n"
+GRADER = r"""
+#include <cstring>
+#include "lsm/sums.cc"
+int main(int argc, char** argv) {
+  const int fd = atoi(argv[argc - 1]);
+  const bool ok = strcmp(argv[2], "1-twice") == 0 ? Twice(3) == 6 : Thrice(3) == 9;
+  dprintf(fd, "{\"event\":\"seed\",\"seed\":1}\n");
+  dprintf(fd, R"({"event":"finished","verdict":"%s","seeds":1,"seed":1,"sentence":"No."})" "\n",
+          ok ? "passed" : "wrong");
+  return !ok;
+}
+"""
+# The build of this course also compiles the grader, if the code has switches.
+COMPILE = """\
+    if "mutant::" in pathlib.Path("lsm/sums.cc").read_text():
+        import subprocess
+        sys.exit(subprocess.call(["c++", "-std=c++20", "-I.", "grader.cc", "-o", folder / "grade-1"]))
+    sys.exit()
+"""
+
+
+class SwitchesTest(MutantsTest):
+    def setUp(self):
+        super().setUp()
+        self.file("lsm/sums.cc", INCLUDE + SOURCE)
+        self.file("grader.cc", GRADER)
+        self.file(SWITCH, (here().root / SWITCH).read_text())
+        self.file("tinykv", SCRIPT.replace("    sys.exit()\n", COMPILE))
+        self.enterContext(mock.patch.object(trials, "SHARED_BUGS_MIN", 2))
+
+    def plant(self, id_, task, before, after):
+        self.mutant(id_, f"Tasks: {task}", patch(before, after, source=INCLUDE + SOURCE))
+
+    def test_bugs_in_bodies_share_a_build_and_the_others_get_their_own(self):
+        self.plant("S01", "1-twice", "  return x + x;", "  return x * x;")
+        self.plant("S02", "1-twice", "  return x + x;", "  return x;")
+        self.plant("S03", "1-thrice", "  return Twice(x) + x;", "  return Twice(x) + x;  // fine")
+        self.plant("S04", "1-twice", "int Twice(int x) {", "int Twice(char x) {")
+        code, text, found = self.run_all()
+        self.assertIn("building 3 bugs at once", text)
+        self.assertEqual(
+            [(one["verdict"], one["sentence"]) for one in found],
+            [("killed", "No."), ("killed", "No."), ("survived", ""), ("survived", "")],
+        )
+        self.assertEqual(code, 1)
+        self.assertEqual((self.tree / "lsm/sums.cc").read_text(), INCLUDE + SOURCE)
+
+    def test_a_bug_that_does_not_compile_spoils_no_other_one(self):
+        self.plant("S01", "1-twice", "  return x + x;", "  return x * x;")
+        self.plant("S02", "1-thrice", "  return Twice(x) + x;", "#error")
+        _, text, found = self.run_all()
+        self.assertIn("each bug gets its own build", text)
+        self.assertEqual([one["verdict"] for one in found], ["killed", "does_not_apply"])
+
+    def test_generated_mutants_are_built_and_graded(self):
+        hole = "  // >>> SOLUTION 1-twice: add\n  return x + x;\n  // <<< SOLUTION\n"
+        self.file("lsm/sums.cc", INCLUDE + SOURCE.replace("  return x + x;\n", hole))
+        with contextlib.redirect_stdout(io.StringIO()) as printed:
+            with command.locked(self.workspace) as folder:
+                code = score.run(self.workspace, folder, score.Choice())
+        self.assertIn("1 of 1 mutants were killed: 100.0 %", printed.getvalue())
+        self.assertEqual(code, 0)
