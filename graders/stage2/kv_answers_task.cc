@@ -15,6 +15,9 @@
 namespace tinykv::grading {
 namespace kv_answers {
 
+// Both classes only compare ticks, indexes and terms, so these may grow beyond a signed number.
+constexpr uint64_t kOriginMax = uint64_t{1} << 63;
+
 // Request is a command or a read that has no answer yet.
 struct Request {
   enum class Due { kNo, kMaybe, kYes };
@@ -73,7 +76,7 @@ struct Ledger {
 // Session contains what the tests of both classes have in common.
 class Session {
  protected:
-  explicit Session(RandomSteps& steps) : steps_(steps), tick_(steps.Origin()) {}
+  explicit Session(RandomSteps& steps) : steps_(steps), tick_(steps.Origin(kOriginMax)) {}
 
   // Begins a call. If `may_add` is true, its first answers sometimes add a new request.
   void Call(std::string call, bool may_add) {
@@ -101,7 +104,8 @@ class Session {
 class Proposals : Session {
  public:
   explicit Proposals(RandomSteps& steps)
-      : Session(steps), committed_{.index = steps.Origin(), .term = steps.Origin() + 1} {}
+      : Session(steps),
+        committed_{.index = steps.Origin(kOriginMax), .term = steps.Origin(kOriginMax) + 1} {}
 
   Result Run() {
     while (steps_.Next()) {
@@ -209,7 +213,7 @@ class Proposals : Session {
 
 class Reads : Session {
  public:
-  explicit Reads(RandomSteps& steps) : Session(steps), applied_(steps.Origin()) {}
+  explicit Reads(RandomSteps& steps) : Session(steps), applied_(steps.Origin(kOriginMax)) {}
 
   Result Run() {
     while (steps_.Next()) {

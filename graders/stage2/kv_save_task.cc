@@ -71,7 +71,7 @@ class Session {
 
   Result Run() {
     Prepare();
-    Result found = Load();
+    Result found = Load(StoredEnd());
     while (!found && steps_.Next()) found = Step();
     return found ? found : Restart();
   }
@@ -127,12 +127,16 @@ class Session {
     lsm::WriteBatch batch;
     for (const auto& [key, value] : others_) batch.Put(kLogFamily, key, value);
     batch.Put(kLogFamily, raftstore::RaftStateKey(id()), RaftState().SerializeAsString());
-    if (steps_.OneIn(3)) {
-      peer_.rejoin.emplace().set_above_term(steps_.OneIn(4) ? 0 : begin.term + steps_.Below(4));
-      steps_.Say(Concat("the peer rejoins above term ", peer_.rejoin->above_term()));
-      batch.Put(kLogFamily, raftstore::RejoinStateKey(id()), peer_.rejoin->SerializeAsString());
-    }
     TKV_CHECK(raft_->Write({.sync = true}, batch).ok());
+    MaybeRejoin();
+  }
+
+  // Sometimes stores the mark of a peer that is rejoining.
+  void MaybeRejoin() {
+    if (peer_.rejoin || !steps_.OneIn(3)) return;
+    peer_.rejoin.emplace().set_above_term(steps_.OneIn(4) ? 0 : TermAt(last()) + steps_.Below(4));
+    steps_.Say(Concat("the peer rejoins above term ", peer_.rejoin->above_term()));
+    Put(*raft_, kLogFamily, raftstore::RejoinStateKey(id()), peer_.rejoin->SerializeAsString());
   }
 
   raft_serverpb::RaftLocalState RaftState() const {
@@ -243,6 +247,7 @@ class Session {
 
   // Installs a snapshot whose last entry is not in the log. The power may fail before SaveReady().
   Result Install() {
+    MaybeRejoin();
     const raft::HardState hard = log().hard_state;
     raft::EntryId end{.index = hard.commit + steps_.Jump(1, 4),
                       .term = std::max(TermAt(last()), hard.term + steps_.Below(3) - 1)};
@@ -324,6 +329,7 @@ class Session {
 
   Result Restart() {
     steps_.Say("the power fails, and the peer starts again");
+    const raft::EntryId old_end = StoredEnd();
     FailPower();
     peer_.raft.hard_state = synced_;
     peer_.raft.hard_state.commit = std::max(synced_.commit, log().applied);
@@ -336,14 +342,35 @@ class Session {
                                 : sim::FaultPlan{.failed_change = failure});
       steps_.Say(Concat(hits_read ? "read " : "change ", failure.at,
                         " of the disk fails during Load(); then the peer starts again"));
-      if (Result found = Load(/*may_fail=*/true)) return found;
+      if (Result found = Load(old_end, /*may_fail=*/true)) return found;
       FailPower();
     }
     CountWork("restarts");
-    return Load();
+    return Load(old_end);
   }
 
-  Result Load(bool may_fail = false) {
+  // Returns the last entry of the log according to the stored RaftLocalState.
+  raft::EntryId StoredEnd() {
+    raft_serverpb::RaftLocalState state;
+    const auto stored = raft_->Get({}, kLogFamily, raftstore::RaftStateKey(id()));
+    state.ParseFromString(stored.value().value_or(""));
+    return {.index = state.last_index(), .term = state.last_term()};
+  }
+
+  // Checks the writes of a successful Load(). It may leave them to the next SaveReady().
+  Result CheckRepair(const raft::EntryId& old_end) {
+    disk_.SetFaults({});
+    if (!raft_->Write({}, SharedBatch()).ok()) {
+      return Remark("a write to the raft engine has failed, but Load() returns OK");
+    }
+    const raft::EntryId stored = StoredEnd();
+    const raft::EntryId end{.index = last(), .term = TermAt(last())};
+    if (stored == end || stored == old_end) return std::nullopt;
+    return Remark(Concat("the log ends with entry ", raft::ToString(end), ", but Load() stores ",
+                         raft::ToString(stored), " in the RaftLocalState"));
+  }
+
+  Result Load(const raft::EntryId& old_end, bool may_fail = false) {
     const auto loaded = raftstore::PeerStorage::Load({*raft_, *kv_}, id());
     if (!loaded.ok()) {
       if (may_fail && !absl::IsDataLoss(loaded.status())) return std::nullopt;
@@ -362,7 +389,7 @@ class Session {
     if (Result found = CompareLoaded(*loaded, peer_)) return found;
     synced_ = hard;
     storage_ = std::make_unique<raftstore::PeerStorage>(id(), *loaded);
-    return std::nullopt;
+    return CheckRepair(old_end);
   }
 
   // Damages one record, checks that Load() refuses to start, and restores the record.

@@ -56,8 +56,8 @@ uint64_t RandomSteps::Draw(const Values& values) {
   return is_plain_ ? std::min(drawn, std::max(values.low, values.usual)) : drawn;
 }
 
-uint64_t RandomSteps::Origin() {
-  const uint64_t drawn = DrawOrigin(random_, 12, uint64_t{1} << 61);
+uint64_t RandomSteps::Origin(uint64_t high) {
+  const uint64_t drawn = DrawOrigin(random_, 12, high);
   return is_plain_ ? 0 : drawn;
 }
 

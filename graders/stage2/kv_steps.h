@@ -36,8 +36,8 @@ class RandomSteps {
   bool OneIn(uint64_t n) { return random_.OneIn(n); }
   uint64_t Below(uint64_t bound) { return random_.Uniform(bound); }
   uint64_t Draw(const Values& values);
-  // Draws the number after which indexes, terms, ticks or ids count. It is at most 2^61.
-  uint64_t Origin();
+  // Draws the number after which indexes, terms, ticks or ids count. It is at most `high`.
+  uint64_t Origin(uint64_t high = uint64_t{1} << 61);
   // Draws by how much such a number grows. This is usually at most `usual`, but may be 2^32.
   uint64_t Jump(uint64_t low, uint64_t usual);
   std::string Bytes(const Values& sizes);

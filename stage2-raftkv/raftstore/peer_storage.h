@@ -41,9 +41,9 @@ class PeerStorage {
  public:
   // Returns the stored state of the peer of `region`. Errors: kDataLoss if the log is missing, has
   // a gap, or ends before the applied index. Such a peer must not start, because it may have
-  // forgotten a vote, or an entry that it has acknowledged. Other errors are those of the engines.
-  // The commit index is at least the applied index. If an installed snapshot has a later term than
-  // the hard state, the peer enters that term, without a vote.
+  // forgotten a vote, or an entry that it has acknowledged. Other errors are those of the engines,
+  // also of a write that discards an old log. The commit index is at least the applied index. If an
+  // installed snapshot has a later term than the hard state, the peer enters it, without a vote.
   static absl::StatusOr<LoadedPeer> Load(Engines engines, RegionId region);
 
   PeerStorage(RegionId region, const LoadedPeer& loaded);
