@@ -8,6 +8,7 @@
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "graders/task/values.h"
+#include "stage2-raftkv/raft/options.h"
 
 namespace tinykv::grading {
 namespace {
@@ -64,6 +65,58 @@ rc::Gen<std::vector<WorldFault>> AnyLoss() {
     }
     return faults;
   });
+}
+
+// Replaces about half of the values of `plan`, each only with one from its own range. So a
+// situation that is off stays off, a slow disk stays slow, and a small limit stays small.
+void DrawSizesAgain(Random& random, ClusterPlan& plan) {
+  const auto vary = [&random]<typename Number>(Number& value, const Values& values) {
+    const uint64_t drawn = Draw(random, values);
+    if (random.OneIn(2) && values.low <= value && value <= values.high) {
+      value = static_cast<Number>(drawn);
+    }
+  };
+  const uint64_t drift_max = raft::LeaseOptions().clock_drift_percent;
+  // These limits are those of ClusterWorld and StoreEngineOptions().
+  constexpr uint64_t kTickMs = 100;
+  constexpr uint64_t kSmallBlockBytes = 256;
+  constexpr uint64_t kSmallMemtableBytes = 4 << 10;
+  vary(plan.stores, {.low = 1, .high = 2});
+  vary(plan.stores, {.low = 4, .high = 5});
+  vary(plan.drift_percent, {.low = 1, .high = drift_max, .usual = drift_max});
+  vary(plan.sync_ms, {.low = 0, .high = 2});
+  vary(plan.sync_ms,
+       {.low = 4, .high = kTickMs + 10, .usual = 36, .limits = {kTickMs}, .rare = 12});
+  vary(plan.write_us, {.low = 1000, .high = 20'000, .usual = 20'000});
+  vary(plan.keys, {.low = 4, .high = 40, .usual = 40});
+  vary(plan.pause_ms, {.low = 20, .high = 40, .usual = 40});
+  vary(plan.pause_ms, {.low = kTickMs, .high = 260, .usual = 260});
+  vary(plan.loss_percent, {.low = 1, .high = 10, .usual = 10});
+  vary(plan.stray_percent, {.low = 1, .high = 100, .usual = 50});
+  vary(plan.value_bytes, {.low = 100, .high = 600, .usual = 400, .limits = {kSmallBlockBytes}});
+  vary(plan.log_entries_max, {.low = 3, .high = 7});
+  vary(plan.log_entries_max, {.low = 8, .high = 22, .usual = 22});
+
+  Situations& rare = plan.situations;
+  vary(rare.hold_at_snapshot_ms, {.low = 2000, .high = 4500, .usual = 4500});
+  vary(rare.key_bytes, {.low = 3,
+                        .high = kSmallMemtableBytes + 1,
+                        .usual = 300,
+                        .limits = {kSmallBlockBytes, kSmallMemtableBytes},
+                        .rare = 2});
+  vary(rare.large_percent, {.low = 1, .high = 10, .usual = 10});
+  vary(rare.read_ms, {.low = 1, .high = 400, .usual = 300, .limits = {kTickMs}});
+  SmallLimits& limits = rare.limits;
+  for (uint32_t* count :
+       {&limits.messages_in_flight, &limits.waiting_commands, &limits.waiting_reads}) {
+    vary(*count, {.low = 1, .high = 5, .usual = 3});
+  }
+  for (uint32_t* bytes : {&limits.message_bytes, &limits.apply_bytes, &limits.backlog_bytes,
+                          &limits.uncommitted_bytes}) {
+    vary(*bytes, {.low = 2, .high = 1000, .usual = 1000});
+  }
+  vary(limits.chunk_bytes, {.low = 100, .high = 1000, .usual = 1000});
+  vary(limits.chunks_per_second, {.low = 5, .high = 20, .usual = 20});
 }
 
 void DescribeReads(std::ostream& out, const ClusterPlan& plan) {
@@ -195,7 +248,7 @@ rc::Gen<ClusterPlan> WithReadsEverywhere(rc::Gen<ClusterPlan> plans, const Clust
   });
 }
 
-rc::Gen<ClusterPlan> WithOrigins(rc::Gen<ClusterPlan> plans) {
+rc::Gen<ClusterPlan> WithEdges(rc::Gen<ClusterPlan> plans) {
   return [plans = std::move(plans)](const rc::Random& source, int size) {
     const rc::Shrinkable<ClusterPlan> plain = plans(source, size);
     const auto moved = rc::shrinkable::map(plain, [](ClusterPlan plan) {
@@ -206,6 +259,8 @@ rc::Gen<ClusterPlan> WithOrigins(rc::Gen<ClusterPlan> plans) {
       plan.log_begin.term += DrawOrigin(random, 10, kOriginMax);
       // Such a store also has the usual first entry, so no other one may have that index.
       if (plan.log_begin != raft::kBootstrapEntry) ++plan.log_begin.index;
+      // The number of snapshots is certain only with the values of AnyInterruptedSnapshot().
+      if (!plan.few_snapshots) DrawSizesAgain(random, plan);
       return plan;
     });
     return rc::shrinkable::just(moved.value(),

@@ -81,8 +81,9 @@ struct ClusterPlanKind {
 rc::Gen<ClusterPlan> AnyKvPlan(const ClusterPlanKind& kind);
 // Adds clients that read from every store, and faults of the leaders, to about half of `plans`.
 rc::Gen<ClusterPlan> WithReadsEverywhere(rc::Gen<ClusterPlan> plans, const ClusterPlanKind& kind);
-// Lets the logs of `plans` begin with large indexes and terms. The plans stay the same otherwise.
-rc::Gen<ClusterPlan> WithOrigins(rc::Gen<ClusterPlan> plans);
+// Lets the logs of `plans` begin with large indexes and terms, and draws about half of their sizes,
+// counts and durations again, from the shared generators. Their faults and situations stay.
+rc::Gen<ClusterPlan> WithEdges(rc::Gen<ClusterPlan> plans);
 // Draws plans in which a store is cut off until it needs a snapshot, whose transfer may be
 // interrupted.
 rc::Gen<ClusterPlan> AnyInterruptedSnapshot();

@@ -12,7 +12,7 @@ constexpr uint64_t kCompareEvery = 16;
 
 Task SimTask(std::string id, rc::Gen<ClusterPlan> plans) {
   return {.id = std::move(id), .run = [plans = std::move(plans)](uint64_t seed) {
-            return CheckProgram<ClusterPlan>(seed, seed % 2 == 0 ? WithOrigins(plans) : plans,
+            return CheckProgram<ClusterPlan>(seed, seed % 2 == 0 ? WithEdges(plans) : plans,
                                              [seed](const ClusterPlan& plan) {
                                                return RunKvPlan(plan, seed % kCompareEvery == 0);
                                              });
