@@ -26,28 +26,25 @@ std::string TextOf(const TxnRequest& request, const std::string& key) {
   return "read" + at;
 }
 
-}  // namespace
-
-std::vector<std::string> ScriptedCluster::Events() const {
-  std::vector<std::string> events;
-  for (const Call& call : calls_) events.push_back(call.text);
-  return events;
+// Returns an empty response of the right type, which means success.
+TxnResponse Success(const TxnRequest& request) {
+  return std::visit(
+      [](const auto& typed) { return TxnResponse(ResponseTo<std::decay_t<decltype(typed)>>()); },
+      request);
 }
 
+}  // namespace
+
 asio::awaitable<absl::StatusOr<uint64_t>> ScriptedCluster::Timestamp() {
-  const size_t call = Begin({.text = "timestamp"});
+  const size_t call = events_.size();
+  events_.emplace_back("timestamp");
   co_await TakeTime();
-  calls_[call].answered = ++now_;
-  if (timestamps_left_ == 0) co_return Unavailable("the scheduler does not answer");
-  if (timestamps_left_ > 0) --timestamps_left_;
   last_timestamp_ += 10;
-  calls_[call].timestamp = last_timestamp_;
-  calls_[call].text = Concat("timestamp ", last_timestamp_);
+  events_[call] = Concat("timestamp ", last_timestamp_);
   co_return last_timestamp_;
 }
 
 std::vector<Keys> ScriptedCluster::GroupByRegion(Keys keys) {
-  if (is_one_region_) return {std::move(keys)};
   std::vector<Keys> groups;
   for (std::string& key : keys) groups.push_back({std::move(key)});
   return groups;
@@ -55,29 +52,14 @@ std::vector<Keys> ScriptedCluster::GroupByRegion(Keys keys) {
 
 asio::awaitable<absl::StatusOr<TxnResponse>> ScriptedCluster::Send(KeySpan keys,
                                                                    TxnRequest request) {
-  const size_t call =
-      Begin({.text = TextOf(request, keys.first), .key = keys.first, .request = request});
+  events_.push_back(TextOf(request, keys.first));
   co_await TakeTime();
   if (delay_) co_await SleepFor(executor_, delay_(request));
-  absl::StatusOr<TxnResponse> answer = answer_ ? answer_(request) : Success(request);
-  calls_[call].answered = ++now_;
-  co_return answer;
-}
-
-size_t ScriptedCluster::Begin(Call call) {
-  call.sent = ++now_;
-  calls_.push_back(std::move(call));
-  return calls_.size() - 1;
+  co_return Success(request);
 }
 
 asio::awaitable<void> ScriptedCluster::TakeTime() {
   for (uint64_t turns = random_.Between(1, 4); turns > 0; --turns) co_await SwitchTo(executor_);
-}
-
-TxnResponse Success(const TxnRequest& request) {
-  return std::visit(
-      [](const auto& typed) { return TxnResponse(ResponseTo<std::decay_t<decltype(typed)>>()); },
-      request);
 }
 
 }  // namespace tinykv::grading
