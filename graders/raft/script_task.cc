@@ -33,15 +33,15 @@ std::vector<RaftScript> ScriptsOf(std::string_view folder) {
   return scripts;
 }
 
-// These scripts of part 2a call RaftCore::SwitchMembership(). At the open level, students write
-// that function in part 3a. Until then, the tasks leave out these scripts, and no others.
+// These scripts of part 2a call RaftCore::SwitchMembership(). While that function is missing, the
+// tasks leave out these scripts, and no others.
 constexpr std::array<std::string_view, 5> kScriptsThatSwitch = {
     "non-members-have-no-vote", "non-members-do-not-count", "removed-leader",
     "smaller-group-commits", "snapshot-brings-members"};
 
 bool NeedsLaterPart(const RaftScript& script, const Finding& finding) {
   return std::ranges::find(kScriptsThatSwitch, script.name) != kScriptsThatSwitch.end() &&
-         finding.sentence.find(" 3A-members ") != std::string::npos;
+         WaitsForMembers(finding);
 }
 
 Result RunWithTrace(const RaftScript& script, const FeatureFactory& features) {
@@ -77,6 +77,11 @@ Result RunScripts(const std::vector<RaftScript>& scripts, const FeatureFactory& 
 }
 
 }  // namespace
+
+bool WaitsForMembers(const Finding& finding) {
+  return finding.verdict == Verdict::kNotStarted &&
+         finding.sentence.find(" 3A-members ") != std::string::npos;
+}
 
 Task ScriptTask(std::string id, std::string_view folder, FeatureFactory features) {
   return {.id = std::move(id), .run = [folder, features = std::move(features)](uint64_t) {

@@ -259,7 +259,8 @@ class Session final : public DrawnSession {
   }
 
   Result Read(Random& random) {
-    const Index before = random.OneIn(8) ? model_.last() + DrawDistance(random)
+    const Values distances{.low = 1, .high = Index{1} << 63, .usual = 2, .rare = 2};
+    const Index before = random.OneIn(8) ? model_.last() + Draw(random, distances)
                                          : random.Between(model_.last_included, model_.last());
     return CheckLimited(random, Concat("EntriesFrom(", before + 1, ", "),
                         model_.Between(before, model_.last()),

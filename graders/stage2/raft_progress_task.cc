@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "common/base/strings.h"
@@ -56,9 +57,35 @@ std::string Describe(const Facts& facts) {
 raft::FlowLimits PickLimits(Settings& settings) {
   raft::FlowLimits limits;
   limits.in_flight_messages_max = settings.Pick(limits.in_flight_messages_max, {1, 300, 5});
-  limits.in_flight_bytes_max = settings.Pick(limits.in_flight_bytes_max, {.low = 1, .usual = 60});
+  limits.in_flight_bytes_max = settings.Pick(limits.in_flight_bytes_max, {.usual = 60});
   limits.message_bytes_max = settings.Pick(limits.message_bytes_max, {});
   return limits;
+}
+
+std::string EncodingOf(const raft::Progress& progress) {
+  std::string bytes = "other bytes";
+  progress.EncodeTo(bytes);
+  return bytes;
+}
+
+// Sends two appends from copies of `progress`. Their windows differ, but their Facts are equal.
+// REQUIRES: `progress` is in kReplicate, and may send.
+Result CheckWindowEncoding(const raft::Progress& progress) {
+  const Index next = progress.next();
+  std::map<std::string, std::string> calls_by_encoding;
+  for (const auto& [last, bytes] : {std::pair(next, 1U), {next, 2U}, {next + 1, 1U}}) {
+    raft::Progress copy = progress;
+    copy.Sent(last, bytes);
+    if (!copy.MaySend()) continue;
+    copy.Sent(next + 2, 3 - bytes);
+    const std::string calls =
+        Concat("Sent(", last, ", ", bytes, ") and Sent(", next + 2, ", ", 3 - bytes, ")");
+    const auto [known, is_new] = calls_by_encoding.try_emplace(EncodingOf(copy), calls);
+    if (is_new) continue;
+    return Wrong(Concat("EncodeTo() appends the same bytes after a further ", known->second,
+                        " as after ", calls, ", but these windows differ"));
+  }
+  return std::nullopt;
 }
 
 // Each call changes `want_` as the contract says. If the contract allows several values, it takes
@@ -117,6 +144,9 @@ class Session final : public DrawnSession {
   }
 
   Result Send(Random& random) {
+    if (want_.state == State::kReplicate && want_.may_send && !is_over_) {
+      if (Result finding = CheckWindowEncoding(progress_)) return finding;
+    }
     for (uint64_t i = Draw(random, {1, 300, 2, {}, 16}); i > 0 && want_.may_send && !is_over_;
          --i) {
       const Index entries = random.OneIn(6) ? 0 : DrawDistance(random);
@@ -186,6 +216,7 @@ class Session final : public DrawnSession {
     Note(Concat("BackOff(", named, ", ", hint, ")"));
     const bool counts = rejected > want_.match &&
                         (want_.state == State::kReplicate || (is_probing && rejected == last));
+    raft::Progress copy = progress_;
     if (progress_.BackOff(named, hint) != counts) {
       return Wrong(Concat(done_.back(), " must return ", counts ? "true" : "false",
                           " in the state ", Describe(want_),
@@ -195,6 +226,12 @@ class Session final : public DrawnSession {
     const Index suggested = std::max(hint, want_.match) + 1;
     Enter(State::kProbe, NextUpTo(rejected));
     if (Result finding = Check()) return finding;
+    const Index large_hint = rejected + DrawDistance(random) - 1;
+    if (!copy.BackOff(named, large_hint) || copy.next() > rejected) {
+      return Remark(Concat("if the last call has the hint ", large_hint, " instead, next becomes ",
+                           copy.next(), "; the leader must try again with entry ", rejected,
+                           " or an earlier one"));
+    }
     if (!is_probing || want_.next == suggested) return std::nullopt;
     return Remark(Concat("after ", done_.back(), ", next is ", want_.next, ", not ", suggested));
   }
@@ -224,7 +261,13 @@ class Session final : public DrawnSession {
     } else if (want_.wants_snapshot && choice < 6) {
       snapshot_ = highest_ += DrawDistance(random);
       Note(Concat("SnapshotSent(", snapshot_, ")"));
+      raft::Progress copy = progress_;
+      copy.SnapshotSent(snapshot_ + 1);
       progress_.SnapshotSent(snapshot_);
+      if (EncodingOf(copy) == EncodingOf(progress_)) {
+        return Wrong(Concat("EncodeTo() appends the same bytes after ", done_.back(),
+                            " as for a snapshot that ends one entry later"));
+      }
       want_.wants_snapshot = false;
       want_.next = NextUpTo(snapshot_ + 1);
       ticks_ = 0;
@@ -232,11 +275,11 @@ class Session final : public DrawnSession {
       const uint64_t left = ticks_max_ - (snapshot_ == 0 ? 0 : ticks_);
       const uint64_t count = Draw(random, {1, left, 2, {left}, 2});
       Note(Concat("TickSnapshot(", ticks_max_, "), ", Counted(count, "time")));
-      const std::string before = Encoded();
+      const std::string before = EncodingOf(progress_);
       for (uint64_t i = 0; i < count; ++i) progress_.TickSnapshot(ticks_max_);
       ticks_ += count;
       has_failed = snapshot_ != 0 && count == left;
-      if (FactsOf(progress_) == want_ && Encoded() != before) {
+      if (FactsOf(progress_) == want_ && EncodingOf(progress_) != before) {
         return Wrong("EncodeTo() must leave out the ticks");
       }
     }
@@ -245,20 +288,15 @@ class Session final : public DrawnSession {
     return Check();
   }
 
-  std::string Encoded() const {
-    std::string bytes = "other bytes";
-    progress_.EncodeTo(bytes);
-    return bytes;
-  }
-
   // If `is_remark`, the contract does not clearly forbid a difference, which only ends the program.
   Result Check(bool is_remark = false) {
     if (want_.state == State::kReplicate) {
       want_.messages = window_.size();
       want_.bytes = 0;
       for (const auto& [last, bytes] : window_) want_.bytes += bytes;
-      want_.may_send = want_.messages < limits_.in_flight_messages_max &&
-                       want_.bytes < limits_.in_flight_bytes_max;
+      want_.may_send = window_.empty() || (want_.messages < limits_.in_flight_messages_max &&
+                                           want_.bytes < limits_.in_flight_bytes_max);
+      is_remark = is_remark || limits_.in_flight_bytes_max == 0;
     }
     if (const Facts facts = FactsOf(progress_); facts != want_) {
       is_over_ = true;
@@ -266,7 +304,7 @@ class Session final : public DrawnSession {
                                           Describe(facts), "; it must be in ", Describe(want_));
       return is_remark ? Remark(sentence) : Wrong(sentence);
     }
-    const std::string bytes = Encoded();
+    const std::string bytes = EncodingOf(progress_);
     if (!bytes.starts_with("other bytes")) return Wrong("EncodeTo() must append to its argument");
     // The search skips states that it takes for known ones.
     const Facts& known = encodings_.try_emplace(bytes, want_).first->second;
