@@ -89,7 +89,10 @@ TxnRequest DrawPrewrite(const Client& client, PlannedVersions& plan) {
 
 // A few commit timestamps are invalid.
 uint64_t DrawCommitTimestamp(const DrawnTxn& txn, Random& random) {
-  if (random.OneIn(12)) return random.OneIn(3) ? txn.start / 2 : txn.start - random.Uniform(2);
+  if (random.OneIn(12)) {
+    if (random.OneIn(3)) return random.OneIn(2) ? txn.start / 2 : random.Uniform(2);
+    return txn.start - random.Uniform(2);
+  }
   return random.OneIn(5) ? txn.late_commit : txn.commit;
 }
 

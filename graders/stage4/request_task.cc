@@ -12,6 +12,25 @@
 namespace tinykv::grading {
 namespace txn_requests {
 
+// These ttls overflow in a timestamp, in a signed number, and in a sum.
+Result CheckHugeTtls() {
+  for (const uint64_t ttl_ms : {MillisecondsOf(kLatest) + 1, kLatest / 2 + 1, kLatest}) {
+    for (const bool is_locked : {true, false}) {
+      TxnModel model;
+      if (is_locked) model.keys["k"].lock = {txn::RecordKind::kDelete, At(10), ttl_ms, "k"};
+      kvrpcpb::CheckTxnStatusRequest request;
+      request.set_primary_key("k");
+      request.set_lock_ts(At(10));
+      request.set_current_ts(At(20));
+      request.set_met_lock_ttl(ttl_ms);
+      Result finding = TxnSession(std::move(model)).Check(request);
+      if (!finding) continue;
+      return finding->verdict == Verdict::kWrong ? Remark(finding->sentence) : finding;
+    }
+  }
+  return std::nullopt;
+}
+
 Task TaskOf(std::string id, bool has_all_requests, const PlanSizes& sizes) {
   const auto draw = [has_all_requests](PlannedVersions& plan) {
     PlannedRun planned;
@@ -29,10 +48,11 @@ Task TaskOf(std::string id, bool has_all_requests, const PlanSizes& sizes) {
     };
     return planned;
   };
-  return {.id = std::move(id), .run = [draw, sizes](uint64_t seed) {
+  return {.id = std::move(id), .run = [draw, sizes, has_all_requests](uint64_t seed) {
             // Thousands of keys take long, so they are rare. Hundreds can be more common.
             constexpr PlanSizes kHundredsOfKeys = {.keys_max = 300, .txns_max = 10, .rare = 1};
-            return CheckPlannedRun(seed, seed % 16 == 0 ? kHundredsOfKeys : sizes, draw);
+            Result finding = CheckPlannedRun(seed, seed % 16 == 0 ? kHundredsOfKeys : sizes, draw);
+            return finding || !has_all_requests || seed % 250 != 1 ? finding : CheckHugeTtls();
           }};
 }
 

@@ -295,8 +295,8 @@ class Judge {
     // This is the time for which the transaction can count on its lock, or on getting it.
     uint64_t ttl_ms = IsFree(key, start) ? request.met_lock_ttl() : 0;
     if (key.lock && key.IsLockedBy(start)) ttl_ms = key.lock->ttl_ms;
-    const bool is_alive =
-        ttl_ms > 0 && MillisecondsOf(request.current_ts()) < MillisecondsOf(start) + ttl_ms;
+    const uint64_t expiry_ms = MillisecondsOf(start) + std::min(ttl_ms, kLatest / 2);
+    const bool is_alive = ttl_ms > 0 && MillisecondsOf(request.current_ts()) < expiry_ms;
     Require(response.lock_ttl() == 0 || response.commit_version() == 0, "both cannot be true");
     if (response.lock_ttl() != 0) {
       Require(is_alive, name, "shows that the transaction has ended, expired, or cannot commit");

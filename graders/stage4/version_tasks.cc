@@ -41,9 +41,20 @@ class Stage {
       record->second.resize(record->second.size() % 9);
       if (place.first == ColumnFamily::kDefault) content.erase(record);
     }
-    storage_.set_content(std::move(content));
-    opened_ = storage_.NewReader();
-    reader_.emplace(*opened_);
+    Open(std::move(content));
+  }
+
+  // Replaces the encoded key at the beginning of the storage keys of `key` by `bytes`.
+  void DamageKey(const std::string& key, const std::string& bytes) {
+    const std::string encoded = EncodeBytes(key);
+    Content content;
+    for (const auto& [place, value] : storage_.content()) {
+      std::string name = place.second;
+      if (name.starts_with(encoded)) name.replace(0, encoded.size(), bytes);
+      content[{place.first, std::move(name)}] = value;
+    }
+    is_damaged_ = true;
+    Open(std::move(content));
   }
 
   // Returns the number of calls of the storage in the last check.
@@ -87,6 +98,12 @@ class Stage {
   }
 
  private:
+  void Open(Content content) {
+    storage_.set_content(std::move(content));
+    opened_ = storage_.NewReader();
+    reader_.emplace(*opened_);
+  }
+
   const TxnModel model_;
   bool is_damaged_ = false;
   FaultyStorage storage_;
@@ -135,6 +152,25 @@ PlannedRun DrawReads(ReaderCall (*draw_call)(PlannedVersions&), PlannedVersions&
   return planned;
 }
 
+// Reads three keys with a lock and a version each. The storage keys of the middle one are damaged.
+Result CheckDamagedKey(const ReaderCall& call) {
+  TxnModel model;
+  for (const char* key : {"a", "m", "z"}) {
+    model.keys[key].Finish({RecordKind::kPut, At(2), At(3), "v"});
+    model.keys[key].lock = {RecordKind::kDelete, At(4), 5, "a"};
+  }
+  const std::string other = EncodeBytes("n");
+  for (const std::string& bytes : {other + '!', other.substr(0, other.size() - 1)}) {
+    Stage stage(model);
+    stage.DamageKey("m", bytes);
+    if (const Result finding = stage.CheckRead(call)) {
+      return Remark(Concat("the encoded key \"m\" is damaged to ", Quote(bytes), ", and ",
+                           finding->sentence));
+    }
+  }
+  return std::nullopt;
+}
+
 // Scans three keys at 5 ms. The one in the middle has a record of the kind `visible` at 3 ms, and
 // many records of the kind `hidden` that are older, or too new.
 Result CheckStepsOfScan(std::optional<RecordKind> visible, RecordKind hidden, bool are_new) {
@@ -166,6 +202,9 @@ Result CheckStepsOfScan(std::optional<RecordKind> visible, RecordKind hidden, bo
 }
 
 Result CheckScanSteps() {
+  for (const bool is_reverse : {false, true}) {
+    if (Result finding = CheckDamagedKey(ScanCall({}, At(5), is_reverse))) return finding;
+  }
   for (const RecordKind hidden : {RecordKind::kPut, RecordKind::kRollback}) {
     for (const RecordKind visible : {RecordKind::kPut, RecordKind::kDelete}) {
       if (Result finding = CheckStepsOfScan(visible, hidden, /*are_new=*/false)) return finding;
@@ -185,6 +224,7 @@ Result CheckLockSteps() {
   }
   Stage stage(std::move(model));
   for (const bool is_reverse : {false, true}) {
+    if (Result finding = CheckDamagedKey(LocksCall({}, {9, is_reverse}, 100))) return finding;
     // The limit ends the search, or the range does.
     const txn::KeyRange first = is_reverse ? txn::KeyRange{Concat(2 * kLocks - 3), ""}
                                            : txn::KeyRange{"", Concat(kLocks + 3)};

@@ -1,6 +1,6 @@
 // MvccReader reads the versions and locks of single keys. All its answers are about the same
 // moment, because they come from one StorageReader. All methods return the errors of this reader
-// unchanged, and an error such as kDataLoss for a damaged record.
+// unchanged, and an error such as kDataLoss for a record whose key or value is damaged.
 //
 // Thread-safety: same as the StorageReader.
 #pragma once

@@ -78,7 +78,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::BatchRollbackResponse>> HandleRollback(
 // Returns how a transaction has ended, according to its primary key, or how long its lock lives. If
 // the lock has expired or the key was never locked, the transaction is rolled back. A lock has
 // expired as soon as its age in whole milliseconds (MillisecondsOf()) equals its ttl. A lock that
-// is newer than `current_ts` has the age 0.
+// is newer than `current_ts` has the age 0. A ttl may be as large as its type allows.
 //
 // Prewrites may arrive in any order. So a client may meet a lock while the prewrite of the primary
 // is still on its way. If the client tells the ttl of that lock, and it has not expired, the

@@ -9,7 +9,8 @@
 //   2. A request is repeated while its region is unavailable, does not answer or splits, until
 //      options.deadline.
 //   3. The lock of another transaction is removed if that transaction has ended or expired. For a
-//      running one, the client waits at most options.lock_wait_max, and then has a conflict.
+//      running one, the client waits at most options.lock_wait_max, and then has a conflict. It
+//      does wait if that transaction is younger, so that one of two rivals goes on.
 //   4. A lock lives for options.lock_ttl from the time of its request. This also holds for repeated
 //      prewrites and for heartbeats. However long the commit takes, the primary's lock does not
 //      expire while the client and that region work. So heartbeats continue after a failed one.

@@ -202,18 +202,29 @@ Result CheckLockWait(const CommitRecord& record) {
   const FaultyCluster& cluster = record.cluster;
   if (cluster.has_faults()) return std::nullopt;
   uint64_t youngest = 0;
+  bool has_lost = false;  // Waiting is useless, or an older transaction is running.
   for (const ClusterCall& call : cluster.calls()) {
+    has_lost |= call.Start() == record.start && call.HasConflict();
     const auto* status = call.Got<kvrpcpb::CheckTxnStatusResponse>();
-    if (status != nullptr && status->lock_ttl() != 0) youngest = std::max(youngest, call.Start());
+    if (status == nullptr || status->lock_ttl() == 0) continue;
+    youngest = std::max(youngest, call.Start());
+    has_lost |= call.Start() <= record.start;
   }
   if (youngest == 0) return std::nullopt;
   const TransactionOptions& options = cluster.options();
+  const Duration took = record.returned - record.called;
+  // A client may skip a pause that would end after the limit.
+  if (!has_lost && took < (options.lock_wait_max - options.backoff_max) / 2) {
+    return Remark(Concat("a commit gives up after ", MillisText(took), " at the lock of a younger ",
+                         "transaction, but it must wait for options.lock_wait_max, which is ",
+                         MillisText(options.lock_wait_max)));
+  }
   // The requests for the locks take time, too, and the last pause may end after the limit.
   Duration limit = cluster.round_trip() * static_cast<int64_t>(6 * record.other_locks + 10);
   const bool is_younger = youngest > record.start;
   if (is_younger) limit += options.lock_wait_max + options.backoff_max + milliseconds(50);
-  if (record.returned - record.called <= limit) return std::nullopt;
-  return Wrong(Concat("a commit waits for ", MillisText(record.returned - record.called),
+  if (took <= limit) return std::nullopt;
+  return Wrong(Concat("a commit waits for ", MillisText(took),
                       " at the lock of a running transaction, but ",
                       is_younger ? "options.lock_wait_max is " + MillisText(options.lock_wait_max)
                                  : "that one is older, so the commit must give up at once"));

@@ -76,25 +76,43 @@ Result CheckSuccess(const CommitRecord& record) {
   return std::nullopt;
 }
 
+// Returns whether no call fails, and the deadline is long enough to handle all locks one by one.
+bool HasEnoughTime(const CommitRecord& record) {
+  const FaultyCluster& cluster = record.cluster;
+  const TransactionOptions& options = cluster.options();
+  const Duration per_lock = 6 * cluster.round_trip() + options.backoff_max;
+  const Duration needed =
+      per_lock * static_cast<int64_t>(record.other_locks + 2) + options.lock_wait_max;
+  return !cluster.has_faults() && needed + cluster.Tolerance() < options.deadline;
+}
+
 Result CheckFailure(const CommitRecord& record) {
   const absl::Status& error = record.result.status();
   const Reasons reasons = ReasonsOf(record);
   const Duration took = record.returned - record.called;
   const bool is_late = took >= record.cluster.options().deadline - record.cluster.Tolerance();
   const bool may_be_conflict = reasons.has_conflict || reasons.may_be_conflict;
-  const bool may_give_up = is_late || reasons.has_final_error;
+  const bool may_give_up = (is_late && !HasEnoughTime(record)) || reasons.has_final_error;
   if (MayHaveCommitted(error) && !reasons.is_open) {
     return Wrong("the end of the transaction is certain, but the result is " + error.ToString());
-  }
-  if (!may_give_up && (!may_be_conflict || MayHaveCommitted(error))) {
-    std::string sentence = Concat("the commit must go on until options.deadline, but after ",
-                                  MillisText(took), " it returns ", error.ToString());
-    if (!reasons.has_timeout && !may_be_conflict) return Wrong(std::move(sentence));
-    if (Result finding = Remark(std::move(sentence))) return finding;
   }
   if (reasons.has_conflict && !may_give_up && !reasons.has_error && !absl::IsAborted(error)) {
     return Wrong("the transaction can be repeated, so the result must be kAborted, not " +
                  error.ToString());
+  }
+  if (is_late && !may_give_up && !reasons.has_conflict) {
+    return Wrong(
+        "no call has failed, and no store has reported a conflict or a running transaction, so "
+        "the commit must remove the locks that it meets and succeed, but it returns " +
+        error.ToString());
+  }
+  // A suspected conflict justifies only kAborted.
+  const bool has_lost = reasons.has_conflict || (may_be_conflict && absl::IsAborted(error));
+  if (!may_give_up && (!has_lost || MayHaveCommitted(error))) {
+    std::string sentence = Concat("the commit must go on until options.deadline, but after ",
+                                  MillisText(took), " it returns ", error.ToString());
+    if (!reasons.has_timeout && !may_be_conflict) return Wrong(std::move(sentence));
+    if (Result finding = Remark(std::move(sentence))) return finding;
   }
   if (absl::IsAborted(error) && !may_be_conflict && !reasons.offers_one_phase) {
     return Remark("there is no conflict, but the result is " + error.ToString());

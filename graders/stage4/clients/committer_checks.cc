@@ -90,6 +90,7 @@ class Scene {
     record_.returned = cluster_.clock().Now();
     cluster_.SetArrivalHook(nullptr);
     finding = CheckCommitResult(record_);
+    if (!finding) finding = CheckNotLive();
     if (!finding) finding = cluster_.Run();
     if (!finding) finding = CheckCommitEnd(record_);
     if (!finding) finding = CheckCommitRequests(record_);
@@ -149,6 +150,28 @@ class Scene {
     const Duration expiry = cluster_.ExpiryOf(record_.start, key.ttl_ms);
     const Duration now = cluster_.clock().Now();
     if (expiry <= now) record_.expiries.push_back({.since = expiry, .seen = now});
+  }
+
+  // The next transaction of the client may meet a lock before the clean-up has removed it. Only the
+  // plans with other transactions may use Resolve().
+  Result CheckNotLive() {
+    if (plan_.others == 0 || MayHaveCommitted(record_.result.status())) return std::nullopt;
+    if (services_.resolver.Recall(record_.start)) return std::nullopt;
+    kvrpcpb::LockInfo lock;
+    lock.set_lock_version(record_.start);
+    // The time of this cluster stands still, so it answers no call.
+    FaultyCluster silent({}, Keys(1, "k"), 1);
+    LockResolver resolver(silent, services_.resolver);
+    const auto pending = sim::Spawn(silent.executor(), resolver.ResolveQuickly(lock));
+    silent.executor().RunUntilIdle();
+    silent.Stop();
+    const bool has_lock = std::ranges::any_of(cluster_.stores().keys(), [&](const auto& key) {
+      return key.second.locked_by == record_.start;
+    });
+    if (!has_lock || !pending->done() || !absl::IsUnavailable(pending->Take())) return std::nullopt;
+    return Remark(
+        "the transaction has ended, but the other transactions of its client cannot remove its "
+        "locks: its LockResolver::Live still exists, and Remember() was not called");
   }
 
   // Other transactions of the client resolve the locks with what the committer has remembered.

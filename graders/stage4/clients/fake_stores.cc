@@ -17,11 +17,7 @@ TxnResponse FakeStores::Handle(const TxnRequest& request, const Region& region) 
     return Status(*question);
   }
   if (const auto* commit = std::get_if<kvrpcpb::CommitRequest>(&request)) {
-    kvrpcpb::CommitResponse response;
-    if (!EndAll(commit->keys(), commit->start_version(), commit->commit_version())) {
-      response.mutable_error()->set_retryable("the transaction does not hold the lock");
-    }
-    return response;
+    return Commit(*commit);
   }
   if (const auto* rollback = std::get_if<kvrpcpb::BatchRollbackRequest>(&request)) {
     kvrpcpb::BatchRollbackResponse response;
@@ -83,6 +79,7 @@ kvrpcpb::PrewriteResponse FakeStores::Prewrite(const kvrpcpb::PrewriteRequest& r
                                                const Region& region) {
   const uint64_t start = request.start_version();
   primaries_.try_emplace(start, request.primary_lock());
+  if (request.min_commit_ts() != 0) passed_at_.try_emplace(start, 0);
   kvrpcpb::PrewriteResponse response;
   Keys free;
   for (const kvrpcpb::Mutation& mutation : request.mutations()) {
@@ -113,6 +110,24 @@ kvrpcpb::PrewriteResponse FakeStores::Prewrite(const kvrpcpb::PrewriteRequest& r
     key.locked_by = start;
     key.ttl_ms = request.lock_ttl();
     if (response.commit_version() != 0) End(name, start, response.commit_version());
+  }
+  return response;
+}
+
+kvrpcpb::CommitResponse FakeStores::Commit(const kvrpcpb::CommitRequest& request) {
+  const uint64_t start = request.start_version();
+  kvrpcpb::CommitResponse response;
+  const auto passed = passed_at_.find(start);
+  if (passed != passed_at_.end() && !EndOf(start)) {
+    if (passed->second == 0) passed->second = request.commit_version();
+    if (request.commit_version() <= passed->second) {
+      response.set_min_commit_ts(passed->second + 1);
+      response.mutable_error()->set_retryable("a reader has passed the locks");
+      return response;
+    }
+  }
+  if (!EndAll(request.keys(), start, request.commit_version())) {
+    response.mutable_error()->set_retryable("the transaction does not hold the lock");
   }
   return response;
 }

@@ -49,6 +49,7 @@ class FakeStores {
 
  private:
   kvrpcpb::PrewriteResponse Prewrite(const kvrpcpb::PrewriteRequest& request, const Region& region);
+  kvrpcpb::CommitResponse Commit(const kvrpcpb::CommitRequest& request);
   kvrpcpb::CheckTxnStatusResponse Status(const kvrpcpb::CheckTxnStatusRequest& request);
   // Ends a transaction at all keys. Returns false and changes nothing if one of them forbids this.
   bool EndAll(const google::protobuf::RepeatedPtrField<std::string>& keys, uint64_t start,
@@ -56,6 +57,9 @@ class FakeStores {
 
   std::map<std::string, Key> keys_;
   std::map<uint64_t, std::string> primaries_;  // by start timestamp
+  // If a prewrite has a min_commit_ts, a reader passes its locks at the first commit timestamp that
+  // the client tries. This maps the start timestamp to that one, or to 0 before the attempt.
+  std::map<uint64_t, uint64_t> passed_at_;
 };
 
 }  // namespace tinykv::grading

@@ -37,8 +37,10 @@ TxnResponse WithAbort(TxnResponse response) {
 
 absl::Status FinalError(Random& random) {
   using enum absl::StatusCode;
-  constexpr std::array kCodes = {kUnknown,  kPermissionDenied, kResourceExhausted,
-                                 kInternal, kCancelled,        kFailedPrecondition};
+  // A client may use kCancelled for its own purposes, and then overlook it.
+  constexpr std::array kCodes = {kUnknown,   kPermissionDenied,   kResourceExhausted,
+                                 kInternal,  kFailedPrecondition, kCancelled,
+                                 kCancelled, kCancelled};
   return {kCodes.at(random.Uniform(kCodes.size())), "a retry would be useless"};
 }
 
