@@ -36,6 +36,9 @@ constexpr scheduler::StoreLimits kStoreLimits = {.silence_max = seconds(15),
 constexpr uint64_t kFirstMembers = 3;
 // WatchRegions() runs once in this many events.
 constexpr uint64_t kWatchRegionsEvery = 8;
+// The StoreWatches read the engines, which is slow. So they see fewer events, and few messages.
+constexpr uint64_t kWatchStoresEvery = 256;
+constexpr uint64_t kWatchMessagesEvery = 31;
 constexpr size_t kRegionEventsShown = 80;
 
 sim::FaultPlan GoodDiskOf(const RegionsPlan& plan) {
@@ -117,12 +120,18 @@ RegionsWorld::RegionsWorld(const RegionsPlan& plan, bool keep_trace,
       WatchRegions();
       NoteChanges();
     }
+    if (events_ % kWatchStoresEvery == 0) WatchStores();
     if (world_.trace().keeps()) NoteViews();
+  });
+  world_.network().SetFilter([this](sim::NodeId from, sim::NodeId, std::string_view message) {
+    if (++messages_ % kWatchMessagesEvery == 0) WatchMessage(from, message);
+    return false;
   });
 }
 
 RegionsWorld::~RegionsWorld() {
   world_.SetObserver(nullptr);
+  world_.network().SetFilter(nullptr);
   for (uint64_t node = 1; node <= world_.node_count(); ++node) {
     if (world_.IsUp(node)) world_.Crash(node, sim::CrashKind::kProcess);
   }
@@ -149,8 +158,10 @@ void RegionsWorld::AddStores() {
             : static_cast<int32_t>(world_.random().Uniform(2 * static_cast<uint64_t>(drift))) -
                   drift;
     processes_[store] = nullptr;
-    world_.AddNode({.clock_rate_ppm = rate},
-                   [this, setup](sim::Machine& machine) { return StartStore(machine, setup); });
+    world_.AddNode({.clock_rate_ppm = rate}, [this, setup](sim::Machine& machine) {
+      store_watches_[machine.id()].OnRestart();
+      return StartStore(machine, setup);
+    });
     sim::SimFileSystem& disk = world_.machine(store).disk();
     if (plan_.schedulers == 0) {
       const absl::Status prepared = PrepareStore(disk, background, setup, store);

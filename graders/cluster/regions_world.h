@@ -1,9 +1,9 @@
 // RegionsWorld runs a RegionsPlan: it simulates whole stores, whose regions split, move and change
 // their leaders while clients read and write.
 //
-// At first, faults occur. No client may see a wrong result, and the rules of RegionWatch must hold.
-// Then all faults are repaired. Every client must make progress, and each region must end with
-// equal data on its members and with nothing on other stores.
+// At first, faults occur. No client may see a wrong result, and the rules of RegionWatch and
+// StoreWatch must hold. Then all faults are repaired. Every client must make progress, and each
+// region must end with equal data on its members and with nothing on other stores.
 //
 // If the plan has a scheduler, one store may be destroyed forever. Before that, no region may lose
 // its third member again. In the end, the scheduler must be quiet, and each region must have three
@@ -24,6 +24,7 @@
 #include "graders/cluster/regions_plan.h"
 #include "graders/cluster/scheduler_group.h"
 #include "graders/cluster/store_process.h"
+#include "graders/cluster/store_watch.h"
 #include "graders/cluster/world_clients.h"
 #include "graders/raft/world_faults.h"
 #include "graders/sim/world.h"
@@ -89,6 +90,9 @@ class RegionsWorld {
 
   // Notes the finding of the RegionWatch, if it has one.
   void WatchRegions();
+  // These show the stores, or one message, to the StoreWatches, and note their findings.
+  void WatchStores();
+  void WatchMessage(uint64_t from, std::string_view message);
   Result Found();
   bool IsOver() { return Found().has_value(); }
   // Notes the time if the regions, their members or their leaders have changed. Notes a finding if
@@ -121,6 +125,7 @@ class RegionsWorld {
   Random random_;  // for changes of regions
   absl::Status prepare_error_;
   RegionWatch region_watch_;
+  std::map<uint64_t, StoreWatch> store_watches_;
   Result finding_;
   std::vector<std::array<uint64_t, 5>> last_regions_;
   Duration last_change_{0};
@@ -130,6 +135,7 @@ class RegionsWorld {
   uint64_t disk_changes_ = 0;
   uint64_t moved_store_ = 0;  // A scripted plan removes its peer, and adds another one.
   uint64_t events_ = 0;
+  uint64_t messages_ = 0;
   bool is_repaired_ = false;
 };
 

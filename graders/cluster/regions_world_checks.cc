@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/cluster/regions_world.h"
+#include "graders/sim/transfer_frame.h"
 #include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv::grading {
@@ -33,6 +34,28 @@ void RegionsWorld::WatchRegions() {
     stores.push_back({.store = &process->store(), .now = world_.machine(store).clock().Now()});
   }
   if (!finding_) finding_ = region_watch_.Check(stores);
+}
+
+void RegionsWorld::WatchStores() {
+  for (const auto& [store, unused] : processes_) {
+    StoreProcess* process = Working(store);
+    if (process == nullptr) continue;
+    StoreWatch& watch = store_watches_[store];
+    world_.RunApart([&] {
+      watch.Check(process->store(), {process->raft_engine(), process->kv_engine()});
+    });
+    if (!finding_) finding_ = watch.finding();
+  }
+}
+
+void RegionsWorld::WatchMessage(uint64_t from, std::string_view message) {
+  StoreProcess* process = Working(from);
+  if (process == nullptr || sim::IsTransferFrame(message)) return;
+  raft_serverpb::RaftMessage sent;
+  if (!sent.ParseFromArray(message.data(), static_cast<int>(message.size()))) return;
+  StoreWatch& watch = store_watches_[from];
+  world_.RunApart([&] { watch.OnSend(sent, {process->raft_engine(), process->kv_engine()}); });
+  if (!finding_) finding_ = watch.finding();
 }
 
 Result RegionsWorld::Found() {

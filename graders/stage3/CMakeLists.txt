@@ -15,6 +15,7 @@ tinykv_library(drawn_program SOURCES drawn_program.cc DEPENDS grader_task)
 # stage3b_tasks contains the tasks of part 3b.
 tinykv_library(stage3b_tasks
   SOURCES
+    life_story.cc
     life_watch.cc
     lone_store.cc
     region_begin_task.cc

@@ -18,8 +18,12 @@ Result CheckRegionStates(uint64_t seed);
 // disk and its power fail, too. Defined in region_life_cases.cc.
 Result CheckRegionLife(uint64_t seed, bool with_faults);
 
+// Works like CheckRegionLife(), but sends the messages of life_story.h.
+Result CheckLifeStory(uint64_t seed, bool with_faults);
+
 // These check one promise of RegionLife each. Defined in region_life_scenes.cc.
 Result CheckCampaignAfterSplit(uint64_t seed);
+Result CheckRegionWithoutPeer(uint64_t seed);
 Result CheckFloodOfStrangers();
 
 }  // namespace tinykv::grading

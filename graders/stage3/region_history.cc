@@ -21,14 +21,19 @@ RegionMoment FirstMoment(const metapb::Region& region) {
           .entry = {.term = raft::kBootstrapEntry.term, .index = raft::kBootstrapEntry.index}};
 }
 
-// Adds an entry to the log of a random region.
-void AddMoment(Random& random, uint64_t& last_id, ClusterHistory& history) {
-  auto& moments =
-      std::next(history.regions.begin(), random.Uniform(history.regions.size()))->second.moments;
+// Adds an entry to the log of a region. If `event` is null, it is a random one.
+void AddMoment(Random& random, const HistoryEvent* event, uint64_t& last_id,
+               ClusterHistory& history) {
+  const auto is = [&](HistoryEvent::Kind kind) {
+    return event != nullptr ? event->kind == kind : random.OneIn(3);
+  };
+  const size_t position = event != nullptr ? event->region : random.Uniform(history.regions.size());
+  auto& moments = std::next(history.regions.begin(), position)->second.moments;
   RegionMoment next = {.region = moments.back().region};
   raft_cmdpb::AdminRequest request;
   const std::string& key = history.keys[random.Uniform(history.keys.size())];
-  if (Contains(next.region, key) && key != next.region.start_key() && random.OneIn(3)) {
+  if (Contains(next.region, key) && key != next.region.start_key() &&
+      is(HistoryEvent::Kind::kSplit)) {
     request.set_cmd_type(raft_cmdpb::Split);
     raft_cmdpb::SplitRequest& split = *request.mutable_split();
     split.set_split_key(key);
@@ -40,7 +45,8 @@ void AddMoment(Random& random, uint64_t& last_id, ClusterHistory& history) {
     request.set_cmd_type(raft_cmdpb::ChangePeer);
     raft_cmdpb::ChangePeerRequest& change = *request.mutable_change_peer();
     metapb::Peer& peer = *change.mutable_peer();
-    peer = MemberOn(next.region, history.store + (random.OneIn(3) ? 3 : 0));
+    peer =
+        MemberOn(next.region, history.store + (is(HistoryEvent::Kind::kChangeElsewhere) ? 3 : 0));
     change.set_change_type(peer.id() == 0 ? eraftpb::AddNode : eraftpb::RemoveNode);
     if (peer.id() == 0) peer.set_id(++last_id);
     const absl::Status status = raftstore::ApplyChange(change, next.region);
@@ -76,7 +82,8 @@ std::vector<std::string> ClusterHistory::DataOf(const std::vector<metapb::Region
   return data;
 }
 
-ClusterHistory DrawHistory(const DrawnProgram& program, std::vector<std::string>& done) {
+ClusterHistory DrawHistory(const DrawnProgram& program, std::vector<std::string>& done,
+                           const std::vector<HistoryEvent>& script) {
   Random random(program.seed);
   ClusterHistory history = {
       .store = program.origin + 1,
@@ -92,8 +99,9 @@ ClusterHistory DrawHistory(const DrawnProgram& program, std::vector<std::string>
     peer.set_store_id(store);
   }
   history.regions[first.id()].moments = {region_history::FirstMoment(first)};
-  for (uint64_t left = random.Between(2, 10); left > 0; --left) {
-    region_history::AddMoment(random, last_id, history);
+  const size_t events = script.empty() ? random.Between(2, 10) : script.size();
+  for (size_t i = 0; i < events; ++i) {
+    region_history::AddMoment(random, script.empty() ? nullptr : &script[i], last_id, history);
   }
 
   done.push_back(Concat("the test runs store ", history.store, "; the regions have this history:"));

@@ -44,8 +44,17 @@ struct ClusterHistory {
   std::vector<std::string> DataOf(const std::vector<metapb::Region>& held) const;
 };
 
-// Draws a history, and adds a line to `done` for each moment.
-ClusterHistory DrawHistory(const DrawnProgram& program, std::vector<std::string>& done);
+// HistoryEvent splits a region, or adds or removes its peer on the store or on another one.
+struct HistoryEvent {
+  enum class Kind : uint8_t { kSplit, kChangeHere, kChangeElsewhere };
+  size_t region = 0;  // the position in ClusterHistory::regions
+  Kind kind = Kind::kSplit;
+};
+
+// Draws a history, and adds a line to `done` for each moment. If `script` is not empty, the history
+// has exactly these events. REQUIRES: only the first of them is a split.
+ClusterHistory DrawHistory(const DrawnProgram& program, std::vector<std::string>& done,
+                           const std::vector<HistoryEvent>& script = {});
 
 // Returns the region's peer on a store. Its id is 0 if there is none.
 metapb::Peer MemberOn(const metapb::Region& region, uint64_t store);

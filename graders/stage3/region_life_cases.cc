@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/cluster/region_watch.h"
+#include "graders/stage3/life_story.h"
 #include "graders/stage3/life_watch.h"
 #include "graders/stage3/region_cases.h"
 #include "graders/task/values.h"
@@ -31,23 +32,17 @@ constexpr int kTurnsMax = 1000;
 
 class Session {
  public:
-  Session(const DrawnProgram& program, bool with_faults, std::vector<std::string>& done)
+  Session(ClusterHistory history, uint64_t seed, bool with_faults, std::vector<std::string>& done)
       : done_(done),
         with_faults_(with_faults),
-        history_(DrawHistory(program, done)),
-        lone_(history_.store, program.seed),
+        history_(std::move(history)),
+        lone_(history_.store, seed),
         watch_(history_, lone_) {}
   // A closing store may call the policy, which uses the watch.
   ~Session() { lone_.FailPower(); }
 
   Result Run(const DrawnProgram& program) {
-    if (!lone_.OpenEngines().ok()) return Wrong("the engines do not open");
-    if (program.seed % 3 != 0) {
-      const RegionMoment& first = history_.regions.begin()->second.moments[0];
-      done_.push_back(Concat("at first, the store has region ", first.region.id()));
-      if (Result found = Install(first)) return found;
-    }
-    Result found = Start();
+    Result found = Open(/*has_region=*/program.seed % 3 != 0);
     for (size_t i = 0; !found && !is_over_ && i < program.steps.size(); ++i) {
       Random random(program.steps[i]);
       found = Do(random);
@@ -56,8 +51,29 @@ class Session {
     return found || is_over_ ? found : Settle();
   }
 
-  // Returns whether the run had a situation that earlier versions of the course did not test.
-  bool is_rare() const { return is_rare_; }
+  // Each step of the program decides how the next message of the story arrives.
+  Result RunStory(const DrawnProgram& program) {
+    Random story_random(program.seed);
+    const std::vector<RaftMessage> story = DrawStory(story_random, history_);
+    is_eager_ = story_random.OneIn(2);
+    Result found = Open(/*has_region=*/true);
+    for (size_t i = 0; !found && i < std::min(story.size(), program.steps.size()); ++i) {
+      Random random(program.steps[i]);
+      if (with_faults_ && random.OneIn(16)) BreakDisk(random);
+      found = Send(story[i], random.Uniform(7));
+      if (found || !with_faults_ || !random.OneIn(story[i].is_tombstone() ? 2 : 4)) continue;
+      found = Restart();
+      if (!found) found = Settle();
+    }
+    return found ? found : Settle();
+  }
+
+  // Turns a finding into a remark if the run had a situation that earlier versions of the course
+  // did not test.
+  Result Excuse(Result found) const {
+    const bool is_excused = found && found->verdict != Verdict::kNotStarted && is_rare_;
+    return is_excused ? Remark(found->sentence) : found;
+  }
 
  private:
   // ---- steps ----
@@ -66,7 +82,10 @@ class Session {
     const auto& [id, region] = *std::next(
         history_.regions.begin(), random.OneIn(4) ? 0 : random.Uniform(history_.regions.size()));
     const uint64_t kind = random.Uniform(with_faults_ ? 28 : 24);
-    if (kind < 20) return Send(random, DrawMessage(random, kind, region));
+    if (kind < 20) {
+      const RaftMessage message = DrawMessage(random, kind, region);
+      return Send(message, random.Uniform(11));
+    }
     if (kind < 23) return InstallSnapshot(random, region);
     if (kind < 24) {
       const uint64_t ticks = Draw(random, {.low = 1, .high = 250, .usual = 3, .rare = 8});
@@ -137,11 +156,11 @@ class Session {
     return append;
   }
 
-  Result Send(Random& random, const RaftMessage& message) {
-    static constexpr const char* kPaces[] = {"; the store's turn does not end yet",
-                                             "; the applier waits", "; the applier waits",
-                                             "; the report of the applier waits"};
-    const uint64_t pace = random.Uniform(10);
+  // If `pace` is no index of kPaces, the store does all its work before the next step.
+  Result Send(const RaftMessage& message, uint64_t pace) {
+    static constexpr const char* kPaces[] = {
+        "; the store's turn does not end yet", "; the applier waits", "; the applier waits",
+        "; the report of the applier waits", "; the applier runs before the store's turn"};
     const bool is_calm = std::exchange(is_at_rest_, false) && pace >= std::size(kPaces);
     done_.push_back(Describe(message) + (pace < std::size(kPaces) ? kPaces[pace] : ""));
     const Peer* peer = lone_.store().peer(message.region_id());
@@ -154,7 +173,8 @@ class Session {
     is_rare_ |= IsForMember(message) && life.dormant != 0 && life.dormant != message.to_peer().id();
     if (is_calm) return CheckEffect(message, ends);
     lone_.Deliver(message);
-    if (pace == 0) return std::nullopt;
+    if (pace == 4) lone_.RunApplier();
+    if (pace == 0 || pace == 4) return std::nullopt;
     if (pace >= std::size(kPaces)) return Settle();
     Result found = Work(/*with_applier=*/false);
     if (!found && pace == 3) lone_.RunApplier();
@@ -196,14 +216,29 @@ class Session {
 
   // ---- the store ----
 
+  Result Open(bool has_region) {
+    if (!lone_.OpenEngines().ok()) return Wrong("the engines do not open");
+    if (has_region) {
+      const RegionMoment& first = history_.regions.begin()->second.moments[0];
+      done_.push_back(Concat("at first, the store has region ", first.region.id()));
+      if (Result found = Install(first)) return found;
+    }
+    return Start();
+  }
+
   Result Start() {
     raftstore::Extensions extensions = raftstore::RegionExtensions();
     extensions.policy = [this, judge = extensions.policy](const raftstore::Stranger& stranger) {
       map_size_ = stranger.map.size();
       if (!history_.regions.contains(stranger.region.id())) return raftstore::Reaction::kDrop;
-      const raftstore::Reaction reaction = judge(stranger);
+      raftstore::Reaction reaction = judge(stranger);
       const metapb::Region& first = history_.regions.at(stranger.region.id()).moments[0].region;
       const bool is_first = stranger.message.to == MemberOn(first, history_.store).id();
+      if (reaction == raftstore::Reaction::kKeep && is_first && std::exchange(is_eager_, false)) {
+        done_.push_back("the policy lets this peer begin, as if the old region had come later");
+        reaction = raftstore::Reaction::kBegin;
+        is_rare_ = true;
+      }
       if (reaction == raftstore::Reaction::kBegin && !is_first) has_later_peer_.insert(first.id());
       if (!policy_finding_) policy_finding_ = watch_.OnStranger(stranger, reaction);
       return reaction;
@@ -322,6 +357,10 @@ class Session {
       found = Await(has_arrived);
     } else if (message.has_asking_peer() && MustPassOn(message, before)) {
       found = Await([&] { return CheckPassedOn(message, before); });
+    } else if (message.has_asking_peer() && before.peer == 0 && before.removed != 0 &&
+               message.region_epoch().conf_ver() >= before.proven_at) {
+      found = Work(/*with_applier=*/true);
+      if (!found) found = CheckNotPassedOn(message);
     }
     return found ? found : Settle();
   }
@@ -349,6 +388,16 @@ class Session {
     return Stuck(Concat("the store has ", life.peer != 0 ? "a follower" : "a newer tombstone",
                         ", but does not pass the last question on to a member, with the peer that "
                         "asks and an epoch that it knows"));
+  }
+
+  Result CheckNotPassedOn(const RaftMessage& question) {
+    for (const RaftMessage& sent : lone_.sent()) {
+      if (sent.region_id() != question.region_id() || !sent.has_asking_peer()) continue;
+      return Remark(
+          "the store passes the last question on, although its tombstone is not newer; so two "
+          "stores could pass it to each other forever");
+    }
+    return std::nullopt;
   }
 
   // ---- what the test knows ----
@@ -403,6 +452,7 @@ class Session {
   uint64_t restarts_ = 0;
   bool is_at_rest_ = false;
   bool may_stop_ = false;  // whether the disk has or had a fault since the start of the store
+  bool is_eager_ = false;  // whether the policy lets a peer begin that should wait for a split
   bool is_rare_ = false;
   bool is_over_ = false;
 };
@@ -411,10 +461,15 @@ class Session {
 
 Result CheckRegionLife(uint64_t seed, bool with_faults) {
   return CheckDrawn(seed, 80, [=](const DrawnProgram& program, std::vector<std::string>& done) {
-    region_life::Session session(program, with_faults, done);
-    Result found = Guarded([&] { return session.Run(program); });
-    const bool is_excused = found && found->verdict != Verdict::kNotStarted && session.is_rare();
-    return is_excused ? Remark(found->sentence) : found;
+    region_life::Session session(DrawHistory(program, done), program.seed, with_faults, done);
+    return session.Excuse(Guarded([&] { return session.Run(program); }));
+  });
+}
+
+Result CheckLifeStory(uint64_t seed, bool with_faults) {
+  return CheckDrawn(seed, 60, [=](const DrawnProgram& program, std::vector<std::string>& done) {
+    region_life::Session session(DrawStoryHistory(program, done), program.seed, with_faults, done);
+    return session.Excuse(Guarded([&] { return session.RunStory(program); }));
   });
 }
 

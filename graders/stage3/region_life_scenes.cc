@@ -1,4 +1,5 @@
-// This file checks the promises of RegionLife that need a leader, or very many messages.
+// This file checks the promises of RegionLife that need a leader, a special disk, or very many
+// messages.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -6,6 +7,7 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "graders/cluster/region_watch.h"
 #include "graders/stage3/lone_store.h"
 #include "graders/stage3/region_cases.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -16,9 +18,26 @@ namespace life_scenes {
 
 using raftstore::Reaction;
 
+// A store may leave its work to a later tick.
+constexpr int kWaitTicks = 50;
+
 void Work(LoneStore& lone) {
   for (int turn = 0; turn < 1000 && (lone.RunStore() || lone.RunApplier()); ++turn) {
   }
+}
+
+void Tick(LoneStore& lone) {
+  Work(lone);
+  lone.Tick();
+  Work(lone);
+}
+
+Result StartWith(LoneStore& lone, const ClusterHistory& history, const RegionMoment& moment) {
+  lsm::WriteBatch batch;
+  history.Put(moment, batch);
+  TKV_CHECK(lone.OpenEngines().ok() && lone.engines().kv.Write({.sync = true}, batch).ok());
+  const absl::Status status = lone.Start(raftstore::RegionExtensions());
+  return status.ok() ? Result() : Wrong(Concat("the store does not start: ", MessageOf(status)));
 }
 
 // The store gets the splits of a history as a follower, and commits them at once as the leader.
@@ -32,12 +51,7 @@ Result RunCampaign(const DrawnProgram& program, std::vector<std::string>& done) 
   }
   if (append.entries.empty()) return std::nullopt;
   LoneStore lone(history.store, program.seed);
-  lsm::WriteBatch batch;
-  history.Put(moments[0], batch);
-  TKV_CHECK(lone.OpenEngines().ok() && lone.engines().kv.Write({.sync = true}, batch).ok());
-  if (const absl::Status status = lone.Start(raftstore::RegionExtensions()); !status.ok()) {
-    return Wrong(Concat("the store does not start: ", MessageOf(status)));
-  }
+  if (Result found = StartWith(lone, history, moments[0])) return found;
   const auto send = [&](raft::Term term, raft::MessageBody body) {
     const metapb::Peer from = MemberOn(region, history.store + 1);
     lone.Deliver(With(EnvelopeOf(region, from, MemberOn(region, history.store)), term, body));
@@ -51,8 +65,7 @@ Result RunCampaign(const DrawnProgram& program, std::vector<std::string>& done) 
   send(kHistoryTerm + 1, raft::Vote{.is_granted = true});
   send(kHistoryTerm + 1, raft::AppendAck{.match = last + 1});
   for (uint32_t tick = 1; tick < raftstore::StoreOptions().raft.election_ticks; ++tick) {
-    lone.Tick();
-    Work(lone);
+    Tick(lone);
   }
   for (size_t i = 1; i <= append.entries.size(); ++i) {
     const raftstore::Peer* peer = lone.store().peer(moments[i].split_off);
@@ -62,6 +75,30 @@ Result RunCampaign(const DrawnProgram& program, std::vector<std::string>& done) 
   }
   CountWork("splits of a leader", append.entries.size());
   return std::nullopt;
+}
+
+// The store starts as if the power had failed just after a split that gave it no peer. Later, it
+// becomes a member of the new region.
+Result RunWithoutPeer(const DrawnProgram& program, std::vector<std::string>& done) {
+  using enum HistoryEvent::Kind;
+  const ClusterHistory history = DrawHistory(program, done, {{0, kChangeHere}, {0, kChangeHere}});
+  const std::vector<RegionMoment>& moments = history.regions.begin()->second.moments;
+  RegionMoment left = {.region = moments[1].region, .entry = moments[0].entry};
+  if (program.seed % 2 == 0) left.region.mutable_peers()->RemoveLast();
+  done = {Concat("store ", history.store, " starts with the data of ", ToString(left.region))};
+  LoneStore lone(history.store, program.seed);
+  if (Result found = StartWith(lone, history, left)) return found;
+  for (int tick = 0; tick < kWaitTicks; ++tick) Tick(lone);
+  if (Result found = CheckKvEngine(lone.engines().kv, history, {})) return found;
+
+  const metapb::Region& later = moments[2].region;
+  done.push_back("a heartbeat arrives from the leader of " + ToString(later));
+  const metapb::Peer from = MemberOn(later, history.store + 1);
+  lone.Deliver(With(EnvelopeOf(later, from, MemberOn(later, history.store)), kHistoryTerm,
+                    raft::Heartbeat{}));
+  for (int tick = 0; tick < kWaitTicks; ++tick) Tick(lone);
+  if (lone.store().peer(later.id()) != nullptr) return std::nullopt;
+  return Stuck("the last message must create a peer, but does not");
 }
 
 raftstore::Incoming StrangerFor(uint64_t region) {
@@ -135,6 +172,10 @@ Result Flood(uint64_t regions) {
 
 Result CheckCampaignAfterSplit(uint64_t seed) {
   return CheckDrawn(seed, 0, life_scenes::RunCampaign);
+}
+
+Result CheckRegionWithoutPeer(uint64_t seed) {
+  return CheckDrawn(seed, 0, life_scenes::RunWithoutPeer);
 }
 
 Result CheckFloodOfStrangers() {

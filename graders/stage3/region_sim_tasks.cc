@@ -17,6 +17,10 @@ constexpr uint64_t kCompareRegionsEvery = 16;
 // In a random plan, stores may refuse every change. So some seeds also run a plan without faults.
 constexpr uint64_t kDemandChangesEvery = 32;
 
+// These two cases have few variants, so only some seeds run them.
+constexpr uint64_t kStoryEvery = 2;
+constexpr uint64_t kWithoutPeerEvery = 16;
+
 // The flood of messages is always the same, and takes long.
 constexpr uint64_t kFloodEvery = 256;
 
@@ -42,6 +46,8 @@ Result CheckRegionClasses(uint64_t seed, uint64_t variant, bool with_faults) {
   const uint64_t drawn = 4 * seed + variant;
   Result found = with_faults ? CheckRegionStates(drawn) : CheckRegionCommands(drawn);
   if (!found) found = CheckRegionLife(drawn, with_faults);
+  if (!found && seed % kStoryEvery == 1) found = CheckLifeStory(drawn, with_faults);
+  if (!found && with_faults && seed % kWithoutPeerEvery == 1) found = CheckRegionWithoutPeer(drawn);
   if (!found && !with_faults) found = CheckCampaignAfterSplit(drawn);
   if (!found && variant == 0 && seed % kFloodEvery == 1) found = CheckFloodOfStrangers();
   return found;

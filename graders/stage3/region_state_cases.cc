@@ -40,7 +40,8 @@ class Session {
     Start();
     for (const uint64_t step : program.steps) {
       Random random(step);
-      if (Result found = Do(random)) return found;
+      is_rare_ = false;
+      if (Result found = Do(random)) return is_rare_ ? Remark(found->sentence) : found;
     }
     return std::nullopt;
   }
@@ -58,14 +59,21 @@ class Session {
     } else if (!now_.held.contains(id) || !ApplyToNextSplit(id, begun)) {
       return std::nullopt;
     }
-    const uint64_t fault = random.Uniform(4);
+    const uint64_t fault = is_rare_ && random.OneIn(2) ? 2 : random.Uniform(4);
     const uint64_t change = Draw(random, {.low = 1, .high = 20, .usual = 4});
     if (fault == 0) bench_.disk().SetFaults({.halt_at_change = change});
     if (fault == 1) bench_.disk().SetFaults({.failed_change = {{.at = change}}});
     if (fault <= 1) done_.push_back(Concat("change ", change, " of the disk fails"));
+    const bool fails_read = fault == 2 && (is_rare_ || random.OneIn(2));
+    if (fails_read) {
+      bench_.disk().SetFaults({.failed_read = {{.at = 1}}});
+      done_.push_back("the next read of the disk fails");
+    }
     bench_.Work();
-    if (!error_.ok() && fault > 1) return Wrong(Concat("the applier fails: ", MessageOf(error_)));
     const bool has_failed = !error_.ok();
+    if (has_failed && fault > 1 && !fails_read) {
+      return Wrong(Concat("the applier fails: ", MessageOf(error_)));
+    }
     if (!has_failed) {
       if (Result found = CheckReport(id, ends, begun)) return found;
     }
@@ -94,13 +102,18 @@ class Session {
   // The tombstone of a peer without data may have any keys, even those of other regions.
   void End(Random& random, uint64_t id) {
     const auto held = now_.held.extract(id);
+    // The store may have stopped the peer before it heard of the split that brought the data.
+    const bool is_unused = held && held.mapped() == 0 && id != history_.regions.begin()->first;
+    is_rare_ = is_unused && random.OneIn(2);
+    if (is_rare_) TKV_CHECK(bench_.kv().Flush().ok());  // Reads of the memtable cannot fail.
+    const bool has_data = held && !is_rare_;
     raftstore::EndRegion end = {.last = MomentOf(id, held ? held.mapped() : 0).region,
-                                .has_data = !held.empty()};
+                                .has_data = has_data};
     end.last.mutable_region_epoch()->set_conf_ver(end.last.region_epoch().conf_ver() + 2);
     end.last.mutable_peers()->DeleteSubrange(0, static_cast<int>(random.Uniform(3)));
-    if (!held && random.OneIn(2)) end.last.clear_start_key();
+    if (!has_data && random.OneIn(2)) end.last.clear_start_key();
     if (!held) bench_.applier().Add({.region = end.last});
-    done_.push_back(Concat("end ", ToString(end.last), held ? "" : ", which has no data"));
+    done_.push_back(Concat("end ", ToString(end.last), has_data ? "" : ", whose peer has no data"));
     now_.tombstones[id] = end.last;
     bench_.applier().End(std::move(end));
   }
@@ -191,7 +204,8 @@ class Session {
   Regions now_;
   std::vector<raftstore::Applied> reports_;
   absl::Status error_;
-  ApplierBench bench_;  // Its applier may report while it is destroyed.
+  bool is_rare_ = false;  // Earlier versions of the course did not test the current step.
+  ApplierBench bench_;    // Its applier may report while it is destroyed.
 };
 
 }  // namespace region_states

@@ -21,7 +21,8 @@
 //   4. A region that a split creates has a peer here, or else a tombstone. It need not wait for an
 //      election timeout if this store has led the old region.
 //   5. A removed peer learns of its removal even if all members that it knows were removed, too. So
-//      a store with a tombstone that is newer than the question passes the question on.
+//      a store with a tombstone that is newer than the question passes the question on. Any other
+//      tombstone ends the question, or it could go in a circle.
 //   6. Messages for peers that never begin need only bounded memory.
 //
 // Thread-safety: none. It belongs to the store's actor.

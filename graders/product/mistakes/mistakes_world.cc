@@ -119,6 +119,7 @@ std::unique_ptr<sim::Process> MistakesWorld::StartStore(sim::Machine& machine,
   const uint64_t id = machine.id();
   const auto place = processes_.find(id);
   if (place == processes_.end()) return std::make_unique<sim::Process>();
+  store_watches_[id].OnDiskLost();  // The operator may have replaced the disk, or its states.
   const CheckedStore::Outside outside = {
       .check_in =
           [this, id](const carepb::CheckInRequest& request,
