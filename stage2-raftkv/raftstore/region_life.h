@@ -1,14 +1,13 @@
 // RegionLife decides when the peers of a store begin and end.
 //
 // A peer begins when its region splits off from another one, or when a message for it arrives and
-// the policy allows it (peer_policy.h).
+// the policy allows it (peer_policy.h). A later peer of a region has a higher id than the earlier
+// ones on the same store.
 //
 // A peer that is no longer a member remains at first. The other members may need its vote, because
 // they may not know yet that its removal is committed. When it hears no leader, it asks whether it
 // was removed. As soon as a majority knows of the removal, the leader answers with a message that
 // `is_tombstone` (peer_removal.cc).
-//
-// A later peer of a region has a higher id than the earlier ones on the same store.
 //
 // These promises hold even if the power fails at any write:
 //   1. A peer ends only if a message proves its removal. This is a tombstone message for it, from a
