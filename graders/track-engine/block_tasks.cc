@@ -21,6 +21,9 @@ constexpr std::string_view kExampleBlock =
     "000f0361707269636f7401010000000000006f6c64"
     "000000002300000002000000";
 
+// These are the offsets of its entries, and of its restart array.
+constexpr std::array<uint64_t, 4> kBegins = {0, 19, 35, 56};
+
 Entries ExampleEntries() {
   return {{EncodeInternalKey({"apple", 3}), "red"},
           {EncodeInternalKey({"apricot", 2, ValueType::kDelete}), ""},
@@ -36,6 +39,26 @@ int DrawInterval(Random& random, Lines& done) {
   const uint64_t interval = Draw(random, {.low = 1, .high = INT_MAX, .usual = 17});
   done.push_back(Concat("a restart interval of ", interval));
   return static_cast<int>(interval);
+}
+
+// Some blocks get one more entry. Its key either begins with a whole internal key of the block, or
+// has a size at which a varint grows.
+Entries DrawBlockEntries(Random& random, const Shape& shape, std::span<const uint64_t> numbers,
+                         Lines& done) {
+  Entries entries = DrawEntries(shape, numbers, done);
+  if (entries.empty() || random.OneIn(2)) return Sorted(std::move(entries));
+  std::string key = entries[random.Uniform(entries.size())].key + DrawBytes(random, 1);
+  if (random.OneIn(3)) {
+    const size_t size = random.OneIn(4) ? 1 << 7 : 1 << 14;
+    key = DrawBytes(random, 1);
+    key.resize(size - kInternalKeyTrailerBytes - random.OneIn(4), 'k');
+  }
+  key = EncodeInternalKey({key, 1});
+  if (std::ranges::none_of(entries, [&](const ModelEntry& entry) { return entry.key == key; })) {
+    done.push_back(Concat("the entry ", ShowInternalKey(key), " with an empty value"));
+    entries.push_back({key, ""});
+  }
+  return Sorted(std::move(entries));
 }
 
 // Builds one block. size_bytes() tells where each entry begins, and these bytes are checked.
@@ -109,6 +132,23 @@ Result CheckViews(BlockIterator& cursor, std::string_view block, int interval, L
   return {};
 }
 
+// An iterator may remember entries for Prev(). Jumps within a small block often return to them.
+Result CheckJumps(const Shape& shape, std::span<const uint64_t> numbers, Lines& done) {
+  Entries sorted;
+  for (int i = 1; i <= 9; ++i) sorted.push_back({EncodeInternalKey({Concat("key", i)}), Concat(i)});
+  BlockBuilder builder(3);
+  const std::string block = BuildBlock(builder, sorted);
+  BlockIterator cursor(block);
+  AsIterator iterator(cursor);
+  done = {"a block with key1@0 to key9@0, and a restart interval of 3"};
+  Walker walker(iterator, shape, sorted, done);
+  for (const uint64_t number : numbers) {
+    TKV_RETURN_IF_FOUND(walker.Move({IteratorStep::kSeek, sorted[number % sorted.size()].key}));
+    TKV_RETURN_IF_FOUND(walker.Move({IteratorStep::kPrev, ""}));
+  }
+  return {};
+}
+
 // Fence is one page of memory. A read just before or after it crashes the program.
 class Fence {
  public:
@@ -135,7 +175,9 @@ class Fence {
 };
 
 // Scans from the position of `cursor` to one end of the block.
-Result ScanDamagedBlock(BlockIterator& cursor, std::string_view block, bool forward) {
+Result ScanDamagedBlock(BlockIterator& cursor, std::string_view block, bool forward,
+                        bool is_malformed) {
+  static const Entries kIntact = ExampleEntries();
   for (size_t steps = 0; cursor.Valid(); forward ? cursor.Next() : cursor.Prev()) {
     if (++steps > block.size()) return Stuck("a scan of this damaged block does not end");
     if (cursor.damaged()) return Wrong("Valid() and damaged() are both true");
@@ -144,6 +186,12 @@ Result ScanDamagedBlock(BlockIterator& cursor, std::string_view block, bool forw
       return Wrong(Concat("the iterator returns a key of ", cursor.key().size(), " bytes"));
     }
     if (!IsWithin(block, cursor.value())) return Wrong("value() reaches outside of the block");
+    const auto is_current = [&](const ModelEntry& entry) {
+      return entry.key == key && entry.value == cursor.value();
+    };
+    if (is_malformed && std::ranges::none_of(kIntact, is_current)) {
+      TKV_RETURN_IF_FOUND(Remark("the iterator returns a malformed entry instead of refusing it"));
+    }
   }
   return {};
 }
@@ -153,7 +201,7 @@ Result ReadDamagedBlock(std::string_view block, bool is_malformed) {
   using enum IteratorStep::Kind;
   static const std::array<IteratorStep, 6> kStarts = {IteratorStep{kSeekToFirst, ""},
                                                       {kSeekToLast, ""},
-                                                      {kSeek, EncodeInternalKey({"apple", 9})},
+                                                      {kSeek, EncodeInternalKey({"", 9})},
                                                       {kSeekForPrev, EncodeInternalKey({"zoo", 1})},
                                                       {kSeek, EncodeInternalKey({"apricot", 1})},
                                                       {kSeekForPrev, ExampleEntries()[1].key}};
@@ -163,7 +211,7 @@ Result ReadDamagedBlock(std::string_view block, bool is_malformed) {
   for (size_t way = 0; way < kStarts.size(); ++way) {
     cursor.Reset(block);
     Take(kStarts[way], cursor);
-    TKV_RETURN_IF_FOUND(ScanDamagedBlock(cursor, block, way % 2 == 0));
+    TKV_RETURN_IF_FOUND(ScanDamagedBlock(cursor, block, way % 2 == 0, is_malformed));
     if (!cursor.damaged()) {
       if (!is_malformed || way >= kWholeScans) continue;
       return Wrong(Concat("this block is malformed, but damaged() is false after a scan ",
@@ -186,13 +234,14 @@ Result ReadDamagedBlock(std::string_view block, bool is_malformed) {
 
 // Changes the lengths of one entry of the example. Returns true if the block is surely malformed.
 bool ChangeLengths(Random& random, std::string& block, Lines& done) {
-  constexpr std::array<uint64_t, 4> kBegins = {0, 19, 35, 56};
   const size_t entry = random.Uniform(3);
   const uint64_t previous_key = entry == 1 ? 13 : entry == 0 ? 0 : 15;
   const uint64_t rest = kBegins.back() - kBegins[entry] - 3;
   std::array<uint64_t, 3> numbers = {};
   for (size_t i = 0; i < 3; ++i) numbers[i] = static_cast<uint8_t>(block[kBegins[entry] + i]);
   auto& [shared, own, value] = numbers;
+  // With so many shared bytes, the key is long enough whatever its own length is.
+  if (entry == 1 && random.OneIn(2)) shared = kInternalKeyTrailerBytes;
   const uint64_t exact = random.OneIn(2) ? rest - own : rest - value;
   uint64_t& changed = numbers[random.Uniform(3)];
   changed = Draw(random, {.high = uint64_t{1} << 40, .limits = {previous_key, exact}, .rare = 1});
@@ -209,10 +258,25 @@ bool ChangeLengths(Random& random, std::string& block, Lines& done) {
   return shared > previous_key || own + value > rest || shared + own < kInternalKeyTrailerBytes;
 }
 
+// Cuts the entries of the example short, and appends a restart array, which may be empty. Returns
+// true if the block is surely malformed.
+bool CutEntries(Random& random, std::string& block, Lines& done) {
+  const size_t size = random.OneIn(2) ? random.Uniform(kBegins.back())
+                                      : kBegins[random.Uniform(3)] + random.Uniform(4);
+  const uint32_t restarts = random.OneIn(4) ? 0 : size > kBegins[2] ? 2 : 1;
+  block.resize(size);
+  for (size_t i = 0; i < restarts; ++i) PutFixed32(&block, static_cast<uint32_t>(kBegins[2 * i]));
+  PutFixed32(&block, restarts);
+  done = {Concat("the first ", size, " bytes of the example block, followed by an array of ",
+                 Counted(restarts, "restart point"))};
+  return restarts == 0 || !std::ranges::binary_search(kBegins, size);
+}
+
 // Changes the example at random. Returns true if the block is surely malformed.
 bool DamageBlock(Random& random, std::string& block, Lines& done) {
-  const uint64_t kind = random.Uniform(8);
+  const uint64_t kind = random.Uniform(9);
   if (kind < 4) return ChangeLengths(random, block, done);
+  if (kind == 8) return CutEntries(random, block, done);
   if (kind == 4) {
     block.resize(random.Uniform(block.size()));
     done = {Concat("the first ", block.size(), " bytes of the example block")};
@@ -252,7 +316,7 @@ Result CheckBlockBuilder(const Script& script, Lines& done) {
   const std::span<const uint64_t> numbers = script.data;
   for (const auto part : {numbers.first(numbers.size() / 4), numbers.subspan(numbers.size() / 8)}) {
     if (!builder.empty()) return Wrong("a builder must be empty() at first, and after Reset()");
-    const Entries sorted = Sorted(DrawEntries(shape, part, done));
+    const Entries sorted = DrawBlockEntries(random, shape, part, done);
     if (sorted.empty()) continue;
     if (random.OneIn(6)) {
       done.push_back("the block is not finished");
@@ -283,7 +347,7 @@ Result CheckBlockIterator(const Script& script, Lines& done) {
   done.push_back("the block with apple@3, apricot@2 (deletion) and apricot@1");
   TKV_RETURN_IF_FOUND(
       Walker(iterator, shape, ExampleEntries(), done, options).Walk(moves.first(moves.size() / 4)));
-  Entries sorted = Sorted(DrawEntries(shape, script.data, done));
+  Entries sorted = DrawBlockEntries(random, shape, script.data, done);
   const int interval = DrawInterval(random, done);
   for (const bool is_first : {true, false}) {
     done.push_back("SeekToLast() and Prev()");
@@ -307,7 +371,8 @@ Result CheckBlockIterator(const Script& script, Lines& done) {
   done.push_back("an iterator without a block");
   BlockIterator unused;
   AsIterator without_block(unused);
-  return Walker(without_block, shape, {}, done).Walk(AtMost(6, script.moves));
+  TKV_RETURN_IF_FOUND(Walker(without_block, shape, {}, done).Walk(AtMost(6, script.moves)));
+  return CheckJumps(shape, AtMost(12, script.moves), done);
 }
 
 // If a seek reads the block from its start, this task needs hours. The first value is huge, and

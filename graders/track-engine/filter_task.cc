@@ -1,6 +1,7 @@
 // This file has the task for Bloom filters.
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include "graders/track-engine/entries.h"
 #include "graders/track-engine/scenarios.h"
@@ -47,9 +48,13 @@ Result CheckKnownFilter(const KnownFilter& known, BloomFilter& filter) {
                                   Counted(known.lines, "line"), " and ", known.probes, " probes");
   if (!filter.Decode(encoded)) return Wrong(Concat("Decode() refuses ", what));
   for (size_t index = 0; index < 64; ++index) {
-    if ((known.contained >> index & 1) == 0 || filter.MayContain(KnownKey(index))) continue;
-    return Wrong(Concat(what, " contains ", ShowUserKey(KnownKey(index)), ", but MayContain() is ",
-                        "false; see docs/formats/table.md for the hash and the probes"));
+    const bool contains = (known.contained >> index & 1) != 0;
+    if (filter.MayContain(KnownKey(index)) == contains) continue;
+    const std::string sentence =
+        Concat(what, contains ? " contains " : " excludes ", ShowUserKey(KnownKey(index)),
+               ", but MayContain() is ", contains ? "false" : "true",
+               "; see docs/formats/table.md for the hash and the probes");
+    TKV_RETURN_IF_FOUND(contains ? Wrong(sentence) : Remark(sentence));
   }
   return {};
 }
@@ -113,6 +118,21 @@ Result CheckBuiltFilter(const FilterInput& input, const std::string& encoded, Bl
                       " keys; at most 2.5 % are allowed"));
 }
 
+// Further bits cause no wrong read, but more false positives.
+Result CheckBitsOfOneKey(const std::string& key, int bits_per_key) {
+  BloomFilterBuilder builder;
+  builder.Add(key);
+  const std::string encoded = builder.Finish(bits_per_key);
+  if (encoded.empty()) return Wrong("Finish() returns no bytes for a filter of one key");
+  const int probes = static_cast<uint8_t>(encoded.back());
+  int bits = 0;
+  for (size_t at = 0; at + 1 < encoded.size(); ++at) {
+    bits += std::popcount(static_cast<uint8_t>(encoded[at]));
+  }
+  if (bits <= probes) return {};
+  return Remark(Concat("one key sets ", bits, " bits, but has only ", Counted(probes, "probe")));
+}
+
 Result CheckShortKeys() {
   BloomFilterBuilder empty(/*versioned=*/true);
   empty.Add("");
@@ -142,6 +162,7 @@ Result CheckFilter(uint64_t seed) {
   TKV_RETURN_IF_FOUND(CheckShortKeys());
   FilterInput input{.versioned = random.OneIn(2), .bits = 10, .keys = Shape(random).keys};
   if (random.OneIn(2)) input.bits = static_cast<int>(Draw(random, {1, 300, /*usual=*/60}));
+  TKV_RETURN_IF_FOUND(CheckBitsOfOneKey(input.keys.front(), input.bits));
   const uint64_t more = is_large ? 70'000 : Draw(random, {.high = 3000, .usual = 1500, .rare = 2});
   for (uint64_t number = 0; number < more; ++number)
     input.keys.push_back(Concat(seed, '/', number));

@@ -10,6 +10,49 @@
 namespace tinykv::lsm::track {
 namespace {
 
+// RelocatingInput is a ListIterator whose key() is in another place after each move, even if the
+// key stays the same. Like a memtable, it may leave the bytes of the old key as they are.
+class RelocatingInput final : public Iterator {
+ public:
+  RelocatingInput(Entries sorted, Source& source, bool keeps_old_key)
+      : list_(std::move(sorted), source), keeps_old_key_(keeps_old_key) {}
+
+  bool Valid() const override { return list_.Valid(); }
+  void SeekToFirst() override { Move({IteratorStep::kSeekToFirst, ""}); }
+  void SeekToLast() override { Move({IteratorStep::kSeekToLast, ""}); }
+  void Seek(std::string_view target) override { Move({IteratorStep::kSeek, std::string(target)}); }
+  void SeekForPrev(std::string_view target) override {
+    Move({IteratorStep::kSeekForPrev, std::string(target)});
+  }
+  void Next() override { Move({IteratorStep::kNext, ""}); }
+  void Prev() override { Move({IteratorStep::kPrev, ""}); }
+  std::string_view key() const override {
+    if (!Valid()) return list_.key();  // This reports the wrong call.
+    return keys_[place_];
+  }
+  std::string_view value() const override { return list_.value(); }
+  absl::Status status() const override { return list_.status(); }
+
+ private:
+  void Move(const IteratorStep& step) {
+    Take<Iterator>(step, list_);
+    if (!keeps_old_key_) Overwrite(keys_[place_]);
+    place_ = 1 - place_;
+    if (Valid()) keys_[place_] = list_.key();
+  }
+
+  ListIterator list_;
+  const bool keeps_old_key_;
+  std::array<std::string, 2> keys_;
+  size_t place_ = 0;
+};
+
+// Most inputs are plain, because they are faster.
+std::unique_ptr<Iterator> DrawInput(Random& random, Entries sorted, Source& source) {
+  if (!random.OneIn(4)) return std::make_unique<ListIterator>(std::move(sorted), source);
+  return std::make_unique<RelocatingInput>(std::move(sorted), source, random.OneIn(2));
+}
+
 Source DrawSource(Random& random, uint64_t moves, Lines& done) {
   if (random.OneIn(2)) return {};
   done.push_back("some moves of an input may fail");
@@ -49,17 +92,21 @@ Result CheckMerge(const Script& script, Lines& done) {
     Entries entries = Sorted(DrawEntries(of_child, own, done));
     if (!own.empty()) of_child.burst = 1;
     all.insert(all.end(), entries.begin(), entries.end());
-    children.push_back(std::make_unique<ListIterator>(std::move(entries), source));
+    children.push_back(DrawInput(setup, std::move(entries), source));
   }
   const auto merged = NewMergingIterator(std::move(children));
   TKV_RETURN_IF_FOUND(
       Walker(*merged, shape, Sorted(all), done, {.source = &source, .reports_all_errors = true})
           .Walk(moves));
   source = {};
-  for (merged->SeekToFirst(); merged->Valid();) merged->Next();
+  const bool forward = !setup.OneIn(3);
+  forward ? merged->SeekToFirst() : merged->SeekToLast();
+  while (merged->Valid()) forward ? merged->Next() : merged->Prev();
   if (source.moves <= 2 * (all.size() + numbers.size())) return {};
-  return Wrong(Concat("a scan of ", all.size(), " entries moves the children ", source.moves,
-                      " times; only a change of direction needs to move all of them"));
+  const std::string sentence = Concat(
+      forward ? "a scan of " : "a backward scan of ", all.size(), " entries moves the children ",
+      source.moves, " times; only a change of direction needs to move all of them");
+  return forward ? Wrong(sentence) : Remark(sentence);
 }
 
 DBIteratorOptions DrawReadOptions(Random& random, const Shape& shape, const History& history,
@@ -82,19 +129,26 @@ DBIteratorOptions DrawReadOptions(Random& random, const Shape& shape, const Hist
   return options;
 }
 
-// One of three keys is malformed: its type is unknown, or it is too short.
+// The visible version of one of three keys is malformed: its type is unknown, or it is too short.
+// If the key has many versions, the iterator may reach that one with a seek.
 Result CheckMalformedKey(Random& random, Lines& done) {
-  const Entries versions = {{EncodeInternalKey({"a", 1}), "A"},
-                            {EncodeInternalKey({"b", 1}), "B"},
-                            {EncodeInternalKey({"c", 1}), "C"}};
-  Source source{.replaced = versions[1].key, .malformed = versions[1].key};
+  const SequenceNumber count = random.OneIn(4) ? random.Between(2, 50) : 1;
+  const SequenceNumber sequence = random.Between(1, count);
+  Entries versions = {{EncodeInternalKey({"a", 1}), "A"}};
+  for (SequenceNumber at = count; at > 0; --at) {
+    versions.push_back({EncodeInternalKey({"b", at}), "B"});
+  }
+  versions.push_back({EncodeInternalKey({"c", 1}), "C"});
+  const std::string visible = EncodeInternalKey({"b", sequence});
+  Source source{.replaced = visible, .malformed = visible};
   source.malformed[1] = static_cast<char>(random.Between(3, 255));
   if (random.OneIn(2)) source.malformed.resize(random.Between(1, kInternalKeyTrailerBytes - 1));
   const auto iterator =
-      NewDBIterator(std::make_unique<ListIterator>(versions, source), {.sequence = 1});
+      NewDBIterator(std::make_unique<ListIterator>(versions, source), {.sequence = sequence});
   const bool forward = random.OneIn(2);
-  done = {Concat("the input has a@1, ", Quote(source.malformed), " and c@1"),
-          Concat("a scan ", forward ? "forwards" : "backwards")};
+  done = {Concat("the input has a@1, ", Counted(count, "version"), " of b, and c@1"),
+          Concat("it returns ", Quote(source.malformed), " instead of b@", sequence),
+          Concat("a reader at ", sequence, " scans ", forward ? "forwards" : "backwards")};
   forward ? iterator->SeekToFirst() : iterator->SeekToLast();
   if (iterator->Valid()) forward ? iterator->Next() : iterator->Prev();
   if (iterator->Valid()) return Wrong("a scan must end at a malformed internal key");
@@ -113,7 +167,7 @@ Result CheckMalformedKey(Random& random, Lines& done) {
 // The keys b and d are deleted, by deletions or by range deletes. REQUIRES: range deletes come with
 // a `sequence` above `count`.
 struct ManyVersions {
-  ManyVersions(SequenceNumber count, SequenceNumber sequence, bool has_ranges) {
+  ManyVersions(Random& random, SequenceNumber count, SequenceNumber sequence, bool has_ranges) {
     const SequenceNumber newest = std::min(sequence, count);
     Entries versions;
     for (const std::string key : {"a", "b", "c", "d", "e"}) {
@@ -130,7 +184,7 @@ struct ManyVersions {
       options.tombstones = {std::make_shared<FragmentedTombstones>(
           std::vector<RangeTombstone>{{"b", "c", sequence}, {"d", "e", sequence}})};
     }
-    iterator = NewDBIterator(std::make_unique<ListIterator>(std::move(versions), source), options);
+    iterator = NewDBIterator(DrawInput(random, std::move(versions), source), options);
   }
 
   Source source;
@@ -142,7 +196,7 @@ struct ManyVersions {
 Result CheckErrorsWhileSkipping(Random& random, const Shape& shape, Lines& done) {
   const SequenceNumber count = random.Between(20, 80);
   const SequenceNumber sequence = random.Between(1, count);
-  ManyVersions input(count, sequence, /*has_ranges=*/false);
+  ManyVersions input(random, count, sequence, /*has_ranges=*/false);
   input.source.error = DrawError(random);
   Walker walker(*input.iterator, shape, input.visible, done,
                 {.user_keys = true, .source = &input.source});
@@ -173,8 +227,7 @@ Result CheckVisible(const Script& script, Lines& done) {
   const std::weak_ptr<const void> pinned = options.pinned;
   bool was_unpinned_early = false;
   source.on_destruction = [&] { was_unpinned_early = pinned.expired(); };
-  auto iterator =
-      NewDBIterator(std::make_unique<ListIterator>(history.Versions(), source), std::move(options));
+  auto iterator = NewDBIterator(DrawInput(setup, history.Versions(), source), std::move(options));
   TKV_RETURN_IF_FOUND(
       Walker(*iterator, shape, visible, done, {.user_keys = true, .source = &source})
           .Walk(script.moves));
@@ -188,10 +241,11 @@ Result CheckVisible(const Script& script, Lines& done) {
   return CheckMalformedKey(setup, done);
 }
 
-Result CheckSkippingAt(SequenceNumber sequence, bool has_ranges, const Shape& shape) {
+Result CheckSkippingAt(Random& random, SequenceNumber sequence, bool has_ranges,
+                       const Shape& shape) {
   constexpr SequenceNumber kVersions = 4000;
   constexpr uint64_t kMovesMax = 1000;
-  ManyVersions input(kVersions, sequence, has_ranges);
+  ManyVersions input(random, kVersions, sequence, has_ranges);
   const Source& source = input.source;
   Lines done;
   TKV_RETURN_IF_FOUND(
@@ -208,9 +262,9 @@ Result CheckSkippingAt(SequenceNumber sequence, bool has_ranges, const Shape& sh
 Result CheckSkipping(uint64_t seed) {
   Random random(seed);
   const Shape shape(random);
-  TKV_RETURN_IF_FOUND(CheckSkippingAt(0, /*has_ranges=*/false, shape));
-  TKV_RETURN_IF_FOUND(CheckSkippingAt(5000, /*has_ranges=*/true, shape));
-  return CheckSkippingAt(2000, /*has_ranges=*/false, shape);
+  TKV_RETURN_IF_FOUND(CheckSkippingAt(random, 0, /*has_ranges=*/false, shape));
+  TKV_RETURN_IF_FOUND(CheckSkippingAt(random, 5000, /*has_ranges=*/true, shape));
+  return CheckSkippingAt(random, 2000, /*has_ranges=*/false, shape);
 }
 
 // Checks the answers of the filter for a version that it has kept.

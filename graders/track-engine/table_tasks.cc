@@ -7,6 +7,7 @@
 #include "graders/track-engine/scenarios.h"
 #include "graders/track-engine/watched_file.h"
 #include "lsm/string_file.h"
+#include "lsm/table/block_builder.h"
 #include "lsm/table/block_iterator.h"
 #include "lsm/table/block_reader.h"
 #include "lsm/table/block_writer.h"
@@ -125,6 +126,9 @@ Result CheckBlockWriter(const Script& script, Lines& done) {
   if (!file.content.ends_with(EncodeFooter(footer, file.content.size() - kFooterBytes))) {
     return Wrong("the file must end with the footer, which is encoded for its own offset");
   }
+  if (written.size() >= 4 && file.content.size() < 16'000 && file.calls > written.size()) {
+    TKV_RETURN_IF_FOUND(Remark("small blocks should be collected, and be appended together"));
+  }
   const StoredFile stored(file.content, level);
   for (const auto& [handle, block] : written) {
     std::string read;
@@ -205,6 +209,23 @@ Result BuildTable(Random& random, const TableInput& input, WatchedFile& file) {
   return CheckAccessors(builder, bounds, entries, file);
 }
 
+// A writer that collects blocks first appends while Finish() writes one of the blocks of this
+// table, depending on the size of the value. This append fails.
+Result CheckErrorInFinish(Random& random, Lines& done) {
+  const std::string_view value = Noise(kCollectedBytes - random.Uniform(200));
+  done = {Concat("a table with a range delete, and with a value of ", value.size(), " bytes"),
+          "the first call of the file fails"};
+  WatchedFile file(random, 0);
+  while (!CallFaults(file.faults).HitsNext()) file.faults = CallFaults(random.Next(), 0);
+  Options options;
+  options.block_bytes = 2 * kCollectedBytes;
+  options.zstd_level = 0;
+  TableBuilder builder(options, file);
+  builder.AddTombstone({"a", "b", 1});
+  TKV_RETURN_IF_FOUND(file.CheckStatus(builder.Add(EncodeInternalKey({"c", 2}), value), "Add()"));
+  return file.CheckStatus(builder.Finish(), "Finish()");
+}
+
 // Reads a block of entries, and checks its restart points.
 Result ReadEntries(const StoredFile& stored, const BlockHandle& handle, size_t interval,
                    std::string_view name, Entries* entries) {
@@ -229,10 +250,12 @@ Result CheckDataBlocks(const StoredFile& stored, const Footer& footer, uint64_t 
     if (!DecodeBlockHandle(index[i].value, &handle)) return Wrong("the index must have handles");
     Entries entries;
     TKV_RETURN_IF_FOUND(ReadEntries(stored, handle, 16, "a data block", &entries));
-    uint64_t bytes = 0;  // of the values before the last one
-    for (size_t at = 1; at < entries.size(); ++at) bytes += entries[at - 1].value.size() + 3;
-    if (bytes <= block_bytes) continue;
-    return Remark(Concat("a block continues after it has more than block_bytes = ", block_bytes));
+    BlockBuilder before_last(16);
+    for (const ModelEntry& entry : entries) {
+      if (&entry != &entries.back()) before_last.Add(entry.key, entry.value);
+    }
+    if (before_last.empty() || before_last.size_bytes() < block_bytes) continue;
+    return Remark(Concat("a block continues after it has reached block_bytes = ", block_bytes));
   }
   return {};
 }
@@ -351,7 +374,8 @@ Result CheckTable(const Script& script, Lines& done) {
                         input.versioned ? ", versioned" : ""));
   WatchedFile file(setup, is_large ? 1 : 3);
   TKV_RETURN_IF_FOUND(BuildTable(setup, input, file));
-  if (file.has_failed || (input.versions.empty() && input.tombstones.empty())) return {};
+  if (file.has_failed) return CheckErrorInFinish(setup, done);
+  if (input.versions.empty() && input.tombstones.empty()) return {};
   int reads = 0;
   const auto table = Table::Open(std::make_unique<StringRandomAccessFile>(file.content, &reads),
                                  "table", 1, nullptr);
