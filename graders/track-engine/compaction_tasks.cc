@@ -225,6 +225,9 @@ Result CheckScores(const Options& options, const Levels& levels, bool has_compac
   if (CompactionScore(options, levels, options.levels - 1) != 0) {
     TKV_RETURN_IF_FOUND(Remark("the score of the deepest level should be 0"));
   }
+  if (score > 1 && PendingCompactionBytes(options, levels) == 0) {
+    return Remark(Concat("the score is ", score, ", so PendingCompactionBytes() should not be 0"));
+  }
   if (has_compaction) return {};
   if (std::ssize(levels.front()) >= options.l0_stop_tables) {
     return Stuck("writers wait for a compaction of level 0, but none is due");
@@ -264,6 +267,38 @@ Result CheckPicker(const Script& script, Lines& done) {
   return Stuck(Concat("a compaction is still due after ", kCompactionsMax, " of them"));
 }
 
+// Needless work costs only time, so it gets a remark.
+Result CheckIsRequested(const Compaction& compaction, const RangeCompaction& request) {
+  bool is_in_range = false;
+  bool changes_something = false;
+  for (const Compaction::Input& input : compaction.inputs) {
+    for (const TablePointer& table : input.tables) {
+      is_in_range |= Overlaps(*table, request.range);
+      changes_something |=
+          input.level != compaction.output_level || table->meta().number < request.first_new_table;
+    }
+  }
+  if (!is_in_range) return Remark("a compaction of a range should have a table of this range");
+  if (changes_something) return {};
+  return Remark("a compaction of a range should not rewrite its own output in the same level");
+}
+
+// Other compactions run between the steps of a request, and bring the same keys to level 1 again.
+Result CheckEndsDuringWrites(const Script& script, Lines& done) {
+  done = {"compact all keys, while a user keeps writing"};
+  Tree tree(script, DrawOptions(script, UnitOf(script), done), done);
+  RangeCompaction rest{.first_new_table = tree.next_number()};
+  for (int i = 0; i < kCompactionsMax; ++i) {
+    const auto compaction = PickCompaction(tree.levels(), &rest);
+    if (!compaction) return {};
+    TKV_RETURN_IF_FOUND(tree.Apply(*compaction));
+    Random same_keys(script.setup + 3);
+    tree.AddNew(same_keys, /*level=*/1);
+  }
+  done.resize(std::min<size_t>(done.size(), 30));
+  return Remark("a compaction of a range should end even if level 1 keeps getting new tables");
+}
+
 Result CheckRangePicker(const Script& script, Lines& done) {
   Tree tree(script, DrawOptions(script, UnitOf(script), done), done);
   Random random(script.setup + 1);
@@ -283,6 +318,7 @@ Result CheckRangePicker(const Script& script, Lines& done) {
     if (!compaction) break;
     if (i == kCompactionsMax) return Stuck(Concat("the request has not ended after ", i, " steps"));
     TKV_RETURN_IF_FOUND(tree.Apply(*compaction));
+    TKV_RETURN_IF_FOUND(CheckIsRequested(*compaction, request));
   }
   int levels = 0;
   for (const TableList& tables : tree.levels()) {
@@ -296,8 +332,8 @@ Result CheckRangePicker(const Script& script, Lines& done) {
     levels += is_in_range;
   }
   CountWork("requests");
-  if (levels <= 1) return {};
-  return Wrong(Concat("the keys of the range are still in ", levels, " levels"));
+  if (levels > 1) return Wrong(Concat("the keys of the range are still in ", levels, " levels"));
+  return random.OneIn(4) ? CheckEndsDuringWrites(script, done) : Result();
 }
 
 Task CostTask(std::string id, Workload workload, Costs limits) {

@@ -259,18 +259,24 @@ VersionEdit EditWithNumber(Random& random, const ManifestState& state, uint64_t 
   if (field == 2) edit.last_sequence = number;
   if (field == 3) edit.added = {{0, 1, {number, 100, key, key}}};
   if (field == 4) edit.added = {{0, 1, {state.next_file_number, 100, key, key, number}}};
+  for (uint64_t more = random.Uniform(4); more > 0; --more) {
+    edit.added.insert(random.OneIn(2) ? edit.added.begin() : edit.added.end(),
+                      AddedTable{0, 1, {state.next_file_number + more, 100, key, key}});
+  }
   return edit;
 }
 
 // Reads a manifest that has these records, as another engine may have written them.
-absl::StatusOr<std::optional<ManifestState>> ReadRecords(const Lines& records) {
+absl::StatusOr<std::optional<ManifestState>> ReadRecords(const Lines& records,
+                                                         char end_of_current = '\n') {
   sim::SimFileSystem disk;
   CreateFolder(disk);
   const auto file = disk.Create(ManifestPath(kFolder, 1)).value();
   LogWriter writer(*file, 1);
   TKV_RETURN_IF_ERROR(writer.WriteHeader());
   for (const std::string& record : records) TKV_RETURN_IF_ERROR(writer.AddRecord(record));
-  TKV_RETURN_IF_ERROR(WriteFileAtomically(disk, CurrentPath(kFolder), ManifestName(1) + '\n'));
+  TKV_RETURN_IF_ERROR(
+      WriteFileAtomically(disk, CurrentPath(kFolder), ManifestName(1) + end_of_current));
   return ReadManifest(disk, kFolder);
 }
 
@@ -288,6 +294,9 @@ Result CheckOddRecords(Random& random, ManifestState state) {
   if (const std::string wrong = *found ? Difference(state, **found) : "it is missing";
       !wrong.empty()) {
     return Wrong("in a manifest that has only the result of Snapshot(), " + wrong);
+  }
+  if (ReadRecords({first}, 'x').ok()) {
+    TKV_RETURN_IF_FOUND(Remark("CURRENT ends with x instead of a newline, which should be damage"));
   }
   const auto expect_damage = [&](const Lines& records, std::string_view what) {
     CountWork("reports of damage");
@@ -339,26 +348,38 @@ std::string DamageFiles(Random& random, sim::SimFileSystem& disk, const std::str
 
 }  // namespace
 
-// Each change of the disk fails once, and the power fails at each one.
+// Each change of the disk fails once, and the power fails at each one. If the manifest ignores an
+// error, the power also fails at each of the next changes.
 Result CheckManifestAfterFaults(const Script& script, Lines& done) {
   const std::vector<Call> calls = DrawCalls(script);
   uint64_t changes = 0;
-  for (uint64_t attempt = 1; attempt / 2 <= changes; ++attempt) {
-    const uint64_t change = attempt / 2;
-    const bool halts = attempt % 2 == 0;
+  size_t succeeded = 0;
+  // The disk fails at change `error`, and the power at change `halt`. The number 0 means never.
+  const auto attempt = [&](uint64_t error, uint64_t halt) -> Result {
     done.clear();
-    if (change > 0) done = {Concat(halts ? "the power" : "the disk", " fails at change ", change)};
+    if (error > 0) done.push_back(Concat("the disk fails at change ", error));
+    if (halt > 0) done.push_back(Concat("the power fails at change ", halt));
+    sim::FaultPlan plan;
+    if (error > 0) plan.failed_change = {{.at = error}};
+    if (halt > 0) plan.halt_at_change = halt;
     sim::SimFileSystem disk;
     CreateFolder(disk);
-    disk.SetFaults(halts ? sim::FaultPlan{.halt_at_change = change}
-                         : sim::FaultPlan{.failed_change = {{.at = change}}});
-    size_t succeeded = 0;
-    TKV_RETURN_IF_FOUND(UseManifest(disk, calls, change, &succeeded, done));
-    if (change == 0) changes = disk.changes();
+    disk.SetFaults(plan);
+    TKV_RETURN_IF_FOUND(UseManifest(disk, calls, error > 0 ? error : halt, &succeeded, done));
+    if (error + halt == 0) changes = disk.changes();
     done.push_back("power loss, and ReadManifest()");
-    Random random(script.setup + attempt);
+    Random random(script.setup + 2 * (error + halt) + (halt == 0 ? 1 : 0));
     disk.Crash(random);
-    TKV_RETURN_IF_FOUND(CheckRecorded(disk, calls, succeeded));
+    return CheckRecorded(disk, calls, succeeded);
+  };
+  TKV_RETURN_IF_FOUND(attempt(0, 0));
+  for (uint64_t change = 1; change <= changes; ++change) {
+    TKV_RETURN_IF_FOUND(attempt(0, change));
+    TKV_RETURN_IF_FOUND(attempt(change, 0));
+    const uint64_t last = succeeded == calls.size() ? std::min(change + 6, changes) : 0;
+    for (uint64_t halt = change + 1; halt <= last; ++halt) {
+      TKV_RETURN_IF_FOUND(attempt(change, halt));
+    }
   }
   return {};
 }

@@ -1,5 +1,6 @@
 // This file has the task for the replay of logs.
 #include <algorithm>
+#include <array>
 #include <numeric>
 
 #include "graders/track-engine/memtable_check.h"
@@ -55,6 +56,7 @@ class Replay {
     Write();
     TKV_RETURN_IF_FOUND(ExpectWrites(history_.events.size()));
     TKV_RETURN_IF_FOUND(CheckFailedRead());
+    if (fate == 5 && random_.OneIn(3)) return CheckNoLogs();
     return CheckWrongFiles();
   }
 
@@ -191,8 +193,9 @@ class Replay {
     std::vector<History::Event> events(record.events.begin(), record.events.end());
     const uint64_t kind = random_.Uniform(4);
     if (kind == 0) {
+      const uint32_t beyond = std::array{0U, 0U, 1U << 8, 1U << 16, 1U << 31}[random_.Uniform(5)];
       events[random_.Uniform(events.size())].family =
-          static_cast<ColumnFamilyId>(request_.column_families.size());
+          static_cast<ColumnFamilyId>(request_.column_families.size() + beyond);
     }
     WriteBatch batch = BatchOf(events);
     if (kind == 1) batch.set_sequence(batch.sequence() - 1);
@@ -212,6 +215,20 @@ class Replay {
     disk_.SetFaults({});
     if (!is_ignored) return {};
     return Wrong(Concat("read ", failing, " of the disk fails, but ReplayLogs() returns OK"));
+  }
+
+  // A new database has no logs. A closed one must have its last log, whatever its number is.
+  Result CheckNoLogs() {
+    done_.push_back("the request lists none of these logs");
+    request_.logs.clear();
+    request_.closed_log.reset();
+    const auto replayed = ReplayLogs(request_);
+    TKV_RETURN_IF_FOUND(ExpectOk(replayed.status(), "ReplayLogs() without logs"));
+    if (*replayed == nullptr || (*replayed)->column_families() != request_.column_families_now) {
+      return Wrong("without logs, ReplayLogs() must return a memtable with all column families");
+    }
+    request_.closed_log = Draw(random_, {.low = 1, .high = kNumberMax, .usual = 2});
+    return ExpectLoss(Concat("the closed log, ", *request_.closed_log, ", is missing"));
   }
 
   // Changes the files or the request of a database that has lost nothing so far.

@@ -43,9 +43,9 @@ double CompactionScore(const Options& options, const Levels& levels, int level);
 // Returns the highest score of all levels.
 double CompactionScore(const Options& options, const Levels& levels);
 
-// Returns a lower bound for the bytes that must move to deeper levels until no compaction is due.
+// Returns an estimate of the bytes that must move to deeper levels until no compaction is due.
 // Bytes that move through two levels count twice. Compactions also rewrite overlapping tables of
-// the deeper level, but these do not count.
+// the deeper level, but these do not count. The result is above 0 if a score exceeds 1.
 uint64_t PendingCompactionBytes(const Options& options, const Levels& levels);
 
 // Returns the most urgent compaction, or nullopt if none is due.
@@ -63,6 +63,7 @@ struct RangeCompaction {
 };
 
 // Returns the next compaction for `rest`, and removes it from `rest`. Returns nullopt at the end.
+// Other compactions may run between two calls. The request ends even if they keep bringing tables.
 std::optional<Compaction> PickCompaction(const Levels& levels, RangeCompaction* rest);
 
 }  // namespace tinykv::lsm
