@@ -158,6 +158,35 @@ std::string ChangedExample(size_t checksum_at, size_t begin, size_t end, size_t 
   return log;
 }
 
+// The checksums are right, so only the fields themselves show that they are wrong.
+Result CheckImpossibleFields() {
+  const auto check = [](const std::string& log, size_t records, std::string_view what) {
+    if (ReadLog(log.substr(0, 74), {kExampleNumber}).records.size() <= records) return Result();
+    return Remark(Concat("the reader should not return record ", records + 1, " of the example if ",
+                         what, ", although the checksum is right"));
+  };
+  TKV_RETURN_IF_FOUND(check(ChangedExample(20, 0, 20, 4, 0), 0, "the magic is wrong"));
+  TKV_RETURN_IF_FOUND(check(ChangedExample(51, 59, 74, 59, 4), 1, "its length exceeds the file"));
+  for (const std::string& log :
+       {ChangedExample(51, 59, 74, 63, 52), ChangedExample(51, 59, 74, 67, 1),
+        ChangedExample(51, 59, 74, 67, UINT32_MAX)}) {
+    TKV_RETURN_IF_FOUND(check(log, 1, "its `synced` exceeds its offset"));
+  }
+  return {};
+}
+
+// The missing byte of the header is a zero, so the header looks whole to a reader that pads it.
+Result CheckShortHeader(bool may_be_torn) {
+  WrittenLog log{.parts = {{0, kLogHeaderBytes}}, .content = BytesOf(kExample.substr(0, 24))};
+  do {
+    log.content.resize(12);
+    PutFixed64(&log.content, ++log.number);
+    PutFixed64(&log.content, LogChecksum(log.number, 0, log.content));
+  } while (log.content.back() != '\0');
+  return CheckReading(log, log.content.substr(0, kLogHeaderBytes - 1), may_be_torn,
+                      Concat("log ", log.number, " without the last byte of its header"));
+}
+
 // This task has no writer, so it changes the example.
 Result CheckReader(uint64_t seed) {
   Random random(seed);
@@ -186,6 +215,10 @@ Result CheckReader(uint64_t seed) {
   TKV_RETURN_IF_FOUND(ExpectDamage(
       ReadLog(ChangedExample(74, 82, 94, 86, 51), {kExampleNumber, false}).status,
       "a finished log ends with an empty frame whose `synced` is not its offset", kLogName));
+  if (seed % 20 == 0) {
+    TKV_RETURN_IF_FOUND(CheckShortHeader(may_be_torn));
+    TKV_RETURN_IF_FOUND(CheckImpossibleFields());
+  }
   sim::SimFileSystem disk;
   TKV_RETURN_IF_FOUND(
       ExpectError(ReadLog(disk, options).status, Code::kNotFound, "the file does not exist"));
@@ -322,6 +355,25 @@ Result CheckLargeRecord(uint64_t seed, Lines& done) {
   return CheckReading(log, changed, true, Concat("a log with a wrong byte at offset ", offset));
 }
 
+// The last frame begins after more than 64 KiB, and one bit before its payload is wrong.
+Result CheckLateRecord(uint64_t seed, Lines& done) {
+  Random random(seed);
+  const LogPlan plan = {.number = seed, .sizes = {kCorrectedBytesMax, kCorrectedBytesMax}};
+  std::vector<uint64_t> numbers(17);
+  for (uint64_t& number : numbers) number = random.Next();
+  WrittenLog log;
+  done.clear();
+  TKV_RETURN_IF_FOUND(WriteWholeLog(plan, numbers, log, done));
+  for (const uint64_t bit : {uint64_t{0}, random.Uniform(8 * kFrameHeaderBytes)}) {
+    const uint64_t offset = log.parts.back().begin + bit / 8;
+    std::string changed = log.content;
+    changed[offset] = static_cast<char>(changed[offset] ^ (1 << bit % 8));
+    TKV_RETURN_IF_FOUND(
+        CheckReading(log, changed, true, Concat("a log with one wrong bit at offset ", offset)));
+  }
+  return {};
+}
+
 Result CheckDamagedBytes(const Script& script, Lines& done) {
   Random setup(script.setup);
   LogPlan plan = LogPlan::Of(setup);
@@ -339,6 +391,7 @@ Result CheckDamagedBytes(const Script& script, Lines& done) {
     }
     TKV_RETURN_IF_FOUND(CheckReading(log, changed, !log.finished || !random.OneIn(3), name));
   }
+  if (script.setup % 10 == 1) return CheckLateRecord(script.setup, done);
   return script.setup % 10 == 0 ? CheckLargeRecord(script.setup, done) : Result();
 }
 

@@ -1,5 +1,6 @@
 // This program has the tasks of part e1: the skip list and the memtable.
 #include <algorithm>
+#include <array>
 #include <tuple>
 
 #include "graders/track-engine/list_threads.h"
@@ -92,13 +93,30 @@ std::vector<uint64_t> MixedNumbers(uint64_t count, uint64_t seed) {
   return numbers;
 }
 
+// Inserts an entry for each number, some alone and some in batches.
+void InsertNumbers(SkipList& list, std::span<const uint64_t> numbers, Random& random) {
+  std::array<std::string, 64> keys;
+  std::vector<SkipList::Entry> batch;
+  while (!numbers.empty()) {
+    const uint64_t most = std::min(keys.size(), numbers.size());
+    batch.resize(Draw(random, {.low = 1, .high = most, .usual = 1, .rare = 16}));
+    for (size_t i = 0; i < batch.size(); ++i) {
+      keys[i] = NumberedKey(numbers[i]);
+      batch[i] = {{keys[i], 1}, ""};
+    }
+    list.Insert(batch);
+    numbers = numbers.subspan(batch.size());
+  }
+}
+
 // If one of the operations takes linear time, this task needs hours.
 Result CheckLargeList(uint64_t seed) {
   constexpr uint64_t kCount = 200'000;
   Arena arena;
   SkipList list(arena);
   const std::vector<uint64_t> numbers = MixedNumbers(kCount, seed);
-  for (const uint64_t number : numbers) list.Insert({NumberedKey(number), 1}, "");
+  Random random(seed);
+  InsertNumbers(list, numbers, random);
   SkipList::Cursor cursor(list);
   uint64_t searches = 0;
   for (size_t i = 0; i < numbers.size(); i += 2) {
@@ -117,7 +135,6 @@ Result CheckLargeList(uint64_t seed) {
     ++searches;
   }
   CountWork("searches", searches);
-  Random random(seed);
   const std::string value = DrawBytes(random, kHugeBytes);
   list.Insert({"", 1}, value);
   cursor.SeekToFirst();

@@ -1,5 +1,8 @@
 // LogReader reads a log of LogWriter. An incomplete end, left by a crash, is called a torn tail.
 //
+// A header or a frame with a field that docs/formats/wal.md rules out is invalid, even if its
+// checksum is right.
+//
 // Thread-safety: none.
 #pragma once
 
