@@ -100,7 +100,7 @@ struct Statistics {
   uint64_t compactions = 0;
   uint64_t compaction_bytes_read = 0;
   uint64_t compaction_bytes_written = 0;
-  // This is a lower bound for the bytes that compactions must move to deeper levels until no
+  // This is an estimate of the bytes that compactions must move to deeper levels until no
   // compaction is due. Compactions also rewrite overlapping tables there, which do not count.
   uint64_t pending_compaction_bytes = 0;
   // These tables were replaced by compactions, but iterators or checkpoints still use them.
