@@ -12,8 +12,8 @@ from tinykv.handout.tree import read_reference
 from tinykv.mutants import score
 from tinykv.mutants.exercises import bodies_in
 from tinykv.mutants.generated import SWITCH, Fate, Generated, generate, select
-from tinykv.mutants.mutations import Mutation, mutate
 from tinykv.mutants.trial_tree import Found
+from tinykv.mutations import Mutation, mutate
 from tinykv.workspace import here
 
 from ..helpers import ScratchTest

@@ -38,12 +38,17 @@ def verified(output: bytes, secret: bytes) -> bytes | None:
     return content if hmac.compare_digest(signed(content, secret), output) else None
 
 
-def main() -> None:
-    """Takes SECONDS SEED_BASE PART…, where 0 seconds are no limit. Prints progress to stderr."""
+def protected_secret() -> bytes:
+    """Reads the secret for the signature, so that the student's code cannot get it."""
     # This closes /proc/PID/mem and ptrace().
     if ctypes.CDLL(None).prctl(PR_SET_DUMPABLE, *[ctypes.c_ulong(0)] * 4) != 0:
         sys.exit("the memory of the grading cannot be protected")
-    secret = sys.stdin.buffer.read()
+    return sys.stdin.buffer.read()
+
+
+def main() -> None:
+    """Takes SECONDS SEED_BASE PART…, where 0 seconds are no limit. Prints progress to stderr."""
+    secret = protected_secret()
     seconds, seed_base, parts = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]
     guard = Guard()
     with contextlib.redirect_stdout(sys.stderr):

@@ -42,6 +42,18 @@ def graders_of(release: Workspace) -> str:
     return digest.hexdigest()
 
 
+def counting_files(release: Workspace, ledger: Ledger, digest: str) -> dict[str, bytes]:
+    """Returns the kept files of a solution that a release takes."""
+    editable = layout.editable_files(release)
+    own = {str(PurePosixPath(name).with_name("own")) for name in editable}
+    # The release may have changed since the collection. A solved part is no longer editable.
+    return {
+        name: content
+        for name, content in ledger.files(digest).items()
+        if name in editable or str(PurePosixPath(name).parent) in own
+    }
+
+
 class Grading:
     """One grading of a class. `parts` are the names of parts, and not of stages."""
 
@@ -165,14 +177,7 @@ class Grading:
 
     def _run(self, kit: Kit, digest: str) -> str:
         """Grades a solution, and returns the name of the run."""
-        editable = layout.editable_files(self.release)
-        own = {str(PurePosixPath(name).with_name("own")) for name in editable}
-        # The release may have changed since the collection. A solved part is no longer editable.
-        files = {
-            name: content
-            for name, content in self.ledger.files(digest).items()
-            if name in editable or str(PurePosixPath(name).parent) in own
-        }
+        files = counting_files(self.release, self.ledger, digest)
         with tempfile.TemporaryDirectory(prefix="tinykv-class-") as folder:
             solution = Solution(autograde.write_files(Path(folder, "solution"), files), digest, [])
             graded = autograde.grade(

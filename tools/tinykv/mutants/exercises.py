@@ -3,20 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
 
 from .. import cpp_text, holes
 from ..handout import open_classes
 from ..handout.tree import TRACK_MANIFEST, File, exercises_of, holes_of, texts_of
-
-
-@dataclass(frozen=True)
-class Body:
-    """The body of a function that students write. `exercise` is its hole, or else its class."""
-
-    exercise: str
-    function: cpp_text.Function
-    is_hole: bool
+from ..mutations import Body
 
 
 def classes_of(reference: Mapping[str, File]) -> list[open_classes.OpenClass]:

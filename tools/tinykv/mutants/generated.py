@@ -14,10 +14,10 @@ from ..console import Failure, Step, UsageError, did_you_mean
 from ..grade import grader, verdicts
 from ..grade.points import Manifest, Task
 from ..handout.tree import File, Tree, texts_of
+from ..mutations import Mutation, mutate
 from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .exercises import bodies_of
-from .mutations import Mutation, mutate
 from .trial_tree import Broken, Found, TrialTree
 
 SWITCH = "graders/mutants/switch.h"

@@ -10,10 +10,9 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from .. import cpp_text
-from .exercises import Body
+from . import cpp_text
 
 CALL = "::tinykv::mutant::"
 NAME_LENGTH_MAX = 72
@@ -49,6 +48,15 @@ SUM = r"\s([-+])\s"
 
 
 @dataclass(frozen=True)
+class Body:
+    """The body of a function that students write. `exercise` is its hole, or else its class."""
+
+    exercise: str
+    function: cpp_text.Function
+    is_hole: bool
+
+
+@dataclass(frozen=True)
 class Mutation:
     """One mutant. Its `name` says what changes, and is unique within its exercise, `hole`."""
 
@@ -57,6 +65,8 @@ class Mutation:
     line: int
     name: str
     is_branch: bool  # Whether it matters exactly when the code takes a certain branch.
+    # If a student could have made this mistake: a range of the original text, and its new text.
+    edit: tuple[int, int, str] | None = None
 
 
 def mutate(
@@ -175,6 +185,11 @@ class Rewriter:
             )
         return first
 
+    def _as_edit(self, number: int, begin: int, end: int, new: str = "") -> None:
+        """Notes how a mutant looks in plain code."""
+        at = number - self._first_number
+        self.mutations[at] = replace(self.mutations[at], edit=(begin, end, new))
+
     def _narrow(self, variable: re.Match[str]) -> str:
         """Adds a mutant that gives a variable fewer bits. Returns the beginning of its call."""
         bits = 16 if variable["size"] else 32
@@ -215,7 +230,7 @@ class Rewriter:
         elif keyword := KEYWORD.match(self._text, begin):
             head = (keyword.end(), self._code.closing[keyword.end() - 1])
             if keyword[1] == "if":
-                self._if(head, end, is_last)
+                self._if(begin, head, end, is_last)
             elif keyword[1] == "switch":
                 self._statement(head[1] + 1, end, is_last)
             else:
@@ -234,7 +249,10 @@ class Rewriter:
         declares = not jump and DECLARATION.match(self._text, macro.end() if macro else begin, end)
         drops = may_drop and not declares and not (jump and is_last)
         if drops:
-            self._insert(begin, f"{{ if (!{CALL}IsOn({self._add(begin, end, 'drop')})) {{ ")
+            number = self._add(begin, end, "drop")
+            self._insert(begin, f"{{ if (!{CALL}IsOn({number})) {{ ")
+            if self._text[:begin].rstrip().endswith((";", "{", "}")):
+                self._as_edit(number, begin, end)
         if check := CHECK.match(self._text, begin):
             inner = (check.end(), self._code.closing[check.end() - 1])
             self._insert(inner[0], f"{CALL}Ignore({self._add(*inner, 'ignore error')}, ")
@@ -254,7 +272,7 @@ class Rewriter:
         is_computed = re.compile(r" =\s+[^\s\d]").match(self._text, end)
         return UNSIGNED.search(self._text, begin, end) if is_computed else None
 
-    def _if(self, head: tuple[int, int], end: int, is_last: bool) -> None:
+    def _if(self, begin: int, head: tuple[int, int], end: int, is_last: bool) -> None:
         *before, condition = self._code.split(";", *head)
         for piece in before:
             self._expression(*piece)
@@ -263,9 +281,11 @@ class Rewriter:
             number = self._add(*condition, "true", "false", branches=2)
             self._insert(condition[1], f"; {CALL}Branch({number}, {declared['name']})")
         else:
-            self._condition(*condition, branches=2)
+            number = self._condition(*condition, branches=2)
         stop = self._end_of(head[1] + 1)
         other = ELSE.match(self._text, stop, end)
+        if not other and self._text[:begin].rstrip().endswith((";", "{", "}")):
+            self._as_edit(number + 1, begin, end)
         # If the whole branch is dropped, the result is that of a false condition.
         self._statement(head[1] + 1, stop, is_last, may_drop=other is not None)
         if other:
@@ -283,12 +303,14 @@ class Rewriter:
         self._statement(head[1] + 1, end, is_last=False, may_drop=False)
         self._insert(end, " } }")
 
-    def _condition(self, begin: int, end: int, branches: int = 0) -> None:
+    def _condition(self, begin: int, end: int, branches: int = 0) -> int:
+        """Makes a condition true, and false. Returns the number of the first mutant."""
         begin, end = self._code.trimmed(begin, end)
         number = self._add(begin, end, "true", "false", branches=branches)
         self._insert(begin, f"{CALL}Branch({number}, ")
         self._expression(begin, end, is_forced=True)
         self._insert(end, ")")
+        return number
 
     def _expression(self, begin: int, end: int, is_forced: bool = False) -> None:
         """Mutates an expression. `is_forced` says that its truth value has its mutants already."""
@@ -312,8 +334,10 @@ class Rewriter:
         for operator, neutral in LOGICAL:
             operands = self._code.split(operator, begin, end)
             if len(operands) > 1:
-                for operand in operands:
+                for at, operand in enumerate(operands):
                     number = self._add(*operand, neutral)
+                    gap = (operands[at - 1][1], operand[1]) if at else (begin, operands[1][0])
+                    self._as_edit(number, *gap)
                     self._insert(operand[0], f"{CALL}Force({number}, {neutral}, ")
                     self._expression(*operand, is_forced=True)
                     self._insert(operand[1], ")")
@@ -327,6 +351,8 @@ class Rewriter:
                 if pattern == ORDER:
                     function = "Less" if operator[1] == "<" else "Greater"
                     number = self._add(begin, end, "boundary")
+                    other = f" {operator[1]}{'' if operator[2] else '='} "
+                    self._as_edit(number, *operator.span(), other)
                     sides = (self._text[begin : operator.start()], self._text[operator.end() : end])
                     is_unsigned = self._counters & {side.strip() for side in sides}
                     signed = self._add(begin, end, "signed") if is_unsigned else -1
@@ -334,7 +360,9 @@ class Rewriter:
                     self._insert(begin, f"{CALL}{function}({number}, {signed}, {or_equal}, ")
                 elif pattern == SUM:
                     function = "Plus" if operator[1] == "+" else "Minus"
-                    self._insert(begin, f"{CALL}{function}({self._add(begin, end, 'left only')}, ")
+                    number = self._add(begin, end, "left only")
+                    self._as_edit(number, operator.start(), end)
+                    self._insert(begin, f"{CALL}{function}({number}, ")
                 self._expression(begin, operator.start())
                 if pattern != EQUALITY:
                     self._edits.append((operator.start(), operator.end(), ", "))
@@ -346,11 +374,15 @@ class Rewriter:
     def _operand(self, begin: int, end: int, is_forced: bool) -> None:
         """Mutates what is in the brackets of an expression without operators."""
         if self._text[begin:end] in ("true", "false"):
-            self._insert(begin, f"({CALL}IsOn({self._add(begin, end, 'flip')}) != ")
+            number = self._add(begin, end, "flip")
+            self._as_edit(number, begin, end, "true" if self._text[begin] == "f" else "false")
+            self._insert(begin, f"({CALL}IsOn({number}) != ")
             self._insert(end, ")")
         elif NUMBER.fullmatch(self._text, begin, end) or self._text[begin:end] in self._constants:
             line = (self._text.rfind("\n", 0, begin) + 1, self._text.index("\n", end))
             number = self._add(*line, f"{self._text[begin:end]} plus one")
+            if self._text[begin:end].isdigit():
+                self._as_edit(number, begin, end, str(int(self._text[begin:end]) + 1))
             self._insert(begin, f"{CALL}PlusOne({number}, ")
             self._insert(end, ")")
         elif body := LAMBDA.match(self._text, begin, end):
