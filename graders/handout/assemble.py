@@ -77,9 +77,8 @@ def copy_added_files(release: Path, student: Path, graded: Path) -> None:
             if path.suffix not in SOURCES:
                 raise Refused("is no C++ file")
             if path.parent.name != "own" or not (release / path.parent).is_dir():
-                if has_own_folders:
-                    raise Refused("is not in a folder own/ of the release")
-                raise Refused("is new, and this level takes only the files of the hand-out")
+                more = "" if has_own_folders else "; this level takes only the hand-out's files"
+                raise Refused(f"is not in a folder own/ of the release{more}")
             if copied == OWN_FILES_MAX:
                 raise Refused(f"comes after {OWN_FILES_MAX} others")
             (graded / name).write_bytes(read(student, name))

@@ -13,6 +13,9 @@ from .workspace import EDITABLE, Workspace
 # Without git, these folders are left out. Git would ignore them too.
 IGNORED = {".git", ".tinykv", "build", "__pycache__"}
 
+# The official grading takes C++ files with these suffixes.
+SOURCES = (".h", ".hpp", ".cc", ".cpp")
+
 
 def is_of_product(name: str) -> bool:
     """Returns whether a file is below a folder named product/. Hand-outs lack these."""

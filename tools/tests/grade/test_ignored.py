@@ -33,3 +33,17 @@ class IgnoredTest(ScratchTest):
         self.assertRegex(changed, "^raft/core.h is changed.*takes the given version")
         self.assertRegex(source, "^raft/own/helper.cc is added.*it does not link")
         self.assertRegex(unused, "^raft/unused.h is added.*does no harm")
+
+    def test_an_included_file_counts_with_any_suffix_and_through_other_files(self):
+        self.file("raft/own/README.md", "")
+        self.file("raft/debug.h", "#include <raft/deep.h>\n#include <vector>\n")
+        self.file("raft/deep.h", '#include "debug.h"\n#include "own/table.inc"\n')
+        self.file("raft/own/table.inc", "")
+        found = ignored.warnings(self.workspace)
+        for name, warning in zip(("debug.h", "deep.h", "own/table.inc"), found, strict=True):
+            self.assertRegex(warning, f"^raft/{name} is added.*raft/log.cc includes it.*0 points")
+
+    def test_a_header_of_a_changed_file_is_not_called_harmless(self):
+        self.file("raft/core.h", '#include "mine.h"\n')
+        self.file("raft/mine.h", "")
+        self.assertRegex(ignored.warnings(self.workspace)[1], "nor raft/core.h, which includes it")

@@ -23,6 +23,7 @@ from pathlib import Path, PurePosixPath
 from typing import IO, Any
 
 from ..console import Failure
+from ..files import SOURCES
 from ..grade.report import printable
 
 # Larger files become files of this size. The release's assemble.py refuses and names them.
@@ -36,7 +37,6 @@ ARCHIVES_MAX = 20
 DEPTH_MAX = 100
 
 LFS_POINTER = b"version https://git-lfs.github.com/spec/"
-SOURCES = (".h", ".hpp", ".cc", ".cpp")
 ARCHIVE = re.compile(r"(?i)(\.tar)?\.(zip|tar|gz|tgz|bz2|tbz2?|xz|txz|zst|7z|rar)$")
 COMPRESSIONS: dict[bytes, Callable[[IO[bytes]], Any]] = {
     b"\x1f\x8b": gzip.open,

@@ -18,13 +18,14 @@ from pathlib import Path
 
 from .. import course
 from ..console import Failure, say
+from ..files import SOURCES
 from ..flags import Parser, seed, whole_number
 from ..grade import points
 from ..grade.report import printable
 from ..workspace import HANDOUT, Workspace, shown
 from . import certificate, inside, layout, sandbox
 from . import kit as kits
-from .archives import SOURCES, Files, MachineFault
+from .archives import Files, MachineFault
 from .kit import Kit
 from .marks import entries_of, flags_of, marks_of, total
 

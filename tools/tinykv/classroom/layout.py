@@ -9,10 +9,11 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from ..console import Failure
+from ..files import SOURCES
 from ..grade import points
 from ..grade.report import printable
 from ..workspace import EDITABLE, HANDOUT, Workspace
-from .archives import SOURCES, Files
+from .archives import Files
 
 NESTING_MAX = 4
 NAMES_SHOWN = 5

@@ -4,27 +4,28 @@ from __future__ import annotations
 
 import hashlib
 import posixpath
-from collections.abc import Iterator, Mapping
+import re
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from .. import cpp_text
-from ..files import listed
+from ..files import SOURCES, listed
 from ..workspace import EDITABLE, Workspace
 
 # Each line of this file has the digest and the name of a source that the hand-out came with.
 DIGESTS = "graders/handout-digests.txt"
-SOURCES = (".h", ".hpp", ".cc", ".cpp")
 BUILD_FILES = ("CMakeLists.txt", ".cmake", ".proto")
 FILES_SHOWN = 10
+INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*["<]([^">\n\0]{1,200})[">]', re.MULTILINE)
 
 
 @dataclass(frozen=True)
 class Ignored:
-    """A file that does not count. `user` is a file that counts and includes it, or is empty."""
+    """A file that does not count. `user` counts and includes it; `other` does not count."""
 
     name: str
     is_added: bool
     user: str = ""
+    other: str = ""
 
     @property
     def sentence(self) -> str:
@@ -37,6 +38,8 @@ class Ignored:
         begin = f"{self.name} is added, but the official grading does not take it"
         if self.user:
             return f"{begin}. {self.user} includes it, so it would not compile, and earn 0 points"
+        if self.other and not self.other.endswith("_test.cc"):
+            return f"{begin}, nor {self.other}, which includes it. Code that needs it fails there"
         if self.name.endswith("_test.cc") or not self.name.endswith((".cc", ".cpp")):
             return f"{begin}. That does no harm, because no file that counts includes it"
         return f"{begin}. If your code calls a function in it, it does not link, and earns 0 points"
@@ -66,23 +69,38 @@ def files_of(workspace: Workspace) -> list[Ignored]:
     own = {folder for folder in own if (root / folder / "README.md").is_file()}
     names = [one for one in listed(workspace, (*SOURCES, *BUILD_FILES)) if (root / one).is_file()]
     counting = [name for name in names if name in editable or posixpath.dirname(name) in own]
-    users = {header: name for name in counting for header in included_by(workspace, name)}
-    # Git may ignore an added header, but the compiler does not.
-    names += [header for header in users if header not in names and header.endswith(SOURCES)]
-    return [
-        Ignored(name, name not in given, users.get(name, ""))
-        for name in names
-        if name not in counting and digest_of((root / name).read_bytes()) != given.get(name)
-    ]
+    counting = [name for name in counting if name.endswith(SOURCES)]
+    users = users_of(workspace, counting, given)
+
+    def is_ignored(name: str) -> bool:
+        return name not in counting and digest_of((root / name).read_bytes()) != given.get(name)
+
+    names = list(filter(is_ignored, names))
+    others = users_of(workspace, [name for name in names if name.endswith(SOURCES)], given)
+    # An included file may have any suffix. Git may ignore it, but the compiler does not.
+    names += [name for name in users | others if name not in names and is_ignored(name)]
+    return [Ignored(n, n not in given, users.get(n, ""), others.get(n, "")) for n in names]
+
+
+def users_of(workspace: Workspace, names: Sequence[str], given: Container[str]) -> dict[str, str]:
+    """Returns one of `names` for each file that they include, directly or through added files."""
+    users: dict[str, str] = {}
+    waiting = [(name, name) for name in names]
+    for name, user in waiting:
+        for header in included_by(workspace, name):
+            if header not in users:
+                users[header] = user
+                waiting += [] if header in given else [(header, user)]
+    return users
 
 
 def included_by(workspace: Workspace, name: str) -> Iterator[str]:
     """Yields the files that a source includes, by their paths from the root."""
-    text = (workspace.root / name).read_text("utf-8", "replace")
-    for _, path in cpp_text.includes(text):
+    text = (workspace.root / name).read_text("utf-8-sig", "replace")
+    for path in INCLUDE.findall(text):
         for folder in (posixpath.dirname(name), "engine-track", ""):
             header = posixpath.normpath(posixpath.join(folder, path))
-            if (workspace.root / header).is_file():
+            if (workspace.root / header).is_file() and not header.startswith("/"):
                 yield header
                 break
 

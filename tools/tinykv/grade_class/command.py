@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import fcntl
 import secrets
 import shutil
 import threading
 import time
 import unicodedata
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import as_completed
 from dataclasses import replace
 from pathlib import Path
@@ -63,26 +64,34 @@ The folder remembers the parts and the flags that decide marks; the value none t
 
 EVERYONE = "all"
 
+Inputs = tuple[Policy, list[Student], list[str]]
+
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv grade-class with the flags in `words`."""
     read = parse(parser, words)
     release = Workspace(read.release.resolve())
-    if not (read.out / "results" / "ledger").exists():
-        inputs_of(read, release)  # A mistake in the first command must leave no folder behind.
+    # A mistake in the first command must leave no folder behind.
+    inputs = None if (read.out / "results" / "ledger").exists() else inputs_of(read, release)
     for name in ("feedback", "results"):
         (read.out / name).mkdir(parents=True, exist_ok=True)
-    with (read.out / "results" / ".lock").open("w") as lock:
+    with reserved(read.out):
+        ledger = Ledger(read.out / "results")
+        return run(read, workspace, release, ledger, inputs if ledger.is_new else None)
+
+
+@contextlib.contextmanager
+def reserved(out: Path) -> Iterator[None]:
+    """Keeps other commands out of the folder of --out. Errors: Failure if one is there."""
+    with (out / "results" / ".lock").open("w") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            raise Failure(f"another ./tinykv grade-class is using {shown(read.out)}") from None
-        return run(read, workspace, release, Ledger(read.out / "results"))
+            raise Failure(f"another ./tinykv grade-class is using {shown(out)}") from None
+        yield
 
 
-def inputs_of(
-    read: argparse.Namespace, release: Workspace
-) -> tuple[Policy, list[Student], list[str]]:
+def inputs_of(read: argparse.Namespace, release: Workspace) -> Inputs:
     """Returns the policy, the students and the ignored files. Errors: UsageError, Failure."""
     policy = rules.policy_of(read)
     zone = deadlines.zone_in(read.deadline) if policy.deadline else None
@@ -99,11 +108,17 @@ def inputs_of(
     return policy, students, others
 
 
-def run(read: argparse.Namespace, ours: Workspace, release: Workspace, ledger: Ledger) -> int:
-    """Collects, grades and publishes. Returns the exit status."""
+def run(
+    read: argparse.Namespace,
+    ours: Workspace,
+    release: Workspace,
+    ledger: Ledger,
+    inputs: Inputs | None,
+) -> int:
+    """Collects, grades and publishes. Reads the inputs if they are None. Returns the status."""
     had_rules = bool(ledger.rules)
     rules.complete(read, ledger)
-    policy, students, others = inputs_of(read, release)
+    policy, students, others = inputs or inputs_of(read, release)
     if not had_rules:
         rules.check_earlier(read, ledger, students)
     for name in others:

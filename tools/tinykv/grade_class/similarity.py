@@ -11,9 +11,9 @@ from pathlib import Path, PurePosixPath
 
 from .. import cpp_text
 from ..classroom import layout
-from ..classroom.archives import SOURCES
 from ..classroom.autograde import write_files
 from ..console import warn
+from ..files import SOURCES
 from ..grade import verdicts
 from ..handout.tree import TRACK
 from ..mutants.patches import SOLUTIONS, Patches, apply
