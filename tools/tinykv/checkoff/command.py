@@ -4,28 +4,29 @@ from __future__ import annotations
 
 import json
 import secrets
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
-from pathlib import PurePosixPath
+from pathlib import Path, PurePosixPath
 
-from .. import setup
-from ..classroom import inside, kit, layout
+from .. import course, setup
+from ..classroom import kit, layout
 from ..console import Failure, Step, UsageError, say
-from ..files import files_of_student, write_atomically
+from ..files import SOURCES, files_of_student, write_atomically
 from ..flags import Parser, seed
 from ..grade import points
-from ..grade.report import printable
 from ..workspace import Workspace, shown
-from . import pages, plant
-from .plant import Planted
+from . import bugs, pages, plant
+from .pages import Planted
+from .plant import Request
 
 HELP = """\
 example: ./tinykv checkoff 2a
 
-The command plants one bug in a copy of your own code, and writes a page with that function and
-the failure. Find the bug without running anything. Your files stay as they are."""
+The command plants one bug in a copy of your own code, and shows that function and the failure.
+Find the bug without running anything. Your files stay as they are."""
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -42,51 +43,66 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     files = sources_of(workspace, read.part, files_of_student(workspace))
     sheet = workspace.root / "build" / f"checkoff-{read.part}.html"
     if read.answer:
-        if not sheet.with_suffix(".json").is_file():
-            raise Failure(f"there is no sheet yet; run ./tinykv checkoff {read.part}")
-        last = Planted(**json.loads(sheet.with_suffix(".json").read_text(encoding="utf-8")))
-        say("\n".join(map(printable, pages.answer(last))))
+        say("\n".join(pages.answer(last_bug(sheet.with_suffix(".json"), read.part))))
         return 0
-    setup.ensure({plant.FORMATTER: "formats the function"})
+    ensure_formatter()
     choice = secrets.randbelow(10**6) if read.seed is None else read.seed
-    planted = planted_in_copy(workspace, read.part, str(choice), files)
+    (planted,) = planted_in_copy(workspace, Request(read.part, [str(choice)], files))
     if not planted:
         advice = f"make more tasks pass with ./tinykv grade {read.part}, or try again"
         raise Failure(f"no task has found a planted bug in your code; {advice}")
     write_atomically(sheet.with_suffix(".json"), json.dumps(asdict(planted)))
-    write_atomically(
-        sheet, pages.page("Checkoff", [pages.sheet("practice", read.part, planted, True)])
-    )
-    say(f"open {shown(sheet)}; to compare your answer, add --answer to this command")
+    paper = pages.sheet("practice", read.part, planted, pages.OWN)
+    write_atomically(sheet, pages.page("Checkoff", [paper]))
+    say("\n".join(["", *pages.wrapped(pages.instruction(pages.OWN))]))
+    for heading, rows in pages.blocks(planted):
+        say("\n".join([f"\n{heading}:", *rows]))
+    say(f"\nto print this, open {shown(sheet)}")
+    say(f"to compare your answer: ./tinykv checkoff {read.part} --answer")
     return 0
+
+
+def last_bug(file: Path, part: str) -> Planted:
+    """Returns the bug of the last practice. Errors: Failure."""
+    try:
+        return Planted(**json.loads(file.read_bytes()))
+    except (FileNotFoundError, ValueError, TypeError):
+        raise Failure(f"there is no sheet yet; run ./tinykv checkoff {part}") from None
+
+
+def ensure_formatter() -> None:
+    """Installs the formatter. Errors: Failure."""
+    if not shutil.which(bugs.FORMATTER):
+        setup.ensure({bugs.FORMATTER: "formats the function of a sheet"})
+    if not shutil.which(bugs.FORMATTER):
+        raise Failure(f"{bugs.FORMATTER} is missing; install it")
 
 
 def sources_of(release: Workspace, part: str, names: Iterable[str]) -> list[str]:
     """Returns those of a student's files that belong to a part. Errors: UsageError."""
-    points.load(release).chosen([part], ())
-    given = [name for name, owner in layout.editable_files(release).items() if owner == part]
-    if not given:
-        raise UsageError(f"'{part}' is no single part with exercises, such as 2a")
+    if part.startswith(course.of(release).solved):
+        raise UsageError(f"part {part} is solved in this release; use one in which it is open")
+    manifest = points.load(release)
+    parts = list(dict.fromkeys(task.part for task in manifest.chosen([part], ())))
+    if parts != [part]:
+        raise UsageError(f"{part} is a stage; name one of its parts: {', '.join(parts)}")
+    owners = layout.editable_files(release)
+    if part not in owners.values():
+        raise UsageError(f"no file begins with '// YOURS, part {part}', so it has no exercises")
+    given = [name for name, owner in owners.items() if owner == part]
     own = {PurePosixPath(name).with_name("own") for name in given}
     mine = [name for name in names if name in given or PurePosixPath(name).parent in own]
-    return [name for name in mine if name.endswith((".cc", ".cpp"))]
+    return [name for name in mine if name.endswith(SOURCES)]
 
 
-def planted_in_copy(
-    trusted: Workspace, part: str, choice: str, files: Sequence[str]
-) -> Planted | None:
-    """Searches for a bug in a copy of the user's own tree, without a sandbox. Errors: Failure."""
-    with kit.reserved(trusted):
-        root = kit.prepare(trusted, [part]).root
-        with Step("searching for a bug that a task finds"):
-            words = [sys.executable, "-c", plant.PROGRAM, part, choice, *files]
-            done = subprocess.run(words, cwd=root, input=b"", capture_output=True, check=False)
-    if (output := inside.verified(done.stdout, b"")) is None:
-        raise Failure("the search has failed; see above", done.stderr.decode(errors="replace"))
-    return planted_of(output)
-
-
-def planted_of(output: bytes) -> Planted | None:
-    """Parses the verified output of plant.main()."""
-    fields = json.loads(output)
-    return Planted(**fields) if fields else None
+def planted_in_copy(trusted: Workspace, request: Request) -> list[Planted | None]:
+    """Searches in a copy of the user's own tree, without a sandbox. Errors: Failure."""
+    root = trusted.root / "build" / "checkoff"
+    with kit.reserved(trusted), Step(f"planting a bug in a copy of the code, in {shown(root)}"):
+        kit.copy(trusted, root, {})
+        words = [sys.executable, *request.words]
+        done = subprocess.run(words, cwd=root, input=b"", capture_output=True, check=False)
+        if (found := plant.answers_in(done.stdout, b"")) is None:
+            advice = f"see above, and try ./tinykv grade {request.part}"
+            raise Failure(f"the search has failed; {advice}", done.stderr.decode(errors="replace"))
+    return found

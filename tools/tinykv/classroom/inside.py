@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import hmac
+import io
 import json
 import sys
 
@@ -18,6 +19,7 @@ from ..grade import export, report
 from ..grade.grader import Options, grade
 from ..grade.guard import Guard
 from ..workspace import here
+from .faults import Probe
 from .in_time import grade_in_time
 
 # Older releases lack this file. Their reports have no signature.
@@ -51,15 +53,20 @@ def main() -> None:
     secret = protected_secret()
     seconds, seed_base, parts = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]
     guard = Guard()
+    options = Options(parts, seed_base=seed_base, guard=guard)
+    probe = Probe(here(), options)
     with contextlib.redirect_stdout(sys.stderr):
         if seconds:
             graded = grade_in_time(here(), seconds, seed_base, parts, guard)
         else:
-            graded = grade(here(), Options(parts, seed_base=seed_base, guard=guard), quiet=False)
+            graded = grade(here(), options, quiet=False)
         report.show(graded)
         # Costs give no points, so they must not use the time of a service that has a limit.
         measured = [] if seconds else measure(here(), covered(here(), parts), graded, guard)
         table.show([one for one in measured if one.failure not in graded.tasks])
+    if not seconds:  # Flags give no points either.
+        with contextlib.redirect_stdout(io.StringIO()):
+            guard.flags += list(probe.flags(graded.tasks))
     costs = {one.ladder.id: one.as_json() for one in measured}
     content = {**json.loads(export.as_json(graded)), "flags": guard.flags, "costs": costs}
     text = json.dumps(content, indent=2, ensure_ascii=False) + "\n"

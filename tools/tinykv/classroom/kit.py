@@ -1,6 +1,7 @@
 """./tinykv kit: builds the graders of a release once, so that a grading compiles only the solution.
 
 The kit is a copy of the release with its build. No code of a student takes part in this build.
+Its given code has the switched faults of faults.py.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ import fcntl
 import os
 import shutil
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -20,7 +21,7 @@ from ..flags import Parser, whole_number
 from ..grade import points
 from ..process import follow
 from ..workspace import Workspace, shown
-from . import bundles
+from . import bundles, faults
 
 # This file marks a kit in which a student's code has run outside of a sandbox.
 USED = "build/used"
@@ -92,7 +93,7 @@ def prepare(release: Workspace, parts: Sequence[str]) -> Kit:
         shutil.rmtree(root)
     umask = os.umask(0o022)  # In a sandbox, another user reads the kit.
     try:
-        copy(release, root)
+        copy(release, root, faults.for_kit(release, root))
         words = [sys.executable, "tools/main.py", "build"]
         words += [f"--target={part.program}" for part in manifest.parts if part.id in wanted]
         # A warning must not cost points, even if the instructor's environment makes it an error.
@@ -103,13 +104,13 @@ def prepare(release: Workspace, parts: Sequence[str]) -> Kit:
     return Kit(release, root)
 
 
-def copy(release: Workspace, root: Path) -> None:
-    """Makes the files in `root` equal to those of the release."""
+def copy(release: Workspace, root: Path, changed: Mapping[str, bytes]) -> None:
+    """Makes the files in `root` equal to those of the release, or to those in `changed`."""
     names = listed(release)
     for name in set(listed(Workspace(root))) - set(names):
         (root / name).unlink()
     for name in names:
-        content, target = (release.root / name).read_bytes(), root / name
+        content, target = changed.get(name) or (release.root / name).read_bytes(), root / name
         if not target.is_file() or target.read_bytes() != content:
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(content)

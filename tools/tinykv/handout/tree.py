@@ -82,6 +82,7 @@ EXTRAS = "graders/handout/"
 PLACES = {
     "assemble.py": "graders/classroom/assemble.py",
     "classroom.yml": ".github/workflows/classroom.yml",
+    "faults.toml": "graders/classroom/faults.toml",
     "gitlab-ci.yml": ".gitlab-ci.yml",
     "report.py": "graders/classroom/report.py",
 }
