@@ -3,28 +3,100 @@
 from __future__ import annotations
 
 import difflib
+import hashlib
+import textwrap
 from collections.abc import Sequence
+from dataclasses import dataclass
 from html import escape
 
-from .plant import Planted
+from ..grade.report import printable
 
-CONTRACT_LENGTH_MAX = 900
+# With STYLE, so many rows of this width fit on a page of A4 or US Letter, besides the fixed text.
+ROWS_MAX = 58
+COLUMNS = 106
+CONTRACT_ROWS_MAX = 12
+NAME_LENGTH_MAX = 60
 
 STYLE = """
-@page { margin: 12mm }
-body { font: 9.5pt/1.25 system-ui, sans-serif; color: #111; background: #fff; max-width: 186mm;
-  margin: auto; overflow-wrap: anywhere }
-h1 { font-size: 13pt; margin: 0 0 .3em } h2 { font-size: 10pt; margin: .7em 0 .2em }
-p { margin: .25em 0 }
-pre { font: 7.6pt/1.2 monospace; margin: .2em 0; white-space: pre-wrap }
-.sheet + .sheet { break-before: page } .key { break-inside: avoid; border-top: .5pt solid #999 }
-.answer { border-bottom: .5pt solid #999; padding-top: 5mm }
+@page { margin: 10mm }
+body { font: 9pt/1.25 sans-serif; color: #111; background: #fff; max-width: 190mm; margin: auto;
+  overflow-wrap: anywhere }
+h1 { font-size: 12pt; margin: 0 0 2pt } h2 { font-size: 9pt; margin: 5pt 0 1pt }
+p { margin: 2pt 0 }
+pre { font: 8pt/9pt monospace; margin: 0; white-space: pre-wrap }
+.sheet + .sheet { break-before: page }
+.key { break-inside: avoid; border-top: .5pt solid #999; margin-top: 6pt }
+.answer { border-bottom: .5pt solid #999; padding-top: 8pt }
 """
 SCALE = """<h2>Scale</h2>
 <p><b>3:</b> names the line or its neighbour, repairs it, and explains the failure.
 <p><b>2:</b> names the line and repairs it, but the explanation is missing or wrong.
-<p><b>1:</b> explains which promise is broken, but misses the line.
-<p><b>0:</b> neither. Accept any repair that restores the promise, not only the original code."""
+<p><b>1:</b> explains in their own words what the function fails to do, but misses the line.
+<p><b>0:</b> none of these. Accept any repair that restores the promise, not only the original."""
+QUESTIONS = (
+    "1. The bug is in or next to line",
+    "2. The right code is",
+    "3. The bug causes this failure because (continue on the back)",
+)
+OWN = "your own code"
+OURS = "the course's solution, because no suitable bug could be planted in your code"
+
+
+@dataclass(frozen=True)
+class Planted:
+    """A function with a bug, and how a task has failed. `right` is the function without the bug."""
+
+    file: str
+    function: str
+    contract: str
+    right: str
+    wrong: str
+    task: str
+    title: str
+    sentence: str
+    example: str
+
+    @property
+    def label(self) -> str:
+        """Four digits that show which key belongs to a sheet."""
+        return f"{int(hashlib.sha256(self.wrong.encode()).hexdigest(), 16) % 10_000:04}"
+
+
+def wrapped(text: str, indent: str = "") -> list[str]:
+    """Returns the printed rows of a text."""
+    lines = map(printable, text.strip("\n").split("\n"))
+    return [row for one in lines for row in textwrap.wrap(one, COLUMNS, subsequent_indent=indent)]
+
+
+def blocks(planted: Planted) -> list[tuple[str, list[str]]]:
+    """Returns the headings of a sheet, each with its rows."""
+    numbered = enumerate(planted.wrong.splitlines(), start=1)
+    code = wrapped("\n".join(f"{number:3}  {line}" for number, line in numbered), " " * 9)
+    contract = wrapped(planted.contract)
+    if len(contract) > CONTRACT_ROWS_MAX:
+        contract[CONTRACT_ROWS_MAX - 1 :] = ["…"]
+    failure = f"{planted.task} checks: {planted.title}\nIt reports: {planted.sentence}"
+    found = [
+        ("What the function must do", contract),
+        (f"The function, from {printable(planted.file)[-80:]}", code),
+        ("The failure", wrapped(failure, "  ")),
+        ("The example that fails", wrapped(planted.example, " " * 6)),
+    ]
+    return [(heading, rows) for heading, rows in found if rows]
+
+
+def fits(planted: Planted) -> bool:
+    """Returns whether a sheet has one page, and shows a change."""
+    rows = sum(len(rows) for _, rows in blocks(planted))
+    return rows <= ROWS_MAX and planted.right != planted.wrong
+
+
+def instruction(origin: str) -> str:
+    """Returns the first paragraph of a sheet. `origin` is OWN or OURS."""
+    return (
+        f"This function is from {origin}. We have formatted it, removed its comments, and planted "
+        "one bug: a small piece is changed or missing. Find it in ten minutes."
+    )
 
 
 def page(title: str, sections: Sequence[str]) -> str:
@@ -33,26 +105,20 @@ def page(title: str, sections: Sequence[str]) -> str:
     return "\n".join([head, f"<style>{STYLE}</style>", *sections, "</html>\n"])
 
 
-def sheet(name: str, part: str, planted: Planted, is_own: bool) -> str:
+def as_html(rows: Sequence[str]) -> str:
+    """Returns rows as preformatted text."""
+    return "<pre>{}</pre>".format(escape("\n".join(rows)))
+
+
+def sheet(name: str, part: str, planted: Planted, origin: str) -> str:
     """Returns one printed page with the function and the failure."""
-    lines = (f"{n:3}  {line}" for n, line in enumerate(planted.wrong.splitlines(), start=1))
-    code = "\n".join(lines)
-    origin = "your own code" if is_own else "the course's solution, since your code allowed no bug"
-    contract = planted.contract[:CONTRACT_LENGTH_MAX]
+    title = f"Checkoff {part}, sheet {planted.label}: {printable(name)[:NAME_LENGTH_MAX]}"
     return "\n".join(
         [
-            f'<section class="sheet"><h1>Checkoff for part {escape(part)}: {escape(name)}</h1>',
-            f"<p>This function is from {origin}. We have formatted it, removed its comments, and "
-            "planted one bug: a small piece is changed or missing. You have ten minutes.</p>",
-            f"<h2>{escape(planted.file)}</h2>",
-            f"<p>Its contract: {escape(contract)}</p>" if contract else "",
-            f"<pre>{escape(code)}</pre>",
-            f"<h2>Task {escape(planted.task)} fails: {escape(planted.title)}</h2>",
-            f"<p>{escape(planted.sentence)}</p><pre>{escape(planted.example)}</pre>",
-            '<p class="answer">1. The bug is in or next to line</p>',
-            '<p class="answer">2. The right code is</p>',
-            '<p class="answer">3. The bug causes this failure because</p>',
-            '<p class="answer">&nbsp;</p></section>',
+            f'<section class="sheet"><h1>{escape(title)}</h1><p>{escape(instruction(origin))}</p>',
+            *(f"<h2>{escape(heading)}</h2>{as_html(rows)}" for heading, rows in blocks(planted)),
+            *(f'<p class="answer">{question}</p>' for question in QUESTIONS),
+            "</section>",
         ]
     )
 
@@ -63,25 +129,24 @@ def answer(planted: Planted) -> list[str]:
     steps = difflib.SequenceMatcher(None, wrong, right, autojunk=False).get_opcodes()
     changes = [step for step in steps if step[0] != "equal"]
     begin, end, first, last = changes[0][1], changes[-1][2], changes[0][3], changes[-1][4]
-    place = f"line {begin + 1}" if begin < end else f"code is missing after line {begin}"
-    return [
-        f"{planted.function}: {place}",
+    place = f"line {begin + 1}" if begin + 1 == end else f"lines {begin + 1} to {end}"
+    lines = [
+        f"{planted.function}: {place if begin < end else f'code is missing after line {begin}'}",
         *(f"wrong: {line}" for line in wrong[begin:end]),
         *(f"right: {line}" for line in right[first:last]),
     ]
+    return list(map(printable, lines))
 
 
-def key(name: str, planted: Planted, is_own: bool, promises: Sequence[str]) -> str:
-    """Returns the answer to one sheet. The bug breaks one of `promises`, if there are any."""
+def key(name: str, planted: Planted, origin: str, promises: Sequence[str]) -> str:
+    """Returns the answer to one sheet. `promises` are what its task checks in this function."""
     place, *lines = answer(planted)
-    code = "\n".join(lines)
-    related = f"<p>For this function, the task checks: {escape('; '.join(promises))}.</p>"
-    return "\n".join(
-        [
-            f'<section class="key"><h2>{escape(name)}: {escape(place)}</h2>',
-            "" if is_own else "<p>The student's code allowed no bug, so this is our solution.</p>",
-            f"<pre>{escape(code)}</pre>",
-            f"<p>The broken promise: {escape(planted.title)}. Here: {escape(planted.sentence)}</p>",
-            f"{related if promises else ''}</section>",
-        ]
-    )
+    texts = [
+        f"The broken promise: {planted.title} ({planted.task}).",
+        f"The task reports: {planted.sentence}",
+        *([f"In this function, the task checks: {'; '.join(promises)}."] if promises else []),
+        *([] if origin == OWN else ["This is our solution: the student's code allowed no bug."]),
+    ]
+    title = f"{printable(name)}, sheet {planted.label}: {place}"
+    paragraphs = "".join(f"<p>{escape(printable(text))}</p>" for text in texts)
+    return f'<section class="key"><h2>{escape(title)}</h2>{as_html(lines)}\n{paragraphs}</section>'

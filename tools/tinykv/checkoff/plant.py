@@ -1,6 +1,6 @@
-"""Searches for a bug that a task finds and that fits on one page.
+"""Searches for bugs that a task finds and that fit on one page.
 
-This changes the sources and runs them, so it is started in a copy of the tree: in a kit.
+This changes the sources and runs them, so it is started in a copy of the tree.
 """
 
 from __future__ import annotations
@@ -9,146 +9,180 @@ import contextlib
 import json
 import random
 import re
-import subprocess
 import sys
-from collections.abc import Iterator, Sequence
+import threading
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 
-from .. import cpp_text
+from .. import build
 from ..classroom import inside
-from ..grade import points, verdicts
-from ..grade.grader import Options, grade
-from ..grade.result import TaskResult
-from ..mutations import Body, mutate
+from ..console import Failure, report
+from ..grade import points, task_process, verdicts
+from ..grade.points import Task
+from ..grade.report import first_error
+from ..grade.verdicts import Judgement
 from ..workspace import Workspace, here
+from . import bugs, pages
+from .bugs import Bug
+from .pages import Planted
 
 FILE = "tools/tinykv/checkoff/plant.py"
 PROGRAM = "import sys; sys.path[0] = 'tools'; from tinykv.checkoff.plant import main; main()"
-FORMATTER = "clang-format-16"
-STYLE = "{BasedOnStyle: Google, ColumnLimit: 100, SortIncludes: Never}"
+PRESET = "release"
 
-ATTEMPTS_MAX = 20
-FUNCTION_LINES = range(6, 41)  # In a shorter function, one could guess the line.
-EXAMPLE_LINES_MAX = 22
-TASK_SECONDS_MAX = 4  # Slower tasks simulate whole clusters, and their examples are too long.
+ATTEMPTS_MAX = 24  # For each sheet.
+BUILDS_MAX = 4
+SEEDS_MAX = 200
+TASK_SECONDS_MAX = 5  # Slower tasks simulate whole clusters, which no one can follow on paper.
+
+# A bug may loop and allocate forever. It gets some times the time of the right code, and some more.
+SLOWNESS_MAX = 3
+EXTRA_SECONDS = 2
+MEMORY_BYTES_MAX = 2 << 30
 
 
 @dataclass(frozen=True)
-class Planted:
-    """A function with a bug, and how a task has failed. `right` is the function without the bug."""
+class Request:
+    """Asks for one bug in `files` for each of the secret `choices`. bugs_in() explains `given`."""
 
-    file: str
-    function: str
-    contract: str
-    right: str
-    wrong: str
-    task: str
-    title: str
-    sentence: str
-    example: str
+    part: str
+    choices: Sequence[str]
+    files: Sequence[str]
+    given: Sequence[str] = ()
+
+    @property
+    def words(self) -> list[str]:
+        """The arguments with which Python runs main() for this request."""
+        return ["-c", PROGRAM, json.dumps(asdict(self))]
 
 
 def main() -> None:
-    """Takes PART CHOICE FILE…. Prints a signed Planted as JSON, or null if it finds none."""
+    """Takes a Request as JSON. Prints a signed list with a Planted or null for each choice."""
     secret = inside.protected_secret()
-    part, choice, *files = sys.argv[1:]
     with contextlib.redirect_stdout(sys.stderr):
-        planted = plant(here(), part, choice, files)
-    text = json.dumps(planted and asdict(planted))
+        try:
+            found = plant(here(), Request(**json.loads(sys.argv[1])))
+        except Failure as failure:
+            report(failure)
+            sys.exit(1)
+    text = json.dumps([one and asdict(one) for one in found])
     sys.stdout.buffer.write(inside.signed(text.encode(), secret))
 
 
-def plant(workspace: Workspace, part: str, choice: str, files: Sequence[str]) -> Planted | None:
-    """Tries the bugs in these files, in an order that `choice` determines."""
-    originals = {name: (workspace.root / name).read_text("utf-8-sig", "replace") for name in files}
-    texts = {name: formatted(text) for name, text in originals.items()}
-    for name, text in texts.items():
-        (workspace.root / name).write_text(text, encoding="utf-8")
-    tasks = quick_tasks_that_pass(workspace, part)
-    for name, function, begin, end, new in candidates(texts, choice) if tasks else ():
-        text, stop = texts[name], end_of(texts[name], function)
-        start = len("".join(text.splitlines(keepends=True)[: function.first_line - 1]))
-        right, wrong = (
-            formatted(text[start:stop]),
-            formatted(text[start:begin] + new + text[end:stop]),
+def answers_in(output: bytes, secret: bytes) -> list[Planted | None] | None:
+    """Returns what main() has found, or None if it has failed."""
+    if (content := inside.verified(output, secret)) is None:
+        return None
+    return [Planted(**fields) if fields else None for fields in json.loads(content)]
+
+
+def plant(workspace: Workspace, request: Request) -> list[Planted | None]:
+    """Returns a bug for each choice, if possible another one for each. Errors: Failure."""
+    root = workspace.root
+    sources = {name: (root / name).read_text("utf-8-sig", "replace") for name in request.files}
+    texts = {name: bugs.formatted(source) for name, source in sources.items()}
+    every = [bug for one in sorted(texts) for bug in bugs.bugs_in(one, texts[one], request.given)]
+    count = min(len(every), ATTEMPTS_MAX)
+    orders = [random.Random(one).sample(range(len(every)), count) for one in request.choices]
+    if not every:
+        return [None for _ in orders]
+    chosen = {number: every[number] for order in orders for number in order}
+    contracts = {(bug.file, bug.function): "" for bug in chosen.values()}
+    for name, function in contracts:
+        contracts[name, function] = contract_of(workspace, name, sources[name], function)
+    trials = Trials(workspace, request.part, contracts)
+    trials.build(texts, chosen)
+    found: list[Planted | None] = []
+    for order in orders:
+        fitting = filter(None, map(trials.planted, order))
+        new = next((one for one in fitting if one not in found), None)
+        found.append(new or next(filter(None, map(trials.planted, order)), None))
+    return found
+
+
+class Trials:
+    """Builds the grader of a part once with all bugs, and tries each of them at most once."""
+
+    def __init__(
+        self, workspace: Workspace, part: str, contracts: Mapping[tuple[str, str], str]
+    ) -> None:
+        manifest = points.load(workspace)
+        self._workspace, self._contracts = workspace, contracts
+        self._program = next(one.program for one in manifest.parts if one.id == part)
+        tasks = [one for one in manifest.chosen([part], ()) if not points.runs_real_servers(one.id)]
+        self._tasks = [one for one in tasks if one.usual_seconds <= TASK_SECONDS_MAX]
+        self._bugs: dict[int, Bug] = {}
+        self._tried: dict[int, Planted | None] = {}
+        self._right: dict[str, tuple[Judgement, float]] = {}  # The runs without a bug.
+
+    def build(self, texts: Mapping[str, str], chosen: Mapping[int, Bug]) -> None:
+        """Compiles the files with those of the bugs that compile. Errors: Failure."""
+        self._bugs = dict(sorted(chosen.items()))
+        for left in reversed(range(BUILDS_MAX)):
+            for name in {bug.file for bug in chosen.values()}:
+                there = {number: bug for number, bug in self._bugs.items() if bug.file == name}
+                text, file = bugs.switched(texts[name], there), self._workspace.root / name
+                if file.read_bytes() != text.encode():
+                    file.write_bytes(text.encode())
+            try:
+                return build.build(self._workspace, PRESET, [self._program])
+            except Failure as failure:
+                output = failure.details or str(failure)
+                blamed = set(map(int, bugs.BLAMED.findall(output)))
+                if not blamed or not left or "planted-bug-none:" in first_error(output):
+                    raise Failure("the code does not compile", output) from None
+                self._bugs = {n: bug for n, bug in self._bugs.items() if n not in blamed}
+
+    def planted(self, number: int) -> Planted | None:
+        """Returns a bug with its failure, if a task finds it and both fit on a page."""
+        if number not in self._tried:
+            self._tried[number] = self._try(number) if number in self._bugs else None
+        return self._tried[number]
+
+    def _try(self, number: int) -> Planted | None:
+        bug = self._bugs[number]
+        for task in self._tasks:
+            if task.id not in self._right:
+                self._right[task.id] = self._run(task, -1, task.limit_seconds)
+            right, seconds = self._right[task.id]
+            if right.verdict != verdicts.PASSED:
+                continue  # The failure could be the student's own.
+            failed = self._run(task, number, seconds * SLOWNESS_MAX + EXTRA_SECONDS)[0]
+            if failed.verdict in (verdicts.WRONG, verdicts.STUCK):
+                texts = (failed.sentence, failed.program)
+                failure = (build.relative(text, self._workspace.root) for text in texts)
+                about = (bug.file, bug.function, self._contracts[bug.file, bug.function])
+                planted = Planted(*about, *bug.shown(), task.id, task.title, *failure)
+                if pages.fits(planted):
+                    return planted
+            elif failed.verdict != verdicts.PASSED:
+                break  # A crash has no small example, or names its line.
+        return None
+
+    def _run(self, task: Task, number: int, limit_seconds: float) -> tuple[Judgement, float]:
+        """Runs a task with one bug. Returns the result and the seconds."""
+        seeds = range(1, 1 + min(task.seeds or 1, SEEDS_MAX))
+        words = ["prlimit", f"--data={MEMORY_BYTES_MAX}", "--core=0"]
+        words += ["env", f"{bugs.VARIABLE}={number}"]
+        words += [str(self._workspace.program(PRESET, self._program)), "--task", task.id]
+        words += ["--seed-base", str(seeds[0]), "--seeds", str(len(seeds))]
+        ended = task_process.run(
+            words, cwd=self._workspace.root, limit_seconds=limit_seconds, stop=threading.Event()
         )
-        (workspace.root / name).write_text(text[:start] + wrong + text[stop:], encoding="utf-8")
-        try:
-            failed = first_failure(workspace, tasks)
-        finally:
-            (workspace.root / name).write_text(text, encoding="utf-8")
-        if failed:
-            about = (failed.task, failed.title, failed.sentence, failed.program.strip())
-            contract = contract_of(workspace, name, originals[name], function.name)
-            return Planted(name, function.name, contract, right, wrong, *about)
-    return None
-
-
-def formatted(code: str) -> str:
-    """Returns code in one format, without comments and empty lines. They could betray a change."""
-    plain = cpp_text.LITERAL.sub(lambda m: " " if m[0].startswith("/") else m[0], code)
-    words = [FORMATTER, f"--style={STYLE}"]
-    done = subprocess.run(words, input=plain, capture_output=True, encoding="utf-8", check=True)
-    return re.sub(r"\n\s*\n", "\n", done.stdout).lstrip("\n")
-
-
-def end_of(text: str, function: cpp_text.Function) -> int:
-    """Returns the position after the last line of a function."""
-    return len("".join(text.splitlines(keepends=True)[: function.last_line]))
-
-
-def candidates(
-    texts: dict[str, str], choice: str
-) -> Iterator[tuple[str, cpp_text.Function, int, int, str]]:
-    """Yields some bugs, each as a file, a function, and a range with its new text."""
-    found = []
-    for name, text in texts.items():
-        for function in cpp_text.functions(text):
-            if function.length in FUNCTION_LINES:
-                # The rewriter does not understand all of C++. Other functions remain.
-                with contextlib.suppress(IndexError, KeyError, StopIteration, ValueError):
-                    mutations = mutate(text, [Body("", function, is_hole=True)], 0)[1]
-                    found += [(name, function, *one.edit) for one in mutations if one.edit]
-    random.Random(choice).shuffle(found)
-    yield from found[:ATTEMPTS_MAX]
-
-
-def quick_tasks_that_pass(workspace: Workspace, part: str) -> list[str]:
-    """Returns the quick tasks of a part that the code passes without a bug, the quickest first."""
-    tasks = points.load(workspace).chosen([part], ())
-    tasks = [one for one in tasks if not points.runs_real_servers(one.id)]
-    quick = [one.id for one in tasks if one.usual_seconds <= TASK_SECONDS_MAX]
-    results = grade(workspace, Options(only=quick)).tasks if quick else []
-    passed = [one for one in results if one.verdict == verdicts.PASSED]
-    return [task for task in quick if any(one.task == task for one in passed)]
-
-
-def first_failure(workspace: Workspace, tasks: Sequence[str]) -> TaskResult | None:
-    """Returns the first failure with a small example. A crash would give the line away."""
-    for task in tasks:
-        (result,) = grade(workspace, Options(only=[task])).tasks
-        if result.verdict in (verdicts.WRONG, verdicts.STUCK):
-            lines = f"{result.sentence}\n{result.program}".strip().splitlines()
-            if (
-                result.seed is not None
-                and sum(1 + len(one) // 110 for one in lines) <= EXAMPLE_LINES_MAX
-            ):
-                return result
-        elif result.verdict != verdicts.PASSED:
-            break
-    return None
+        return verdicts.judge(ended, seeds, limit_seconds), ended.seconds
 
 
 def contract_of(workspace: Workspace, name: str, source: str, function: str) -> str:
-    """Returns the comment above a function, in its `source` or in a header next to it, or ""."""
+    """Returns the comment above a function, in a header next to its `source` or there, or ""."""
     scope, _, short = function.rpartition("::")
-    places = [(source, function)]
+    begins = rf"^\s*(?:class|struct) {re.escape(scope)}\b[^;]*?\{{" if scope else ""
+    places = []
     for header in sorted((workspace.root / name).parent.glob("*.h")):
         text = header.read_text("utf-8", "replace")
-        if begin := re.search(rf"^class {re.escape(scope)}\b[^;]*?\{{" if scope else "", text, re.M):
+        if begin := re.search(begins, text, re.MULTILINE):
             places.append((text[begin.end() :], short))
-    for text, word in places:
-        head = rf"(?:[^/;{{\n]+\n)?[^/;{{\n]*\b{re.escape(word)}\("
-        if found := re.search(rf"((?:^ *//(?! ----).*\n)+){head}", text, re.MULTILINE):
-            return " ".join(re.sub(r"(?m)^ *//", "", found[1]).split())
+    for text, word in [*places, (source, function)]:
+        head = rf"(?:[^/;{{}}\n]+\n)?[^/;{{}}\n]*\b{re.escape(word)}\s*\("
+        if found := re.search(rf"((?:^[ \t]*//(?! ----).*\n)+){head}", text, re.MULTILINE):
+            return " ".join(re.sub(r"(?m)^[ \t]*//", "", found[1]).split())
     return ""

@@ -1,35 +1,40 @@
-"""Writes the checkoff of a class: a sheet for each graded student, and the key."""
+"""Writes the checkoff of a class: a sheet for each student of the gradebook, and the key."""
 
 from __future__ import annotations
 
 import hmac
 import json
 import secrets
+import shutil
 import tempfile
 import threading
+import time
 import tomllib
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import as_completed
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from .. import setup
-from ..checkoff import pages, plant
-from ..checkoff.command import planted_in_copy, planted_of, sources_of
-from ..checkoff.plant import Planted
-from ..classroom import autograde, inside, sandbox
+from .. import holes
+from ..checkoff import bugs, pages, plant
+from ..checkoff.command import ensure_formatter, planted_in_copy, sources_of
+from ..checkoff.pages import Planted
+from ..checkoff.plant import Request
+from ..classroom import autograde, layout, sandbox
 from ..classroom import kit as kits
+from ..classroom.kit import Kit
 from ..console import Failure, say, warn
 from ..files import write_atomically
-from ..flags import Parser, whole_number
+from ..flags import Parser, seed, whole_number
 from ..grade.report import printable
-from ..handout.tree import TRACK, read_reference
-from ..holes import part_of
-from ..mutants.exercises import bodies_of
+from ..handout.tree import TRACK
 from ..mutants.promises import PROMISES
 from ..process import thread_pool
 from ..workspace import Workspace, shown
+from .command import first_seed, reserved
 from .gradebook import file_name
 from .grading import counting_files
+from .identities import listing
 from .ledger import Ledger
 from .roster import Student
 
@@ -43,11 +48,17 @@ same bug again, unless other code counts. docs/marks.md explains how to hold the
 
 @dataclass(frozen=True)
 class Sheet:
-    """The bug of one student. `digest` names the student's files."""
+    """The bug of one student, with the digest of the files and the secret choice behind it."""
 
     digest: str
+    choice: str
     planted: Planted
     is_own: bool
+
+    @property
+    def origin(self) -> str:
+        """Says whose code the sheet shows."""
+        return pages.OWN if self.is_own else pages.OURS
 
 
 def command(ours: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -56,6 +67,7 @@ def command(ours: Workspace, parser: Parser, words: Sequence[str]) -> int:
     flag = parser.add_argument
     flag("--release", type=Path, required=True, metavar="DIR", help="your hand-out repository")
     flag("--out", type=Path, required=True, metavar="DIR", help="the folder of grade-class")
+    flag("--seed", type=seed, metavar="N", help="choose other bugs (default: a secret seed)")
     jobs = whole_number("--jobs", 1, 1024)
     flag("--jobs", type=jobs, default=1, metavar="N", help="students at a time (default: 1)")
     read = parser.parse(words)
@@ -63,106 +75,154 @@ def command(ours: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if not release.is_handout or not (release.root / plant.FILE).is_file():
         parser.error(f"--release {read.release} is no hand-out, or needs handout --update")
     sources_of(release, read.part, ())
-    if not (read.out / "grades.csv").is_file():
+    if not (read.out / "results" / "ledger").is_dir():
         parser.error(f"--out {read.out} has no marks; run ./tinykv grade-class first")
-    setup.ensure({plant.FORMATTER: "formats the students' functions"})
-    maker = Maker(ours, release, read.part, read.out)
-    students = maker.students()
-    say(f"planting a bug for each of {len(students)} students …")
-    with kits.reserved(release), thread_pool(read.jobs, maker.stop) as pool:
-        sheets = dict(zip(students, pool.map(maker.sheet_of, students), strict=True))
-    maker.write(sheets)
+    ensure_formatter()
+    with reserved(read.out):
+        ledger, folder = Ledger(read.out / "results"), read.out / "checkoff" / read.part
+        students = students_of(ledger, read.part)
+        (folder / "bugs").mkdir(parents=True, exist_ok=True)
+        # The feedback and the certificates reveal the first seed of the grading.
+        secret = first_seed(folder / "seed.txt", read.seed)
+        maker = Maker(ours, release, read.part, ledger, folder)
+        sheets = maker.sheets(students, secret, read.jobs)
+        publish(sheets, ours, read.part, folder)
     return 0
 
 
+def students_of(ledger: Ledger, part: str) -> list[Student]:
+    """Returns the students of the last gradebook, by name. Errors: Failure."""
+    marks = {id_: one.mark for id_, one in ledger.entries.items() if "name" in one.mark}
+    if not any(part in ledger.run(mark["run"]).parts for mark in marks.values() if mark.get("run")):
+        raise Failure(f"part {part} was not graded in this folder; run ./tinykv grade-class first")
+    found = [Student(id_, mark["name"], "") for id_, mark in marks.items()]
+    return sorted(found, key=lambda one: (one.name.casefold(), one.id))
+
+
 class Maker:
-    """Makes the sheets of one part. Several threads may call sheet_of()."""
+    """Makes the sheets of one part, and keeps each in `folder` as soon as it exists."""
 
-    def __init__(self, ours: Workspace, release: Workspace, part: str, out: Path) -> None:
-        self.stop = threading.Event()
+    def __init__(
+        self, ours: Workspace, release: Workspace, part: str, ledger: Ledger, folder: Path
+    ) -> None:
         self._ours, self._release, self._part = ours, release, part
-        self._ledger, self._folder = Ledger(out / "results"), out / "checkoff" / part
-        self._secret = (out / "seed-base.txt").read_bytes().strip()
+        self._ledger, self._folder = ledger, folder
         self._limits = autograde.limits_for(release, [part])
-        self._kit: kits.Kit | None = None
-        self._lock = threading.Lock()
-        self._bodies = bodies_of(read_reference(ours))
+        self._given = sources_of(release, part, layout.editable_files(release))
+        self._stop = threading.Event()
+        self._choices: dict[Student, str] = {}
+        self._sheets: dict[Student, Sheet] = {}
 
-    def students(self) -> list[Student]:
-        """Returns the students of the last gradebook, by name. Errors: Failure."""
-        marks = {id_: one.mark for id_, one in self._ledger.entries.items() if "name" in one.mark}
-        runs = [self._ledger.run(mark["run"]) for mark in marks.values() if mark.get("run")]
-        if not any(self._part in run.parts for run in runs):
-            raise Failure(f"part {self._part} was not graded in this folder")
-        found = [Student(id_, mark["name"], "") for id_, mark in marks.items()]
-        return sorted(found, key=lambda one: (one.name.casefold(), one.id))
+    def sheets(self, students: Sequence[Student], secret: int, jobs: int) -> dict[Student, Sheet]:
+        """Returns the kept sheets, and makes the missing ones. Errors: Failure."""
+        groups: dict[str, list[Student]] = {}  # Students with the same files share one build.
+        for one in students:
+            choice = hmac.new(str(secret).encode(), one.id.encode(), "sha256").hexdigest()[:16]
+            self._choices[one], kept = choice, self._kept(one)
+            if kept and (kept.digest, kept.choice) == (self._digest(one), choice):
+                self._sheets[one] = kept
+            else:
+                groups.setdefault(self._digest(one), []).append(one)
+        say(f"{len(self._sheets)} of {len(students)} students have their sheet already")
+        for group, found in self._in_sandboxes(groups, jobs) if any(groups) else ():
+            self._keep(group, found, is_own=True)
+        if rest := [one for one in students if one not in self._sheets]:
+            names = [name.removeprefix(TRACK) for name in self._given]
+            request = Request(self._part, [self._choices[one] for one in rest], names)
+            self._keep(rest, planted_in_copy(self._ours, request), is_own=False)
+        if names := [one.name for one in students if one not in self._sheets]:
+            raise Failure(f"no task has found a bug for {listing(names)}; try another --seed")
+        return {one: self._sheets[one] for one in students}
 
-    def sheet_of(self, student: Student) -> Sheet:
-        """Returns the kept sheet of a student, or makes one. Errors: Failure."""
-        digest = self._ledger.entries[student.id].mark.get("digest", "")
-        file = self._folder / "bugs" / f"{file_name(student)}.json"
-        if file.is_file() and (kept := json.loads(file.read_bytes()))["digest"] == digest:
-            return Sheet(digest, Planted(**kept["planted"]), kept["is_own"])
-        choice = hmac.new(self._secret, student.id.encode(), "sha256").hexdigest()
-        own = self._in_sandbox(student, digest, choice)
-        sheet = Sheet(digest, own or self._in_reference(choice), own is not None)
-        file.parent.mkdir(parents=True, exist_ok=True)
-        write_atomically(file, json.dumps(asdict(sheet), indent=1))
-        where = "own code" if own else "our solution, because the own code allows no bug"
-        say(f"  {printable(student.name)}: {where}")
-        return sheet
+    def _digest(self, student: Student) -> str:
+        return self._ledger.entries[student.id].mark.get("digest", "")
 
-    def _in_sandbox(self, student: Student, digest: str, choice: str) -> Planted | None:
+    def _file(self, student: Student) -> Path:
+        return self._folder / "bugs" / f"{file_name(student)}.json"
+
+    def _kept(self, student: Student) -> Sheet | None:
+        """Returns the sheet of an earlier run. Errors: Failure."""
+        try:
+            fields = json.loads(self._file(student).read_bytes())
+            return Sheet(**{**fields, "planted": Planted(**fields["planted"])})
+        except FileNotFoundError:
+            return None
+        except (ValueError, KeyError, TypeError):
+            raise Failure(f"{shown(self._file(student))} is damaged; delete it") from None
+
+    def _keep(
+        self, group: Sequence[Student], found: Sequence[Planted | None], is_own: bool
+    ) -> None:
+        for student, planted in zip(group, found, strict=False):
+            if planted:
+                sheet = Sheet(self._digest(student), self._choices[student], planted, is_own)
+                write_atomically(self._file(student), json.dumps(asdict(sheet), indent=1))
+                self._sheets[student] = sheet
+                where = "their own code" if is_own else "our solution, because theirs allows none"
+                say(f"  {printable(student.name)}: a bug in {where}")
+
+    def _in_sandboxes(
+        self, groups: Mapping[str, Sequence[Student]], jobs: int
+    ) -> Iterator[tuple[Sequence[Student], Sequence[Planted | None]]]:
+        """Yields each group with its bugs, as soon as they are found."""
+        with kits.reserved(self._release), thread_pool(jobs, self._stop) as pool:
+            kit = autograde.checked_kit(self._release, [self._part], self._limits)
+            futures = {pool.submit(self._search, kit, *one): one[1] for one in groups.items()}
+            for future in as_completed(futures):
+                yield futures[future], future.result()
+
+    def _search(self, kit: Kit, digest: str, group: Sequence[Student]) -> list[Planted | None]:
+        """Searches in the code of a group. Several threads may call this."""
         files = counting_files(self._release, self._ledger, digest)
         if not (names := sources_of(self._release, self._part, files)):
-            return None
-        with self._lock:
-            self._kit = self._kit or autograde.checked_kit(
-                self._release, [self._part], self._limits
-            )
-        secret, words = secrets.token_bytes(32), ["-c", plant.PROGRAM, self._part, choice, *names]
+            return []
+        texts = [(self._release.root / name).read_text("utf-8", "replace") for name in self._given]
+        given = {bugs.digest_of(body) for text in texts for _, body in bugs.bodies_in(text)}
+        request = Request(self._part, [self._choices[one] for one in group], names, sorted(given))
+        secret = secrets.token_bytes(32)
         with tempfile.TemporaryDirectory(prefix="tinykv-class-") as folder:
             tree = autograde.write_files(Path(folder, "solution"), files)
-            ran = sandbox.run(self._kit, tree, words, self._limits, self.stop, secret)
-        if ran.trouble or (output := inside.verified(ran.stdout, secret)) is None:
-            last = ran.stderr.decode(errors="replace").strip().rpartition("\n")[2]
-            warn(printable(f"{student.name}: the search has failed: {ran.trouble or last[:300]}"))
-            return None
-        return planted_of(output)
+            ran = sandbox.run(kit, tree, request.words, self._limits, self._stop, secret)
+        if (found := plant.answers_in(ran.stdout, secret)) is None:
+            last = ran.stderr.decode(errors="replace").strip().rpartition("\n")[2][:200]
+            names = [one.name for one in group]
+            warn(f"{listing(names)}: the search has failed: {printable(ran.trouble or last)}")
+        return found or []
 
-    def _in_reference(self, choice: str) -> Planted:
-        files = [
-            name
-            for name, bodies in self._bodies.items()
-            if name.endswith(".cc") and any(part_of(one.exercise) == self._part for one in bodies)
-        ]
-        if planted := planted_in_copy(self._ours, self._part, choice, files):
-            return planted
-        raise Failure(f"no quick task of part {self._part} finds a bug that fits on a page")
 
-    def _promises(self, planted: Planted) -> list[str]:
-        """Returns what the failed task checks in the exercise that has a function of this name."""
-        table = self._ours.root / PROMISES / f"{self._part}.toml"
-        sections = tomllib.loads(table.read_text(encoding="utf-8")) if table.is_file() else {}
-        bodies = self._bodies.get(planted.file.removeprefix(TRACK), [])
-        names = [
-            one.exercise for one in bodies if one.is_hole and one.function.name == planted.function
-        ]
-        rows = sections.get(names[0], {}) if names else {}
-        return [promise for promise, row in rows.items() if row[0] == planted.task]
+def promises_of(ours: Workspace, part: str, planted: Planted) -> list[str]:
+    """Returns what the failed task checks in the function of a bug, if this is a hole."""
+    table, file = ours.root / PROMISES / f"{part}.toml", ours.root / planted.file
+    if not table.is_file() or not file.is_file():
+        return []
+    sections, text = tomllib.loads(table.read_text("utf-8")), file.read_text("utf-8")
+    bodies = [body for one, body in bugs.bodies_in(text) if one.name == planted.function]
+    hole = holes.BEGIN.search("".join(bodies))
+    rows = sections.get(hole["id"], {}) if hole else {}
+    return [promise for promise, row in rows.items() if row[0] == planted.task]
 
-    def write(self, sheets: dict[Student, Sheet]) -> None:
-        """Writes the sheets and the key."""
-        names = {
-            one: one.name if one.id == one.name else f"{one.name} ({one.id})" for one in sheets
-        }
-        papers = [pages.sheet(names[o], self._part, s.planted, s.is_own) for o, s in sheets.items()]
-        keys = [
-            pages.key(names[one], sheet.planted, sheet.is_own, self._promises(sheet.planted))
-            for one, sheet in sheets.items()
-        ]
-        title = f"Checkoff for part {self._part}"
-        write_atomically(self._folder / "sheets.html", pages.page(title, papers))
-        head = f"<h1>{title}: the key</h1>{pages.SCALE}"
-        write_atomically(self._folder / "key.html", pages.page(f"{title}: the key", [head, *keys]))
-        say(f"print {shown(self._folder / 'sheets.html')}; the answers are in key.html next to it")
+
+def publish(sheets: Mapping[Student, Sheet], ours: Workspace, part: str, folder: Path) -> None:
+    """Writes the sheets and the key. Keeps other versions, which may be printed or edited."""
+    papers, keys = [], []
+    for one, sheet in sheets.items():
+        name = one.name if one.id == one.name else f"{one.name} ({one.id})"
+        papers.append(pages.sheet(name, part, sheet.planted, sheet.origin))
+        promises = promises_of(ours, part, sheet.planted)
+        keys.append(pages.key(name, sheet.planted, sheet.origin, promises))
+    title = f"Checkoff {part}: the key"
+    texts = {
+        folder / "sheets.html": pages.page(f"Checkoff {part}", papers),
+        folder / "key.html": pages.page(title, [f"<h1>{title}</h1>", pages.SCALE, *keys]),
+    }
+    there = [file for file in texts if file.is_file()]
+    if any(file.read_bytes() != texts[file].encode() for file in there):
+        kept = tempfile.mkdtemp(prefix=time.strftime("earlier-%Y-%m-%d-%H%M%S-"), dir=folder)
+        for file in there:
+            shutil.copy2(file, kept)
+        warn(f"the sheets or the key have changed; the earlier ones are in {shown(Path(kept))}")
+    for file, text in texts.items():
+        write_atomically(file, text)
+    if others := [one.name for one, sheet in sheets.items() if not sheet.is_own]:
+        warn(f"the sheets of {listing(others)} show our solution, because theirs allows no bug")
+    say(f"print {shown(folder / 'sheets.html')}; the answers are in key.html next to it")

@@ -1,0 +1,114 @@
+"""Finds the small mistakes that a student could have made, and puts them behind one switch.
+
+The mistakes are generated mutants. Each gets a whole copy of its function's body. So one build
+has many bugs, and the code that runs is exactly the code that a sheet shows.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import re
+import subprocess
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import dataclass
+
+from .. import cpp_text
+from ..mutations import Body, Code, mutate
+
+FORMATTER = "clang-format-16"
+STYLE = (
+    "{BasedOnStyle: Google, ColumnLimit: 100, SortIncludes: Never, "
+    "DerivePointerAlignment: false, PointerAlignment: Left}"
+)
+
+FUNCTION_LINES = range(7, 43)  # In a shorter function, one could guess the line.
+EDIT_LINES_MAX = 3
+
+VARIABLE = "TINYKV_BUG"
+SWITCH = f"""#ifndef {VARIABLE}
+#define {VARIABLE}
+#include <cstdlib>
+inline int TinyKvBug() {{
+  static const int number = std::getenv("{VARIABLE}") ? std::atoi(std::getenv("{VARIABLE}")) : -1;
+  return number;
+}}
+#endif
+"""
+# After this line, the compiler names the bug in its errors, and reports no warnings.
+MARKER = '\n# 1 "planted-bug-{}" 3\n'
+BLAMED = re.compile(r"\bplanted-bug-(\d+):\d+")
+
+
+@dataclass(frozen=True)
+class Bug:
+    """A function of a formatted file. Its `body` begins at `place`, and may become `wrong`."""
+
+    file: str
+    function: str
+    place: int
+    head: str
+    body: str
+    wrong: str
+
+    def shown(self) -> tuple[str, str]:
+        """Returns the right and the wrong function. Their format does not betray the change."""
+        return formatted(f"{self.head}{self.body}}}\n"), formatted(f"{self.head}{self.wrong}}}\n")
+
+
+def without_comments(code: str) -> str:
+    """Returns code with a space in place of each comment."""
+    return cpp_text.LITERAL.sub(lambda one: " " if one[0].startswith("/") else one[0], code)
+
+
+def formatted(code: str) -> str:
+    """Returns code in our format, without comments and empty lines. They could betray a change."""
+    words = [FORMATTER, f"--style={STYLE}"]
+    plain = re.sub(r"\n\s*\n", "\n", without_comments(code).replace("\f", " "))
+    done = subprocess.run(words, input=plain, capture_output=True, encoding="utf-8", check=True)
+    return done.stdout.lstrip("\n")
+
+
+def bodies_in(text: str) -> Iterator[tuple[cpp_text.Function, str]]:
+    """Yields each function with its body, or none if the brackets of the text do not match."""
+    with contextlib.suppress(IndexError, KeyError):
+        closing = Code(text).closing
+        for function in cpp_text.functions(text):
+            yield function, text[function.body : closing[function.body - 1]]
+
+
+def digest_of(body: str) -> str:
+    """Returns a name for the body of a function that does not depend on its format."""
+    return hashlib.sha256("".join(without_comments(body).split()).encode()).hexdigest()[:16]
+
+
+def bugs_in(file: str, text: str, given: Collection[str]) -> Iterator[Bug]:
+    """Yields the bugs of a formatted file. `given` has the digests of bodies that are left out."""
+    lines = text.split("\n")
+    for function, body in bodies_in(text):
+        is_own = digest_of(body) not in given and not cpp_text.DIRECTIVE.search(body)
+        if not is_own or function.length not in FUNCTION_LINES:
+            continue
+        head = text[sum(len(one) + 1 for one in lines[: function.first_line - 1]) : function.body]
+        try:
+            mutations = mutate(text, [Body("", function, is_hole=True)], 0)[1]
+        except (IndexError, KeyError, StopIteration, ValueError, RecursionError):
+            continue  # The rewriter does not understand all of C++. Other functions remain.
+        for begin, end, new in dict.fromkeys(one.edit for one in mutations if one.edit):
+            removed = text.count("\n", begin, end) + 1
+            if removed <= EDIT_LINES_MAX and function.length - removed >= FUNCTION_LINES[0] - 1:
+                wrong = text[function.body : begin] + new + body[end - function.body :]
+                yield Bug(file, function.name, function.body, head, body, wrong)
+
+
+def switched(text: str, bugs: Mapping[int, Bug]) -> str:
+    """Returns a file in which VARIABLE selects one of its bugs by its number."""
+    for place, body in sorted({(bug.place, bug.body) for bug in bugs.values()}, reverse=True):
+        there = {number: bug.wrong for number, bug in bugs.items() if bug.place == place}
+        # The right body comes first. If it cannot be repeated, the compiler blames the copies.
+        cases = [("none", " && ".join(f"::TinyKvBug() != {number}" for number in there), body)]
+        cases += [(str(n), f"::TinyKvBug() == {n}", wrong) for n, wrong in there.items()]
+        chain = "".join(f"{MARKER.format(n)}if ({when}) {{{code}}} else" for n, when, code in cases)
+        chain += f"{MARKER.format('none')}std::abort();"
+        text = text[:place] + chain + text[place + len(body) :]
+    return SWITCH + text if bugs else text
