@@ -61,7 +61,7 @@ class PagesTest(unittest.TestCase):
 
     def test_text_stays_text(self):
         planted = pages.Planted(*(f"<i>{number}\x1b" for number in range(9)))
-        for page in (pages.sheet("<i>", "1", planted, ""), pages.key("<i>", planted, "", ["<i>"])):
+        for page in (pages.sheet("<i>", "1", planted, ""), pages.key("<i>", planted, "")):
             self.assertNotRegex(page, "<i>|\x1b")
 
 

@@ -75,11 +75,10 @@ def blocks(planted: Planted) -> list[tuple[str, list[str]]]:
     contract = wrapped(planted.contract)
     if len(contract) > CONTRACT_ROWS_MAX:
         contract[CONTRACT_ROWS_MAX - 1 :] = ["…"]
-    failure = f"{planted.task} checks: {planted.title}\nIt reports: {planted.sentence}"
     found = [
         ("What the function must do", contract),
         (f"The function, from {printable(planted.file)[-80:]}", code),
-        ("The failure", wrapped(failure, "  ")),
+        (f"The failure of the task {printable(planted.task)}", wrapped(planted.sentence)),
         ("The example that fails", wrapped(planted.example, " " * 6)),
     ]
     return [(heading, rows) for heading, rows in found if rows]
@@ -138,13 +137,12 @@ def answer(planted: Planted) -> list[str]:
     return list(map(printable, lines))
 
 
-def key(name: str, planted: Planted, origin: str, promises: Sequence[str]) -> str:
-    """Returns the answer to one sheet. `promises` are what its task checks in this function."""
+def key(name: str, planted: Planted, origin: str) -> str:
+    """Returns the answer to one sheet."""
     place, *lines = answer(planted)
     texts = [
-        f"The broken promise: {planted.title} ({planted.task}).",
-        f"The task reports: {planted.sentence}",
-        *([f"In this function, the task checks: {'; '.join(promises)}."] if promises else []),
+        f"The broken promise, in the words of {planted.task} ({planted.title}): {planted.sentence}",
+        *([f"The function's contract: {planted.contract[:2000]}"] if planted.contract else []),
         *([] if origin == OWN else ["This is our solution: the student's code allowed no bug."]),
     ]
     title = f"{printable(name)}, sheet {planted.label}: {place}"

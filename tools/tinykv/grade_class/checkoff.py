@@ -9,13 +9,11 @@ import shutil
 import tempfile
 import threading
 import time
-import tomllib
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import as_completed
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from .. import holes
 from ..checkoff import bugs, pages, plant
 from ..checkoff.command import ensure_formatter, planted_in_copy, sources_of
 from ..checkoff.pages import Planted
@@ -28,7 +26,6 @@ from ..files import write_atomically
 from ..flags import Parser, seed, whole_number
 from ..grade.report import printable
 from ..handout.tree import TRACK
-from ..mutants.promises import PROMISES
 from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .command import first_seed, reserved
@@ -86,7 +83,7 @@ def command(ours: Workspace, parser: Parser, words: Sequence[str]) -> int:
         secret = first_seed(folder / "seed.txt", read.seed)
         maker = Maker(ours, release, read.part, ledger, folder)
         sheets = maker.sheets(students, secret, read.jobs)
-        publish(sheets, ours, read.part, folder)
+        publish(sheets, read.part, folder)
     return 0
 
 
@@ -190,26 +187,13 @@ class Maker:
         return found or []
 
 
-def promises_of(ours: Workspace, part: str, planted: Planted) -> list[str]:
-    """Returns what the failed task checks in the function of a bug, if this is a hole."""
-    table, file = ours.root / PROMISES / f"{part}.toml", ours.root / planted.file
-    if not table.is_file() or not file.is_file():
-        return []
-    sections, text = tomllib.loads(table.read_text("utf-8")), file.read_text("utf-8")
-    bodies = [body for one, body in bugs.bodies_in(text) if one.name == planted.function]
-    hole = holes.BEGIN.search("".join(bodies))
-    rows = sections.get(hole["id"], {}) if hole else {}
-    return [promise for promise, row in rows.items() if row[0] == planted.task]
-
-
-def publish(sheets: Mapping[Student, Sheet], ours: Workspace, part: str, folder: Path) -> None:
+def publish(sheets: Mapping[Student, Sheet], part: str, folder: Path) -> None:
     """Writes the sheets and the key. Keeps other versions, which may be printed or edited."""
     papers, keys = [], []
     for one, sheet in sheets.items():
         name = one.name if one.id == one.name else f"{one.name} ({one.id})"
         papers.append(pages.sheet(name, part, sheet.planted, sheet.origin))
-        promises = promises_of(ours, part, sheet.planted)
-        keys.append(pages.key(name, sheet.planted, sheet.origin, promises))
+        keys.append(pages.key(name, sheet.planted, sheet.origin))
     title = f"Checkoff {part}: the key"
     texts = {
         folder / "sheets.html": pages.page(f"Checkoff {part}", papers),
