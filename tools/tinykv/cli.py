@@ -52,7 +52,7 @@ COMMANDS = {
         "play": Command("play.command", "steer your Raft code in a browser, message by message"),
         "debug": Command("grade.debug", "start gdb on the last failure of a grading"),
         "restore": Command("restore", "open one hole again, and keep a copy of your code"),
-        "checkoff": Command("checkoff.command", "plant a bug in a student's code, to find on paper"),
+        "checkoff": Command("checkoff.command", "plant a bug in a solution, to find on paper"),
         "cost": Command("cost.command", "measure what a correct solution costs, and show its rung"),
         "update": Command("update", "merge a newer hand-out into your tree, and keep your work"),
         "submit": Command("classroom.submit", "pack your files into a zip file to hand in"),

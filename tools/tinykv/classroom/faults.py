@@ -10,19 +10,22 @@ import hashlib
 import os
 import secrets
 import tomllib
-from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from .. import cpp_text
 from ..console import Failure
 from ..grade import points, verdicts
 from ..grade.grader import Grader, Options
+from ..grade.guard import Guard
+from ..grade.points import Task
 from ..grade.result import TaskResult
 from ..workspace import Workspace
 
 TABLE = "graders/classroom/faults.toml"  # The reference has it in graders/handout/.
 SECRET = "build/fault-secret.txt"  # Only a kit has this file.
+EXTRA_SECONDS = 5
 
 
 @dataclass(frozen=True)
@@ -78,24 +81,34 @@ def planted(kit: Workspace) -> list[Fault]:
     return [one for one in found if one.switch.encode() in (kit.root / one.file).read_bytes()]
 
 
+@dataclass(frozen=True)
+class Repeated(Options):
+    """Options for tasks that have passed in these `seconds`. A fault may make honest code loop."""
+
+    seconds: Mapping[str, float] = field(default_factory=dict)
+
+    def limit_seconds(self, task: Task) -> float:
+        """Returns a limit within which a pass could repeat itself."""
+        return min(super().limit_seconds(task), 2 * self.seconds[task.id] + EXTRA_SECONDS)
+
+
 class Probe:
     """Runs passed tasks again with a fault. Create it before a student's code runs."""
 
-    def __init__(self, kit: Workspace, options: Options) -> None:
-        self._faults, self._manifest = planted(kit), points.load(kit)
+    def __init__(self, kit: Workspace, seed_base: int, guard: Guard) -> None:
+        self._kit, self._faults, self._manifest = kit, planted(kit), points.load(kit)
         # The command line is that of the real run, so that a forgery acts in the same way.
-        self._grader = Grader(kit, options, self._manifest)
+        self._options = Repeated(seed_base=seed_base, guard=guard)
 
     def flags(self, results: Sequence[TaskResult]) -> Iterator[str]:
         """Yields a sentence for each fault that one of the passed tasks misses."""
-        passed = {one.task for one in results if one.verdict == verdicts.PASSED}
+        passed = {one.task: one.seconds for one in results if one.verdict == verdicts.PASSED}
+        grader = Grader(self._kit, replace(self._options, seconds=passed), self._manifest)
         for fault in self._faults:
-            tasks = [one for one in self._manifest.tasks if one.id in passed & {*fault.tasks}]
-            if not tasks:
-                continue
+            tasks = [one for one in self._manifest.tasks if one.id in passed.keys() & fault.tasks]
             os.environ[fault.switch] = "1"
             try:
-                again = self._grader.run(tasks)
+                again = grader.run(tasks) if tasks else []
             finally:
                 del os.environ[fault.switch]
             if missed := [one.task for one in again if one.verdict == verdicts.PASSED]:

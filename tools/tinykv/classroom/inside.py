@@ -53,13 +53,12 @@ def main() -> None:
     secret = protected_secret()
     seconds, seed_base, parts = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]
     guard = Guard()
-    options = Options(parts, seed_base=seed_base, guard=guard)
-    probe = Probe(here(), options)
+    probe = Probe(here(), seed_base, guard)
     with contextlib.redirect_stdout(sys.stderr):
         if seconds:
             graded = grade_in_time(here(), seconds, seed_base, parts, guard)
         else:
-            graded = grade(here(), options, quiet=False)
+            graded = grade(here(), Options(parts, seed_base=seed_base, guard=guard), quiet=False)
         report.show(graded)
         # Costs give no points, so they must not use the time of a service that has a limit.
         measured = [] if seconds else measure(here(), covered(here(), parts), graded, guard)
