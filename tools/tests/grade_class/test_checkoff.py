@@ -145,6 +145,7 @@ class TermTest(CourseTest):
         # The copies of this body repeat its label.
         other = "int Other(int n) {\n  n += 1;\n  n += 2;\nend:\n  if (n > 9) goto end;\n"
         code = f"{ONE_LINE}\n{other}  n += 3;\n  return n;\n}}\n"
+        code = code.partition("\n")[2]  # The file no longer names its part.
         write(self.release, {SOURCE: code})
         self.assertLess(len(list(bugs.bugs_in("", bugs.formatted(code), ()))), plant.ATTEMPTS_MAX)
         self.assertIn("int Count(int n, int low) {", self.checkoff("1", workspace=student))

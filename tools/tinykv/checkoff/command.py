@@ -87,9 +87,10 @@ def sources_of(release: Workspace, part: str, names: Iterable[str]) -> list[str]
     if parts != [part]:
         raise UsageError(f"{part} is a stage; name one of its parts: {', '.join(parts)}")
     owners = layout.editable_files(release)
-    if part not in owners.values():
-        raise UsageError(f"no file begins with '// YOURS, part {part}', so it has no exercises")
-    given = [name for name, owner in owners.items() if owner == part]
+    # A student may have removed the first line of a file, which names its part.
+    given = [one for one in owners if owners[one] in (part, "") and one.endswith(SOURCES)]
+    if not given:
+        raise UsageError(f"part {part} has no exercises; name one that has")
     own = {PurePosixPath(name).with_name("own") for name in given}
     mine = [name for name in names if name in given or PurePosixPath(name).parent in own]
     return [name for name in mine if name.endswith(SOURCES)]
