@@ -156,7 +156,9 @@ class Rewriter:
         self._hole = body.exercise
         self._prefix = "" if body.is_hole else f"{function.name.rpartition('::')[2]}: "
         self._counters = {one["count"] for one in UNSIGNED.finditer(self._text, head, end)}
-        for one in UNSIGNED.finditer(self._text, head, begin):
+        # An initializer list uses the parameters before the body could change them.
+        is_too_late = cpp_text.INITIALIZER_LIST.search(self._text, head, begin)
+        for one in () if is_too_late else UNSIGNED.finditer(self._text, head, begin):
             if self._text[one.end()] in ",)" and not self._text.endswith("const ", 0, one.start()):
                 name = one["size"] or one["count"]
                 self._insert(begin, f" {name} = {self._narrow(one)}{name});")
@@ -292,7 +294,9 @@ class Rewriter:
             self._statement(other.end(), end, is_last)
 
     def _loop(self, begin: int, head: tuple[int, int], end: int) -> None:
-        if self._text[head[0] : head[1]] == "true":
+        if re.fullmatch(r"true|[^;]*;;.*", self._text[head[0] : head[1]]):  # An endless loop.
+            for piece in self._code.split(";", *head)[:-1]:
+                self._expression(*piece)
             self._statement(head[1] + 1, end, is_last=False)
             return
         number = self._add(begin, head[1] + 1, "no turn", "one turn", branches=1)
@@ -406,7 +410,7 @@ class Rewriter:
             return  # No contract prescribes the text of a message.
         for first, last in self._code.split(",", begin, end):
             field = FIELD.match(self._text, first, last)
-            blanks = field and not re.match(r"\{|true\b|false\b", self._text[field.end() : last])
+            blanks = field and not re.match(r"\{|\[\]|true\b|false\b", self._text[field.end() : last])
             if field and blanks:
                 self._insert(field.end(), f"{CALL}Blank({self._add(first, last, 'blank')}, ")
             self._expression(field.end() if field else first, last)

@@ -103,6 +103,19 @@ def select(mutants: Sequence[Generated], words: Sequence[str]) -> list[Generated
     return [mutant for mutant in mutants if not wanted or wanted & names(mutant)]
 
 
+def quick_runs_first(
+    times: Mapping[Task, float], options: grader.Options
+) -> list[tuple[float, Task, range]]:
+    """Takes the seconds of some tasks. Returns their runs, each with its seconds and its seeds."""
+    runs = []
+    for task, seconds in times.items():
+        seeds = options.seeds_of(task)
+        runs.append((seconds, task, seeds))
+        if seconds > QUICK_SECONDS and (few := len(seeds) // SHORT_RUN_DIVISOR):
+            runs.append((seconds / SHORT_RUN_DIVISOR, task, seeds[:few]))
+    return sorted(runs, key=lambda run: run[0])
+
+
 class GeneratedTrials:
     """Grades mutants in one copy of the tree, below `folder`."""
 
@@ -153,15 +166,11 @@ class GeneratedTrials:
 
     def _try(self, mutant: Generated, own_part: bool) -> Fate:
         """Runs the tasks in which the mutant matters: first those of its part, and quick ones."""
-        runs = []
-        for one in self._reaching(mutant):
-            if one.task.part == mutant.part or not own_part:
-                seeds = self._options.seeds_of(one.task)
-                runs.append((one.seconds, one.task, seeds))
-                if one.seconds > QUICK_SECONDS and (few := len(seeds) // SHORT_RUN_DIVISOR):
-                    runs.append((one.seconds / SHORT_RUN_DIVISOR, one.task, seeds[:few]))
-        runs.sort(key=lambda run: (run[1].part != mutant.part, run[0]))
-        for seconds, task, seeds in runs:
+        times = {one.task: one.seconds for one in self._reaching(mutant)}
+        runs = quick_runs_first(times, self._options)
+        own = [run for run in runs if run[1].part == mutant.part]
+        others = [] if own_part else [run for run in runs if run[1].part != mutant.part]
+        for seconds, task, seeds in own + others:
             limit = seconds * SLOWNESS_MAX + EXTRA_SECONDS
             found = self._run(task, seeds, f"TINYKV_MUTANT={mutant.mutation.number}", limit)
             if found.is_kill:

@@ -20,6 +20,7 @@ from ..handout.tree import read_reference, write_tree
 from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .form import test_programs, tests_next_to, unit_tests
+from .generated import quick_runs_first
 from .patches import Mutant, apply
 from .report import DOES_NOT_APPLY, SURVIVED, Outcome, outcome_of, outcome_of_right
 from .shared_build import with_bugs
@@ -102,18 +103,18 @@ class Trials:
             limit = options.limit_seconds(task)
             return tree.run_task(programs[task.part], task, seeds, variable, limit)
 
-        found = []
-        named = [task for task in self._manifest.tasks if task.id in mutant.tasks]
-        for task in sorted(named, key=lambda task: task.usual_seconds):
-            found.append(one := run(task, options.seeds_of(task)))
+        found = {}
+        named = {one: one.usual_seconds for one in self._manifest.tasks if one.id in mutant.tasks}
+        for _, task, seeds in quick_runs_first(named, options):
+            found[task.id] = one = run(task, seeds)
             if one.is_kill:
                 alone = range(one.seed or 0, (one.seed or 0) + 1)
                 is_repeatable = not must_repeat(one) or run(task, alone).is_kill
-                return outcome_of(mutant, found, ()) if is_repeatable else None
+                return outcome_of(mutant, list(found.values()), ()) if is_repeatable else None
         for test in mutant.tests:
-            found.append(tree.run_test(test, self._seeds, variable))
-            if found[-1].is_kill:
-                return outcome_of(mutant, found, unit_tests(self._tests))
+            found[test] = tree.run_test(test, self._seeds, variable)
+            if found[test].is_kill:
+                return outcome_of(mutant, list(found.values()), unit_tests(self._tests))
         return None
 
     def _targets(self, mutants: Sequence[Mutant]) -> list[str]:
