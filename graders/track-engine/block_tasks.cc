@@ -149,6 +149,49 @@ Result CheckJumps(const Shape& shape, std::span<const uint64_t> numbers, Lines& 
   return {};
 }
 
+// One iterator gets blocks with equal offsets, and mostly continues near its last position. So
+// anything that it remembers of an earlier block seems to fit. Keys and addresses may repeat, too.
+Result CheckSimilarBlocks(const Shape& shape, std::span<const uint64_t> numbers, Lines& done) {
+  using enum IteratorStep::Kind;
+  constexpr size_t kCount = 6;
+  std::array<std::string, 2> places;
+  BlockIterator cursor;
+  AsIterator iterator(cursor);
+  done = {"blocks with a restart interval of 4"};
+  size_t at = kCount - 1;
+  for (const uint64_t number : numbers) {
+    Random random(number);
+    const char* key = random.OneIn(2) ? "a" : "b";
+    const uint64_t value = 10 * random.Between(1, 9);
+    Entries sorted;
+    for (size_t i = 0; i < kCount; ++i) {
+      sorted.push_back({EncodeInternalKey({Concat(key, i)}), Concat(value + i)});
+    }
+    if (random.OneIn(4)) {
+      done.emplace_back("Clear()");
+      cursor.Clear();
+    }
+    const size_t place = random.Uniform(places.size());
+    BlockBuilder builder(4);
+    places[place].assign(BuildBlock(builder, sorted), 0);
+    done.push_back(Concat("Reset() to ", key, "0@0 = ", value, " ... ", key, kCount - 1,
+                          "@0 = ", value + kCount - 1, " in buffer ", place));
+    cursor.Reset(places[place]);
+    Walker walker(iterator, shape, sorted, done);
+    if (random.OneIn(2)) at = random.Uniform(kCount);
+    IteratorStep seek{random.OneIn(2) ? kSeek : kSeekForPrev, sorted[at].key};
+    if (at == 0 && random.OneIn(2)) seek = {kSeekToFirst, ""};
+    if (at == kCount - 1 && random.OneIn(2)) seek = {kSeekToLast, ""};
+    TKV_RETURN_IF_FOUND(walker.Move(seek));
+    for (uint64_t steps = random.Uniform(3); steps > 0; --steps) {
+      const bool forward = at == 0 || (at < kCount - 1 && random.OneIn(3));
+      at = forward ? at + 1 : at - 1;
+      TKV_RETURN_IF_FOUND(walker.Move({forward ? kNext : kPrev, ""}));
+    }
+  }
+  return {};
+}
+
 // Fence is one page of memory. A read just before or after it crashes the program.
 class Fence {
  public:
@@ -372,7 +415,8 @@ Result CheckBlockIterator(const Script& script, Lines& done) {
   BlockIterator unused;
   AsIterator without_block(unused);
   TKV_RETURN_IF_FOUND(Walker(without_block, shape, {}, done).Walk(AtMost(6, script.moves)));
-  return CheckJumps(shape, AtMost(12, script.moves), done);
+  TKV_RETURN_IF_FOUND(CheckJumps(shape, AtMost(12, script.moves), done));
+  return CheckSimilarBlocks(shape, AtMost(6, script.moves), done);
 }
 
 // If a seek reads the block from its start, this task needs hours. The first value is huge, and

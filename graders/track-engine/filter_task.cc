@@ -148,6 +148,30 @@ Result CheckShortKeys() {
   return {};
 }
 
+// These filters have the same size and address. Each is first asked for the key that the one before
+// was asked for last, so anything that is remembered of that one seems to fit.
+Result CheckSimilarFilters(uint64_t seed) {
+  BloomFilter filter;
+  std::string encoded;
+  for (int number = 0; number < 4; ++number) {
+    const std::string key = Concat(seed, '/', number);
+    const std::string next = Concat(seed, '/', number + 1);
+    const bool versioned = (seed >> number & 1) != 0;
+    const std::string version(versioned ? kVersionBytes : 0, 'v');
+    BloomFilterBuilder builder(versioned);
+    builder.Add(key + version);
+    encoded.assign(builder.Finish(10), 0);
+    if (!filter.Decode(encoded) || !filter.MayContain(key + version) ||
+        !filter.MayContainVersionOf(key)) {
+      return Wrong(Concat("Decode() number ", number + 1, " of one object loads a filter of ",
+                          ShowUserKey(key), ", but refuses it or denies this key"));
+    }
+    static_cast<void>(filter.MayContain(next + version));
+    static_cast<void>(filter.MayContainVersionOf(next));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result CheckFilter(uint64_t seed) {
@@ -160,6 +184,7 @@ Result CheckFilter(uint64_t seed) {
   TKV_RETURN_IF_FOUND(CheckKnownFilter(kKnownFilters[is_large ? 4 : seed % 4], filter));
   TKV_RETURN_IF_FOUND(CheckMalformedFilters(random));
   TKV_RETURN_IF_FOUND(CheckShortKeys());
+  TKV_RETURN_IF_FOUND(CheckSimilarFilters(seed));
   FilterInput input{.versioned = random.OneIn(2), .bits = 10, .keys = Shape(random).keys};
   if (random.OneIn(2)) input.bits = static_cast<int>(Draw(random, {1, 300, /*usual=*/60}));
   TKV_RETURN_IF_FOUND(CheckBitsOfOneKey(input.keys.front(), input.bits));

@@ -1,5 +1,6 @@
 // This program has the tasks of part e2: the writer and the reader of a log.
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "common/base/log.h"
@@ -335,6 +336,44 @@ std::string Damage(Random& random, const WrittenLog& log, std::string& content) 
   return Concat(count, has_zeros ? " zeros" : " wrong bytes", " from offset ", offset);
 }
 
+// Gives one frame wrong fields that look right, and returns a description.
+std::string DamagePlausibly(Random& random, const WrittenLog& log, std::string& content) {
+  const auto draw_frame = [&] { return log.parts[random.Between(1, log.parts.size() - 1)].begin; };
+  const uint64_t frame = draw_frame();
+  const uint64_t kind = random.Uniform(4);
+  if (kind == 0) {
+    const uint64_t source = draw_frame();
+    content.replace(frame, kFrameHeaderBytes, log.content, source, kFrameHeaderBytes);
+    return Concat("the header of the frame at ", source, " copied to offset ", frame);
+  }
+  if (kind == 1) {
+    const uint64_t synced = log.parts[random.Uniform(log.parts.size())].begin;
+    std::memcpy(content.data() + frame + kFrameSyncedOffset, &synced, sizeof(synced));
+    return Concat("`synced` set to ", synced, " in the frame at ", frame);
+  }
+  // The frame seems to end at another frame, at the end of the file, or anywhere.
+  const uint64_t payload = frame + kFrameHeaderBytes;
+  const std::array<uint64_t, 3> ends = {std::max(draw_frame(), payload), content.size(),
+                                        random.Between(payload, content.size())};
+  const auto length = static_cast<uint32_t>(ends[random.Uniform(ends.size())] - payload);
+  std::memcpy(content.data() + frame + kFrameLengthOffset, &length, sizeof(length));
+  return Concat("the length set to ", length, " in the frame at ", frame);
+}
+
+Result CheckPlausibleDamage(Random& random, const WrittenLog& log) {
+  // The search for a wrong bit takes quadratic time, so large logs are left out.
+  if (log.records.empty() || log.content.size() > 600) return {};
+  for (int i = 0; i < 3; ++i) {
+    const size_t zeros = random.OneIn(3) ? random.Between(1, 60) : 0;
+    std::string changed = log.content + std::string(zeros, '\0');
+    std::string name = "a log with " + DamagePlausibly(random, log, changed);
+    if (random.OneIn(4)) name += " and " + DamagePlausibly(random, log, changed);
+    if (zeros > 0) name += ", and zeros at its end";
+    TKV_RETURN_IF_FOUND(CheckReading(log, changed, /*torn_end_allowed=*/true, name));
+  }
+  return {};
+}
+
 // The only record of a log is as large as correction allows, or nearly so. In one run, it is huge,
 // so the end mark is a witness that is far away.
 Result CheckLargeRecord(uint64_t seed, Lines& done) {
@@ -391,6 +430,7 @@ Result CheckDamagedBytes(const Script& script, Lines& done) {
     }
     TKV_RETURN_IF_FOUND(CheckReading(log, changed, !log.finished || !random.OneIn(3), name));
   }
+  TKV_RETURN_IF_FOUND(CheckPlausibleDamage(setup, log));
   if (script.setup % 10 == 1) return CheckLateRecord(script.setup, done);
   return script.setup % 10 == 0 ? CheckLargeRecord(script.setup, done) : Result();
 }
