@@ -31,7 +31,7 @@ bool Says(const raft::Message& sent, const raft::Message& due, bool may_say_more
     return may_say_more || rejected == 0 || refusal->rejected == 0 || rejected == refusal->rejected;
   }
   if (const auto* response = std::get_if<raft::HeartbeatResponse>(&due.body)) {
-    // A refusal, which has no round, must only have the term.
+    // CheckRound() looks at the round of a refusal.
     if (may_say_more || response->round == 0) return true;
   }
   return sent.body == due.body;
@@ -45,6 +45,20 @@ std::string DescribeAll(const raft::Message& message) {
   }
   const auto* response = std::get_if<raft::HeartbeatResponse>(&message.body);
   return response == nullptr ? text : Concat(text, " (round ", response->round, ')');
+}
+
+// Checks that `sent` confirms no round but that of a heartbeat of its own term.
+Result CheckRound(const raft::Message& sent, const std::vector<raft::Message>& all_due) {
+  const auto* response = std::get_if<raft::HeartbeatResponse>(&sent.body);
+  if (response == nullptr || response->round == 0) return std::nullopt;
+  for (const raft::Message& due : all_due) {
+    const auto* asked = std::get_if<raft::HeartbeatResponse>(&due.body);
+    if (asked != nullptr && asked->round == response->round && Says(sent, due, true)) {
+      return std::nullopt;
+    }
+  }
+  return Remark(Concat("the refusal ", DescribeAll(sent), " must have round 0: its receiver may ",
+                       "lead this term, and would take it for an answer to a new heartbeat"));
 }
 
 }  // namespace step_watch
@@ -95,9 +109,10 @@ bool StepWatch::ExpectTerm(const raft::RaftCore& core, const raft::Message& mess
   if (request != nullptr) ExpectMessage(core, message.from, raft::Vote{});
   if (raft::Is<raft::Heartbeat>(message))
     ExpectMessage(core, message.from, raft::HeartbeatResponse{});
-  if (raft::Is<raft::Append>(message) || raft::Is<raft::Snapshot>(message)) {
-    ExpectMessage(core, message.from, raft::AppendRefusal{});
+  if (const auto* append = std::get_if<raft::Append>(&message.body)) {
+    ExpectMessage(core, message.from, raft::AppendRefusal{.rejected = append->previous.index});
   }
+  if (raft::Is<raft::Snapshot>(message)) ExpectMessage(core, message.from, raft::AppendRefusal{});
   return false;
 }
 
@@ -242,7 +257,10 @@ Result StepWatch::CheckMessages(const raft::RaftCore& core,
     if (one->to == core.id()) return Wrong(Concat("it sends ", Describe(*one), " to itself"));
     if (!raft::IsResponse(*one) || raft::Is<raft::PreVoteResponse>(*one)) continue;
     const auto is_it = [one](const auto& due) { return step_watch::Says(*one, due, false); };
-    if (std::any_of(due_.begin(), due_.end(), is_it)) continue;
+    if (std::any_of(due_.begin(), due_.end(), is_it)) {
+      if (Result finding = step_watch::CheckRound(*one, due_)) return finding;
+      continue;
+    }
     const auto is_near = [one](const auto& due) { return due.to == one->to; };
     const auto near = std::find_if(due_.rbegin(), due_.rend(), is_near);
     return Wrong(Concat("it sends ", step_watch::DescribeAll(*one),

@@ -20,7 +20,8 @@ constexpr uint64_t kOriginMax = uint64_t{1} << 63;
 
 // Request is a command or a read that has no answer yet.
 struct Request {
-  enum class Due { kNo, kMaybe, kYes };
+  // kNotYet is like kNo, but an answer costs no points.
+  enum class Due { kNo, kNotYet, kMaybe, kYes };
 
   std::string name = {};
   uint64_t tick = 0;
@@ -49,6 +50,9 @@ struct Ledger {
       found = Wrong(
           "a callback is still in its queue while it runs: remove it first, because it may use the "
           "queue again");
+    } else if (request.mapped().due == Due::kNotYet) {
+      found = Remark(Concat(call, " answers ", request.mapped().name, " with \"", answer,
+                            "\", but it must still wait: another leader may commit this entry"));
     }
     ++answers;
   }
@@ -144,8 +148,8 @@ class Proposals : Session {
              .term = std::max(last_.term, committed_.term)};
     for (auto& [key, request] : ledger_.waiting) {
       if (!is_first) break;
-      // This leader has replaced the entry in its own log, so the queue may stop waiting for it.
-      if (request.id.index >= last_.index) request.due = std::max(request.due, Due::kMaybe);
+      // This leader has replaced the entry in its own log, but other members may still have it.
+      if (request.id.index >= last_.index) request.due = std::max(request.due, Due::kNotYet);
     }
     const uint64_t key = ++ledger_.added;
     ledger_.waiting[key] = {.name = Concat("the command at entry ", raft::ToString(last_)),

@@ -63,7 +63,7 @@ struct Heartbeat {
   bool operator==(const Heartbeat&) const = default;
 };
 
-// Answers a Heartbeat.
+// Answers a Heartbeat. If that has an older term, the answer is a refusal, and its round is 0.
 struct HeartbeatResponse {
   Index commit = 0;    // the follower's commit index
   uint64_t round = 0;  // copied from the heartbeat

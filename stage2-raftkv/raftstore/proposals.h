@@ -23,8 +23,8 @@ class ProposalQueue {
  public:
   size_t size() const { return waiting_.size(); }
 
-  // Adds a command that has become the entry `id` of this leader's log. REQUIRES: `id` has a newer
-  // term than the last one, or the same term and a larger index.
+  // Adds a command that has become the entry `id` of this leader's log, and answers no other one.
+  // REQUIRES: `id` has a newer term than the last one, or the same term and a larger index.
   void Add(const raft::EntryId& id, uint64_t tick, CommandDone done);
 
   // Removes and returns the proposal with the index and term of `id`, which is committed now.
