@@ -39,39 +39,44 @@ PlannedRun DrawReads(bool has_scans, PlannedVersions& plan) {
   return planned;
 }
 
-// Crowd describes the many keys that follow the first three of a scan.
-enum class Crowd { kNewerLocks, kBlockingLocks, kOnlyBlockingLocks, kPairs };
+// KeyKind describes the first three keys of a scan, or the many keys that follow them.
+enum class KeyKind { kPairs, kDeletions, kBlockingLocks, kNewerLocks };
 
-Result CheckSteps(Crowd crowd) {
+void Fill(TxnModel::Key& key, KeyKind kind) {
+  if (kind == KeyKind::kPairs) {
+    key.Finish({txn::RecordKind::kPut, At(2), At(3), "v"});
+  } else if (kind == KeyKind::kDeletions) {
+    key.Finish({txn::RecordKind::kDelete, At(2), At(3)});
+  } else {
+    key.lock = {txn::RecordKind::kPut, At(kind == KeyKind::kNewerLocks ? 9 : 4), 3000, "many 0",
+                "v"};
+  }
+}
+
+Result CheckSteps(KeyKind first, KeyKind crowd) {
   constexpr int kKeys = 2000;
   constexpr uint64_t kCallsMax = 300;
-  const TxnModel::End put = {txn::RecordKind::kPut, At(2), At(3), "v"};
   TxnModel model;
-  for (const char* key : {"a", "b", "c", "x", "y", "z"}) {
-    if (crowd != Crowd::kOnlyBlockingLocks) model.keys[key].Finish(put);
-  }
-  for (int i = 0; i < kKeys; ++i) {
-    TxnModel::Key& key = model.keys[Concat("many ", i)];
-    const uint64_t start = At(crowd == Crowd::kNewerLocks ? 9 : 4);
-    if (crowd == Crowd::kPairs) {
-      key.Finish(put);
-    } else {
-      key.lock = {txn::RecordKind::kPut, start, 3000, "many 0", "v"};
-    }
-  }
+  for (const char* key : {"a", "b", "c", "x", "y", "z"}) Fill(model.keys[key], first);
+  for (int i = 0; i < kKeys; ++i) Fill(model.keys[Concat("many ", i)], crowd);
+  const bool has_locks = crowd == KeyKind::kBlockingLocks || crowd == KeyKind::kNewerLocks;
   TxnSession session(std::move(model));
   for (const bool is_reverse : {false, true}) {
-    kvrpcpb::ScanRequest request;
-    request.set_version(At(5));
-    request.set_limit(3);
-    request.set_reverse(is_reverse);
-    if (Result finding = session.Check(request)) return finding;
-    if (session.seen().calls <= kCallsMax) continue;
-    std::string sentence =
-        Concat(ToText(request), " has called the storage ", session.seen().calls,
-               " times to return three pairs, because thousands of ",
-               crowd == Crowd::kPairs ? "pairs" : "locks", " follow; the limit is ", kCallsMax);
-    return crowd == Crowd::kPairs ? Remark(std::move(sentence)) : Wrong(std::move(sentence));
+    // The limit ends the scan, or the range does.
+    for (const bool has_range : {false, true}) {
+      kvrpcpb::ScanRequest request;
+      request.set_version(At(5));
+      request.set_limit(has_range ? 9 : 3);
+      request.set_reverse(is_reverse);
+      if (has_range) is_reverse ? request.set_start_key("x") : request.set_end_key("d");
+      if (Result finding = session.Check(request)) return finding;
+      if (session.seen().calls <= kCallsMax) continue;
+      std::string sentence =
+          Concat(ToText(request), " has called the storage ", session.seen().calls,
+                 " times to return three pairs, because thousands of ",
+                 has_locks ? "locks" : "versions", " follow; the limit is ", kCallsMax);
+      return has_locks ? Wrong(std::move(sentence)) : Remark(std::move(sentence));
+    }
   }
   return std::nullopt;
 }
@@ -81,9 +86,12 @@ Result RunScans(uint64_t seed) {
   Result finding = CheckPlannedRun(seed, {.keys_max = 5000, .txns_max = 300},
                                    std::bind_front(DrawReads, /*has_scans=*/true));
   if (seed % kSeedsPerStepCheck != 1) return finding;
-  for (const Crowd crowd :
-       {Crowd::kNewerLocks, Crowd::kBlockingLocks, Crowd::kOnlyBlockingLocks, Crowd::kPairs}) {
-    if (!finding) finding = CheckSteps(crowd);
+  for (const KeyKind crowd : {KeyKind::kNewerLocks, KeyKind::kBlockingLocks}) {
+    if (!finding) finding = CheckSteps(KeyKind::kPairs, crowd);
+    if (!finding) finding = CheckSteps(KeyKind::kBlockingLocks, crowd);
+  }
+  for (const KeyKind crowd : {KeyKind::kPairs, KeyKind::kDeletions}) {
+    if (!finding) finding = CheckSteps(KeyKind::kPairs, crowd);
   }
   return finding;
 }

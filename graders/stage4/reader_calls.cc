@@ -94,8 +94,8 @@ bool IsWanted(const txn::LockedKey& locked, uint64_t percent) {
 }
 
 Compared CompareLocks(const txn::KeyRange& range, const txn::MvccReader::LockOptions& options,
-                      uint64_t percent, const Subject& subject) {
-  const auto is_wanted = [&](const txn::LockedKey& locked) { return IsWanted(locked, percent); };
+                      const LockFilter& filter, const Subject& subject) {
+  const auto is_wanted = [&](const txn::LockedKey& locked) { return !filter || filter(locked); };
   TKV_ASSIGN_OR_RETURN(const auto found, subject.reader.GetLocks(range, options, is_wanted));
   std::vector<txn::LockedKey> right;
   for (const auto& [name, key] : subject.model.keys) {
@@ -205,7 +205,10 @@ ReaderCall DrawValueCall(PlannedVersions& plan) {
       .limit = plan.AnyLimit(std::numeric_limits<size_t>::max()),
       .is_reverse = plan.random().OneIn(2)};
   const uint64_t percent = std::array<uint64_t, 4>{10, 50, 100, 100}.at(plan.random().Uniform(4));
-  return LocksCall(plan.AnyRange(), options, percent);
+  if (percent == 100) return LocksCall(plan.AnyRange(), options);
+  return LocksCall(plan.AnyRange(), options, [percent](const txn::LockedKey& locked) {
+    return reader_calls::IsWanted(locked, percent);
+  });
 }
 
 ReaderCall DrawHistoryCall(PlannedVersions& plan) {
@@ -228,11 +231,11 @@ ReaderCall ScanCall(const txn::KeyRange& range, uint64_t timestamp, bool is_reve
 }
 
 ReaderCall LocksCall(const txn::KeyRange& range, const txn::MvccReader::LockOptions& options,
-                     uint64_t percent) {
-  return {Concat("GetLocks() ", reader_calls::RangeText(range), " with the limit ", options.limit,
-                 options.is_reverse ? " in reverse" : "",
-                 percent < 100 ? " that wants only some locks" : ""),
-          std::bind_front(reader_calls::CompareLocks, range, options, percent)};
+                     const LockFilter& filter) {
+  return {
+      Concat("GetLocks() ", reader_calls::RangeText(range), " with the limit ", options.limit,
+             options.is_reverse ? " in reverse" : "", filter ? " that wants only some locks" : ""),
+      std::bind_front(reader_calls::CompareLocks, range, options, filter)};
 }
 
 }  // namespace tinykv::grading

@@ -35,8 +35,10 @@ ReaderCall DrawScanCall(PlannedVersions& plan);
 
 // Returns a call that reads a range to its end, with an MvccScanner or a ReverseScanner.
 ReaderCall ScanCall(const txn::KeyRange& range, uint64_t timestamp, bool is_reverse);
-// Returns a call of GetLocks() that wants about `percent` percent of the locks.
+
+using LockFilter = std::function<bool(const txn::LockedKey&)>;
+// Returns a call of GetLocks(). If `filter` is null, it wants all locks.
 ReaderCall LocksCall(const txn::KeyRange& range, const txn::MvccReader::LockOptions& options,
-                     uint64_t percent);
+                     const LockFilter& filter = nullptr);
 
 }  // namespace tinykv::grading

@@ -214,7 +214,7 @@ Result CheckScanSteps() {
   return CheckStepsOfScan(std::nullopt, RecordKind::kPut, /*are_new=*/true);
 }
 
-// Asks for a few of many locks.
+// Asks for a few of many locks. The locks after the result are all wanted, or all unwanted.
 Result CheckLockSteps() {
   constexpr int kLocks = 2000;
   constexpr uint64_t kCallsMax = 300;
@@ -224,17 +224,21 @@ Result CheckLockSteps() {
   }
   Stage stage(std::move(model));
   for (const bool is_reverse : {false, true}) {
-    if (Result finding = CheckDamagedKey(LocksCall({}, {9, is_reverse}, 100))) return finding;
-    // The limit ends the search, or the range does.
-    const txn::KeyRange first = is_reverse ? txn::KeyRange{Concat(2 * kLocks - 3), ""}
-                                           : txn::KeyRange{"", Concat(kLocks + 3)};
-    for (const ReaderCall& call :
-         {LocksCall({}, {3, is_reverse}, 100), LocksCall(first, {9, is_reverse}, 100)}) {
-      if (Result finding = stage.CheckRead(call)) return finding;
-      if (stage.calls() <= kCallsMax) continue;
-      return Wrong(Concat(call.text, " has called the storage ", stage.calls(),
-                          " times to return three of ", kLocks, " locks; the limit is ",
-                          kCallsMax));
+    if (Result finding = CheckDamagedKey(LocksCall({}, {9, is_reverse}))) return finding;
+    for (const size_t count : {3, 1, 0}) {
+      const txn::KeyRange first = is_reverse ? txn::KeyRange{Concat(size_t{2} * kLocks - count), ""}
+                                             : txn::KeyRange{"", Concat(kLocks + count)};
+      const auto is_first = [&](const txn::LockedKey& lock) { return IsInside(lock.key, first); };
+      // The limit ends the search, or the range does.
+      for (const ReaderCall& call :
+           {LocksCall({}, {count, is_reverse}), LocksCall({}, {count, is_reverse}, is_first),
+            LocksCall(first, {9, is_reverse}), LocksCall(first, {9, is_reverse}, is_first)}) {
+        if (Result finding = stage.CheckRead(call)) return finding;
+        if (stage.calls() <= kCallsMax) continue;
+        return Wrong(Concat(call.text, " has called the storage ", stage.calls(),
+                            " times to return the first ", count, " of ", kLocks,
+                            " locks; the limit is ", kCallsMax));
+      }
     }
   }
   return std::nullopt;

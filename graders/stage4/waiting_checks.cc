@@ -272,7 +272,13 @@ Result CheckLongResolve(bool commits) {
   constexpr size_t kLocks = 4200;
   TxnModel model = LockedKeys(2 * kLocks);
   for (size_t i = 300; i < 300 + kLocks; ++i) model.keys[NumberedKey(i)].lock->start += 1;
-  return TxnSession(std::move(model)).Check(ResolveRequest(commits));
+  TxnSession session(std::move(model));
+  if (Result finding = session.Check(ResolveRequest(commits))) return finding;
+  // Portions that grow exceed the limit only with several times as many locks. Tiny portions are
+  // far from the limit, and would take too long.
+  if (commits || session.seen().writes > 100) return std::nullopt;
+  session.Reset(LockedKeys(5 * kLocks));
+  return session.Check(ResolveRequest(commits));
 }
 
 }  // namespace waiting_checks
