@@ -136,6 +136,23 @@ class TermTest(CourseTest):
         self.assertEqual((folder / "key.html").read_text(), key)
         self.assertEqual(next(folder.glob("earlier-*/key.html")).read_text(), "my notes")
 
+    def test_a_sheet_stays_with_its_student_if_the_ids_change(self):
+        write(self.root / "a", {SOURCE: RIGHT})
+        write(self.root / "b", {SOURCE: RIGHT})
+        sheets = []
+        for lines in (["1,ann,./a"], ["2,ann,./a", "1,bob,./b"]):
+            self.roster(*lines, titles="id,name,url")
+            self.run_class()
+            said = self.checkoff("1")
+            page = (self.out / "checkoff/1/sheets.html").read_text()
+            sheets.append(page.split("</h1>")[1].partition("</section>")[0])
+        self.assertEqual(sheets[0], sheets[1])
+        self.assertIn("1 of 2 students have their sheet already", said)
+        self.assertIn("bob: a bug in their own code", said)
+        secret = (self.out / "checkoff/1/seed.txt").read_text().strip()
+        with mock.patch("tinykv.grade_class.checkoff.Maker.sheets", return_value={}):
+            self.assertIn(f"--seed {secret} would go back", self.checkoff("1", "--seed", "5"))
+
     def test_a_student_practises_although_some_bugs_do_not_compile(self):
         student = Workspace(self.release)
         with self.assertRaisesRegex(Failure, "there is no sheet yet"):

@@ -11,7 +11,7 @@ import threading
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import as_completed
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from ..checkoff import bugs, pages, plant
@@ -78,9 +78,14 @@ def command(ours: Workspace, parser: Parser, words: Sequence[str]) -> int:
     with reserved(read.out):
         ledger, folder = Ledger(read.out / "results"), read.out / "checkoff" / read.part
         students = students_of(ledger, read.part)
+        assign_sheet_ids(students, ledger)
         (folder / "bugs").mkdir(parents=True, exist_ok=True)
         # The feedback and the certificates reveal the first seed of the grading.
-        secret = first_seed(folder / "seed.txt", read.seed)
+        file = folder / "seed.txt"
+        before = file.read_text("utf-8", "replace").strip() if file.exists() else ""
+        secret = first_seed(file, read.seed)
+        if before and read.seed is not None and before != str(secret):
+            warn(f"this is another seed; --seed {printable(before)} would go back")
         maker = Maker(ours, release, read.part, ledger, folder)
         sheets = maker.sheets(students, secret, read.jobs)
         publish(sheets, read.part, folder)
@@ -94,6 +99,16 @@ def students_of(ledger: Ledger, part: str) -> list[Student]:
         raise Failure(f"part {part} was not graded in this folder; run ./tinykv grade-class first")
     found = [Student(id_, mark["name"], "") for id_, mark in marks.items()]
     return sorted(found, key=lambda one: (one.name.casefold(), one.id))
+
+
+def assign_sheet_ids(students: Sequence[Student], ledger: Ledger) -> None:
+    """Gives each student an id of their own that stays, so that a printed sheet stays, too."""
+    for one in (one for one in students if not ledger.entries[one.id].sheet_id):
+        id_ = one.id
+        while any(entry.sheet_id == id_ for entry in ledger.entries.values()):
+            id_ += " (later)"
+        ledger.entries[one.id].sheet_id = id_
+    ledger.save()
 
 
 class Maker:
@@ -114,7 +129,8 @@ class Maker:
         """Returns the kept sheets, and makes the missing ones. Errors: Failure."""
         groups: dict[str, list[Student]] = {}  # Students with the same files share one build.
         for one in students:
-            choice = hmac.new(str(secret).encode(), one.id.encode(), "sha256").hexdigest()[:16]
+            id_ = self._ledger.entries[one.id].sheet_id
+            choice = hmac.new(str(secret).encode(), id_.encode(), "sha256").hexdigest()[:16]
             self._choices[one], kept = choice, self._kept(one)
             if kept and (kept.digest, kept.choice) == (self._digest(one), choice):
                 self._sheets[one] = kept
@@ -135,7 +151,8 @@ class Maker:
         return self._ledger.entries[student.id].mark.get("digest", "")
 
     def _file(self, student: Student) -> Path:
-        return self._folder / "bugs" / f"{file_name(student)}.json"
+        first = replace(student, id=self._ledger.entries[student.id].sheet_id)
+        return self._folder / "bugs" / f"{file_name(first)}.json"
 
     def _kept(self, student: Student) -> Sheet | None:
         """Returns the sheet of an earlier run. Errors: Failure."""

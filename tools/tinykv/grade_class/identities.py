@@ -61,7 +61,8 @@ def entries_of(students: Sequence[Student], ledger: Ledger) -> dict[Student, Ent
         kept = [each for each in ledger.entries.values() if each.collections]
         mates = [each for each in kept if each.account == one.account != ""]
         if mates and not own.collections:
-            own = replace(copy.deepcopy(mates[0]), mark=own.mark, decided=own.decided)
+            work = copy.deepcopy(mates[0])
+            own = replace(work, mark=own.mark, decided=own.decided, sheet_id=own.sheet_id)
         found[one] = replace(own, account=one.account, details=details_of(one))
     return found
 

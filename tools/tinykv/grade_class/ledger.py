@@ -70,7 +70,9 @@ class Entry:
     details: dict[str, str] = field(default_factory=dict)  # See identities.py.
     # The last time at which the default branch had each head. "" stands for a failed attempt.
     seen: dict[str, float] = field(default_factory=dict)
-    decided: list[str] = field(default_factory=list)  # An override, its reason, and the digest.
+    # An override and its reason, with the digest and the maximum for which it was decided.
+    decided: list[str] = field(default_factory=list)
+    sheet_id: str = ""  # The id at the first checkoff. It keeps choosing the student's sheets.
 
 
 @dataclass(frozen=True)
