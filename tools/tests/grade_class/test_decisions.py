@@ -57,6 +57,14 @@ class DecisionTest(TwoStudentsTest):
             [("40.5 of 100", "override 40.5: =appeal"), ("100 of 100", "the override is removed")],
         )
 
+    def test_an_override_does_not_change_which_commit_counts(self):
+        before = self.run_class(*WITH_DEADLINE, "--late-days", "1", "--late-penalty", "10")["bob"]
+        self.roster("ann,./ann,,", "bob,./bob,95,appeal", titles=DECIDING)
+        after = self.run_class()["bob"]
+        self.assertEqual((after["commit"], after["notes"]), (before["commit"], before["notes"]))
+        self.assertEqual((after["points"], after["points_before_override"]), ("95", "90"))
+        self.assertIn("bob: 90 of 100 points", self.said)
+
     def test_a_wrong_override_stops_the_run_before_anything_changes(self):
         for cell, message in (("B+", "line 2: the override"), ("-5", "line 2"), ("850", "is 100")):
             self.roster(f"ann,./ann,{cell},why", titles=DECIDING)
@@ -89,6 +97,42 @@ class DecisionTest(TwoStudentsTest):
         with self.assertRaisesRegex(Failure, "'anne' has an override, but no submission"):
             self.run_class(source="class")
 
+    def test_a_file_of_marks_is_matched_or_the_run_says_so(self):
+        self.tree("class/-ann", RIGHT)
+        marks = self.file("marks.csv", "id,override\n'-ann,30\nbop,\n")  # As in grades.csv.
+        self.assertEqual(self.points("--roster", marks, source="class"), {"'-ann": "30"})
+        self.assertIn("no submission has this id or name: bop", self.said)
+        self.file("marks.csv", "id,checkoff\nbop,3\n")
+        for file, message in ((marks, "no row matches"), (self.out / "grades.csv", "a copy")):
+            with self.assertRaisesRegex(Failure, message):
+                self.run_class("--roster", file, source="class")
+
+    def test_a_second_file_adds_to_the_roster(self):
+        self.roster("ann,./ann,,1", "bob,./bob,85,1", titles="name,url,override,quiz")
+        marks = self.file("marks.csv", "name,checkoff\nann,3\nbob,3\n")
+        flags = ("--roster", marks, "--column", "checkoff:3=20")
+        self.assertEqual(self.points(*flags, "--column", "quiz:1=5"), {"ann": "125", "bob": "85"})
+        self.file("marks.csv", "name,checkoff\nann,3\n")
+        self.assertEqual(self.points(*flags), {"ann": "120", "bob": "85"})
+        self.assertIn("the column 'quiz' no longer counts", self.said)
+
+    def test_two_columns_with_one_title_stop_the_run(self):
+        for titles in ("quiz,Quiz,x", "quiz,override,Override"):
+            self.roster("ann,./ann,1,,1", titles=f"name,url,{titles}")
+            with self.assertRaisesRegex(Failure, "several columns"):
+                self.run_class("--column", "quiz:1=5")
+
+    def test_a_later_column_asks_again_for_a_mark_that_was_set(self):
+        titles = f"{DECIDING},checkoff"
+        self.roster("ann,./ann,keep,,3", "bob,./bob,85,appeal,3", titles=titles)
+        self.run_class(*WITH_DEADLINE)
+        self.assertEqual(self.points("--column", "checkoff:3=20"), {"ann": "120", "bob": "85"})
+        self.assertEqual(self.undecided(), ["bob"])
+        self.assertIn("bob: the override was decided for a maximum of 100", self.said)
+        self.roster("ann,./ann,keep,,3", "bob,./bob,105,appeal,3", titles=titles)
+        self.run_class()
+        self.assertEqual(self.undecided(), [])
+
     def test_a_run_ends_with_the_flags_that_are_not_decided(self):
         self.run_class()  # Without a deadline, both have the same code.
         self.assertEqual(self.undecided(), ["ann", "bob"])
@@ -109,6 +153,9 @@ class DecisionTest(TwoStudentsTest):
         self.assertIn("edited by hand: canvas.csv, feedback/bob.txt", self.said)
         kept = [file.read_text() for file in self.out.glob("edited/**/*.*")]
         self.assertEqual(kept, ["mine", "mine"])
+        stand_in.write(self.out, {"certificates/printed/ann.pdf": "mine"})
+        self.run_class()
+        self.assertEqual(len(list(self.out.glob("edited/*/certificates/printed/ann.pdf"))), 1)
 
 
 class MemoryTest(TwoStudentsTest):

@@ -97,6 +97,8 @@ def inputs_of(read: argparse.Namespace, release: Workspace) -> Inputs:
     zone = deadlines.zone_in(read.deadline) if policy.deadline else None
     students, others = submissions.students_of(read.source, zone)
     if read.roster not in (None, rules.NONE):
+        if Path(read.roster).resolve() == (read.out / "grades.csv").resolve():
+            raise UsageError("each run writes grades.csv anew; give --roster a copy of it")
         students = submissions.with_decisions(students, Path(read.roster))
     named(students, read.collect, "--collect")
     named(students, read.regrade, "--regrade")
@@ -284,7 +286,7 @@ def grade(grading: Grading, collected: Sequence[Collected], policy: Policy, jobs
 
     def on_done(one: Collected) -> None:
         row = done[one.student.id] = rows.row_of(one, grading, policy)
-        result = f"{row.points} of {total(row.marks)[1]} points"
+        result = f"{row.graded_points} of {total(row.marks)[1]} points"
         result = result if row.status == gradebook.GRADED else f"{row.status}: {row.notes[0]}"
         say(f"{len(done):>4}/{len(collected)}  {printable(row.student.name)}: {result}")
 

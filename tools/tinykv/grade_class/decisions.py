@@ -14,6 +14,7 @@ from .ledger import Entry
 from .roster import KEEP, Student, number_in
 
 OTHER_FILES = "the override was decided for other files; change its reason to confirm it"
+OTHER_MAXIMUM = "the override was decided for a maximum of {}; change it or its reason"
 
 
 @dataclass(frozen=True)
@@ -27,9 +28,8 @@ class Column:
     def mark_of(self, student: Student) -> float | None:
         """Returns the number in a student's cell, or None if it is empty. Errors: Failure."""
         cells = {title.casefold(): cell for title, cell in student.cells}
-        if self.title.casefold() not in cells and cells:
-            guess = did_you_mean(self.title, [title for title, _ in student.cells])
-            raise Failure(f"the roster has no column '{self.title}'{printable(guess)}")
+        if sum(title.casefold() == self.title.casefold() for title, _ in student.cells) > 1:
+            raise Failure(f"the roster has several columns '{self.title}'; rename the others")
         cell = cells.get(self.title.casefold(), "")
         mark = number_in(cell)
         if not re.fullmatch(r"[-–—]?", cell) and (mark is None or mark > self.best):
@@ -42,6 +42,11 @@ def check(students: Sequence[Student], columns: Sequence[Column], possible: floa
     """Raises a Failure for a mark that is out of range. The graders give `possible` points."""
     if columns and not any(one.cells for one in students):
         raise Failure("--column needs a roster; for a folder of submissions, add --roster FILE")
+    titles = sorted({title for one in students for title, _ in one.cells})
+    for column in columns:
+        if column.title.casefold() not in map(str.casefold, titles):
+            guess = did_you_mean(column.title, titles)
+            raise Failure(f"the roster has no column '{column.title}'{printable(guess)}")
     most = rounded(possible + sum(column.points for column in columns))
     for one in students:
         for column in columns:
@@ -52,15 +57,18 @@ def check(students: Sequence[Student], columns: Sequence[Column], possible: floa
 
 
 def applied(row: Row, columns: Sequence[Column], entry: Entry) -> Row:
-    """Returns a row with its further marks. Notes in `entry` for which files it was decided."""
+    """Returns a row with its further marks. Notes in `entry` for what it was decided."""
     student = row.student
     extras = [Extra(one.title, one.mark_of(student), one.best, one.points) for one in columns]
-    decision = [student.override, student.reason]
+    row = replace(row, extras=extras)
+    decision, most = [student.override, student.reason], str(row.max_points)
     if not student.override or entry.decided[:2] != decision:
-        entry.decided = [*decision, row.digest] if student.override else []
-    is_decided = bool(student.override) and entry.decided[2] == row.digest
-    doubts = [*row.doubts, *([OTHER_FILES] if student.override and not is_decided else [])]
-    return replace(row, extras=extras, doubts=doubts, is_decided=is_decided)
+        entry.decided = [*decision, row.digest, most] if student.override else []
+    doubts = [OTHER_FILES] if student.override and entry.decided[2] != row.digest else []
+    if row.override is not None:  # A number does not grow with a column that is added later.
+        doubts += [OTHER_MAXIMUM.format(old) for old in entry.decided[3:] if old != most]
+    is_decided = bool(student.override) and not doubts
+    return replace(row, doubts=[*doubts, *row.doubts], is_decided=is_decided)
 
 
 def explanation(row: Row) -> list[str]:
@@ -86,7 +94,7 @@ def report_open(rows: Sequence[Row]) -> None:
         say("these students lack a mark in a column, so the exports leave them out:")
         say(f"  {printable(', '.join(row.student.name for row in waiting))}")
     if flagged := [row for row in rows if row.is_undecided]:
-        say("these rows are flagged and not decided; the exports have their computed marks:")
+        say("these rows are flagged and not decided; the exports have their present marks:")
         for row in flagged:
             more = f" (and {len(row.doubts) - 1} more)" if row.doubts[1:] else ""
             say(f"  {printable(row.student.name)}: {row.doubts[0]}{more}")

@@ -16,7 +16,8 @@ from .ledger import Ledger
 
 WRITTEN = (
     *("grades.csv", "canvas.csv", "moodle.csv", "pseudonyms.csv", "index.html", "leaderboard.html"),
-    *("feedback/*.txt", "certificates/*", "code/base/**/*", "code/ours/**/*", "code/students/**/*"),
+    *("feedback/*.txt", "certificates/**/*"),
+    *("code/base/**/*", "code/ours/**/*", "code/students/**/*"),
 )
 
 

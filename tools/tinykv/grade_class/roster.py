@@ -155,7 +155,9 @@ def columns_of(titles: list[str]) -> dict[str, int]:
     for kind, patterns in TITLES.items():
         for pattern in patterns:
             for position in (at for at, title in enumerate(plain) if re.fullmatch(pattern, title)):
-                columns.setdefault(kind, position)
+                first = columns.setdefault(kind, position)
+                if kind == "override" and first != position:
+                    raise ValueError("it has several columns for the override; keep one")
     if plain[:2] == ["student", "id"] and "section" in plain:  # Canvas has exported this.
         columns.setdefault("canvas", 1)
     return columns

@@ -62,9 +62,9 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
         )
     if not rows:
         return common
-    best = max(rows, key=lambda row: (row.points, row.status == gradebook.GRADED))
+    best = max(rows, key=lambda row: (row.graded_points, row.status == gradebook.GRADED))
     others = [
-        f"commit {row.version[:10]} was graded too, and would give {row.points} points"
+        f"commit {row.version[:10]} was graded too, and would give {row.graded_points} points"
         for row in rows
         if row is not best
     ]

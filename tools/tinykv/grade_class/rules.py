@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
 
-from ..console import Failure, UsageError, say
+from ..console import Failure, UsageError, say, warn
 from . import deadlines
 from .deadlines import Policy
 from .decisions import Column
@@ -32,6 +32,10 @@ def complete(read: argparse.Namespace, ledger: Ledger) -> None:
             recalled.append("the parts" if name == "parts" else f"--{name.replace('_', '-')}")
     if recalled:
         say(f"as in the last run: {', '.join(recalled)}")
+    counting = {one.title.casefold() for one in columns_of(read.column)}
+    for one in columns_of(before.get("column", [])) if counting else ():
+        if one.title.casefold() not in counting:
+            warn(f"the column '{one.title}' no longer counts; to keep it, repeat its --column")
     if "--deadline" in recalled and deadlines.parse(read.deadline).isoformat() != before["end"]:
         read.deadline = before["end"]  # The machine has another time zone now.
     if read.deadline == NONE:

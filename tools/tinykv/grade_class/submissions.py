@@ -11,9 +11,11 @@ from datetime import tzinfo
 from pathlib import Path
 
 from ..classroom.archives import ARCHIVE, SKIPPED
-from ..console import Failure
+from ..console import Failure, warn
 from ..workspace import Workspace, shown
 from . import roster
+from .gradebook import as_text
+from .identities import listing
 from .roster import Student
 
 # Moodle writes a folder for each student, or puts the name of this folder before each file.
@@ -58,21 +60,33 @@ def students_of(source: Path, zone: tzinfo | None = None) -> tuple[list[Student]
 def with_decisions(students: Sequence[Student], file: Path) -> list[Student]:
     """Gives each student the override and the cells of the matching row. Errors: Failure."""
     rows: dict[Student, Student] = {}
+    unknown: list[str] = []
     for row in roster.read(file, has_urls=False):
-        found = [one for one in students if row.id in (one.id, one.canvas_id)]
+        found = [one for one in students if row.id in (one.id, as_text(one.id), one.canvas_id)]
         found += [one for one in students if row.canvas_id and one.canvas_id == row.canvas_id]
         found += [one for one in students if row.moodle_id and one.moodle_id == row.moodle_id]
-        found = found[:1] or [one for one in students if one.name.casefold() == row.name.casefold()]
+        name = as_text(row.name).casefold()
+        found = found[:1] or [one for one in students if as_text(one.name).casefold() == name]
         if len(found) > 1 or (found and found[0] in rows):
             raise Failure(f"{shown(file)}: {row.name!r} is ambiguous; add the id of grades.csv")
         if not found and row.override:
             raise Failure(f"{shown(file)}: {row.name!r} has an override, but no submission")
         rows |= dict.fromkeys(found, row)
-    decided = {
-        one: replace(one, override=row.override, reason=row.reason, cells=row.cells)
-        for one, row in rows.items()
-    }
-    return [decided.get(one, one) for one in students]
+        unknown += [] if found else [row.name]
+    if unknown:
+        warn(f"{shown(file)}: ignored, since no submission has this id or name: {listing(unknown)}")
+    if not rows:
+        raise Failure(f"{shown(file)}: no row matches a submission; use the ids of grades.csv")
+    return [with_row(one, rows[one]) if one in rows else one for one in students]
+
+
+def with_row(student: Student, row: Student) -> Student:
+    """Returns a student with what a row adds to the student's own row of a roster."""
+    titles = {title.casefold() for title, _ in row.cells}
+    cells = tuple(cell for cell in student.cells if cell[0].casefold() not in titles)
+    decided = row if row.override else student
+    student = replace(student, override=decided.override, reason=decided.reason)
+    return replace(student, cells=cells + row.cells)
 
 
 def is_path(source: str, path: Path) -> bool:
