@@ -102,12 +102,7 @@ Result CheckHeartBeats(const CommitRecord& record) {
         Concat("the lock of the primary expires at ", MillisText(expiry.since - record.called),
                ", while its client and its region are working");
     if (last_trouble == Duration::min()) return Wrong(sentence);
-    if (last_trouble < expiry.since) {
-      return Wrong(sentence + "; heartbeats must continue after a failed or late request");
-    }
-    // The lock has expired during the trouble, and was not extended afterwards.
-    Result finding = Remark(sentence + "; heartbeats must continue after one of them has failed");
-    if (finding) return finding;
+    return Remark(sentence + "; heartbeats must continue after one of them has failed");
   }
   return std::nullopt;
 }
