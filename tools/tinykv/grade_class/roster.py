@@ -40,7 +40,7 @@ TITLES = {
     "team": (r"team( name| id)?",),
     "deadline": (r"((extended|individual|personal|new) )?deadline",),
     "commit": (r"commit( id| hash| sha)?",),
-    "override": (r"override( mark| points| grade)?",),
+    "override": (r"over ?rr?ides?( mark| points| grade)?",),
     "reason": (r"override reason|reason for( the)? override", r"reason"),
 }
 NAMING = {"id", "first", "last", "name", "email"}
