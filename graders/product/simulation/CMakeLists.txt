@@ -40,6 +40,7 @@ tinykv_test(simulation_test
     watches/answer_watch.cc
     watches/copy_watch.cc
     watches/course_watches.cc
+    watches/record_watch.cc
     watches/running_stores.cc
     watches/traffic.cc
   DEPENDS client_watch common_ctl grader_task history_check sim sql_model stage4_program store_watch tinykv_allocator

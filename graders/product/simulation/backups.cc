@@ -57,7 +57,7 @@ absl::Status Backups::CheckRestored() {
   }
   for (const auto& [name, expected] : content_.raw) {
     const auto& [family, key] = name;
-    if (expected.expires && key.starts_with("a/expiring/")) continue;
+    if (expected.expires && key.starts_with("a/expiring")) continue;
     TKV_ASSIGN_OR_RETURN(const auto value, raw_->Get(key, family));
     TKV_ASSIGN_OR_RETURN(const auto ttl, raw_->GetTtl(key, family));
     if (value && ttl && RawValue{*value, ttl->count() != 0} == expected) continue;

@@ -10,6 +10,7 @@
 #include "graders/product/simulation/watches/answer_watch.h"
 #include "graders/product/simulation/watches/copy_watch.h"
 #include "graders/product/simulation/watches/course_watches.h"
+#include "graders/product/simulation/watches/record_watch.h"
 #include "graders/product/simulation/watches/running_stores.h"
 #include "stage3-multiraft/server/scheduler_program.h"
 #include "stage4-txn/server/stage4_program.h"
@@ -128,9 +129,11 @@ void Cluster::Log(std::string_view text) const {
 
 void Cluster::StartWatches() {
   const auto course = std::make_shared<CourseWatches>();
-  traffic_.Watch([this, course](const Exchange& exchange) {
+  const auto records = std::make_shared<RecordWatch>();
+  traffic_.Watch([this, course, records](const Exchange& exchange) {
     answers_->See(exchange);
     course->See(exchange);
+    records->See(exchange);
     if (!exchange.has_succeeded()) return;
     if (exchange.path.ends_with("/Snapshot")) Note(Feature::kSnapshot);
     if (exchange.path.ends_with("/KvGC")) Note(Feature::kGarbageCollection);
@@ -144,9 +147,10 @@ void Cluster::StartWatches() {
                                : eraftpb::MessageType_Name(sent.message().msg_type()));
   };
   // This function runs between any two events.
-  world_.SetObserver([this, course, copies = std::make_shared<CopyWatch>()] {
+  world_.SetObserver([this, course, records, copies = std::make_shared<CopyWatch>()] {
     course->Look(*running_stores_, Now());
     copies->Look(*running_stores_, Now());
+    records->Look(*running_stores_, Now());
   });
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string_view>
 #include <utility>
 
 #include "graders/product/simulation/system/call.h"
@@ -18,6 +19,13 @@ bool MayHitClients(Feature fault) {
   return fault == Feature::kCrash || fault == Feature::kPowerLoss || fault == Feature::kPause;
 }
 
+// Returns whether a scheduler saves a record before it answers this call.
+bool ChangesRecords(std::string_view path) {
+  const std::string_view name = path.substr(path.rfind('/') + 1);
+  return name == "SetGCBarrier" || name == "AdvanceTxnSafePoint" || name == "UpdateGCSafePoint" ||
+         name == "UpdateServiceGCSafePoint" || name == "NoteDeletion" || name == "NoteRestore";
+}
+
 }  // namespace
 
 Faults::Faults(Cluster& cluster, Duration end) : cluster_(cluster), end_(end) {
@@ -30,6 +38,9 @@ Faults::Faults(Cluster& cluster, Duration end) : cluster_(cluster), end_(end) {
   if (cluster.plan().Has(kFullDisk)) WatchDisks();
   if (cluster.plan().Has(kLateCall)) {
     cluster.network().delay_of = [this](Call& call) { return Disturb(call); };
+  }
+  if (cluster.plan().Has(kPartition) && cluster.plan().schedulers > 1) {
+    cluster.traffic().Watch([this](const Exchange& exchange) { MaybeFailSave(exchange); });
   }
   if (!cluster.plan().aims_faults) return;
   for (Aim* aim : {&messages_, &events_})
@@ -156,7 +167,26 @@ void Faults::Partition(const Host& victim) {
     sides[is_cut_off ? 1 : 0].push_back(host->node());
     names += Concat(is_cut_off ? " -" : " +", host->name());
   }
-  if (sides[0].empty() || sides[1].empty()) return;
+  if (!sides[0].empty() && !sides[1].empty()) Separate(sides, names);
+}
+
+void Faults::MaybeFailSave(const Exchange& exchange) {
+  if (exchange.stage != Stage::kRequested || exchange.server == nullptr) return;
+  if (cluster_.Now() >= end_ || cluster_.Now() < saves_.next || running_ > 1 || is_partitioned_)
+    return;
+  const Host& victim = cluster_.HostOf(*exchange.server);
+  if (!ChangesRecords(exchange.path) || std::ranges::count(cluster_.schedulers(), &victim) == 0)
+    return;
+  if (!random_.OneIn(++saves_.counts[std::string(exchange.path)])) return;
+  saves_.next = cluster_.Now() + milliseconds(random_.Between(4000, 10'000));
+  std::vector<std::vector<sim::NodeId>> sides(2);
+  for (const Host* host : cluster_.schedulers())
+    sides[host == &victim ? 1 : 0].push_back(host->node());
+  Separate(sides, Concat(" +the other schedulers -", victim.name(), ", before ", exchange.path));
+}
+
+void Faults::Separate(const std::vector<std::vector<sim::NodeId>>& sides,
+                      const std::string& names) {
   is_partitioned_ = true;
   cluster_.Log("partition between + and -:" + names);
   cluster_.world().network().Partition(sides);

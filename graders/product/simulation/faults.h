@@ -27,7 +27,7 @@ class Faults {
   bool are_over() const { return cluster_.Now() >= end_ && running_ == 0; }
 
  private:
-  // Aim has the state of the faults that follow messages, or of those that follow events.
+  // Aim has the state of the faults that follow messages, events, or requests for a save.
   struct Aim {
     uint64_t rarity = 1;                          // It divides the probability of a fault.
     Duration next = {};                           // No fault begins earlier.
@@ -44,6 +44,11 @@ class Faults {
   void SlowDownThreads(Host& victim);
   // Cuts `victim` off from most others, and often some other machines with it.
   void Partition(const Host& victim);
+  // May cut a scheduler off from the other ones just before it saves a change. Its clients still
+  // reach it, so they get the answer to a save that fails.
+  void MaybeFailSave(const Exchange& exchange);
+  // `names` describes the two sides for the log.
+  void Separate(const std::vector<std::vector<sim::NodeId>>& sides, const std::string& names);
   void LoseStore(Host& store);
   void FillDisk(Host& server);
   void WatchDisks();
@@ -62,6 +67,7 @@ class Faults {
   std::set<sim::NodeId> victims_;
   Aim messages_ = {.rarity = 12};
   Aim events_ = {.rarity = 3};
+  Aim saves_ = {};
   std::map<std::string, grading::CallFaults> late_calls_;  // by path
   int running_ = 0;
   bool is_partitioned_ = false;

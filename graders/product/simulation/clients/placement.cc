@@ -110,7 +110,15 @@ class Placement {
     schedulerpb::GetAllStoresRequest question;
     schedulerpb::GetAllStoresResponse all;
     if (!AskScheduler("/schedulerpb.Scheduler/GetAllStores", question, all)) return;
-    const uint64_t store = all.stores(static_cast<int>(random_.Uniform(all.stores_size()))).id();
+    const auto any_store = [&] {
+      return all.stores(static_cast<int>(random_.Uniform(all.stores_size()))).id();
+    };
+    const auto has_peer = [&](uint64_t id) {
+      return std::ranges::count(leader.region.peers(), id, &metapb::Peer::store_id) > 0;
+    };
+    // Most stores have a peer already, so draw again to get enough moves.
+    uint64_t store = any_store();
+    for (int draws = 1; draws < 3 && has_peer(store); ++draws) store = any_store();
     const uint64_t choice = random_.Uniform(5);
     schedulerpb::ScatterRegionResponse response;  // The others begin like this, too.
     if (choice == 0) {
@@ -126,7 +134,7 @@ class Placement {
     const bool may_remove = !plan.Has(Feature::kLostStore) && !plan.Has(Feature::kFullDisk) &&
                             leader.region.peers_size() >= 3;
     kvrpcpb::ChangeRegionRequest change;
-    if (std::ranges::count(leader.region.peers(), store, &metapb::Peer::store_id) > 0) {
+    if (has_peer(store)) {
       change.set_remove_peer_from(store);
       if (may_remove) ChangeRegion(leader, change);
       return;

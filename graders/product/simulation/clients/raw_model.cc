@@ -1,6 +1,7 @@
 // One client sends all raw calls of both protocols, each only once, and compares their answers with
 // a RawMap. After a write with an unknown outcome, it writes a new generation of keys. It still
-// reads the older ones.
+// reads the older ones. A second client writes its own keys again just after they have expired,
+// while a store may be about to delete them.
 #include <algorithm>
 #include <chrono>
 #include <set>
@@ -58,6 +59,17 @@ class RawCall {
     return (this->*kWrites[random_.Uniform(kWrites.size())])();
   }
 
+  // Writes a value that lives for one second.
+  absl::Status PutBriefly() {
+    family_ = ColumnFamily::kDefault;
+    is_brief_ = true;
+    return random_.OneIn(4) ? Swap() : Put();
+  }
+  absl::Status GetBrief() {
+    family_ = ColumnFamily::kDefault;
+    return Get();
+  }
+
   // A scan may go on until `end`.
   absl::Status Read(const std::string& end) {
     const uint64_t choice = random_.Uniform(7);
@@ -77,6 +89,7 @@ class RawCall {
                               grading::Draw(random_, {.high = 300, .usual = 12, .rare = 8}));
   }
   uint64_t AnyTtl() {
+    if (is_brief_) return 1;
     return random_.OneIn(2) ? 0 : grading::Draw(random_, {.low = 1, .high = 1U << 31, .usual = 2});
   }
 
@@ -294,6 +307,7 @@ class RawCall {
   TikvRegions::Route route_;
   std::vector<std::string> keys_;
   ColumnFamily family_ = ColumnFamily::kDefault;
+  bool is_brief_ = false;
 };
 
 class RawModel final : public Workload {
@@ -301,11 +315,17 @@ class RawModel final : public Workload {
   explicit RawModel(Shift& shift)
       : cluster_(shift.cluster()),
         prefix_(shift.prefix() + "expiring/"),
-        end_(shift.prefix() + "expiring0") {
+        end_(shift.prefix() + "expiring0"),
+        brief_prefix_(shift.prefix() + "expiring-soon/") {
     shift.AddClient("raw-model", [this]() -> Shift::Step {
       return [this, regions = std::make_shared<TikvRegions>(cluster_)] {
         Rest(cluster_, std::chrono::milliseconds(200));
         Call(*regions).IgnoreError();  // The map knows what an error means.
+      };
+    });
+    shift.AddClient("raw-renewals", [this]() -> Shift::Step {
+      return [this, regions = std::make_shared<TikvRegions>(cluster_)] {
+        Renew(*regions).IgnoreError();
       };
     });
   }
@@ -341,12 +361,28 @@ class RawModel final : public Workload {
     return writes ? call.Write() : call.Read(random_.OneIn(2) ? end_ : *keys.rbegin());
   }
 
+  // Writes the next key of a ring, which takes a little more than a second, and reads it later.
+  absl::Status Renew(TikvRegions& regions) {
+    constexpr int kRingKeys = 8;
+    const std::string key = Concat(brief_prefix_, brief_.doubts(), '/', ++renewals_ % kRingKeys);
+    const auto call = [&](absl::Status (RawCall::*send)()) -> absl::Status {
+      TKV_ASSIGN_OR_RETURN(auto route, regions.Find(key));
+      return (RawCall(random_, brief_, regions, std::move(route), {key}).*send)();
+    };
+    const absl::Status written = call(&RawCall::PutBriefly);
+    Thread::Sleep(std::chrono::milliseconds(1000 / kRingKeys));
+    return written.ok() ? call(&RawCall::GetBrief) : written;
+  }
+
   Cluster& cluster_;
   const std::string prefix_;
   const std::string end_;
+  const std::string brief_prefix_;
   Random random_ = cluster_.random().Fork();
   const std::vector<std::string> names_ = grading::DrawKeys(random_, 6, {.high = 20});
   RawMap map_{cluster_};
+  RawMap brief_{cluster_};
+  uint64_t renewals_ = 0;
 };
 
 }  // namespace

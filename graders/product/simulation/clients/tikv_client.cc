@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -34,6 +35,7 @@ class TikvClient final : public TxnClient {
     TKV_ASSIGN_OR_RETURN(start_, Now());
     for_update_ = 0;
     existing_.clear();
+    forced_.clear();
     reader_.BeginAt(start_);
     return start_;
   }
@@ -72,11 +74,12 @@ class TikvClient final : public TxnClient {
       request.set_lock_ttl(TtlAt(for_update_));
       TKV_ASSIGN_OR_RETURN(auto got, regions_.Ask<lockpb::PessimisticLockResponse>(
                                          key, "KvPessimisticLock", request));
-      if (got.errors().empty() && !forces) return got.not_founds(0) ? Value() : got.values(0);
       if (got.errors().empty()) {
+        if (forces && got.results(0).type() == lockpb::LockResult::Failed) continue;
+        if (random_.OneIn(forces ? 3 : 30)) LoseAndRetakeLock(request);
+        if (!forces) return got.not_founds(0) ? Value() : got.values(0);
         const lockpb::LockResult& result = got.results(0);
-        if (result.type() == lockpb::LockResult::Failed) continue;
-        for_update_ = std::max(for_update_, result.locked_with_conflict_ts());
+        forced_[key] = for_update_ = std::max(for_update_, result.locked_with_conflict_ts());
         return result.existence() ? result.value() : Value();
       }
       const lockpb::KeyError& error = got.errors(0);
@@ -158,6 +161,15 @@ class TikvClient final : public TxnClient {
     return resolver_.Settle(error.locked(), now);
   }
 
+  // Acts as if a store had lost the lock, and a late copy of `request` had arrived afterwards. If
+  // another transaction has written the key in between, the prewrite must fail.
+  void LoseAndRetakeLock(const lockpb::PessimisticLockRequest& request) {
+    const std::string& key = request.mutations(0).key();
+    resolver_.Unlock(key, start_).IgnoreError();
+    Rest(cluster_, 3 * cluster_.plan().think_time);
+    regions_.Ask<lockpb::PessimisticLockResponse>(key, "KvPessimisticLock", request).IgnoreError();
+  }
+
   // Returns a request with those of `keys` that come before `end`.
   lockpb::PrewriteRequest PrewriteOf(const std::set<std::string>& keys, const std::string& end,
                                      const Writes& writes) const {
@@ -180,6 +192,10 @@ class TikvClient final : public TxnClient {
       request.add_pessimistic_actions(locked_.contains(key)
                                           ? lockpb::PrewriteRequest::NeedLock
                                           : lockpb::PrewriteRequest::CheckConflict);
+      if (!forced_.contains(key)) continue;
+      lockpb::PrewriteRequest::Constraint& constraint = *request.add_for_update_ts_constraints();
+      constraint.set_index(request.mutations_size() - 1);
+      constraint.set_expected_for_update_ts(forced_.at(key));
     }
     request.set_txn_size(request.mutations_size());
     return request;
@@ -192,7 +208,7 @@ class TikvClient final : public TxnClient {
     }
     if (kind_ == TikvKind::kRust) request.clear_min_commit_ts();
     // A store then falls back to two phases, even if others have not.
-    if (kind_ == TikvKind::kGo && random_.OneIn(20)) request.set_max_commit_ts(start_);
+    if (kind_ == TikvKind::kGo && random_.OneIn(10)) request.set_max_commit_ts(start_);
     if (abandons_) request.set_lock_ttl(kAbandonedTtlMillis);
   }
 
@@ -216,6 +232,9 @@ class TikvClient final : public TxnClient {
         may_be_committed = may_be_committed || (is_async_ && MayHaveArrived(got.status()));
         if (++errors == TikvRegions::kAttemptsMax) return give_up(got.status());
       } else if (got->errors().empty()) {
+        // The rare fallback to two phases is repeated more often.
+        const bool falls_back = is_async_ && got->min_commit_ts() == 0;
+        if (random_.OneIn(falls_back ? 2 : 15)) RepeatPrewrite(*route, request, *got);
         if (got->one_pc_commit_ts() != 0) return got->one_pc_commit_ts();
         if (is_async_) TKV_RETURN_IF_ERROR(NoteAsyncLocks(request, got->min_commit_ts()));
         for (const tikvpb::Mutation& mutation : request.mutations()) keys.erase(mutation.key());
@@ -231,6 +250,19 @@ class TikvClient final : public TxnClient {
       }
     }
     return 0;
+  }
+
+  // A client whose first answer is lost must learn the same kind of commit from the second one.
+  // AnswerWatch compares the timestamps of a one-phase commit.
+  void RepeatPrewrite(const TikvRegions::Route& route, const lockpb::PrewriteRequest& request,
+                      const lockpb::PrewriteResponse& first) {
+    const auto second = regions_.Send<lockpb::PrewriteResponse>(route, "KvPrewrite", request);
+    if (!second.ok() || !second->errors().empty() || first.one_pc_commit_ts() != 0) return;
+    // A store may have finished an async commit meanwhile, and then tells its timestamp.
+    const uint64_t minimum = first.min_commit_ts();
+    if (minimum == 0 ? second->min_commit_ts() == 0 : second->min_commit_ts() >= minimum) return;
+    Found("a prewrite of transaction ", start_, " has returned the min_commit_ts ", minimum,
+          ", but its repetition ", second->min_commit_ts(), "; 0 means that a lock is not async");
   }
 
   absl::Status NoteAsyncLocks(const lockpb::PrewriteRequest& request, uint64_t minimum) {
@@ -343,6 +375,7 @@ class TikvClient final : public TxnClient {
   // These keys may have a lock of the transaction.
   std::set<std::string> locked_;
   std::set<std::string> prewritten_;
+  std::map<std::string, uint64_t> forced_;  // the for_update_ts of each forced lock
 
   const std::unique_ptr<Executor> heart_ = MakeThreadExecutor({.name = "heartbeats"});
 };

@@ -46,6 +46,10 @@ void AnswerWatch::SeeScheduler(const Exchange& exchange, std::string_view name) 
     SeeTimestamps(exchange);
   } else if (name == "GetRegion" || name == "GetPrevRegion" || name == "GetRegionByID") {
     SeeRegion(exchange);
+  } else if (name == "NoteDeletion" || name == "NoteRestore") {
+    const auto response = Parsed<rangepb::DeletionResponse>(bytes);
+    if (!response.header().has_error())
+      timestamps_.Note(exchange, "timestamp", response.timestamp());
   } else if (name == "AllocID") {
     NoteId(exchange, Parsed<schedulerpb::AllocIDResponse>(bytes).id());
   } else if (name == "AskSplit") {

@@ -1,6 +1,7 @@
 // AnswerWatch checks the answers of all servers to all programs, at the moment when they are sent:
 //
-//   1. A timestamp is above all that were told before its request. No id is given out twice.
+//   1. A timestamp, also that of a new break in the history, is above all that were told before its
+//      request. No id is given out twice.
 //   2. A safe point is not below one that was told before its request.
 //   3. While a scheduler leads, the epoch that it tells for a region does not go back.
 //   4. All answers about the end of a transaction agree, until the safe point passes its start.

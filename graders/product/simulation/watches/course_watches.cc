@@ -33,6 +33,7 @@ void CourseWatches::OnSend(const RunningStore& sender, const raft_serverpb::Raft
   grading::StoreWatch& watch = WatchOf(sender);
   watch.OnSend(sent, sender.environment.engines);
   EndIfBroken(watch.finding());
+  CheckLeaseOfSender(sender, sent);
 }
 
 void CourseWatches::See(const Exchange& exchange) {
@@ -84,6 +85,20 @@ grading::StoreWatch& CourseWatches::WatchOf(const RunningStore& store) {
   if (machine.last != &store) machine.watch.OnRestart();
   machine.last = &store;
   return machine.watch;
+}
+
+void CourseWatches::CheckLeaseOfSender(const RunningStore& sender,
+                                       const raft_serverpb::RaftMessage& sent) {
+  auto& called = machines_[sender.process.machine().id()].called_elections;
+  const raftstore::RegionId region = sent.region_id();
+  const raft::Term term = sent.message().term();
+  if (sent.message().msg_type() == eraftpb::MsgTimeoutNow) called.emplace(region, term);
+  if (sender.store == nullptr || !called.contains({region, term})) return;
+  const auto view = sender.store->views().Find(region);
+  if (view == nullptr || view->term != term) return;
+  if (!view->HoldsLease(sender.environment.clock.Now())) return;
+  Found(sender.process.name(), " has a lease for region ", region, " in term ", term,
+        ", although it has told another member to campaign, so it may return old values");
 }
 
 }  // namespace tinykv::simulation

@@ -7,6 +7,8 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <set>
+#include <utility>
 
 #include "graders/cluster/region_watch.h"
 #include "graders/cluster/store_watch.h"
@@ -29,9 +31,13 @@ class CourseWatches {
   struct Machine {
     const RunningStore* last = nullptr;  // This store was opened last.
     grading::StoreWatch watch = {};
+    // In these regions and terms, the machine has told another member to campaign.
+    std::set<std::pair<raftstore::RegionId, raft::Term>> called_elections = {};
   };
 
   grading::StoreWatch& WatchOf(const RunningStore& store);
+  // A leader has no lease from its TimeoutNow on, for the rest of its term (leader_transfer.h).
+  void CheckLeaseOfSender(const RunningStore& sender, const raft_serverpb::RaftMessage& sent);
 
   std::map<uint64_t, Machine> machines_;
   std::array<grading::RegionWatch, 2> regions_;  // of the stores, and of the schedulers
