@@ -30,6 +30,7 @@ DECLARATION = re.compile(
 )
 LAMBDA = re.compile(r"\[[^\[\]]*\]\s*(?:\([^{}]*\))?[^{}()]*\{")
 FIELD = re.compile(r"\.\w+\s=\s+")
+WITHOUT_BLANK = re.compile(r"\{|\[\]|true\b|false\b")  # Emptying such a field shows nothing new.
 EXTREME = re.compile(r"std::(min|max)\((?!\{)")
 NUMBER = re.compile(r"\d[\d']*[uU]?|0x[\da-f]+")
 BYTE_CAST = r"static_cast<(?:uint8_t|unsigned char)>\("
@@ -410,7 +411,7 @@ class Rewriter:
             return  # No contract prescribes the text of a message.
         for first, last in self._code.split(",", begin, end):
             field = FIELD.match(self._text, first, last)
-            blanks = field and not re.match(r"\{|\[\]|true\b|false\b", self._text[field.end() : last])
+            blanks = field and not WITHOUT_BLANK.match(self._text, field.end(), last)
             if field and blanks:
                 self._insert(field.end(), f"{CALL}Blank({self._add(first, last, 'blank')}, ")
             self._expression(field.end() if field else first, last)

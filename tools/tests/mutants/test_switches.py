@@ -29,7 +29,8 @@ int main(int argc, char** argv) {
 COMPILE = """\
     if "mutant::" in pathlib.Path("lsm/sums.cc").read_text():
         import subprocess
-        sys.exit(subprocess.call(["c++", "-std=c++20", "-I.", "grader.cc", "-o", folder / "grade-1"]))
+        compiler = ["c++", "-std=c++20", "-I.", "grader.cc", "-o", folder / "grade-1"]
+        sys.exit(subprocess.call(compiler))
     sys.exit()
 """
 

@@ -65,7 +65,7 @@ def wrong_bodies(reference: Mapping[str, File], mutant: Mutant) -> dict[tuple[st
 
 
 def pieces_of(text: str) -> list[str]:
-    """Splits a file. The pieces with odd numbers are the bodies of its functions, without braces."""
+    """Splits a file. The pieces with odd numbers are the bodies of functions, without braces."""
     code = cpp_text.code_of(text).splitlines(keepends=True)
     cuts = [0]
     for function in cpp_text.functions(text):
