@@ -56,6 +56,13 @@ class CacheTest(ScratchTest):
         self.assertEqual(len(digests), 7)
         self.assertEqual(self.digest(), self.digest())
 
+    def test_the_digest_ignores_a_plain_comment_of_a_header(self) -> None:
+        before, text = self.digest(), self.header.read_text()
+        self.header.write_text(f"  // A contract.\n{text}")
+        self.assertEqual(self.digest(), before)
+        self.header.write_text(f"// NOLINTNEXTLINE\n{text}")
+        self.assertNotEqual(self.digest(), before)
+
     def test_the_digest_ignores_other_files(self) -> None:
         before = self.digest()
         self.file("lsm/b.h", "int b;")

@@ -42,6 +42,9 @@ HANDOUT_ARGUMENTS = ["--checks=-misc-unused-parameters", "--extra-arg=-Wno-unuse
 
 INCLUDE_FOLDER = re.compile(r" -(?:I|isystem )(\S+)")
 
+# No check reads such a line, so a reworded contract does not make clang-tidy read half the tree.
+PLAIN_COMMENT = re.compile(rb"^ *//(?!.*(?:NOLINT|\\$)).*\n", re.MULTILINE)
+
 FINDING = re.compile(r"^(/[^:\n]+):(\d+):\d+: (?:warning|error): ", re.MULTILINE)
 
 # The sources of a batch can cause these findings in each other. They count only for one source.
@@ -275,7 +278,7 @@ class Includes:
         return found
 
     def digest(self, file: Path) -> bytes:
-        """Returns a digest of the content of a file."""
+        """Returns a digest of the content of a file. That of a header omits plain comments."""
         return self._read(file)[0]
 
     def _exists(self, file: Path) -> bool:
@@ -286,5 +289,6 @@ class Includes:
         if file not in self._files:
             content = file.read_bytes()
             names = [name for _, name in cpp_text.includes(content.decode(errors="replace"))]
-            self._files[file] = (hashlib.sha256(content).digest(), names)
+            code = PLAIN_COMMENT.sub(b"", content) if file.suffix == ".h" else content
+            self._files[file] = (hashlib.sha256(code).digest(), names)
         return self._files[file]
