@@ -126,11 +126,11 @@ class GeneratedTrials:
         self._tree = TrialTree(workspace, folder / "generated", tree, folder / "logs", self._stop)
         self._programs = {part.id: part.program for part in manifest.parts}
         self._options = grader.Options(seeds=seeds)
-        self._map_size = len(tree) * MUTANTS_PER_FILE
         self._baselines: list[Baseline] = []
 
-    def prepare(self, tasks: Sequence[Task], jobs: int) -> None:
+    def prepare(self, tasks: Sequence[Task], mutants: Sequence[Generated], jobs: int) -> None:
         """Builds the tasks, and finds out which mutants matter in each. Errors: Failure."""
+        size = 1 + max((one.mutation.number for one in mutants), default=0)
         self._tree.restore()
         with Step(f"building all mutants in {shown(self._tree.root)}"):
             try:
@@ -139,7 +139,7 @@ class GeneratedTrials:
                 raise Failure(f"the tree with the mutants does not build: {broken}") from broken
         with Step(f"running {len(tasks)} tasks without mutants"):
             with thread_pool(jobs, self._stop) as pool:
-                self._baselines = list(pool.map(self._baseline, tasks))
+                self._baselines = list(pool.map(lambda task: self._baseline(task, size), tasks))
 
     def is_reached(self, mutant: Generated) -> bool:
         """Returns whether a mutant matters in a task of its own part."""
@@ -151,10 +151,10 @@ class GeneratedTrials:
             for future in as_completed([pool.submit(self._try, one, own_part) for one in mutants]):
                 yield future.result()
 
-    def _baseline(self, task: Task) -> Baseline:
+    def _baseline(self, task: Task, map_size: int) -> Baseline:
         name = f"build/{task.id}.map"
         file = self._tree.root / name
-        file.write_bytes(bytes(self._map_size))
+        file.write_bytes(bytes(map_size))
         seeds, limit = self._options.seeds_of(task), self._options.limit_seconds(task)
         found = self._run(task, seeds, f"TINYKV_MUTANT_MAP={name}", limit)
         if found.verdict != verdicts.PASSED:

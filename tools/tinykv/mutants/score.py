@@ -74,7 +74,7 @@ def run(workspace: Workspace, folder: Path, choice: Choice) -> int:
     manifest = points.load(workspace)
     parts = {mutant.part for mutant in (mutants if choice.own_part else everything)}
     trials = GeneratedTrials(workspace, folder, tree, manifest, choice.seeds)
-    trials.prepare([task for task in manifest.tasks if task.part in parts], choice.jobs)
+    trials.prepare([task for task in manifest.tasks if task.part in parts], everything, choice.jobs)
     fates = {mutant: Fate(mutant, trials.is_reached(mutant)) for mutant in mutants}
     tried = [mutant for mutant in mutants if (mutant in equivalent) == choice.equivalent]
     with Step(f"grading {len(tried)} mutants") as step:
