@@ -35,7 +35,8 @@ namespace tinykv::raft {
 // pipelining.
 struct FlowLimits {
   size_t in_flight_messages_max = 64;
-  // Limits the data of the entries in flight. The last message may exceed this, even if it is 0.
+  // Limits the data of the entries in flight. The last message may exceed the limit, so an empty
+  // window has room even if this is 0.
   size_t in_flight_bytes_max = 4 << 20;
   // Limits the total SizeOf() of the entries in one append. A single entry may be larger.
   size_t message_bytes_max = 1 << 20;
@@ -67,9 +68,10 @@ class Progress {
   // kProbe. Returns whether `match` has changed.
   bool Acknowledge(Index index);
 
-  // Records that the member refused the append whose previous entry was `rejected`, or the last one
-  // if that is 0. The member suggests to continue after entry `hint`, but the next try never begins
-  // after the refused previous entry. Returns whether to try again now. Ignores late answers.
+  // Records that the member refused the append whose previous entry was `rejected`, and suggested
+  // to continue after entry `hint`. If `rejected` is 0, the index is unknown, and the last append
+  // counts as refused. Returns whether the leader should try again now. Ignores late answers.
+  // The next try begins at the refused previous entry or before it, even if `hint` is too large.
   bool BackOff(Index rejected, Index hint);
 
   // Records that the member is alive, though appends to it may be lost. In kProbe, allows another
@@ -80,7 +82,8 @@ class Progress {
   // Enters kSnapshot, because the entry before `next` is compacted.
   void NeedSnapshot();
   bool wants_snapshot() const { return state_ == State::kSnapshot && snapshot_index_ == 0; }
-  // Records that a snapshot was sent, whose last entry is `index`. REQUIRES: wants_snapshot().
+  // Records that a snapshot was sent. `index` is its last included entry.
+  // REQUIRES: wants_snapshot().
   void SnapshotSent(Index index);
   // Records that the snapshot or the answer to it was lost. The next append finds out whether the
   // member has the snapshot. If not, the member gets another one.
