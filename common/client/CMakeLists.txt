@@ -22,6 +22,7 @@ tinykv_library(common_client
     retry_schedule.cc
     scheduler_connection.cc
     scheduler_members.cc
+    server_link.cc
     store_routes.cc
   DEPENDS common_credentials common_storage common_region_routes cluster_stub_proto
   WITH_PRODUCT product/call_stream.cc product/region_lookup.cc product/shortcuts.cc)

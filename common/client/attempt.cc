@@ -41,7 +41,13 @@ absl::Status StatusOfAttempt(const Attempt& attempt, const grpc::Status& status,
         Concat(attempt.address, ": no answer within ", SecondsText(attempt.timeout));
     return attempt.is_last ? DeadlineExceeded(text) : Unavailable(text);
   }
-  // This client never cancels calls. So the store has cancelled the call, because it is stopping.
+  for (const char* text : {"keepalive watchdog timeout", "keepalive timeout", "ping timeout"}) {
+    if (status.error_code() == grpc::StatusCode::UNAVAILABLE &&
+        status.error_message().find(text) != std::string::npos) {
+      return Unavailable(attempt.address, ": no answer within the time for a ping");
+    }
+  }
+  // The store is stopping, or has lost the leadership (Shortcuts::WatchLeader()).
   if (status.error_code() == grpc::StatusCode::CANCELLED) {
     return Unavailable(attempt.address, ": the store cancelled the call");
   }

@@ -48,9 +48,10 @@ struct ClientOptions {
   // This limits the size of a request or response. The default is the same as in the server.
   uint64_t message_bytes_max = 16 << 20;
 
-  // While calls wait for answers, the client pings the store at this interval to detect a failed
-  // machine. Stores close connections that ping more than once per second.
-  Duration keepalive_interval = std::chrono::seconds(10);
+  // While calls wait for answers, the client pings a server that has been silent for this time. If
+  // the ping gets no answer within this time and one more second, the calls try another server.
+  // Servers close connections that ping more than once per second.
+  Duration keepalive_interval = std::chrono::seconds(2);
 
   // The client calls this function at the end of each attempt, with the address of the store and
   // the result. Use it to count retries or to learn which store answered. The calls for one request

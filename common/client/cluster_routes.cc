@@ -1,5 +1,6 @@
 #include "common/client/cluster_routes.h"
 
+#include <set>
 #include <utility>
 
 #include "common/base/status.h"
@@ -73,6 +74,9 @@ std::optional<ClusterRoutes::Step> ClusterRoutes::After(const Aim& aim, const Pl
                                                         const absl::Status& error) {
   const auto region_error = RegionErrorOf(error);
   if (region_error && region_error->has_stale_command()) return Step{asked, Haste::kAtOnce};
+  const errorpb::Error* const reason = region_error ? &*region_error : nullptr;
+  const bool has_failed = absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error);
+  if (has_failed && aim.kind != Aim::Kind::kStore) DoubtStore(asked, reason);
   if (region_error && aim.kind != Aim::Kind::kStore && IsAboutRegions(*region_error)) {
     // The caller must decide whether it still wants to change the region.
     if (aim.kind == Aim::Kind::kRegion && region_error->has_epoch_not_match()) return std::nullopt;
@@ -81,7 +85,6 @@ std::optional<ClusterRoutes::Step> ClusterRoutes::After(const Aim& aim, const Pl
     if (aim.kind == Aim::Kind::kKeys) return std::nullopt;
     return step;
   }
-  const errorpb::Error* const reason = region_error ? &*region_error : nullptr;
   return asked.names_peer ? AfterPeer(asked, reason) : AfterStore(asked, reason);
 }
 
@@ -122,8 +125,32 @@ absl::Status ClusterRoutes::CheckAnswer(const Aim& aim, const StoreRoute& asked,
   if (status.ok() && FindPlace(aim)) return absl::OkStatus();
   for (const auto& [id, store] : known_stores_) FindStore(id);  // Add it to the stores to ask.
   stores_->After(asked);
+  is_doubted_ = true;
   if (!status.ok()) return status;
   return Unavailable(asked.address, ": the store does not have ", TextOf(aim));
+}
+
+void ClusterRoutes::ReplaceStores(const google::protobuf::RepeatedPtrField<metapb::Store>& stores) {
+  if (stores.empty()) return;
+  MutexLock lock(mutex_);
+  std::map<uint64_t, KnownStore> listed;
+  std::set<std::string> addresses;
+  for (const metapb::Store& store : stores) {
+    LearnAddress(store.id(), store.address());
+    const KnownStore& known = listed[store.id()] = known_stores_[store.id()];
+    addresses.insert(known.address);
+    if (known.route != nullptr) addresses.insert(known.route->address);
+  }
+  known_stores_ = std::move(listed);
+  stores_->KeepOnly(addresses);
+}
+
+uint64_t ClusterRoutes::IdOf(const StoreRoute& route) {
+  MutexLock lock(mutex_);
+  for (const auto& [id, store] : known_stores_) {
+    if (store.route == &route || store.address == route.address) return id;
+  }
+  return 0;
 }
 
 std::shared_ptr<const RegionRoute> ClusterRoutes::FindRoute(const Aim& aim) const {
@@ -160,6 +187,23 @@ const StoreRoute* ClusterRoutes::FindStore(uint64_t id) {
 void ClusterRoutes::LearnAddress(uint64_t id, const std::string& address) {
   KnownStore& store = known_stores_[id];
   if (store.address != address) store = {.address = address};
+}
+
+void ClusterRoutes::DoubtStore(const Place& asked, const errorpb::Error* error) {
+  const bool is_another =
+      error != nullptr && (error->has_store_not_match() ||
+                           error->not_leader().leader_address() == asked.store->address);
+  const bool is_cut_off =
+      error == nullptr || (error->has_not_leader() && !error->not_leader().has_leader());
+  if (!is_another && !is_cut_off) return;
+  is_doubted_ = true;
+  if (is_another) asked.store->stub.Doubt();
+  MutexLock lock(mutex_);
+  if (is_another && asked.names_peer) {
+    const auto meant = known_stores_.find(asked.region->leader.store_id());
+    if (meant != known_stores_.end()) meant->second.route = nullptr;
+  }
+  for (const auto& [id, store] : known_stores_) FindStore(id);  // Add it to the stores to ask.
 }
 
 ClusterRoutes::Step ClusterRoutes::AfterStore(const Place& asked, const errorpb::Error* error) {

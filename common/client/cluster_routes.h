@@ -98,6 +98,15 @@ class ClusterRoutes {
   // not support StoreStatus.
   absl::Status CheckAnswer(const Aim& aim, const StoreRoute& asked, const absl::Status& status);
 
+  // ---- for Shortcuts ----
+
+  // Learns the complete list of the stores, and forgets all others.
+  void ReplaceStores(const google::protobuf::RepeatedPtrField<metapb::Store>& stores);
+  // Returns whether a store has failed since the last call, so that the list may be out of date.
+  bool TakeDoubt() { return is_doubted_.exchange(false); }
+  // Returns the id of the store at `route`, or 0 if it is unknown.
+  uint64_t IdOf(const StoreRoute& route);
+
  private:
   // KnownStore is a store of the cluster. `route` is null until the client needs it.
   struct KnownStore {
@@ -115,6 +124,7 @@ class ClusterRoutes {
   void LearnAddress(uint64_t id, const std::string& address) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // These methods implement After(). `error` is null if the answer was no region error.
+  void DoubtStore(const Place& asked, const errorpb::Error* error);
   Step AfterStore(const Place& asked, const errorpb::Error* error);
   Step AfterPeer(const Place& asked, const errorpb::Error* error);
   Step AfterWrongRegion(const Place& asked, const errorpb::Error& error);
@@ -124,6 +134,7 @@ class ClusterRoutes {
   std::atomic<bool> has_several_regions_ = false;
   // Whether a store has said that it knows no regions (stage 1).
   std::atomic<bool> has_no_regions_ = false;
+  std::atomic<bool> is_doubted_ = false;
 
   Mutex mutex_;
   RegionRoutes regions_ ABSL_GUARDED_BY(mutex_);

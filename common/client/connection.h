@@ -16,6 +16,7 @@
 // Thread-safety: safe. A Connection must outlive its calls.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <functional>
 #include <future>
@@ -133,7 +134,11 @@ class Connection::Operation {
  private:
   using Step = ClusterRoutes::Step;
 
+  // Such an attempt ends soon enough by itself.
+  static constexpr Duration kUnwatchedTimeoutMax = std::chrono::seconds(5);
+
   void Begin(Duration now) {
+    context_.reset();  // Each attempt needs a new one.
     const Duration remaining = schedule_.Remaining(now);
     // If the pause took too long, no time is left. Report the errors of the previous attempts.
     if (remaining <= Duration::zero()) return GiveUp();
@@ -142,6 +147,10 @@ class Connection::Operation {
     const Aim aim = AimOf(request_, keys_);
     if (!place_) place_ = connection_.routes_->Find(aim);
     if (!place_) {
+      if (connection_.routes_->has_several_stores()) {
+        timeout_ = std::min(timeout_, QuestionTimeout(now - begin_));
+        is_last_ = timeout_ == remaining;
+      }
       return connection_.FindRegion(aim, timeout_,
                                     [this](const StoreRoute& asked, const absl::Status& status) {
                                       OnRegions(asked, status);
@@ -157,15 +166,18 @@ class Connection::Operation {
     }
     response_.Clear();
     const auto on_answer = [this](const grpc::Status& status) { OnAnswer(status); };
+    if (timeout_ > kUnwatchedTimeoutMax) {
+      context_ = std::make_shared<grpc::ClientContext>();
+      connection_.shortcuts_->WatchLeader(aim, *place_, QuestionTimeout(now - begin_), context_);
+    }
     // An attempt without an answer may have broken its stream, so the next ones go alone.
     if (!has_open_attempt_ &&
         connection_.shortcuts_->Send(*place_->store, {request_, response_, timeout_, on_answer})) {
       return;
     }
-    context_ = std::make_unique<grpc::ClientContext>();  // Each attempt needs a new one.
+    if (context_ == nullptr) context_ = std::make_shared<grpc::ClientContext>();
     SetDeadline(*context_, timeout_);
-    Rpcs& rpcs = *place_->store->stub->async();
-    (rpcs.*method_)(context_.get(), &request_, &response_, on_answer);
+    (place_->store->stub->async()->*method_)(context_.get(), &request_, &response_, on_answer);
   }
 
   void OnAnswer(const grpc::Status& grpc_status) {
@@ -242,7 +254,7 @@ class Connection::Operation {
   Duration timeout_ = {};          // the timeout of this attempt
   bool is_last_ = false;           // whether this attempt may use all remaining time
   bool has_open_attempt_ = false;  // whether a failed attempt may have been applied
-  std::unique_ptr<grpc::ClientContext> context_;
+  std::shared_ptr<grpc::ClientContext> context_;
   Response response_;
   FailedAttempts failed_;
 };

@@ -31,6 +31,10 @@ Duration EndOfCall(const ClientOptions& options, Duration now,
 // Returns the timeout of an attempt if there are other servers to ask.
 Duration AttemptTimeout(const ClientOptions& options);
 
+// Returns how long a call that has run for `elapsed` waits for an answer that usually comes at
+// once. The time grows, so that a server which is only slow gets enough of it in the end.
+inline Duration QuestionTimeout(Duration elapsed) { return std::chrono::seconds(3) + elapsed / 2; }
+
 class RetrySchedule {
  public:
   // After this many attempts without a pause, the next one must wait.

@@ -2,14 +2,13 @@
 
 #include <algorithm>
 
-#include "common/client/client_channel.h"
 #include "common/client/scheduler_members.h"
 #include "common/client/store_routes.h"
 
 namespace tinykv {
 namespace {
 
-constexpr size_t kMembersMax = 64;
+constexpr size_t kMembersMax = 2 * StoreRoutes::kRoutesMax;
 
 // The connection asks for the members again after this time.
 constexpr Duration kAnswerAgeMax = std::chrono::seconds(10);
@@ -57,6 +56,7 @@ SchedulerConnection::SchedulerConnection(const ClientOptions& options,
       shared_(SchedulerMembers::Find(options.address)) {
   MutexLock lock(mutex_);
   for (const std::string& address : addresses) FindOrAdd(address);
+  configured_ = members_.size();
 }
 
 SchedulerConnection::~SchedulerConnection() = default;
@@ -88,6 +88,11 @@ void SchedulerConnection::ForgetLeader(const Member* leader) {
   }
 }
 
+const SchedulerConnection::Member* SchedulerConnection::KnownLeader() const {
+  MutexLock lock(mutex_);
+  return leader_;
+}
+
 schedulerpb::GetMembersResponse SchedulerConnection::LastAnswer() const {
   MutexLock lock(mutex_);
   return last_answer_;
@@ -96,11 +101,6 @@ schedulerpb::GetMembersResponse SchedulerConnection::LastAnswer() const {
 uint64_t SchedulerConnection::cluster_id() const {
   MutexLock lock(mutex_);
   return cluster_id_;
-}
-
-const SchedulerConnection::Member* SchedulerConnection::KnownLeader() const {
-  MutexLock lock(mutex_);
-  return leader_;
 }
 
 bool SchedulerConnection::IsOutdated() const {
@@ -136,6 +136,11 @@ absl::StatusOr<const SchedulerConnection::Member*> SchedulerConnection::Learn(
   if (shared_ != nullptr && cluster_id_ == 0) {
     TKV_RETURN_IF_ERROR(CheckRemembered(*shared_, options_.address, asked.address, cluster));
   }
+  // Only the leader's list is certainly current.
+  if (answer.leader().client_urls_size() > 0 &&
+      AddressInUrl(answer.leader().client_urls(0)) == asked.address) {
+    DropDeparted(asked, answer);
+  }
   SchedulerMembers::List list = {.cluster_id = cluster};
   for (const schedulerpb::Member& member : answer.members()) {
     if (member.client_urls_size() == 0) continue;
@@ -160,13 +165,25 @@ absl::StatusOr<const SchedulerConnection::Member*> SchedulerConnection::Learn(
   return leader;
 }
 
+void SchedulerConnection::DropDeparted(const Member& leader,
+                                       const schedulerpb::GetMembersResponse& answer) {
+  for (size_t place = configured_; place < members_.size(); ++place) {
+    const Member& member = *members_[place];
+    if (&member == &leader || IsListed(answer, member.address)) continue;
+    departed_[member.address] = std::move(members_[place]);
+  }
+  std::erase(members_, nullptr);
+  for (const auto& [address, member] : departed_) member->stub.Close();
+}
+
 const SchedulerConnection::Member* SchedulerConnection::FindOrAdd(const std::string& address) {
   const auto found = std::find_if(members_.begin(), members_.end(),
                                   [&](const auto& member) { return member->address == address; });
   if (found != members_.end()) return found->get();
   if (members_.size() == kMembersMax || !CheckStoreAddress(address).ok()) return nullptr;
-  auto stub = schedulerpb::Scheduler::NewStub(MakeClientChannel(address, options_));
-  members_.push_back(std::make_unique<const Member>(Member{address, std::move(stub)}));
+  auto former = departed_.extract(address);
+  members_.push_back(former ? std::move(former.mapped())
+                            : std::make_unique<const Member>(address, options_));
   return members_.back().get();
 }
 

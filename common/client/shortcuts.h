@@ -10,6 +10,7 @@
 #include <memory>
 
 #include <google/protobuf/message.h>
+#include <grpcpp/client_context.h>
 #include <grpcpp/support/status.h>
 
 #include "common/client/cluster_routes.h"
@@ -39,6 +40,12 @@ class Shortcuts {
   virtual bool FindRegion(const Aim&, Duration /*timeout*/, std::function<void(bool)> /*done*/) {
     return false;
   }
+
+  // Cancels an attempt that still runs after `delay`, as soon as another store leads its region. A
+  // store whose disk hangs answers pings, but no requests. The attempt runs while its context
+  // exists.
+  virtual void WatchLeader(const Aim&, const Place&, Duration /*delay*/,
+                           const std::shared_ptr<grpc::ClientContext>&) {}
 };
 
 }  // namespace tinykv

@@ -4,7 +4,6 @@
 
 #include "common/base/address.h"
 #include "common/base/status.h"
-#include "common/client/client_channel.h"
 
 namespace tinykv {
 
@@ -38,6 +37,7 @@ absl::StatusOr<std::unique_ptr<StoreRoutes>> StoreRoutes::Make(const ClientOptio
   std::unique_ptr<StoreRoutes> routes(new StoreRoutes(options));  // The constructor is private.
   MutexLock lock(routes->mutex_);
   for (const std::string& address : addresses) routes->Add(address);
+  routes->configured_ = addresses.size();
   routes->first_.store(routes->routes_.front().get());
   return routes;
 }
@@ -55,21 +55,33 @@ const StoreRoute* StoreRoutes::Follow(const StoreRoute& asked, const std::string
 const StoreRoute* StoreRoutes::FindOrAdd(const std::string& address) {
   MutexLock lock(mutex_);
   const StoreRoute* route = Find(address);
-  if (route != nullptr) return route;
-  if (!CheckStoreAddress(address).ok() || routes_.size() == kRoutesMax) return nullptr;
+  if (route != nullptr) {
+    current_.insert(route->place);
+    return route;
+  }
+  if (!CheckStoreAddress(address).ok() || routes_.size() == kAddressesMax) return nullptr;
   return &Add(address);
 }
 
 const StoreRoute& StoreRoutes::After(const StoreRoute& asked) {
   MutexLock lock(mutex_);
-  Replace(asked, *routes_[(asked.place + 1) % routes_.size()]);
+  const auto next = current_.upper_bound(asked.place);
+  Replace(asked, *routes_[next == current_.end() ? 0 : *next]);
   return First();
 }
 
+void StoreRoutes::KeepOnly(const std::set<std::string>& addresses) {
+  MutexLock lock(mutex_);
+  for (const auto& route : routes_) {
+    if (route->place < configured_ || addresses.contains(route->address)) continue;
+    current_.erase(route->place);
+    route->stub.Close();
+  }
+}
+
 const StoreRoute& StoreRoutes::Add(const std::string& address) {
-  auto stub = tinykvpb::TinyKv::NewStub(MakeClientChannel(address, options_));
-  routes_.push_back(std::make_unique<const StoreRoute>(
-      StoreRoute{.address = address, .stub = std::move(stub), .place = routes_.size()}));
+  current_.insert(routes_.size());
+  routes_.push_back(std::make_unique<const StoreRoute>(address, options_, routes_.size()));
   count_.store(routes_.size(), std::memory_order_relaxed);
   return *routes_.back();
 }

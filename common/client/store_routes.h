@@ -6,8 +6,9 @@
 // next one takes its place.
 //
 // Invariants:
-//   1. Routes are never removed or moved, because running calls refer to them.
-//   2. There are at most kRoutesMax routes, whatever the stores say.
+//   1. Routes are never removed or moved, because running calls refer to them. The route to a
+//      store that has left is only closed and skipped.
+//   2. There are at most kAddressesMax routes, whatever the stores say.
 //
 // Thread-safety: safe.
 #pragma once
@@ -15,25 +16,33 @@
 #include <atomic>
 #include <cstddef>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "common/base/mutex.h"
 #include "common/client/client_options.h"
+#include "common/client/server_link.h"
 #include "proto/tinykvpb.grpc.pb.h"
 
 namespace tinykv {
 
 struct StoreRoute {
+  StoreRoute(const std::string& to, const ClientOptions& options, size_t index)
+      : address(to), stub(to, options), place(index) {}
+
   std::string address;  // HOST:PORT
-  std::unique_ptr<tinykvpb::TinyKv::Stub> stub;
+  LinkWith<tinykvpb::TinyKv::Stub> stub;
   size_t place = 0;  // index in the list of routes
 };
 
 class StoreRoutes {
  public:
+  // The options may have this many addresses.
   static constexpr size_t kRoutesMax = 64;
+  // A client may meet this many addresses in its life.
+  static constexpr size_t kAddressesMax = 1 << 16;
 
   // Creates the routes without connecting. Errors: kInvalidArgument, naming the address.
   static absl::StatusOr<std::unique_ptr<StoreRoutes>> Make(const ClientOptions& options);
@@ -53,11 +62,15 @@ class StoreRoutes {
   const StoreRoute* Follow(const StoreRoute& asked, const std::string& address);
 
   // Returns the route to `address`, and adds it if necessary. Returns null if `address` is
-  // malformed or there are already kRoutesMax routes.
+  // malformed or there are already kAddressesMax routes.
   const StoreRoute* FindOrAdd(const std::string& address);
 
   // Records that `asked` has failed, and returns the store to ask next.
   const StoreRoute& After(const StoreRoute& asked);
+
+  // Records that all other stores have left, until FindOrAdd() names them again. The addresses in
+  // the options stay, because they may be other names for current stores.
+  void KeepOnly(const std::set<std::string>& addresses);
 
  private:
   explicit StoreRoutes(const ClientOptions& options) : options_(options) {}
@@ -72,6 +85,8 @@ class StoreRoutes {
   const ClientOptions options_;
   mutable Mutex mutex_;
   std::vector<std::unique_ptr<const StoreRoute>> routes_ ABSL_GUARDED_BY(mutex_);
+  std::set<size_t> current_ ABSL_GUARDED_BY(mutex_);  // the places of stores that have not left
+  size_t configured_ ABSL_GUARDED_BY(mutex_) = 0;     // The first routes are those of the options.
   // Every call reads these, so they are atomic and need no lock.
   std::atomic<const StoreRoute*> first_ = nullptr;
   std::atomic<size_t> count_ = 0;

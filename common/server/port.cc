@@ -28,8 +28,8 @@ namespace tinykv {
 namespace {
 
 // gRPC closes connections whose pings arrive at shorter intervals than this. While a stream or a
-// request is open, other stores ping every 2 s (GrpcTransportOptions), and clients every 10 s
-// (ClientOptions). The limit is lower than 2 s to allow for jitter.
+// request is open, other stores and clients ping every 2 s (GrpcTransportOptions,
+// ClientOptions). The limit is lower than 2 s to allow for jitter.
 constexpr int kPingIntervalMillisMin = 1000;
 
 // Clients use this name to check the health of the service TinyKv.

@@ -16,6 +16,8 @@ std::shared_ptr<grpc::Channel> MakeStoreChannel(const std::string& address,
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, ToGrpcMillis(options.connect_timeout));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, ToGrpcMillis(options.keepalive_interval));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, ToGrpcMillis(options.keepalive_timeout));
+  // Newer versions of gRPC wait this long for the answer to a ping.
+  arguments.SetInt("grpc.http2.ping_timeout_ms", ToGrpcMillis(options.keepalive_timeout));
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);  // 0 means no limit.
   return Credentials::MakeChannel(options.credentials.get(), address, arguments);
 }

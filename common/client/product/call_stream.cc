@@ -83,12 +83,18 @@ bool CallStream::Tick() {
     // A request must not be sent after its caller has given up. The other calls keep their time.
     const uint64_t late_id_max = late.empty() ? 0 : late.rbegin()->first;
     const bool has_unsent = late_id_max + next_.ids_size() > last_id_;
-    cancels = state_ >= State::kClosing && (waiting_.empty() || has_unsent);
+    cancels = state_ >= State::kClosing && (waiting_.empty() || has_unsent || is_abandoned_);
   }
   if (cancels) context_.TryCancel();
   Read();
   for (auto& [id, call] : late) call.done({grpc::DEADLINE_EXCEEDED, ""});
   return true;
+}
+
+void CallStream::Abandon() {
+  MutexLock lock(mutex_);
+  state_ = std::max(state_, State::kClosing);
+  is_abandoned_ = true;
 }
 
 void CallStream::OnWriteDone(bool ok) {

@@ -28,7 +28,7 @@ namespace tinykv {
 
 class CallStream final : public grpc::ClientBidiReactor<kvextpb::CallBatch, kvextpb::CallBatch> {
  public:
-  // Starts the rpc. `stub` and `clock` must outlive the stream.
+  // Starts the rpc. `clock` must outlive the stream.
   CallStream(tinykvpb::TinyKv::Stub& stub, const Clock& clock);
   // Cancels the rpc and waits for its end. REQUIRES: not called on a thread of gRPC.
   ~CallStream() override;
@@ -42,6 +42,9 @@ class CallStream final : public grpc::ClientBidiReactor<kvextpb::CallBatch, kvex
   // Fails the calls whose time is over, and closes a stream that is slow or unused. Returns false
   // after its end.
   bool Tick();
+
+  // Makes the next Tick() end the stream. Its calls then fail with UNAVAILABLE.
+  void Abandon();
 
  private:
   enum class State { kOpening, kOpen, kClosing, kBroken, kReleased, kEnded };
@@ -76,6 +79,7 @@ class CallStream final : public grpc::ClientBidiReactor<kvextpb::CallBatch, kvex
   bool is_writing_ ABSL_GUARDED_BY(mutex_) = true;
   bool is_reading_ ABSL_GUARDED_BY(mutex_) = true;
   bool is_deferred_ ABSL_GUARDED_BY(mutex_) = false;  // The next write waits for a Burst.
+  bool is_abandoned_ ABSL_GUARDED_BY(mutex_) = false;
   int last_method_ ABSL_GUARDED_BY(mutex_) = kvextpb::CallBatch::KvCommit;  // that the store knows
   uint64_t last_id_ ABSL_GUARDED_BY(mutex_) = 0;
   Duration last_use_ ABSL_GUARDED_BY(mutex_);

@@ -11,6 +11,7 @@ namespace {
 constexpr Limit<int> kRegionsPerLookup = {"regions of a lookup", 64};
 constexpr size_t kRememberedAnswersMax = 1024;
 constexpr Duration kPauseAfterLookupError = std::chrono::seconds(5);
+constexpr Duration kStoresAgeMax = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -28,9 +29,36 @@ bool RegionLookup::Find(const Aim& aim) {
   if (!IsAvailable()) return false;
   const absl::StatusOr<bool> is_new = Learn(aim);
   if (is_new.ok()) return *is_new && routes_.Find(aim);
-  const bool has_none = absl::IsUnimplemented(is_new.status());
+  const bool has_none = MeansNoScheduler(is_new.status());
   next_attempt_ = has_none ? Duration::max() : clock_.Now() + kPauseAfterLookupError;
   return false;
+}
+
+void RegionLookup::RefreshStores() {
+  if (!routes_.TakeDoubt() && clock_.Now() < next_refresh_) return;
+  // After an error, the old list stays in use. If it is wrong, the calls report that.
+  const absl::Status status = LearnStores();
+  if (!status.ok()) next_refresh_ = clock_.Now() + kPauseAfterLookupError;
+  if (MeansNoScheduler(status)) next_attempt_ = Duration::max();
+}
+
+absl::StatusOr<RegionRoute> RegionLookup::FindLeader(const std::string& key) {
+  schedulerpb::GetRegionRequest request;
+  request.set_region_key(key);
+  TKV_ASSIGN_OR_RETURN(const auto found, Ask(&SchedulerConnection::Rpcs::GetRegion, request));
+  kvrpcpb::StoreStatusResponse known;
+  if (found.has_leader()) {
+    kvrpcpb::PeerStatus& status = *known.add_peers();
+    *status.mutable_region() = found.region();
+    status.set_leader_store_id(found.leader().store_id());
+  }
+  routes_.Learn(known);
+  return RegionRoute{.region = found.region(), .leader = found.leader()};
+}
+
+bool RegionLookup::MeansNoScheduler(const absl::Status& error) const {
+  // If a scheduler has answered before, another server has only got its address.
+  return absl::IsUnimplemented(error) && stores_.empty();
 }
 
 template <typename Request, typename Response>
@@ -87,15 +115,20 @@ absl::StatusOr<bool> RegionLookup::Learn(const Aim& aim) {
       needs_stores = needs_stores || !stores_.contains(peer.store_id());
     }
   }
-  if (needs_stores) {
-    schedulerpb::GetAllStoresRequest request;
-    request.set_exclude_tombstone_stores(true);
-    TKV_ASSIGN_OR_RETURN(const auto all, Ask(&SchedulerConnection::Rpcs::GetAllStores, request));
-    *known.mutable_stores() = all.stores();
-    for (const metapb::Store& store : all.stores()) stores_.insert(store.id());
-  }
+  if (needs_stores) TKV_RETURN_IF_ERROR(LearnStores());
   routes_.Learn(known);
   return is_new;
+}
+
+absl::Status RegionLookup::LearnStores() {
+  schedulerpb::GetAllStoresRequest request;
+  request.set_exclude_tombstone_stores(true);
+  TKV_ASSIGN_OR_RETURN(const auto all, Ask(&SchedulerConnection::Rpcs::GetAllStores, request));
+  routes_.ReplaceStores(all.stores());
+  stores_.clear();
+  for (const metapb::Store& store : all.stores()) stores_.insert(store.id());
+  next_refresh_ = clock_.Now() + kStoresAgeMax;
+  return absl::OkStatus();
 }
 
 }  // namespace tinykv

@@ -2,7 +2,7 @@
 //
 // The scheduler may be down, or may not know of a change yet. The client then asks a store.
 //
-// Thread-safety: safe, but only one Find() may run at a time.
+// Thread-safety: safe, but only one of the methods that block may run at a time.
 #pragma once
 
 #include <atomic>
@@ -32,18 +32,30 @@ class RegionLookup {
   // be out of date.
   bool Find(const Aim& aim);
 
+  // Returns false if the cluster is known to have no scheduler.
+  bool MayHaveScheduler() const { return next_attempt_.load() != Duration::max(); }
+
+  // Reads the list of stores again if it is old, or if a store has failed. Blocks.
+  void RefreshStores();
+
+  // Returns the region of `key` with its leader, and tells the routes. Blocks.
+  absl::StatusOr<RegionRoute> FindLeader(const std::string& key);
+
  private:
+  bool MeansNoScheduler(const absl::Status& error) const;
   template <typename Request, typename Response>
   absl::StatusOr<Response> Ask(SchedulerConnection::Method<Request, Response> method,
                                Request request);
   // Returns the region of `aim`, and some of the following ones.
   absl::StatusOr<schedulerpb::ScanRegionsResponse> AskForRegions(const Aim& aim);
   absl::StatusOr<bool> Learn(const Aim& aim);
+  absl::Status LearnStores();
 
   ClientOptions options_;
   ClusterRoutes& routes_;
   const Clock& clock_;
   std::atomic<Duration> next_attempt_ = Duration::zero();
+  Duration next_refresh_ = Duration::zero();
   std::unique_ptr<SchedulerConnection> scheduler_;  // null before the first question
   std::set<uint64_t> stores_;                       // whose addresses the routes have got
   std::map<uint64_t, std::string> answers_;         // the last epoch and leader, by region

@@ -1,10 +1,13 @@
-// This file decides when a connection takes a shortcut.
+// This file decides when a connection takes a shortcut, and when it checks its routes.
 #include "common/client/shortcuts.h"
 
-#include <array>
+#include <atomic>
+#include <map>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "common/client/product/call_stream.h"
 #include "common/client/product/region_lookup.h"
@@ -20,6 +23,7 @@ constexpr Duration kStreamTick = std::chrono::milliseconds(20);
 constexpr Duration kStreamTimeoutMin = 10 * kStreamTick;
 // A batch of responses needs this much.
 constexpr uint64_t kStreamMessageBytesMin = 2 << 20;
+constexpr Duration kRouteCheckInterval = std::chrono::seconds(1);
 
 // Only these requests are batched. They take little time, and can be repeated if the stream breaks.
 std::optional<kvextpb::CallBatch::Method> BatchMethodOf(const google::protobuf::Message& request) {
@@ -59,14 +63,20 @@ class AllShortcuts final : public Shortcuts {
  public:
   AllShortcuts(const ClientOptions& options, ClusterRoutes& routes, const Clock& clock)
       : batches_(options.batches_requests && options.message_bytes_max >= kStreamMessageBytesMin),
+        retries_(options.attempts_max > 1),
         clock_(clock),
         routes_(routes),
         lookup_(options, routes, clock) {}
 
   bool Send(const StoreRoute& store, Call call) override {
     const auto method = BatchMethodOf(call.request);
+    if (method) StartChecks();
     if (!batches_ || !method || call.timeout < kStreamTimeoutMin) return false;
-    Slot& slot = slots_[store.place];
+    if (store.stub.is_doubted()) {
+      AbandonStream(store);  // It would stay with the wrong server.
+      return false;
+    }
+    Slot& slot = SlotOf(store);
     CallStream* stream = nullptr;
     {
       MutexLock lock(slot.mutex);
@@ -83,6 +93,7 @@ class AllShortcuts final : public Shortcuts {
   }
 
   bool FindRegion(const Aim& aim, Duration timeout, std::function<void(bool)> done) override {
+    StartChecks();
     // Leave time to ask a store. The first question goes there, because it may have no scheduler.
     if (timeout < 2 * RegionLookup::kDeadline || !lookup_.IsAvailable() || !routes_.HasRegions()) {
       return false;
@@ -93,7 +104,27 @@ class AllShortcuts final : public Shortcuts {
     return true;
   }
 
+  void WatchLeader(const Aim& aim, const Place& place, Duration delay,
+                   const std::shared_ptr<grpc::ClientContext>& context) override {
+    if (!retries_ || aim.kind == Aim::Kind::kStore || !lookup_.MayHaveScheduler()) return;
+    StartChecks();
+    const bool lacks_key = aim.kind == Aim::Kind::kBefore || aim.kind == Aim::Kind::kRegion;
+    std::string key(aim.key);
+    if (lacks_key && place.region != nullptr) key = place.region->region.start_key();
+    const Duration due = clock_.Now() + delay;
+    MutexLock lock(mutex_);
+    while (!watched_.empty() && watched_.back().context.expired()) watched_.pop_back();
+    watched_.push_back({std::move(key), place.store, due, context});
+  }
+
  private:
+  struct Watched {
+    std::string key;
+    const StoreRoute* store;
+    Duration due;
+    std::weak_ptr<grpc::ClientContext> context;
+  };
+
   // Slot has the stream to one store.
   struct Slot {
     // The last call may be done before Send() has released the lock.
@@ -105,11 +136,66 @@ class AllShortcuts final : public Shortcuts {
     Duration next_attempt ABSL_GUARDED_BY(mutex) = {};
   };
 
+  Slot& SlotOf(const StoreRoute& store) {
+    MutexLock lock(mutex_);
+    return slots_[store.place];
+  }
+
+  void AbandonStream(const StoreRoute& store) {
+    Slot& slot = SlotOf(store);
+    MutexLock lock(slot.mutex);
+    if (slot.stream != nullptr) slot.stream->Abandon();
+  }
+
+  // The checks begin with the first request for keys. Other requests are meant for certain stores.
+  void StartChecks() {
+    if (retries_ && !has_checks_ && !has_checks_.exchange(true)) CheckLater(lookups_.Get());
+  }
+
+  void CheckLater(Executor& thread) {
+    thread.PostAfter(kRouteCheckInterval, [this, &thread] {
+      lookup_.RefreshStores();
+      CancelAtFormerLeaders();
+      if (lookup_.MayHaveScheduler()) CheckLater(thread);
+    });
+  }
+
+  std::vector<Watched> SlowAttempts() {
+    const Duration now = clock_.Now();
+    MutexLock lock(mutex_);
+    std::erase_if(watched_, [](const Watched& attempt) { return attempt.context.expired(); });
+    std::vector<Watched> slow;
+    for (const Watched& attempt : watched_) {
+      if (attempt.due <= now) slow.push_back(attempt);
+    }
+    return slow;
+  }
+
+  void CancelAtFormerLeaders() {
+    RegionRoutes found;
+    for (const Watched& attempt : SlowAttempts()) {
+      const uint64_t asked = routes_.IdOf(*attempt.store);
+      if (asked == 0 || attempt.context.expired()) continue;
+      if (found.Find(attempt.key) == nullptr) {
+        const absl::StatusOr<RegionRoute> answer = lookup_.FindLeader(attempt.key);
+        if (!answer.ok()) return;  // The attempts continue, and the next check asks again.
+        found.Learn(answer->region, &answer->leader);
+      }
+      const auto route = found.Find(attempt.key);
+      const uint64_t leader = route == nullptr ? 0 : route->leader.store_id();
+      if (leader == 0 || leader == asked) continue;
+      if (const auto context = attempt.context.lock()) {
+        AbandonStream(*attempt.store);  // The attempt may be part of a batch.
+        context->TryCancel();
+      }
+    }
+  }
+
   void MaybeOpen(const StoreRoute& store, Slot& slot) ABSL_EXCLUSIVE_LOCKS_REQUIRED(slot.mutex) {
     if (++slot.calls < kCallsBeforeStream || clock_.Now() < slot.next_attempt) return;
     slot.calls = 0;
     slot.next_attempt = clock_.Now() + kStreamRetryInterval;
-    slot.stream = std::make_unique<CallStream>(*store.stub, clock_);
+    slot.stream = std::make_unique<CallStream>(*store.stub.Get(), clock_);
     Watch(timers_.Get(), slot, *slot.stream);
   }
 
@@ -124,10 +210,14 @@ class AllShortcuts final : public Shortcuts {
   }
 
   const bool batches_;
+  const bool retries_;
   const Clock& clock_;
   ClusterRoutes& routes_;
   RegionLookup lookup_;
-  std::array<Slot, StoreRoutes::kRoutesMax> slots_;
+  std::atomic<bool> has_checks_ = false;
+  Mutex mutex_;
+  std::map<size_t, Slot> slots_ ABSL_GUARDED_BY(mutex_);  // by StoreRoute::place
+  std::vector<Watched> watched_ ABSL_GUARDED_BY(mutex_);
   // The threads come last, because their tasks use the other members.
   LazyThread timers_{"client-streams"};
   LazyThread lookups_{"client-regions"};

@@ -16,6 +16,8 @@ namespace {
 
 // The scheduler has 2^18 timestamps for each millisecond.
 constexpr size_t kCountMax = 10'000;
+// A leader whose disk hangs still answers pings. No work is lost if the client asks again.
+constexpr Duration kTimestampTimeoutMax = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -108,10 +110,15 @@ asio::awaitable<absl::Status> TimestampClient::Serve(std::vector<Caller> callers
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count, Duration until) {
+  // This also keeps the list of members fresh while one stream lasts.
+  const Duration search_end = std::min(until, options_.clock->Now() + kTimestampTimeoutMax);
+  TKV_CO_ASSIGN_OR_RETURN(const auto* leader, co_await connection_->FindLeader(search_end));
+  if (stream_ != nullptr && leader != leader_) DropStream();
   if (stream_ == nullptr) {
-    TKV_CO_ASSIGN_OR_RETURN(leader_, co_await connection_->FindLeader(until));
-    stream_ = std::make_shared<TimestampStream>(*leader_->stub, *options_.executor,
-                                                AttemptTimeout(options_) / 2);
+    leader_ = leader;
+    const Duration timeout = std::min(AttemptTimeout(options_), kTimestampTimeoutMax);
+    stream_ =
+        std::make_shared<TimestampStream>(*leader_->stub.Get(), *options_.executor, timeout / 2);
   }
   schedulerpb::TsoRequest request;
   request.mutable_header()->set_cluster_id(connection_->cluster_id());
@@ -128,6 +135,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count, D
                          " timestamps instead of ", count);
   }
   if (status.ok()) co_return ToNumber(response->timestamp());
+  leader_->stub.Doubt();
   DropStream();
   co_return status;
 }

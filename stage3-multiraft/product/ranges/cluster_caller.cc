@@ -5,7 +5,7 @@
 
 #include <grpcpp/generic/generic_stub.h>
 
-#include "common/client/client_channel.h"
+#include "common/client/server_link.h"
 #include "common/client/store_routes.h"
 
 namespace tinykv::ranges {
@@ -17,6 +17,7 @@ using Rpcs = SchedulerConnection::Rpcs;
 constexpr Duration kFirstAttemptTimeout = std::chrono::seconds(2);
 constexpr Duration kLeaderSearchTimeout = 3 * kFirstAttemptTimeout;
 constexpr Duration kOpenCheckInterval = std::chrono::seconds(1);
+constexpr Duration kUnusedLinkTime = std::chrono::minutes(10);
 
 // Cancels a running call once `check_open` fails. A stopping server waits for its handlers.
 void CancelWhenClosed(Executor& timers, std::function<absl::Status()> check_open,
@@ -36,6 +37,13 @@ ClientOptions ForScheduler(ClientOptions options, Executor& timers) {
 
 }  // namespace
 
+struct ClusterCaller::Link {
+  Link(const std::string& address, const ClientOptions& options) : stub(address, options) {}
+
+  LinkWith<grpc::TemplatedGenericStub<Message, Message>> stub;
+  Duration last_use = {};  // guarded by ClusterCaller::mutex_
+};
+
 ClusterCaller::ClusterCaller(const ClientOptions& options, std::function<absl::Status()> check_open)
     : options_(options),
       scheduler_(SchedulerConnection::Open(ForScheduler(options, *timers_))),
@@ -46,7 +54,7 @@ asio::awaitable<absl::Status> ClusterCaller::Send(std::string address, std::stri
                                                   Duration timeout) {
   using Done = absl::AnyInvocable<void(grpc::Status)>;
   TKV_CO_RETURN_IF_ERROR(CheckStoreAddress(address));
-  grpc::TemplatedGenericStub<Message, Message> stub(ChannelTo(address));
+  const std::shared_ptr<Link> link = LinkTo(address);
   const auto context = std::make_shared<grpc::ClientContext>();
   const Duration now = SystemClock().Now();
   timeout = std::min(timeout, EndOfCall(options_, now) - now);
@@ -55,9 +63,10 @@ asio::awaitable<absl::Status> ClusterCaller::Send(std::string address, std::stri
   const grpc::Status status = co_await AwaitCallback<grpc::Status>([&](Done done) {
     // gRPC needs a function that can be copied.
     const auto shared = std::make_shared<Done>(std::move(done));
-    stub.UnaryCall(context.get(), path, grpc::StubOptions(), &request, &response,
-                   [shared](grpc::Status result) { (*shared)(std::move(result)); });
+    link->stub->UnaryCall(context.get(), path, grpc::StubOptions(), &request, &response,
+                          [shared](grpc::Status result) { (*shared)(std::move(result)); });
   });
+  if (!status.ok()) link->stub.Doubt();
   if (!status.ok() && check_open_) TKV_CO_RETURN_IF_ERROR(check_open_());
   const Attempt attempt = {.address = address, .timeout = timeout};
   co_return StatusOfAttempt(attempt, status, nullptr);
@@ -70,6 +79,10 @@ absl::Status ClusterCaller::AtLeaderOf(const std::string& key,
     if (check_open_) TKV_RETURN_IF_ERROR(check_open_());
     const absl::StatusOr<Leader> leader = FindLeaderOf(key);
     absl::Status status = leader.ok() ? attempt(*leader) : leader.status();
+    if (const auto error = RegionErrorOf(status);
+        leader.ok() && error && error->has_store_not_match()) {
+      LinkTo(leader->address)->stub.Doubt();
+    }
     const auto pause = schedule.PauseAfter(status, SystemClock().Now());
     if (!pause) return status;
     std::promise<void> promise;
@@ -123,11 +136,21 @@ absl::StatusOr<ClusterCaller::Leader> ClusterCaller::FindLeaderOf(const std::str
   return leader;
 }
 
-std::shared_ptr<grpc::Channel> ClusterCaller::ChannelTo(const std::string& address) {
+std::shared_ptr<ClusterCaller::Link> ClusterCaller::LinkTo(const std::string& address) {
+  const Duration now = SystemClock().Now();
   MutexLock lock(mutex_);
-  std::shared_ptr<grpc::Channel>& channel = channels_[address];
-  if (channel == nullptr) channel = MakeClientChannel(address, options_);
-  return channel;
+  std::shared_ptr<Link>& link = links_[address];
+  const bool is_new = link == nullptr;
+  if (is_new) link = std::make_shared<Link>(address, options_);
+  link->last_use = now;
+  // Forget the servers that may have left. An older link remains, because this may be a thread of
+  // gRPC, which cannot destroy the last channel that has made calls.
+  if (!is_new) {
+    std::erase_if(links_, [now](const auto& entry) {
+      return entry.second.use_count() == 1 && now - entry.second->last_use > kUnusedLinkTime;
+    });
+  }
+  return link;
 }
 
 }  // namespace tinykv::ranges

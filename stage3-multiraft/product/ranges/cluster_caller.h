@@ -10,7 +10,6 @@
 #include <utility>
 
 #include <google/protobuf/message.h>
-#include <grpcpp/channel.h>
 
 #include "absl/functional/function_ref.h"
 #include "common/base/mutex.h"
@@ -55,17 +54,19 @@ class ClusterCaller {
                           absl::FunctionRef<absl::Status(const Leader&)> attempt);
 
  private:
+  struct Link;
+
   asio::awaitable<absl::Status> AskWithHeader(const char* path, schedulerpb::RequestHeader* header,
                                               const Message& request, Message& response);
   absl::StatusOr<Leader> FindLeaderOf(const std::string& key);
-  std::shared_ptr<grpc::Channel> ChannelTo(const std::string& address);
+  std::shared_ptr<Link> LinkTo(const std::string& address);
 
   const std::unique_ptr<Executor> timers_ = MakeThreadExecutor({.name = "caller"});
   const ClientOptions options_;
   const absl::StatusOr<std::unique_ptr<SchedulerConnection>> scheduler_;
   const std::function<absl::Status()> check_open_;
   Mutex mutex_;
-  std::map<std::string, std::shared_ptr<grpc::Channel>> channels_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, std::shared_ptr<Link>> links_ ABSL_GUARDED_BY(mutex_);
 };
 
 // Runs `work`, which may block, on `thread`, and returns its result.
