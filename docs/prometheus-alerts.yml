@@ -29,12 +29,20 @@ groups:
           description: Requests for their keys fail. `tinykv-ctl doctor` says what to do.
 
       - alert: TinyKVServerHasProblem
-        expr: tinykv_scheduler_problems > 0
+        expr: tinykv_scheduler_finding{level="problem"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} servers are silent, cut off or slow, or have a wrong clock."
+          summary: "The scheduler reports {{ $labels.cause }} for {{ or $labels.server \"itself\" }}."
           description: Run `tinykv-ctl doctor`.
+
+      - alert: TinyKVResourceRunsOut
+        expr: tinykv_scheduler_finding{cause=~"few_descriptors|little_memory|little_space"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduler reports {{ $labels.cause }} for {{ $labels.server }}."
+          description: "`tinykv-ctl doctor` says how much is left, and what to do."
 
       - alert: TinyKVJobFails
         expr: tinykv_job_failing{name!="large_key"} > 0

@@ -185,9 +185,19 @@ std::vector<RegionLeader> Survey::Regions() const {
       found.committed = peer.committed();
     }
   }
+  std::map<std::string_view, const metapb::Region*> led;
+  for (const auto& [id, one] : regions) {
+    if (one.store_id != 0) led[one.region.start_key()] = &one.region;
+  }
+  const auto find = [&](std::string_view key) {
+    const auto after = led.upper_bound(key);
+    return after == led.begin() ? nullptr : std::prev(after)->second;
+  };
   std::vector<RegionLeader> list;
   list.reserve(regions.size());
-  for (const auto& [id, region] : regions) list.push_back(region);
+  for (const auto& [id, one] : regions) {
+    if (one.store_id != 0 || !IsReplaced(one.region, find)) list.push_back(one);
+  }
   return list;
 }
 
@@ -221,6 +231,17 @@ bool ClusterStatus::IsWhole() const {
 bool ClusterStatus::HasTransactions() const {
   return std::any_of(stores.begin(), stores.end(),
                      [](const StoreCondition& store) { return store.status.has_transactions(); });
+}
+
+bool IsReplaced(const metapb::Region& old,
+                absl::FunctionRef<const metapb::Region*(std::string_view key)> find) {
+  for (std::string_view key = old.start_key();;) {
+    const metapb::Region* other = find(key);
+    if (other == nullptr || !Contains(*other, key)) return false;
+    if (other->region_epoch().version() <= old.region_epoch().version()) return false;
+    key = other->end_key();
+    if (key.empty() || !Contains(old, key)) return true;
+  }
 }
 
 absl::StatusOr<ClusterStatus> ReadClusterStatus(const ClientOptions& options) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/client/client_options.h"
@@ -35,6 +36,7 @@ struct ClusterStatus {
   std::vector<StoreCondition> stores;  // sorted by id, with unknown ids at the end
   // The regions are sorted by id. A partitioned store may still call itself the leader in an older
   // term. If several stores claim to lead a region, the one with the highest term counts.
+  // A region that was replaced is left out, even if a store still has a peer of it.
   std::vector<RegionLeader> regions;
 
   // Returns null if the region does not exist.
@@ -47,6 +49,11 @@ struct ClusterStatus {
   // Returns whether the cluster stores transactions.
   bool HasTransactions() const;
 };
+
+// Returns whether later regions have all keys of `old`, as after a merge that a store has missed.
+// `find` returns the region that has a key. If it knows none, it may return null or any other.
+bool IsReplaced(const metapb::Region& old,
+                absl::FunctionRef<const metapb::Region*(std::string_view key)> find);
 
 // Asks the stores in options.address, and all stores that they name, once each and without retries.
 // The answers come from slightly different times.

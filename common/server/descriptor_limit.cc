@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/base/check.h"
+#include "common/base/replaceable.h"
 
 namespace tinykv {
 namespace {
@@ -14,6 +15,8 @@ rlimit DescriptorLimit() {
   TKV_CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
   return limit;
 }
+
+uint64_t LimitForConnections() { return DescriptorLimit().rlim_cur / 4 * 3; }
 
 }  // namespace
 
@@ -27,14 +30,20 @@ uint64_t RaiseDescriptorLimit() {
 }
 
 bool IsForConnections(int descriptor) {
-  return static_cast<rlim_t>(descriptor) < DescriptorLimit().rlim_cur / 4 * 3;
+  return static_cast<rlim_t>(descriptor) < LimitForConnections();
+}
+
+TKV_REPLACEABLE DescriptorUse ReadDescriptorUse() {
+  const uint64_t limit = LimitForConnections();
+  const int descriptor = open("/dev/null", O_RDONLY | O_CLOEXEC);
+  if (descriptor < 0) return {.used = limit, .limit = limit};
+  close(descriptor);
+  return {.used = static_cast<uint64_t>(descriptor), .limit = limit};
 }
 
 bool HasDescriptorForConnection() {
-  const int descriptor = open("/dev/null", O_RDONLY | O_CLOEXEC);
-  if (descriptor < 0) return false;
-  close(descriptor);
-  return IsForConnections(descriptor);
+  const DescriptorUse use = ReadDescriptorUse();
+  return use.used < use.limit;
 }
 
 }  // namespace tinykv

@@ -19,6 +19,12 @@ uint64_t RaiseDescriptorLimit();
 // the lowest free number, so the number shows how many descriptors are in use.
 bool IsForConnections(int descriptor);
 
+struct DescriptorUse {
+  uint64_t used = 0;   // At least so many are open.
+  uint64_t limit = 0;  // With so many, incoming connections are refused.
+};
+DescriptorUse ReadDescriptorUse();
+
 // Returns whether there is a descriptor for the next incoming connection.
 bool HasDescriptorForConnection();
 

@@ -48,6 +48,7 @@ void GrpcTransport::SetAddress(StoreId store, const std::string& address) {
   std::shared_ptr<RaftSender> sender;
   {
     MutexLock lock(mutex_);
+    if (forgotten_.contains(store)) return;
     std::shared_ptr<RaftSender>& known = senders_[store];
     if (known == nullptr) {
       known =
@@ -58,6 +59,16 @@ void GrpcTransport::SetAddress(StoreId store, const std::string& address) {
     sender = known;
   }
   sender->SetAddress(address);
+}
+
+void GrpcTransport::Forget(StoreId store) {
+  std::shared_ptr<RaftSender> sender;
+  {
+    MutexLock lock(mutex_);
+    forgotten_.insert(store);
+    if (auto known = senders_.extract(store)) sender = std::move(known.mapped());
+  }
+  if (sender != nullptr) sender->Close();
 }
 
 std::map<StoreId, std::string> GrpcTransport::Addresses() const {
@@ -89,7 +100,8 @@ void GrpcTransport::LearnAddress(StoreId store, const std::string& address) {
 absl::Status GrpcTransport::Send(StoreId to, std::string message) {
   const std::shared_ptr<RaftSender> sender = FindSender(to);
   if (sender == nullptr) {
-    counters_.dropped[TransportCounters::kUnknownStore]->Add();
+    MutexLock lock(mutex_);
+    if (!forgotten_.contains(to)) counters_.dropped[TransportCounters::kUnknownStore]->Add();
     return NotFound("no address is known for store ", to);
   }
   return sender->Send(std::move(message));

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -59,6 +60,10 @@ class GrpcTransport final : public Transport {
   // address. Running transfers continue.
   void SetAddress(StoreId store, const std::string& address);
 
+  // Forgets a store that has left the cluster for good. It never gets an address again.
+  // REQUIRES: this method does not run on the executor.
+  void Forget(StoreId store);
+
   // Returns the addresses of all other stores that are known.
   std::map<StoreId, std::string> Addresses() const;
 
@@ -95,6 +100,7 @@ class GrpcTransport final : public Transport {
   mutable Mutex mutex_;
   Random random_ ABSL_GUARDED_BY(mutex_);
   std::map<StoreId, std::shared_ptr<RaftSender>> senders_ ABSL_GUARDED_BY(mutex_);
+  std::set<StoreId> forgotten_ ABSL_GUARDED_BY(mutex_);
 
   const std::unique_ptr<Metrics::Registration> collector_;
 };

@@ -132,6 +132,9 @@ class Store {
   // Calls `look` with all peers, on the store's actor.
   void Inspect(absl::AnyInvocable<void(const Peers&)> look);
 
+  // Handles a message as if another store had sent it.
+  void Deliver(Incoming incoming) { Post(std::make_unique<Incoming>(std::move(incoming))); }
+
   // Returns OK while the store works, or the error that has stopped it.
   absl::Status status() const;
 

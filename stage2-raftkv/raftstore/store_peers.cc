@@ -47,17 +47,16 @@ RegionLife& Store::Life() {
 }
 
 LifeServices Store::ServicesForLife() {
-  return LifeServices{
-      .engines = environment_.engines,
-      .transport = environment_.transport,
-      .applier = applier_,
-      .map = map_,
-      .peers = peers_,
-      .policy = extensions_.policy,
-      .start = std::bind_front(&Store::StartPeer, this),
-      .start_empty = std::bind_front(&Store::StartEmptyPeer, this),
-      .stop = std::bind_front(&Store::StopPeer, this),
-      .deliver = [this](Incoming late) { Post(std::make_unique<Incoming>(std::move(late))); }};
+  return LifeServices{.engines = environment_.engines,
+                      .transport = environment_.transport,
+                      .applier = applier_,
+                      .map = map_,
+                      .peers = peers_,
+                      .policy = extensions_.policy,
+                      .start = std::bind_front(&Store::StartPeer, this),
+                      .start_empty = std::bind_front(&Store::StartEmptyPeer, this),
+                      .stop = std::bind_front(&Store::StopPeer, this),
+                      .deliver = std::bind_front(&Store::Deliver, this)};
 }
 
 // ---- messages ----

@@ -26,7 +26,8 @@ void StoreServer::HandOver(Duration timeout) {
            .timers = *timers,
            .is_unreachable = [this](StoreId store) { return transport_->IsUnreachable(store); },
            .timeout = timeout,
-           .idle_timeout = idle_timeout}));
+           .idle_timeout = idle_timeout,
+           .ranks = options_.prepare_stop ? options_.prepare_stop() : std::map<StoreId, int>()}));
   if (result.handed_over + result.kept == 0) return;
   log::Info("handed over leaderships",
             {{"regions", result.handed_over},

@@ -51,6 +51,8 @@ struct StoreServerOptions {
   // Returns the storage for the requests of clients. It forwards to the given one, which outlives
   // it. If this function is empty, the requests use the given one.
   std::function<std::unique_ptr<Storage>(Storage&)> wrap_storage = {};
+  // Runs before an orderly stop, and returns HandoverParts::ranks. It may be empty.
+  std::function<std::map<StoreId, int>()> prepare_stop = {};
 };
 
 class StoreServer : public StageParts {

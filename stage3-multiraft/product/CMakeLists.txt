@@ -2,8 +2,15 @@
 add_subdirectory(ranges)
 
 tinykv_library(stage3_rebuild
-  SOURCES ingestion/ingest.cc merges/merge_command.cc recovery/rebuild_plan.cc recovery/rebuild_store.cc
-  DEPENDS care_proto stage3_raftstore
+  SOURCES
+    checks/orphans.cc
+    health/diagnosis.cc
+    health/symptoms.cc
+    ingestion/ingest.cc
+    merges/merge_command.cc
+    recovery/rebuild_plan.cc
+    recovery/rebuild_store.cc
+  DEPENDS care_proto common_client stage3_raftstore stage3_scheduler
   SPEED cold)
 tinykv_library(stage3_checks
   SOURCES
@@ -21,6 +28,10 @@ tinykv_library(stage3_deadlocks
 tinykv_library(stage3_care
   SOURCES
     check_in.cc
+    health/findings_board.cc
+    health/health_watch.cc
+    health/neighbours.cc
+    health/self_check.cc
     load/load_board.cc
     load/load_meter.cc
     load/load_reporter.cc
@@ -34,8 +45,10 @@ tinykv_test(stage3_care_test
   SOURCES
     merges/merge_policy_test.cc
     recovery/rebuild_plan_test.cc
+    checks/orphans_test.cc
     checks/record_file_test.cc
     checks/roster_test.cc
+    health/diagnosis_test.cc
     load/load_test.cc
   DEPENDS stage3_care sim
   LABELS stage3)

@@ -1,18 +1,23 @@
-// CheckIn is the StoreCare of the product. It connects a StoreCheck to the scheduler and to the
-// other stores. It also takes the requests of `tinykv-ctl recover`, `restore` and `compact`.
+// CheckIn is the StoreCare of the product. It connects a StoreCheck to the scheduler, and runs
+// a HealthWatch. It also takes the requests of `tinykv-ctl recover`, `restore` and `compact`.
 #include <algorithm>
 #include <atomic>
+#include <map>
 #include <optional>
 #include <utility>
 
 #include "common/base/log.h"
 #include "common/server/rpc.h"
 #include "common/storage/region_error.h"
+#include "common/transport/grpc_transport.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage2-raftkv/raftstore/region.h"
+#include "stage2-raftkv/server/store_server.h"
 #include "stage3-multiraft/product/checks/care_client.h"
+#include "stage3-multiraft/product/checks/orphans.h"
 #include "stage3-multiraft/product/checks/roster.h"
 #include "stage3-multiraft/product/checks/store_check.h"
+#include "stage3-multiraft/product/health/health_watch.h"
 #include "stage3-multiraft/product/ingestion/ingest.h"
 #include "stage3-multiraft/product/learners/learners.h"
 #include "stage3-multiraft/product/merges/merges.h"
@@ -28,6 +33,8 @@ using std::chrono::milliseconds;
 
 // Before the start, each of three schedulers gets a chance.
 constexpr int kFirstAttempts = 3;
+// The schedulers usually elect a new leader in less than this time.
+constexpr Duration kWithoutSchedulerMax = std::chrono::seconds(3);
 
 void CompactLogOf(const raftstore::Peer& peer, raftstore::Store& store) {
   const raft::RaftCore& core = peer.core();
@@ -86,7 +93,8 @@ class CheckIn final : public StoreCare {
  public:
   CheckIn(const ServerConfig& config, ClientOptions options, const Clock& clock,
           bool has_transactions)
-      : clock_(clock),
+      : config_(config),
+        clock_(clock),
         options_(std::move(options)),
         check_(PosixFileSystem(), config.data, clock, AddressOf(config), has_transactions) {}
 
@@ -101,15 +109,32 @@ class CheckIn final : public StoreCare {
     }
     TKV_RETURN_IF_ERROR(verdict());
     // From the next check-in on, every copy from before this start is too old.
-    file_.Save().IgnoreError();  // Probe() repeats this, and reports its errors.
+    file_.Save().IgnoreError();  // The watch repeats this, and reports its errors.
     return absl::OkStatus();
   }
 
-  void Start(raftstore::Store& store, Server& server, Metrics& metrics) override {
+  void Start(raftstore::Store& store, GrpcTransport& transport, Server& server,
+             Metrics& metrics) override {
     store_ = &store;
+    transport_ = &transport;
     monitor_ = &server.monitor();
-    server.AddRpc({"/carepb.Care/Greet", Role::kStore, Serving(&CheckIn::CheckIdentity)});
-    server.AddRpc({"/carepb.Care/Rebuild", Role::kAdmin, Serving(&CheckIn::TakeOrder)});
+    watch_.emplace(HealthWatch::Parts{
+        .check = {store, file_, kSaveCheckInJob, *monitor_, clock_, config_.data},
+        .transport = transport,
+        .server = server,
+        .address = AddressOf(config_),
+        .targets = [this] { return OtherServers(); },
+        .complete = [this](carepb::Health& health) { AddContact(health); }});
+    server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
+                     watch_->AnswerGreeting(call, self_,
+                                            std::bind_front(&CheckIn::CheckIdentity, this));
+                   }});
+    server.AddRpc({"/carepb.Care/Rebuild", Role::kAdmin, [this](UnaryCall& call) {
+                     carepb::RebuildRequest order;
+                     const absl::Status parsed = call.Parse(order);
+                     call.SetResponse(self_);
+                     call.Finish(parsed.ok() ? TakeOrder(order) : parsed);
+                   }});
     server.AddRpc({"/carepb.Care/Ingest", Role::kAdmin, [this](UnaryCall& call) { Ingest(call); }});
     server.AddRpc(
         {"/carepb.Care/Compact", Role::kAdmin, [this](UnaryCall& call) { Compact(call); }});
@@ -118,14 +143,15 @@ class CheckIn final : public StoreCare {
                  "The time of a sync, or for how long the disk has not answered.",
                  std::chrono::duration<double>(std::max(file_.sync_time(), StallTime())).count());
     });
-    Repeat(*asking_, &CheckIn::Round);
-    Repeat(*saving_, &CheckIn::Probe);
+    RepeatRounds(*asking_, Duration(0));
   }
+
+  std::map<StoreId, int> PrepareStop() override { return watch_->PrepareStop(); }
 
   void Close() override {
     collector_.reset();
     asking_.reset();
-    saving_.reset();
+    if (watch_) watch_->Close();
     MutexLock lock(mutex_);
     if (!order_) return;
     store_->Close();
@@ -147,11 +173,14 @@ class CheckIn final : public StoreCare {
   }
 
   bool IsBusy() const override {
-    return HasSlowDisk() || (!check_.is_reachable() && store_->views().size() == 0);
+    // The scheduler hears this only when the store has it again.
+    carepb::Health health = watch_->own();
+    health.clear_scheduler_error();
+    health.clear_is_suspended();
+    return FitnessOf(health) != Fitness::kHealthy ||
+           (!check_.is_reachable() && store_->views().size() == 0);
   }
-  bool HasSlowDisk() const override {
-    return file_.sync_time() > milliseconds(kSyncMillisMax) || StallTime() > kStallMax;
-  }
+  bool HasSlowDisk() const override { return care::HasSlowDisk(watch_->own()); }
   void IngestWith(const Proposer& propose) override { ingest_ = propose; }
   uint64_t ingestions() const override { return ingestions_; }
   bool IsSuspended() const override { return check_.is_suspended(); }
@@ -163,20 +192,8 @@ class CheckIn final : public StoreCare {
   uint32_t format_level_max() const override { return kFormatLevelMax; }
 
  private:
-  // Runs `step` again and again, after the pause that it returns.
-  void Repeat(Executor& thread, Duration (CheckIn::*step)(), Duration pause = {}) {
-    thread.PostAfter(pause, [this, &thread, step] { Repeat(thread, step, (this->*step)()); });
-  }
-
-  template <typename Request>
-  Rpc::Unary Serving(absl::Status (CheckIn::*handle)(const Request&)) {
-    return [this, handle](UnaryCall& call) {
-      Request request;
-      absl::Status status = call.Parse(request);
-      if (status.ok()) status = (this->*handle)(request);
-      call.SetResponse(self_);
-      call.Finish(status);
-    };
+  void RepeatRounds(Executor& thread, Duration pause) {
+    thread.PostAfter(pause, [this, &thread] { RepeatRounds(thread, Round()); });
   }
 
   absl::Status CheckIdentity(const carepb::Identity& meant) {
@@ -234,39 +251,63 @@ class CheckIn final : public StoreCare {
     return verdict_;
   }
 
-  Duration StallTime() const {
-    const Duration asked = actor_asked_at_->load();
-    return std::max(file_.waiting_time(), asked == Duration(0) ? asked : clock_.Now() - asked);
-  }
+  Duration StallTime() const { return milliseconds(watch_->own().stall_ms()); }
 
-  // Gives the disk and the store's actor something to do.
-  Duration Probe() {
-    if (actor_asked_at_->load() == Duration(0)) {
-      *actor_asked_at_ = clock_.Now();
-      store_->Inspect([asked = actor_asked_at_](const raftstore::Peers&) { *asked = Duration(0); });
+  std::map<ServerId, Neighbours::Target> OtherServers() const {
+    std::map<ServerId, Neighbours::Target> servers;
+    if (was_removed_) return servers;
+    for (const auto& [id, address] : transport_->Addresses())
+      servers[{.id = id}] = {address, self_.cluster_id()};
+    MutexLock lock(mutex_);
+    for (const schedulerpb::Member& member : members_.members()) {
+      if (member.client_urls().empty()) continue;
+      servers[{.is_scheduler = true, .id = member.member_id()}] = {
+          AddressInUrl(member.client_urls(0)), self_.cluster_id() | ~kClusterNumberBits};
     }
-    monitor_->Report(kSaveCheckInJob, file_.Save());
-    return kCheckInInterval;
+    return servers;
   }
 
+  // Adds whether the store has contact with the scheduler.
+  void AddContact(carepb::Health& health) const {
+    health.set_checks_in(true);
+    health.set_is_suspended(IsSuspended() &&
+                            milliseconds(health.awake_ms()) > kWithoutSchedulerMax);
+    MutexLock lock(mutex_);
+    const Duration without =
+        std::min<Duration>(clock_.Now() - checked_in_at_, milliseconds(health.awake_ms()));
+    if (without > kWithoutSchedulerMax) health.set_scheduler_error(SafeText(last_error_));
+  }
+
+  // Checks in, and returns the pause before the next round.
   Duration Round() {
-    check_.Describe(*store_, StallTime());
-    const bool is_slow = HasSlowDisk();
-    if (!std::exchange(was_slow_, is_slow) && is_slow) {
-      log::Warning("the disk is slow, so the store hands over its leaderships",
-                   {{"sync_ms", std::max(file_.sync_time(), StallTime()) / milliseconds(1)}});
-    }
+    check_.Describe(*store_, watch_->own(), watch_->neighbours().Greetings());
+    if (orphans_->AskToLook(clock_.Now()))
+      store_->Inspect(std::bind_front(&OrphanFinder::Look, orphans_));
     const auto answer = Ask();
     monitor_->Report(kCheckInJob, answer.status());
+    {
+      MutexLock lock(mutex_);
+      last_error_ = answer.status();
+      if (answer.ok()) checked_in_at_ = clock_.Now();
+      if (scheduler_ != nullptr) members_ = scheduler_->LastAnswer();
+    }
     if (!answer.ok()) return kHurriedInterval;
-    const auto other = check_.NextToGreet(*answer);
-    if (!other) return check_.Pause();
-    carepb::Identity meant = self_;
-    meant.set_store_id(other->first);
-    const absl::Status status =
-        CareClient(options_).Ask(other->second, &CareClient::Stub::Greet, meant).status();
-    check_.OnGreeting(other->first, other->second, status);
-    return status.ok() ? Duration(0) : check_.Pause();
+    LearnStores(*answer);
+    for (const carepb::Orphan& orphan : answer->orphans())
+      ResolveOrphan(orphan, *store_, *transport_);
+    return check_.Pause();
+  }
+
+  void LearnStores(const carepb::CheckInResponse& answer) {
+    for (const StoreId removed : answer.memento().removed_stores()) {
+      transport_->Forget(removed);
+      if (removed == self_.store_id()) was_removed_ = true;
+    }
+    // The order must be the same in each run of a simulation.
+    std::map<StoreId, std::string> addresses;
+    for (const auto& [id, address] : answer.addresses()) addresses[id] = address;
+    for (const auto& [id, address] : addresses) transport_->SetAddress(id, address);
+    watch_->GreetNewServers();
   }
 
   // Checks in once, and acts on the answer.
@@ -276,7 +317,9 @@ class CheckIn final : public StoreCare {
       TKV_ASSIGN_OR_RETURN(scheduler_, SchedulerConnection::Open(options_));
     }
     const auto send = [this] {
-      return to_scheduler_.Ask(*scheduler_, &CareClient::Stub::CheckIn, check_.NextRequest());
+      carepb::CheckInRequest request = check_.NextRequest();
+      for (carepb::Orphan& orphan : orphans_->Take()) *request.add_orphans() = std::move(orphan);
+      return to_scheduler_.Ask(*scheduler_, &CareClient::Stub::CheckIn, std::move(request));
     };
     auto answer = send();
     if (absl::IsUnimplemented(answer.status())) {
@@ -294,6 +337,7 @@ class CheckIn final : public StoreCare {
     return why;
   }
 
+  const ServerConfig& config_;
   const Clock& clock_;
   const ClientOptions options_;
   StoreCheck check_;  // After Start(), only asking_ changes it.
@@ -302,25 +346,27 @@ class CheckIn final : public StoreCare {
   std::optional<raftstore::Engines> engines_;
   carepb::Identity self_;
   raftstore::Store* store_ = nullptr;
+  GrpcTransport* transport_ = nullptr;
   Monitor* monitor_ = nullptr;
 
   // After Start(), only asking_ uses these.
   std::unique_ptr<SchedulerConnection> scheduler_;
   CareClient to_scheduler_{options_};
-  bool was_slow_ = false;
 
-  // This is 0 if the actor has answered. It may do so when this object is gone.
-  const std::shared_ptr<std::atomic<Duration>> actor_asked_at_ =
-      std::make_shared<std::atomic<Duration>>(Duration(0));
+  // The store's actor may use the finder when this object is gone.
+  const std::shared_ptr<OrphanFinder> orphans_ = std::make_shared<OrphanFinder>();
+  std::atomic<bool> was_removed_ = false;
   Proposer ingest_;  // may be null
   std::atomic<uint64_t> ingestions_ = 0;
   mutable Mutex mutex_;
   absl::Status verdict_ ABSL_GUARDED_BY(mutex_);
   std::optional<carepb::RebuildRequest> order_ ABSL_GUARDED_BY(mutex_);
+  Duration checked_in_at_ ABSL_GUARDED_BY(mutex_){0};
+  absl::Status last_error_ ABSL_GUARDED_BY(mutex_);
+  schedulerpb::GetMembersResponse members_ ABSL_GUARDED_BY(mutex_);
 
+  std::optional<HealthWatch> watch_;
   std::unique_ptr<Metrics::Registration> collector_;
-  // A disk that hangs must not stop the check-ins, so there are two threads.
-  std::unique_ptr<Executor> saving_ = MakeThreadExecutor({.name = "disk-probe"});
   std::unique_ptr<Executor> asking_ = MakeThreadExecutor({.name = "check-in"});
 };
 

@@ -1,5 +1,5 @@
-// ServedRegistrar is the SchedulerCare of the product. It connects a Registrar to the network, and
-// asks the members of the scheduler for their format levels.
+// ServedRegistrar is the SchedulerCare of the product. It connects a Registrar to the network, runs
+// a HealthWatch, and asks the members of the scheduler for their format levels.
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -9,6 +9,8 @@
 #include "stage3-multiraft/product/checks/care_client.h"
 #include "stage3-multiraft/product/checks/registrar.h"
 #include "stage3-multiraft/product/deadlocks/deadlock_service.h"
+#include "stage3-multiraft/product/health/findings_board.h"
+#include "stage3-multiraft/product/health/health_watch.h"
 #include "stage3-multiraft/product/load/load_service.h"
 #include "stage3-multiraft/product/merges/merge_policy.h"
 #include "stage3-multiraft/product/ranges/scheduler_services.h"
@@ -26,31 +28,29 @@ constexpr Monitor::Job kRaiseLevelJob = {
     .name = "raise_level",
     .trouble = "cannot raise the format level of its directory",
     .remedy = "check the disk and the permissions of the directory"};
+constexpr Monitor::Job kProbeDiskJob = {
+    .name = "probe_disk",
+    .trouble = "cannot write to its disk",
+    .remedy = "check the disk and the permissions of the directory"};
 
 class ServedRegistrar final : public SchedulerCare {
  public:
   ServedRegistrar(const ServerConfig& config, Executor& actor, const Clock& clock,
                   const Registrar::Options& options)
-      : config_(config), actor_(actor), registrar_(actor, clock, options) {}
+      : config_(config),
+        actor_(actor),
+        has_stores_(options.has_stores),
+        probe_file_(PosixFileSystem(), config.data, clock, "DISK-PROBE"),
+        registrar_(actor, clock, options) {}
 
   void Start(Parts parts) override {
     Server& server = parts.server;
     server.AddRpc({"/carepb.Care/CheckIn", Role::kStore, Serving(parts, &Registrar::CheckIn)});
     server.AddRpc({"/carepb.Care/Examine", Role::kRead, Serving(parts, &Registrar::Examine)});
     server.AddRpc({"/carepb.Care/Recover", Role::kAdmin, Serving(parts, &Registrar::Recover)});
-    server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
-                     carepb::Identity meant;
-                     absl::Status status = call.Parse(meant);
-                     if (status.ok()) status = OnGreeting(meant);
-                     call.SetResponse(self_);
-                     call.Finish(status);
-                   }});
     ServeDeadlocks(server, SystemClock(), [this] { return scheduler_->IsActive(); });
     collector_ = parts.metrics.AddCollector([this](MetricSink& sink) {
-      sink.Gauge(
-          "tinykv_scheduler_problems",
-          "Problems of servers that the leading scheduler knows; tinykv-ctl doctor names them.",
-          static_cast<double>(registrar_.problems()));
+      board_.Collect(sink);
       sink.Gauge("tinykv_scheduler_format_level",
                  "The format level of the cluster, as this member has last seen it while it led.",
                  registrar_.active_level());
@@ -68,10 +68,18 @@ class ServedRegistrar final : public SchedulerCare {
     monitor_ = &server.monitor();
     members_ = std::move(parts.members);
     registrar_.Start(parts.scheduler);
+    if (config_.memory == nullptr) StartWatch(parts);
     asking_->Post([this, &asking = *asking_] { AskMembers(asking); });
   }
 
-  void Close() override { asking_.reset(); }
+  std::map<StoreId, int> PrepareStop() override {
+    return watch_ ? watch_->PrepareStop() : std::map<StoreId, int>();
+  }
+
+  void Close() override {
+    asking_.reset();
+    if (watch_) watch_->Close();
+  }
 
   absl::Status CheckRecords(scheduler::Leadership& leadership, bool for_ids) override {
     return registrar_.CheckRecords(leadership, for_ids);
@@ -86,7 +94,11 @@ class ServedRegistrar final : public SchedulerCare {
   scheduler::SafePointOfLeader safe_point_of_leader() override {
     return [this] { return ranges::AskLeaderForSafePoint(*scheduler_, actor_, *caller_); };
   }
-  std::vector<StatusPage> Pages() override { return load_->Pages(); }
+  std::vector<StatusPage> Pages() override {
+    std::vector<StatusPage> pages = load_->Pages();
+    pages.push_back({"/findings", "application/json", [this] { return board_.Json(); }});
+    return pages;
+  }
   scheduler::MergePolicy merge_policy() override {
     return MakeMergePolicy({.bytes_max = config_.scheduler.merge_region_bytes,
                             .delay = config_.scheduler.merge_delay,
@@ -98,6 +110,27 @@ class ServedRegistrar final : public SchedulerCare {
   Rpc::Unary Serving(const Parts& parts,
                      scheduler::Answer<Response> (Registrar::*call)(const Request&)) {
     return parts.runner.Unary<Request, Response>(std::bind_front(call, &registrar_));
+  }
+
+  void StartWatch(const Parts& parts) {
+    const auto members = [this] {
+      std::map<ServerId, Neighbours::Target> targets;
+      for (const auto& [id, address] : members_())
+        targets[{has_stores_, id}] = {address, self_.cluster_id()};
+      return targets;
+    };
+    watch_.emplace(HealthWatch::Parts{
+        .check = {parts.store, probe_file_, kProbeDiskJob, *monitor_, SystemClock(), config_.data},
+        .transport = parts.transport,
+        .server = parts.server,
+        .is_scheduler = has_stores_,  // The members of a standalone server are its stores.
+        .address = AddressOf(config_),
+        .targets = members,
+        .complete = [this](carepb::Health& health) { health.set_leads(scheduler_->IsActive()); }});
+    parts.server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
+                           watch_->AnswerGreeting(
+                               call, self_, std::bind_front(&ServedRegistrar::OnGreeting, this));
+                         }});
   }
 
   void AddRangeCalls(const Parts& parts) {
@@ -126,6 +159,7 @@ class ServedRegistrar final : public SchedulerCare {
     if (meant.cluster_id() != self_.cluster_id() || meant.store_id() != self_.store_id())
       return FailedPrecondition("this is member ", self_.store_id(), " of a scheduler");
     const uint32_t level = std::min(meant.announced_level(), kFormatLevelMax);
+    if (level <= closed_level_) return absl::OkStatus();  // The lock may wait for a sick disk.
     MutexLock lock(mutex_);
     if (level <= closed_level_) return absl::OkStatus();
     const absl::Status raised =
@@ -160,13 +194,18 @@ class ServedRegistrar final : public SchedulerCare {
       for (const auto& [member, address] : members_())
         levels[Concat("scheduler ", member)] = Greet(member, address);
     }
-    actor_.Post([this, levels] { registrar_.SetMembers(levels); });
+    actor_.Post([this, levels] {
+      registrar_.SetMembers(levels);
+      board_.SetProblems(registrar_.Problems());
+    });
     asking.PostAfter(registrar_.is_rising() ? Duration(kRisingInterval) : kMemberInterval,
                      [this, &asking] { AskMembers(asking); });
   }
 
   const ServerConfig& config_;
   Executor& actor_;
+  const bool has_stores_;
+  RecordFile probe_file_;
   Registrar registrar_;
   // Start() sets these.
   carepb::Identity self_;
@@ -178,6 +217,8 @@ class ServedRegistrar final : public SchedulerCare {
   Mutex mutex_;
   std::atomic<uint32_t> closed_level_ = 1;  // changes under the mutex
   std::map<StoreId, CareClient> clients_;   // Only asking_ uses them.
+  std::optional<HealthWatch> watch_;        // empty if the data is in memory
+  FindingsBoard board_{[this] { return watch_ ? watch_->Report() : carepb::HealthReport(); }};
   std::unique_ptr<Metrics::Registration> collector_;
   std::optional<ranges::ClusterCaller> caller_;
   std::optional<load::LoadService> load_;

@@ -134,6 +134,7 @@ bool SchedulerCore::CanContinue(const RegionReport& region, const Operator& plan
   const auto answers = [&](const metapb::Peer& peer) {
     return stores_.IsConnected(stores_.Get(peer.store_id()));
   };
+  if (stores_.Get(plan.leader).health.is_stalled) return false;
   if (plan.add.store_id() != 0 && !answers(plan.add)) return false;
   // A dead store may have come back, and its peer may be needed now.
   if (plan.add.store_id() == 0 && plan.remove.store_id() != 0) return false;
@@ -162,6 +163,7 @@ std::optional<Order> SchedulerCore::Begin(const RegionReport& region, Duration n
     }
     if (!plan) plan = BalanceLeader(region, stores_);
   }
+  if (plan && stores_.Get(plan->leader).health.is_stalled) return std::nullopt;
   if (!plan || !HasCapacity(region, *plan, operators_max)) return std::nullopt;
   if (plan->add.store_id() != 0) {
     const std::optional<uint64_t> id = ids_.Take();

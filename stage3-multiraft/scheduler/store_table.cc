@@ -65,12 +65,12 @@ bool StoreTable::IsConnected(const StoreInfo& store) const {
 
 bool StoreTable::IsDead(const StoreInfo& store) const {
   return store.record.state() == metapb::Tombstone || store.health.is_lost ||
-         now_ - store.last_report > limits_.down_time_max;
+         (now_ - store.last_report > limits_.down_time_max && !store.health.may_be_alive);
 }
 
 bool StoreTable::CanTake(const StoreInfo& store, uint64_t bytes) const {
   return store.record.state() == metapb::Up && IsConnected(store) && !store.stats.is_busy() &&
-         FillWith(store, store.bytes + bytes) <= limits_.fill_max;
+         !store.health.is_stalled && FillWith(store, store.bytes + bytes) <= limits_.fill_max;
 }
 
 StoreInfo& StoreTable::At(StoreId store) {

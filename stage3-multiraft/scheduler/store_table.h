@@ -36,6 +36,7 @@ struct StoreHealth {
   bool is_lost = false;        // It will not come back, so it counts as dead.
   bool is_full = false;        // It refuses ordinary writes, so its regions should move.
   uint64_t reserve_bytes = 0;  // It is full with less free disk space than this.
+  bool may_be_alive = false;   // Its silence does not prove that it is dead.
 };
 
 struct StoreInfo {
@@ -80,10 +81,11 @@ class StoreTable {
 
   // Returns whether the store has reported recently, and is neither a tombstone nor lost.
   bool IsConnected(const StoreInfo& store) const;
-  // Returns whether the store is a tombstone, is lost, or was silent for over down_time_max.
+  // Returns whether the store is a tombstone, is lost, or was silent for over down_time_max
+  // without any other sign of life.
   bool IsDead(const StoreInfo& store) const;
   // Returns whether the store may get a new peer with this weight: it is connected, stays in the
-  // cluster, is not busy, and has enough free disk space.
+  // cluster, is neither busy nor stalled, and has enough free disk space.
   bool CanTake(const StoreInfo& store, uint64_t bytes) const;
 
  private:

@@ -50,7 +50,8 @@ StoreId BestTarget(const RegionReport& region, StoreId except, const StoreTable&
 
 StoreId BestFollower(const RegionReport& region, const StoreTable& stores) {
   const auto rank = [](const StoreInfo& store) {
-    return std::tuple(store.stats.is_busy(), store.record.state() != metapb::Up, store.leader_load);
+    return std::tuple(store.health.is_stalled, store.stats.is_busy(),
+                      store.record.state() != metapb::Up, store.leader_load);
   };
   StoreId best = 0;
   for (const metapb::Peer& peer : region.region().peers()) {
@@ -66,10 +67,10 @@ const metapb::Peer& WorstPeer(const RegionReport& region, const StoreTable& stor
   const auto rank = [&](const metapb::Peer& peer) {
     const StoreInfo& store = stores.Get(peer.store_id());
     // A learner goes before a silent voter, which has the data and may come back.
-    return std::tuple(stores.IsDead(store), peer.is_learner(), !stores.IsConnected(store),
-                      IsPending(region, peer.id()), store.record.state() != metapb::Up,
-                      Closeness(store, region, peer.store_id(), stores),
-                      FillWith(store, store.bytes));
+    return std::tuple(
+        stores.IsDead(store), peer.is_learner(), !stores.IsConnected(store),
+        IsPending(region, peer.id()), store.health.is_stalled, store.record.state() != metapb::Up,
+        Closeness(store, region, peer.store_id(), stores), FillWith(store, store.bytes));
   };
   const auto& peers = region.region().peers();
   return *std::max_element(
@@ -81,7 +82,10 @@ bool IsHealthy(const RegionReport& region, const StoreTable& stores) {
   const auto& peers = region.region().peers();
   return region.pending_peers().empty() &&
          std::all_of(peers.begin(), peers.end(), [&](const metapb::Peer& peer) {
-           return stores.IsConnected(stores.Get(peer.store_id()));
+           const StoreInfo& store = stores.Get(peer.store_id());
+           // A stalled store must still be able to leave the cluster.
+           const bool stays_stalled = store.health.is_stalled && store.record.state() == metapb::Up;
+           return stores.IsConnected(store) && !stays_stalled;
          });
 }
 

@@ -22,6 +22,7 @@
 namespace tinykv {
 
 class CallRunner;
+class GrpcTransport;
 class RegionChanges;
 class Storage;
 class TikvService;
@@ -42,8 +43,10 @@ class StoreCare {
   virtual absl::Status Admit(raftstore::Engines, const raft_serverpb::StoreIdent&) {
     return absl::OkStatus();
   }
-  // Begins to watch the open store, which must live until Close().
-  virtual void Start(raftstore::Store&, Server&, Metrics&) {}
+  // Begins to watch the open store. It and its transport must live until Close().
+  virtual void Start(raftstore::Store&, GrpcTransport&, Server&, Metrics&) {}
+  // See StoreServerOptions::prepare_stop.
+  virtual std::map<StoreId, int> PrepareStop() { return {}; }
   // Runs before the engines close. It may close the store. A second call does nothing.
   virtual void Close() {}
 
@@ -81,6 +84,8 @@ class SchedulerCare {
     CallRunner& runner;
     Server& server;
     Metrics& metrics;
+    raftstore::Store& store;  // of the scheduler's Raft group
+    GrpcTransport& transport;
     uint64_t group_id = 0;  // the cluster id of the scheduler's Raft group
     // Returns the members of this group, with their addresses. It is called on any thread.
     std::function<std::map<StoreId, std::string>()> members = {};
@@ -90,6 +95,8 @@ class SchedulerCare {
   virtual ~SchedulerCare() = default;
 
   virtual void Start(Parts) {}
+  // See StoreServerOptions::prepare_stop.
+  virtual std::map<StoreId, int> PrepareStop() { return {}; }
   // Runs before the parts and the actor end. A second call does nothing.
   virtual void Close() {}
   virtual uint32_t format_level() const { return 1; }

@@ -156,6 +156,7 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
   if (scheduler == nullptr) return result;
   ExtendStore(result.extensions, config, [observed] { return observed->care->format_level(); });
   result.extensions.is_suspended = [observed] { return observed->care->IsSuspended(); };
+  result.prepare_stop = [observed] { return observed->care->PrepareStop(); };
   result.begin = [scheduler, observed, record = RecordOf(config)](
                      raftstore::Engines engines) -> absl::StatusOr<raft_serverpb::StoreIdent> {
     TKV_ASSIGN_OR_RETURN(auto ident, BeginWithScheduler(engines, *scheduler, record));
@@ -181,7 +182,7 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   if (scheduler_ != nullptr) members_file_.emplace(config_);
   TKV_RETURN_IF_ERROR(Open(server, metrics));
   if (members_file_) members_file_->Start(cluster_id(), server.monitor());
-  observed_->care->Start(store(), server, metrics);
+  observed_->care->Start(store(), transport(), server, metrics);
   changes_.emplace(
       store(), engines(), [this] { return Addresses(); }, scheduler_.get(), split_key_,
       server.monitor());

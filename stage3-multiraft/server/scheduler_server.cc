@@ -41,6 +41,13 @@ raftstore::Extensions GroupExtensions(const ServerConfig& config,
   return extensions;
 }
 
+// Returns the members that clients should know. A removed one may still be among `known`.
+std::map<StoreId, std::string> ListedMembers(std::map<StoreId, std::string> members,
+                                             const std::map<StoreId, std::string>& known) {
+  std::erase_if(members, [](const auto& member) { return member.second.empty(); });
+  return members.empty() ? known : members;  // A member without data knows only its settings.
+}
+
 }  // namespace
 
 SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServerOptions& options)
@@ -51,7 +58,8 @@ SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServ
              {.stores_are_fixed = false,
               .serves_raw_requests = options.serves_raw_requests,
               .has_transactions = options.has_transactions,
-              .extensions = GroupExtensions(config, [this] { return care_->format_level(); })}),
+              .extensions = GroupExtensions(config, [this] { return care_->format_level(); }),
+              .prepare_stop = [this] { return care_->PrepareStop(); }}),
       actor_(MakeThreadExecutor({.threads = 1, .name = "scheduler"})),
       runner_(*actor_, config.limits.requests_in_flight),
       care_(MakeSchedulerCare(config_, *actor_, SystemClock(), std::random_device()(),
@@ -72,7 +80,7 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
       scheduler::Scheduler::Options{
           .cluster_id = cluster_id_,
           .self = config_.cluster.store_id,
-          .addresses = addresses,
+          .addresses = [this] { return ListedMembers(Members(), group_.Addresses()); },
           .uses_tls = !config_.security.certificate.empty(),
           .core = {.stores = {.down_time_max = config_.scheduler.max_store_down_time},
                    .merge_policy = care_->merge_policy()},
@@ -88,6 +96,8 @@ absl::Status SchedulerServer::Begin(Server& server, Metrics& metrics) {
                 .runner = runner_,
                 .server = server,
                 .metrics = metrics,
+                .store = group_.store(),
+                .transport = group_.transport(),
                 .group_id = group_.cluster_id(),
                 .members = [this] { return Members(); },
                 .serves_pd = serves_pd_});

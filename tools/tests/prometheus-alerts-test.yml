@@ -265,7 +265,9 @@ tests:
   - name: a server has a problem, and one of two disks fills up
     interval: 1m
     input_series:
-      - {series: 'tinykv_scheduler_problems{instance="a"}', values: 1x30}
+      - {series: 'tinykv_scheduler_finding{cause="cut_off",level="problem"}', values: 1x30}
+      - {series: 'tinykv_scheduler_finding{cause="little_memory",level="note"}', values: 1x30}
+      - {series: 'tinykv_scheduler_finding{cause="background",level="note"}', values: 1x30}
       - {series: 'tinykv_store_free_bytes{instance="b"}', values: 1000000000x30}
       - {series: 'tinykv_store_free_bytes{instance="c"}', values: 9000000000x30}
     promql_expr_test:
@@ -273,5 +275,6 @@ tests:
       - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
         eval_time: 5m
         exp_samples:
-          - {labels: '{alertname="TinyKVServerHasProblem",instance="a",severity="warning"}', value: 1}
+          - {labels: '{alertname="TinyKVServerHasProblem",cause="cut_off",level="problem",severity="warning"}', value: 1}
+          - {labels: '{alertname="TinyKVResourceRunsOut",cause="little_memory",level="note",severity="warning"}', value: 1}
           - {labels: '{alertname="TinyKVDiskFillsUp",instance="b",severity="warning"}', value: 1}

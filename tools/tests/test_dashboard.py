@@ -214,6 +214,20 @@ class DashboardTest(PageTest):
         findings = ["Store 3 does not check in", "Scheduler 2 does not answer"]
         self.assertEqual(seen, ["degraded", "2 of 3", "up|up|stalled", findings])
 
+    def test_it_shows_the_findings_of_the_doctor(self) -> None:
+        stores = [store(1), store(2), store(3, trouble="is cut off")]
+        finding = {"server": "store 3", "cause": "cut_off", "remedy": "repair it"}
+        view = {"self": 1, "leader": 1, "members": [], "age": 1}
+        seen = self.read(
+            """return [text("#verdict"), texts(".finding")];""",
+            {
+                "cluster": view | {"cluster": cluster([""], stores)},
+                "history": history(3),
+                "findings": [finding | {"problem": "store 3 is cut off from <b>"}],
+            },
+        )
+        self.assertEqual(seen, ["degraded", ["Store 3 is cut off from <b>. To do: repair it"]])
+
     def test_keys_show_readable_utf8_as_text(self) -> None:
         others = [r"\\xc3\xa9", r"\xc3", r"\x00\xff", r"\xe2\x80\xae", r"\xef\xbb\xbf\xc3\xa9"]
         keys = json.dumps([r"a/\xe8\xae\xa2\xe5\x8d\x95/caf\xc3\xa9", *others])

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "stage3-multiraft/product/health/self_check.h"
 #include "stage3-multiraft/product/learners/learners.h"
 #include "stage3-multiraft/product/merges/merges.h"
 #include "stage3-multiraft/product/upgrades/format_level.h"
@@ -56,7 +57,7 @@ void CheckedStore::Ask() {
     is_loaded_ = true;
     actor_.Post([this] { Save(); });
   }
-  check_.Describe(opened_->store(), /*stall=*/Duration(0));
+  check_.Describe(opened_->store(), care::HealthOfStore(opened_->store(), kDataFolder), greetings_);
   // The executor outlives the process, and then runs no task.
   outside_.check_in(check_.NextRequest(),
                     [this, &actor = actor_, round = round_](const auto& answer) {
@@ -71,13 +72,10 @@ void CheckedStore::OnAnswer(uint64_t round, const carepb::CheckInResponse& answe
     outside_.check_in(check_.NextRequest(), [](const auto&) {});
     return outside_.end(why);
   }
-  const auto other = check_.NextToGreet(answer);
-  const bool is_greeted = other && outside_.reaches(other->first);
-  if (other) {
-    check_.OnGreeting(other->first, other->second,
-                      is_greeted ? absl::OkStatus() : Unavailable("no answer"));
-  }
-  AskAfter(is_greeted ? Duration(0) : check_.Pause());
+  for (const auto& [other, address] : answer.addresses()) greetings_[other].set_address(address);
+  for (auto& [other, greeting] : greetings_)
+    greeting.set_error(outside_.reaches(other) ? "" : "no answer");
+  AskAfter(check_.Pause());
 }
 
 void CheckedStore::Save() {

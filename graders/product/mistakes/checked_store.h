@@ -5,6 +5,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -44,6 +45,7 @@ class CheckedStore final : public sim::Process {
   care::StoreCheck check_;
   const uint64_t id_;
   StoreProcess*& opened_;
+  std::map<StoreId, carepb::Greeting> greetings_;
   bool is_loaded_ = false;
   uint64_t round_ = 0;
   std::optional<ScheduledStore> store_;

@@ -1,9 +1,11 @@
 #include "stage2-raftkv/raftstore/extras/handover.h"
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
+#include <tuple>
 #include <utility>
 
 #include "common/base/mutex.h"
@@ -16,7 +18,7 @@ namespace {
 constexpr Duration kHandoverInterval = std::chrono::milliseconds(5);
 // A region may come back, for example from another store that stops, too.
 constexpr int kHandoversPerRegionMax = 3;
-// A busy leader looks this often for a moment at which a follower has got its whole log.
+// A busy leader looks this often for a moment at which its best follower has got its whole log.
 constexpr int kLooksForWholeLogMax = 40;
 
 // Handover has the state of all regions.
@@ -30,8 +32,11 @@ class Handover {
     uint64_t steps = 0;  // grows with any progress
   };
 
-  Handover(Store& store, std::function<bool(StoreId)> is_unreachable)
-      : store_(store), is_unreachable_(std::move(is_unreachable)) {}
+  explicit Handover(const HandoverParts& parts)
+      : store_(parts.store),
+        is_unreachable_(parts.is_unreachable),
+        keeps_running_(parts.keeps_running),
+        ranks_(parts.ranks) {}
 
   // Returns false if the last Look() is still due.
   bool AskToLook() { return !is_asked_.exchange(true); }
@@ -48,7 +53,7 @@ class Handover {
       if (has_successor && !std::exchange(attempt.has_succeeded, true)) ++steps_;
       // The new leader commits the commands that still wait here.
       if (has_successor && peer->waiting_commands() == 0) continue;
-      if (!OthersAreMajority(*peer)) continue;
+      if (!CanHaveSuccessor(*peer)) continue;
       if (!leads || Advance(*peer, attempt)) next.is_done = false;
     }
     next.steps = steps_;
@@ -74,15 +79,22 @@ class Handover {
     bool has_succeeded = false;
   };
 
-  bool IsOtherVoter(const Peer& peer, const metapb::Peer& member) const {
+  bool IsCandidate(const Peer& peer, const metapb::Peer& member) const {
+    if (keeps_running_ && !ranks_.contains(member.store_id())) return false;
     return member.id() != peer.self().id() && !member.is_learner() &&
            !is_unreachable_(member.store_id());
   }
 
-  bool OthersAreMajority(const Peer& peer) const {
+  bool CanHaveSuccessor(const Peer& peer) const {
     int others = 0;
-    for (const metapb::Peer& member : peer.region().peers()) others += IsOtherVoter(peer, member);
-    return 2 * others > VotersIn(peer.region());
+    for (const metapb::Peer& member : peer.region().peers()) others += IsCandidate(peer, member);
+    return keeps_running_ ? others > 0 : 2 * others > VotersIn(peer.region());
+  }
+
+  bool HasBetterCandidate(const Peer& leader, const metapb::Peer& member) {
+    return std::ranges::any_of(leader.region().peers(), [&](const metapb::Peer& other) {
+      return IsCandidate(leader, other) && ranks_[other.store_id()] < ranks_[member.store_id()];
+    });
   }
 
   // Returns false if the leader has given up.
@@ -111,12 +123,12 @@ class Handover {
     });
   }
 
-  // The best successor has free disk space, and has got the fewest regions so far.
-  std::pair<bool, uint64_t> RankOf(const metapb::Peer& member) {
+  // The best successor has the lowest rank and free disk space, and has got the fewest regions.
+  std::tuple<int, bool, uint64_t> RankOf(const metapb::Peer& member) {
     metapb::Region alone;
     *alone.add_peers() = member;
     const bool is_full = !store_.disk_space().MayReplicate(alone, store_.id()).ok();
-    return {is_full, given_[member.store_id()]};
+    return {ranks_[member.store_id()], is_full, given_[member.store_id()]};
   }
 
   // Returns null if no follower is ready.
@@ -126,7 +138,7 @@ class Handover {
     bool has_answer = false;
     for (const metapb::Peer& member : leader.region().peers()) {
       const auto found = core.progress().find(member.id());
-      if (found == core.progress().end() || !IsOtherVoter(leader, member)) continue;
+      if (found == core.progress().end() || !IsCandidate(leader, member)) continue;
       const raft::Progress& progress = found->second;
       const bool works =
           *attempt.is_refused ? core.HearsFrom(member.id()) : progress.match() >= attempt.probe;
@@ -135,7 +147,8 @@ class Handover {
       // A follower with a shorter log would lose the election. Entries that were sent arrive before
       // the resignation.
       const bool gets_whole_log = progress.next() > core.log().last_index() && !leader.HasWork();
-      if (!gets_whole_log && attempt.looks < kLooksForWholeLogMax) continue;
+      const bool is_ideal = gets_whole_log && !HasBetterCandidate(leader, member);
+      if (!is_ideal && attempt.looks < kLooksForWholeLogMax) continue;
       if (best == nullptr || RankOf(member) < RankOf(*best)) best = &member;
     }
     if (has_answer && attempt.looks++ == 0) ++steps_;
@@ -144,7 +157,9 @@ class Handover {
 
   Store& store_;
   const std::function<bool(StoreId)> is_unreachable_;
+  const bool keeps_running_;
   // Only the actor uses these.
+  std::map<StoreId, int> ranks_;
   std::map<RegionId, Attempt> attempts_;
   std::map<StoreId, uint64_t> given_;
   uint64_t steps_ = 0;
@@ -158,7 +173,7 @@ class Handover {
 
 asio::awaitable<HandoverResult> HandOverLeaderships(HandoverParts parts) {
   // An actor that waits for its disk may look when this coroutine has ended.
-  const auto handover = std::make_shared<Handover>(parts.store, std::move(parts.is_unreachable));
+  const auto handover = std::make_shared<Handover>(parts);
   const Duration deadline = parts.clock.Now() + parts.timeout;
   Duration last_step = parts.clock.Now();
   Handover::Outcome outcome;

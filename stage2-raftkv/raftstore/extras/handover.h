@@ -1,5 +1,5 @@
 // HandOverLeaderships() lets a store that is about to stop give its regions to other stores, so
-// that their clients need not wait for an election timeout.
+// that their clients need not wait for an election timeout. A store that is sick does the same.
 //
 // For each region that it leads, the store first proposes a command without content. A follower
 // that stores this command works at this moment, even if the region was asleep. The leader then
@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 
 #include <asio/awaitable.hpp>
 
@@ -28,6 +29,10 @@ struct HandoverParts {
   Duration timeout;
   // The handover also ends if no region has made progress for this time.
   Duration idle_timeout;
+  // A store with a lower rank is a better successor. A missing store has the rank 0.
+  std::map<StoreId, int> ranks = {};
+  // If this is true, the store keeps running and voting. Only the stores in `ranks` may succeed it.
+  bool keeps_running = false;
 };
 
 struct HandoverResult {
@@ -35,8 +40,8 @@ struct HandoverResult {
   uint64_t kept = 0;         // regions that lack one when this store stops
 };
 
-// Returns when no region can make further progress. It does not wait for regions that lack a
-// majority without this store.
+// Returns when no region can make further progress. A store that stops does not wait for regions
+// that lack a majority without it.
 asio::awaitable<HandoverResult> HandOverLeaderships(HandoverParts parts);
 
 }  // namespace tinykv::raftstore

@@ -1,6 +1,6 @@
 // This module keeps the page up to date.
 import {LineChart, sparkline} from "./charts.js";
-import {answers, findingsOf} from "./findings.js";
+import {answers, findingsOf, serverFinding} from "./findings.js";
 import {KeyMap} from "./key_map.js";
 import {Members} from "./members.js";
 import {showSpeed} from "./speed.js";
@@ -23,6 +23,7 @@ const data = new LineChart(at("data"), 2, bytes);
 let history = null;
 let loadHistory = null;
 let pages = [];
+let reported = [];
 let lastAnswer = null;
 let historyTime = 0;
 let answerTime = 0;
@@ -41,6 +42,7 @@ async function refresh() {
   try {
     const answer = await ask("cluster");
     const load = answer.cluster ? await ask("load", null) : null;
+    reported = await ask("findings", []);
     const isDue = Date.now() - historyTime >= HISTORY_INTERVAL;
     if (answer.members.length > 1 && (isDue || !answer.cluster)) pages = await ask("pages", []);
     if (answer.cluster && isDue) {
@@ -100,7 +102,8 @@ function show({cluster, age, ...answer}, load) {
   if (cluster) return showCluster(cluster, load, members);
   if (!members.leader || members.leader === members.self) {
     showVerdict("bad", "no leader");
-    return showFindings([{level: "bad", text: "No scheduler leads. Most of them must run."}]);
+    const outage = {level: "bad", text: "No scheduler leads. Most of them must run."};
+    return showFindings([outage, ...reported.map(serverFinding)]);
   }
   showVerdict("", "follows");
   at("findings").replaceChildren(members.follow());
@@ -117,7 +120,7 @@ function verdictOf(cluster, findings) {
 
 function showCluster(cluster, load, members) {
   const {stores, regions, ranges, replicas} = cluster;
-  const findings = findingsOf(cluster, members.silent);
+  const findings = findingsOf(cluster, members.silent, reported);
   at("title").textContent = document.title = `Cluster ${cluster.id}`;
   at("cluster").hidden = stores.length === 0;
   showVerdict(...verdictOf(cluster, findings));

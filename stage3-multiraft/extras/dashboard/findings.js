@@ -6,18 +6,28 @@ const START_SECONDS = 60; // After this time, all regions should have reported t
 const LEVELS = ["bad", "warn", "note"];
 
 // Returns the findings, the worst ones first. Each has a level and a text. `silentMembers` has the
-// ids of the schedulers that do not answer.
-export function findingsOf(cluster, silentMembers = []) {
+// ids of the schedulers that do not answer, and `reported` is the content of /findings.
+export function findingsOf(cluster, silentMembers = [], reported = []) {
   if (cluster.stores.length === 0) {
     return [{level: "note", text: "The cluster has no stores yet. Start the first one."}];
   }
-  const stores = cluster.stores.map((store) => storeFinding(store, cluster));
-  const members = silentMembers.map((id) => ({
+  // This page knows more about a silent server than /findings does, but less about all others.
+  const living = reported.filter(({cause}) => cause !== "silent");
+  const isExplained = (name) => living.some(({server, problem}) => server === name && problem);
+  const stores = cluster.stores.filter(({id}) => !isExplained(`store ${id}`))
+      .map((store) => storeFinding(store, cluster));
+  const members = silentMembers.filter((id) => !isExplained(`scheduler ${id}`)).map((id) => ({
     level: "warn",
     text: `Scheduler ${id} does not answer. Start it, because most schedulers must run.`,
   }));
-  const found = [...regionFindings(cluster), ...stores, ...members].filter(Boolean);
-  return found.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
+  const found = [...regionFindings(cluster), ...living.map(serverFinding), ...stores, ...members];
+  return found.filter(Boolean).sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
+}
+
+// Converts an element of /findings, which has the words of "tinykv-ctl doctor".
+export function serverFinding({problem, note, remedy}) {
+  const text = (problem ?? note).replace(/^./, (first) => first.toUpperCase());
+  return {level: problem ? "warn" : "note", text: `${text}. To do: ${remedy}`};
 }
 
 function regionFindings(cluster) {

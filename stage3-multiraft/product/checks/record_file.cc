@@ -78,6 +78,11 @@ Duration RecordFile::sync_time() const {
   return std::ranges::min(sync_times_);
 }
 
+Duration RecordFile::longest_sync_time() const {
+  MutexLock lock(mutex_);
+  return std::ranges::max(sync_times_);
+}
+
 Duration RecordFile::waiting_time() const {
   MutexLock lock(mutex_);
   return saving_since_ ? clock_.Now() - *saving_since_ : Duration(0);

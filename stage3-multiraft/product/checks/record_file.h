@@ -1,5 +1,6 @@
 // RecordFile is a store's file CHECK-IN (docs/formats/store.md). The store writes it once per
-// second, so it also shows how fast the disk is, even without other writes.
+// second, so it also shows how fast the disk is, even without other writes. A scheduler writes
+// an empty record under another name, only for this purpose.
 //
 // Thread-safety: safe.
 #pragma once
@@ -19,8 +20,9 @@ namespace tinykv::care {
 class RecordFile {
  public:
   // `disk` and `clock` must outlive this object.
-  RecordFile(FileSystem& disk, const std::string& directory, const Clock& clock)
-      : disk_(disk), path_(JoinPath(directory, "CHECK-IN")), clock_(clock) {}
+  RecordFile(FileSystem& disk, const std::string& directory, const Clock& clock,
+             const char* name = "CHECK-IN")
+      : disk_(disk), path_(JoinPath(directory, name)), clock_(clock) {}
 
   // Reads the file, if it exists. Errors: those of the disk.
   absl::Status Load();
@@ -34,8 +36,9 @@ class RecordFile {
   // Writes the file, even if nothing has changed. REQUIRES: no other Save() is running.
   absl::Status Save();
 
-  // Returns the shortest time of a sync in the last three calls of Save().
+  // Return the shortest and the longest time of a sync in the last three calls of Save().
   Duration sync_time() const;
+  Duration longest_sync_time() const;
   // Returns for how long the current Save() has been running, or 0.
   Duration waiting_time() const;
 

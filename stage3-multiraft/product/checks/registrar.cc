@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
+#include "stage3-multiraft/product/checks/orphans.h"
 #include "stage3-multiraft/product/ranges/deleted_ranges.h"
 #include "stage3-multiraft/product/recovery/rebuild.h"
 #include "stage3-multiraft/scheduler/cluster_summary.h"
@@ -165,6 +166,10 @@ Answer<carepb::CheckInResponse> Registrar::CheckIn(const carepb::CheckInRequest&
     is_saved_ = false;
     knows_counts_ = knows_counts_ || roster.HasHeardMost() || clock_.Now() - started_ >= kStartWait;
     response.set_is_in_doubt(!knows_counts_);
+    for (const carepb::Orphan& orphan : request.orphans()) {
+      if (const auto answer = AnswerOrphan(orphan, leadership.core().regions()))
+        *response.add_orphans() = *answer;
+    }
   } else if (request.has_regions()) {
     response.set_refusal(Concat("store ", request.store_id(),
                                 " was removed from the cluster, so its data is out of date; "
@@ -244,6 +249,14 @@ Answer<carepb::RecoverResponse> Registrar::Recover(const carepb::RecoverRequest&
   co_return response;
 }
 
+std::vector<carepb::Problem> Registrar::Problems() {
+  std::vector<carepb::Problem> problems;
+  if (scheduler_->leadership() == nullptr) return problems;
+  problems.reserve(logged_.size());
+  for (const auto& [store, problem] : logged_) problems.push_back(problem);
+  return problems;
+}
+
 bool Registrar::is_rising() const {
   return active_level_ < hoped_level_ &&
          (clock_.Now() - started_ < kRiseTimeout || scheduler_->IsActive());
@@ -267,6 +280,10 @@ Roster& Registrar::RosterOf(Leadership& leadership) {
     roster_since_ = leadership.began();
     ++source_;
     roster_.emplace(std::move(record), clock_.Now());
+    // The process may be paused before its first judgement.
+    for (const auto& [id, store] : leadership.core().stores().stores()) {
+      leadership.core().SetHealth(id, {.may_be_alive = true});
+    }
   }
   uint32_t& needed = leadership.records().format_level;
   needed = std::max(needed, roster_->record().level().announced());
@@ -333,26 +350,32 @@ ServerLevels Registrar::LevelsOf(Leadership& leadership) {
 std::map<StoreId, carepb::Problem> Registrar::Judge(Leadership& leadership) {
   Roster& roster = RosterOf(leadership);
   std::map<StoreId, carepb::Problem> problems;
-  const auto add = [&](StoreId store, const std::string& text, const std::string& remedy) {
+  const auto add = [&](StoreId store, const std::string& text, const std::string& remedy,
+                       const std::string& cause) {
     carepb::Problem& problem = problems[store];
     problem.set_store_id(store);
     problem.set_text(text);
     problem.set_remedy(remedy);
+    problem.set_cause(cause);
     if (logged_[store].remedy() != remedy)
       log::Warning("a server has a problem", {{"problem", text}, {"remedy", remedy}});
   };
   const std::string clock = ClockErrorText(-roster.UsualLeadMillis(clock_.Now()));
   if (NeedsRecovery(leadership)) {
-    add(0, "the scheduler is new, but the stores have data", "run: tinykv-ctl recover scheduler");
+    add(0, "the scheduler is new, but the stores have data", "run: tinykv-ctl recover scheduler",
+        "new_scheduler");
   } else if (!clock.empty()) {
     add(0, "the clock of the leading scheduler " + clock,
-        "run on its machine: timedatectl set-ntp true; then restart the scheduler");
+        "run on its machine: timedatectl set-ntp true; then restart the scheduler", "wrong_clock");
   }
-  for (const auto& [id, store] : leadership.core().stores().stores()) {
+  const scheduler::StoreTable& stores = leadership.core().stores();
+  roster.CountSilence(stores, clock_.Now());
+  for (const auto& [id, store] : stores.stores()) {
     if (WasRemoved(leadership, id)) roster.Remove(id);
-    const auto [health, remedy] = roster.Judge(store, clock_.Now());
+    auto [health, remedy, cause] = roster.Judge(store, clock_.Now());
+    health.may_be_alive = roster.SilenceOf(id) <= stores.limits().down_time_max;
     leadership.core().SetHealth(id, health);
-    if (!health.trouble.empty()) add(id, Concat("store ", id, " ", health.trouble), remedy);
+    if (!health.trouble.empty()) add(id, Concat("store ", id, " ", health.trouble), remedy, cause);
   }
   logged_ = problems;
   return problems;
@@ -391,10 +414,10 @@ asio::awaitable<void> Registrar::Work() {
     const Duration pause = is_rising() ? Duration(kRisingInterval) : kJudgeInterval;
     co_await SleepFor(actor_, pause);
     const std::shared_ptr<Leadership> leadership = scheduler_->leadership();
-    const bool leads = leadership != nullptr && !leadership->is_over();
-    problems_ = leads ? Judge(*leadership).size() : 0;
-    if (leads) UpdateHope(*leadership);
-    if (leads) co_await SaveRoster(*leadership);
+    if (leadership == nullptr || leadership->is_over()) continue;
+    Judge(*leadership);
+    UpdateHope(*leadership);
+    co_await SaveRoster(*leadership);
   }
 }
 

@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "stage3-multiraft/product/checks/roster.h"
 #include "stage3-multiraft/scheduler/service/scheduler.h"
@@ -43,8 +44,10 @@ class Registrar {
   scheduler::Answer<carepb::ExamineResponse> Examine(const carepb::ExamineRequest& request);
   scheduler::Answer<carepb::RecoverResponse> Recover(const carepb::RecoverRequest& request);
 
+  // Returns the problems of the last judgement. There are none unless this member leads.
+  std::vector<carepb::Problem> Problems();
+
   // These return what this member has seen while it led.
-  size_t problems() const { return problems_; }
   uint32_t announced_level() const { return announced_level_; }
   uint32_t active_level() const { return active_level_; }
   // Returns the level that should be active in a moment. It is the active one if that is stuck.
@@ -92,7 +95,6 @@ class Registrar {
   bool is_saved_ = true;
 
   std::map<StoreId, carepb::Problem> logged_;
-  std::atomic<size_t> problems_ = 0;
   std::atomic<uint32_t> announced_level_ = 1;
   std::atomic<uint32_t> active_level_ = 1;
   std::atomic<uint32_t> hoped_level_ = std::min(options_.format_level_max, kFormatLevelMax);

@@ -12,6 +12,8 @@ namespace {
 constexpr Duration kPartnerWait = std::chrono::seconds(3);
 // A store that is offline or an old copy is replaced after this silence.
 constexpr Duration kLostAfter = std::chrono::seconds(15);
+// If the silence is not counted for longer than this, the scheduler did not run.
+constexpr Duration kCountGapMax = std::chrono::seconds(2);
 
 const char* KindText(bool has_transactions) {
   return has_transactions ? "transactions (stage4-server)" : "raw keys (stage3-server)";
@@ -26,8 +28,19 @@ const carepb::Greeting* FindGreeting(const carepb::CheckInRequest& from,
   return is_current ? &found->second : nullptr;
 }
 
-std::string ReplacementOf(StoreId store) {
-  return Concat("start it with an empty directory, and run: tinykv-ctl store offline ", store);
+// Older stores send only some fields of their health.
+carepb::Health HealthIn(const carepb::CheckInRequest& request) {
+  carepb::Health health = request.health();
+  health.mutable_server()->set_id(request.store_id());
+  health.set_checks_in(true);
+  health.set_stopped(request.stopped());
+  health.set_stall_ms(request.stall_ms());
+  health.set_sync_ms(request.sync_ms());
+  health.set_refuses_writes(request.refuses_writes());
+  // This check-in has arrived, and its answer ends a suspension.
+  health.clear_scheduler_error();
+  health.clear_is_suspended();
+  return health;
 }
 
 }  // namespace
@@ -68,8 +81,10 @@ carepb::CheckInResponse Roster::CheckIn(const carepb::CheckInRequest& request, D
 
   old_copies_.erase(id);
   Entry& entry = entries_.try_emplace(id, Entry{.first_at = now}).first->second;
+  if (now - entry.last_at > kStallMax) entry.first_at = now;
   entry.last = request;
   entry.last_at = now;
+  silences_.erase(id);
   entry.lead_ms = request.unix_ms() - unix_ms;
   for (const carepb::CheckInRequest* other : Present(now)) {
     if (other->store_id() != id)
@@ -94,6 +109,31 @@ ServerLevel Roster::LevelOf(StoreId store, Duration now) const {
   return {.supported = last.format_level_max(), .closed = last.closed_level()};
 }
 
+void Roster::CountSilence(const scheduler::StoreTable& stores, Duration now) {
+  const Duration before = std::exchange(counted_at_, now);
+  const Duration step = now - before;
+  if (step > kCountGapMax) {
+    began_ += step;
+    for (auto& [id, entry] : entries_) entry.last_at = std::min(entry.last_at + step, now);
+    return;
+  }
+  // Stores of an older version never check in.
+  const bool hears_stores = record_.counts().empty() || !Present(now).empty();
+  for (const auto& [id, store] : stores.stores()) {
+    // The operator wants an offline store to go, even if it runs.
+    if (store.last_report > before || (store.record.state() == metapb::Up && IsGreeted(id, now))) {
+      silences_.erase(id);
+    } else if (hears_stores) {
+      silences_[id] += step;
+    }
+  }
+}
+
+Duration Roster::SilenceOf(StoreId store) const {
+  const auto found = silences_.find(store);
+  return found == silences_.end() ? Duration(0) : found->second;
+}
+
 Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
   const StoreId id = store.record.id();
   if (!record_.counts().contains(id)) {
@@ -104,17 +144,19 @@ Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
     return {{.trouble = Concat("does not support format level ", level),
              .is_stalled = true,
              .is_lost = true},
-            "upgrade its program"};
+            "upgrade its program",
+            "old_program"};
   }
   const auto entry = entries_.find(id);
   const Duration last_at = entry == entries_.end() ? began_ : entry->second.last_at;
-  const bool is_gone = now - std::max(last_at, store.last_report) > kLostAfter;
+  const bool is_gone = SilenceOf(id) > kLostAfter;
   if (old_copies_.contains(id)) {
     return {{.trouble =
                  "was started from an old copy of its directory, which lacks acknowledged writes",
              .is_stalled = true,
              .is_lost = is_gone},
-            "start it with its current directory. If that is lost, " + ReplacementOf(id)};
+            "start it with its current directory. If that is lost, " + ReplacementOf(id),
+            "old_copy"};
   }
   if (now - last_at <= kStallMax) {
     if (entry == entries_.end()) return {};
@@ -122,11 +164,15 @@ Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
     judgement.health.reserve_bytes = entry->second.last.reserve_bytes();
     return judgement;
   }
-  if (store.last_report > last_at + kStallMax) return {};  // It runs an older version now.
+  if (store.last_report > last_at + kStallMax && now - store.last_report < kLostAfter)
+    return {};  // It runs an older version now.
   return {{.trouble = "does not check in with the scheduler",
            .is_stalled = true,
            .is_lost = is_gone && store.record.state() == metapb::Offline},
-          "start it, or repair its network. If its data is lost, " + ReplacementOf(id)};
+          IsGreeted(id, now)
+              ? "repair the network between them; other stores still reach it"
+              : "start it, or repair its network. If its data is lost, " + ReplacementOf(id),
+          "silent"};
 }
 
 std::vector<const carepb::CheckInRequest*> Roster::Present(Duration now) const {
@@ -151,6 +197,16 @@ int64_t Roster::UsualLeadMillis(Duration now) const {
   return std::abs(lower) < std::abs(upper) ? lower : upper;
 }
 
+bool Roster::IsGreeted(StoreId store, Duration now) const {
+  return std::ranges::any_of(entries_, [&](const auto& entry) {
+    const carepb::CheckInRequest& last = entry.second.last;
+    // An older store sends no health, and never repeats a greeting that has succeeded.
+    if (now - entry.second.last_at > kStallMax || !last.has_health()) return false;
+    const auto found = last.greetings().find(store);
+    return found != last.greetings().end() && found->second.error().empty();
+  });
+}
+
 Roster::Reach Roster::ReachOf(const Entry& store, Duration now) const {
   bool has_partner = false;
   std::string error;
@@ -168,7 +224,9 @@ Roster::Reach Roster::ReachOf(const Entry& store, Duration now) const {
     const std::string earlier_error = error;
     const bool is_reached = reaches(other.last, store.last);
     if (reaches(store.last, other.last) && is_reached) return {.is_proven = true};
-    if (now - other.last_at > kPartnerWait) error = earlier_error;  // The other store has failed.
+    // The other store may have failed, or may just be coming back.
+    if (now - other.last_at > kPartnerWait || now - other.first_at < kPartnerWait)
+      error = earlier_error;
   }
   // A store checks in before it listens, so the first greetings may fail.
   if (now - store.first_at < kPartnerWait) return {};
@@ -177,34 +235,27 @@ Roster::Reach Roster::ReachOf(const Entry& store, Duration now) const {
 
 Judgement Roster::JudgePresent(const Entry& store, Duration now) const {
   const carepb::CheckInRequest& last = store.last;
-  const std::string drain =
-      Concat("repair its disk, or run: tinykv-ctl store offline ", last.store_id());
-  if (!last.stopped().empty()) {
-    return {{.trouble = "has stopped: " + last.stopped(), .is_stalled = true},
-            "read its log. If its data is damaged, " + ReplacementOf(last.store_id())};
-  }
-  if (std::cmp_greater(last.stall_ms(), kStallMax.count())) {
-    return {{.trouble = Concat("has waited for its disk for ", last.stall_ms() / 1000, " s"),
-             .is_stalled = true},
-            drain};
-  }
-  if (const std::string error = ReachOf(store, now).error; !error.empty()) {
+  const std::vector<Symptom> symptoms = SymptomsOf(HealthIn(last));
+  const bool is_stalled =
+      !last.stopped().empty() || std::cmp_greater(last.stall_ms(), kStallMax.count());
+  if (const std::string error = ReachOf(store, now).error; !error.empty() && !is_stalled) {
     return {{.trouble = "is cut off: " + error, .is_stalled = true},
             "restart the store that cannot be reached with the right --cluster.address, or open "
-            "the firewall"};
+            "the firewall",
+            "cut_off"};
   }
-  if (!last.refuses_writes().empty()) {
-    return {{.trouble = "refuses writes: " + last.refuses_writes(), .is_full = true},
-            "delete keys, then run: tinykv-ctl gc run --before 1s (for transactions), and: "
-            "tinykv-ctl compact. Or add stores; regions move there by themselves. Or free other "
-            "space on its disk, or restart it with a lower --raft.disk-reserve"};
-  }
-  if (last.sync_ms() > kSyncMillisMax) {
-    return {{.trouble = Concat("has a slow disk: each sync takes ", last.sync_ms(), " ms")}, drain};
+  if (!symptoms.empty() && !symptoms.front().is_note) {
+    const Symptom& worst = symptoms.front();
+    const bool is_full = !is_stalled && !last.refuses_writes().empty();
+    return {{.trouble = worst.text, .is_stalled = is_stalled, .is_full = is_full},
+            worst.remedy,
+            worst.cause};
   }
   const std::string clock = ClockErrorText(store.lead_ms - UsualLeadMillis(now));
   if (clock.empty()) return {};
-  return {{.trouble = "has a clock that " + clock}, "run on its machine: timedatectl set-ntp true"};
+  return {{.trouble = "has a clock that " + clock},
+          "run on its machine: timedatectl set-ntp true",
+          "wrong_clock"};
 }
 
 std::string ClockErrorText(int64_t lead_ms) {

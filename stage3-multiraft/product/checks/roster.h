@@ -15,21 +15,19 @@
 #include <vector>
 
 #include "proto/carepb.pb.h"
+#include "stage3-multiraft/product/health/symptoms.h"
 #include "stage3-multiraft/product/upgrades/format_level.h"
 #include "stage3-multiraft/scheduler/store_table.h"
 
 namespace tinykv::care {
 
-// A disk is slow if each of the last syncs has taken longer than this.
-inline constexpr uint64_t kSyncMillisMax = 500;
-// A store does not work if it, or its disk, has not answered for this long.
-inline constexpr std::chrono::milliseconds kStallMax = std::chrono::seconds(5);
 // A clock is wrong if it differs from most others by more than this.
 inline constexpr int64_t kClockErrorMillisMax = 30'000;
 
 struct Judgement {
   scheduler::StoreHealth health = {};
   std::string remedy = {};  // for health.trouble
+  std::string cause = {};   // See Symptom.
 };
 
 class Roster {
@@ -42,6 +40,12 @@ class Roster {
   // Forgets a store that was removed from the cluster.
   void Remove(StoreId store);
   void SetLevel(const carepb::FormatLevel& level) { RaiseLevel(*record_.mutable_level(), level); }
+
+  // Counts the time since the last call as the silence of each store without a sign of life. It
+  // does not count if the scheduler did not run, or heard no store at all. Call this often.
+  void CountSilence(const scheduler::StoreTable& stores, Duration now);
+  // Returns the counted time since the last sign of life.
+  Duration SilenceOf(StoreId store) const;
 
   Judgement Judge(const scheduler::StoreInfo& store, Duration now) const;
   ServerLevel LevelOf(StoreId store, Duration now) const;
@@ -57,7 +61,7 @@ class Roster {
  private:
   struct Entry {
     carepb::CheckInRequest last = {};
-    Duration first_at{0};
+    Duration first_at{0};  // since its last silence
     Duration last_at{0};
     int64_t lead_ms = 0;  // of its clock over the scheduler's
   };
@@ -66,11 +70,15 @@ class Roster {
     std::string error = {};  // If neither is set, the greetings are still on their way.
   };
 
+  // Returns whether a store that checks in reaches `store`.
+  bool IsGreeted(StoreId store, Duration now) const;
   Reach ReachOf(const Entry& store, Duration now) const;
   Judgement JudgePresent(const Entry& store, Duration now) const;
 
   carepb::RosterRecord record_;
   Duration began_;
+  Duration counted_at_ = began_;
+  std::map<StoreId, Duration> silences_;
   std::map<StoreId, Entry> entries_;
   std::set<StoreId> removed_;
   std::set<StoreId> old_copies_;  // that were started since the last check-in of the real store

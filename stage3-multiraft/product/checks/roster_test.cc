@@ -31,6 +31,16 @@ class RosterTest : public testing::Test {
     greeting.set_error(error);
     Ask(from);
   }
+  // Lets the scheduler run. Only the store `heard` checks in meanwhile, or none if it is 0.
+  void Pass(seconds time, StoreId heard) {
+    scheduler::StoreTable table{scheduler::StoreLimits()};
+    for (const auto& [id, info] : infos_) table.SetRecord(info.record);
+    for (; time > seconds(0); --time) {
+      now_ += seconds(1);
+      if (heard != 0) Ask(heard);
+      roster_.CountSilence(table, now_);
+    }
+  }
 
   Duration now_{0};
   Roster roster_{{}, now_};
@@ -72,20 +82,39 @@ TEST_F(RosterTest, AnOldCopyIsLostUnlessTheRealStoreRuns) {
   copy.set_is_old_copy(true);
   EXPECT_EQ(roster_.CheckIn(copy, now_, 0).count(), 7u);
   EXPECT_FALSE(Health(1).is_lost);
-  now_ += seconds(16);
+  Pass(seconds(16), /*heard=*/2);
   EXPECT_TRUE(Health(1).is_lost);
   Ask(1);
   EXPECT_EQ(Health(1).trouble, "");
 }
 
 TEST_F(RosterTest, SilenceCountsUnlessAnOlderVersionReports) {
-  now_ += seconds(16);
+  stores_[4].set_store_id(4);
+  Pass(seconds(16), /*heard=*/4);
   infos_[2].record.set_state(metapb::Offline);
   infos_[3].last_report = now_;
   EXPECT_TRUE(Health(1).is_stalled);
   EXPECT_FALSE(Health(1).is_lost);
   EXPECT_TRUE(Health(2).is_lost);
   EXPECT_FALSE(Health(3).is_stalled);
+}
+
+TEST_F(RosterTest, SilenceCountsOnlyWhileTheSchedulerRunsAndHearsAStore) {
+  now_ += seconds(3600);
+  Pass(seconds(1), /*heard=*/1);
+  EXPECT_EQ(roster_.SilenceOf(2), seconds(0));
+  EXPECT_EQ(Health(2).trouble, "");
+  Pass(seconds(60), /*heard=*/0);
+  EXPECT_EQ(roster_.SilenceOf(2), kStallMax);
+}
+
+TEST_F(RosterTest, AStoreThatAnotherOneReachesIsNotSilent) {
+  Greet(1, 2);
+  Pass(seconds(9), /*heard=*/1);
+  EXPECT_EQ(roster_.SilenceOf(2), seconds(9)) << "an older store never repeats its greeting";
+  stores_[1].mutable_health();
+  Pass(seconds(1), /*heard=*/1);
+  EXPECT_EQ(roster_.SilenceOf(2), seconds(0));
 }
 
 TEST_F(RosterTest, TheMajorityOfClocksIsRight) {

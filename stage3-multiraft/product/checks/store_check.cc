@@ -1,23 +1,14 @@
 #include "stage3-multiraft/product/checks/store_check.h"
 
 #include <algorithm>
-#include <map>
+#include <utility>
 
-#include "absl/strings/str_replace.h"
 #include "common/base/log.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/product/checks/roster.h"
 #include "stage3-multiraft/product/upgrades/format_level.h"
 
 namespace tinykv::care {
-namespace {
-
-// Returns a text that fits into a message, which must have valid UTF-8.
-std::string SafeText(const absl::Status& status) {
-  return Escape(MessageOf(status).substr(0, 300));
-}
-
-}  // namespace
 
 StoreCheck::StoreCheck(FileSystem& disk, std::string directory, const Clock& clock,
                        std::string address, bool has_transactions)
@@ -47,17 +38,18 @@ absl::Status StoreCheck::Load(lsm::DB& kv, const raft_serverpb::StoreIdent& iden
   return absl::OkStatus();
 }
 
-void StoreCheck::Describe(const raftstore::Store& store, Duration stall) {
-  using std::chrono::milliseconds;
+void StoreCheck::Describe(const raftstore::Store& store, const carepb::Health& health,
+                          const std::map<StoreId, carepb::Greeting>& greetings) {
   request_.set_has_regions(store.views().size() > 0 ||
                            (request_.has_regions() && !store.status().ok()));
-  request_.set_sync_ms(file_.sync_time() / milliseconds(1));
-  request_.set_stall_ms(stall / milliseconds(1));
-  // Users who may only read see these texts, so they must not have the path of the data.
-  request_.set_stopped(absl::StrReplaceAll(SafeText(store.status()), {{directory_, "DATA"}}));
-  request_.set_reserve_bytes(store.disk_space().reserve_bytes());
-  request_.set_refuses_writes(
-      absl::StrReplaceAll(SafeText(store.disk_space().MayPropose()), {{directory_, "DATA"}}));
+  *request_.mutable_health() = health;
+  request_.set_sync_ms(health.sync_ms());
+  request_.set_stall_ms(health.stall_ms());
+  request_.set_stopped(health.stopped());
+  request_.set_reserve_bytes(health.reserve_bytes());
+  request_.set_refuses_writes(health.refuses_writes());
+  request_.clear_greetings();
+  for (const auto& [id, greeting] : greetings) (*request_.mutable_greetings())[id] = greeting;
 }
 
 const carepb::CheckInRequest& StoreCheck::NextRequest() {
@@ -89,7 +81,12 @@ absl::Status StoreCheck::OnAnswer(const carepb::CheckInResponse& answer) {
   // A new store must get no peer before it has closed its directory.
   is_reachable_ =
       answer.is_reachable() && answer.has_memento() && request_.closed_level() >= level.announced();
-  is_in_a_hurry_ = is_suspended_ || level.announced() > std::max(level.active(), 1U) ||
+  // A new store waits for the result of this store's first greeting.
+  const bool owes_greeting = std::any_of(
+      answer.addresses().begin(), answer.addresses().end(),
+      [this](const auto& other) { return !request_.greetings().contains(other.first); });
+  is_in_a_hurry_ = is_suspended_ || owes_greeting ||
+                   level.announced() > std::max(level.active(), 1U) ||
                    (!is_reachable_ && !request_.has_regions());
   if (answer.has_wrong_clock() && !had_wrong_clock_) {
     log::Warning("the clock differs from those of the other servers; correct it");
@@ -125,30 +122,6 @@ void StoreCheck::Adopt(const carepb::FormatLevel& level) {
     request_.set_closed_level(announced);
   }
   active_level_ = std::max(active_level_.load(), std::min(level.active(), kFormatLevelMax));
-}
-
-std::optional<std::pair<StoreId, std::string>> StoreCheck::NextToGreet(
-    const carepb::CheckInResponse& answer) {
-  auto& greetings = *request_.mutable_greetings();
-  std::map<StoreId, std::string> due;
-  for (const auto& [id, address] : answer.addresses()) {
-    const auto last = greetings.find(id);
-    if (last == greetings.end() || last->second.address() != address ||
-        !last->second.error().empty())
-      due[id] = address;
-  }
-  for (const StoreId removed : answer.memento().removed_stores()) greetings.erase(removed);
-  if (due.empty()) return std::nullopt;
-  const auto next = due.upper_bound(greeted_last_);
-  const auto& chosen = next == due.end() ? *due.begin() : *next;
-  greeted_last_ = chosen.first;
-  return chosen;
-}
-
-void StoreCheck::OnGreeting(StoreId store, const std::string& address, const absl::Status& status) {
-  carepb::Greeting& greeting = (*request_.mutable_greetings())[store];
-  greeting.set_address(address);
-  greeting.set_error(SafeText(status));
 }
 
 bool StoreCheck::TrustsClock() const {

@@ -10,9 +10,8 @@
 #pragma once
 
 #include <atomic>
-#include <optional>
+#include <map>
 #include <string>
-#include <utility>
 
 #include "proto/raft_serverpb.pb.h"
 #include "stage2-raftkv/raftstore/store.h"
@@ -30,9 +29,9 @@ class StoreCheck {
   // Reads what the directory remembers. Call this first. Errors: those of the disk.
   absl::Status Load(lsm::DB& kv, const raft_serverpb::StoreIdent& ident);
 
-  // Puts the state of the open store into the next requests. `stall` is for how long its disk or
-  // its actor has not answered.
-  void Describe(const raftstore::Store& store, Duration stall);
+  // Puts the state of the open store, and the results of its greetings, into the next requests.
+  void Describe(const raftstore::Store& store, const carepb::Health& health,
+                const std::map<StoreId, carepb::Greeting>& greetings);
   const carepb::CheckInRequest& NextRequest();
   // Handles the answer to the last request. Errors: why the store must end. After kDataLoss, send
   // one more request, which tells the scheduler.
@@ -41,10 +40,6 @@ class StoreCheck {
   void OnOldScheduler();
   // Returns how long the owner should wait before the next request, if the last one was answered.
   Duration Pause() const;
-
-  // Returns the id and the address of a store that has not answered a greeting yet, each in turn.
-  std::optional<std::pair<StoreId, std::string>> NextToGreet(const carepb::CheckInResponse& answer);
-  void OnGreeting(StoreId store, const std::string& address, const absl::Status& status);
 
   RecordFile& file() { return file_; }
   const RecordFile& file() const { return file_; }
@@ -71,7 +66,6 @@ class StoreCheck {
   carepb::CheckInRequest request_;
   bool knew_count_ = false;  // when the last request was made
   int64_t asked_epoch_ms_ = 0;
-  StoreId greeted_last_ = 0;
   bool had_wrong_clock_ = false;
 
   std::atomic<bool> is_suspended_ = false;

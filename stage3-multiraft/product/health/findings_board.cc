@@ -1,0 +1,66 @@
+#include "stage3-multiraft/product/health/findings_board.h"
+
+#include <algorithm>
+#include <set>
+
+#include <nlohmann/json.hpp>
+
+namespace tinykv::care {
+
+void FindingsBoard::SetProblems(std::vector<carepb::Problem> problems) {
+  MutexLock lock(mutex_);
+  problems_ = std::move(problems);
+}
+
+std::string FindingsBoard::Json() const {
+  nlohmann::json list = nlohmann::json::array();
+  for (const Finding& one : FindingsIn(report_())) {
+    list.push_back({{one.is_note ? "note" : "problem", one.problem},
+                    {"remedy", one.remedy},
+                    {"server", one.server.Name()},
+                    {"cause", one.cause}});
+  }
+  return list.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + '\n';
+}
+
+void FindingsBoard::Collect(MetricSink& sink) const {
+  if (!sink.wants_details()) return;
+  const carepb::HealthReport report = report_();
+  // A follower leaves the findings to the leader, so that each of them raises one alert.
+  const bool follows =
+      !report.own().leads() && std::ranges::any_of(report.heard(), &carepb::Health::leads);
+  std::set<ServerId> troubled;
+  std::set<MetricSink::Labels> series;
+  for (const Finding& one : follows ? std::vector<Finding>() : FindingsIn(report)) {
+    if (!one.is_note) troubled.insert(one.server);
+    series.insert({{"server", one.server.Name()},
+                   {"cause", one.cause},
+                   {"level", one.is_note ? "note" : "problem"}});
+  }
+  sink.Gauge("tinykv_scheduler_problems",
+             "Problems of servers that the leading scheduler knows; tinykv-ctl doctor names them.",
+             static_cast<double>(troubled.size()));
+  for (const MetricSink::Labels& labels : series) {
+    sink.Gauge("tinykv_scheduler_finding",
+               "1 for each finding of tinykv-ctl doctor about a server.", 1, labels);
+  }
+}
+
+std::vector<Finding> FindingsBoard::FindingsIn(const carepb::HealthReport& report) const {
+  HealthMap servers;
+  AddReport(report, servers);
+  MutexLock lock(mutex_);
+  std::vector<Finding> found = DiagnoseServers(servers, problems_);
+  // The registrar knows the silent stores, but not the silent members.
+  for (const carepb::BrokenLink& link : report.own().broken_links()) {
+    const ServerId member = ServerId::Of(link.to());
+    if (servers.contains(member)) continue;
+    found.push_back({.problem = member.Name() + " does not answer",
+                     .remedy = "start it, or repair its network",
+                     .server = member,
+                     .cause = "silent"});
+  }
+  return found;
+}
+
+}  // namespace tinykv::care

@@ -1,0 +1,39 @@
+// FindingsBoard shows the dashboard and the alerts what a member of the scheduler knows about the
+// servers. It also works while no member leads.
+//
+// Thread-safety: safe.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "common/base/metrics.h"
+#include "common/base/mutex.h"
+#include "stage3-multiraft/product/health/diagnosis.h"
+
+namespace tinykv::care {
+
+class FindingsBoard {
+ public:
+  // `report` is called on any thread.
+  explicit FindingsBoard(std::function<carepb::HealthReport()> report)
+      : report_(std::move(report)) {}
+
+  // Replaces the problems that the registrar has found.
+  void SetProblems(std::vector<carepb::Problem> problems);
+
+  // Returns the content of the route /findings.
+  std::string Json() const;
+  void Collect(MetricSink& sink) const;
+
+ private:
+  std::vector<Finding> FindingsIn(const carepb::HealthReport& report) const;
+
+  const std::function<carepb::HealthReport()> report_;
+  mutable Mutex mutex_;
+  std::vector<carepb::Problem> problems_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace tinykv::care
