@@ -97,6 +97,7 @@ struct Arguments {
   std::vector<std::string> bases;  // folders of backups
   bool resumes = false;
   std::vector<uint64_t> lost_stores;
+  std::vector<std::string> servers;  // numbers or addresses
   bool is_confirmed = false;
   bool is_dry_run = false;
   std::string shell;

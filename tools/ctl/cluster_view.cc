@@ -131,6 +131,10 @@ const kvrpcpb::PeerStatus* FindWorkingPeer(const StoreCondition& store, uint64_t
   return found == peers.end() ? nullptr : &*found;
 }
 
+bool MissesLeader(const RegionLeader& region, const kvrpcpb::PeerStatus& peer) {
+  return region.store_id != 0 && peer.role() == "candidate";
+}
+
 uint64_t LagOf(const RegionLeader& region, const kvrpcpb::PeerStatus& peer) {
   return region.committed - std::min(region.committed, peer.applied());
 }

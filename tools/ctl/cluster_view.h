@@ -45,6 +45,9 @@ std::string StateText(const metapb::Store& store, const schedulerpb::StoreStatus
 // its peer is missing or has not received the data yet.
 const kvrpcpb::PeerStatus* FindWorkingPeer(const StoreCondition& store, uint64_t region_id);
 
+// Returns whether a peer campaigns although its region has a leader. It then gets no entries.
+bool MissesLeader(const RegionLeader& region, const kvrpcpb::PeerStatus& peer);
+
 // Returns how many committed entries the peer has not applied. The leader may have been asked
 // earlier than the peer. If the peer is already further, returns 0.
 uint64_t LagOf(const RegionLeader& region, const kvrpcpb::PeerStatus& peer);

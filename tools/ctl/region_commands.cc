@@ -69,7 +69,7 @@ Member MemberOn(uint64_t id, const ClusterStatus& cluster, const RegionLeader& r
     const kvrpcpb::PeerStatus* peer = FindWorkingPeer(store, region.region_id);
     if (peer == nullptr) continue;
     member.lag = LagOf(region, *peer);
-    member.mark = member.lag > kMissingEntriesMax ? '~' : 'o';
+    member.mark = member.lag > kMissingEntriesMax || MissesLeader(region, *peer) ? '~' : 'o';
     if (region.store_id == id) member.mark = 'L';
   }
   return member;

@@ -31,8 +31,8 @@ TEST(SplitLine, WantsQuotesClosed) {
 TEST(ReplWords, AreAllCommands) {
   Words words = ReplWords();
   // Hand-outs lack these.
-  for (const char* word : {"compact", "completion", "directory", "doctor", "gc", "recover",
-                           "restore", "verify-backup"})
+  for (const char* word : {"can-stop", "compact", "completion", "directory", "doctor", "gc",
+                           "recover", "restore", "verify-backup"})
     std::erase(words, word);
   EXPECT_EQ(words,
             (Words{"backup",    "check", "cluster", "delete",   "dump", "exit", "get",    "help",

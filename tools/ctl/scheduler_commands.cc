@@ -61,6 +61,14 @@ std::vector<MemberState> MembersOf(const ClusterStatus& group) {
       member.status = FindWorkingPeer(store, region.region_id);
       if (member.status != nullptr) member.lag = LagOf(region, *member.status);
     }
+    // The settings of the others may still name a member that was removed.
+    const auto lacks_it = [&](const RegionLeader& region) {
+      const auto& peers = region.region.peers();
+      return region.store_id != 0 &&
+             std::ranges::count(peers, store.store_id, &metapb::Peer::store_id) == 0;
+    };
+    if (!store.error.ok() && store.store_id != 0 && std::ranges::any_of(group.regions, lacks_it))
+      continue;
     if (member.status == nullptr) member.trouble = TroubleOf(store);
     if (member.status == nullptr && member.trouble.empty()) member.trouble = "has no data yet";
     members.push_back(std::move(member));

@@ -6,7 +6,10 @@ tinykv_library(ctl_product
     compact_command.cc
     completion.cc
     directory_commands.cc
-    doctor.cc
+    doctor/commands.cc
+    doctor/evidence.cc
+    doctor/examination.cc
+    doctor/stop_check.cc
     dump_sums.cc
     gc_commands.cc
     operator_arguments.cc

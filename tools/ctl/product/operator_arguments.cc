@@ -1,10 +1,31 @@
 #include <CLI/CLI.hpp>
 
+#include "tools/ctl/product/doctor/evidence.h"
 #include "tools/ctl/product/dump_sums.h"
 #include "tools/ctl/product/operator_commands.h"
 
 namespace tinykv::ctl {
 namespace {
+
+void AddHealthCommands(CLI::App& app, Arguments& arguments) {
+  const auto add = [&](const char* name, const char* description, decltype(Arguments::run) run) {
+    return AddDataCommand(app, name, description, arguments, run)->callback([&arguments, run] {
+      arguments.run = run;
+      arguments.find_stores = &FindStoresWithoutLeader;
+    });
+  };
+  add("doctor", "Name each problem of the cluster, and what solves it", &RunDoctor)
+      ->footer("Exit status: 0 if there is no problem, else 1; 2 an error.");
+  add("can-stop", "Say whether servers can stop now without an outage", &RunCanStop)
+      ->footer(
+          "The answer is no if a region or the scheduler would lack a healthy majority, or if\n"
+          "that is unknown. Name all servers that stop together, such as those of a machine.\n"
+          "Exit status: 0 for yes, 1 for no; 2 an error.")
+      ->add_option("SERVER", arguments.servers,
+                   "The number or the HOST:PORT of a store or scheduler")
+      ->required()
+      ->type_name("");
+}
 
 void AddRecoverCommands(CLI::App& app, Arguments& arguments) {
   CLI::App* scheduler = AddDataCommand(app, "scheduler", "Let a new scheduler take over the stores",
@@ -133,9 +154,7 @@ void AddOperatorCommands(CLI::App& app, Arguments& arguments) {
   arguments.verify_dump = &VerifyDump;
   ExtendBackupCommand(*app.get_subcommand("backup"), arguments);
   AddRestoreCommands(app, arguments);
-  AddDataCommand(app, "doctor", "Name each problem of the cluster, and what solves it", arguments,
-                 &RunDoctor)
-      ->footer("Exit status: 0 if there is no problem, else 1; 2 an error.");
+  AddHealthCommands(app, arguments);
   AddDataCommand(app, "compact", "Return the disk space of deleted data on all stores now",
                  arguments, &RunCompact)
       ->footer(

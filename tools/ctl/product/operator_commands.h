@@ -11,9 +11,11 @@
 
 namespace tinykv::ctl {
 
-// Prints {"problem":"…","remedy":"…","is_outage":true} for each problem, the worst ones first.
-// Returns kNotFound if there is one.
+// Prints {"problem":"…","remedy":"…","is_outage":true,"server":"store 4","cause":"slow_disk"} for
+// each problem, the worst ones first. Returns kNotFound if there is one.
 ExitCode RunDoctor(Session& session, const Arguments& arguments);
+// Prints {"can_stop":false,"servers":["store 4"],"reasons":["…"]}. Returns kNotFound for a no.
+ExitCode RunCanStop(Session& session, const Arguments& arguments);
 // Returns the worst problem if it makes requests fail, and otherwise "".
 std::string ExplainOutage(const Session& session);
 

@@ -223,7 +223,7 @@ class ClusterTest(ScratchTest):
             self.wait_until(lambda old=old: all(file.read_bytes() not in old for file in files))
 
     def wait_for_highest_level(self):
-        self.wait_until(lambda: self.ctl("doctor").stdout == "no problem was found\n")
+        self.wait_until(lambda: "format level" not in self.insist("doctor"))
 
     def wait_for_doctor(self, text):
         self.wait_until(lambda: text in self.ctl("--deadline", "2s", "doctor").stdout)

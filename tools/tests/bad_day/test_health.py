@@ -14,9 +14,18 @@ class HealthTest(ClusterTest):
         self.begin()
         stores = {store.id(): store for store in self.stores}
         slow = self.leader()
-        stores[slow].fault("sync", 800)
+        stores[slow].fault("sync", 300)
         self.wait_for_doctor(f"store {slow} has a slow disk")
         self.wait_until(lambda: self.leader() != slow)
+        self.wait_until(lambda: f"store {slow} has a slow disk" in self.scheduler.page("/findings"))
+        series = f'finding{{cause="slow_disk",level="problem",server="store {slow}"}} 1'
+        self.wait_until(lambda: series in self.scheduler.page("/metrics"))
+        self.assertEqual(self.insist("can-stop", slow), f"yes: store {slow} can stop now\n")
+        for others in ([self.leader()], [self.scheduler.address], list(stores)[:2]):
+            refusal = self.ctl("--deadline", "1m", "can-stop", *others)
+            self.assertEqual(refusal.returncode, 1, refusal)
+            self.assertIn("would lack a majority", refusal.stdout)
+        self.assertEqual(self.ctl("can-stop", "77").returncode, 2)
 
         hung = {slow, self.leader()}
         for store in hung:
@@ -29,6 +38,8 @@ class HealthTest(ClusterTest):
             return cluster["unavailable"] == 1 and named == hung
 
         self.wait_until(shows_outage)
+        self.wait_for_doctor("no majority without stores")
+        self.assertNotIn("recover", self.last.stdout)
         self.assertFalse(json.loads(stores[slow].page("/status"))["serving"])
         self.assertIn("the disk is slow", stores[slow].log())
         for store in hung:

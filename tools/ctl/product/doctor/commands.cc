@@ -1,0 +1,94 @@
+// This file has the commands doctor and can-stop.
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_join.h"
+#include "tools/ctl/product/doctor/judgement.h"
+#include "tools/ctl/product/operator_commands.h"
+
+namespace tinykv::ctl {
+namespace {
+
+using care::Finding;
+
+constexpr Duration kPassingTime = std::chrono::milliseconds(700);
+constexpr int kLooksMax = 4;
+
+absl::StatusOr<std::vector<Finding>> Examine(const Session& session) {
+  TKV_ASSIGN_OR_RETURN(const Evidence evidence, GatherEvidence(session));
+  return ExamineCluster(evidence);
+}
+
+// The stores create a new region one after the other, and must then elect its leader. That is no
+// outage. So this looks again while all stores work, and the deadline leaves time for it.
+absl::StatusOr<std::vector<Finding>> ExaminePatiently(const Session& session) {
+  const auto timers = MakeThreadExecutor({.name = "doctor"});
+  for (int looks = 1;; ++looks) {
+    const Duration began = SystemClock().Now();
+    auto findings = Examine(session);
+    if (!findings.ok() || looks == kLooksMax) return findings;
+    const Duration now = SystemClock().Now();
+    const bool has_time = now + 2 * (kPassingTime + now - began) < session.deadline.limit().end();
+    if (!has_time || std::ranges::none_of(*findings, &Finding::may_pass)) return findings;
+    WaitFor(InlineExecutor(), SleepFor(*timers, kPassingTime));
+  }
+}
+
+}  // namespace
+
+ExitCode RunDoctor(Session& session, const Arguments& /*arguments*/) {
+  const auto findings = ExaminePatiently(session);
+  if (!findings.ok()) return session.Fail(findings.status());
+  for (const auto& [problem, remedy, is_outage, is_note, may_pass, server, cause] : *findings) {
+    if (session.json) {
+      session.PrintJson({{is_note ? "note" : "problem", problem},
+                         {"remedy", remedy},
+                         {"is_outage", is_outage},
+                         {"server", server.Name()},
+                         {"cause", cause}});
+    } else {
+      const char* kind = is_note ? "note:    " : "warning: ";
+      session.out << (is_outage ? "outage:  " : kind) << problem << "\n  to do: " << remedy << '\n';
+    }
+  }
+  const bool is_well = std::ranges::all_of(*findings, &Finding::is_note);
+  if (is_well && !session.json) session.out << "no problem was found\n";
+  return is_well ? ExitCode::kOk : ExitCode::kNotFound;
+}
+
+ExitCode RunCanStop(Session& session, const Arguments& arguments) {
+  const absl::StatusOr<Evidence> evidence = GatherEvidence(session);
+  if (!evidence.ok()) return session.Fail(evidence.status());
+  if (evidence->health.empty() && !evidence->cluster.stores.empty()) {
+    return session.Fail(evidence->cluster.stores.front().error);  // No server has answered.
+  }
+  std::set<care::ServerId> stopping;
+  std::vector<std::string> names;
+  for (const std::string& name : arguments.servers) {
+    const absl::StatusOr<care::ServerId> server = FindServer(*evidence, name);
+    if (!server.ok()) return session.Fail(server.status());
+    if (stopping.insert(*server).second) names.push_back(server->Name());
+  }
+  const std::vector<std::string> reasons = ReasonsNotToStop(*evidence, stopping);
+  if (session.json) {
+    session.PrintJson({{"can_stop", reasons.empty()}, {"servers", names}, {"reasons", reasons}});
+  } else {
+    if (reasons.empty())
+      session.out << "yes: " << absl::StrJoin(names, " and ") << " can stop now\n";
+    for (const std::string& reason : reasons) session.out << "no: " << reason << '\n';
+  }
+  return reasons.empty() ? ExitCode::kOk : ExitCode::kNotFound;
+}
+
+std::string ExplainOutage(const Session& session) {
+  ClientOptions options = session.options;
+  options.deadline = std::chrono::seconds(1);
+  if (session.options.deadline < options.deadline) return "";  // The user is in a hurry.
+  const auto findings = Examine(session.With(session.client, options));
+  if (!findings.ok() || findings->empty() || !findings->front().is_outage) return "";
+  if (findings->front().problem == kNoStoreAnswers) return "";  // The error says this, too.
+  return findings->front().problem + "; tinykv-ctl doctor says what to do";
+}
+
+}  // namespace tinykv::ctl

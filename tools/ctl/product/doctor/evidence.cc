@@ -1,0 +1,163 @@
+#include "tools/ctl/product/doctor/evidence.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_join.h"
+#include "tools/ctl/cluster_view.h"
+#include "tools/ctl/product/operator_commands.h"
+
+namespace tinykv::ctl {
+namespace {
+
+using Addresses = std::vector<std::string>;
+
+// Each server tells of the others, so a few of them are enough.
+constexpr int kWitnesses = 3;
+constexpr size_t kFirstAddressesMax = 16;
+
+std::string JoinFirst(Addresses addresses) {
+  std::erase_if(addresses, [](const std::string& one) { return !CheckStoreAddress(one).ok(); });
+  addresses.resize(std::min(addresses.size(), kFirstAddressesMax));
+  return absl::StrJoin(addresses, ",");
+}
+
+// Returns options whose calls take at most this share of the time that is left.
+ClientOptions ShareOfTime(const Session& session, int percent, const Addresses& addresses = {}) {
+  ClientOptions options = session.options;
+  const Duration left = session.deadline.limit().end() - SystemClock().Now();
+  options.deadline = std::min(
+      options.deadline, std::max<Duration>(left / 100 * percent, std::chrono::milliseconds(1)));
+  if (std::string joined = JoinFirst(addresses); !joined.empty())
+    options.address = std::move(joined);
+  return options;
+}
+
+absl::StatusOr<carepb::HealthReport> AskForHealth(const Session& session,
+                                                  const std::string& address, int percent) {
+  return care::CareClient(ShareOfTime(session, percent))
+      .Ask(address, &care::CareClient::Stub::GetHealth, carepb::HealthRequest());
+}
+
+// Returns the addresses of the living servers of one kind, that of a leading scheduler first.
+Addresses LivingServers(const care::HealthMap& servers, bool are_schedulers) {
+  Addresses found;
+  for (const auto& [server, health] : servers) {
+    if (server.is_scheduler != are_schedulers) continue;
+    found.insert(health.leads() ? found.begin() : found.end(), health.server().address());
+  }
+  return found;
+}
+
+void GatherHealth(const Session& session, const ClusterStatus& servers, bool are_schedulers,
+                  Evidence& evidence) {
+  care::HealthMap& known = evidence.health;
+  int asked = 0;
+  for (const StoreCondition& one : servers.stores) {
+    const care::ServerId server = {are_schedulers, one.store_id};
+    if (!one.error.ok()) continue;
+    if (++asked <= kWitnesses || !known.contains(server)) {
+      const auto report = AskForHealth(session, one.address, 30);
+      if (report.ok()) care::AddReport(*report, known);
+      // An older server has no more to tell.
+      if (!known.contains(server) && !absl::IsUnimplemented(report.status()))
+        evidence.later_error.Update(report.status());
+    }
+    *known[server].mutable_findings() = one.status.findings();
+  }
+  // A server whose disk hangs tells no status, but still its health.
+  for (const StoreCondition& one : servers.stores) {
+    if (!known.empty() || ++asked > kWitnesses) return;
+    if (const auto report = AskForHealth(session, one.address, 20); report.ok())
+      care::AddReport(*report, known);
+  }
+}
+
+absl::Status AskLeadingScheduler(const Session& session, Evidence& evidence) {
+  TKV_ASSIGN_OR_RETURN(const auto all, AskScheduler(session, &SchedulerRpcs::GetAllStores,
+                                                    schedulerpb::GetAllStoresRequest()));
+  if (all.stores().empty()) return absl::OkStatus();  // It is a standalone server.
+  evidence.has_scheduler = true;
+  evidence.stores.assign(all.stores().begin(), all.stores().end());
+  TKV_ASSIGN_OR_RETURN(const auto config, AskScheduler(session, &SchedulerRpcs::GetClusterConfig,
+                                                       schedulerpb::GetClusterConfigRequest()));
+  evidence.replicas = static_cast<int>(config.cluster().max_peer_count());
+  TKV_ASSIGN_OR_RETURN(evidence.registrar, AskRegistrar(session, &care::CareClient::Stub::Examine,
+                                                        carepb::ExamineRequest()));
+  evidence.blocking_hold = DescribeBlockingHold(session);
+  return absl::OkStatus();
+}
+
+// `servers` may be members or stores. All know the members, even while none leads.
+absl::Status GatherMembers(const Session& session, const Addresses& servers, Evidence& evidence) {
+  TKV_ASSIGN_OR_RETURN(const auto connection,
+                       SchedulerConnection::Open(ShareOfTime(session, 100, servers)));
+  const auto leader = WaitFor(InlineExecutor(), connection->FindLeader());
+  const schedulerpb::GetMembersResponse answer = connection->LastAnswer();
+  Addresses members;
+  for (const schedulerpb::Member& member : answer.members()) {
+    if (!member.client_urls().empty()) members.push_back(AddressInUrl(member.client_urls(0)));
+  }
+  if (members.empty()) return leader.status();
+  TKV_ASSIGN_OR_RETURN(evidence.members, ReadClusterStatus(ShareOfTime(session, 50, members)));
+  GatherHealth(session, evidence.members, /*are_schedulers=*/true, evidence);
+  return absl::OkStatus();
+}
+
+void GatherScheduler(const Session& session, Evidence& evidence) {
+  Addresses servers = LivingServers(evidence.health, /*are_schedulers=*/true);
+  evidence.has_scheduler = !servers.empty();
+  for (const StoreCondition& store : evidence.cluster.stores) {
+    if (store.error.ok()) servers.push_back(store.address);
+  }
+  if (servers.empty()) return;
+  const ClientOptions options = ShareOfTime(session, 50, servers);
+  const Session there = session.With(session.client, options);
+  evidence.scheduler_error = CheckScheduler(there, evidence.cluster);
+  if (!evidence.scheduler_error.ok()) {
+    evidence.has_scheduler = true;
+  } else if (const absl::Status status = AskLeadingScheduler(there, evidence);
+             !absl::IsUnimplemented(status)) {
+    evidence.later_error.Update(status);
+  }
+  if (evidence.has_scheduler)
+    evidence.later_error.Update(GatherMembers(session, servers, evidence));
+}
+
+}  // namespace
+
+absl::StatusOr<Evidence> GatherEvidence(const Session& session) {
+  Evidence evidence;
+  TKV_ASSIGN_OR_RETURN(evidence.cluster, ReadClusterStatus(ShareOfTime(session, 40)));
+  // If no store was found, the session still has the addresses of the scheduler.
+  const bool are_members =
+      std::ranges::any_of(evidence.cluster.stores, IsScheduler, &StoreCondition::status);
+  GatherHealth(session, evidence.cluster, are_members, evidence);
+  GatherScheduler(session, evidence);
+  if (are_members) evidence.cluster = {};
+  for (const metapb::Store& store : evidence.stores) {
+    if (store.state() != metapb::Tombstone) continue;
+    evidence.health.erase({.id = store.id()});
+    std::erase_if(evidence.cluster.stores,
+                  [&](const StoreCondition& one) { return one.store_id == store.id(); });
+  }
+  return evidence;
+}
+
+std::string FindStoresWithoutLeader(Session& session) {
+  int asked = 0;
+  for (const std::string& address :
+       ParseStoreAddresses(session.options.address).value_or(Addresses())) {
+    if (++asked > kWitnesses) break;
+    const auto report = AskForHealth(session, address, 10);
+    if (!report.ok()) continue;
+    if (!report->own().server().is_scheduler()) return "";
+    care::HealthMap servers;
+    care::AddReport(*report, servers);
+    const Addresses stores = LivingServers(servers, /*are_schedulers=*/false);
+    if (!stores.empty()) return JoinFirst(stores);
+  }
+  return FindStoresOfScheduler(session);
+}
+
+}  // namespace tinykv::ctl

@@ -1,0 +1,36 @@
+// Evidence is all that the servers of a cluster report. The commands doctor and can-stop first
+// gather it, and then judge it with the pure functions of judgement.h.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "common/client/cluster_status.h"
+#include "stage3-multiraft/product/health/diagnosis.h"
+#include "tools/ctl/session.h"
+
+namespace tinykv::ctl {
+
+struct Evidence {
+  ClusterStatus cluster = {};
+  ClusterStatus members = {};  // the Raft group of the scheduler; empty if it is unknown
+  // This has each server that has answered, or that another one has just heard.
+  care::HealthMap health = {};
+
+  bool has_scheduler = false;
+  absl::Status scheduler_error = {};  // the result of CheckScheduler()
+  absl::Status later_error = {};      // why some of the following is unknown
+  int replicas = 0;
+  std::vector<metapb::Store> stores = {};  // including the removed ones
+  carepb::ExamineResponse registrar = {};
+  std::string blocking_hold = {};
+};
+
+// Asks all servers. Each step gets only a share of the time that is left, so that a silent server
+// hides no other. Errors: those of ReadClusterStatus().
+absl::StatusOr<Evidence> GatherEvidence(const Session& session);
+
+// Does what FindStoresOfScheduler() does, but needs no leading scheduler.
+std::string FindStoresWithoutLeader(Session& session);
+
+}  // namespace tinykv::ctl

@@ -1,0 +1,351 @@
+// The doctor compares what the stores say with what the scheduler knows about them.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "absl/strings/str_join.h"
+#include "common/base/status.h"
+#include "stage2-raftkv/raftstore/region.h"
+#include "stage3-multiraft/product/recovery/rebuild.h"
+#include "stage3-multiraft/product/upgrades/format_level.h"
+#include "tools/ctl/cluster_view.h"
+#include "tools/ctl/product/doctor/judgement.h"
+
+namespace tinykv::ctl {
+namespace {
+
+using care::Finding;
+
+constexpr size_t kKeyColumns = 24;
+
+std::string NamesOfStores(const std::set<StoreId>& stores) {
+  return Concat(stores.size() == 1 ? "store " : "stores ", absl::StrJoin(stores, ", "));
+}
+
+class Examination {
+ public:
+  explicit Examination(const Evidence& evidence) : evidence_(evidence) {}
+
+  std::vector<Finding> Run() && {
+    const auto& problems = evidence_.registrar.problems();
+    findings_ = care::DiagnoseServers(evidence_.health, {problems.begin(), problems.end()});
+    ExamineScheduler();
+    ExamineMembers();
+    ExamineStores();
+    ExamineRegions();
+    ExamineZones();
+    AddNotesOfScheduler();
+    std::ranges::stable_sort(
+        findings_, {}, [](const Finding& one) { return std::pair(!one.is_outage, one.is_note); });
+    return std::move(findings_);
+  }
+
+ private:
+  bool HasSignOfLife(care::ServerId server) const {
+    const auto& present = evidence_.registrar.stores();
+    return evidence_.health.contains(server) ||
+           (!server.is_scheduler && std::ranges::count(present, server.id, &metapb::Store::id) > 0);
+  }
+
+  // Returns whether a finding already says why a server does not work.
+  bool IsExplained(care::ServerId server) const {
+    return server.id != 0 && std::ranges::any_of(findings_, [&](const Finding& one) {
+             return one.server == server && !one.is_note && one.cause != "background";
+           });
+  }
+
+  void AddUnknown(care::ServerId server, const StoreCondition& condition) {
+    findings_.push_back(
+        {.problem =
+             Concat("the state of ", server.Name(),
+                    " is unknown: other servers have just heard it, but it ", TroubleOf(condition)),
+         .remedy = Concat(
+             "run this command again. If this lasts, check the network from this machine to ",
+             condition.address),
+         .server = server,
+         .cause = "unknown"});
+  }
+
+  std::string RemedyForScheduler() const {
+    constexpr char kRecover[] = "If its data is lost, run: tinykv-ctl recover scheduler";
+    if (absl::IsFailedPrecondition(evidence_.scheduler_error))
+      return Concat("start it with its own directory. ", kRecover);
+    int living = 0;
+    bool is_used = false;
+    for (const auto& [server, health] : evidence_.health) {
+      living += server.is_scheduler;
+      is_used = is_used || (health.checks_in() && health.scheduler_error().empty());
+    }
+    if (is_used) {
+      return "the cause is unknown, because a store has just reached it. Run this command again. "
+             "If this lasts, check the network from this machine to the scheduler";
+    }
+    const std::vector<RegionLeader>& group = evidence_.members.regions;
+    if (2 * living > (group.empty() ? 0 : raftstore::VotersIn(group.front().region))) {
+      return "most of its members run, so nothing is lost. Solve their problems, or read their "
+             "logs";
+    }
+    return Concat("start it, or repair its network. ", kRecover);
+  }
+
+  void ExamineScheduler() {
+    if (!evidence_.scheduler_error.ok()) {
+      findings_.push_back(
+          {std::string(MessageOf(evidence_.scheduler_error)), RemedyForScheduler(), true});
+      // The problems of its members are the causes, so they come before their effects.
+      std::ranges::stable_partition(findings_,
+                                    [](const Finding& one) { return one.server.is_scheduler; });
+    } else if (!evidence_.later_error.ok()) {
+      findings_.push_back({.problem = Concat("a part of the cluster's state is unknown: ",
+                                             MessageOf(evidence_.later_error)),
+                           .remedy = "run this command again, with a longer --deadline",
+                           .cause = "unknown"});
+    }
+  }
+
+  void AddNotesOfScheduler() {
+    if (!evidence_.blocking_hold.empty()) {
+      findings_.push_back({.problem = evidence_.blocking_hold,
+                           .remedy = "if it is not needed, run: tinykv-ctl gc release NAME",
+                           .is_note = true});
+    }
+    const carepb::ExamineResponse& known = evidence_.registrar;
+    if (!known.has_level() || known.level().active() >= care::kFormatLevelMax) return;
+    const std::string waits_for = absl::StrJoin(known.level_waits_for(), ", ");
+    findings_.push_back(
+        {.problem =
+             Concat("the format level is ", std::max(known.level().active(), 1U), " of ",
+                    care::kFormatLevelMax, waits_for.empty() ? "" : ", and waits for ", waits_for),
+         .remedy = waits_for.empty() ? "wait some seconds" : "start and upgrade all servers",
+         .is_note = true});
+  }
+
+  void ExamineMembers() {
+    const ClusterStatus& group = evidence_.members;
+    if (group.regions.empty()) return;
+    const RegionLeader& region = group.regions.front();
+    const auto find = [&](StoreId id) {
+      return std::ranges::find(group.stores, id, &StoreCondition::store_id);
+    };
+    for (const metapb::Peer& member : region.region.peers()) {
+      const care::ServerId server = {.is_scheduler = true, .id = member.store_id()};
+      if (IsExplained(server)) continue;
+      const auto add = [&](const char* problem, const char* cause, std::string remedy,
+                           const char* last_resort) {
+        if (region.store_id != 0) {
+          remedy += Concat(". ", last_resort, ", run: tinykv-ctl --address ",
+                           find(region.store_id)->address, " region remove-peer 1 ", server.id);
+        }
+        findings_.push_back({.problem = Concat("member ", server.id, " of the scheduler ", problem),
+                             .remedy = remedy,
+                             .server = server,
+                             .cause = cause});
+      };
+      const auto there = find(server.id);
+      const bool is_listed = there != group.stores.end();
+      const auto* peer = is_listed ? FindWorkingPeer(*there, region.region_id) : nullptr;
+      if (is_listed && !there->error.ok() && HasSignOfLife(server)) {
+        AddUnknown(server, *there);
+      } else if (peer == nullptr) {
+        add("does not work", "silent", "start it", "If its data is lost");
+      } else if (LagOf(region, *peer) > kMemberLagMax) {
+        // A leader never repeats entries that a member has acknowledged.
+        add("lags behind", "lag", "wait some seconds",
+            "If it was started from an old copy, it never catches up. Then");
+      }
+    }
+  }
+
+  void ExamineStores() {
+    for (const StoreCondition& store : cluster_.stores) {
+      const care::ServerId server = {.id = store.store_id};
+      const bool has_no_regions = absl::IsUnimplemented(store.error);  // It is of stage 1.
+      if (TroubleOf(store).empty() || has_no_regions || IsExplained(server)) continue;
+      if (!store.error.ok() && HasSignOfLife(server)) {
+        AddUnknown(server, store);
+        continue;
+      }
+      findings_.push_back({.problem = Concat("the store at ", store.address, " ", TroubleOf(store)),
+                           .remedy = "start it, or read its log",
+                           .server = server,
+                           .cause = store.error.ok() ? "stopped" : "silent"});
+    }
+  }
+
+  // Names the zones whose loss would stop regions. With one zone, the operator knows this.
+  void ExamineZones() {
+    std::set<std::string> all;
+    std::map<StoreId, std::string> zones;
+    for (const metapb::Store& store : evidence_.stores) {
+      if (store.state() == metapb::Tombstone || store.location().empty()) continue;
+      all.insert(zones[store.id()] = store.location().substr(0, store.location().find('/')));
+    }
+    if (all.size() < 2) return;
+    for (const std::string& zone : all) {
+      const auto is_there = [&](const metapb::Peer& peer) {
+        const auto found = zones.find(peer.store_id());
+        return !peer.is_learner() && found != zones.end() && found->second == zone;
+      };
+      const auto stopped = std::ranges::count_if(cluster_.regions, [&](const RegionLeader& led) {
+        const auto voters = raftstore::VotersIn(led.region);
+        return voters > 1 && 2 * std::ranges::count_if(led.region.peers(), is_there) >= voters;
+      });
+      if (stopped == 0) continue;
+      findings_.push_back({.problem = Concat("the loss of zone ", Quote(zone), " would stop ",
+                                             Counted(static_cast<uint64_t>(stopped), "region")),
+                           .remedy = all.size() < 3
+                                         ? "add a store in a third zone"
+                                         : "wait while the scheduler moves peers, or add zones",
+                           .is_note = true});
+    }
+  }
+
+  // Returns whether a store does not answer this command, although it seems to work.
+  bool IsOutOfReach(const StoreCondition& store) const {
+    const auto health = evidence_.health.find({.id = store.store_id});
+    if (store.error.ok() || health == evidence_.health.end()) return false;
+    return care::FitnessOf(health->second) != care::Fitness::kUnable;
+  }
+
+  // Returns the stores on which a region lacks a working peer, as far as that is known.
+  std::set<StoreId> MissingOf(const RegionLeader& region) const {
+    std::set<StoreId> missing;
+    for (const metapb::Peer& peer : region.region.peers()) missing.insert(peer.store_id());
+    for (const StoreCondition& store : cluster_.stores) {
+      const kvrpcpb::PeerStatus* peer = FindWorkingPeer(store, region.region_id);
+      if (peer != nullptr ? !MissesLeader(region, *peer) : IsOutOfReach(store))
+        missing.erase(store.store_id);
+    }
+    return missing;
+  }
+
+  // A recovery loses data. So it is offered only if the stores that show no sign of life are
+  // needed.
+  std::string RemedyForMajority(const RegionLeader& region,
+                                const std::set<StoreId>& missing) const {
+    std::set<StoreId> dead;
+    int dead_voters = 0;
+    for (const metapb::Peer& peer : region.region.peers()) {
+      if (HasSignOfLife({.id = peer.store_id()})) continue;
+      dead.insert(peer.store_id());
+      dead_voters += !peer.is_learner();
+    }
+    const std::string repair = "start or repair " + NamesOfStores(missing);
+    if (2 * dead_voters < raftstore::VotersIn(region.region))
+      return Concat(repair, "; see the other findings");
+    return Concat(repair, ". If the data there is lost, run: ",
+                  evidence_.has_scheduler ? "tinykv-ctl recover stores " + absl::StrJoin(dead, " ")
+                                          : "tinykv-ctl directory dump");
+  }
+
+  // The problem is empty if there is none.
+  Finding FindingOf(const RegionLeader& region) const {
+    const std::set<StoreId> missing = MissingOf(region);
+    const int peers = region.region.peers_size();
+    std::set<StoreId> learners;
+    for (const metapb::Peer& peer : region.region.peers()) {
+      if (peer.is_learner()) learners.insert(peer.store_id());
+    }
+    const auto is_voter = [&](StoreId store) { return !learners.contains(store); };
+    if (2 * std::ranges::count_if(missing, is_voter) >= raftstore::VotersIn(region.region)) {
+      return {"no majority without " + NamesOfStores(missing), RemedyForMajority(region, missing),
+              true};
+    }
+    if (region.store_id == 0) {
+      const auto may_lead = [&](const StoreCondition& store) {
+        return IsOutOfReach(store) &&
+               raftstore::FindPeerOnStore(region.region, store.store_id) != nullptr;
+      };
+      if (std::ranges::any_of(cluster_.stores, may_lead)) {
+        return {"no leader among the stores that answer", "see the other findings", true};
+      }
+      return {"no leader", "wait some seconds; then check the network between the stores", true};
+    }
+    const auto leader = evidence_.health.find({.id = region.store_id});
+    if (leader != evidence_.health.end() &&
+        care::FitnessOf(leader->second) == care::Fitness::kUnable &&
+        evidence_.scheduler_error.ok()) {
+      return {Concat("a leader that cannot serve, on store ", region.store_id),
+              "solve the problems of the stores", true};
+    }
+    if (!learners.empty()) {
+      return {"a new peer that has not caught up on " + NamesOfStores(learners),
+              "wait. If this lasts, check the network and the disk there, or run: tinykv-ctl "
+              "region remove-peer REGION STORE"};
+    }
+    if (!missing.empty()) {
+      return {"no working peer on " + NamesOfStores(missing),
+              "stop no other store until tinykv-ctl can-stop allows it"};
+    }
+    if (peers >= evidence_.replicas) return {};
+    return {Concat("only ", peers, " of ", evidence_.replicas, " copies"),
+            Concat("wait, add a store, or run: tinykv-ctl scheduler config replicas ", peers)};
+  }
+
+  void ExamineRegions() {
+    std::map<std::string, std::vector<const RegionLeader*>> by_problem;
+    std::vector<metapb::Region> known;
+    for (const RegionLeader& region : cluster_.regions) {
+      if (region.region.peers().empty()) continue;
+      known.push_back(region.region);
+      by_problem[FindingOf(region).problem].push_back(&region);
+    }
+    by_problem.erase("");
+    const auto works = [](const StoreCondition& store) { return TroubleOf(store).empty(); };
+    for (const auto& [problem, regions] : by_problem) {
+      const metapb::Region& first = regions.front()->region;
+      Finding& finding = findings_.emplace_back(FindingOf(*regions.front()));
+      finding.may_pass = std::ranges::all_of(cluster_.stores, works) &&
+                         (finding.is_outage || !MissingOf(*regions.front()).empty());
+      finding.problem = Concat(
+          "region ", first.id(), " (", RangeText(first.start_key(), first.end_key(), kKeyColumns),
+          ")", regions.size() == 1 ? " has " : Concat(" and ", regions.size() - 1, " more have "),
+          problem);
+    }
+    const auto is_silent = [](const StoreCondition& store) {
+      return !store.error.ok() && !absl::IsUnimplemented(store.error);
+    };
+    if (std::ranges::all_of(cluster_.stores, is_silent))
+      findings_.push_back({kNoStoreAnswers, "start the stores, or correct --address", true});
+    if (evidence_.has_scheduler || !known.empty()) ExamineGaps(known);
+    const uint64_t unavailable = evidence_.registrar.unavailable_regions();
+    if (unavailable > 0 && std::ranges::none_of(findings_, &Finding::is_outage)) {
+      findings_.push_back(
+          {Concat(Counted(unavailable, "region"),
+                  " cannot serve requests, because the leader or most peers do not work"),
+           "solve the problems of the stores", true});
+    }
+  }
+
+  void ExamineGaps(const std::vector<metapb::Region>& known) {
+    const auto gaps = care::Without(metapb::Region(), known);
+    if (gaps.empty()) return;
+    // A living store that tells no regions may have these keys.
+    const auto is_dead = [this](const metapb::Store& store) {
+      return !HasSignOfLife({.id = store.id()});
+    };
+    const auto may_have_keys = [this](const StoreCondition& store) {
+      return !TroubleOf(store).empty() && HasSignOfLife({.id = store.store_id});
+    };
+    const bool may_be_lost = std::ranges::any_of(evidence_.stores, is_dead) &&
+                             std::ranges::none_of(cluster_.stores, may_have_keys);
+    findings_.push_back({.problem = "no store that answers has the keys " +
+                                    RangeText(gaps[0].start_key(), gaps[0].end_key(), kKeyColumns),
+                         .remedy = may_be_lost ? "start the other stores. If their data is lost, "
+                                                 "run: tinykv-ctl recover stores ID…"
+                                               : "start or repair the other stores",
+                         .is_outage = true});
+  }
+
+  const Evidence& evidence_;
+  const ClusterStatus& cluster_ = evidence_.cluster;
+  std::vector<Finding> findings_;
+};
+
+}  // namespace
+
+std::vector<Finding> ExamineCluster(const Evidence& evidence) {
+  return Examination(evidence).Run();
+}
+
+}  // namespace tinykv::ctl
