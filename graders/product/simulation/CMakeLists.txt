@@ -21,6 +21,9 @@ tinykv_test(simulation_test
     coverage.cc
     faults.cc
     goals.cc
+    lasting/episodes.cc
+    lasting/probes.cc
+    lasting/sickness.cc
     limits.cc
     methods.cc
     operations.cc

@@ -30,13 +30,14 @@ constexpr std::pair<std::string_view, Feature> kLoggedFeatures[] = {
     {"info merged two regions", Feature::kMerge},
     {"info a learner votes now", Feature::kMove}};
 
-// This is the main function of a server. A server must run until it gets a signal.
+// This is the main function of a server. A server must run until it gets a signal, if it can write.
 void Serve(Host& host, const ServerProgram& program, std::vector<std::string> flags) {
   flags.insert(flags.begin(),
                {program.name, "--listen=" + host.address(), Concat("--data=", kDataFolder)});
   std::vector<char*> arguments;
   for (std::string& flag : flags) arguments.push_back(flag.data());
   const int status = RunServer(program, static_cast<int>(arguments.size()), arguments.data());
+  if (status == 1 && host.disk().is_read_only) return;
   if (status != 0 || !host.process().has_stop_signal()) {
     Found(host.name(), " has ended with status ", status);
   }
@@ -177,16 +178,14 @@ Host& Cluster::AddHost(std::string name, std::function<void(Host&)> program) {
 }
 
 void Cluster::AddSchedulers() {
-  std::string members;
-  for (uint64_t id = 1; id <= plan_.schedulers; ++id) {
-    members += Concat(id == 1 ? "" : ",", id, '=', Network::AddressOf(world_.node_count() + id));
-  }
   for (uint64_t id = 1; id <= plan_.schedulers; ++id) {
     std::vector<std::string> flags = plan_.scheduler_flags;
-    flags.insert(flags.end(), {"--cluster.id=7", Concat("--cluster.store-id=", id),
-                               "--cluster.stores=" + members});
-    schedulers_.push_back(&AddHost(Concat("scheduler-", id), [flags](Host& host) {
+    flags.insert(flags.end(), {"--cluster.id=7", Concat("--cluster.store-id=", id)});
+    schedulers_.push_back(&AddHost(Concat("scheduler-", id), [this, flags](Host& host) {
       std::vector<std::string> used = flags;
+      std::string& members = used.emplace_back("--cluster.stores=");
+      for (size_t i = 0; i < schedulers_.size(); ++i)
+        members += Concat(i == 0 ? "" : ",", i + 1, '=', schedulers_[i]->address());
       if (host.starts() == 1) used.emplace_back("--cluster.new=true");
       Serve(host, SchedulerProgram(), std::move(used));
     }));
@@ -203,7 +202,9 @@ void Cluster::OnLogLine(std::string_view line) {
   for (const auto& [event, feature] : kLoggedFeatures) {
     if (line.starts_with(event)) Note(feature);
   }
-  // A full disk is the only fault that may cause an error in a server.
+  if (line.starts_with("warning gave leaderships")) ++resignations_;
+  // Only a read-only or a full disk may cause an error in a server.
+  if (line.find("Read-only file system") != std::string_view::npos) return;
   if (line.starts_with("error ") && line.find("No space left") == std::string_view::npos) {
     Found(Process::Current().name(), " has logged an ", line);
   }

@@ -48,6 +48,7 @@ class Cluster {
   const Plan& plan() const { return plan_; }
   sim::World& world() { return world_; }
   Network& network() { return network_; }
+  Coverage& coverage() { return coverage_; }
   Traffic& traffic() { return traffic_; }
   RunningStores& running_stores() { return *running_stores_; }
   Random& random() { return world_.random(); }
@@ -61,6 +62,8 @@ class Cluster {
   bool HasStoreAt(const std::string& address) const;
   // Returns how often a store has begun to ingest a table.
   uint64_t ingested_tables() const { return ingested_tables_; }
+  // Returns how often a server has given leaderships to fitter ones.
+  uint64_t resignations() const { return resignations_; }
   // Returns the highest safe point that a scheduler has told.
   uint64_t safe_point() const;
   // Returns whether a store has less free space than its reserve.
@@ -103,6 +106,7 @@ class Cluster {
   std::vector<Host*> schedulers_;
   size_t stores_added_ = 0;
   uint64_t ingested_tables_ = 0;
+  uint64_t resignations_ = 0;
   std::map<std::string, Duration> loads_reported_;  // the last time, by the name of the process
 };
 

@@ -42,6 +42,11 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "full disk",
                                                                    "lost store"};
 
+constexpr std::array<std::string_view, kLastingFaults> kLastingFaultNames = {
+    "one cut link", "cut off",       "slow disk",      "all disks slow",
+    "hung disk",    "full disk",     "read-only disk", "no descriptors",
+    "pause",        "pause of many", "new address",    "long absence"};
+
 std::string Column(const std::string& text, size_t width) {
   return std::string(width - std::min(width - 1, text.size()), ' ') + text;
 }
@@ -50,11 +55,20 @@ std::string Column(const std::string& text, size_t width) {
 
 std::string_view NameOf(Feature feature) { return kFeatureNames[static_cast<size_t>(feature)]; }
 
+std::string_view NameOf(LastingFault fault) {
+  return kLastingFaultNames[static_cast<size_t>(fault)];
+}
+
 void Coverage::Note(Feature feature, Duration from, Duration until) {
   const auto last = std::min<size_t>(until / std::chrono::seconds(1), kSecondsMax - 1);
   for (size_t second = from / std::chrono::seconds(1); second <= last; ++second) {
     noted_[second] |= 1U << static_cast<size_t>(feature);
   }
+}
+
+void Coverage::NoteWait(LastingFault fault, Duration wait) {
+  std::optional<Duration>& longest = longest_waits_[static_cast<size_t>(fault)];
+  longest = std::max(longest.value_or(wait), wait);
 }
 
 uint64_t& Coverage::CallsOf(std::string_view path) {
@@ -70,6 +84,8 @@ void Coverage::Add(const Coverage& run) {
   for (const Method& method : run.methods_) {
     if (method.path[0] != '\0') CallsOf(method.path.data()) += method.calls;
   }
+  for (size_t one = 0; one < kLastingFaults; ++one)
+    longest_waits_[one] = std::max(longest_waits_[one], run.longest_waits_[one]);
   for (const uint32_t noted : run.noted_) {
     for (size_t one = 0; one < kFeatures && noted != 0; ++one) {
       for (size_t other = 0; other <= one; ++other) {
@@ -83,6 +99,9 @@ std::vector<std::string> Coverage::MissingFeatures() const {
   std::vector<std::string> missing;
   for (size_t one = 0; one < kFeatures; ++one) {
     if (seconds_[one][one] == 0) missing.emplace_back(kFeatureNames[one]);
+  }
+  for (size_t one = 0; one < kLastingFaults; ++one) {
+    if (!longest_waits_[one]) missing.push_back(Concat("lasting: ", kLastingFaultNames[one]));
   }
   return missing;
 }
@@ -119,7 +138,13 @@ std::string Coverage::Table() const {
   }
   text += Column("", kNameWidth);
   for (size_t one = 0; one < kFeatures; ++one) text += Column(Concat(one + 1), kCountWidth);
-  return text + '\n';
+  text += "\n\nThe longest wait for a write with each lasting fault, in milliseconds.\n";
+  for (size_t one = 0; one < kLastingFaults; ++one) {
+    const std::optional<Duration> wait = longest_waits_[one];
+    text += Column(std::string(kLastingFaultNames[one]), kNameWidth);
+    text += Column(wait ? Concat(*wait / std::chrono::milliseconds(1)) : "-", kCountWidth) + '\n';
+  }
+  return text;
 }
 
 }  // namespace tinykv::simulation

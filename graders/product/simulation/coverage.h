@@ -6,6 +6,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -54,13 +55,33 @@ enum class Feature {
 inline constexpr size_t kFeatures = static_cast<size_t>(Feature::kLostStore) + 1;
 static_assert(kFeatures <= 32);
 
+// These faults hit a cluster one at a time (lasting/episodes.h).
+enum class LastingFault {
+  kCutLink,
+  kCutOff,
+  kSlowDisk,
+  kAllDisksSlow,
+  kHungDisk,
+  kFullDisk,
+  kReadOnlyDisk,
+  kNoDescriptors,
+  kPause,
+  kPauseOfMany,
+  kNewAddress,
+  kAbsence,
+};
+inline constexpr size_t kLastingFaults = static_cast<size_t>(LastingFault::kAbsence) + 1;
+
 std::string_view NameOf(Feature feature);
+std::string_view NameOf(LastingFault fault);
 
 // A Coverage has no pointers, so processes can share it. Thread-safety: none.
 class Coverage {
  public:
   // Notes that `feature` has happened between two times of one run.
   void Note(Feature feature, Duration from, Duration until);
+  // Notes for how long a client has waited during a lasting fault, or after it.
+  void NoteWait(LastingFault fault, Duration wait);
   // Returns the number of successful calls of a method, for the caller to raise. Adds the method.
   uint64_t& CallsOf(std::string_view path);
   // Adds what `run` has noted to the counts of this object.
@@ -88,6 +109,7 @@ class Coverage {
   std::array<uint32_t, kSecondsMax> noted_ = {};  // a bit for each feature
   // The number of seconds with both features. The diagonal has those with one.
   std::array<std::array<uint64_t, kFeatures>, kFeatures> seconds_ = {};
+  std::array<std::optional<Duration>, kLastingFaults> longest_waits_ = {};
 };
 
 }  // namespace tinykv::simulation

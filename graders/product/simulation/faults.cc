@@ -12,9 +12,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// A server has this time for an orderly stop. It is twice the default of shutdown_patience.
-constexpr Duration kStopTimeMax = std::chrono::seconds(20);
-
 bool MayHitClients(Feature fault) {
   return fault == Feature::kCrash || fault == Feature::kPowerLoss || fault == Feature::kPause;
 }
@@ -130,8 +127,8 @@ void Faults::StopInOrder(Host& server) {
   victims_.insert(server.node());
   ++running_;
   Thread::Start(server.process(), "watchdog", [&server] {
-    Thread::Sleep(kStopTimeMax);
-    Found(server.name(), " has not stopped within ", kStopTimeMax / std::chrono::seconds(1), " s");
+    Thread::Sleep(Plan::kStopTimeMax);
+    Found(server.name(), " has not stopped within ", Plan::kStopTimeMax.count(), " s");
   });
   server.on_exit = [this, &server, began = cluster_.Now()] {
     --running_;

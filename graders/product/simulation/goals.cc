@@ -60,6 +60,12 @@ absl::Status CheckCopies(Cluster& cluster) {
   TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
   for (const RegionLeader& region : status.regions)
     TKV_RETURN_IF_ERROR(CheckCopiesOf(region, status));
+  for (const StoreCondition& store : status.stores) {
+    for (const kvrpcpb::PeerStatus& peer : store.status.peers()) {
+      if (status.LeaderOf(peer.region().id()) != nullptr) continue;
+      return Unavailable("store ", store.store_id, " keeps the ended region ", peer.region().id());
+    }
+  }
   return absl::OkStatus();
 }
 

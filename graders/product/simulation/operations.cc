@@ -24,7 +24,7 @@ void Insist(Cluster& cluster, const std::string& goal, absl::FunctionRef<absl::S
   cluster.Log("could " + goal);
 }
 
-absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time) {
+absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time, bool json) {
   std::ostringstream output;
   ClientOptions options = cluster.OptionsOfClient();
   const bool is_chosen = time != Duration(0);
@@ -35,7 +35,7 @@ absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time)
     deadline.NoteAttempt(status);
   };
   const std::unique_ptr<RawClient> client = RawClient::Open(options).value();
-  ctl::Session session = {*client, options, SystemClock(), deadline, output, output};
+  ctl::Session session = {*client, options, SystemClock(), deadline, output, output, json};
   cluster.Log("tinykv-ctl " + command);
   const ctl::ExitCode code = ctl::RunWords(session, ctl::SplitLine(command).value());
   cluster.Log(Concat("tinykv-ctl ", command, " has ended:\n", output.str()));

@@ -25,7 +25,8 @@ void Insist(Cluster& cluster, const std::string& goal, absl::FunctionRef<absl::S
 
 // Runs a command of tinykv-ctl. Errors: what it has printed, unless its exit status is 0.
 // `time` is its deadline, or 0 for the default.
-absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time = {});
+absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time = {},
+                    bool json = false);
 
 absl::StatusOr<Pairs> ReadRange(const blocking::Snapshot& snapshot, const std::string& start,
                                 const std::string& end);

@@ -18,6 +18,8 @@ struct Plan {
   // would take too few of them.
   static constexpr uint64_t kReserveBytes = 64 << 20;
   static constexpr std::chrono::seconds kStoreDownTime{30};  // the least that a scheduler accepts
+  // A server has this time for an orderly stop. It is twice the default of shutdown_patience.
+  static constexpr std::chrono::seconds kStopTimeMax{20};
 
   static Plan Draw(uint64_t seed);
 

@@ -10,6 +10,7 @@
 #include "graders/product/simulation/clients/txn_client.h"
 #include "graders/product/simulation/faults.h"
 #include "graders/product/simulation/goals.h"
+#include "graders/product/simulation/lasting/episodes.h"
 #include "graders/product/simulation/operator.h"
 
 namespace tinykv::simulation {
@@ -45,6 +46,7 @@ class Run {
       Found("key ", Quote(*key), " has changed although no client has written it");
     }
     Reach("commit a transaction", [this] { return WriteInEachShift(); });
+    PlayEpisodes(cluster_);
   }
 
  private:

@@ -1,6 +1,7 @@
 #include "graders/product/simulation/system/disk.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <utility>
 
 #include "common/base/status.h"
@@ -21,7 +22,10 @@ class Disk::File final : public WritableFile {
  public:
   File(Disk& disk, std::unique_ptr<WritableFile> file) : disk_(disk), file_(std::move(file)) {}
 
-  absl::Status Append(std::string_view data) override { return file_->Append(data); }
+  absl::Status Append(std::string_view data) override {
+    TKV_RETURN_IF_ERROR(disk_.CheckWritable());
+    return file_->Append(data);
+  }
   void KeepZerosAhead(uint64_t bytes) override { file_->KeepZerosAhead(bytes); }
   void MakeTemporary() override { file_->MakeTemporary(); }
   absl::Status Close() override { return file_->Close(); }
@@ -45,6 +49,7 @@ std::filesystem::space_info Disk::space() const {
 }
 
 absl::StatusOr<std::unique_ptr<WritableFile>> Disk::Create(const std::string& path) {
+  TKV_RETURN_IF_ERROR(CheckWritable());
   TKV_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file, files_.Create(path));
   if (on_create) on_create(path);
   return std::make_unique<File>(*this, std::move(file));
@@ -68,7 +73,13 @@ absl::StatusOr<uint64_t> Disk::FileSize(const std::string& path) {
 
 bool Disk::Exists(const std::string& path) { return files_.Exists(WithoutParents(path)); }
 
+absl::Status Disk::CheckWritable() const {
+  return is_read_only ? ErrnoStatus("write", "a file", EROFS) : absl::OkStatus();
+}
+
 absl::Status Disk::Slowly(absl::FunctionRef<absl::Status()> sync) {
+  TKV_RETURN_IF_ERROR(CheckWritable());
+  if (hangs) Thread::Await([this] { return !hangs; });
   const Duration time(random_.Between(sync_time.count() / 2, sync_time.count()));
   const bool is_late = random_.OneIn(2);
   if (is_late) Thread::Sleep(time);

@@ -20,13 +20,17 @@ namespace tinykv::simulation {
 
 class Disk final : public FileSystem {
  public:
+  static constexpr uint64_t kUsualBytes = uint64_t{1} << 40;
+
   // `machine` must outlive the disk.
   explicit Disk(sim::Machine& machine) : files_(machine.disk()), random_(machine.random()) {}
 
   void SetCapacity(uint64_t bytes);
   std::filesystem::space_info space() const;
 
-  Duration sync_time = {};  // A sync takes up to this time.
+  Duration sync_time = {};    // A sync takes up to this time.
+  bool hangs = false;         // No sync ends meanwhile.
+  bool is_read_only = false;  // No file can be created, written or synced.
   // This function gets the path of each new file. It may be null.
   std::function<void(const std::string& path)> on_create;
 
@@ -60,11 +64,12 @@ class Disk final : public FileSystem {
  private:
   class File;
 
+  absl::Status CheckWritable() const;
   absl::Status Slowly(absl::FunctionRef<absl::Status()> sync);
 
   sim::SimFileSystem& files_;
   Random& random_;
-  uint64_t capacity_bytes_ = uint64_t{1} << 40;
+  uint64_t capacity_bytes_ = kUsualBytes;
 };
 
 }  // namespace tinykv::simulation

@@ -37,7 +37,9 @@ class Host {
 
   const std::string& name() const { return options_.name; }
   sim::NodeId node() const { return node_; }
-  std::string address() const { return Network::AddressOf(node_); }
+  std::string address() const { return Network::AddressOf(node_, port_offset_); }
+  // Gives the next process another address. The port above each address is that for raw keys.
+  void ChangeAddress() { port_offset_ += 2; }
   sim::Machine& machine() const { return network_.world().machine(node_); }
   Disk& disk() { return disk_; }
   // Returns the number of starts so far.
@@ -56,6 +58,7 @@ class Host {
   const sim::NodeId node_;
   Disk disk_;
   std::deque<Process> processes_;
+  int port_offset_ = 0;
   bool has_returned_ = false;
 };
 

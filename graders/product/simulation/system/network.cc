@@ -26,13 +26,15 @@ bool Network::Listen(const std::string& address, Listener listener) {
 std::shared_ptr<Connection> Network::Connect(Process& client, const std::string& address,
                                              const Timeouts& timeouts) {
   sim::NodeId server = world_.node_count();
-  while (server > 0 && AddressOf(server) != address && AddressOf(server, 1) != address) --server;
+  const std::string machine = address.substr(0, address.find(':') + 1);
+  while (server > 0 && !AddressOf(server).starts_with(machine)) --server;
   TKV_CHECK(server != 0 && "programs know only the addresses of machines");
   auto connection = std::make_shared<Connection>(*this, client, server, timeouts);
   connections_[connection->id_] = connection;
   connection->Send(Connection::kClient, [this, address, &opened = *connection] {
     const auto found = listeners_.find(address);
-    if (found == listeners_.end()) return opened.Break();
+    if (found == listeners_.end() || found->second.process->lacks_descriptors)
+      return opened.Break();
     opened.listener_ = found->second;
   });
   return connection;
@@ -107,8 +109,8 @@ void Connection::Break() {
 bool Connection::IsPassable() const {
   const sim::Network& links = network_.world_.network();
   const sim::NodeId client = client_.machine().id();
-  return !links.IsCut(client, server_) && !links.IsCut(server_, client) &&
-         network_.IsAwake(client) && network_.IsAwake(server_);
+  return !network_.blocked.contains({client, server_}) && !links.IsCut(client, server_) &&
+         !links.IsCut(server_, client) && network_.IsAwake(client) && network_.IsAwake(server_);
 }
 
 void Connection::DeliverAfter(Duration delay, Direction& direction) {

@@ -14,6 +14,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "graders/product/simulation/system/process.h"
@@ -74,6 +75,8 @@ class Network {
   // A server waits for the time that this function returns before it handles a unary call, and
   // again before it answers. It may be null.
   std::function<Duration(Call&)> delay_of;
+  // Like a firewall, this stops the connections that the first machine has opened to the second.
+  std::set<std::pair<sim::NodeId, sim::NodeId>> blocked;
 
  private:
   friend class Call;

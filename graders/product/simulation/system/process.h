@@ -67,8 +67,9 @@ class Process {
   void End() { has_ended_ = true; }
   bool has_ended() const { return has_ended_; }
 
-  bool is_serving = false;  // the answer of the server to gRPC's health checks
-  int held_mutexes = 0;     // by all threads together
+  bool is_serving = false;         // the answer of the server to gRPC's health checks
+  bool lacks_descriptors = false;  // It then refuses new connections.
+  int held_mutexes = 0;            // by all threads together
   std::set<std::string> executor_names;
   // The threads with this name often lose their processor, for up to `stall_max`.
   std::string slow_threads;

@@ -18,6 +18,7 @@
 #include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/server/connection_watch.h"
+#include "common/server/descriptor_limit.h"
 #include "common/server/process_output.h"
 #include "common/server/server_main.h"
 #include "graders/product/simulation/system/process.h"
@@ -39,6 +40,11 @@ FileSystem& PosixFileSystem() { return Process::Current().disk(); }
 
 absl::StatusOr<uint64_t> FreeBytes(const std::string& /*directory*/) {
   return Process::Current().disk().space().available;
+}
+
+DescriptorUse ReadDescriptorUse() {
+  constexpr uint64_t kLimit = 1000;
+  return {.used = Process::Current().lacks_descriptors ? kLimit : 0, .limit = kLimit};
 }
 
 bool WaitForStopSignal(Duration timeout) {

@@ -1,0 +1,20 @@
+// In an episode, a healthy cluster gets one lasting fault. Meanwhile, the operator does ordinary
+// work, and these goals hold:
+//
+//   1. If the majorities are healthy, all keys are served (probes.h).
+//   2. The doctor's findings agree with the truth (sickness.h).
+//   3. A sick server does not lead, and no leadership moves between servers that are equally sick.
+//   4. No region loses a copy whose store works.
+//   5. A server can stop if `tinykv-ctl can-stop` says so.
+//
+// Then the fault is healed, and the cluster must become healthy again.
+#pragma once
+
+#include "graders/product/simulation/cluster.h"
+
+namespace tinykv::simulation {
+
+// Plays some episodes, on the operator's thread. Their clients never end.
+void PlayEpisodes(Cluster& cluster);
+
+}  // namespace tinykv::simulation
