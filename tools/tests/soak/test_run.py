@@ -66,6 +66,15 @@ class DrawingTest(unittest.TestCase):
         self.assertIn("kill-leader", [fault.name for fault in chosen])
         self.assertEqual(left_out, [])
 
+    def test_without_their_own_disks_no_scheduler_is_filled(self) -> None:
+        with contextlib.redirect_stdout(io.StringIO()):
+            _, left_out = run.choose(mock.Mock(scheduler_disks={}), [])
+        self.assertEqual(left_out, ["fill-scheduler: only root can mount a disk"])
+
+    def test_without_doctor_its_faults_are_left_out(self) -> None:
+        chosen, _ = run.choose(mock.Mock(), ["strand-store", "cut-pair"], has_doctor=False)
+        self.assertEqual([fault.name for fault in chosen], ["cut-pair"])
+
     def test_only_selects_faults(self) -> None:
         chosen, left_out = run.choose(mock.Mock(), ["kill-all", "cut-pair"])
         self.assertEqual({fault.name for fault in chosen}, {"kill-all", "cut-pair"})
@@ -353,6 +362,17 @@ class RunTest(ScratchTest):
         content = json.loads((self.root / "report.json").read_text(encoding="utf-8"))
         self.assertEqual((content["passed"], content["seed"]), (True, 3))
         self.assertEqual(content["faults"][0]["name"], "kill-all")
+
+    def test_the_report_has_the_longest_time_without_a_write_of_each_kind(self) -> None:
+        outcome = Outcome(2, 3, "proxy")
+        for name, gap in [("cut-pair", 3.0), ("kill-all", 5.0), ("cut-pair", 1.0)]:
+            outcome.add(Struck(1.0, name, "all", 2.0, {"longest_gap_seconds": gap}))
+        run.write_json(outcome, self.root / "report.json")
+        content = json.loads((self.root / "report.json").read_text(encoding="utf-8"))
+        self.assertEqual(content["longest_gap_seconds"], {"cut-pair": 3.0, "kill-all": 5.0})
+        with contextlib.redirect_stdout(io.StringIO()) as out:
+            run.show(outcome)
+        self.assertRegex(out.getvalue(), r"cut-pair +3.0 s\n +kill-all +5.0 s")
 
     def test_namespaces_that_are_not_allowed_are_refused(self) -> None:
         with mock.patch.object(namespaces, "allowed", lambda: False):

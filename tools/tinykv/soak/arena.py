@@ -95,6 +95,7 @@ class Arena:
     standstill: Standstill = field(default_factory=Standstill)
     begin: float = field(default_factory=time.monotonic)
     samples: list[Sample] = field(default_factory=list)
+    scheduler_disks: dict[int, OwnDisk] = field(default_factory=dict)  # It may be empty.
 
     def now(self) -> float:
         """Returns the seconds since the start."""
@@ -112,6 +113,19 @@ class Arena:
     def reports(self, stores: Iterable[int]) -> list[dict | None]:
         """Returns the stores' answers to GET /status."""
         return [self.stores[number].report() for number in stores]
+
+    def listed_regions(self) -> list[dict]:
+        """Returns the objects of `tinykv-ctl --json region list`, or none without schedulers."""
+        found: list[dict] = []
+
+        def missing() -> str:
+            assert self.ctl is not None
+            found[:] = [line for line in self.ctl("region", "list") if "region" in line]
+            return "" if found else "tinykv-ctl lists no region"
+
+        if self.ctl:
+            self.wait_until(missing, FELT_SECONDS_MAX)
+        return found
 
     def leader(self) -> int:
         """Waits until all stores work, and returns one that leads a region."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import dataclasses
 import math
 from collections.abc import Sequence
 from pathlib import Path
@@ -156,6 +157,8 @@ def check(workspace: Workspace, stage: int, network: str, only: Sequence[str]) -
     for fault in FAULTS:
         if stage == 2 and fault.needs_scheduler and fault.name in only:
             raise UsageError(f"--only {fault.name}: stage 2 has no scheduler")
+        if workspace.is_handout and fault.needs_doctor and fault.name in only:
+            raise UsageError(f"--only {fault.name}: a hand-out has no {ctl.PROGRAM} doctor")
 
 
 def check_history(file: Path, duration_minutes: float) -> None:
@@ -187,7 +190,9 @@ def run_once(workspace: Workspace) -> Outcome:
     # some regions and follows in others, so the faults of a follower are like those of a leader. An
     # isolated server is as silent as a paused one.
     repeated = () if stage == 2 else ("follower", "isolate")
-    only = [fault.name for fault in FAULTS if not any(word in fault.name for word in repeated)]
+    # The faults that wait for doctor are long, and are left to the nightly runs.
+    short = [fault.name for fault in FAULTS if not fault.needs_doctor]
+    only = [name for name in short if not any(word in name for word in repeated)]
     if stage == newest(workspace, network):
         only = [name for name in only if name not in FEW_FAULTS]  # run_short() has these.
     return build_and_run(workspace, Options(stage=stage, network=network, rate=300, only=only))
@@ -198,4 +203,5 @@ def build_and_run(workspace: Workspace, options: Options) -> Outcome:
     schedulers = [scheduled.PROGRAM] if options.stage > 2 else []
     server = plans.SERVERS[options.stage]
     build.build(workspace, "release", [PROGRAM, ctl.PROGRAM, server, *schedulers])
+    options = dataclasses.replace(options, has_doctor=not workspace.is_handout)
     return run(workspace, options, workspace.program("release", PROGRAM).parent)

@@ -29,3 +29,9 @@ class Ctl:
         command = [self.program, *flags, *words]
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         return [json.loads(line) for line in (done.stdout + done.stderr).splitlines()]
+
+    def run(self, *words: str) -> tuple[int, str]:
+        """Runs a command with its default deadline. Returns its exit status and its text."""
+        command = [self.program, "--address", self.addresses, *words]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        return done.returncode, done.stdout + done.stderr

@@ -1,4 +1,4 @@
-"""Provides a disk for one store, which can be filled."""
+"""Provides a disk for one server, which can be filled."""
 
 from __future__ import annotations
 
@@ -14,10 +14,12 @@ RESERVE_BYTES = 128 << 20
 # The free space of a "full" disk. It is less than half of the reserve, so a store also rejects
 # entries from its leader, but it is not 0, because flushes and compactions need some space.
 FREE_BYTES_WHEN_FULL = RESERVE_BYTES * 3 // 8
+# A scheduler uses most of the reserve for its records. With this free space, it cannot save any.
+SCHEDULER_FREE_BYTES_WHEN_FULL = 10 << 20
 
 
 class OwnDisk:
-    """A file system in memory, mounted at `folder`, for the data of one store.
+    """A file system in memory, mounted at `folder`, for the data of one store or scheduler.
 
     It seems to be as large as the free space of the disk below. Otherwise, the scheduler would move
     all regions to the larger disks of the other stores. To fill it, it is made smaller.
@@ -37,11 +39,11 @@ class OwnDisk:
         if done.returncode != 0:
             raise Failure(f"cannot mount a disk at {self.folder}: {done.stderr.strip()}")
 
-    def fill(self) -> None:
-        """Fills the disk so far that the store rejects writes and entries from its leader."""
+    def fill(self, free_bytes: int = FREE_BYTES_WHEN_FULL) -> None:
+        """Fills the disk. By default, a store then rejects writes and entries from its leader."""
         found = os.statvfs(self.folder)
         used = (found.f_blocks - found.f_bfree) * found.f_frsize
-        self._mount(f"remount,size={used + FREE_BYTES_WHEN_FULL}")
+        self._mount(f"remount,size={used + free_bytes}")
 
     def clear(self) -> None:
         """Frees the space."""

@@ -18,7 +18,11 @@ from dataclasses import dataclass
 
 from ..cluster.leader import regions
 from .arena import FELT_SECONDS_MAX, WHOLE_SECONDS_MAX, Arena
+from .disk import SCHEDULER_FREE_BYTES_WHEN_FULL
+from .goals import Goals
 from .health import leading_stores
+from .regions import members_of
+from .servers import Server
 
 
 @dataclass(frozen=True)
@@ -30,6 +34,7 @@ class Fault:
     run: Callable[[Arena], str]
     calls_may_fail: bool = True  # Whether calls may exceed their deadline.
     needs_scheduler: bool = False
+    needs_doctor: bool = False  # Hand-outs lack this command.
 
 
 def kill_leader(arena: Arena) -> str:
@@ -120,8 +125,9 @@ def cut_one_way(arena: Arena) -> str:
     leads = arena.leader()
     other = arena.random.choice(arena.others(leads))
     sender, receiver = arena.random.choice([(leads, other), (other, leads)])
+    goals = Goals(arena)
     arena.network.cut(sender, receiver)
-    serve(arena)
+    goals.check_writes()
     arena.network.heal()
     return f"what store-{sender} sends to store-{receiver}"
 
@@ -129,9 +135,11 @@ def cut_one_way(arena: Arena) -> str:
 def strand_leader(arena: Arena) -> str:
     """Cuts the leader off from the other stores, while clients can still reach it."""
     leads = arena.leader()
+    goals = Goals(arena)
     for follower in arena.others(leads):
         cut_both_ways(arena, leads, follower)
-    serve_without(arena, leads)
+    goals.check_writes()
+    arena.wait_leaders_without(leads)
     arena.network.heal()
     return f"store-{leads}"
 
@@ -140,8 +148,9 @@ def cut_pair(arena: Arena) -> str:
     """Cuts the connection between the leader and a follower. The other stores reach both."""
     leads = arena.leader()
     other = arena.random.choice(arena.others(leads))
+    goals = Goals(arena)
     cut_both_ways(arena, leads, other)
-    serve(arena)
+    goals.check_writes()
     arena.network.heal()
     return f"store-{leads} and store-{other}"
 
@@ -263,6 +272,86 @@ def isolate_scheduler(arena: Arena) -> str:
     return leads.name
 
 
+def cut_store_from_schedulers(arena: Arena) -> str:
+    """Cuts a leader off from the schedulers only, and makes it the new leader of a region."""
+    assert arena.changes is not None
+    tried: list[tuple[Server, Goals]] = []
+
+    def refused() -> str:
+        store = arena.stores[arena.leader()]
+        region = followed_region(arena, store)
+        if not region:
+            return f"{store.name} follows in no region"
+        tried.append((store, Goals(arena)))
+        for scheduler in arena.schedulers.values():
+            cut_both_ways(arena, store.host, scheduler.host)
+        # Once the store has noticed the cut, it may refuse to lead. Then begin again.
+        if why := refused_leadership(arena, store, region):
+            arena.network.heal()
+            arena.hold()
+        return why
+
+    # A random transfer would take the region away again, which the cluster must do by itself.
+    with arena.changes.paused():
+        arena.wait_until(refused, FELT_SECONDS_MAX)
+        store, goals = tried[-1]
+        goals.check_writes_and_doctor(f"store {store.id}")
+        arena.network.heal()
+    return store.name
+
+
+def followed_region(arena: Arena, store: Server) -> int:
+    """Returns a region in which a store follows, or 0. If the store leads all, it gives one up."""
+    assert arena.ctl is not None
+    own = [region for region in arena.listed_regions() if store.id in members_of(region)]
+    for region in sorted(own, key=lambda region: region["leader"] == store.id):
+        if region["leader"] != store.id:
+            return region["region"]
+        for other in sorted(members_of(region) - {store.id}):
+            if arena.ctl("region", "transfer", str(region["region"]), str(other))[-1].get("ok"):
+                return region["region"]
+    return 0
+
+
+def refused_leadership(arena: Arena, store: Server, region: int) -> str:
+    """Transfers a region to a store. Returns why this has caused no election, or ""."""
+    assert arena.ctl is not None
+
+    def term() -> int:
+        return max((r["term"] for r in regions(store.report()) if r["id"] == region), default=0)
+
+    before = term()
+    [answer] = arena.ctl("region", "transfer", str(region), str(store.id))
+    # The answer does not decide, because the store may resign before the command sees it lead.
+    if 0 < before < term():
+        return ""
+    return f"{store.name} does not become the new leader of region {region}: {answer}"
+
+
+def cut_scheduler_from_stores(arena: Arena) -> str:
+    """Cuts the leading scheduler off from the stores. The other schedulers and clients reach it."""
+    leads = arena.leading_scheduler()
+    goals = Goals(arena)
+    for store in arena.stores.values():
+        cut_both_ways(arena, leads.host, store.host)
+    goals.check_writes_and_doctor(f"scheduler {leads.id}")
+    arena.network.heal()
+    return leads.name
+
+
+def fill_scheduler_disk(arena: Arena) -> str:
+    """Takes the free disk space of the leading scheduler away, as another program would."""
+    leads = arena.leading_scheduler()
+    disk = arena.scheduler_disks[leads.id]
+    goals = Goals(arena)
+    disk.fill(SCHEDULER_FREE_BYTES_WHEN_FULL)
+    try:
+        goals.check_writes_and_doctor(f"scheduler {leads.id}")
+    finally:
+        disk.clear()
+    return leads.name
+
+
 def serve_without(arena: Arena, lost: int) -> None:
     """Checks that the other stores serve without one store."""
     arena.wait_leaders_without(lost)
@@ -277,7 +366,7 @@ def serve(arena: Arena) -> None:
 
 
 def cut_both_ways(arena: Arena, one: int, other: int) -> None:
-    """Cuts the connection between two stores in both directions."""
+    """Cuts the connection between two hosts in both directions."""
     arena.network.cut(one, other)
     arena.network.cut(other, one)
 
@@ -324,6 +413,27 @@ FAULTS = [
         isolate_scheduler,
         calls_may_fail=False,
         needs_scheduler=True,
+    ),
+    Fault(
+        "strand-store",
+        "a leader is cut off from the schedulers only",
+        cut_store_from_schedulers,
+        needs_scheduler=True,
+        needs_doctor=True,
+    ),
+    Fault(
+        "strand-scheduler",
+        "the leading scheduler is cut off from the stores only",
+        cut_scheduler_from_stores,
+        needs_scheduler=True,
+        needs_doctor=True,
+    ),
+    Fault(
+        "fill-scheduler",
+        "the disk of the leading scheduler is nearly full",
+        fill_scheduler_disk,
+        needs_scheduler=True,
+        needs_doctor=True,
     ),
 ]
 

@@ -68,7 +68,8 @@ def remove_all(folder: Path) -> None:
                         os.kill(server[0], signal.SIGKILL)
             if content.tag:
                 namespaces.remove_leftovers(content.tag)
-            disk.unmount(file.parent / "own-disk")
+            for own_disk in file.parent.glob("own-disk*"):
+                disk.unmount(own_disk)
             shutil.rmtree(file.parent, ignore_errors=True)
 
 

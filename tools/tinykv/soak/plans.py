@@ -61,14 +61,15 @@ class Plans:
             flags = self._members(number, {n: n for n in STORES[self.stage]})
         return self._plan("store", number, number, program, place, flags)
 
-    def scheduler(self, number: int) -> Plan:
-        """Returns the plan for a scheduler."""
+    def scheduler(self, number: int, place: Path | None = None) -> Plan:
+        """Returns the plan for a scheduler with its data in `place`, or beside the logs."""
         numbers = SCHEDULERS[self.stage]
         flags = self._members(number, {n: scheduler_host(n) for n in numbers})
         flags["--scheduler.max-store-down-time"] = STORE_DOWN_TIME_MAX
         flags["--scheduler.merge-delay"] = MERGE_DELAY
         program = self.programs / scheduled.PROGRAM
-        return self._plan("scheduler", number, scheduler_host(number), program, self.logs, flags)
+        host = scheduler_host(number)
+        return self._plan("scheduler", number, host, program, place or self.logs, flags)
 
     def _members(self, number: int, members: dict[int, int]) -> dict[str, str]:
         """Returns the flags of a server that knows its group. `members` has the hosts of all."""

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import random
 import threading
 import time
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from ..console import Failure
@@ -48,6 +49,7 @@ class RegionChanges:
         self._stores = stores
         self._key = key
         self._stopped = threading.Event()
+        self._changing = threading.Lock()
         self.made: Counter[str] = Counter()
         self._refusal = "none"
         self._thread = threading.Thread(target=self._run, daemon=True)
@@ -57,6 +59,12 @@ class RegionChanges:
         """Ends the changes."""
         self._stopped.set()
         self._thread.join()
+
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """Waits for the current change, and makes no other until the block ends."""
+        with self._changing:
+            yield
 
     def check(self) -> None:
         """Raises a Failure if the changes have ended by themselves."""
@@ -72,17 +80,21 @@ class RegionChanges:
 
     def _run(self) -> None:
         while not self._stopped.wait(self._random.uniform(0, PAUSE_SECONDS_MAX)):
-            regions = [line for line in self._ctl("region", "list") if "region" in line]
-            words = choose(regions, self._stores(), self._random, self._key)
-            if not words:
-                continue
-            [answer] = self._ctl("region", *words)
-            with open(self._log, "a", encoding="utf-8") as log:
-                print(time.strftime("%FT%TZ", time.gmtime()), *words, answer, file=log)
-            if answer.get("ok"):
-                self.made[words[0]] += 1
-            else:
-                self._refusal = answer["error"]
+            with self._changing:
+                self._change()
+
+    def _change(self) -> None:
+        regions = [line for line in self._ctl("region", "list") if "region" in line]
+        words = choose(regions, self._stores(), self._random, self._key)
+        if not words:
+            return
+        [answer] = self._ctl("region", *words)
+        with open(self._log, "a", encoding="utf-8") as log:
+            print(time.strftime("%FT%TZ", time.gmtime()), *words, answer, file=log)
+        if answer.get("ok"):
+            self.made[words[0]] += 1
+        else:
+            self._refusal = answer["error"]
 
 
 def choose(

@@ -83,6 +83,7 @@ class Options:
     only: list[str] = field(default_factory=list)
     json: Path | None = None
     history: Path | None = None
+    has_doctor: bool = True
 
 
 @dataclass
@@ -112,6 +113,14 @@ class Outcome:
     timestamps: int = 0  # The number of answers with timestamps.
     region_changes: dict[str, int] = field(default_factory=dict)
     failure: str = ""
+    # The longest time without a write, by the name of the fault.
+    longest_gap_seconds: dict[str, float] = field(default_factory=dict)
+
+    def add(self, struck: Struck) -> None:
+        """Records a fault."""
+        self.faults.append(struck)
+        before = self.longest_gap_seconds.get(struck.name, 0.0)
+        self.longest_gap_seconds[struck.name] = max(before, struck.counts["longest_gap_seconds"])
 
     @property
     def passed(self) -> bool:
@@ -167,10 +176,14 @@ def build(
     hosts = plans.hosts(options.stage)
     net = stack.enter_context(contextlib.closing(network_of(options.network, hosts, record)))
     plan = Plans(options.stage, programs, folder, net)
-    schedulers = {
-        n: Server(plan.scheduler(n), plans.scheduler_host(n), record.started)
-        for n in plans.SCHEDULERS[options.stage]
-    }
+    fills_scheduler = options.has_doctor and (not options.only or "fill-scheduler" in options.only)
+    schedulers, disks = {}, {}
+    for n in plans.SCHEDULERS[options.stage]:
+        if fills_scheduler and can_mount():
+            disks[n] = OwnDisk(folder / f"own-disk-of-scheduler-{n}", n)
+            stack.callback(disks[n].close)
+        place = disks[n].folder if disks else folder
+        schedulers[n] = Server(plan.scheduler(n, place), plans.scheduler_host(n), record.started)
     numbers = plans.STORES[options.stage]
     own_disk = None
     if can_mount():
@@ -191,6 +204,7 @@ def build(
     )
     hold = HOLD_SECONDS_MAX if options.minutes else 0.0
     arena = Arena(stores, schedulers, net, load, WORKERS, source, hold, own_disk)
+    arena.scheduler_disks = disks
     start(arena)
     if schedulers:
         arena.ctl = Ctl(programs / ctl.PROGRAM, addresses(net, numbers))
@@ -259,12 +273,12 @@ def soak(arena: Arena, options: Options, outcome: Outcome) -> None:
     arena.wait_whole()
     arena.wait_answers()
     arena.load.end_phase()
-    chosen, outcome.left_out = choose(arena, options.only)
+    chosen, outcome.left_out = choose(arena, options.only, options.has_doctor)
     for fault in sequence(chosen, arena, options.minutes):
         if options.minutes:
             arena.run_for(arena.random.uniform(0, CALM_SECONDS_MAX))
             arena.load.end_phase()
-        outcome.faults.append(strike(fault, arena))
+        outcome.add(strike(fault, arena))
         verdict = within_budget(fault, outcome.faults[-1])
         if verdict:
             outcome.verdicts.append(verdict)
@@ -288,16 +302,20 @@ def soak(arena: Arena, options: Options, outcome: Outcome) -> None:
     say(f"{checked['keys']} keys were read and checked at the end, in {checked['seconds']:.1f} s")
 
 
-def choose(arena: Arena, only: list[str]) -> tuple[list[Fault], list[str]]:
+def choose(arena: Arena, only: list[str], has_doctor: bool = True) -> tuple[list[Fault], list[str]]:
     """Returns the faults to inject, and the reasons why others are left out."""
     chosen, left_out = [], []
+    disks = {"fill-disk": arena.own_disk, "fill-scheduler": arena.scheduler_disks}
     for fault in faults.FAULTS:
         if only and fault.name not in only:
             continue
-        if fault.name == "fill-disk" and arena.own_disk is None:
-            left_out.append(f"{fault.name}: only root can mount a disk")
+        if fault.needs_scheduler and not arena.schedulers:
             continue
-        if not fault.needs_scheduler or arena.schedulers:
+        if fault.needs_doctor and not has_doctor:
+            continue
+        if fault.name in disks and not disks[fault.name]:
+            left_out.append(f"{fault.name}: only root can mount a disk")
+        else:
             chosen.append(fault)
     for why in left_out:
         say(f"left out: {why}")
@@ -318,7 +336,11 @@ def sequence(chosen: list[Fault], arena: Arena, minutes: float) -> Iterator[Faul
 def strike(fault: Fault, arena: Arena) -> Struck:
     """Injects one fault, waits until all stores work again, and checks all keys."""
     begin, stood = arena.now(), arena.standstill.seconds
-    whom = fault.run(arena)
+    try:
+        whom = fault.run(arena)
+    except Failure:
+        say(f"{begin:7.1f} s  {fault.name:<17} {arena.now() - begin:5.1f} s  ends the run")
+        raise
     arena.wait_whole()
     arena.wait_answers()
     arena.read_all()
@@ -379,6 +401,10 @@ def final_verdicts(arena: Arena, options: Options) -> list[Verdict]:
 
 def show(outcome: Outcome) -> None:
     """Prints the result of a run."""
+    if outcome.longest_gap_seconds:
+        say("the longest time without a write, for each kind of fault:")
+    for name, seconds in sorted(outcome.longest_gap_seconds.items()):
+        say(f"  {name:<17} {seconds:5.1f} s")
     show_verdicts(outcome.verdicts)
     if not outcome.failure:
         changes = sum(outcome.region_changes.values())
