@@ -99,6 +99,15 @@ class TxnParts {
     if (config_.tikv_protocol && parts.store != nullptr) txn::InstallTikvCalls(parts, targets);
   }
 
+  // Stores what only a leader's memory has. Returns the rest of `timeout`, at least about half.
+  Duration PrepareStop(Duration timeout) {
+    const Duration deadline = SystemClock().Now() + timeout;
+#ifdef TINYKV_PRODUCT
+    txn::StoreLocks::Drain(handlers_, *timers_, timeout / 2);
+#endif
+    return deadline - SystemClock().Now();
+  }
+
   // Stops the work in the background. The handlers remain.
   void Close() {
     garbage_.reset();
@@ -215,6 +224,8 @@ class ClusterStore final : public RegionServer {
     return absl::OkStatus();
   }
 
+  void HandOver(Duration timeout) override { RegionServer::HandOver(txn_->PrepareStop(timeout)); }
+
   absl::Status Close() override {
     txn_->Close();
     return RegionServer::Close();
@@ -260,6 +271,10 @@ class Standalone final : public SchedulerServer {
         .monitor = server.monitor()};
     TKV_ASSIGN_OR_RETURN(txn_, TxnParts::Open(parts, raw));
     return absl::OkStatus();
+  }
+
+  void HandOver(Duration timeout) override {
+    SchedulerServer::HandOver(txn_->PrepareStop(timeout));
   }
 
   absl::Status Close() override {

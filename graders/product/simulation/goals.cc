@@ -133,9 +133,31 @@ absl::Status CheckHandover(Cluster& cluster, Database& database) {
   TKV_ASSIGN_OR_RETURN(const auto next, WaitFor(InlineExecutor(), database.Begin()));
   TKV_RETURN_IF_ERROR(lock(*first, key));
   TKV_RETURN_IF_ERROR(lock(*next, "handover/primary"));  // Heartbeats would store this lock.
+  // With orderly stops, the leader gets its signal while the lock is only in its memory.
+  Host* leader = nullptr;
+  if (cluster.plan().Has(Feature::kOrderlyStop)) {
+    TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
+    const RegionLeader* const region = status.FindKey(key);
+    for (const StoreCondition& store : status.stores) {
+      if (region == nullptr || store.store_id != region->store_id) continue;
+      leader = *std::ranges::find(cluster.stores(), store.address, &Host::address);
+    }
+    if (leader == nullptr) return Unavailable(Quote(key), " has no leader");
+  }
   const auto timer = MakeThreadExecutor({.name = "first"});
   timer->PostAfter(std::chrono::milliseconds(700), [ended = std::move(first)] {});
   TKV_RETURN_IF_ERROR(lock(*next, key));
+  if (leader != nullptr) {
+    cluster.Log(Concat("orderly stop of ", leader->name(), ", which has a lock in memory"));
+    const size_t starts = leader->starts();
+    leader->on_exit = [&cluster, leader] {
+      cluster.world().After({}, [leader] { leader->Start(); });
+    };
+    leader->process().SendStopSignal();
+    const auto is_back = [&] { return leader->starts() > starts && leader->process().is_serving; };
+    if (!Thread::Await(is_back, std::chrono::minutes(1)))
+      Found(leader->name(), " does not restart");
+  }
   Thread::Sleep(std::chrono::seconds(1));
   const std::unique_ptr<RawClient> client = RawClient::Open(cluster.OptionsOfClient()).value();
   TKV_ASSIGN_OR_RETURN(const auto stored,

@@ -7,11 +7,14 @@
 #include "common/base/check.h"
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
 #include "stage4-txn/txn/command_runner.h"
 
 namespace tinykv::txn {
 namespace {
+
+constexpr Duration kDrainInterval = std::chrono::milliseconds(5);
 
 constexpr Monitor::Job kStoreLocksJob = {
     .name = "store_locks",
@@ -50,6 +53,20 @@ bool Handovers::Take(const StorageReader& reader, const std::vector<std::string>
     link->owner->background_.Start(link->owner->Store(std::move(group)));
   });
   return true;
+}
+
+asio::awaitable<absl::Status> Handovers::Drain(const Clock& clock, Executor& timers,
+                                               Duration timeout) {
+  const Duration deadline = clock.Now() + timeout;
+  parts_.memory.RefuseMore();
+  // Each group already has a timer that stores it.
+  for (size_t left = memory().size(); left > 0; left = memory().size()) {
+    if (clock.Now() >= deadline) {
+      co_return DeadlineExceeded("no time is left for ", Counted(left, "lock"));
+    }
+    co_await SleepFor(timers, kDrainInterval);
+  }
+  co_return absl::OkStatus();
 }
 
 void Handovers::Close() {

@@ -44,6 +44,10 @@ class Handovers {
   bool Take(const StorageReader& reader, const std::vector<std::string>& keys, uint64_t start,
             const WriteSet& locks);
 
+  // Takes no more locks, and waits until none is only in memory. A store does this before it stops.
+  // Errors: kDeadlineExceeded after `timeout`.
+  asio::awaitable<absl::Status> Drain(const Clock& clock, Executor& timers, Duration timeout);
+
   // Stores no more locks, because the storage is about to close.
   void Close();
 

@@ -20,6 +20,19 @@ class Handover : public LocksTest {
   }
   bool IsLockedBy20() { return Contains(*Lock("a", 30, "wait_timeout: -1"), "lock_version: 20"); }
 
+  asio::awaitable<void> AwaitDrain(Duration timeout, Reply reply) {
+    const absl::Status status =
+        co_await Locks::Of(*store_).handovers()->Drain(clock_, executor_, timeout);
+    *reply = MessageOf(status);
+  }
+  Reply Drain(int timeout_ms) {
+    Reply reply = std::make_shared<std::string>("waits");
+    StartCoroutine(AsioExecutor(executor_),
+                   AwaitDrain(std::chrono::milliseconds(timeout_ms), reply));
+    executor_.RunUntilIdle();
+    return reply;
+  }
+
   MemoryLocks memory_{storage_};
   size_t writes_ = 0;  // until the end of HandOver()
 };
@@ -54,6 +67,29 @@ TEST_F(Handover, IsStoredSoonAndThenSurvivesAnElection) {
   Pass(100);
   EXPECT_EQ(storage_.seen().writes.size(), writes_ + 1);
   EXPECT_EQ(memory_.size(), 0u);
+  storage_.ChangeLeaderTwice();
+  EXPECT_TRUE(IsLockedBy20());
+}
+
+TEST_F(Handover, IsStoredBeforeAStop) {
+  HandOver();
+  const Reply drained = Drain(1000);
+  while (*drained == "waits") Pass(1);
+  EXPECT_EQ(*drained, "");
+  storage_.ChangeLeaderTwice();
+  EXPECT_TRUE(IsLockedBy20());
+}
+
+TEST_F(Handover, DelaysAStopOnlyUntilItsTimeout) {
+  HandOver();
+  const Reply drained = Drain(20);
+  Pass(30);
+  EXPECT_EQ(*drained, "no time is left for 1 lock");
+}
+
+TEST_F(Handover, GoesThroughRaftDuringAStop) {
+  EXPECT_EQ(*Drain(1000), "");
+  HandOver();
   storage_.ChangeLeaderTwice();
   EXPECT_TRUE(IsLockedBy20());
 }

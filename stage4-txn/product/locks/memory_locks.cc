@@ -143,7 +143,7 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> MemoryLocks::Rea
 uint64_t MemoryLocks::Hold(const kvrpcpb::Context& read, const WriteSet& locks) {
   MutexLock lock(mutex_);
   const size_t locks_max = LimitOf("locks in memory", kLocksMax, 1);
-  if (table_->size() + locks.modifies().size() > locks_max) return 0;
+  if (refuses_ || table_->size() + locks.modifies().size() > locks_max) return 0;
   const uint64_t group = ++groups_;
   auto table = std::make_shared<Table>(*table_);
   for (const Modify& modify : locks.modifies()) {
@@ -153,6 +153,11 @@ uint64_t MemoryLocks::Hold(const kvrpcpb::Context& read, const WriteSet& locks) 
   size_ = table->size();
   table_ = std::move(table);
   return group;
+}
+
+void MemoryLocks::RefuseMore() {
+  MutexLock lock(mutex_);
+  refuses_ = true;
 }
 
 bool MemoryLocks::Has(uint64_t group) const {

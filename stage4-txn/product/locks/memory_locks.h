@@ -44,10 +44,13 @@ class MemoryLocks final : public Storage {
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> Reader(
       const kvrpcpb::Context& context) override;
 
-  // Keeps `locks` in memory, and returns the id of this group. Returns 0 if there are too many.
+  // Keeps `locks` in memory, and returns the id of this group. Returns 0 if there are too many,
+  // or after RefuseMore().
   // REQUIRES: `locks` has only pessimistic locks. The caller holds the latches of their keys, and
   // has found them free with a reader whose context is `read`.
   uint64_t Hold(const kvrpcpb::Context& read, const WriteSet& locks);
+  // Makes all later calls of Hold() fail.
+  void RefuseMore();
   // Returns whether a lock of the group is still only in memory.
   bool Has(uint64_t group) const;
   // Removes the locks of the group that are still in memory, and returns their storage keys.
@@ -69,6 +72,7 @@ class MemoryLocks final : public Storage {
   std::atomic<size_t> size_ = 0;
   std::atomic<uint64_t> groups_ = 0;
   mutable Mutex mutex_;
+  bool refuses_ ABSL_GUARDED_BY(mutex_) = false;
   // Each change makes a copy, so readers need no lock.
   std::shared_ptr<const Table> table_ ABSL_GUARDED_BY(mutex_) = std::make_shared<Table>();
 };

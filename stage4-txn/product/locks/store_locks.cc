@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "common/base/log.h"
 #include "common/server/batch_stream.h"
 #include "stage3-multiraft/product/upgrades/format_level.h"
 
@@ -42,6 +43,15 @@ TxnHandlers::MakeLocks StoreLocks::Maker(StatusHandler ask_primary, MemoryLocks&
     };
   }
   return PessimisticLocks::With(std::move(environment));
+}
+
+void StoreLocks::Drain(TxnHandlers& handlers, Executor& timers, Duration timeout) {
+  Handovers& handovers = *PessimisticLocks::Of(handlers).handovers();
+  const absl::Status status =
+      WaitFor(InlineExecutor(), handovers.Drain(SystemClock(), timers, timeout));
+  if (status.ok()) return;
+  log::Warning("cannot store all pessimistic locks before the stop, so transactions may fail",
+               {{"error", status}});
 }
 
 void StoreLocks::Collect(TxnHandlers& handlers, MetricSink& sink) {

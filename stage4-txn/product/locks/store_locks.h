@@ -21,6 +21,9 @@ class StoreLocks {
   // them and their executor.
   TxnHandlers::MakeLocks Maker(StatusHandler ask_primary, MemoryLocks& memory);
 
+  // Blocks until the locks in memory are stored, or for `timeout`. Later locks go through Raft.
+  static void Drain(TxnHandlers& handlers, Executor& timers, Duration timeout);
+
   // Stops the work in the background.
   static void Close(TxnHandlers& handlers) { PessimisticLocks::Of(handlers).handovers()->Close(); }
 

@@ -57,6 +57,20 @@ class LockWaitsTest(ClusterTest):
         self.assertEqual(self.insist("get", "z"), "2\n")
         self.wait_until(lambda: self.insist("locks") == "no locks\n")
 
+    def test_an_orderly_stop_keeps_a_lock_that_is_only_in_memory(self) -> None:
+        self.begin()
+        leader_id = self.objects("region", "list")[0]["leader"]
+        leader = next(store for store in self.stores if store.id() == leader_id)
+        first, second = Session(self), Session(self)
+        self.assertEqual(first.ask("get-for-update a"), "1")
+        second.send("get-for-update a")
+        self.wait_until(lambda: any(lock.get("waits") for lock in self.objects("locks")))
+        first.send("put a 2\ncommit")
+        self.assertEqual(second.answer(), "2")
+        leader.process.terminate()
+        self.assertEqual(leader.process.wait(), 0)
+        self.assertIn("committed at", second.ask("put a 3\ncommit"))
+
     def test_locks_end_with_their_session(self):
         self.begin(stores=1)
         for end in ("rollback\n", ""):
