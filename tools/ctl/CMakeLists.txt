@@ -24,7 +24,7 @@ tinykv_library(ctl_files
   SOURCES load/json_pairs.cc load/pair_file.cc load/table_pairs.cc load/text_file.cc progress_bar.cc transfer_commands.cc
           txn_keys.cc
   DEPENDS common_ctl common_txn
-  WITH_PRODUCT ctl_sorted_load)
+  WITH_PRODUCT ctl_backup ctl_sorted_load)
 
 tinykv_library(ctl_cluster
   SOURCES

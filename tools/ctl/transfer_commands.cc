@@ -224,6 +224,7 @@ ExitCode RunDump(Session& session, const Arguments& arguments) {
     TKV_ASSIGN_OR_RETURN(keys, OpenKeys(session, arguments));
     session.deadline.BeginJob();
     if (keys->column_family()) left_out = "times to live, and the other column families (--cf)";
+    TKV_RETURN_IF_ERROR(keys->HoldForDump());
     return keys->Scan(range.start, range.end, kDumpPagePairs);
   };
   const ExitCode code = DumpPages(session, arguments, scan, left_out);

@@ -8,6 +8,7 @@
 #include "tools/ctl/key_access.h"
 #include "tools/ctl/time_text.h"
 #ifdef TINYKV_PRODUCT
+#include "tools/ctl/product/backup/job_hold.h"
 #include "tools/ctl/product/sorted_load.h"
 #endif
 
@@ -60,6 +61,21 @@ class TxnKeys final : public KeyAccess {
       return page;
     });
   }
+#ifdef TINYKV_PRODUCT
+  absl::Status HoldForDump() override {
+    const auto note = [this](const std::string& text) {
+      session_.err << "tinykv-ctl: " << text << '\n';
+    };
+    // If the hold comes too late, the stores refuse the scan and say why.
+    for (int left = moment_.empty() ? JobHold::kTimestampsMax : 1; left > 0 && !hold_; --left) {
+      timestamp_.reset();
+      TKV_ASSIGN_OR_RETURN(const blocking::Snapshot snapshot, ReadSnapshot());
+      TKV_ASSIGN_OR_RETURN(
+          hold_, JobHold::Take(*database_, session_.options, {"dump", snapshot.timestamp(), note}));
+    }
+    return absl::OkStatus();
+  }
+#endif
   absl::Status DeleteAll(const std::vector<KeyValue>& pairs) override {
     const auto body = [&](blocking::Transaction& txn) {
       for (const KeyValue& pair : pairs) txn.Delete(pair.key);
@@ -106,6 +122,9 @@ class TxnKeys final : public KeyAccess {
   std::optional<uint64_t> timestamp_;
   // A short scan of the current data needs no hold.
   Duration next_hold_ = clock_.Now() + (moment_.empty() ? kHoldInterval : Duration::zero());
+#ifdef TINYKV_PRODUCT
+  std::unique_ptr<JobHold> hold_;
+#endif
 };
 
 }  // namespace

@@ -2,10 +2,12 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "common/storage/raw_records.h"
 #include "graders/product/simulation/clients/shift.h"
 #include "graders/product/simulation/clients/txn_client.h"
 #include "tools/ctl/product/backup/chain.h"
+#include "tools/ctl/product/backup/job_hold.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -47,6 +49,27 @@ absl::Status Backups::MakeOne() {
   content_ = *std::move(content);
   RunCtl(cluster_, "gc release backup").IgnoreError();  // The hold also expires.
   return absl::OkStatus();
+}
+
+void Backups::CollectDuringOne() {
+  using std::chrono::seconds;
+  const Duration began = cluster_.Now();
+  Disk& disk = Process::Current().disk();
+  const Duration usual = std::exchange(disk.sync_time, seconds(6));
+  const auto collector = MakeThreadExecutor({.name = "collector"});
+  collector->Post([&] {
+    Thread::Sleep(seconds(3));
+    disk.sync_time = usual;
+    RunCtl(cluster_, "gc run --before 2s", seconds(3)).IgnoreError();
+  });
+  const absl::Status status =
+      RunCtl(cluster_, Concat("backup --to /dev/null/slow-backup-", ++attempts_), seconds(5));
+  const auto says = [&](const char* text) { return absl::StrContains(status.message(), text); };
+  // Faults can prevent the hold or its renewals, and the clock of a new scheduler can be ahead.
+  if (says("cannot hold") || cluster_.Now() - began > ctl::JobHold::kTtl / 2) return;
+  if (says("is unfinished") && says("see txn.keep_versions")) {
+    Found("a collection has passed a running backup: ", MessageOf(status));
+  }
 }
 
 absl::Status Backups::CheckRestored() {

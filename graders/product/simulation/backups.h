@@ -21,6 +21,8 @@ class Backups {
   explicit Backups(Cluster& cluster);
 
   absl::Status MakeOne();
+  // Runs a garbage collection while a backup waits for its disk. This must not fail the backup.
+  void CollectDuringOne();
 
   // Returns the folder of the last backup, or "".
   const std::string& last() const { return last_; }

@@ -29,7 +29,11 @@ void Operator::WorkUntil(Duration end) {
     const uint64_t choice = cluster_.random().Uniform(8);
     if (choice < 4 && plan.Has(Feature::kBackup)) backups_.MakeOne().IgnoreError();
     if (choice == 4) Diagnose();
-    if (choice == 5) RunCtl(cluster_, "gc run --before 3s", kDeadline).IgnoreError();
+    if (choice == 5 && plan.Has(Feature::kBackup) && cluster_.random().OneIn(2)) {
+      backups_.CollectDuringOne();
+    } else if (choice == 5) {
+      RunCtl(cluster_, "gc run --before 3s", kDeadline).IgnoreError();
+    }
     if (choice == 6 && cluster_.random().OneIn(2))
       RunCtl(cluster_, "compact", kDeadline).IgnoreError();
     if (choice < 7) continue;

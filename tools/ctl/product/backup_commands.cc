@@ -28,20 +28,17 @@ class TransferRun {
     session_.deadline.SkipLocalWork();
     ClientOptions options = session_.options;
     options.clock = &session_.clock;
-    TKV_ASSIGN_OR_RETURN(cluster_, backup::OpenCluster(options, [this](std::string_view reason) {
-                           Note(Concat("the cluster cannot ingest tables (", reason,
-                                       "), so the restore uses ordinary writes, which are slower"));
-                         }));
+    const auto note = [this](const std::string& text) { Note(text); };
+    TKV_ASSIGN_OR_RETURN(cluster_, backup::OpenCluster(options, note));
     session_.deadline.BeginJob();
     backup::Transfer transfer{.cluster = *cluster_,
                               .disk = PosixFileSystem(),
                               .workers = *workers_,
-                              .on_note = [this](const std::string& text) { Note(text); },
-                              .on_progress =
-                                  [this](const backup::Totals& totals) {
-                                    MutexLock lock(mutex_);
-                                    bar_.Update(totals.records, totals.bytes);
-                                  }};
+                              .on_note = note,
+                              .on_progress = [this](const backup::Totals& totals) {
+                                MutexLock lock(mutex_);
+                                bar_.Update(totals.records, totals.bytes);
+                              }};
     transfer.chunk_bytes = LimitOf("bytes of a chunk of a backup", transfer.chunk_bytes, 16 << 10);
     transfer.region_bytes = LimitOf("bytes of a restored region", transfer.region_bytes, 32 << 10);
     return transfer;

@@ -5,13 +5,18 @@
 #include <nlohmann/json.hpp>
 
 #include "common/client/txn/blocking.h"
+#include "common/storage/timestamp.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
+#include "tools/ctl/product/backup/job_hold.h"
 #include "tools/ctl/product/operator_commands.h"
 #include "tools/ctl/table.h"
 #include "tools/ctl/time_text.h"
 
 namespace tinykv::ctl {
 namespace {
+
+// The hold of a running job is normal. At this age, the job probably hangs.
+constexpr std::chrono::milliseconds kJobHoldAgeMax = std::chrono::hours(24);
 
 template <typename Response, typename Request>
 absl::StatusOr<Response> AskHistory(const Session& session, const char* name, Request request) {
@@ -72,6 +77,21 @@ absl::Status PrintHolds(Session& session) {
   return absl::OkStatus();
 }
 
+// Tells the user if a hold has kept the safe point below `wanted`.
+absl::Status NoteBlocker(Session& session, uint64_t wanted) {
+  TKV_ASSIGN_OR_RETURN(const auto state, ReadHolds(session));
+  const uint64_t reached = state.txn_safe_point();
+  if (reached >= wanted) return absl::OkStatus();
+  std::string blocker = "a hold that has ended since";
+  if (!state.barriers().empty() && state.barriers(0).timestamp() <= reached) {
+    const std::string& name = state.barriers(0).name();
+    blocker = name.empty() ? "the hold of a backup or reader" : "the hold " + session.Text(name);
+  }
+  session.err << "tinykv-ctl: the collection has stopped at " << DateText(reached) << " because of "
+              << blocker << '\n';
+  return absl::OkStatus();
+}
+
 // Calls `change` with the timestamp that the user has named, and shows the result.
 ExitCode ChangeAtMoment(Session& session, const Arguments& arguments,
                         absl::FunctionRef<absl::Status(Database&, uint64_t)> change) {
@@ -125,17 +145,24 @@ ExitCode RunGcRelease(Session& session, const Arguments& arguments) {
 ExitCode RunGcRun(Session& session, const Arguments& arguments) {
   return ChangeAtMoment(session, arguments, [&](Database& database, uint64_t timestamp) {
     session.deadline.BeginJob();
-    return WaitFor(InlineExecutor(), database.CollectGarbage(timestamp));
+    TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), database.CollectGarbage(timestamp)));
+    return session.json ? absl::OkStatus() : NoteBlocker(session, timestamp);
   });
 }
 
 std::string DescribeBlockingHold(const Session& session) {
   const auto state = ReadHolds(session);
-  if (!state.ok() || state->barriers().empty()) return "";
-  const rangepb::Barrier& oldest = state->barriers(0);
-  if (oldest.name().empty() || oldest.timestamp() > state->txn_safe_point()) return "";
-  return Concat("the hold ", Quote(oldest.name()), " keeps all versions since ",
-                DateText(oldest.timestamp()));
+  if (!state.ok()) return "";
+  for (const rangepb::Barrier& hold : state->barriers()) {
+    if (hold.name().empty() || hold.timestamp() > state->txn_safe_point()) continue;
+    const bool is_of_job = hold.name().starts_with(JobHold::kNamePrefix);
+    const int64_t age_ms =
+        session.clock.UnixMillis() - static_cast<int64_t>(MillisecondsOf(hold.timestamp()));
+    if (is_of_job && age_ms < kJobHoldAgeMax.count()) continue;
+    return Concat("the hold ", Quote(hold.name()), " keeps all versions since ",
+                  DateText(hold.timestamp()), is_of_job ? ", until its command ends" : "");
+  }
+  return "";
 }
 
 }  // namespace tinykv::ctl

@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import signal
 import subprocess
 import threading
 import time
@@ -89,6 +90,7 @@ class Readers:
         for reader, (code, text, _) in self.finish().items():
             test.assertEqual(code, 2, reader)
             test.assertIn(cause, text[-1000:], reader)
+            test.assertNotIn("continues it", text[-1000:], reader)
         test.assertEqual(test.ctl("verify-backup", f"{self.name}-running").returncode, 1)
         test.insist("backup", "--to", f"{self.name}-resumed")
         test.assertIn("begins again", test.last.stderr)
@@ -230,11 +232,19 @@ class CellsTest(HistoryCase):
         # A stream that keeps up is beyond the safe point.
         while int(json.loads(self.next_line(readers.stream)).get("complete", 0)) < safe_point:
             pass
+        # A backup or dump loses its hold only if it cannot renew it.
+        for job in (readers.dump, readers.backup):
+            job.send_signal(signal.SIGSTOP)
         self.wait_until(lambda: self.collects_up_to(safe_point))
+        for job in (readers.dump, readers.backup):
+            job.send_signal(signal.SIGCONT)
         readers.expect_failures(COLLECTED, spares_running_stream=True)
         self.assertNotIn("committed at", readers.commit())
 
     def collects_up_to(self, timestamp):
+        for hold in self.objects("gc", "show")[0]["holds"]:
+            if hold["name"]:
+                self.ctl("gc", "release", hold["name"])
         state = self.objects("gc", "run", "--before", timestamp)[0]
         return int(state["safe_point"]) >= timestamp
 

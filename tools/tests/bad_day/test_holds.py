@@ -1,6 +1,9 @@
 """Holds keep old versions, and operators can see and end them."""
 
+import os
+
 from .cluster import ClusterTest
+from .test_history import FILLER, HistoryCase
 
 
 class HoldsTest(ClusterTest):
@@ -49,3 +52,48 @@ class HoldsTest(ClusterTest):
         refusal = self.ctl("gc", "hold", "report", "--ttl", "1h").stderr
         self.assertIn("needs format level 3; tinykv-ctl doctor says", refusal)
         self.assertEqual(self.state()["holds"], [])
+        self.assertEqual(self.insist("dump"), "a\t1\n")
+        self.assertRegex(self.last.stderr, "cannot hold the versions of this dump.*format level 3")
+
+
+class JobHoldsTest(HistoryCase):
+    def named_holds(self) -> dict[str, int]:
+        """Returns the seconds that each hold has left."""
+        holds = self.objects("gc", "show")[0]["holds"]
+        return {hold["name"]: hold["ttl_seconds"] for hold in holds if hold["name"]}
+
+    def with_fault(self, name: str, number: int) -> list[str]:
+        self.file(f"{name}.{name}", str(number))
+        return ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/{name}"]
+
+    def collect(self) -> str:
+        self.insist("put", "z", self.timestamp())
+        self.insist("gc", "run", "--before", "0s")
+        return self.last.stderr
+
+    def test_a_collection_stops_at_a_job_until_it_ends(self) -> None:
+        self.begin(stores=1)
+        self.wait_for_highest_level()
+        self.insist("load", "-", typed=FILLER + "z\told\n")
+        data = self.insist("dump")
+        dump = self.spawn("dump")
+        first = os.read(dump.stdout.fileno(), 1).decode()
+        ((name, seconds),) = self.named_holds().items()
+        self.assertLessEqual(seconds, 30)  # So it ends soon if the dump dies.
+        # The dump renews its hold although it waits for the pipe.
+        self.insist("gc", "release", name)
+        self.wait_until(lambda: name in self.named_holds())
+        self.assertRegex(self.collect(), f"has stopped at .* because of the hold {name}")
+        self.assertNotIn("the hold", self.ctl("doctor").stdout)
+        days_later = self.with_fault("clock", 2 * 24 * 3600)
+        self.assertIn(name, self.finish(self.spawn("doctor", prefix=days_later))[1])
+
+        backup = self.spawn("backup", "--to", "slow", prefix=self.with_fault("sync", 1_000_000))
+        self.wait_until(lambda: len(self.named_holds()) == 2)
+        self.assertTrue((first + self.finish(dump)[1]).startswith(data + "dumped"))
+        self.assertIn("because of the hold tinykv-ctl/backup-", self.collect())
+        self.with_fault("sync", 0)
+        self.assertEqual(self.finish(backup)[0], 0)
+        self.assertEqual(self.totals("slow")[0], data.count("\n"))
+        self.assertEqual(self.named_holds(), {})
+        self.assertEqual(self.collect(), "")

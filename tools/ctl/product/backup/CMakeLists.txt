@@ -5,6 +5,7 @@ tinykv_library(ctl_backup
     chain.cc
     chunk.cc
     ingester.cc
+    job_hold.cc
     manifest.cc
     records.cc
     remote_cluster.cc

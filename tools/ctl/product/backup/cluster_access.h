@@ -24,7 +24,8 @@ class ClusterAccess {
   // Returns a new timestamp. Without transactions, it only tells the time.
   virtual absl::StatusOr<uint64_t> Now() = 0;
 
-  // Returns whether the data of `timestamp` can still be read, and then keeps it for some time.
+  // Returns whether the data of `timestamp` can still be read, and then keeps it while this object
+  // exists.
   virtual absl::StatusOr<bool> Keep(uint64_t timestamp) = 0;
 
   // Errors: kFailedPrecondition if a range has lost the data of `timestamp` in a break.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <future>
+#include <map>
 #include <utility>
 
 #include "common/base/key_codec.h"
@@ -18,6 +19,7 @@
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
 #include "stage3-multiraft/product/ranges/deleted_ranges.h"
 #include "tools/ctl/product/backup/ingester.h"
+#include "tools/ctl/product/backup/job_hold.h"
 
 namespace tinykv::ctl::backup {
 namespace {
@@ -72,8 +74,8 @@ absl::StatusOr<std::vector<Response>> CallAll(Connection& connection,
 
 class RemoteCluster final : public ClusterAccess {
  public:
-  RemoteCluster(ClientOptions options, std::function<void(std::string_view)> on_slow_writes)
-      : options_(std::move(options)), on_slow_writes_(std::move(on_slow_writes)) {
+  RemoteCluster(ClientOptions options, std::function<void(const std::string&)> on_note)
+      : options_(std::move(options)), on_note_(std::move(on_note)) {
     options_.executor = timers_.get();
   }
 
@@ -97,6 +99,8 @@ class RemoteCluster final : public ClusterAccess {
 
  private:
   absl::StatusOr<rangepb::DeletionResponse> AskHistory(const char* path);
+  // Sets or renews the hold without a name (job_hold.h). Returns the same as Keep().
+  absl::StatusOr<bool> KeepWeakly(uint64_t timestamp);
 
   // Reads a page with at most `pairs_max` pairs, and adapts this number for the next page.
   absl::StatusOr<Page> ReadPage(const Position& start, uint64_t timestamp, uint32_t& pairs_max);
@@ -111,7 +115,7 @@ class RemoteCluster final : public ClusterAccess {
 
   const std::unique_ptr<Executor> timers_ = MakeThreadExecutor({.name = "client-timers"});
   ClientOptions options_;
-  const std::function<void(std::string_view)> on_slow_writes_;
+  const std::function<void(const std::string&)> on_note_;
   uint64_t id_ = 0;
   std::unique_ptr<Connection> connection_;
   std::unique_ptr<RawClient> raw_;
@@ -119,6 +123,7 @@ class RemoteCluster final : public ClusterAccess {
   std::unique_ptr<GrpcCluster> cluster_;  // null without transactions
   std::unique_ptr<Database> database_;    // the same
   Duration next_hold_ = {};
+  std::map<uint64_t, std::unique_ptr<JobHold>> holds_;  // by timestamp
   bool has_expiries_ = true;
   std::atomic<bool> can_ingest_ = true;
 };
@@ -160,6 +165,14 @@ absl::StatusOr<uint64_t> RemoteCluster::Now() {
 }
 
 absl::StatusOr<bool> RemoteCluster::Keep(uint64_t timestamp) {
+  if (has_transactions() && !holds_.contains(timestamp)) {
+    TKV_ASSIGN_OR_RETURN(holds_[timestamp],
+                         JobHold::Take(*database_, options_, {"backup", timestamp, on_note_}));
+  }
+  return KeepWeakly(timestamp);
+}
+
+absl::StatusOr<bool> RemoteCluster::KeepWeakly(uint64_t timestamp) {
   if (!has_transactions()) return true;
   next_hold_ = options_.clock->Now() + kHoldInterval;
   absl::StatusOr<uint64_t> oldest = WaitFor(InlineExecutor(), cluster_->Hold(timestamp));
@@ -214,7 +227,10 @@ absl::Status RemoteCluster::Write(const Chunk& chunk) {
   if (can_ingest_) {
     absl::Status status = ingester_->Ingest(chunk);
     if (!absl::IsUnimplemented(status)) return status;
-    if (can_ingest_.exchange(false)) on_slow_writes_(MessageOf(status));
+    if (can_ingest_.exchange(false)) {
+      on_note_(Concat("the cluster cannot ingest tables (", MessageOf(status),
+                      "), so the restore uses ordinary writes, which are slower"));
+    }
   }
   TKV_ASSIGN_OR_RETURN(RecordSource records, DecodeChunk(chunk, "a chunk"));
   for (BatchSource steps = InBatches(std::move(records), kStepBytes);;) {
@@ -238,7 +254,7 @@ absl::StatusOr<Page> RemoteCluster::ReadPage(const Position& start, uint64_t tim
                                              uint32_t& pairs_max) {
   // If the hold is refused, the previous one counts. The stores refuse the scan if it has ended.
   if (options_.clock->Now() >= next_hold_) {
-    const absl::Status held = Keep(timestamp).status();
+    const absl::Status held = KeepWeakly(timestamp).status();
     if (absl::IsUnavailable(held)) return held;  // The deadline has passed.
   }
   const auto read = [&] {
@@ -383,8 +399,8 @@ absl::Status RemoteCluster::PutRawKeys(const Records& records) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<ClusterAccess>> OpenCluster(
-    const ClientOptions& options, std::function<void(std::string_view)> on_slow_writes) {
-  auto cluster = std::make_unique<RemoteCluster>(options, std::move(on_slow_writes));
+    const ClientOptions& options, std::function<void(const std::string&)> on_note) {
+  auto cluster = std::make_unique<RemoteCluster>(options, std::move(on_note));
   TKV_RETURN_IF_ERROR(cluster->Open());
   return cluster;
 }

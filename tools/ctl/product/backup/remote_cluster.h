@@ -11,10 +11,10 @@
 
 namespace tinykv::ctl::backup {
 
-// Asks a store what the cluster stores. `options` must have a clock. `on_slow_writes` is
-// called once, on any thread, if the cluster cannot ingest tables; it gets the reason.
+// Asks a store what the cluster stores. `options` must have a clock. `on_note` gets sentences for
+// the user, on any thread, until the result is destroyed.
 // Errors: those of RawClient and of the scheduler.
 absl::StatusOr<std::unique_ptr<ClusterAccess>> OpenCluster(
-    const ClientOptions& options, std::function<void(std::string_view)> on_slow_writes);
+    const ClientOptions& options, std::function<void(const std::string&)> on_note);
 
 }  // namespace tinykv::ctl::backup

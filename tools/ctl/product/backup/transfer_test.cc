@@ -268,6 +268,12 @@ TEST_P(Backups, BeginAgainIfTheirTimestampIsTooOld) {
   EXPECT_EQ(Restored({"b"}), Data());
 }
 
+TEST_P(Backups, TakeAnotherTimestampIfACollectionPassesTheFirst) {
+  source_.oldest = source_.now + 2;
+  ASSERT_EQ(BackUp("b").status(), absl::OkStatus());
+  EXPECT_EQ(Restored({"b"}), source_.Current());
+}
+
 TEST_P(Backups, BeginAgainAfterABreakInTheHistory) {
   source_.fails_at_read = 20;
   ASSERT_FALSE(BackUp("b").ok());

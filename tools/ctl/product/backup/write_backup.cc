@@ -2,6 +2,7 @@
 
 #include "common/base/status.h"
 #include "tools/ctl/product/backup/backup_folder.h"
+#include "tools/ctl/product/backup/job_hold.h"
 #include "tools/ctl/product/backup/task_window.h"
 #include "tools/ctl/product/backup/transfer.h"
 #include "tools/ctl/progress_bar.h"
@@ -84,11 +85,24 @@ absl::StatusOr<Manifest> Resume(const Transfer& transfer, const std::string& fol
   return begun;
 }
 
-absl::Status CheckKept(ClusterAccess& cluster, uint64_t timestamp) {
-  TKV_ASSIGN_OR_RETURN(const bool is_kept, cluster.Keep(timestamp));
-  if (is_kept) return absl::OkStatus();
-  return FailedPrecondition("the cluster no longer has the data of ", DateText(timestamp),
-                            "; choose a later time (see txn.keep_versions)");
+// Returns a new manifest whose data the cluster keeps.
+absl::StatusOr<Manifest> NewKeptManifest(ClusterAccess& cluster, const BackupRequest& request) {
+  for (int attempt = 1;; ++attempt) {
+    TKV_ASSIGN_OR_RETURN(Manifest manifest, NewManifest(cluster, request));
+    const uint64_t timestamp = manifest.encoding.timestamp;
+    TKV_ASSIGN_OR_RETURN(const bool is_kept, cluster.Keep(timestamp));
+    if (is_kept) return manifest;
+    if (request.moment.empty() && attempt < JobHold::kTimestampsMax) continue;
+    return FailedPrecondition("the cluster no longer has the data of ", DateText(timestamp),
+                              "; choose a later time (see txn.keep_versions)");
+  }
+}
+
+// Returns whether the cluster says that it no longer has all data of `timestamp`.
+bool HasLostData(ClusterAccess& cluster, uint64_t timestamp) {
+  const absl::Status history = cluster.CheckHistory(timestamp);
+  if (!history.ok()) return absl::IsFailedPrecondition(history);
+  return !cluster.Keep(timestamp).value_or(true);
 }
 
 absl::StatusOr<Manifest> WriteChunks(const Transfer& transfer, const Chain& base,
@@ -126,8 +140,7 @@ absl::StatusOr<Manifest> WriteBackup(const Transfer& transfer, const BackupReque
   BackupFolder folder(transfer.disk, request.folder);
   TKV_RETURN_IF_ERROR(folder.CheckUsable());
   TKV_RETURN_IF_ERROR(CheckBase(transfer, request.base));
-  TKV_ASSIGN_OR_RETURN(Manifest manifest, NewManifest(transfer.cluster, request));
-  TKV_RETURN_IF_ERROR(CheckKept(transfer.cluster, manifest.encoding.timestamp));
+  TKV_ASSIGN_OR_RETURN(Manifest manifest, NewKeptManifest(transfer.cluster, request));
   if (!request.moment.empty()) {
     TKV_RETURN_IF_ERROR(transfer.cluster.CheckHistory(manifest.encoding.timestamp));
   }
@@ -139,9 +152,7 @@ absl::StatusOr<Manifest> WriteBackup(const Transfer& transfer, const BackupReque
   if (complete.ok()) return complete;
   const bool is_outage =
       absl::IsUnavailable(complete.status()) || absl::IsDeadlineExceeded(complete.status());
-  const bool is_broken =
-      !is_outage &&
-      absl::IsFailedPrecondition(transfer.cluster.CheckHistory(manifest.encoding.timestamp));
+  const bool is_broken = !is_outage && HasLostData(transfer.cluster, manifest.encoding.timestamp);
   return WithMessage(complete.status(), Concat(MessageOf(complete.status()),
                                                "; the backup is unfinished, and the same command ",
                                                is_broken ? "begins it again" : "continues it"));
