@@ -63,12 +63,15 @@ class LockWaitsTest(ClusterTest):
         leader = next(store for store in self.stores if store.id() == leader_id)
         first, second = Session(self), Session(self)
         self.assertEqual(first.ask("get-for-update a"), "1")
+        # Heartbeats would store the lock of a primary key.
+        self.assertEqual(second.ask("get-for-update primary"), "(none)")
         second.send("get-for-update a")
         self.wait_until(lambda: any(lock.get("waits") for lock in self.objects("locks")))
         first.send("put a 2\ncommit")
         self.assertEqual(second.answer(), "2")
         leader.process.terminate()
         self.assertEqual(leader.process.wait(), 0)
+        self.assertEqual(self.locked_keys(), ["a", "primary"])
         self.assertIn("committed at", second.ask("put a 3\ncommit"))
 
     def test_locks_end_with_their_session(self):
