@@ -74,6 +74,7 @@ class TikvClient final : public TxnClient {
       request.set_lock_ttl(TtlAt(for_update_));
       TKV_ASSIGN_OR_RETURN(auto got, regions_.Ask<lockpb::PessimisticLockResponse>(
                                          key, "KvPessimisticLock", request));
+      request.set_wait_timeout(1000);  // No store could find a deadlock of clients that never wait.
       if (got.errors().empty()) {
         if (forces && got.results(0).type() == lockpb::LockResult::Failed) continue;
         if (random_.OneIn(forces ? 3 : 30)) LoseAndRetakeLock(request);

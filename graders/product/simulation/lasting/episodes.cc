@@ -44,8 +44,7 @@ class Episodes {
     cluster_.Log(situation_ = "during " + fault);
     Thread::Sleep(kNoticeTime);
     CheckDoctor();
-    if (sickness_.must_resign &&
-        !Thread::Await([&] { return !servers_[&victim].leads; }, kNoticeTime)) {
+    if (sickness_.must_resign && !Thread::Await([&] { return !Leads(victim); }, kNoticeTime)) {
       Found(victim.name(), " still leads ", situation_);
     }
     if (sickness_.hits_all_alike && cluster_.resignations() != resignations) {
@@ -63,7 +62,7 @@ class Episodes {
  private:
   struct Seen {
     StoreId id = 0;
-    bool leads = false;
+    std::set<StoreId> leaders = {};  // that its peers follow
   };
 
   // Runs as an event of the world, again and again.
@@ -74,8 +73,9 @@ class Episodes {
       if (!running->is_at_rest()) continue;
       Seen& seen = servers_[&cluster_.HostOf(running->process)] = {.id = running->store->id()};
       for (const auto& [region, peer] : running->store->peers()) {
+        const metapb::Peer* leader = raftstore::FindPeer(peer->region(), peer->core().leader());
+        if (leader != nullptr) seen.leaders.insert(leader->store_id());
         if (peer->core().role() != raft::Role::kLeader || !running->store->status().ok()) continue;
-        seen.leads = true;
         if (running->is_scheduler() || sickness_.may_cost_copies ||
             raftstore::VotersIn(peer->region()) >= 3)
           continue;
@@ -85,6 +85,14 @@ class Episodes {
     cluster_.world().After(std::chrono::milliseconds(50), [this] { Watch(); });
   }
 
+  // Asks the other servers, because one with a slow disk may never be at rest.
+  bool Leads(const Host& server) {
+    const auto& all = IsScheduler(cluster_, server) ? cluster_.schedulers() : cluster_.stores();
+    return std::ranges::any_of(all, [&](const Host* other) {
+      return other != &server && servers_[other].leaders.contains(servers_[&server].id);
+    });
+  }
+
   Host& Any(const std::vector<Host*>& hosts) { return *hosts[random_.Uniform(hosts.size())]; }
 
   // The sickness of a leader does the most harm.
@@ -92,7 +100,7 @@ class Episodes {
     const bool is_scheduler = random_.OneIn(cluster_.schedulers().size() > 1 ? 2 : 5);
     const std::vector<Host*> all = is_scheduler ? cluster_.schedulers() : cluster_.stores();
     std::vector<Host*> leaders = all;
-    std::erase_if(leaders, [this](const Host* host) { return !servers_[host].leads; });
+    std::erase_if(leaders, [this](const Host* host) { return !Leads(*host); });
     return Any(leaders.empty() || random_.OneIn(4) ? all : leaders);
   }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "graders/product/simulation/cluster.h"
+#include "proto/tikvpb.pb.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -47,6 +48,7 @@ void CourseWatches::See(const Exchange& exchange) {
       {"KvResolveLock", ShowCall<pb::ResolveLockRequest, pb::ResolveLockResponse>},
       {"KvTxnHeartBeat", ShowCall<pb::TxnHeartBeatRequest, pb::TxnHeartBeatResponse>},
       {"KvScanLock", ShowCall<pb::ScanLockRequest, pb::ScanLockResponse>}};
+  if (IsOnBehalfOfTikvClient(exchange)) return;
   if (exchange.stage == Stage::kAnswered || exchange.path.starts_with("/tikvpb.")) return;
   const auto call = kCalls.find(exchange.path.substr(exchange.path.rfind('/') + 1));
   if (call == kCalls.end()) return;
@@ -78,6 +80,20 @@ void CourseWatches::Look(RunningStores& stores, Duration now) {
     });
   }
   for (size_t i = 0; i < regions_.size(); ++i) EndIfBroken(regions_[i].Check(at_rest[i]));
+}
+
+bool CourseWatches::IsOnBehalfOfTikvClient(const Exchange& exchange) {
+  if (exchange.stage != Stage::kRequested) return false;
+  if (exchange.path == "/tikvpb.Tikv/KvResolveLock") {
+    const auto request = Parsed<tikvpb::ResolveLockRequest>(exchange.request);
+    resolved_by_tikv_clients_.insert(request.start_version());
+    for (const tikvpb::TxnInfo& txn : request.txn_infos())
+      resolved_by_tikv_clients_.insert(txn.txn());
+  }
+  return exchange.path.ends_with("/KvCheckTxnStatus") &&
+         exchange.client.name().starts_with("store") &&
+         resolved_by_tikv_clients_.contains(
+             Parsed<kvrpcpb::CheckTxnStatusRequest>(exchange.request).lock_ts());
 }
 
 grading::StoreWatch& CourseWatches::WatchOf(const RunningStore& store) {

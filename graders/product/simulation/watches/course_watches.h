@@ -35,12 +35,16 @@ class CourseWatches {
     std::set<std::pair<raftstore::RegionId, raft::Term>> called_elections = {};
   };
 
+  // Returns whether a store asks about a transaction that a client of TiKV's protocol has told it
+  // to end. Such a question may end the transaction, which those of our library must not do.
+  bool IsOnBehalfOfTikvClient(const Exchange& exchange);
   grading::StoreWatch& WatchOf(const RunningStore& store);
   // A leader has no lease from its TimeoutNow on, for the rest of its term (leader_transfer.h).
   void CheckLeaseOfSender(const RunningStore& sender, const raft_serverpb::RaftMessage& sent);
 
   std::map<uint64_t, Machine> machines_;
   std::array<grading::RegionWatch, 2> regions_;  // of the stores, and of the schedulers
+  std::set<uint64_t> resolved_by_tikv_clients_;
   grading::ClientWatch clients_;
   std::map<const Process*, uint64_t> senders_;  // Each run of a program has its own number.
   Duration next_regions_ = {};
