@@ -126,7 +126,10 @@ class ServedRegistrar final : public SchedulerCare {
         .is_scheduler = has_stores_,  // The members of a standalone server are its stores.
         .address = AddressOf(config_),
         .targets = members,
-        .complete = [this](carepb::Health& health) { health.set_leads(scheduler_->IsActive()); }});
+        .complete = [this](carepb::Health& health) {
+          health.set_leads(scheduler_->IsActive() &&
+                           std::cmp_less(health.stall_ms(), kStallMax.count()));
+        }});
     parts.server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
                            watch_->AnswerGreeting(
                                call, self_, std::bind_front(&ServedRegistrar::OnGreeting, this));

@@ -134,7 +134,10 @@ bool SchedulerCore::CanContinue(const RegionReport& region, const Operator& plan
   const auto answers = [&](const metapb::Peer& peer) {
     return stores_.IsConnected(stores_.Get(peer.store_id()));
   };
-  if (stores_.Get(plan.leader).health.is_stalled) return false;
+  // The next leader may have fallen sick. Each attempt to transfer the leadership holds up writes.
+  const StoreInfo& next_leader = stores_.Get(plan.leader);
+  if (next_leader.health.is_stalled || (plan.add.store_id() == 0 && next_leader.stats.is_busy()))
+    return false;
   if (plan.add.store_id() != 0 && !answers(plan.add)) return false;
   // A dead store may have come back, and its peer may be needed now.
   if (plan.add.store_id() == 0 && plan.remove.store_id() != 0) return false;

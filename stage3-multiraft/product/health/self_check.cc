@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_replace.h"
+#include "common/base/strings.h"
 #include "common/server/descriptor_limit.h"
 #include "stage3-multiraft/product/health/symptoms.h"
 #include "stage3-multiraft/product/load/process_usage.h"
@@ -40,6 +41,11 @@ carepb::Health SelfCheck::Measure() const {
   const Duration longest = parts_.file.longest_sync_time();
   MutexLock lock(mutex_);
   health.MergeFrom(probed_);
+  // A store that has stopped no longer measures its disk.
+  if (health.is_out_of_resources() && health.disk().free() < health.reserve_bytes()) {
+    health.set_refuses_writes(
+        Concat("the disk is full: ", health.disk().free(), " bytes are free"));
+  }
   // A write that fails at once says nothing about the speed.
   if (longest > Duration(0) && health.disk_error().empty())
     health.set_longest_sync_ms(longest / kUnit);

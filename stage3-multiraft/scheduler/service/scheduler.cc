@@ -13,6 +13,7 @@ namespace {
 
 // At this interval, a member checks whether it leads, and the leader reserves timestamps.
 constexpr Duration kWorkInterval = std::chrono::milliseconds(50);
+constexpr Duration kWorkTimeMax = std::chrono::seconds(3);
 
 // TinySQL ends if its first request for a timestamp fails. So this request waits for a new leader.
 constexpr Duration kTsoTimeout = std::chrono::seconds(2);
@@ -44,14 +45,26 @@ void Scheduler::Start() {
   });
 }
 
+const std::shared_ptr<Leadership>& Scheduler::leadership() const {
+  static const std::shared_ptr<Leadership> kNone;
+  return IsOutOfTouch() ? kNone : leadership_;
+}
+
+bool Scheduler::IsOutOfTouch() const {
+  return asking_since_ && environment_.clock.Now() - *asking_since_ > kWorkTimeMax &&
+         options_.addresses && options_.addresses().size() > 1;
+}
+
 asio::awaitable<void> Scheduler::Work() {
   while (true) {
+    asking_since_ = environment_.clock.Now();
     if (leadership_ == nullptr) {
       co_await TryToLead();
     } else if (const absl::Status status = co_await leadership_->Renew(); !status.ok()) {
       log::Info("the scheduler does not lead any more", {{"reason", status}});
       leadership_.reset();
     }
+    asking_since_.reset();
     co_await SleepFor(environment_.actor, kWorkInterval);
   }
 }
@@ -86,6 +99,7 @@ absl::Status Scheduler::CheckCluster(const schedulerpb::RequestHeader& header) c
 }
 
 asio::awaitable<StoreId> Scheduler::FindLeader() {
+  if (IsOutOfTouch()) co_return 0;
   if (leadership_ != nullptr) co_return options_.self;
   const kvrpcpb::Context context;
   const auto reader = co_await environment_.storage.Reader(context);

@@ -50,8 +50,8 @@ class Scheduler {
   // Returns whether this member leads and serves requests.
   bool IsActive() { return timestamps_.HasTerm(); }
 
-  // Returns the leadership, or null if this member does not lead.
-  const std::shared_ptr<Leadership>& leadership() const { return leadership_; }
+  // Returns the leadership, or null if this member does not lead, or cannot tell whether it does.
+  const std::shared_ptr<Leadership>& leadership() const;
 
   // Returns how many timestamps this member has given out.
   uint64_t timestamps_taken() { return timestamps_.taken(); }
@@ -63,7 +63,7 @@ class Scheduler {
   Answer<Response> Serve(Answer<Response> (*call)(Leadership&, const Request&),
                          const Request& request) {
     TKV_CO_RETURN_IF_ERROR(CheckCluster(request.header()));
-    const std::shared_ptr<Leadership> leadership = leadership_;
+    const std::shared_ptr<Leadership> leadership = this->leadership();
     if (leadership == nullptr) co_return Unavailable("this scheduler is not the leader");
     absl::StatusOr<Response> response = co_await call(*leadership, request);
     if (response.ok()) SetCluster(*response);
@@ -81,6 +81,9 @@ class Scheduler {
  private:
   asio::awaitable<void> Work();
   asio::awaitable<void> TryToLead();
+  // Returns whether the Raft group has not answered for so long that another member may lead now,
+  // for example because the disk hangs.
+  bool IsOutOfTouch() const;
   // Returns the member that leads, or 0 if none is known to serve requests.
   asio::awaitable<StoreId> FindLeader();
 
@@ -97,6 +100,7 @@ class Scheduler {
   const Environment environment_;
   TimestampOracle timestamps_;
   std::shared_ptr<Leadership> leadership_;  // null while this member does not lead
+  std::optional<Duration> asking_since_;    // while Work() waits for the Raft group
   bool has_damage_ = false;                 // A record is damaged, and the log says so.
 };
 

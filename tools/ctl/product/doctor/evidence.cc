@@ -95,11 +95,16 @@ absl::Status GatherMembers(const Session& session, const Addresses& servers, Evi
   const auto leader = WaitFor(InlineExecutor(), connection->FindLeader());
   const schedulerpb::GetMembersResponse answer = connection->LastAnswer();
   Addresses members;
+  std::map<std::string, uint64_t> ids;
   for (const schedulerpb::Member& member : answer.members()) {
-    if (!member.client_urls().empty()) members.push_back(AddressInUrl(member.client_urls(0)));
+    if (member.client_urls().empty()) continue;
+    ids[members.emplace_back(AddressInUrl(member.client_urls(0)))] = member.member_id();
   }
   if (members.empty()) return leader.status();
   TKV_ASSIGN_OR_RETURN(evidence.members, ReadClusterStatus(ShareOfTime(session, 50, members)));
+  for (StoreCondition& member : evidence.members.stores) {
+    if (member.store_id == 0) member.store_id = ids[member.address];
+  }
   GatherHealth(session, evidence.members, /*are_schedulers=*/true, evidence);
   return absl::OkStatus();
 }

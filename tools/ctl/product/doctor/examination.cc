@@ -81,7 +81,8 @@ class Examination {
              "If this lasts, check the network from this machine to the scheduler";
     }
     const std::vector<RegionLeader>& group = evidence_.members.regions;
-    if (2 * living > (group.empty() ? 0 : raftstore::VotersIn(group.front().region))) {
+    if (2 * living > (group.empty() ? std::ssize(evidence_.members.stores)
+                                    : raftstore::VotersIn(group.front().region))) {
       return "most of its members run, so nothing is lost. Solve their problems, or read their "
              "logs";
     }
@@ -122,8 +123,13 @@ class Examination {
 
   void ExamineMembers() {
     const ClusterStatus& group = evidence_.members;
-    if (group.regions.empty()) return;
-    const RegionLeader& region = group.regions.front();
+    RegionLeader region;
+    if (group.regions.empty()) {  // No member has told its state.
+      for (const StoreCondition& member : group.stores)
+        region.region.add_peers()->set_store_id(member.store_id);
+    } else {
+      region = group.regions.front();
+    }
     const auto find = [&](StoreId id) {
       return std::ranges::find(group.stores, id, &StoreCondition::store_id);
     };
