@@ -1,17 +1,20 @@
-"""Tests that commands end at their deadline, and that long jobs survive a stall."""
+"""Tests that commands end at their deadline, survive a stall, and find new leaders soon."""
 
 import signal
 import subprocess
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from .cluster import BIN, SECONDS_MAX, ClusterTest
+from .cluster import BIN, SECONDS_MAX, ClusterTest, Server
 
 DEADLINE_SECONDS = 8
 # A command may take half a second more, and two seconds to explain the outage. The rest is for a
 # slow machine. A command that waits twice takes longer than this.
 SECONDS_OF_A_COMMAND_MAX = 2 * DEADLINE_SECONDS - 1
 STALL_SECONDS = 17  # more than three usual deadlines
+# A client needs about 5 s. With gRPC's own timeout for pings, it would need more than this.
+FAILOVER_SECONDS_MAX = 20
 
 
 def pairs(prefix, numbers):
@@ -42,6 +45,46 @@ class DeadlineTest(ClusterTest):
                 with self.subTest(command):
                     self.assertNotEqual(code, 0)
                     self.assertLess(seconds, SECONDS_OF_A_COMMAND_MAX)
+
+    def commit(self, session, times=1):
+        """Returns how many seconds the commits have taken."""
+        began = time.monotonic()
+        watchdog = threading.Timer(SECONDS_MAX, session.kill)
+        watchdog.start()
+        self.addCleanup(watchdog.cancel)
+        for _ in range(times):
+            print("begin\nput a 2\ncommit", file=session.stdin, flush=True)
+            self.assertTrue(any("committed" in line for line in session.stdout))
+        return time.monotonic() - began
+
+    def leader(self):
+        by_id = {store.id(): store for store in self.stores}
+        while (leader := self.objects("region", "list")[0]["leader"]) not in by_id:
+            self.insist("put", "a", "1")
+        return by_id[leader]
+
+    def test_a_long_deadline_does_not_delay_a_failover(self):
+        self.begin()
+        session = self.open_ctl("--deadline", "1h", "txn")
+        leader = self.leader()
+        self.commit(session, times=30)  # The requests now share a stream.
+        leader.fault("sync", 3_600_000)  # It still answers pings.
+        self.commit(session)
+        leader.fault("sync", 0)
+        self.insist("put", "a", "1")
+        self.pause(self.leader())
+        self.assertLess(self.commit(session), FAILOVER_SECONDS_MAX)
+
+    def test_a_client_follows_its_only_store_to_another_port(self):
+        self.begin(stores=1)
+        store = self.stores[0]
+        session = self.open_ctl("--deadline", "1h", "txn")
+        self.commit(session)
+        self.wait_for_check_ins()  # The client meanwhile learns where the scheduler is.
+        store.kill()
+        store.words[store.words.index(store.address)] = Server(self, "unused", "").address
+        store.start()
+        self.commit(session)
 
     def test_commands_end_in_time_if_the_stores_hang(self):
         self.begin()

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import math
 import os
 import re
 import ssl
 import threading
+import time
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -21,11 +23,16 @@ Code = grpc.StatusCode
 _OPTIONS = (
     # The servers limit the size of messages.
     ("grpc.max_receive_message_length", -1),
-    ("grpc.keepalive_time_ms", 10_000),
+    # A silent server loses its connection within five seconds. A slow one still answers pings.
+    ("grpc.keepalive_time_ms", 2000),
+    ("grpc.keepalive_timeout_ms", 3000),
+    ("grpc.http2.ping_timeout_ms", 3000),
     ("grpc.http2.max_pings_without_data", 0),
     # By default, gRPC waits for up to two minutes before it tries a restarted server.
     ("grpc.initial_reconnect_backoff_ms", 100),
     ("grpc.max_reconnect_backoff_ms", 1000),
+    # Despite its name, this is the timeout for connecting.
+    ("grpc.min_reconnect_backoff_ms", 2000),
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
     # The client must know about each attempt that may have arrived.
@@ -33,6 +40,12 @@ _OPTIONS = (
     # The thread that reads a stream also waits for it, instead of a further thread.
     ("SingleThreadedUnaryStream", 1),
 )
+
+# A channel is replaced this long after a failure, so that its host name is resolved again. gRPC
+# would wait for 30 s, for minutes if the name was unknown, or forever if another server answers.
+_DOUBTED_SECONDS = 1.0
+# The server of such a channel may have left the cluster.
+_UNUSED_SECONDS = 600.0
 
 _ADDRESS = re.compile(r"(\[[0-9a-fA-F:.]+\]|[\w.-]+):(?P<port>[0-9]{1,5})")
 
@@ -104,6 +117,31 @@ def _metadata_of(token: str) -> tuple[tuple[str, str], ...]:
     return (("authorization", f"Bearer {token.strip()}"),)
 
 
+@dataclass
+class _Link:
+    """The channel to one address. Its times are those of time.monotonic()."""
+
+    channel: grpc.Channel
+    busy_until: float  # All its calls have ended by then.
+    expires_at: float = math.inf
+    stubs: dict[str, Any] = field(default_factory=dict)
+
+    def stub(self, path: str, is_stream: bool = False) -> Any:
+        if (stub := self.stubs.get(path)) is None:
+            make = self.channel.unary_stream if is_stream else self.channel.unary_unary
+            stub = self.stubs.setdefault(path, make(path))
+        return stub
+
+
+def _close(links: list[_Link]) -> None:
+    try:
+        for link in links:
+            link.channel.close()
+    except BaseException as error:
+        finish_with_statements(error)
+        raise
+
+
 class Channels:
     """The connections to all servers. Requests and responses are bytes.
 
@@ -116,19 +154,19 @@ class Channels:
         self._credentials = None if tls is None else _credentials_of(tls)
         self._metadata = None if token is None else _metadata_of(token)
         self._lock = threading.Lock()
-        self._channels: dict[str, grpc.Channel] = {}
-        self._stubs: dict[tuple[str, str], Any] = {}
+        self._links: dict[str, _Link] = {}
+        self._replaced: list[_Link] = []  # Their calls may still run.
         self.is_closed = False
 
     def call(self, address: str, path: str, body: bytes, timeout: float) -> bytes:
         """Blocks until the response is there."""
         try:
-            response: bytes = self._stub(address, path)(body, timeout, self._metadata)
+            response: bytes = self._stub(address, path, timeout)(body, timeout, self._metadata)
         except grpc.RpcError as error:
             raise self._failure(address, error) from None
         except BaseException as error:
             finish_with_statements(error)
-            if isinstance(error, ValueError) and self.is_closed:
+            if isinstance(error, ValueError) and (self.is_closed or "closed channel" in str(error)):
                 raise self._failure(address, error) from None
             raise
         return response
@@ -136,7 +174,8 @@ class Channels:
     def stream(self, address: str, path: str, body: bytes, timeout: float) -> Iterator[bytes]:
         """Does the same for a call with several responses. REQUIRES: not the main thread."""
         try:
-            yield from self._stub(address, path, is_stream=True)(body, timeout, self._metadata)
+            stub = self._stub(address, path, timeout, is_stream=True)
+            yield from stub(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
 
@@ -158,38 +197,53 @@ class Channels:
             done(call.result() if error is None else self._failure(address, error))
 
         try:
-            call = self._stub(address, path).future(body, timeout, self._metadata)
+            call = self._stub(address, path, timeout).future(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
         call.add_done_callback(finish)
 
+    def doubt(self, address: str) -> None:
+        """Records that the address may lead to the wrong machine."""
+        if (link := self._links.get(address)) is not None:
+            link.expires_at = min(link.expires_at, time.monotonic() + _DOUBTED_SECONDS)
+
     def close(self) -> None:
         with self._lock:
             self.is_closed = True
-            channels, self._channels, self._stubs = self._channels, {}, {}
-        try:
-            for channel in channels.values():
-                channel.close()
-        except BaseException as error:
-            finish_with_statements(error)
-            raise
+            links = [*self._links.values(), *self._replaced]
+            self._links, self._replaced = {}, []
+        _close(links)
 
     def _failure(self, address: str, error: Exception) -> Failure:
         if isinstance(error, grpc.RpcError):
+            if error.code() in (Code.UNAVAILABLE, Code.UNIMPLEMENTED):
+                self.doubt(address)
             return Failure(address, error.code(), error.details() or "")
         return Failure(address, Code.CANCELLED, str(error))  # Another thread closed the channel.
 
-    def _stub(self, address: str, path: str, is_stream: bool = False) -> Any:
-        if (stub := self._stubs.get((address, path))) is not None:
-            return stub
+    def _stub(self, address: str, path: str, timeout: float, is_stream: bool = False) -> Any:
+        now = time.monotonic()
+        unused: list[_Link] = []
         with self._lock:
             if self.is_closed:
                 raise ClosedError("the database is closed")
-            if address not in self._channels:
-                self._channels[address] = self._connect(f"dns:///{address}")
-            channel = self._channels[address]
-            make = channel.unary_stream if is_stream else channel.unary_unary
-            return self._stubs.setdefault((address, path), make(path))
+            link = self._links.get(address)
+            if link is None or now >= link.expires_at:
+                unused = self._take_unused(now)
+                link = self._links[address] = _Link(self._connect(f"dns:///{address}"), now)
+            link.busy_until = max(link.busy_until, now + timeout)
+            stub = link.stub(path, is_stream)
+        _close(unused)
+        return stub
+
+    def _take_unused(self, now: float) -> list[_Link]:
+        """Removes expired links, and returns those without calls. REQUIRES: the lock is held."""
+        for address, link in list(self._links.items()):
+            if now >= min(link.expires_at, link.busy_until + _UNUSED_SECONDS):
+                self._replaced.append(self._links.pop(address))
+        unused = [link for link in self._replaced if link.busy_until < now]
+        self._replaced = [link for link in self._replaced if link.busy_until >= now]
+        return unused
 
     def _connect(self, target: str) -> grpc.Channel:
         if self._credentials is None:

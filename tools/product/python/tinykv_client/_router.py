@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any
 
 from . import _messages as pb
-from ._channels import Failure, is_address
+from ._channels import Channels, Failure, is_address
 from ._errors import UnavailableError
 from ._job import Job
 from ._protobuf import Method, Request, Response
@@ -26,7 +26,8 @@ class SeveralRegions(Exception):
 class Router:
     """Its bounds are keys in the form that regions have. Thread-safety: safe."""
 
-    def __init__(self, seeds: Sequence[str], scheduler: Scheduler) -> None:
+    def __init__(self, seeds: Sequence[str], scheduler: Scheduler, channels: Channels) -> None:
+        self._channels = channels
         self._seeds = seeds
         self._scheduler = scheduler
         self._regions = Regions()
@@ -75,6 +76,8 @@ class Router:
             error: pb.RegionError = response.region_error
             if error.HasField("stale_command"):
                 job.unanswered.add(method)  # The next leader may still apply the command.
+            if error.HasField("store_not_match"):
+                self._channels.doubt(address)
             is_hasty = self._learn_from(error, route, peer)
             reason = error.message or error.server_is_busy.reason or "the region has changed"
             await job.pause(UnavailableError(f"{address}: {reason}"), is_hasty=is_hasty)
