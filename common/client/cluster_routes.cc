@@ -75,6 +75,7 @@ std::optional<ClusterRoutes::Step> ClusterRoutes::After(const Aim& aim, const Pl
   const auto region_error = RegionErrorOf(error);
   if (region_error && region_error->has_stale_command()) return Step{asked, Haste::kAtOnce};
   const errorpb::Error* const reason = region_error ? &*region_error : nullptr;
+  if (absl::IsUnimplemented(error)) asked.store->stub.Doubt();  // A scheduler may have its IP.
   const bool has_failed = absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error);
   if (has_failed && aim.kind != Aim::Kind::kStore) DoubtStore(asked, reason);
   if (region_error && aim.kind != Aim::Kind::kStore && IsAboutRegions(*region_error)) {
