@@ -29,6 +29,7 @@ MANUAL_OF_PRODUCT = (
     "docs/benchmarks.md",
     "docs/changelog.md",
     "docs/disks.md",
+    "docs/health.md",
     "docs/examples/",
     "docs/formats/backup.md",
     "docs/install.md",
