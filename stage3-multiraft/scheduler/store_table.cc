@@ -59,8 +59,11 @@ const StoreInfo& StoreTable::Get(StoreId store) const {
 
 bool StoreTable::IsConnected(const StoreInfo& store) const {
   if (store.stats.is_stopping()) return false;
-  return store.record.state() != metapb::Tombstone && !store.health.is_lost &&
-         now_ - store.last_report <= limits_.silence_max;
+  if (store.record.state() == metapb::Tombstone || store.health.is_lost) return false;
+  // All reports are old after a pause of the scheduler, but the owner may know better.
+  if (store.health.may_be_alive && !store.health.is_stalled && store.stats.store_id() != 0)
+    return true;
+  return now_ - store.last_report <= limits_.silence_max;
 }
 
 bool StoreTable::IsDead(const StoreInfo& store) const {

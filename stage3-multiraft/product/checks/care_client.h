@@ -22,7 +22,9 @@ class CareClient {
   template <typename Request, typename Response>
   using Method = grpc::Status (Stub::*)(grpc::ClientContext*, const Request&, Response*);
 
-  explicit CareClient(ClientOptions options) : options_(std::move(options)) {}
+  explicit CareClient(ClientOptions options) : options_(std::move(options)) {
+    options_.attempts_max = 1;
+  }
 
   template <typename Request, typename Response>
   absl::StatusOr<Response> Ask(const std::string& address, Method<Request, Response> method,
@@ -55,7 +57,7 @@ class CareClient {
   }
 
  private:
-  const ClientOptions options_;
+  ClientOptions options_;
   std::string address_;
   std::unique_ptr<Stub> stub_;
 };

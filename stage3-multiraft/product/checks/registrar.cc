@@ -374,6 +374,8 @@ std::map<StoreId, carepb::Problem> Registrar::Judge(Leadership& leadership) {
     if (WasRemoved(leadership, id)) roster.Remove(id);
     auto [health, remedy, cause] = roster.Judge(store, clock_.Now());
     health.may_be_alive = roster.SilenceOf(id) <= stores.limits().down_time_max;
+    // The roster has no opinion of a store that is too old for check-ins.
+    if (roster.SilenceOf(id) > stores.limits().silence_max) health.is_stalled = true;
     leadership.core().SetHealth(id, health);
     if (!health.trouble.empty()) add(id, Concat("store ", id, " ", health.trouble), remedy, cause);
   }

@@ -65,9 +65,12 @@ void AddCutLinks(const HealthMap& servers, std::vector<Finding>& found) {
     ServerId to = worst.key();
     if (FindBrokenLink(servers, from, to) == nullptr) std::swap(from, to);
     const carepb::BrokenLink& example = *FindBrokenLink(servers, from, to);
+    std::string_view error = example.error();
+    const std::string repeated = example.to().address() + ": ";
+    if (error.starts_with(repeated)) error.remove_prefix(repeated.size());
     found.push_back({.problem = Concat(worst.key().Name(), " is cut off from ", others, ": ",
                                        from.Name(), " cannot reach ", to.Name(), " at ",
-                                       example.to().address(), " (", example.error(), ")"),
+                                       example.to().address(), " (", error, ")"),
                      .remedy = "repair the network or open the firewall. If the address is wrong, "
                                "restart that server with the right --cluster.address",
                      .server = worst.key(),
