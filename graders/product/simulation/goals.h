@@ -20,7 +20,8 @@ absl::Status CheckMerges(Cluster& cluster);
 
 absl::Status CheckNoLocks(Cluster& cluster);
 
-// A transaction waits for a key, gets its lock, and has it in the storage a second later.
+// A transaction waits for a key, gets its lock, and has it in the storage a second later. This
+// also holds if its leader gets an orderly stop at once.
 absl::Status CheckHandover(Cluster& cluster, Database& database);
 
 // The stores use no more space than a few keys need. REQUIRES: the tables are deleted.

@@ -117,6 +117,9 @@ Plan Plan::Draw(uint64_t seed) {
   if (random.Percent(75)) plan.features.insert(Feature::kAsyncCommit);
   // Clients also ask for async commit while the format level does not allow it yet.
   if (random.OneIn(20)) plan.scheduler_flags.emplace_back("--scheduler.format-level-max=3");
+  plan.lasting_faults.resize(2);
+  for (LastingFault& fault : plan.lasting_faults)
+    fault = static_cast<LastingFault>(random.Uniform(kLastingFaults));
   return plan;
 }
 
@@ -125,6 +128,8 @@ std::string TextOf(const Plan& plan) {
   for (const Feature feature : plan.features) features += Concat(", ", NameOf(feature));
   if (plan.has_only_tikv_clients) features += ", only TiKV's clients on the shared keys";
   if (plan.aims_faults) features += ", aimed faults";
+  for (const LastingFault fault : plan.lasting_faults)
+    features += Concat("; lasting: ", NameOf(fault));
   return Concat(Counted(plan.stores, "store"), ", ", Counted(plan.schedulers, "scheduler"),
                 features, "\nbusy for ", plan.busy_time / std::chrono::seconds(1),
                 " s, network delay ", plan.network_delay / microseconds(1), " us, sync ",

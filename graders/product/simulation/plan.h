@@ -30,7 +30,8 @@ struct Plan {
   uint64_t stores = 0;
   uint64_t schedulers = 0;
   std::set<Feature> features = {};
-  Duration busy_time = {};  // Clients and faults begin for this long.
+  Duration busy_time = {};                        // Clients and faults begin for this long.
+  std::vector<LastingFault> lasting_faults = {};  // one for each episode
 
   Duration network_delay = {};
   Duration sync_time = {};

@@ -1,6 +1,9 @@
 #include "graders/product/simulation/lasting/episodes.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
 
 #include <nlohmann/json.hpp>
 
@@ -17,7 +20,6 @@
 namespace tinykv::simulation {
 namespace {
 
-constexpr int kEpisodes = 2;
 // The servers have this time to notice a fault. The doctor then gets some tries, because the
 // scheduler may be moving a region.
 constexpr std::chrono::seconds kNoticeTime{16};
@@ -27,7 +29,7 @@ class Episodes {
  public:
   explicit Episodes(Cluster& cluster) : cluster_(cluster) { Watch(); }
 
-  void PlayOne() {
+  void PlayOne(LastingFault kind) {
     for (const char* key : Probes::kKeys) SplitAt(key);
     AwaitHealth();
     Host& victim = DrawVictim();
@@ -35,12 +37,12 @@ class Episodes {
       Insist(cluster_, "get leave to stop a healthy cluster's server",
              [&] { return AskToStop(victim); });
     }
-    kind_ = static_cast<LastingFault>(random_.Uniform(kLastingFaults));
+    kind_ = kind;
     const Duration began = cluster_.Now();
     const uint64_t resignations = cluster_.resignations();
-    sickness_ = MakeSick(cluster_, *kind_, victim);
+    sickness_ = MakeSick(cluster_, kind, victim);
     const std::string fault =
-        Concat("the lasting fault '", NameOf(*kind_), "' of ", victim.name(), sickness_.text);
+        Concat("the lasting fault '", NameOf(kind), "' of ", victim.name(), sickness_.text);
     cluster_.Log(situation_ = "during " + fault);
     Thread::Sleep(kNoticeTime);
     CheckDoctor();
@@ -211,7 +213,7 @@ class Episodes {
   }
 
   Cluster& cluster_;
-  Random random_ = cluster_.random().Fork();
+  Random random_ = Random(cluster_.plan().seed).Fork();
   Probes probes_{cluster_};
   std::map<const Host*, Seen> servers_;  // Its order must not matter.
   std::optional<LastingFault> kind_;
@@ -225,7 +227,7 @@ void PlayEpisodes(Cluster& cluster) {
   for (Host* store : cluster.stores()) store->disk().SetCapacity(Disk::kUsualBytes);
   // The events of the world refer to this object until its end.
   Episodes& episodes = *std::make_unique<Episodes>(cluster).release();
-  for (int played = 0; played < kEpisodes; ++played) episodes.PlayOne();
+  for (const LastingFault kind : cluster.plan().lasting_faults) episodes.PlayOne(kind);
 }
 
 }  // namespace tinykv::simulation

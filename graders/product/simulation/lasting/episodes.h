@@ -14,7 +14,7 @@
 
 namespace tinykv::simulation {
 
-// Plays some episodes, on the operator's thread. Their clients never end.
+// Plays the episodes of the plan, on the operator's thread. Their clients never end.
 void PlayEpisodes(Cluster& cluster);
 
 }  // namespace tinykv::simulation
