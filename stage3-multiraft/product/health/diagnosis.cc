@@ -24,6 +24,11 @@ void AddOwnFindings(ServerId server, const carepb::Health& health, std::vector<F
   for (const Symptom& symptom : symptoms) add(symptom);
   for (const kvrpcpb::Finding& other : health.findings()) {
     const auto says_the_same = [&](const Symptom& symptom) {
+      const auto says = [&](const char* text) {
+        return other.problem().find(text) != std::string::npos;
+      };
+      if (symptom.cause == "full_disk" && (says("No space left") || says("the disk is full")))
+        return true;
       return BeforeColon(symptom.text) == BeforeColon(other.problem());
     };
     if (std::ranges::any_of(symptoms, says_the_same)) continue;

@@ -146,7 +146,8 @@ void Neighbours::OnAnswer(Link& link, absl::Status status) {
   // A channel that has failed would pause before it connects again, and keep an old IP address.
   link.needs_channel = !status.ok();
   if (status.ok() && link.has_worked && link.target.has_broken_stream) {
-    status = Unavailable("it answers, but takes no Raft messages");
+    status = Unavailable(
+        "it answers, but takes no Raft messages, which go to its cluster.listen if that is set");
   }
   MutexLock lock(mutex_);
   link.error = std::move(status);

@@ -1,6 +1,5 @@
 #include <CLI/CLI.hpp>
 
-#include "tools/ctl/product/doctor/evidence.h"
 #include "tools/ctl/product/dump_sums.h"
 #include "tools/ctl/product/operator_commands.h"
 
@@ -8,15 +7,12 @@ namespace tinykv::ctl {
 namespace {
 
 void AddHealthCommands(CLI::App& app, Arguments& arguments) {
-  const auto add = [&](const char* name, const char* description, decltype(Arguments::run) run) {
-    return AddDataCommand(app, name, description, arguments, run)->callback([&arguments, run] {
-      arguments.run = run;
-      arguments.find_stores = &FindStoresWithoutLeader;
-    });
-  };
-  add("doctor", "Name each problem of the cluster, and what solves it", &RunDoctor)
+  // These commands find the stores by themselves, even while no scheduler leads.
+  AddCommand(app, "doctor", "Name each problem of the cluster, and what solves it", arguments,
+             &RunDoctor)
       ->footer("Exit status: 0 if there is no problem, else 1; 2 an error.");
-  add("can-stop", "Say whether servers can stop now without an outage", &RunCanStop)
+  AddCommand(app, "can-stop", "Say whether servers can stop now without an outage", arguments,
+             &RunCanStop)
       ->footer(
           "The answer is no if a region or the scheduler would lack a healthy majority, or if\n"
           "that is unknown. Name all servers that stop together, such as those of a machine.\n"

@@ -47,6 +47,16 @@ class HealthTest(ClusterTest):
         self.insist("put", "a", "3")
         self.insist("doctor")
 
+    def test_doctor_takes_no_store_for_lost_that_waits_for_the_scheduler(self):
+        self.begin()
+        for server in (self.scheduler, *self.stores):
+            server.kill()
+        for store in self.stores:
+            store.start()
+        first = self.stores[0].address
+        self.wait_until(lambda: "scheduler first" in self.ctl("--address", first, "doctor").stdout)
+        self.assertNotIn("recover stores", self.last.stdout)
+
     def test_a_wrong_clock_deletes_no_key(self):
         self.begin(stores=1, stage=3)
         self.insist("put", "lease", "ann", "--ttl", "1h")

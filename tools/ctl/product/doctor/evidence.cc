@@ -39,14 +39,19 @@ absl::StatusOr<carepb::HealthReport> AskForHealth(const Session& session,
       .Ask(address, &care::CareClient::Stub::GetHealth, carepb::HealthRequest());
 }
 
-// Returns the addresses of the living servers of one kind, that of a leading scheduler first.
-Addresses LivingServers(const care::HealthMap& servers, bool are_schedulers) {
+// Returns the addresses of the living members of the scheduler, that of the leader first.
+Addresses LivingMembers(const care::HealthMap& servers) {
   Addresses found;
   for (const auto& [server, health] : servers) {
-    if (server.is_scheduler != are_schedulers) continue;
-    found.insert(health.leads() ? found.begin() : found.end(), health.server().address());
+    if (server.is_scheduler)
+      found.insert(health.leads() ? found.begin() : found.end(), health.server().address());
   }
   return found;
+}
+
+bool HasAnswer(const ClusterStatus& servers) {
+  return std::ranges::any_of(servers.stores,
+                             [](const StoreCondition& one) { return one.error.ok(); });
 }
 
 void GatherHealth(const Session& session, const ClusterStatus& servers, bool are_schedulers,
@@ -63,6 +68,7 @@ void GatherHealth(const Session& session, const ClusterStatus& servers, bool are
       if (!known.contains(server) && !absl::IsUnimplemented(report.status()))
         evidence.later_error.Update(report.status());
     }
+    if (!known.contains(server)) known[server].mutable_server()->set_address(one.address);
     *known[server].mutable_findings() = one.status.findings();
   }
   // A server whose disk hangs tells no status, but still its health.
@@ -110,7 +116,7 @@ absl::Status GatherMembers(const Session& session, const Addresses& servers, Evi
 }
 
 void GatherScheduler(const Session& session, Evidence& evidence) {
-  Addresses servers = LivingServers(evidence.health, /*are_schedulers=*/true);
+  Addresses servers = LivingMembers(evidence.health);
   evidence.has_scheduler = !servers.empty();
   for (const StoreCondition& store : evidence.cluster.stores) {
     if (store.error.ok()) servers.push_back(store.address);
@@ -124,22 +130,72 @@ void GatherScheduler(const Session& session, Evidence& evidence) {
   } else if (const absl::Status status = AskLeadingScheduler(there, evidence);
              !absl::IsUnimplemented(status)) {
     evidence.later_error.Update(status);
+    // CheckScheduler() has asked nothing if no store answers.
+    if (evidence.stores.empty() && !HasAnswer(evidence.cluster))
+      evidence.scheduler_error = Annotate(status, "the scheduler does not answer");
   }
   if (evidence.has_scheduler)
     evidence.later_error.Update(GatherMembers(session, servers, evidence));
+}
+
+// Asks the servers at `addresses`, by default those of the session, and all that they name.
+absl::Status GatherServers(const Session& session, const Addresses& addresses, Evidence& evidence) {
+  TKV_ASSIGN_OR_RETURN(evidence.cluster, ReadClusterStatus(ShareOfTime(session, 40, addresses)));
+  for (const StoreCondition& one : evidence.cluster.stores) {
+    const bool is_refused =
+        absl::IsUnauthenticated(one.error) || absl::IsPermissionDenied(one.error);
+    if (is_refused && !HasAnswer(evidence.cluster)) return one.error;
+  }
+  const bool are_members =
+      std::ranges::any_of(evidence.cluster.stores, IsScheduler, &StoreCondition::status);
+  GatherHealth(session, evidence.cluster, are_members, evidence);
+  if (are_members) evidence.cluster = {};
+  // Others may know which server has an address that is silent.
+  std::vector<StoreCondition>& stores = evidence.cluster.stores;
+  for (const auto& [server, health] : evidence.health) {
+    const auto silent =
+        std::ranges::find(stores, health.server().address(), &StoreCondition::address);
+    if (silent == stores.end() || silent->store_id != 0) continue;
+    silent->store_id = server.id;
+    if (server.is_scheduler) stores.erase(silent);
+  }
+  return absl::OkStatus();
+}
+
+// The first answers may come from schedulers, or from stores that have just started and know no
+// others.
+absl::Status GatherHeardStores(const Session& session, Evidence& evidence) {
+  const std::vector<StoreCondition>& asked = evidence.cluster.stores;
+  Addresses addresses;
+  for (const auto& [server, health] : evidence.health) {
+    if (server.is_scheduler || std::ranges::count(asked, server.id, &StoreCondition::store_id) > 0)
+      continue;
+    addresses.push_back(health.server().address());
+  }
+  if (addresses.empty()) return absl::OkStatus();
+  for (const StoreCondition& one : asked) addresses.push_back(one.address);
+  return GatherServers(session, addresses, evidence);
+}
+
+absl::Status GatherStores(const Session& session, Evidence& evidence) {
+  absl::Status status = GatherServers(session, {}, evidence);
+  if (status.ok()) status = GatherHeardStores(session, evidence);
+  if (!evidence.cluster.stores.empty()) return status;
+  // The scheduler is too old to tell whom it hears, or hears no store.
+  const ClientOptions options = ShareOfTime(session, 40);
+  Session first = session.With(session.client, options);
+  const auto stores = ParseStoreAddresses(FindStoresOfScheduler(first));
+  if (absl::IsFailedPrecondition(first.first_error)) return first.first_error;
+  return stores.ok() ? GatherServers(session, *stores, evidence) : status;
 }
 
 }  // namespace
 
 absl::StatusOr<Evidence> GatherEvidence(const Session& session) {
   Evidence evidence;
-  TKV_ASSIGN_OR_RETURN(evidence.cluster, ReadClusterStatus(ShareOfTime(session, 40)));
-  // If no store was found, the session still has the addresses of the scheduler.
-  const bool are_members =
-      std::ranges::any_of(evidence.cluster.stores, IsScheduler, &StoreCondition::status);
-  GatherHealth(session, evidence.cluster, are_members, evidence);
+  TKV_RETURN_IF_ERROR(GatherStores(session, evidence));
   GatherScheduler(session, evidence);
-  if (are_members) evidence.cluster = {};
+  TKV_RETURN_IF_ERROR(GatherHeardStores(session, evidence));
   for (const metapb::Store& store : evidence.stores) {
     if (store.state() != metapb::Tombstone) continue;
     evidence.health.erase({.id = store.id()});
@@ -147,22 +203,6 @@ absl::StatusOr<Evidence> GatherEvidence(const Session& session) {
                   [&](const StoreCondition& one) { return one.store_id == store.id(); });
   }
   return evidence;
-}
-
-std::string FindStoresWithoutLeader(Session& session) {
-  int asked = 0;
-  for (const std::string& address :
-       ParseStoreAddresses(session.options.address).value_or(Addresses())) {
-    if (++asked > kWitnesses) break;
-    const auto report = AskForHealth(session, address, 10);
-    if (!report.ok()) continue;
-    if (!report->own().server().is_scheduler()) return "";
-    care::HealthMap servers;
-    care::AddReport(*report, servers);
-    const Addresses stores = LivingServers(servers, /*are_schedulers=*/false);
-    if (!stores.empty()) return JoinFirst(stores);
-  }
-  return FindStoresOfScheduler(session);
 }
 
 }  // namespace tinykv::ctl

@@ -26,11 +26,9 @@ struct Evidence {
   std::string blocking_hold = {};
 };
 
-// Asks all servers. Each step gets only a share of the time that is left, so that a silent server
-// hides no other. Errors: those of ReadClusterStatus().
+// Asks all servers. The session may have addresses of stores or of schedulers. Each step gets only
+// a share of the time that is left, so that a silent server hides no other. Errors: those of
+// ReadClusterStatus() and FindStoresOfScheduler(); a refusal of the credentials.
 absl::StatusOr<Evidence> GatherEvidence(const Session& session);
-
-// Does what FindStoresOfScheduler() does, but needs no leading scheduler.
-std::string FindStoresWithoutLeader(Session& session);
 
 }  // namespace tinykv::ctl

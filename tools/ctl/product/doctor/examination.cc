@@ -17,6 +17,8 @@ namespace {
 using care::Finding;
 
 constexpr size_t kKeyColumns = 24;
+constexpr char kSchedulerFirst[] =
+    "repair the scheduler first, because a store that starts waits for it";
 
 std::string NamesOfStores(const std::set<StoreId>& stores) {
   return Concat(stores.size() == 1 ? "store " : "stores ", absl::StrJoin(stores, ", "));
@@ -72,11 +74,13 @@ class Examination {
       return Concat("start it with its own directory. ", kRecover);
     int living = 0;
     bool is_used = false;
+    bool has_cause = false;
     for (const auto& [server, health] : evidence_.health) {
       living += server.is_scheduler;
+      has_cause = has_cause || (server.is_scheduler && IsExplained(server));
       is_used = is_used || (health.checks_in() && health.scheduler_error().empty());
     }
-    if (is_used) {
+    if (is_used && !has_cause) {
       return "the cause is unknown, because a store has just reached it. Run this command again. "
              "If this lasts, check the network from this machine to the scheduler";
     }
@@ -172,7 +176,10 @@ class Examination {
         continue;
       }
       findings_.push_back({.problem = Concat("the store at ", store.address, " ", TroubleOf(store)),
-                           .remedy = "start it, or read its log",
+                           .remedy = evidence_.health.empty()
+                                         ? "start it, or read its log. If it runs, give --address "
+                                           "another server, which may know the cause"
+                                         : "start it, or read its log",
                            .server = server,
                            .cause = store.error.ok() ? "stopped" : "silent"});
     }
@@ -216,7 +223,12 @@ class Examination {
   // Returns the stores on which a region lacks a working peer, as far as that is known.
   std::set<StoreId> MissingOf(const RegionLeader& region) const {
     std::set<StoreId> missing;
-    for (const metapb::Peer& peer : region.region.peers()) missing.insert(peer.store_id());
+    for (const metapb::Peer& peer : region.region.peers()) {
+      // A store that has started without a scheduler does not know where the others are.
+      const bool was_asked =
+          std::ranges::count(cluster_.stores, peer.store_id(), &StoreCondition::store_id) > 0;
+      if (was_asked || evidence_.scheduler_error.ok()) missing.insert(peer.store_id());
+    }
     for (const StoreCondition& store : cluster_.stores) {
       const kvrpcpb::PeerStatus* peer = FindWorkingPeer(store, region.region_id);
       if (peer != nullptr ? !MissesLeader(region, *peer) : IsOutOfReach(store))
@@ -237,11 +249,26 @@ class Examination {
       dead_voters += !peer.is_learner();
     }
     const std::string repair = "start or repair " + NamesOfStores(missing);
-    if (2 * dead_voters < raftstore::VotersIn(region.region))
+    if (!evidence_.scheduler_error.ok() || 2 * dead_voters < raftstore::VotersIn(region.region))
       return Concat(repair, "; see the other findings");
     return Concat(repair, ". If the data there is lost, run: ",
                   evidence_.has_scheduler ? "tinykv-ctl recover stores " + absl::StrJoin(dead, " ")
                                           : "tinykv-ctl directory dump");
+  }
+
+  // Returns whether the leader's disk is full, or if too few followers have space for its entries.
+  bool TakesNoData(const RegionLeader& region, const std::set<StoreId>& missing) const {
+    int unable = 0;
+    for (const metapb::Peer& peer : region.region.peers()) {
+      const auto found = evidence_.health.find({.id = peer.store_id()});
+      const bool is_full =
+          found != evidence_.health.end() && !found->second.refuses_writes().empty();
+      if (is_full && peer.store_id() == region.store_id) return true;
+      const bool refuses_entries =
+          is_full && found->second.disk().free() < found->second.reserve_bytes() / 2;
+      unable += !peer.is_learner() && (refuses_entries || missing.contains(peer.store_id()));
+    }
+    return 2 * unable >= raftstore::VotersIn(region.region);
   }
 
   // The problem is empty if there is none.
@@ -265,6 +292,7 @@ class Examination {
       if (std::ranges::any_of(cluster_.stores, may_lead)) {
         return {"no leader among the stores that answer", "see the other findings", true};
       }
+      if (!evidence_.scheduler_error.ok()) return {"no leader", kSchedulerFirst, true};
       return {"no leader", "wait some seconds; then check the network between the stores", true};
     }
     const auto leader = evidence_.health.find({.id = region.store_id});
@@ -274,6 +302,8 @@ class Examination {
       return {Concat("a leader that cannot serve, on store ", region.store_id),
               "solve the problems of the stores", true};
     }
+    if (TakesNoData(region, missing))
+      return {"too little disk space for new data", "solve the problems of the stores", true};
     if (!learners.empty()) {
       return {"a new peer that has not caught up on " + NamesOfStores(learners),
               "wait. If this lasts, check the network and the disk there, or run: tinykv-ctl "
@@ -311,8 +341,15 @@ class Examination {
     const auto is_silent = [](const StoreCondition& store) {
       return !store.error.ok() && !absl::IsUnimplemented(store.error);
     };
-    if (std::ranges::all_of(cluster_.stores, is_silent))
-      findings_.push_back({kNoStoreAnswers, "start the stores, or correct --address", true});
+    if (std::ranges::all_of(cluster_.stores, is_silent)) {
+      const bool any_lives =
+          !evidence_.health.empty() && !evidence_.health.begin()->first.is_scheduler;
+      findings_.push_back({kNoStoreAnswers,
+                           any_lives ? "some of them run, so see the other findings"
+                                     : "start the stores, or correct --address",
+                           true});
+      return;
+    }
     if (evidence_.has_scheduler || !known.empty()) ExamineGaps(known);
     const uint64_t unavailable = evidence_.registrar.unavailable_regions();
     if (unavailable > 0 && std::ranges::none_of(findings_, &Finding::is_outage)) {
@@ -328,7 +365,7 @@ class Examination {
     if (gaps.empty()) return;
     // A living store that tells no regions may have these keys.
     const auto is_dead = [this](const metapb::Store& store) {
-      return !HasSignOfLife({.id = store.id()});
+      return store.state() != metapb::Tombstone && !HasSignOfLife({.id = store.id()});
     };
     const auto may_have_keys = [this](const StoreCondition& store) {
       return !TroubleOf(store).empty() && HasSignOfLife({.id = store.store_id});
