@@ -17,6 +17,8 @@ from tinykv.workspace import Workspace, here
 
 from .helpers import ScratchTest
 
+SERIALIZABLE = ("--isolation", "serializable")
+
 
 def one_by_one(function: str, *operations: tuple[str, list]) -> list[dict]:
     """Returns the events of operations that do not overlap. Each has an outcome and a value."""
@@ -45,10 +47,12 @@ class CheckerTest(ScratchTest):
         subprocess.run(words, capture_output=True, check=True, timeout=300)
         return [json.loads(line) for line in file.read_text().splitlines()]
 
-    def assert_verdict(self, events: Sequence[dict], word: str, reason: str = "") -> None:
+    def assert_verdict(
+        self, events: Sequence[dict], word: str, reason: str = "", flags: Sequence[str] = ()
+    ) -> None:
         file = self.file("test.jsonl", "".join(f"{json.dumps(event)}\n" for event in events))
         with contextlib.redirect_stdout(io.StringIO()) as out:
-            status = cli.dispatch(here(), ["check-history", str(file)])
+            status = cli.dispatch(here(), ["check-history", str(file), *flags])
         self.assertEqual(out.getvalue().split()[0], word, out.getvalue())
         self.assertIn(reason, out.getvalue())
         self.assertEqual(status, 0 if word == "yes" else 1)
@@ -105,7 +109,7 @@ class AdyaTest(CheckerTest):
                 stale = one_by_one("txn", ("ok", [["r", key, None]]))
                 self.assert_verdict(events + [{**e, "process": len(events)} for e in stale], "NO")
 
-    def test_lists_may_have_write_skew_but_no_lost_update(self) -> None:
+    def test_only_snapshots_allow_write_skew_and_they_lose_no_update(self) -> None:
         def concurrent(first_key: str, second_key: str) -> list[dict]:
             reads = [["r", "x", []], ["r", "y", []]]
             first = ("ok", [*reads, ["append", first_key, 1]])
@@ -116,6 +120,13 @@ class AdyaTest(CheckerTest):
 
         self.assert_verdict(concurrent("x", "y"), "yes")
         self.assert_verdict(concurrent("x", "x"), "NO", "lost-update")
+        self.assert_verdict(concurrent("x", "y"), "NO", "G2-item", SERIALIZABLE)
+
+    def test_serializable_transactions_see_all_that_has_ended(self) -> None:
+        for found, word in (([1], "yes"), ([], "NO")):
+            steps = (["append", "x", 1], ["r", "x", found], ["r", "x", [1]])
+            events = one_by_one("txn", *(("ok", [step]) for step in steps))
+            self.assert_verdict(events, word, "strict serializability", SERIALIZABLE)
 
 
 class MistakesTest(ScratchTest):

@@ -27,8 +27,15 @@ TOOLCHAINS = {
 YES, NO, UNDECIDED = 0, 1, 2
 WORDS = {YES: ("yes", GREEN), NO: ("NO ", RED), UNDECIDED: ("???", RED)}
 
+# Each isolation level has a promise, and adya's name for it.
+SNAPSHOT, SERIALIZABLE = "snapshot", "serializable"
+LEVELS = {
+    SNAPSHOT: ("strong snapshot isolation", "strong-snapshot-isolation"),
+    SERIALIZABLE: ("strict serializability", "strict-serializable"),
+}
+
 # Unlike lists, registers do not show the order of their writes. With these flags, adya infers it
-# from two rules that follow from strong snapshot isolation.
+# from two rules that hold at both levels.
 REGISTER_RULES = ("--wfr-keys", "--linearizable-keys")
 
 SECONDS_DEFAULT = 300
@@ -37,8 +44,8 @@ LINE_CHARACTERS_MAX = 300
 
 HELP = """\
 `./tinykv soak --history FILE` and `./tinykv grade --only TASK --history FILE` write histories.
-adya checks that their transactions have snapshot isolation, and see all that ended before they
-began. Porcupine checks that their reads and writes of single keys are linearizable.
+adya checks that their transactions have the level of --isolation, and see all that ended before
+they began. Porcupine checks that their reads and writes of single keys are linearizable.
 
 The first use downloads and builds a checker in build/checkers. adya needs cargo, and Porcupine
 needs go. Exits 0 only if all answers are yes; ??? means that a checker could not decide.
@@ -82,8 +89,14 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         metavar="N",
         help=f"time limit of each search (default: {SECONDS_DEFAULT})",
     )
+    parser.add_argument(
+        "--isolation",
+        choices=list(LEVELS),
+        default=SNAPSHOT,
+        help=f"the level that all transactions must have (default: {SNAPSHOT})",
+    )
     options = parser.parse(words)
-    verdicts = check(workspace, options.file, options.seconds)
+    verdicts = check(workspace, options.file, options.seconds, options.isolation)
     for verdict in verdicts:
         show(verdict)
     passed = all(verdict.status == YES for verdict in verdicts)
@@ -91,16 +104,19 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     return 0 if passed else 1
 
 
-def check(workspace: Workspace, file: Path, seconds: int = SECONDS_DEFAULT) -> list[Verdict]:
+def check(
+    workspace: Workspace, file: Path, seconds: int = SECONDS_DEFAULT, isolation: str = SNAPSHOT
+) -> list[Verdict]:
     """Runs each checker for which the history has operations."""
     content = read(file)
     verdicts = []
     if content.transactions:
+        claim, consistency = LEVELS[isolation]
         model = ["list-append"] if content.has_lists else ["rw-register", *REGISTER_RULES]
         words = [adya(workspace), "check", "--model", *model, file.absolute()]
-        words += ["--consistency-models", "strong-snapshot-isolation"]
+        words += ["--consistency-models", consistency]
         words += ["--cycle-search-timeout", str(seconds * 1000)]
-        verdicts.append(ask("adya", "strong snapshot isolation", content.transactions, words))
+        verdicts.append(ask("adya", claim, content.transactions, words))
     if content.registers:
         drawing = shown(folder(workspace) / f"{file.stem}.html")
         words = [porcupine(workspace), file.absolute(), str(seconds), drawing]

@@ -11,7 +11,8 @@ from unittest import mock
 from tinykv import cli
 from tinykv.cluster import plans
 from tinykv.console import UsageError
-from tinykv.soak.run import Options, Outcome
+from tinykv.soak.run import Options, Outcome, load_command
+from tinykv.workspace import HANDOUT
 
 from ..helpers import ScratchTest
 
@@ -55,6 +56,17 @@ class SoakCommandTest(ScratchTest):
             self.soak("--history", str(file), "--minutes", "121")
         with self.assertRaisesRegex(UsageError, "--history: cannot write"):
             self.soak("--history", str(file / "below"))
+
+    def test_the_level_reaches_the_load_or_is_refused(self) -> None:
+        words = ["--network=namespaces", "--isolation=serializable"]
+        for given, is_serializable in ((words, True), (words[:1], False)):
+            line = load_command(self.root, mock.MagicMock(), self.soak(*given))
+            self.assertEqual("--serializable true" in " ".join(map(str, line)), is_serializable)
+        with self.assertRaisesRegex(UsageError, "stage 3 has no transactions"):
+            self.soak(*words, "--stage=3")
+        self.file(HANDOUT)
+        with self.assertRaisesRegex(UsageError, "a hand-out has only snapshot isolation"):
+            self.soak(*words)
 
     def test_stage_2_has_no_scheduler_to_break(self) -> None:
         with self.assertRaisesRegex(UsageError, "--only kill-scheduler: stage 2 has no scheduler"):

@@ -12,6 +12,7 @@ from .. import build
 from ..cluster import plans, scheduled
 from ..console import UsageError, say
 from ..flags import Parser, seed, whole_number
+from ..history import LEVELS, SERIALIZABLE, SNAPSHOT
 from ..workspace import Workspace
 from . import ctl
 from .faults import FAULTS
@@ -90,6 +91,12 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         choices=[Namespaces.name, Proxies.name],
         help="how connections are cut (default: the most realistic way that is allowed)",
     )
+    flag(
+        "--isolation",
+        choices=list(LEVELS),
+        default=SNAPSHOT,
+        help=f"level of the transactions in stage 4 (default: {SNAPSHOT})",
+    )
     flag("--json", type=Path, metavar="FILE", help="also write the result as JSON")
     flag(
         "--history",
@@ -112,14 +119,21 @@ def run_with_faults(workspace: Workspace, read: argparse.Namespace) -> int:
     network = read.network or best_network()
     stage = read.stage or newest(workspace, network)
     check(workspace, stage, network, read.only)
+    is_serializable = read.isolation == SERIALIZABLE
+    if is_serializable and workspace.is_handout:
+        raise UsageError(f"--isolation {SERIALIZABLE}: a hand-out has only snapshot isolation")
+    if is_serializable and stage < plans.TRANSACTIONS:
+        raise UsageError(f"--isolation {SERIALIZABLE}: stage {stage} has no transactions")
     if read.history:
         check_history(read.history, read.minutes)
     options = Options(
         stage, read.minutes, read.seed, read.rate, network, read.only, read.json, read.history
     )
+    options = dataclasses.replace(options, is_serializable=is_serializable)
     outcome = build_and_run(workspace, options)
     if options.history:
-        say(f"the history is not checked yet: ./tinykv check-history {options.history}")
+        level = f" --isolation {SERIALIZABLE}" if is_serializable else ""
+        say(f"the history is not checked yet: ./tinykv check-history {options.history}{level}")
     show(outcome)
     if options.json:
         write_json(outcome, options.json)

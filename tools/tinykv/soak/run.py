@@ -84,6 +84,7 @@ class Options:
     json: Path | None = None
     history: Path | None = None
     has_doctor: bool = True
+    is_serializable: bool = False
 
 
 @dataclass
@@ -263,6 +264,8 @@ def load_command(programs: Path, network: Network, options: Options) -> list[str
         "--rest": REST_SECONDS,
         "--seed": options.seed,
     }
+    if options.is_serializable:
+        flags["--serializable"] = "true"
     if options.history:
         flags["--history"] = options.history
     return [programs / PROGRAM, *group.words({key: str(value) for key, value in flags.items()})]
