@@ -16,6 +16,7 @@ tinykv_library(common_client
     raw_client.cc
     raw_loader.cc
     raw_scanner.cc
+    refusal.cc
     region_change.cc
     region_reader.cc
     region_report_stream.cc
@@ -30,7 +31,8 @@ if(TINYKV_PRODUCT)
   add_subdirectory(product)
 endif()
 
-set(txn_product product/async_commit.cc product/locking.cc product/pessimistic_locks.cc)
+set(txn_product product/async_commit.cc product/locking.cc product/pessimistic_locks.cc
+  product/range_calls.cc product/range_set.cc product/reservation.cc product/serializable_commit.cc)
 list(TRANSFORM txn_product PREPEND ../)
 add_subdirectory(txn)  # transactions
 

@@ -74,6 +74,10 @@ struct ClientOptions {
   // If this is set, it overrides the deadlines of calls and transactions. It must outlive the
   // client.
   const TimeLimit* time_limit = nullptr;
+
+  // If this is true, `address` may also name schedulers, which the client then asks for the stores.
+  // A hand-out lacks this feature.
+  bool accepts_scheduler = true;
 };
 
 }  // namespace tinykv

@@ -75,7 +75,7 @@ std::optional<ClusterRoutes::Step> ClusterRoutes::After(const Aim& aim, const Pl
   const auto region_error = RegionErrorOf(error);
   if (region_error && region_error->has_stale_command()) return Step{asked, Haste::kAtOnce};
   const errorpb::Error* const reason = region_error ? &*region_error : nullptr;
-  if (absl::IsUnimplemented(error)) asked.store->stub.Doubt();  // A scheduler may have its IP.
+  if (absl::IsUnimplemented(error)) asked.store->link->Doubt();  // A scheduler may have its IP.
   const bool has_failed = absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error);
   if (has_failed && aim.kind != Aim::Kind::kStore) DoubtStore(asked, reason);
   if (region_error && aim.kind != Aim::Kind::kStore && IsAboutRegions(*region_error)) {
@@ -146,6 +146,19 @@ void ClusterRoutes::ReplaceStores(const google::protobuf::RepeatedPtrField<metap
   stores_->KeepOnly(addresses);
 }
 
+void ClusterRoutes::StartOver(const google::protobuf::RepeatedPtrField<metapb::Store>& stores) {
+  {
+    MutexLock lock(mutex_);
+    regions_ = RegionRoutes();
+    known_stores_.clear();
+  }
+  for (const metapb::Store& store : stores) {
+    if (const StoreRoute* route = stores_->FindOrAdd(store.address()))
+      stores_->LeaveConfigured(*route);
+  }
+  ReplaceStores(stores);
+}
+
 uint64_t ClusterRoutes::IdOf(const StoreRoute& route) {
   MutexLock lock(mutex_);
   for (const auto& [id, store] : known_stores_) {
@@ -198,7 +211,7 @@ void ClusterRoutes::DoubtStore(const Place& asked, const errorpb::Error* error) 
       error == nullptr || (error->has_not_leader() && !error->not_leader().has_leader());
   if (!is_another && !is_cut_off) return;
   is_doubted_ = true;
-  if (is_another) asked.store->stub.Doubt();
+  if (is_another) asked.store->link->Doubt();
   MutexLock lock(mutex_);
   if (is_another && asked.names_peer) {
     const auto meant = known_stores_.find(asked.region->leader.store_id());

@@ -102,6 +102,8 @@ class ClusterRoutes {
 
   // Learns the complete list of the stores, and forgets all others.
   void ReplaceStores(const google::protobuf::RepeatedPtrField<metapb::Store>& stores);
+  // Does the same if the options have named a scheduler, whose own group may be in the routes.
+  void StartOver(const google::protobuf::RepeatedPtrField<metapb::Store>& stores);
   // Returns whether a store has failed since the last call, so that the list may be out of date.
   bool TakeDoubt() { return is_doubted_.exchange(false); }
   // Returns the id of the store at `route`, or 0 if it is unknown.

@@ -61,4 +61,9 @@ bool IsReplaced(const metapb::Region& old,
 // different clusters. A store that does not answer is not an error: its StoreCondition says why.
 absl::StatusOr<ClusterStatus> ReadClusterStatus(const ClientOptions& options);
 
+// Returns whether this is the status of a member of the scheduler, which has no keys of clients.
+inline bool IsScheduler(const kvrpcpb::StoreStatusResponse& status) {
+  return status.cluster_id() >> 63 != 0 && !status.has_transactions();  // docs/formats/store.md
+}
+
 }  // namespace tinykv

@@ -177,7 +177,8 @@ class Connection::Operation {
     }
     if (context_ == nullptr) context_ = std::make_shared<grpc::ClientContext>();
     SetDeadline(*context_, timeout_);
-    (place_->store->stub->async()->*method_)(context_.get(), &request_, &response_, on_answer);
+    (place_->store->link->Get()->async()->*method_)(context_.get(), &request_, &response_,
+                                                    on_answer);
   }
 
   void OnAnswer(const grpc::Status& grpc_status) {
@@ -187,8 +188,15 @@ class Connection::Operation {
         response_.has_region_error() ? &response_.region_error() : nullptr);
     if (!error.ok()) {
       has_open_attempt_ = has_open_attempt_ || MayHaveArrived(error);
-      return OnError(asked, error,
-                     connection_.routes_->After(AimOf(request_, keys_), *place_, error));
+      const Aim aim = AimOf(request_, keys_);
+      const std::optional<Step> step = connection_.routes_->After(aim, *place_, error);
+      const auto go_on = [this, &asked, error, step](bool has_left) {
+        if (!has_left) return OnError(asked, error, step);
+        OnError(asked, Unavailable(MessageOf(error)), Step{.haste = Haste::kAtOnce});
+      };
+      const bool may_be_scheduler = absl::IsUnimplemented(error) && aim.kind != Aim::Kind::kStore;
+      if (!may_be_scheduler || !connection_.shortcuts_->LeaveScheduler(asked, go_on)) go_on(false);
+      return;
     }
     if (connection_.options_.on_attempt) connection_.options_.on_attempt(asked.address, error);
     connection_.routes_->Confirm(*place_);

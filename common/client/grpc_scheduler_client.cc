@@ -68,7 +68,7 @@ asio::awaitable<absl::Status> GrpcSchedulerClient::ReportRegion(RegionReport rep
   if (leader != nullptr && leader != reported_to_) stream_ = nullptr;
   if (stream_ == nullptr) {
     TKV_CO_ASSIGN_OR_RETURN(reported_to_, co_await connection_->FindLeader());
-    stream_ = std::make_unique<RegionReportStream>(*reported_to_->stub.Get(), receiver_);
+    stream_ = std::make_unique<RegionReportStream>(*reported_to_->link->Get(), receiver_);
   }
   report.mutable_header()->set_cluster_id(connection_->cluster_id());
   absl::Status status =

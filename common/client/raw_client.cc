@@ -18,6 +18,11 @@ Request RequestFor(std::string_view key, ColumnFamily column_family) {
   return request;
 }
 
+absl::Status CheckTimeToLive(std::chrono::seconds ttl) {
+  if (ttl.count() >= 0) return absl::OkStatus();
+  return InvalidArgument("the time to live is ", ttl.count(), " s; it must not be negative");
+}
+
 // Selects one of the two overloads that gRPC generates for an rpc.
 template <typename Request, typename Response>
 auto WithCallback(Connection::Method<Request, Response> method) {
@@ -109,6 +114,7 @@ absl::StatusOr<std::vector<KeyValue>> RawClient::ScanUntil(std::string start,
 
 absl::Status RawClient::PutWithTtl(std::string_view key, std::string_view value,
                                    std::chrono::seconds ttl, ColumnFamily column_family) {
+  TKV_RETURN_IF_ERROR(CheckTimeToLive(ttl));
   return RawWriteStatusOf(Call(WithCallback(&Connection::Rpcs::RawPutWithTTL), [&] {
     auto request = RequestFor<kvextpb::RawPutWithTTLRequest>(key, column_family);
     request.set_value(std::string(value));
@@ -129,6 +135,7 @@ absl::StatusOr<std::optional<std::chrono::seconds>> RawClient::GetTtl(std::strin
 
 absl::StatusOr<SwapResult> RawClient::CompareAndSwap(std::string_view key, const Swap& swap,
                                                      ColumnFamily column_family) {
+  TKV_RETURN_IF_ERROR(CheckTimeToLive(swap.ttl));
   auto response = Call(WithCallback(&Connection::Rpcs::RawCompareAndSwap), [&] {
     auto request = RequestFor<kvextpb::RawCASRequest>(key, column_family);
     swap.expected ? request.set_previous_value(*swap.expected)

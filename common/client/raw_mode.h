@@ -5,6 +5,7 @@
 
 #include "common/base/status.h"
 #include "common/client/aim.h"
+#include "common/client/refusal.h"
 #include "common/storage/raw_records.h"
 
 namespace tinykv {
@@ -19,7 +20,9 @@ EncodedKeys RouteOf(const Request& request) {
 
 // Returns whether a store has refused the mode RawPlainBounds. No attempt has then had an effect.
 inline bool AsksForEncodedBounds(const absl::Status& status) {
-  return MessageOf(status).starts_with(kEncodedBoundsText);
+  const kvrpcpb::Refusal refusal = RefusalKind(status);
+  if (refusal != kvrpcpb::NoRefusal) return refusal == kvrpcpb::EncodedBounds;
+  return MessageOf(status).starts_with(kEncodedBoundsText);  // Older stores send only the text.
 }
 
 }  // namespace tinykv

@@ -5,18 +5,21 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "common/base/status.h"
+#include "common/client/refusal.h"
 #include "common/storage/unknown_result.h"
 
 namespace tinykv {
 
 // Returns the error of a call, or else the error text in its response. Such a text means that the
-// store understood the request and rejected it. The response has no error code, so the result is
-// kUnknown.
+// store understood the request and rejected it. The result is kUnknown, and RefusalKind() says
+// more.
 template <typename Response>
 absl::Status RawStatusOf(const absl::StatusOr<Response>& response) {
   if (!response.ok()) return response.status();
   if (response->error().empty()) return absl::OkStatus();
-  return MakeStatus(absl::StatusCode::kUnknown, response->error());
+  kvrpcpb::Refusal refusal = kvrpcpb::NoRefusal;
+  if constexpr (requires { response->refusal(); }) refusal = response->refusal();
+  return RefusalStatus(refusal, response->error());
 }
 
 // Returns whether a raw write that has failed with `status` may have been applied, or may still be.
@@ -34,7 +37,9 @@ inline absl::Status WriteUnknown(const absl::Status& error) {
 template <typename Response>
 absl::Status RawWriteStatusOf(const absl::StatusOr<Response>& response) {
   absl::Status status = RawStatusOf(response);
-  return absl::IsDeadlineExceeded(status) ? WriteUnknown(status) : status;
+  const kvrpcpb::Refusal refusal = RefusalKind(status);
+  const bool is_open = refusal != kvrpcpb::NoRefusal && !HadNoEffect(refusal);
+  return is_open || absl::IsDeadlineExceeded(status) ? WriteUnknown(status) : status;
 }
 
 // Returns the result of a call, one of whose earlier attempts may have been applied. If the call is

@@ -46,7 +46,7 @@ void RegionReader::Read(const Aim& aim, Duration timeout, Done done) {
   }
   if (question == nullptr) return done(routes_.StoreToAsk(), absl::OkStatus());
   SetDeadline(*question->context, timeout);
-  question->asked.stub->async()->StoreStatus(
+  question->asked.link->Get()->async()->StoreStatus(
       &*question->context, &kvrpcpb::StoreStatusRequest::default_instance(), &question->answer,
       [this, question, timeout](const grpc::Status& grpc_status) {
         const kvrpcpb::StoreStatusResponse& answer = question->answer;

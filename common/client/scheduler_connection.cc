@@ -2,11 +2,21 @@
 
 #include <algorithm>
 
+#include "common/client/client_channel.h"
 #include "common/client/scheduler_members.h"
 #include "common/client/store_routes.h"
 
 namespace tinykv {
 namespace {
+
+std::unique_ptr<const SchedulerConnection::Member> NewMember(const std::string& address,
+                                                             const ClientOptions& options) {
+  auto member = std::make_unique<SchedulerConnection::Member>();
+  member->address = address;
+  member->stub = schedulerpb::Scheduler::NewStub(MakeClientChannel(address, options));
+  member->link = std::make_unique<LinkWith<schedulerpb::Scheduler::Stub>>(address, options);
+  return member;
+}
 
 constexpr size_t kMembersMax = 2 * StoreRoutes::kRoutesMax;
 
@@ -173,7 +183,7 @@ void SchedulerConnection::DropDeparted(const Member& leader,
     departed_[member.address] = std::move(members_[place]);
   }
   std::erase(members_, nullptr);
-  for (const auto& [address, member] : departed_) member->stub.Close();
+  for (const auto& [address, member] : departed_) member->link->Close();
 }
 
 const SchedulerConnection::Member* SchedulerConnection::FindOrAdd(const std::string& address) {
@@ -182,8 +192,7 @@ const SchedulerConnection::Member* SchedulerConnection::FindOrAdd(const std::str
   if (found != members_.end()) return found->get();
   if (members_.size() == kMembersMax || !CheckStoreAddress(address).ok()) return nullptr;
   auto former = departed_.extract(address);
-  members_.push_back(former ? std::move(former.mapped())
-                            : std::make_unique<const Member>(address, options_));
+  members_.push_back(former ? std::move(former.mapped()) : NewMember(address, options_));
   return members_.back().get();
 }
 

@@ -41,6 +41,12 @@ class Shortcuts {
     return false;
   }
 
+  // Finds out whether `asked` is a scheduler, and then makes the routes use its stores. The
+  // argument of `done` says whether it has done so. Returns false if `done` will not run.
+  virtual bool LeaveScheduler(const StoreRoute& /*asked*/, std::function<void(bool)> /*done*/) {
+    return false;
+  }
+
   // Cancels an attempt that still runs after `delay`, as soon as another store leads its region. A
   // store whose disk hangs answers pings, but no requests. The attempt runs while its context
   // exists.

@@ -4,6 +4,7 @@
 
 #include "common/base/address.h"
 #include "common/base/status.h"
+#include "common/client/client_channel.h"
 
 namespace tinykv {
 
@@ -66,7 +67,8 @@ const StoreRoute* StoreRoutes::FindOrAdd(const std::string& address) {
 const StoreRoute& StoreRoutes::After(const StoreRoute& asked) {
   MutexLock lock(mutex_);
   const auto next = current_.upper_bound(asked.place);
-  Replace(asked, *routes_[next == current_.end() ? 0 : *next]);
+  const size_t first = current_.empty() ? 0 : *current_.begin();
+  Replace(asked, *routes_[next == current_.end() ? first : *next]);
   return First();
 }
 
@@ -75,13 +77,23 @@ void StoreRoutes::KeepOnly(const std::set<std::string>& addresses) {
   for (const auto& route : routes_) {
     if (route->place < configured_ || addresses.contains(route->address)) continue;
     current_.erase(route->place);
-    route->stub.Close();
+    route->link->Close();
   }
+}
+
+void StoreRoutes::LeaveConfigured(const StoreRoute& first) {
+  MutexLock lock(mutex_);
+  configured_ = 0;
+  Confirm(first);
 }
 
 const StoreRoute& StoreRoutes::Add(const std::string& address) {
   current_.insert(routes_.size());
-  routes_.push_back(std::make_unique<const StoreRoute>(address, options_, routes_.size()));
+  routes_.push_back(std::make_unique<const StoreRoute>(
+      StoreRoute{.address = address,
+                 .stub = tinykvpb::TinyKv::NewStub(MakeClientChannel(address, options_)),
+                 .place = routes_.size(),
+                 .link = std::make_unique<LinkWith<tinykvpb::TinyKv::Stub>>(address, options_)}));
   count_.store(routes_.size(), std::memory_order_relaxed);
   return *routes_.back();
 }

@@ -29,12 +29,10 @@
 namespace tinykv {
 
 struct StoreRoute {
-  StoreRoute(const std::string& to, const ClientOptions& options, size_t index)
-      : address(to), stub(to, options), place(index) {}
-
-  std::string address;  // HOST:PORT
-  LinkWith<tinykvpb::TinyKv::Stub> stub;
-  size_t place = 0;  // index in the list of routes
+  std::string address;                           // HOST:PORT
+  std::unique_ptr<tinykvpb::TinyKv::Stub> stub;  // for programs; it connects when it is used
+  size_t place = 0;                              // index in the list of routes
+  std::unique_ptr<LinkWith<tinykvpb::TinyKv::Stub>> link = nullptr;  // for the library's calls
 };
 
 class StoreRoutes {
@@ -71,6 +69,8 @@ class StoreRoutes {
   // Records that all other stores have left, until FindOrAdd() names them again. The addresses in
   // the options stay, because they may be other names for current stores.
   void KeepOnly(const std::set<std::string>& addresses);
+  // Records that the options name no store, and asks `first` from now on.
+  void LeaveConfigured(const StoreRoute& first);
 
  private:
   explicit StoreRoutes(const ClientOptions& options) : options_(options) {}

@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "common/base/status.h"
+#include "common/storage/raw_records.h"
 #include "common/storage/region_error.h"
 #include "common/storage/unknown_result.h"
 #include "proto/kvrpcpb.pb.h"
@@ -36,17 +37,32 @@ template <typename Response>
 concept HasPairErrors =
     requires(Response response) { response.add_pairs()->mutable_error()->set_abort(""); };
 
+inline kvrpcpb::Refusal RefusalFor(const absl::Status& error) {
+  if (absl::IsInvalidArgument(error)) return kvrpcpb::BadRequest;
+  if (absl::IsResourceExhausted(error)) return kvrpcpb::OutOfResources;
+  if (MayTakeEffect(error)) return kvrpcpb::StoreFailure;
+  return MessageOf(error) == kEncodedBoundsText ? kvrpcpb::EncodedBounds : kvrpcpb::WrongState;
+}
+
+// Sets the refusal, unless `message` is one of TiKV's, and returns `message`.
+template <typename Message>
+Message& WithRefusal(Message& message, [[maybe_unused]] kvrpcpb::Refusal refusal) {
+  if constexpr (requires { message.refusal(); }) message.set_refusal(refusal);
+  return message;
+}
+
 // Stores `text` in the field for errors. The response of the coprocessor calls it other_error.
 template <typename Response>
-void SetErrorText(Response& response, const std::string& text) {
+void SetErrorText(Response& response, const std::string& text,
+                  [[maybe_unused]] kvrpcpb::Refusal refusal) {
   if constexpr (HasErrorText<Response>) {
-    response.set_error(text);
+    WithRefusal(response, refusal).set_error(text);
   } else if constexpr (HasKeyError<Response>) {
-    response.mutable_error()->set_abort(text);
+    WithRefusal(*response.mutable_error(), refusal).set_abort(text);
   } else if constexpr (HasKeyErrors<Response>) {
-    response.add_errors()->set_abort(text);
+    WithRefusal(*response.add_errors(), refusal).set_abort(text);
   } else if constexpr (HasPairErrors<Response>) {
-    response.add_pairs()->mutable_error()->set_abort(text);
+    WithRefusal(*response.add_pairs()->mutable_error(), refusal).set_abort(text);
   } else {
     response.set_other_error(text);
   }
@@ -66,13 +82,28 @@ void SetError(Response& response, const absl::Status& error) {
     std::string text(MessageOf(error));
     if (text.empty()) text = absl::StatusCodeToString(error.code());
     if (kAnswersRawWrite<Response> && MayTakeEffect(error)) text += kUnknownWriteText;
-    internal::SetErrorText(response, text);
+    internal::SetErrorText(response, text, internal::RefusalFor(error));
     // Other clients do not know our field for this error. Without a ttl, they would take the
     // transaction for rolled back, and remove its locks even if it is committed.
     if constexpr (std::is_same_v<Response, kvrpcpb::CheckTxnStatusResponse>) {
       response.set_lock_ttl(std::numeric_limits<uint32_t>::max());
     }
   }
+}
+
+// Returns whether a request of a transaction has met a conflict, a lock or another error at a key.
+template <typename Response>
+bool ReportsKeyError([[maybe_unused]] const Response& response) {
+  if constexpr (internal::HasKeyError<Response>) {
+    return response.has_error();
+  } else if constexpr (internal::HasKeyErrors<Response>) {
+    return !response.errors().empty();
+  } else if constexpr (internal::HasPairErrors<Response>) {
+    for (const auto& pair : response.pairs()) {
+      if (pair.has_error()) return true;
+    }
+  }
+  return false;
 }
 
 // Returns whether `request` may commit its transaction although it has ended with `status`. It must

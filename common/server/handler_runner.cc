@@ -23,7 +23,11 @@ Rpc::Unary HandlerRunner::Refuse(const std::string& name, const std::string& rea
 HandlerRunner::Method::Method(const std::string& rpc, Metrics& metrics)
     : name(rpc),
       latency(metrics.AddLatency("tinykv_request_seconds", "Time a handler took, by method.",
-                                 {{"method", name}})) {
+                                 {{"method", name}})),
+      accepted_latency(metrics.AddLatency(
+          "tinykv_accepted_request_seconds",
+          "Time of the requests without an error, a conflict or a lock in their way.",
+          {{"method", name}})) {
   for (size_t i = 0; i < outcomes.size(); ++i) {
     outcomes[i] =
         &metrics.AddCounter("tinykv_requests_total", "Requests answered, by method and outcome.",
@@ -33,7 +37,9 @@ HandlerRunner::Method::Method(const std::string& rpc, Metrics& metrics)
 
 HandlerRunner::Running::~Running() {
   method.Count(outcome);
-  method.latency.Observe(runner.clock_.Now() - start);
+  const Duration time = runner.clock_.Now() - start;
+  method.latency.Observe(time);
+  if (outcome == Outcome::kOk && !has_key_error) method.accepted_latency.Observe(time);
   runner.gate_.Leave();
   // This must be the last step. After it, the call and the service may be gone.
   call.Finish(status.has_value() ? *status : Internal("the handler was dropped before its end"));

@@ -65,6 +65,7 @@ class HandlerRunner {
     const std::string name;
     std::array<Counter*, static_cast<size_t>(Outcome::kFailed) + 1> outcomes;
     LatencyHistogram& latency;
+    LatencyHistogram& accepted_latency;
   };
 
   // Running is a running request. Its destructor updates the metrics and sends the answer. So the
@@ -83,6 +84,7 @@ class HandlerRunner {
     const Duration start = runner.clock_.Now();
     Outcome outcome = Outcome::kFailed;
     std::optional<absl::Status> status = std::nullopt;
+    bool has_key_error = false;
   };
 
   Method& MethodOf(const std::string& name);
@@ -118,6 +120,7 @@ class HandlerRunner {
           running.LeaveOpen(result.status());
           co_return;
         }
+        running.has_key_error = result.ok() && ReportsKeyError(*result);
         running.outcome = Respond(call, std::move(result));
       } else if (absl::IsUnavailable(parsed)) {
         Respond<Response>(call, parsed);

@@ -20,6 +20,12 @@ inline bool MayTakeEffect(const absl::Status& error) {
          !absl::IsUnimplemented(error);
 }
 
+// Returns whether a store has refused a request before its write began.
+inline bool HadNoEffect(kvrpcpb::Refusal refusal) {
+  return refusal == kvrpcpb::BadRequest || refusal == kvrpcpb::WrongState ||
+         refusal == kvrpcpb::EncodedBounds;
+}
+
 // The error of a raw write that may take effect ends with this text.
 inline constexpr std::string_view kUnknownWriteText = "; it is unknown whether the write was done";
 

@@ -14,6 +14,7 @@
 #include "stage4-txn/product/async/async_commits.h"
 #include "stage4-txn/product/locks/pessimistic_locks.h"
 #include "stage4-txn/product/scale/large_data.h"
+#include "stage4-txn/product/serializable/serializable_calls.h"
 #endif
 
 namespace tinykv::txn {
@@ -55,6 +56,12 @@ void InstallTinyKvCalls(Server& server, const CallTargets& to) {
   const Rpc::Unary lock = server.runner().Serve("KvLock", Bound(locks, &PessimisticLocks::KvLock));
   const Rpc::Unary waits =
       server.runner().Serve("KvLockWaits", Bound(locks, &PessimisticLocks::KvLockWaits));
+  server.AddRpc({"/tinykvpb.TinyKv/KvCheckReads", Role::kWrite,
+                 server.runner().Serve("KvCheckReads",
+                                       Bound(*to.serializable, &SerializableCalls::KvCheckReads))});
+  server.AddRpc(
+      {"/tinykvpb.TinyKv/KvReserve", Role::kWrite,
+       server.runner().Serve("KvReserve", Bound(*to.serializable, &SerializableCalls::KvReserve))});
 #else
   const std::string reason = "the course has no pessimistic locks";
   const Rpc::Unary lock = server.runner().Refuse("KvLock", reason);

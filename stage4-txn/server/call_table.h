@@ -14,6 +14,7 @@ namespace tinykv::txn {
 
 class AsyncCommits;
 class LargeData;
+class SerializableCalls;
 
 // All members must outlive the requests.
 struct CallTargets {
@@ -23,8 +24,9 @@ struct CallTargets {
   RawAccess& raw;
   Executor& timers;
   StatusHandler ask_primary;   // sends a request to the region of its primary key
-  LargeData* large = nullptr;  // null in a hand-out, like the next member
+  LargeData* large = nullptr;  // null in a hand-out, like the next members
   AsyncCommits* async = nullptr;
+  SerializableCalls* serializable = nullptr;
 };
 
 void InstallTinyKvCalls(Server& server, const CallTargets& to);

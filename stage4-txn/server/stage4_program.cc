@@ -28,6 +28,7 @@
 #include "stage4-txn/product/locks/store_locks.h"
 #include "stage4-txn/product/scale/large_data.h"
 #include "stage4-txn/product/scale/unchanged_regions.h"
+#include "stage4-txn/product/serializable/serializable_calls.h"
 #endif
 
 namespace tinykv {
@@ -94,6 +95,7 @@ class TxnParts {
 #ifdef TINYKV_PRODUCT
     targets.large = &large_;
     targets.async = &async_;
+    targets.serializable = &serializable_;
 #endif
     txn::InstallTinyKvCalls(parts.server, targets);
     if (config_.tikv_protocol && parts.store != nullptr) txn::InstallTikvCalls(parts, targets);
@@ -145,6 +147,9 @@ class TxnParts {
     txn::StoreLocks::Collect(handlers_, sink);
     async_.Collect(sink);
 #endif
+    sink.Counter("tinykv_txn_commits_total",
+                 "Transactions whose primary key this store has committed.",
+                 static_cast<double>(handlers_.committed_transactions()));
     sink.Counter("tinykv_txn_conflicts_total",
                  "Prewrites that have met a lock or a later write of another transaction.",
                  static_cast<double>(handlers_.conflicts()));
@@ -169,6 +174,12 @@ class TxnParts {
                             .cluster = *cluster_,
                             .check_format = std::bind_front(
                                 parts_.check_level, care::kLevelOfAsyncCommit, "async commit")}};
+  txn::SerializableCalls serializable_{
+      {.handlers = handlers_,
+       .clock = SystemClock(),
+       .executor = *commands_,
+       .history = storages_.history,
+       .regions = parts_.store != nullptr ? &parts_.store->views() : nullptr}};
 #endif
   const std::unique_ptr<RawAccess> raw_;
   const std::unique_ptr<Executor> queries_ =

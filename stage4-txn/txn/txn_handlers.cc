@@ -8,6 +8,7 @@
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/storage/region_error.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 #include "stage4-txn/txn/extras/heart_beat.h"
 #include "stage4-txn/txn/extras/prewriter.h"
@@ -37,11 +38,14 @@ bool HasMetPessimisticLock(const KeyRefusal& refusal) { return refusal.lock.is_p
 
 // Returns the first primary among the keys of `request` whose lock forbids the commit. A
 // transaction that has changed its primary may have several. An async lock counts like a primary.
+// Sets `has_primary` if one of the keys has a primary lock.
 absl::StatusOr<std::optional<LockedKey>> PrimaryThatForbids(const MvccReader& reader,
-                                                            const kvrpcpb::CommitRequest& request) {
+                                                            const kvrpcpb::CommitRequest& request,
+                                                            bool& has_primary) {
   for (const std::string& key : request.keys()) {
     TKV_ASSIGN_OR_RETURN(auto lock, reader.GetLock(key));
     if (!lock || lock->start != request.start_version()) continue;
+    has_primary = has_primary || lock->primary == key;
     if (lock->primary != key && !lock->is_async) continue;
     if (lock->is_pessimistic() || request.commit_version() < lock->min_commit_ts) {
       return LockedKey{key, *std::move(lock)};
@@ -133,12 +137,15 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewri
   for (KeyRefusal& refusal : result.refusals) {
     // With these rules, all other refusals are conflicts.
     if (!refusal.error) refusal.error = ConflictError(refusal.key, request, refusal.version.commit);
+    if (locks_ != nullptr && refusal.version.is_only_lock) {
+      refusal.error->mutable_conflict()->set_is_only_locked(true);
+    }
     *response.add_errors() = *std::move(refusal.error);
   }
   co_return response;
 }
 
-asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetail(
+asio::awaitable<absl::Status> TxnHandlers::AdmitPrewriteRequest(
     const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules) {
   for (const auto& checked : rules.only_checked) TKV_CO_RETURN_IF_ERROR(CheckKey(checked.first));
   for (const kvrpcpb::Mutation& mutation : request.mutations()) {
@@ -148,9 +155,25 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
     // No status check would accept an invalid primary key, so the locks would stay forever.
     TKV_CO_RETURN_IF_ERROR(Annotate(CheckKey(request.primary_lock()), "the primary"));
   }
-  const uint64_t minimum = request.min_commit_ts();
-  if (minimum == kAfterAllCommits) co_return InvalidArgument("min_commit_ts is too large");
+  if (request.min_commit_ts() == kAfterAllCommits)
+    co_return InvalidArgument("min_commit_ts is too large");
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.start_version()));
+  if (serializable_extension_ == nullptr || !serializable_extension_->HasReservations()) {
+    co_return absl::OkStatus();
+  }
+  std::vector<std::string> keys;
+  for (const kvrpcpb::Mutation& mutation : request.mutations()) keys.push_back(mutation.key());
+  // The answer must arrive before the client's attempt times out.
+  const uint64_t owner = co_await serializable_extension_->AwaitReservations(
+      std::move(keys), request.start_version(), std::chrono::milliseconds(500));
+  if (owner == 0) co_return absl::OkStatus();
+  co_return ServerIsBusy(Concat("transaction ", owner, " has reserved one of the keys"));
+}
+
+asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetail(
+    const kvrpcpb::PrewriteRequest& request, const PrewriteRules& rules) {
+  TKV_CO_RETURN_IF_ERROR(co_await AdmitPrewriteRequest(request, rules));
+  const uint64_t minimum = request.min_commit_ts();
   std::unique_ptr<AsyncPrewrite> async;
   if (async_extension_ != nullptr && request.use_async_commit() && request.key_count() == 0) {
     // A client without a fallback would never succeed in a store that is far from the scheduler.
@@ -162,7 +185,8 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
                           commit_timestamp_, request);
   storage.plan() = {.must_commit = rules.needs_one_phase,
                     .commit_min = minimum,
-                    .commit_max = rules.max_commit_ts};
+                    .commit_max = rules.max_commit_ts,
+                    .reads = request.has_reads() ? serializable_extension_ : nullptr};
   if (locks_ != nullptr && (minimum != 0 || rules.txn_size != 0)) {
     const absl::Status may_tag = co_await locks_->CheckLockFields();
     // TiKV's Java client sends its start timestamp, but does not repeat a commit.
@@ -191,9 +215,9 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
   DetailedPrewrite result = prewriter.Finish(std::move(response));
   if (!result.refusals.empty() && (result.refusals[0].reason == KeyRefusal::Reason::kLocked ||
                                    result.refusals[0].reason == KeyRefusal::Reason::kConflict)) {
-    conflicts_.fetch_add(1, std::memory_order_relaxed);
-    if (locks_ != nullptr) locks_->NoteConflict(result.refusals[0].key);
+    CountConflictAt(result.refusals[0].key);
   }
+  if (result.commit_timestamp != 0) ++committed_transactions_;
   if (async && result.refusals.empty()) {
     TKV_CO_ASSIGN_OR_RETURN(result.min_commit_ts, async->MinCommitTimestamp());
   }
@@ -206,9 +230,10 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
   TKV_CO_RETURN_IF_ERROR(co_await future_.Check(request.commit_version()));
   for (const std::string& key : request.keys()) TKV_CO_RETURN_IF_ERROR(CheckKey(key));
   std::optional<LockedKey> forbidding;
+  bool has_primary = false;
   const auto around = [&](const MvccReader& reader,
                           CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
-    TKV_ASSIGN_OR_RETURN(forbidding, PrimaryThatForbids(reader, request));
+    TKV_ASSIGN_OR_RETURN(forbidding, PrimaryThatForbids(reader, request, has_primary));
     if (forbidding) return WriteSet();
     TKV_ASSIGN_OR_RETURN(WriteSet writes, decide(reader));
     TKV_RETURN_IF_ERROR(SpareUnwrittenKeys(reader, writes));
@@ -227,6 +252,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::CommitResponse>> TxnHandlers::KvCommitIn
         RetryableError(Concat("transaction ", request.start_version(),
                               " has not prewritten its primary key ", Quote(forbidding->key)));
   }
+  if (has_primary && !response.has_error()) ++committed_transactions_;
   // The transaction may have been committed, but the record is gone.
   if (response.has_error()) TKV_CO_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
   co_return response;
@@ -264,6 +290,11 @@ asio::awaitable<absl::StatusOr<kvrpcpb::TxnHeartBeatResponse>> TxnHandlers::KvTx
   std::vector<std::string> keys(1, request.primary_lock());
   TKV_CO_RETURN_IF_ERROR(co_await command_runner_.Run(request.context(), std::move(keys), decide));
   co_return response;
+}
+
+void TxnHandlers::CountConflictAt(const std::string& key) {
+  conflicts_.fetch_add(1, std::memory_order_relaxed);
+  if (locks_ != nullptr) locks_->NoteConflict(key);
 }
 
 Command TxnHandlers::CommandFor(const kvrpcpb::Context& context) {

@@ -8,7 +8,8 @@
 //   2. A transaction may change its primary key until it prewrites. So the primary in a pessimistic
 //      lock never decides a transaction, and TinyKV's protocol never shows such a lock.
 //   3. No primary commits below its min_commit_ts.
-// It adds async commit with an AsyncExtension.
+// It adds async commit with an AsyncExtension, and serializable transactions with a
+// SerializableExtension.
 //
 // Thread-safety: safe.
 #pragma once
@@ -173,9 +174,21 @@ class TxnHandlers final {
   // KvBatchRollback() knows no async locks, so a server must then use the handlers of `extension`,
   // which must outlive the requests. REQUIRES: no request has begun.
   void set_async_extension(AsyncExtension& extension) { async_extension_ = &extension; }
+  // Returns null if there are no serializable transactions. The setter has the same requirements.
+  SerializableExtension* serializable_extension() { return serializable_extension_; }
+  void set_serializable_extension(SerializableExtension& extension) {
+    serializable_extension_ = &extension;
+  }
+  PendingCommits& pending_one_phase_commits() { return commits_; }
 
   // Returns how many prewrites have met a lock or a later write of another transaction.
   uint64_t conflicts() const { return conflicts_.load(std::memory_order_relaxed); }
+  // Counts a conflict at `key`, also one that the check of a transaction's reads has found.
+  void CountConflictAt(const std::string& key);
+  // Returns how many transactions have committed their primary key here, in one phase or in two.
+  uint64_t committed_transactions() const {
+    return committed_transactions_.load(std::memory_order_relaxed);
+  }
 
  private:
   // Returns the Command for a commit or a rollback. `context` must outlive it.
@@ -188,8 +201,12 @@ class TxnHandlers final {
   // Such a version was committed at the start timestamp, so it also makes a late prewrite fail.
   static absl::StatusOr<WriteSet> KeepVersions(const MvccReader& reader, WriteSet writes);
   absl::Status CheckMutation(const kvrpcpb::Mutation& mutation) const;
+  // Checks the fields of a prewrite, and waits until its keys are not reserved.
+  asio::awaitable<absl::Status> AdmitPrewriteRequest(const kvrpcpb::PrewriteRequest& request,
+                                                     const PrewriteRules& rules);
 
   std::atomic<uint64_t> conflicts_ = 0;
+  std::atomic<uint64_t> committed_transactions_ = 0;
   RecentCommits recent_;
   CollectedStorage collected_;
   Executor& executor_;
@@ -199,8 +216,9 @@ class TxnHandlers final {
   TimestampLimit future_;
   PendingCommits commits_{executor_};
   Latches latches_{executor_};
-  const std::unique_ptr<LockExtension> locks_;  // may be null
-  AsyncExtension* async_extension_ = nullptr;   // may be null
+  const std::unique_ptr<LockExtension> locks_;               // may be null
+  AsyncExtension* async_extension_ = nullptr;                // may be null
+  SerializableExtension* serializable_extension_ = nullptr;  // may be null
   CommandStorage command_storage_{collected_, locks_.get()};
   CommandRunner command_runner_{command_storage_, latches_};
   // These two members are for KvResolveLock(). They keep the invariants above.

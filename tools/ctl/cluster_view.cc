@@ -24,10 +24,6 @@ absl::StatusOr<ClusterStatus> ReadRegions(const Session& session) {
   return FailedPrecondition("no store has a region");
 }
 
-bool IsScheduler(const kvrpcpb::StoreStatusResponse& status) {
-  return status.cluster_id() >> 63 != 0 && !status.has_transactions();  // docs/formats/store.md
-}
-
 void NoteGroupOfScheduler(const Session& session, const ClusterStatus& cluster) {
   const auto is_member = [](const StoreCondition& one) { return IsScheduler(one.status); };
   if (session.json || std::ranges::none_of(cluster.stores, is_member)) return;

@@ -19,9 +19,6 @@ inline constexpr uint64_t kMissingEntriesMax = 1000;
 // store has a region.
 absl::StatusOr<ClusterStatus> ReadRegions(const Session& session);
 
-// Returns whether a server is a member of the scheduler, and has no data of clients.
-bool IsScheduler(const kvrpcpb::StoreStatusResponse& status);
-
 // Tells the user if `cluster` is the Raft group of the scheduler, which looks like one with data.
 void NoteGroupOfScheduler(const Session& session, const ClusterStatus& cluster);
 

@@ -233,6 +233,8 @@ ExitCode Run(const GlobalOptions& options, const Arguments& arguments) {
   CommandDeadline deadline(SystemClock(), client_options.value_or(ClientOptions()).deadline,
                            options.deadline_seconds.has_value(), std::cerr);
   if (client_options.ok()) {
+    // A command chooses between raw keys and transactions by what its address answers.
+    client_options->accepts_scheduler = false;
     client_options->time_limit = &deadline.limit();
     client_options->on_attempt = [&deadline](const std::string&, const absl::Status& status) {
       deadline.NoteAttempt(status);

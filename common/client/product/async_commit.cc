@@ -133,7 +133,8 @@ class AsyncCommit final : public TimedCommit, public std::enable_shared_from_thi
     if (commit == 0 && locks_.RuleOut()) {
       if (MayHaveCommitted(result.status())) co_return result;
     } else if (commit == 0) {
-      TKV_CO_ASSIGN_OR_RETURN(commit, co_await EndAtPrimary());
+      TKV_CO_ASSIGN_OR_RETURN(commit,
+                              co_await EndOwnAtPrimary(services(), locks_.primary(), start()));
     }
     shared_resolver_.Remember(start(), commit);
     if (commit == 0) co_return result;
@@ -200,23 +201,6 @@ class AsyncCommit final : public TimedCommit, public std::enable_shared_from_thi
     }
   }
 
-  // Lets the store of the primary decide. Returns the commit timestamp, or 0 after a rollback.
-  asio::awaitable<absl::StatusOr<uint64_t>> EndAtPrimary() {
-    kvrpcpb::CheckTxnStatusRequest request;
-    request.set_primary_key(locks_.primary());
-    request.set_lock_ts(start());
-    request.set_current_ts(std::numeric_limits<uint64_t>::max());  // All locks have expired then.
-    RetrySchedule schedule = services().NewSchedule();
-    while (true) {
-      const auto answer = co_await Call(KeySpan(request.primary_key()), request);
-      if (answer.ok() && answer->has_error()) co_return OutcomeUnknown(StatusOf(answer->error()));
-      if (answer.ok() && answer->lock_ttl() == 0) co_return answer->commit_version();
-      absl::Status status = answer.ok() ? Unavailable("the primary is locked") : answer.status();
-      status = co_await services().PauseAfter(std::move(status), schedule);
-      if (!status.ok()) co_return OutcomeUnknown(status);
-    }
-  }
-
   LockResolver& shared_resolver_;
   AsyncLocks locks_;
 };
@@ -233,6 +217,23 @@ std::shared_ptr<TimedCommit> NewAsyncCommit(Services& services, const Transactio
   for (const auto& [key, write] : writes) bytes += key.size();
   if (bytes > kAsyncKeyBytesMax) return nullptr;
   return std::make_shared<AsyncCommit>(services, txn, end);
+}
+
+asio::awaitable<absl::StatusOr<uint64_t>> EndOwnAtPrimary(Services& services, std::string primary,
+                                                          uint64_t start) {
+  kvrpcpb::CheckTxnStatusRequest request;
+  request.set_primary_key(std::move(primary));
+  request.set_lock_ts(start);
+  request.set_current_ts(std::numeric_limits<uint64_t>::max());  // All locks have expired then.
+  RetrySchedule schedule = services.NewSchedule();
+  while (true) {
+    const auto answer = co_await services.cluster.Call(KeySpan(request.primary_key()), request);
+    if (answer.ok() && answer->has_error()) co_return OutcomeUnknown(StatusOf(answer->error()));
+    if (answer.ok() && answer->lock_ttl() == 0) co_return answer->commit_version();
+    absl::Status status = answer.ok() ? Unavailable("the primary is locked") : answer.status();
+    status = co_await services.PauseAfter(std::move(status), schedule);
+    if (!status.ok()) co_return OutcomeUnknown(status);
+  }
 }
 
 }  // namespace tinykv

@@ -11,4 +11,9 @@ namespace tinykv {
 std::shared_ptr<TimedCommit> NewAsyncCommit(Services& services, const Transaction& txn,
                                             Duration end);
 
+// Lets the store of the primary key decide a transaction that its client has given up. Returns the
+// commit timestamp, or 0 after a rollback. Errors: OutcomeUnknown().
+asio::awaitable<absl::StatusOr<uint64_t>> EndOwnAtPrimary(Services& services, std::string primary,
+                                                          uint64_t start);
+
 }  // namespace tinykv

@@ -11,6 +11,8 @@
 #include "common/base/status.h"
 #include "common/client/product/async_commit.h"
 #include "common/client/product/pessimistic_locks.h"
+#include "common/client/product/reservation.h"
+#include "common/client/product/serializable_commit.h"
 #include "common/client/txn/services.h"
 
 namespace tinykv {
@@ -24,7 +26,15 @@ class ProductLocking final : public ClientLocking {
     return NewPessimisticLocks(services_, txn);
   }
 
+  std::shared_ptr<RecordedReads> NewReads() override { return NewRecordedReads(); }
+
+  std::unique_ptr<RangeReservation> NewReservation() override {
+    return NewRangeReservation(services_);
+  }
+
   std::shared_ptr<TimedCommit> NewCommit(const Transaction& txn, Duration end) override {
+    // An async commit is complete with its last lock, which is too early for a check of the reads.
+    if (auto checked = NewSerializableCommit(services_, txn, end)) return checked;
     return NewAsyncCommit(services_, txn, end);
   }
 

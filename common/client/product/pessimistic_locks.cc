@@ -161,6 +161,15 @@ class PessimisticLocks final : public HeldLocks {
     if (found != held_.end()) mutation.set_for_update_ts(found->second.timestamp);
   }
 
+  void RequireUnchanged(const std::string& key) override {
+    const auto found = held_.find(key);
+    if (!end_.ok() || found == held_.end() || found->second.timestamp == start_) return;
+    end_ = Conflict(
+        key, Concat("key ", Quote(key), " was changed or locked at ", found->second.timestamp,
+                    ", after transaction ", start_, " had begun"));
+    Release(services_.EndFromNow());
+  }
+
  private:
   // Newest is the state of a key when it was locked.
   struct Newest {

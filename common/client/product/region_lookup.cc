@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/base/limit.h"
+#include "common/client/cluster_status.h"
 #include "common/env/wait_for.h"
 
 namespace tinykv {
@@ -54,6 +55,27 @@ absl::StatusOr<RegionRoute> RegionLookup::FindLeader(const std::string& key) {
   }
   routes_.Learn(known);
   return RegionRoute{.region = found.region(), .leader = found.leader()};
+}
+
+absl::Status RegionLookup::LeaveScheduler(const StoreRoute& asked) {
+  grpc::ClientContext context;
+  SetDeadline(context, kDeadline);
+  const kvrpcpb::StoreStatusRequest request;
+  kvrpcpb::StoreStatusResponse answer;
+  const auto ask = [&](auto done) {
+    const auto shared = std::make_shared<decltype(done)>(std::move(done));
+    asked.link->Get()->async()->StoreStatus(
+        &context, &request, &answer,
+        [shared](grpc::Status status) { (*shared)(std::move(status)); });
+  };
+  const grpc::Status status = WaitFor(InlineExecutor(), AwaitCallback<grpc::Status>(ask));
+  TKV_RETURN_IF_ERROR(
+      StatusOfAttempt({.address = asked.address, .timeout = kDeadline}, status, nullptr));
+  if (!IsScheduler(answer)) return FailedPrecondition(asked.address, " is a store");
+  TKV_ASSIGN_OR_RETURN(const auto all, AskForStores());
+  if (all.stores().empty()) return FailedPrecondition("there is no store yet");
+  routes_.StartOver(all.stores());
+  return absl::OkStatus();
 }
 
 bool RegionLookup::MeansNoScheduler(const absl::Status& error) const {
@@ -120,10 +142,14 @@ absl::StatusOr<bool> RegionLookup::Learn(const Aim& aim) {
   return is_new;
 }
 
-absl::Status RegionLookup::LearnStores() {
+absl::StatusOr<schedulerpb::GetAllStoresResponse> RegionLookup::AskForStores() {
   schedulerpb::GetAllStoresRequest request;
   request.set_exclude_tombstone_stores(true);
-  TKV_ASSIGN_OR_RETURN(const auto all, Ask(&SchedulerConnection::Rpcs::GetAllStores, request));
+  return Ask(&SchedulerConnection::Rpcs::GetAllStores, request);
+}
+
+absl::Status RegionLookup::LearnStores() {
+  TKV_ASSIGN_OR_RETURN(const auto all, AskForStores());
   routes_.ReplaceStores(all.stores());
   stores_.clear();
   for (const metapb::Store& store : all.stores()) stores_.insert(store.id());

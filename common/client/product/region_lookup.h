@@ -41,6 +41,10 @@ class RegionLookup {
   // Returns the region of `key` with its leader, and tells the routes. Blocks.
   absl::StatusOr<RegionRoute> FindLeader(const std::string& key);
 
+  // Replaces all routes by the stores of the scheduler `asked`. Blocks.
+  // Errors: kFailedPrecondition if it is no scheduler, or has no store; those of the calls.
+  absl::Status LeaveScheduler(const StoreRoute& asked);
+
  private:
   bool MeansNoScheduler(const absl::Status& error) const;
   template <typename Request, typename Response>
@@ -49,6 +53,7 @@ class RegionLookup {
   // Returns the region of `aim`, and some of the following ones.
   absl::StatusOr<schedulerpb::ScanRegionsResponse> AskForRegions(const Aim& aim);
   absl::StatusOr<bool> Learn(const Aim& aim);
+  absl::StatusOr<schedulerpb::GetAllStoresResponse> AskForStores();
   absl::Status LearnStores();
 
   ClientOptions options_;

@@ -23,6 +23,7 @@ constexpr Duration kStreamTick = std::chrono::milliseconds(20);
 constexpr Duration kStreamTimeoutMin = 10 * kStreamTick;
 // A batch of responses needs this much.
 constexpr uint64_t kStreamMessageBytesMin = 2 << 20;
+constexpr Duration kProbeLifetime = std::chrono::milliseconds(50);
 constexpr Duration kRouteCheckInterval = std::chrono::seconds(1);
 
 // Only these requests are batched. They take little time, and can be repeated if the stream breaks.
@@ -64,6 +65,7 @@ class AllShortcuts final : public Shortcuts {
   AllShortcuts(const ClientOptions& options, ClusterRoutes& routes, const Clock& clock)
       : batches_(options.batches_requests && options.message_bytes_max >= kStreamMessageBytesMin),
         retries_(options.attempts_max > 1),
+        accepts_scheduler_(options.accepts_scheduler),
         clock_(clock),
         routes_(routes),
         lookup_(options, routes, clock) {}
@@ -72,7 +74,7 @@ class AllShortcuts final : public Shortcuts {
     const auto method = BatchMethodOf(call.request);
     if (method) StartChecks();
     if (!batches_ || !method || call.timeout < kStreamTimeoutMin) return false;
-    if (store.stub.is_doubted()) {
+    if (store.link->is_doubted()) {
       AbandonStream(store);  // It would stay with the wrong server.
       return false;
     }
@@ -104,6 +106,22 @@ class AllShortcuts final : public Shortcuts {
     return true;
   }
 
+  bool LeaveScheduler(const StoreRoute& asked, std::function<void(bool)> done) override {
+    if (!accepts_scheduler_ || !retries_ || !lookup_.MayHaveScheduler()) return false;
+    lookups_.Get().Post([this, &asked, done = std::move(done)] {
+      // Many calls may wait here, so they share one answer.
+      Probe& probe = probes_[asked.place];
+      if (clock_.Now() >= probe.valid_until) {
+        // If the scheduler is between two leaders, a later attempt asks again.
+        const absl::Status status = lookup_.LeaveScheduler(asked);
+        probe = {status.ok() || absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status),
+                 clock_.Now() + kProbeLifetime};
+      }
+      done(probe.is_worth_retrying);
+    });
+    return true;
+  }
+
   void WatchLeader(const Aim& aim, const Place& place, Duration delay,
                    const std::shared_ptr<grpc::ClientContext>& context) override {
     if (!retries_ || aim.kind == Aim::Kind::kStore || !lookup_.MayHaveScheduler()) return;
@@ -123,6 +141,11 @@ class AllShortcuts final : public Shortcuts {
     const StoreRoute* store;
     Duration due;
     std::weak_ptr<grpc::ClientContext> context;
+  };
+
+  struct Probe {
+    bool is_worth_retrying = false;
+    Duration valid_until = Duration::min();
   };
 
   // Slot has the stream to one store.
@@ -195,7 +218,7 @@ class AllShortcuts final : public Shortcuts {
     if (++slot.calls < kCallsBeforeStream || clock_.Now() < slot.next_attempt) return;
     slot.calls = 0;
     slot.next_attempt = clock_.Now() + kStreamRetryInterval;
-    slot.stream = std::make_unique<CallStream>(*store.stub.Get(), clock_);
+    slot.stream = std::make_unique<CallStream>(*store.link->Get(), clock_);
     Watch(timers_.Get(), slot, *slot.stream);
   }
 
@@ -211,6 +234,7 @@ class AllShortcuts final : public Shortcuts {
 
   const bool batches_;
   const bool retries_;
+  const bool accepts_scheduler_;
   const Clock& clock_;
   ClusterRoutes& routes_;
   RegionLookup lookup_;
@@ -218,6 +242,7 @@ class AllShortcuts final : public Shortcuts {
   Mutex mutex_;
   std::map<size_t, Slot> slots_ ABSL_GUARDED_BY(mutex_);  // by StoreRoute::place
   std::vector<Watched> watched_ ABSL_GUARDED_BY(mutex_);
+  std::map<size_t, Probe> probes_;  // by StoreRoute::place; only the thread for lookups uses them
   // The threads come last, because their tasks use the other members.
   LazyThread timers_{"client-streams"};
   LazyThread lookups_{"client-regions"};

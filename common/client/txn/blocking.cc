@@ -42,10 +42,8 @@ class CallingThread {
   Task next_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace
-
-absl::StatusOr<uint64_t> Run(Database& database,
-                             absl::FunctionRef<absl::Status(Transaction& txn)> body) {
+absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<IsolationLevel> level,
+                                         absl::FunctionRef<absl::Status(Transaction& txn)> body) {
   Burst::End();
   // This is shared, because the last Post() may return after this function.
   const auto thread = std::make_shared<CallingThread>();
@@ -59,7 +57,8 @@ absl::StatusOr<uint64_t> Run(Database& database,
   };
   std::optional<absl::StatusOr<uint64_t>> result;
   std::exception_ptr error;
-  StartCoroutine(InlineExecutor(), database.Run(body_on_thread),
+  StartCoroutine(InlineExecutor(),
+                 level ? database.RunWith(*level, body_on_thread) : database.Run(body_on_thread),
                  [&, thread](std::exception_ptr thrown, absl::StatusOr<uint64_t> ended) {
                    thread->Post([&, thrown = std::move(thrown), ended = std::move(ended)] {
                      error = thrown;
@@ -69,6 +68,26 @@ absl::StatusOr<uint64_t> Run(Database& database,
   while (!result) thread->RunNext();
   if (error != nullptr) std::rethrow_exception(error);
   return *std::move(result);
+}
+
+}  // namespace
+
+absl::Status Transaction::DeleteRange(std::string start, std::string end) {
+  return WaitFor(InlineExecutor(), txn_.DeleteRange(std::move(start), std::move(end)));
+}
+
+absl::StatusOr<int64_t> Transaction::Add(std::string key, int64_t amount) {
+  return WaitFor(InlineExecutor(), txn_.Add(std::move(key), amount));
+}
+
+absl::StatusOr<uint64_t> Run(Database& database,
+                             absl::FunctionRef<absl::Status(Transaction& txn)> body) {
+  return RunOnThisThread(database, std::nullopt, body);
+}
+
+absl::StatusOr<uint64_t> RunWith(Database& database, IsolationLevel level,
+                                 absl::FunctionRef<absl::Status(Transaction& txn)> body) {
+  return RunOnThisThread(database, level, body);
 }
 
 absl::StatusOr<Snapshot> Read(Database& database) {

@@ -65,6 +65,8 @@ class Transaction : public Snapshot {
   absl::StatusOr<std::optional<std::string>> GetForUpdate(std::string key) {
     return WaitFor(InlineExecutor(), txn_.GetForUpdate(std::move(key)));
   }
+  absl::Status DeleteRange(std::string start, std::string end);
+  absl::StatusOr<int64_t> Add(std::string key, int64_t amount);
 
  private:
   tinykv::Transaction& txn_;
@@ -73,6 +75,9 @@ class Transaction : public Snapshot {
 // Does the same as Database::Run(). Calls `body` on this thread.
 absl::StatusOr<uint64_t> Run(Database& database,
                              absl::FunctionRef<absl::Status(Transaction& txn)> body);
+// Does the same as Database::RunWith().
+absl::StatusOr<uint64_t> RunWith(Database& database, IsolationLevel level,
+                                 absl::FunctionRef<absl::Status(Transaction& txn)> body);
 
 // Does the same as Database::Read().
 absl::StatusOr<Snapshot> Read(Database& database);

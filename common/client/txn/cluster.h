@@ -127,6 +127,12 @@ class Cluster {
     return Send(std::move(keys), std::move(request));
   }
 
+  // Calls KvReserve if the request has a reservation, and otherwise KvCheckReads.
+  virtual asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(
+      kvextpb::RangesRequest, Duration /*until*/) {
+    co_return absl::UnimplementedError("this cluster has no serializable transactions");
+  }
+
  protected:
   // Implements Call(). The response has the type that belongs to the request.
   virtual asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) = 0;

@@ -74,11 +74,37 @@ asio::awaitable<absl::Status> Database::CollectGarbage(uint64_t oldest, std::sto
   return tinykv::CollectGarbage(services_, oldest, std::move(stop));
 }
 
+asio::awaitable<absl::StatusOr<uint64_t>> Database::RunWith(IsolationLevel level, Body body) {
+  co_return co_await Run([level, &body](Transaction& txn) -> asio::awaitable<absl::Status> {
+    TKV_CO_RETURN_IF_ERROR(txn.SetIsolation(level));
+    co_return co_await body(txn);
+  });
+}
+
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::Begin() {
+  return BeginWith(services_.options.isolation);
+}
+
+asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginWith(
+    IsolationLevel level) {
+  return BeginReserved(level, nullptr);
+}
+
+asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginAttemptOf(
+    Retries& retries) {
+  return BeginReserved(services_.options.isolation, retries.reservation());
+}
+
+asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginReserved(
+    IsolationLevel level, RangeReservation* reservation) {
   const Duration began = services_.clock.Now();
-  TKV_CO_ASSIGN_OR_RETURN(const uint64_t start,
-                          co_await services_.cluster.TimestampUntil(services_.EndFromNow()));
-  co_return std::make_unique<Transaction>(services_, start, began);
+  auto timestamp = reservation != nullptr
+                       ? reservation->Renew()
+                       : services_.cluster.TimestampUntil(services_.EndFromNow());
+  TKV_CO_ASSIGN_OR_RETURN(const uint64_t start, co_await std::move(timestamp));
+  auto txn = std::make_unique<Transaction>(services_, start, began);
+  TKV_CO_RETURN_IF_ERROR(txn->SetIsolation(level));
+  co_return txn;
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn,
@@ -86,8 +112,15 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
   absl::Status turn = retries.CheckTurn(*txn.writes());
   // The transaction that has the turn may be waiting for the locks of this one.
   if (!turn.ok() && txn.locks() == nullptr) co_return turn;
-  if (txn.writes()->empty() || txn.locks() != nullptr) co_return co_await Commit(txn);
-  co_return co_await CommitUntil(services_, txn, retries.EndOfCommit());
+  const Duration began = services_.clock.Now();
+  auto commit = txn.writes()->empty() || txn.locks() != nullptr
+                    ? Commit(txn)
+                    : CommitUntil(services_, txn, retries.EndOfCommit());
+  absl::StatusOr<uint64_t> result = co_await std::move(commit);
+  const bool may_starve =
+      txn.reads() != nullptr ? absl::IsAborted(result.status()) : IsOvertaken(result.status());
+  if (may_starve) retries.NoteConflict(txn, began);
+  co_return result;
 }
 
 absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
@@ -99,7 +132,12 @@ absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn) {
   if (txn.writes()->empty()) co_return txn.timestamp();
   if (txn.locks() != nullptr) co_return co_await txn.locks()->Commit();
-  co_return co_await CommitUntil(services_, txn, services_.EndFromNow());
+  // The stores would take these writes for a repetition of the committed ones.
+  if (txn.has_late_writes_)
+    co_return FailedPrecondition("the transaction has ended before its last writes");
+  absl::StatusOr<uint64_t> result = co_await CommitUntil(services_, txn, services_.EndFromNow());
+  if (result.ok()) txn.is_committed_ = true;
+  co_return result;
 }
 
 asio::awaitable<absl::Status> Database::Resolve(const kvrpcpb::LockInfo& lock) {

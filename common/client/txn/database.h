@@ -11,7 +11,7 @@
 // Transactions have snapshot isolation: each one reads a snapshot from its beginning, and of two
 // transactions that write the same key at the same time, only one is committed. But if each of two
 // transactions reads a key that the other one writes, both may be committed (write skew).
-// Transaction::Lock() prevents this. If many transactions need the same keys,
+// IsolationLevel::kSerializable prevents this. If many transactions need the same keys,
 // Transaction::GetForUpdate() lets them wait for each other instead of failing.
 //
 // A transaction that begins after another one has ended sees its writes, also if they belong to
@@ -55,7 +55,7 @@ class Database {
   using Body = absl::AnyInvocable<asio::awaitable<absl::Status>(Transaction& txn)>;
 
   // Creates a database without connecting to the cluster. `client.address` has the addresses of
-  // some stores. Errors: kInvalidArgument, naming the option.
+  // some stores or schedulers. Errors: kInvalidArgument, naming the option.
   static absl::StatusOr<std::unique_ptr<Database>> Open(const ClientOptions& client,
                                                         const TransactionOptions& options = {});
 
@@ -75,6 +75,9 @@ class Database {
   // until the deadline; those of snapshots. After an error, nothing was written, unless
   // MayHaveCommitted() is true.
   asio::awaitable<absl::StatusOr<uint64_t>> Run(Body body);
+  // Does the same at another level than that of the options.
+  // Additional error: kUnimplemented if a store is too old for this level.
+  asio::awaitable<absl::StatusOr<uint64_t>> RunWith(IsolationLevel level, Body body);
 
   // Returns a snapshot of the current data.
   asio::awaitable<absl::StatusOr<Snapshot>> Read();
@@ -117,6 +120,7 @@ class Database {
 
   // Begin() and Commit() are the steps of Run(), for programs that can't pass a body.
   asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Begin();
+  asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginWith(IsolationLevel level);
   // Commits the transaction, which can't be used after this. Never repeats it.
   // Errors: those of Run(); kAborted if there was a conflict.
   asio::awaitable<absl::StatusOr<uint64_t>> Commit(const Transaction& txn);
@@ -125,6 +129,12 @@ class Database {
   // Does the same for a transaction that may be repeated. It lets others go first that have already
   // failed because of a conflict at the same key.
   asio::awaitable<absl::StatusOr<uint64_t>> Commit(const Transaction& txn, Retries& retries);
+  // Does what Begin() does, and keeps the transaction from starving. The course has no
+  // reservations, so the exercise does not need this.
+  asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginAttemptOf(Retries& retries);
+  // Implements the methods that begin a transaction. `reservation` may be null.
+  asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginReserved(
+      IsolationLevel level, RangeReservation* reservation);
   // Returns the result of a body, or OK if GetForUpdate() has aborted `txn`. Commit() reports that.
   // The course has no pessimistic locks, so the exercise does not need this.
   static absl::Status OwnError(absl::Status result, const Transaction& txn);

@@ -106,6 +106,21 @@ asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> GrpcCluster::LockUntil(
   });
 }
 
+asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> GrpcCluster::SendRanges(
+    kvextpb::RangesRequest request, Duration until) {
+#ifdef TINYKV_PRODUCT
+  EncodedKeys encoded = KeyBounds(KeySpan(request.ranges(0).start_key()), request);
+  Connection::Method<kvextpb::RangesRequest, kvextpb::RangesResponse> method = &Rpcs::KvCheckReads;
+  if (request.has_reservation()) method = &Rpcs::KvReserve;
+  co_return co_await AwaitCallback<absl::StatusOr<kvextpb::RangesResponse>>([&](auto done) {
+    connection_->Start<kvextpb::RangesRequest, kvextpb::RangesResponse>(
+        method, std::move(request), std::move(done), std::move(encoded), until);
+  });
+#else
+  return Cluster::SendRanges(std::move(request), until);
+#endif
+}
+
 asio::awaitable<absl::StatusOr<TxnResponse>> GrpcCluster::Send(KeySpan keys, TxnRequest request) {
   return SendUntil(std::move(keys), std::move(request), time_limit()->end());
 }

@@ -40,6 +40,8 @@ class GrpcCluster final : public Cluster {
                                                                    Duration until) override;
   asio::awaitable<absl::StatusOr<TxnResponse>> SendUntil(KeySpan keys, TxnRequest request,
                                                          Duration until) override;
+  asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(
+      kvextpb::RangesRequest request, Duration until) override;
 
  protected:
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override;

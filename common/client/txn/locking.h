@@ -1,5 +1,5 @@
 // ClientLocking is what the product adds to the transactions of the course: pessimistic locks,
-// async commit, and reads that pass the locks of running transactions.
+// async commit, serializable transactions, and reads that pass the locks of running transactions.
 //
 // common/client/product/ implements these interfaces. Hand-outs lack that folder, and no exercise
 // needs them.
@@ -42,6 +42,35 @@ class HeldLocks {
   virtual const std::string& primary() const = 0;
   // Tells the store if the key of `mutation` is locked already.
   virtual void Mark(kvrpcpb::Mutation& mutation) const = 0;
+  // Aborts the transaction if it has locked `key`, and the key had changed since the snapshot.
+  virtual void RequireUnchanged(const std::string& /*key*/) {}
+};
+
+// RecordedReads are the keys and ranges that a serializable transaction has read.
+//
+// Thread-safety: safe.
+class RecordedReads {
+ public:
+  virtual ~RecordedReads() = default;
+
+  // An empty `end` means that the range has no end.
+  virtual void Add(std::string start, std::string end) = 0;
+};
+
+// A RangeReservation keeps a transaction from starving. After some conflicts, it makes
+// younger writers of the transaction's keys wait, until it is destroyed.
+//
+// Thread-safety: none.
+class RangeReservation {
+ public:
+  virtual ~RangeReservation() = default;
+
+  // Learns that `txn` has had a conflict in a commit that began at the time `commit_began`.
+  virtual void NoteConflict(const Transaction& txn, Duration commit_began) = 0;
+  // Returns whether the next attempts need the reservation.
+  virtual bool is_needed() const = 0;
+  // Reserves the keys for the next attempt, and returns its start timestamp.
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> Renew() = 0;
 };
 
 // Thread-safety: safe.
@@ -54,6 +83,10 @@ class ClientLocking {
 
   // `txn` must outlive all calls of the result.
   virtual std::unique_ptr<HeldLocks> NewLocks(Transaction& txn) = 0;
+
+  // Both return null if there are no serializable transactions.
+  virtual std::shared_ptr<RecordedReads> NewReads() { return nullptr; }
+  virtual std::unique_ptr<RangeReservation> NewReservation() { return nullptr; }
 
   // Returns the operation for a commit that ends at the time `end`, or null for an ordinary one.
   virtual std::shared_ptr<TimedCommit> NewCommit(const Transaction& /*txn*/, Duration /*end*/) {

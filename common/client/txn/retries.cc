@@ -23,7 +23,10 @@ constexpr Duration kPauseMax = std::chrono::milliseconds(10);
 asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
   const std::optional<Duration> pause = schedule_.NextPause(services_.clock.Now());
   if (!pause) co_return false;
-  if (HasTurnFor(ConflictKeyOf(conflict))) {
+  if (reservation() != nullptr) {
+    turn_.reset();  // The stores keep the order now, and the owner of a turn may wait for this one.
+    co_await SleepFor(services_.executor, services_.options.backoff_min);
+  } else if (HasTurnFor(ConflictKeyOf(conflict))) {
     if (schedule_.attempts() > kAttemptsWithoutPause) {
       co_await SleepFor(services_.executor, std::min(*pause, kPauseMax));
     }
@@ -38,7 +41,7 @@ asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
 absl::Status Retries::CheckTurn(const WriteBuffer& writes) {
   keys_.clear();
   for (const auto& [key, write] : writes) keys_.push_back(key);
-  if (turn_) return absl::OkStatus();
+  if (turn_ || reservation() != nullptr) return absl::OkStatus();
   const std::optional<std::string> key = services_.turns.FindTaken(writes);
   return key ? Conflict(*key, "other transactions wait for the key") : absl::OkStatus();
 }
@@ -48,6 +51,12 @@ Duration Retries::EndOfCommit() const {
   const Duration usual = services_.EndFromNow();
   if (now >= schedule_.end() && schedule_.attempts() == 0) return usual;
   return std::min(usual, std::max(schedule_.end(), now + services_.options.deadline / 4));
+}
+
+void Retries::NoteConflict(const Transaction& txn, Duration commit_began) {
+  if (services_.locking == nullptr) return;
+  if (reservation_ == nullptr) reservation_ = services_.locking->NewReservation();
+  reservation_->NoteConflict(txn, commit_began);
 }
 
 bool Retries::HasTurnFor(const std::string& key) const {

@@ -35,14 +35,22 @@ class Retries {
   // least a quarter of the usual time. After a body that has used up all time, it is the usual one.
   Duration EndOfCommit() const;
 
+  // Only the product needs the last two methods; see RangeReservation.
+  void NoteConflict(const Transaction& txn, Duration commit_began);
+  // Returns null unless the next attempt needs the reservation.
+  RangeReservation* reservation() const {
+    return reservation_ != nullptr && reservation_->is_needed() ? reservation_.get() : nullptr;
+  }
+
  private:
   // Returns whether this transaction has its turn for a key, or for any key if `key` is empty.
   bool HasTurnFor(const std::string& key) const;
 
   Services& services_;
   RetrySchedule schedule_;
-  Keys keys_;                        // of the last attempt
-  std::optional<Turns::Turn> turn_;  // for the keys of an earlier attempt
+  Keys keys_;                                      // of the last attempt
+  std::optional<Turns::Turn> turn_;                // for the keys of an earlier attempt
+  std::unique_ptr<RangeReservation> reservation_;  // null before NoteConflict()
 };
 
 }  // namespace tinykv

@@ -9,7 +9,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Run(Body body) {
   // >>> SOLUTION 4D-run: only some errors allow another attempt
   Retries retries(services_);
   while (true) {
-    TKV_CO_ASSIGN_OR_RETURN(const auto txn, co_await Begin());
+    TKV_CO_ASSIGN_OR_RETURN(const auto txn, co_await BeginAttemptOf(retries));
     TKV_CO_RETURN_IF_ERROR(OwnError(co_await body(*txn), *txn));
     absl::StatusOr<uint64_t> result = co_await Commit(*txn, retries);
     if (!absl::IsAborted(result.status())) co_return result;

@@ -31,6 +31,7 @@ asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::s
     if (own != writes_->end() && own->second.op == kvrpcpb::Op::Put) co_return own->second.value;
     if (own != writes_->end() && own->second.op == kvrpcpb::Op::Del) co_return std::nullopt;
   }
+  if (reads_ != nullptr) reads_->Add(key, After(key));
   kvrpcpb::GetRequest request;
   request.set_key(key);
   request.set_version(timestamp_);
@@ -66,6 +67,9 @@ asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> Snapshot::Ge
       if (own->second.op == kvrpcpb::Op::Put) found[key] = own->second.value;
       return true;
     });
+  }
+  if (reads_ != nullptr) {
+    for (const std::string& key : keys) reads_->Add(key, After(key));
   }
   TKV_CO_ASSIGN_OR_RETURN(Page pairs, co_await ReadKeys(std::move(keys)));
   for (KeyValue& pair : pairs) found[std::move(pair.key)] = std::move(pair.value);
@@ -116,6 +120,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
 }
 
 asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadRange(Range range) const {
+  const Range whole = range;
   std::vector<KeyValue> found;
   auto pairs_max = static_cast<uint32_t>(std::min<size_t>(range.limit, kPagePairsMax));
   while (found.size() < range.limit) {
@@ -137,6 +142,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadRange(Range range)
     (range.is_reverse ? range.end : range.start) = std::move(next);
   }
   if (found.size() > range.limit) found.resize(range.limit);
+  RecordScan(whole, found);
   co_return found;
 }
 
@@ -172,7 +178,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
       // If there were no locks, this is the result. Otherwise, read all pairs again.
       if (std::cmp_equal(page.size(), response->pairs_size())) co_return page;
     }
-    // The page may be too large for a message or for the store, whose refusals have no code.
+    // The page may be too large for a message or for the store. Older stores do not say this.
     if ((absl::IsResourceExhausted(result) || absl::IsUnknown(result)) && pairs_max > 1) {
       pairs_max /= 2;
       request.set_limit(pairs_max);
@@ -180,6 +186,15 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
     }
     TKV_CO_RETURN_IF_ERROR(co_await services.PauseAfter(std::move(result), schedule));
   }
+}
+
+void Snapshot::RecordScan(Range range, const Page& found) const {
+  if (reads_ == nullptr || range.limit == 0) return;
+  if (found.size() == range.limit) {
+    if (range.is_reverse) range.start = found.back().key;
+    if (!range.is_reverse) range.end = After(found.back().key);
+  }
+  reads_->Add(std::move(range.start), std::move(range.end));
 }
 
 void Snapshot::AddWrites(const Range& range, Page& page) const {

@@ -27,6 +27,7 @@
 
 namespace tinykv {
 
+class RecordedReads;
 struct Services;
 
 class Snapshot {
@@ -62,6 +63,9 @@ class Snapshot {
       : services_(&services), timestamp_(timestamp), writes_(std::move(writes)) {}
 
   Services& services() const { return *services_; }
+  // Returns null unless the snapshot belongs to a serializable transaction.
+  RecordedReads* reads() const { return reads_.get(); }
+  void set_reads(std::shared_ptr<RecordedReads> reads) { reads_ = std::move(reads); }
 
  private:
   using Page = std::vector<KeyValue>;
@@ -79,6 +83,8 @@ class Snapshot {
   // Returns the next pairs of a scan. Only an empty page means that there are no more. Lowers
   // `pairs_max` if that many pairs are too large for one page.
   asio::awaitable<absl::StatusOr<Page>> ReadPage(const Range& range, uint32_t& pairs_max) const;
+  // Records the part of `range` on which the result of its scan depends.
+  void RecordScan(Range range, const Page& found) const;
   // Changes `page`, which contains the first pairs of a scan, as the transaction's writes say.
   void AddWrites(const Range& range, Page& page) const;
 
@@ -86,6 +92,7 @@ class Snapshot {
   uint64_t timestamp_;
   // Reads see these writes. Null if the snapshot does not belong to a transaction.
   std::shared_ptr<const WriteBuffer> writes_ = nullptr;
+  std::shared_ptr<RecordedReads> reads_ = nullptr;
 };
 
 }  // namespace tinykv

@@ -11,6 +11,7 @@
 #include "common/client/attempt.h"
 #include "common/client/txn/committer.h"
 #include "common/client/txn/txn_status.h"
+#include "common/storage/unknown_result.h"
 
 namespace tinykv {
 namespace {
@@ -39,6 +40,13 @@ bool IsProgress(const TxnResponse& response) {
   }
   const auto* commit = std::get_if<kvrpcpb::CommitResponse>(&response);
   return commit != nullptr && !commit->has_error() && commit->min_commit_ts() == 0;
+}
+
+// Returns whether a store has refused a prewrite as a whole, and no copy of it is on its way.
+bool IsRefusedPrewrite(const TxnResponse& response) {
+  const auto* prewrite = std::get_if<kvrpcpb::PrewriteResponse>(&response);
+  return prewrite != nullptr && prewrite->is_only_copy() && !prewrite->errors().empty() &&
+         HadNoEffect(prewrite->errors(0).refusal());
 }
 
 // Returns a committer that keeps its operation alive, because it continues in the background.
@@ -100,6 +108,7 @@ asio::awaitable<absl::StatusOr<TxnResponse>> TimedCommit::Forward(KeySpan keys, 
       co_await TimedOperation::Send(std::move(keys), std::move(request));
   if (response.ok()) {
     if (IsProgress(*response)) Renew();
+    if (IsRefusedPrewrite(*response)) --traces_;
     co_return response;
   }
   absl::Status error = response.status();

@@ -11,6 +11,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <map>
@@ -46,12 +47,18 @@ class TimedOperation : public Cluster {
   asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> Lock(
       kvextpb::LockRequest request) override;
   const TimeLimit* time_limit() const override { return shared_.cluster.time_limit(); }
+  asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(
+      kvextpb::RangesRequest request, Duration until) override {
+    return shared_.cluster.SendRanges(std::move(request), until);
+  }
 
  protected:
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan keys, TxnRequest request) override;
 
   // Counts the deadline from now.
   void Renew() { end_.store(shared_.EndFromNow()); }
+  // If the deadline has passed, gives the next requests their half second again.
+  void RenewGrace() { end_.store(std::max(end_.load(), shared_.clock.Now())); }
 
  private:
   Duration EndOfRequests() const;

@@ -118,7 +118,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count, D
     leader_ = leader;
     const Duration timeout = std::min(AttemptTimeout(options_), kTimestampTimeoutMax);
     stream_ =
-        std::make_shared<TimestampStream>(*leader_->stub.Get(), *options_.executor, timeout / 2);
+        std::make_shared<TimestampStream>(*leader_->link->Get(), *options_.executor, timeout / 2);
   }
   schedulerpb::TsoRequest request;
   request.mutable_header()->set_cluster_id(connection_->cluster_id());
@@ -135,7 +135,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> TimestampClient::Ask(uint32_t count, D
                          " timestamps instead of ", count);
   }
   if (status.ok()) co_return ToNumber(response->timestamp());
-  leader_->stub.Doubt();
+  leader_->link->Doubt();
   DropStream();
   co_return status;
 }

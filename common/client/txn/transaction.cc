@@ -1,5 +1,8 @@
 #include "common/client/txn/transaction.h"
 
+#include <charconv>
+
+#include "common/base/status.h"
 #include "common/client/txn/services.h"
 
 namespace tinykv {
@@ -12,6 +15,48 @@ asio::awaitable<absl::StatusOr<std::optional<std::string>>> Transaction::GetForU
   if (key.empty()) co_return absl::InvalidArgumentError("the key is empty");
   if (locks_ == nullptr) locks_ = services().locking->NewLocks(*this);
   co_return co_await locks_->GetForUpdate(std::move(key));
+}
+
+asio::awaitable<absl::Status> Transaction::DeleteRange(std::string start, std::string end) {
+  constexpr size_t kPairsAtOnce = 256;  // Only the keys stay in memory.
+  Keys keys;
+  for (std::string next = start;; next = keys.back() + '\0') {
+    TKV_CO_ASSIGN_OR_RETURN(auto pairs, co_await Scan(next, end, kPairsAtOnce));
+    for (KeyValue& pair : pairs) keys.push_back(std::move(pair.key));
+    if (pairs.size() < kPairsAtOnce) break;
+  }
+  // GetForUpdate() may have found keys that the snapshot lacks.
+  for (auto own = own_->lower_bound(start); own != own_->end(); ++own) {
+    if (!end.empty() && own->first >= end) break;
+    keys.push_back(own->first);
+  }
+  for (std::string& key : keys) Delete(std::move(key));
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<int64_t>> Transaction::Add(std::string key, int64_t amount) {
+  TKV_CO_ASSIGN_OR_RETURN(const auto value, co_await GetForUpdate(key));
+  const std::string text = value.value_or("0");
+  int64_t sum = 0;
+  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), sum);
+  if (parsed.ec != std::errc() || parsed.ptr != text.data() + text.size()) {
+    co_return FailedPrecondition("key ", Quote(key), " is no counter: ", Quote(text),
+                                 " is not a decimal number of 64 bits");
+  }
+  if (__builtin_add_overflow(sum, amount, &sum)) {
+    co_return MakeStatus(absl::StatusCode::kOutOfRange,
+                         Concat("counter ", Quote(key), " would need more than 64 bits"));
+  }
+  Put(std::move(key), std::to_string(sum));
+  co_return sum;
+}
+
+absl::Status Transaction::SetIsolation(IsolationLevel level) {
+  set_reads(nullptr);
+  if (level == IsolationLevel::kSnapshot) return absl::OkStatus();
+  if (services().locking != nullptr) set_reads(services().locking->NewReads());
+  if (reads() != nullptr) return absl::OkStatus();
+  return absl::UnimplementedError("this client has no serializable transactions");
 }
 
 }  // namespace tinykv

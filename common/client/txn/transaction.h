@@ -10,6 +10,7 @@
 
 #include "common/client/txn/locking.h"
 #include "common/client/txn/snapshot.h"
+#include "common/client/txn/transaction_options.h"
 #include "common/client/txn/write_buffer.h"
 #include "common/env/clock.h"
 
@@ -27,12 +28,26 @@ class Transaction : public Snapshot {
 
   // REQUIRES (for the next three methods): `key` is not empty, and no read is running.
   void Put(std::string key, std::string value) {
+    has_late_writes_ = is_committed_;
     (*own_)[std::move(key)] = {.op = kvrpcpb::Op::Put, .value = std::move(value)};
   }
-  void Delete(std::string key) { (*own_)[std::move(key)] = {.op = kvrpcpb::Op::Del}; }
-  // Makes the transaction fail if another one writes `key` at the same time. Lock a key that you
-  // only read, if what you write is wrong as soon as the key changes.
-  void Lock(std::string key) { own_->emplace(std::move(key), BufferedWrite{kvrpcpb::Op::Lock}); }
+  void Delete(std::string key) {
+    has_late_writes_ = is_committed_;
+    (*own_)[std::move(key)] = {.op = kvrpcpb::Op::Del};
+  }
+  // Makes the transaction fail if another one writes or locks `key` at the same time. Lock a key
+  // that you only read, if what you write is wrong as soon as the key changes. A serializable
+  // transaction does not need this.
+  void Lock(std::string key) {
+    if (locks_ != nullptr) locks_->RequireUnchanged(key);
+    own_->emplace(std::move(key), BufferedWrite{kvrpcpb::Op::Lock});
+  }
+
+  // Deletes the keys from `start` on and before `end` that the transaction can see. An empty `end`
+  // means that the range has no end. If another transaction adds a key there meanwhile, a
+  // serializable one has a conflict. Under snapshot isolation, that key stays. REQUIRES: no other
+  // call is running. Errors: those of reads. Nothing is deleted then.
+  asio::awaitable<absl::Status> DeleteRange(std::string start, std::string end);
 
   // Locks `key` at once (a pessimistic lock), and returns its newest value or this transaction's
   // own write. The value may be newer than the snapshot, which all other reads still show. Waits
@@ -46,19 +61,33 @@ class Transaction : public Snapshot {
   // and its commit returns the same error.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(std::string key);
 
+  // Adds `amount` to a counter, and returns the sum. A counter is a decimal number, such as "-12",
+  // and a missing key counts as 0. It is read with GetForUpdate(), so transactions wait for each
+  // other instead of failing. Errors: kFailedPrecondition if the value is no such number;
+  // kOutOfRange if the sum needs more than 64 bits; those of GetForUpdate().
+  asio::awaitable<absl::StatusOr<int64_t>> Add(std::string key, int64_t amount);
+
+  using Snapshot::reads;
   const std::shared_ptr<WriteBuffer>& writes() const { return own_; }
   Duration began() const { return began_; }
   // Returns null before the first GetForUpdate().
   HeldLocks* locks() const { return locks_.get(); }
 
  private:
+  friend class Database;
+
   Transaction(Services& services, uint64_t start, Duration began,
               std::shared_ptr<WriteBuffer> writes)
       : Snapshot(services, start, writes), began_(began), own_(std::move(writes)) {}
 
+  // REQUIRES: nothing was read yet. Errors: kUnimplemented if the client lacks the level.
+  absl::Status SetIsolation(IsolationLevel level);
+
   const Duration began_;
   const std::shared_ptr<WriteBuffer> own_;
   std::unique_ptr<HeldLocks> locks_;
+  mutable bool is_committed_ = false;
+  bool has_late_writes_ = false;
 };
 
 }  // namespace tinykv

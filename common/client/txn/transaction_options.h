@@ -8,6 +8,12 @@
 
 namespace tinykv {
 
+// IsolationLevel says which changes of other transactions make a commit fail.
+enum class IsolationLevel {
+  kSnapshot,      // changes of the keys that the transaction writes
+  kSerializable,  // also those of the keys and ranges that it has read; hand-outs lack this level
+};
+
 struct TransactionOptions {
   // A read, a commit with its clean-up, and the attempts of Database::Run() give up after this
   // time, and return at most half a second later. The time begins again with each page of a scan,
@@ -43,6 +49,9 @@ struct TransactionOptions {
   // A small transaction in several regions is committed as soon as its keys are locked, and its
   // second phase runs in the background. But readers cannot pass these locks.
   bool async_commit = true;
+
+  // Database::Run() and Database::Begin() use this level.
+  IsolationLevel isolation = IsolationLevel::kSnapshot;
 };
 
 }  // namespace tinykv

@@ -8,6 +8,7 @@ namespace {
 
 constexpr char kUnknownOutcome[] = "type.tinykv/unknown-outcome";
 constexpr char kConflictKey[] = "type.tinykv/conflict-key";
+constexpr char kOvertaken[] = "type.tinykv/overtaken";
 constexpr char kDeadlock[] = "type.tinykv/deadlock";
 
 }  // namespace
@@ -37,6 +38,8 @@ absl::Status Deadlock(std::string_view key, std::string_view message) {
 
 bool IsDeadlock(const absl::Status& status) { return status.GetPayload(kDeadlock).has_value(); }
 
+bool IsOvertaken(const absl::Status& status) { return status.GetPayload(kOvertaken).has_value(); }
+
 std::string ConflictKeyOf(const absl::Status& status) {
   const auto key = status.GetPayload(kConflictKey);
   return key ? std::string(*key) : "";
@@ -55,12 +58,21 @@ absl::Status StatusOf(const kvrpcpb::KeyError& error) {
           Concat("transaction ", conflict.start_ts(), " was rolled back at key ",
                  Quote(conflict.key()), "; another one may hold its lock (see tinykv-ctl locks)"));
     }
-    return Conflict(conflict.key(), Concat("key ", Quote(conflict.key()), " was changed at ",
-                                           conflict.conflict_ts(), ", after transaction ",
-                                           conflict.start_ts(), " had begun"));
+    if (conflict.is_only_locked()) {
+      return Conflict(conflict.key(),
+                      Concat("key ", Quote(conflict.key()), " was locked at ",
+                             conflict.conflict_ts(), ", after transaction ", conflict.start_ts(),
+                             " had begun; locks exclude each other"));
+    }
+    absl::Status status =
+        Conflict(conflict.key(),
+                 Concat("key ", Quote(conflict.key()), " was changed at ", conflict.conflict_ts(),
+                        ", after transaction ", conflict.start_ts(), " had begun"));
+    status.SetPayload(kOvertaken, absl::Cord());
+    return status;
   }
   if (!error.retryable().empty()) return MakeStatus(absl::StatusCode::kAborted, error.retryable());
-  return MakeStatus(absl::StatusCode::kUnknown, error.abort());
+  return RefusalStatus(error.refusal(), error.abort());
 }
 
 }  // namespace tinykv

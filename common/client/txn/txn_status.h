@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "common/client/refusal.h"
 #include "proto/kvrpcpb.pb.h"
 
 namespace tinykv {
@@ -27,11 +28,14 @@ absl::Status Deadlock(std::string_view key, std::string_view message);
 // Returns whether a transaction was aborted because it and others were waiting for each other.
 bool IsDeadlock(const absl::Status& status);
 
+// Returns whether the reason for a conflict is a committed change, and not a lock.
+bool IsOvertaken(const absl::Status& status);
+
 // Returns the key of the conflict, or "" if it is unknown.
 std::string ConflictKeyOf(const absl::Status& status);
 
 // Returns the error of a request for a key: kUnavailable for `locked`, kAborted if the transaction
-// may succeed with a new start timestamp, and otherwise kUnknown.
+// may succeed with a new start timestamp, and otherwise kUnknown with its RefusalKind().
 absl::Status StatusOf(const kvrpcpb::KeyError& error);
 
 }  // namespace tinykv

@@ -223,9 +223,17 @@ TikvAnswer<lockpb::PrewriteResponse> TikvPrewrite(TxnHandlers& handlers,
     *response.add_errors() = PrewriteErrorOf(one, request);
   KeepDecisiveError(response);
   // client-go does not list the keys that it only checks. So all its locks may be there already,
-  // and the failure that it is about to report needs a rollback first.
-  if (prewrite.use_async_commit() && prewrite.mutations().empty() && !response.errors().empty() &&
-      !response.errors(0).has_locked() && handlers.async_extension() != nullptr) {
+  // and the failure that it is about to report needs a rollback first. It waits only for the lock
+  // of an older transaction.
+  const bool gives_up =
+      !response.errors().empty() &&
+      (!response.errors(0).has_locked() ||
+       (request.for_update_ts() == 0 &&
+        std::ranges::any_of(response.errors(), [&](const lockpb::KeyError& error) {
+          return error.locked().lock_version() > request.start_version();
+        })));
+  if (prewrite.use_async_commit() && prewrite.mutations().empty() && gives_up &&
+      handlers.async_extension() != nullptr) {
     TKV_CO_ASSIGN_OR_RETURN(const uint64_t commit,
                             co_await handlers.async_extension()->GiveUp(request.primary_lock(),
                                                                         request.start_version()));

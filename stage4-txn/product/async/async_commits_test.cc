@@ -99,6 +99,15 @@ TEST_F(AsyncStoreTest, AFailedCheckOfAKeyEndsTheTransaction) {
   EXPECT_EQ(OwnState(kLate), "");
 }
 
+TEST_F(AsyncStoreTest, ACheckThatMeetsAYoungerLockEndsTheTransaction) {
+  EXPECT_EQ(Put("c", 20), "");
+  PutBoth();
+  const std::string check = Fields("c", 10, "op: CheckNotExists",
+                                   Concat(kGo, "primary_lock: 'a' use_async_commit: true"));
+  EXPECT_HAS(Call(TikvPrewrite, check), "locked");
+  EXPECT_EQ(OwnState(kLate), "");
+}
+
 TEST_F(AsyncStoreTest, AReaderPassesOnlyBelowTheTimestampOfTheLock) {
   PutBoth();
   EXPECT_EQ(Read("b", "version: 101"), "not_found: true");

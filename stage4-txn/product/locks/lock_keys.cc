@@ -5,6 +5,7 @@
 
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
+#include "common/storage/region_error.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 #include "stage4-txn/product/locks/key_hash.h"
 #include "stage4-txn/product/locks/pessimistic_locks.h"
@@ -238,6 +239,10 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Lock
   TKV_CO_RETURN_IF_ERROR(co_await AwaitFormat(format_deadline));
   const uint64_t newest = std::max(request.start_version(), request.for_update_ts());
   TKV_CO_RETURN_IF_ERROR(co_await handlers_.CheckTimestamp(newest));
+  const uint64_t reserver = co_await AwaitReservations(request);
+  if (reserver != 0) {
+    co_return ServerIsBusy(Concat("transaction ", reserver, " has reserved one of the keys"));
+  }
 
   const auto decide = [&](const MvccReader&) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(handlers_.CheckLockAt(request.start_version()));
@@ -265,6 +270,15 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Lock
   lockpb::PessimisticLockResponse response = locker.Finish();
   TKV_CO_RETURN_IF_ERROR(status);
   co_return response;
+}
+
+asio::awaitable<uint64_t> PessimisticLocks::AwaitReservations(const LockRequest& request) {
+  SerializableExtension* const extension = handlers_.serializable_extension();
+  if (extension == nullptr || !extension->HasReservations()) co_return 0;
+  std::vector<std::string> keys;
+  for (const tikvpb::Mutation& mutation : request.mutations()) keys.push_back(mutation.key());
+  co_return co_await extension->AwaitReservations(std::move(keys), request.start_version(),
+                                                  WaitTimeOf(request));
 }
 
 asio::awaitable<absl::Status> PessimisticLocks::AwaitTurn(const kvrpcpb::Context& context,

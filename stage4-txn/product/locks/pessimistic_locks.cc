@@ -93,6 +93,10 @@ PessimisticLocks::PessimisticLocks(const TxnHandlers::LockParts& parts, LockEnvi
 PessimisticLocks::Answer<kvextpb::LockResponse> PessimisticLocks::KvLock(
     const kvextpb::LockRequest& request) {
   lockpb::PessimisticLockRequest forced = ForceLockOf(request);
+  kvextpb::LockResponse response;
+  const uint64_t reserver = co_await AwaitReservations(forced);
+  response.set_held_by(reserver);
+  if (reserver != 0) co_return response;
   TKV_CO_ASSIGN_OR_RETURN(auto result, co_await LockKeys(forced));
   if (!result.errors().empty() && IsPessimisticLock(result.errors(0))) {
     const LockRecord met = RecordOf(result.errors(0).locked());
@@ -102,7 +106,6 @@ PessimisticLocks::Answer<kvextpb::LockResponse> PessimisticLocks::KvLock(
       TKV_CO_ASSIGN_OR_RETURN(result, co_await LockKeys(forced));
     }
   }
-  kvextpb::LockResponse response;
   if (result.errors().empty()) {
     lockpb::LockResult& locked = *result.mutable_results(0);
     if (locked.existence()) response.set_value(std::move(*locked.mutable_value()));

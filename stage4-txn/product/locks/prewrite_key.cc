@@ -54,7 +54,8 @@ absl::StatusOr<KeyOutcome> PessimisticLocks::Prewrite(const MvccReader& reader,
   if (key.lock) {
     // Keep what heartbeats and readers have raised.
     lock.ttl_ms = std::max(lock.ttl_ms, key.lock->ttl_ms);
-    lock.min_commit_ts = key.lock->min_commit_ts;
+    // A serializable transaction takes its commit timestamp after this, and keeps it.
+    if (!request.has_reads()) lock.min_commit_ts = key.lock->min_commit_ts;
   }
   writer.Lock(key.name, std::move(lock), key.mutation->value());
   return outcome;

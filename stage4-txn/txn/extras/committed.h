@@ -15,7 +15,8 @@ inline constexpr uint64_t kAfterAllCommits = UINT64_MAX;
 struct CommitSummary {
   uint64_t start = 0;
   uint64_t commit = 0;
-  bool exists = false;  // whether it is a put
+  bool exists = false;        // whether it is a put
+  bool is_only_lock = false;  // Only the conflict of a prewrite tells this.
 };
 
 // Returns the newest put or delete of `key` up to `timestamp`.

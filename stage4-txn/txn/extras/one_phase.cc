@@ -55,7 +55,7 @@ absl::Status NoCommitTimestamp() {
 }  // namespace
 
 absl::Status OnePhaseStorage::CheckEarlier(const MvccReader& reader, const WriteSet& locks) {
-  if (request_.key_count() == 0 || request_.mutations().empty()) return absl::OkStatus();
+  if (key_count() == 0 || request_.mutations().empty()) return absl::OkStatus();
   if (!locks.empty() || !plan_.may_commit) return absl::OkStatus();
   // The prewrite has nothing to do, so the keys are locked or committed.
   TKV_ASSIGN_OR_RETURN(const History past,
@@ -69,8 +69,8 @@ asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& con
   const int count = CountLockChanges(locks);
   // Keys that an earlier copy of the request has locked are missing here. The client may have begun
   // the second phase for them.
-  if (new_timestamp_ == nullptr || !plan_.may_commit ||
-      std::cmp_not_equal(count, request_.key_count()) || count != request_.mutations_size()) {
+  if (new_timestamp_ == nullptr || !plan_.may_commit || std::cmp_not_equal(count, key_count()) ||
+      count != request_.mutations_size()) {
     TKV_CO_RETURN_IF_ERROR(TagLocks(plan_.tags, locks));
     co_return co_await CommandStorage::Write(context, std::move(locks));
   }
@@ -84,8 +84,16 @@ asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& con
   const PendingCommits::Entry pending = commits_.Add(std::move(keys), start);
   const absl::StatusOr<uint64_t> timestamp = co_await new_timestamp_();
   if (!timestamp.ok() && plan_.must_commit) co_return NoCommitTimestamp();
-  if (!timestamp.ok() || *timestamp <= start || *timestamp < plan_.commit_min ||
-      *timestamp > plan_.commit_max) {
+  bool commits = timestamp.ok() && *timestamp > start && *timestamp >= plan_.commit_min &&
+                 *timestamp <= plan_.commit_max;
+  if (commits) pending.SetTimestamp(*timestamp);
+  if (commits && plan_.reads != nullptr) {
+    const auto checked = co_await plan_.reads->CheckInCommit(kept, request_, *timestamp);
+    commits = checked.ok();
+    if (checked.ok()) read_conflict_ = *checked;
+    if (read_conflict_) co_return absl::OkStatus();
+  }
+  if (!commits) {
     TKV_CO_RETURN_IF_ERROR(TagLocks(plan_.tags, locks));
     co_return co_await CommandStorage::Write(kept, std::move(locks));
   }

@@ -20,6 +20,7 @@
 #include "stage4-txn/mvcc/mvcc_reader.h"
 #include "stage4-txn/txn/extras/command_storage.h"
 #include "stage4-txn/txn/extras/pending_commits.h"
+#include "stage4-txn/txn/extras/serializable_extension.h"
 #include "stage4-txn/txn/extras/write_edits.h"
 
 namespace tinykv::txn {
@@ -45,6 +46,7 @@ class OnePhaseStorage final : public CommandStorage {
     uint64_t commit_max = kAfterAllCommits;
     std::vector<std::string> replaced_locks = {};  // the storage keys of pessimistic locks
     LockTags tags = {};                            // for locks that are written
+    SerializableExtension* reads = nullptr;  // checks the reads of the request, unless it is null
   };
 
   // All arguments must outlive this object. `locks` and `new_timestamp` may be null.
@@ -65,16 +67,23 @@ class OnePhaseStorage final : public CommandStorage {
 
   // Returns the commit timestamp of the transaction, or 0 if the keys are locked.
   uint64_t commit_timestamp() const { return commit_timestamp_; }
+  // Returns the conflict at a key that was read, if there is one. Nothing was written then.
+  const std::optional<kvrpcpb::KeyError>& read_conflict() const { return read_conflict_; }
 
   asio::awaitable<absl::Status> Write(const kvrpcpb::Context& context, WriteSet locks) override;
 
  private:
+  uint32_t key_count() const {
+    return plan_.reads != nullptr ? request_.reads().key_count() : request_.key_count();
+  }
+
   PendingCommits& commits_;
   const TimestampSource& new_timestamp_;
   const kvrpcpb::PrewriteRequest& request_;
   Plan plan_;
   StorageReader* reader_ = nullptr;  // null before the first reader
   uint64_t commit_timestamp_ = 0;
+  std::optional<kvrpcpb::KeyError> read_conflict_;
 };
 
 }  // namespace tinykv::txn

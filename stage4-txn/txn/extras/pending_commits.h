@@ -43,23 +43,28 @@ class PendingCommits {
   // Does the same for all keys from `start` on, and before `end`. An empty `end` means no limit.
   asio::awaitable<void> WaitForRange(const std::string& start, const std::string& end,
                                      uint64_t timestamp) {
-    return WaitForAll(Find(start, end, timestamp));
+    return WaitForAll(Find(start, end, timestamp), timestamp);
   }
 
  private:
+  struct Waiter {
+    uint64_t timestamp = 0;
+    Task resume;
+  };
   struct Commit {
     std::vector<std::string> keys;
-    uint64_t start = 0;
+    uint64_t earliest = 0;  // Readers with a lower timestamp do not see the commit.
     bool has_ended = false;
-    std::vector<Task> waiting = {};  // continue the readers
+    std::vector<Waiter> waiting = {};
   };
 
   using Commits = std::vector<std::shared_ptr<Commit>>;
 
   Commits Find(const std::string& start, const std::string& end, uint64_t timestamp);
-  asio::awaitable<void> WaitForAll(Commits commits);
-  // Runs `resume` as soon as `commit` has ended.
-  void Wait(Commit& commit, Task resume);
+  asio::awaitable<void> WaitForAll(Commits commits, uint64_t timestamp);
+  // Continues the reader as soon as `commit` has ended, or is known to be later.
+  void Wait(Commit& commit, Waiter reader);
+  void Raise(Commit& commit, uint64_t earliest);
   void End(Commit& commit);
 
   Executor& executor_;
@@ -77,6 +82,9 @@ class PendingCommits::Entry {
   ~Entry() {
     if (owner_ != nullptr) owner_->End(*commit_);
   }
+
+  // Tells that the keys commit at `timestamp` or later, so that earlier readers need not wait.
+  void SetTimestamp(uint64_t timestamp) const { owner_->Raise(*commit_, timestamp); }
 
  private:
   friend class PendingCommits;

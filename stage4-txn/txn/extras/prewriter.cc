@@ -71,6 +71,9 @@ absl::StatusOr<WriteSet> Prewriter::Complete(const MvccReader& reader, WriteSet 
 }
 
 DetailedPrewrite Prewriter::Finish(kvrpcpb::PrewriteResponse response) {
+  if (const std::optional<kvrpcpb::KeyError>& error = storage_.read_conflict()) {
+    return {.refusals = {KeyRefusal{.key = error->conflict().key(), .error = error}}};
+  }
   if (response.errors().empty() && refusals_.empty()) {
     return {.commit_timestamp = storage_.commit_timestamp()};
   }
@@ -134,7 +137,9 @@ absl::StatusOr<bool> Prewriter::Survey(const MvccReader& reader, const LockExten
   obstacle.lock = key.lock.value_or(LockRecord());
   if (past.conflict != 0) {
     TKV_ASSIGN_OR_RETURN(const auto record, reader.GetRecord({key.name, past.conflict}));
-    obstacle.newest = {.start = record ? record->start : 0, .commit = past.conflict};
+    obstacle.newest = {.start = record ? record->start : 0,
+                       .commit = past.conflict,
+                       .is_only_lock = record && record->kind == RecordKind::kLock};
   } else if (obstacle.lock.is_pessimistic() && rules_.ends_at_pessimistic_lock) {
     rollbacks_.RollBack(key.name, start_, std::nullopt);
     obstacle.has_ended = true;

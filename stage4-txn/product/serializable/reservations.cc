@@ -1,0 +1,112 @@
+#include "stage4-txn/product/serializable/reservations.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "common/env/coroutine.h"
+
+namespace tinykv::txn {
+namespace {
+
+constexpr uint32_t kReservedMillisMax = 5000;
+constexpr size_t kReservationsMax = 256;
+constexpr size_t kReservedBytesMax = 16 << 20;
+// More waiting requests could shut out the commit that they wait for.
+constexpr size_t kReservationWaitersMax = 256;
+
+}  // namespace
+
+// An Alarm continues one coroutine as soon as it has rung for the first time.
+class Reservations::Alarm {
+ public:
+  void Await(absl::AnyInvocable<void(bool)> resume) {
+    resume_ = std::move(resume);
+    Arrive();
+  }
+  void Ring() {
+    if (!has_rung_.exchange(true)) Arrive();
+  }
+
+ private:
+  void Arrive() {
+    if (++arrivals_ == 2) std::exchange(resume_, nullptr)(true);
+  }
+
+  absl::AnyInvocable<void(bool)> resume_;
+  std::atomic<bool> has_rung_ = false;
+  std::atomic<int> arrivals_ = 0;
+};
+
+void Reservations::Update(const kvextpb::RangesRequest& request) {
+  const kvextpb::Reservation& wanted = request.reservation();
+  const Duration now = clock_.Now();
+  MutexLock lock(mutex_);
+  DropExpired(now);
+  if (entries_.size() == kReservationsMax && !entries_.contains(wanted.id())) return;
+  size_t other_bytes = 0;
+  for (const auto& [id, other] : entries_)
+    other_bytes += id == wanted.id() ? 0 : other.keys.bytes();
+  Entry& entry = entries_[wanted.id()];
+  // An earlier request may arrive late.
+  entry.since = std::max(entry.since, wanted.since());
+  entry.attempt = std::max(entry.attempt, request.start_version());
+  entry.expiry = now + std::chrono::milliseconds(std::min(wanted.ttl_ms(), kReservedMillisMax));
+  for (const kvrpcpb::Range& range : request.ranges()) {
+    if (other_bytes + entry.keys.bytes() >= kReservedBytesMax) break;
+    entry.keys.Add(range.start_key(), range.end_key());
+  }
+  for (const std::weak_ptr<Alarm>& waiter : std::exchange(entry.waiters, {})) {
+    if (auto alarm = waiter.lock()) executor_.Post([alarm = std::move(alarm)] { alarm->Ring(); });
+  }
+  DropExpired(now);
+}
+
+asio::awaitable<uint64_t> Reservations::Await(std::vector<std::string> keys, uint64_t start,
+                                              Duration timeout) {
+  const Duration deadline = clock_.Now() + timeout;
+  while (true) {
+    const Duration now = clock_.Now();
+    auto alarm = std::make_shared<Alarm>();
+    Duration pause = {};
+    {
+      MutexLock lock(mutex_);
+      DropExpired(now);
+      Entry* const obstacle = FindObstacle(keys, start);
+      if (obstacle == nullptr) co_return 0;
+      if (now >= deadline || waiting_ >= kReservationWaitersMax) co_return obstacle->attempt;
+      obstacle->waiters.push_back(alarm);
+      pause = std::min(deadline, obstacle->expiry) - now;
+      ++waiting_;
+    }
+    co_await AwaitCallback<bool>([&](auto done) {
+      const auto kept = std::move(alarm);  // The alarm owns the coroutine, and not the reverse.
+      executor_.PostAfter(pause, [kept] { kept->Ring(); });
+      kept->Await(std::move(done));
+    });
+    --waiting_;
+  }
+}
+
+void Reservations::DropExpired(Duration now) {
+  std::erase_if(entries_, [now](const auto& entry) { return entry.second.expiry <= now; });
+  is_empty_ = entries_.empty();
+}
+
+Reservations::Entry* Reservations::FindObstacle(const std::vector<std::string>& keys,
+                                                uint64_t start) {
+  uint64_t age = start;
+  for (const auto& [id, entry] : entries_) {
+    if (entry.attempt == start) age = entry.since;
+  }
+  Entry* last = nullptr;
+  for (auto& item : entries_) {
+    Entry& entry = item.second;
+    if (entry.since >= age || (last != nullptr && last->since > entry.since)) continue;
+    const auto is_reserved = [&](const std::string& key) { return entry.keys.Contains(key); };
+    if (std::ranges::any_of(keys, is_reserved)) last = &entry;
+  }
+  return last;
+}
+
+}  // namespace tinykv::txn

@@ -1,0 +1,62 @@
+// Reservations makes writers wait for older transactions that keep failing (kvextpb.Reservation).
+//
+// A transaction waits only for reservations from before its own, so these waits form no cycle. A
+// reservation only saves attempts. So the store may lose it, and ignores it if there are too many.
+//
+// Thread-safety: safe.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <asio/awaitable.hpp>
+
+#include "common/base/mutex.h"
+#include "common/client/product/range_set.h"
+#include "common/env/clock.h"
+#include "common/env/executor.h"
+#include "proto/kvextpb.pb.h"
+
+namespace tinykv::txn {
+
+class Reservations {
+ public:
+  // Both arguments must outlive this object.
+  Reservations(const Clock& clock, Executor& executor) : clock_(clock), executor_(executor) {}
+
+  // Begins, renews or ends the reservation of `request`.
+  void Update(const kvextpb::RangesRequest& request);
+
+  // These two methods implement SerializableExtension.
+  bool empty() const { return is_empty_; }
+  asio::awaitable<uint64_t> Await(std::vector<std::string> keys, uint64_t start, Duration timeout);
+
+ private:
+  class Alarm;
+  struct Entry {
+    uint64_t since = 0;
+    uint64_t attempt = 0;  // the start timestamp of the running attempt
+    Duration expiry = {};
+    RangeSet keys;
+    std::vector<std::weak_ptr<Alarm>> waiters;
+  };
+
+  void DropExpired(Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the last reservation for which the transaction `start` must wait, or null.
+  Entry* FindObstacle(const std::vector<std::string>& keys, uint64_t start)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  const Clock& clock_;
+  Executor& executor_;
+  std::atomic<bool> is_empty_ = true;
+  std::atomic<size_t> waiting_ = 0;
+  Mutex mutex_;
+  std::map<uint64_t, Entry> entries_ ABSL_GUARDED_BY(mutex_);  // by id
+};
+
+}  // namespace tinykv::txn
