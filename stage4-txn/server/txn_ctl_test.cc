@@ -1,6 +1,9 @@
 // These tests run the commands of tinykv-ctl for transactions, with a real server.
+#include <sys/stat.h>
+
 #include <chrono>
 #include <cstdint>
+#include <fstream>
 #include <future>
 #include <map>
 #include <memory>
@@ -29,6 +32,28 @@ class TxnCtl : public TinyKvCtl {
   Result Command(std::vector<std::string> words, std::string_view in = "") {
     words.insert(words.begin(), {"--address", address_, "--deadline", "60s"});
     return Run(std::move(words), in);
+  }
+
+  // Runs a session that scans a range and writes, while another client writes into that range.
+  // Returns the errors of the session.
+  std::string CommitAfterAPhantom(const std::string& isolation, const std::string& begin) {
+    const TemporaryDirectory folder;
+    const ChildProcess::Options files = {.input_file = Concat(folder.path(), "/in"),
+                                         .error_file = Concat(folder.path(), "/err")};
+    EXPECT_EQ(mkfifo(files.input_file.c_str(), 0600), 0);
+    std::fstream typed(files.input_file);  // This also opens it for reading, so it does not block.
+    std::vector<std::string> words = {TINYKV_CTL,   "--address", address_,
+                                      "--deadline", "60s",       "txn"};
+    if (!isolation.empty()) words.push_back("--isolation=" + isolation);
+    const auto session = ChildProcess::StartWith(files, words).value();
+    typed << begin << "\nhelp" << std::endl;  // There is output even if the first line fails.
+    EXPECT_TRUE(session->ReadLine().value().starts_with("began at "));
+    EXPECT_EQ(Command({"put", "room/bob", "1"}).exit, 0);
+    typed << "scan room/ room0\nput room/ann 1\ncommit\nquit" << std::endl;
+    const int status = session->Wait();
+    std::string errors = ReadFile(files.error_file);
+    EXPECT_EQ(status, errors.empty() ? 0 : 2);
+    return errors;
   }
 
   const std::string address_ = Local(FreePort());
@@ -135,6 +160,35 @@ TEST_F(TxnCtl, RunsASession) {
   EXPECT_TRUE(Contains(session.err, "write: put KEY VALUE")) << session.err;
   EXPECT_TRUE(Contains(session.err, "there is no command \"nonsense\"")) << session.err;
 }
+
+TEST_F(TxnCtl, ChoosesTheLevelOfASessionOrOfOneTransaction) {
+#ifdef TINYKV_PRODUCT
+  EXPECT_TRUE(Contains(CommitAfterAPhantom("", "begin serializable"), "room/bob"));
+  EXPECT_TRUE(Contains(CommitAfterAPhantom("serializable", "begin"), "room/bob"));
+#else
+  const std::string refusal = "has no serializable transactions";
+  EXPECT_TRUE(
+      Contains(Command({"txn"}, "begin serializable\nput room/ann 1\ncommit\n").err, refusal));
+  EXPECT_TRUE(Contains(Command({"txn", "--isolation", "serializable"}, "begin\n").err, refusal));
+#endif
+  EXPECT_TRUE(Contains(Command({"txn"}, "begin strict\nput room/ann 1\ncommit\n").err, "no level"));
+  EXPECT_EQ(Command({"txn", "--isolation", "strict"}).exit, 2);
+  EXPECT_EQ(Command({"get", "room/ann"}).exit, 1);
+  EXPECT_EQ(CommitAfterAPhantom("", "begin"), "");
+  EXPECT_EQ(CommitAfterAPhantom("serializable", "begin snapshot"), "");
+}
+
+#ifdef TINYKV_PRODUCT
+TEST_F(TxnCtl, AddsToCountersAndDeletesRanges) {
+  const Result added = Command({"txn"}, "begin\nput a x\nput b x\nadd n 5\nadd n -7\ncommit\n");
+  EXPECT_TRUE(Contains(added.out, "\n5\n-2\ncommitted at ")) << added.out << added.err;
+  for (const char* line : {"add n 1.5", "add a 1", "delete-range a", "delete-range n a"}) {
+    EXPECT_EQ(Command({"txn"}, Concat("begin\nput z 1\n", line, "\ncommit\n")).exit, 2) << line;
+  }
+  EXPECT_EQ(Command({"txn"}, "begin\nput c x\ndelete-range b n\ncommit\n").exit, 0);
+  EXPECT_EQ(Command({"scan"}).out, "a\tx\nn\t-2\n");
+}
+#endif
 
 TEST_F(TxnCtl, CommitsNoHalfOfAScript) {
   for (const char* script :
@@ -361,12 +415,19 @@ TEST_F(Roles, AreNeededForEveryMethod) {
         google::protobuf::DescriptorPool::generated_pool()->FindServiceByName(name);
     for (int i = 0; i < service->method_count(); ++i) {
       const std::string method(service->method(i)->name());
+#ifndef TINYKV_PRODUCT
+      if (method == "KvCheckReads" || method == "KvReserve") continue;  // A hand-out lacks them.
+#endif
       methods[LowestUserFor(Concat("/", name, "/", method))].insert(method);
     }
   }
   using Names = std::set<std::string>;
   EXPECT_EQ(methods["stranger"], Names());
   EXPECT_EQ(methods["none"], Names());
+#ifdef TINYKV_PRODUCT
+  EXPECT_EQ(methods["write"].erase("KvCheckReads"), 1u);
+  EXPECT_EQ(methods["write"].erase("KvReserve"), 1u);
+#endif
   EXPECT_EQ(methods["write"],
             Names({"RawPut", "RawPutWithTTL", "RawCompareAndSwap", "RawDelete", "KvPrewrite",
                    "KvCommit", "KvBatchRollback", "KvTxnHeartBeat", "KvLock"}));

@@ -104,6 +104,7 @@ struct Arguments {
   std::vector<std::string> typed_words;  // for a completion
   const CLI::App* commands = nullptr;    // the same
   Access access = Access::kAny;
+  bool is_serializable = false;
 
   TextForm form() const { return literal ? TextForm::kLiteral : TextForm::kEscaped; }
   // Returns the column family that the user has named, or the default one. Errors:

@@ -75,6 +75,13 @@ void AddTxnCommands(CLI::App& app, Arguments& arguments) {
   CLI::App* txn = app.add_subcommand(
       "txn", "get, put, delete and scan in transactions; alone, it starts a session");
   AddFourCommands(*txn, arguments, Access::kTransactions);
+  const auto set_level = [&arguments](const std::string& level) {
+    arguments.is_serializable = level == "serializable";
+  };
+  txn->add_option_function<std::string>("--isolation", set_level,
+                                        "The level of the transactions; default: snapshot")
+      ->check(CLI::IsMember({"snapshot", "serializable"}))
+      ->type_name("LEVEL");
   txn->callback([&arguments] {
     arguments.access = Access::kTransactions;
     arguments.uses_data = true;

@@ -131,8 +131,8 @@ class TxnKeys final : public KeyAccess {
 
 absl::StatusOr<std::unique_ptr<KeyAccess>> OpenTransactions(Session& session,
                                                             const Arguments& arguments) {
-  const TransactionOptions options = {.deadline = session.options.deadline,
-                                      .seed = session.options.seed};
+  TransactionOptions options = {.deadline = session.options.deadline, .seed = session.options.seed};
+  if (arguments.is_serializable) options.isolation = IsolationLevel::kSerializable;
   TKV_ASSIGN_OR_RETURN(auto database, Database::Open(session.options, options));
   return std::make_unique<TxnKeys>(std::move(database), session, arguments);
 }

@@ -9,6 +9,7 @@
 #include <sstream>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/env/wait_for.h"
@@ -32,6 +33,12 @@ absl::StatusOr<std::string> KeyToWrite(const std::string& text) {
   return key;
 }
 
+absl::StatusOr<IsolationLevel> LevelOfName(const std::string& name) {
+  if (name == "snapshot") return IsolationLevel::kSnapshot;
+  if (name == "serializable") return IsolationLevel::kSerializable;
+  return InvalidArgument("there is no level ", Quote(name), "; write snapshot or serializable");
+}
+
 std::string MillisecondsText(Duration time) {
   std::ostringstream text;
   text << std::fixed << std::setprecision(1)
@@ -52,7 +59,8 @@ struct TxnSession::Command {
 
 const std::vector<TxnSession::Command>& TxnSession::Commands() {
   static const std::vector<Command> kCommands = {
-      {"begin", "begin", "Begin a transaction", 0, 0, &TxnSession::Begin},
+      {"begin", "begin [LEVEL]", "Begin a transaction: snapshot or serializable", 0, 1,
+       &TxnSession::Begin},
       {"get", "get KEY", "Print the value of a key", 1, 1, &TxnSession::Get},
 #ifdef TINYKV_PRODUCT
       {"get-for-update", "get-for-update KEY",
@@ -61,6 +69,12 @@ const std::vector<TxnSession::Command>& TxnSession::Commands() {
       {"scan", "scan [START [END]]", "List keys and values", 0, 2, &TxnSession::Scan},
       {"put", "put KEY VALUE", "Set the value of a key", 2, 2, &TxnSession::Put},
       {"delete", "delete KEY", "Remove a key", 1, 1, &TxnSession::Delete},
+#ifdef TINYKV_PRODUCT
+      {"add", "add KEY N", "Wait for a counter, add to it, and print the sum", 2, 2,
+       &TxnSession::Add},
+      {"delete-range", "delete-range START END", "Remove the keys from START on and before END", 2,
+       2, &TxnSession::DeleteRange},
+#endif
       {"lock", "lock KEY", "Fail if another transaction writes the key", 1, 1, &TxnSession::Lock},
       {"commit", "commit", "Make the writes visible to all", 0, 0, &TxnSession::Commit},
       {"rollback", "rollback", "Forget the writes", 0, 0, &TxnSession::RollBack},
@@ -95,13 +109,14 @@ ExitCode TxnSession::Run(const LineSource& next_line) {
   return ExitCode::kError;
 }
 
-ExitCode RunTxnSession(Session& session, const Arguments& /*arguments*/) {
+ExitCode RunTxnSession(Session& session, const Arguments& arguments) {
   if (session.in == nullptr) {
     return session.Fail(FailedPrecondition(
         "this session has no transactions; run tinykv-ctl txn, or use txn get, put, delete, scan"));
   }
   session.deadline.ForEachCall();
   TransactionOptions options;
+  if (arguments.is_serializable) options.isolation = IsolationLevel::kSerializable;
   if (session.deadline.is_chosen()) options.deadline = session.options.deadline;
   const auto database = Database::Open(session.options, options);
   if (!database.ok()) return session.Fail(database.status());
@@ -139,9 +154,20 @@ absl::Status TxnSession::CheckBegun() const {
   return FailedPrecondition("there is no transaction; write begin");
 }
 
-absl::Status TxnSession::Begin(const Args& /*args*/) {
+absl::Status TxnSession::AfterLocking(const absl::Status& status) {
+  if (status.ok() || is_script_) return status;
+  txn_.reset();
+  return WithMessage(status, Concat(MessageOf(status), "; the transaction is rolled back"));
+}
+
+absl::Status TxnSession::Begin(const Args& args) {
   if (txn_ != nullptr) return FailedPrecondition("first write commit or rollback");
-  TKV_ASSIGN_OR_RETURN(txn_, WaitFor(InlineExecutor(), database_.Begin()));
+  if (args.empty()) {
+    TKV_ASSIGN_OR_RETURN(txn_, WaitFor(InlineExecutor(), database_.Begin()));
+  } else {
+    TKV_ASSIGN_OR_RETURN(const IsolationLevel level, LevelOfName(args[0]));
+    TKV_ASSIGN_OR_RETURN(txn_, WaitFor(InlineExecutor(), database_.BeginWith(level)));
+  }
   session_.out << "began at " << TimeOfDay(txn_->timestamp()) << " (" << txn_->timestamp() << ")\n";
   return absl::OkStatus();
 }
@@ -159,10 +185,7 @@ absl::Status TxnSession::GetForUpdate(const Args& args) {
   TKV_ASSIGN_OR_RETURN(std::string key, KeyToWrite(args[0]));
   const auto value = WaitFor(InlineExecutor(), txn_->GetForUpdate(std::move(key)));
   if (value.ok()) session_.out << (*value ? session_.Text(**value) : "(none)") << '\n';
-  if (value.ok() || is_script_) return value.status();
-  txn_.reset();
-  return WithMessage(value.status(),
-                     Concat(MessageOf(value.status()), "; the transaction is rolled back"));
+  return AfterLocking(value.status());
 }
 
 absl::Status TxnSession::Scan(const Args& args) {
@@ -193,6 +216,28 @@ absl::Status TxnSession::Delete(const Args& args) {
   return absl::OkStatus();
 }
 
+#ifdef TINYKV_PRODUCT
+absl::Status TxnSession::Add(const Args& args) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  TKV_ASSIGN_OR_RETURN(std::string key, KeyToWrite(args[0]));
+  int64_t amount = 0;
+  if (!absl::SimpleAtoi(args[1], &amount)) {
+    return InvalidArgument(Quote(args[1]), " is not a whole number of 64 bits");
+  }
+  const auto sum = WaitFor(InlineExecutor(), txn_->Add(std::move(key), amount));
+  if (sum.ok()) session_.out << *sum << '\n';
+  return AfterLocking(sum.status());
+}
+
+absl::Status TxnSession::DeleteRange(const Args& args) {
+  TKV_RETURN_IF_ERROR(CheckBegun());
+  TKV_ASSIGN_OR_RETURN(std::string start, Bytes(args[0]));
+  TKV_ASSIGN_OR_RETURN(std::string end, Bytes(args[1]));
+  if (!end.empty() && end < start) return InvalidArgument("the range ends before its start");
+  return WaitFor(InlineExecutor(), txn_->DeleteRange(std::move(start), std::move(end)));
+}
+#endif
+
 absl::Status TxnSession::Lock(const Args& args) {
   TKV_RETURN_IF_ERROR(CheckBegun());
   TKV_ASSIGN_OR_RETURN(std::string key, KeyToWrite(args[0]));
@@ -220,10 +265,10 @@ absl::Status TxnSession::RollBack(const Args& /*args*/) {
 
 absl::Status TxnSession::Help(const Args& /*args*/) {
   for (const Command& command : Commands()) {
-    session_.out << "  " << std::left << std::setw(20) << command.usage << command.description
+    session_.out << "  " << std::left << std::setw(24) << command.usage << command.description
                  << '\n';
   }
-  session_.out << "  " << std::left << std::setw(20) << "quit"
+  session_.out << "  " << std::left << std::setw(24) << "quit"
                << "End the session; so does Ctrl-D\n";
   return absl::OkStatus();
 }

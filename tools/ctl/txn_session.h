@@ -40,6 +40,8 @@ class TxnSession {
   absl::Status Scan(const Args& args);
   absl::Status Put(const Args& args);
   absl::Status Delete(const Args& args);
+  absl::Status Add(const Args& args);
+  absl::Status DeleteRange(const Args& args);
   absl::Status Lock(const Args& args);
   absl::Status Commit(const Args& args);
   absl::Status RollBack(const Args& args);
@@ -47,6 +49,8 @@ class TxnSession {
 
   // Returns an error if there is no transaction.
   absl::Status CheckBegun() const;
+  // Returns the status of a command that takes a pessimistic lock. An error ends the transaction.
+  absl::Status AfterLocking(const absl::Status& status);
 
   Session& session_;
   Database& database_;
