@@ -37,6 +37,13 @@ class ReportTest(unittest.TestCase):
         self.assertRegex(mongodb, r"mongodb +at least 1: not measured$")
         self.assertRegex(etcd, r"etcd +64 +800 +0\.50  at least 3: MISSED$")
 
+    def test_the_serializable_level_has_a_target_only_against_our_other_level(self):
+        rates = {"tinykv": 70, "snapshot": 100, "postgres": 35}
+        samples = {name: [Sample(4, rate)] for name, rate in rates.items()}
+        table = report.table([Result("orders-serializable", 0, samples, 1)])
+        self.assertRegex(table, r"snapshot +4 +100 +0\.70  at least 0.8: MISSED\n")
+        self.assertRegex(table, r"postgres +4 +35 +2\.00  no target$")
+
     def test_a_lower_latency_is_better(self):
         for p50_ms, verdict in ((6, "met"), (7, "MISSED")):
             samples = {"tinykv": [Sample(1, 1, p50_ms)], "older": [Sample(1, 1, 10)]}

@@ -11,7 +11,7 @@ from tinykv.process import output_of
 from tinykv.product.bench import transactions
 from tinykv.product.bench.apps import command, delay, peers
 from tinykv.product.bench.apps.job import GENERATOR, Job
-from tinykv.product.bench.apps.subjects import Generated
+from tinykv.product.bench.apps.subjects import AtSnapshotLevel, Generated
 
 from ..bad_day.cluster import BIN
 from ..helpers import ScratchTest
@@ -46,6 +46,8 @@ class ServersTest(ScratchTest):
         subject = Generated(JOB, system, servers, self.root, self.stack)
         for workload in ("rows", "orders"):
             subject.load(workload)
+            if system in ("tinykv", "postgres"):  # The subject is serializable after this.
+                AtSnapshotLevel(subject).measure(workload, JOB.clients_max, 0.1, ())
             subject.measure(workload, JOB.clients_max, 0.1, ())
             subject.check(workload)
         subject.measure("scans", 1, 0.01, ())

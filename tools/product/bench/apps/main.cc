@@ -4,6 +4,7 @@
 //   prepare                      answers "ready" once the new servers are set up, else the reason
 //   load WORKLOAD                inserts the records of rows, scans or orders
 //   clients COUNT                opens or closes sessions
+//   serializable 0|1             chooses the isolation level of the next runs
 //   run WORKLOAD WARM_UP_MS MS   answers the operations per second, and their p50 and p99 in ms
 //   check WORKLOAD               fails unless the data is consistent, and has all commits
 #include <CLI/CLI.hpp>
@@ -44,6 +45,10 @@ absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
   if (uint16_t clients = 0; command == "clients" && words >> clients) {
     TKV_RETURN_IF_ERROR(generator.SetClients(clients));
     return "connected";
+  }
+  if (bool is_serializable = false; command == "serializable" && words >> is_serializable) {
+    TKV_RETURN_IF_ERROR(system.SetSerializable(is_serializable));
+    return "chosen";
   }
   std::string name;
   if (!(words >> name) || !workloads.contains(name)) return InvalidArgument("unknown command");

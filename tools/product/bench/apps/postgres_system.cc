@@ -23,6 +23,7 @@ constexpr char kCreateTable[] =
 
 constexpr std::pair<const char*, const char*> kStatements[] = {
     {"snapshot", "BEGIN ISOLATION LEVEL REPEATABLE READ"},
+    {"serializable", "BEGIN ISOLATION LEVEL SERIALIZABLE"},
     {"begin", "BEGIN"},
     {"commit", "COMMIT"},
     {"rollback", "ROLLBACK"},
@@ -86,14 +87,16 @@ absl::Status AddDataRow(std::string_view row, Records& records) {
 
 class PostgresSession final : public Session {
  public:
-  explicit PostgresSession(Socket socket) : socket_(std::move(socket)) {}
+  PostgresSession(Socket socket, const bool& is_serializable)
+      : socket_(std::move(socket)), is_serializable_(is_serializable) {}
 
-  static absl::StatusOr<std::unique_ptr<PostgresSession>> Open(const std::string& address) {
+  static absl::StatusOr<std::unique_ptr<PostgresSession>> Open(const std::string& address,
+                                                               const bool& is_serializable) {
     TKV_ASSIGN_OR_RETURN(Socket socket, Socket::Connect(address));
     const std::string hello =
         Concat(BigEndian<4>(kProtocolVersion), "user", '\0', "postgres", '\0', '\0');
     TKV_RETURN_IF_ERROR(socket.Send(BigEndian<4>(hello.size() + 4) + hello));
-    auto session = std::make_unique<PostgresSession>(std::move(socket));
+    auto session = std::make_unique<PostgresSession>(std::move(socket), is_serializable);
     TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), session->ReadAnswers()).status());
     return session;
   }
@@ -139,14 +142,15 @@ class PostgresSession final : public Session {
   }
 
   // A transaction with several keys locks them, as applications of PostgreSQL do. So it waits for
-  // other transactions, and is never repeated.
+  // other transactions, and is never repeated. A serializable one is repeated after such a wait. It
+  // still locks its keys in order, because PostgreSQL takes a second to find a deadlock.
   void AddReads(const Work& work) {
     if (work.changed.size() == 1 && work.unchanged.empty()) {
-      AddCall("snapshot");
+      AddCall(is_serializable_ ? "serializable" : "snapshot");
       AddCall("get", {BigEndian<8>(work.changed[0])});
       return;
     }
-    AddCall("begin");
+    AddCall(is_serializable_ ? "serializable" : "begin");
     if (!work.unchanged.empty()) AddCall("get_all", {KeyArray(work.unchanged)});
     if (!work.changed.empty()) AddCall("lock_all", {KeyArray(work.changed)});
   }
@@ -223,6 +227,7 @@ class PostgresSession final : public Session {
   }
 
   Socket socket_;
+  const bool& is_serializable_;  // belongs to the system
   std::string pipeline_;
 };
 
@@ -240,19 +245,26 @@ class PostgresSystem final : public System {
 
   absl::Status FinishLoad() override { return Query("VACUUM ANALYZE records").status(); }
 
+  absl::Status SetSerializable(bool is_serializable) override {
+    is_serializable_ = is_serializable;
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<std::unique_ptr<Session>> Connect() override {
-    TKV_ASSIGN_OR_RETURN(auto session, PostgresSession::Open(addresses_[0]));
+    TKV_ASSIGN_OR_RETURN(auto session, PostgresSession::Open(addresses_[0], is_serializable_));
     TKV_RETURN_IF_ERROR(session->PrepareStatements());
     return session;
   }
 
  private:
   absl::StatusOr<Records> Query(std::string_view text) {
-    TKV_ASSIGN_OR_RETURN(const auto session, PostgresSession::Open(addresses_[0]));
+    TKV_ASSIGN_OR_RETURN(const auto session,
+                         PostgresSession::Open(addresses_[0], is_serializable_));
     return session->Query(text);
   }
 
   const Addresses addresses_;
+  bool is_serializable_ = false;
 };
 
 }  // namespace

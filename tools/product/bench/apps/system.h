@@ -75,6 +75,11 @@ class System {
   virtual absl::Status Prepare() { return absl::OkStatus(); }
   // Does what the system's manual recommends after a load.
   virtual absl::Status FinishLoad() { return absl::OkStatus(); }
+  // Chooses between serializable transactions and the usual ones, for all sessions.
+  // REQUIRES: no transaction is running. Errors: kUnimplemented if there is no such choice.
+  virtual absl::Status SetSerializable(bool is_serializable) {
+    return is_serializable ? absl::UnimplementedError("there is only one level") : absl::OkStatus();
+  }
 
   virtual absl::StatusOr<std::unique_ptr<Session>> Connect() = 0;
 };

@@ -27,11 +27,14 @@ asio::awaitable<absl::Status> ReadAndBuffer(Transaction& txn, const Work& work) 
 
 class TinyKvSession final : public Session {
  public:
-  explicit TinyKvSession(Database& database) : database_(database) {}
+  TinyKvSession(Database& database, const bool& is_serializable)
+      : database_(database), is_serializable_(is_serializable) {}
 
   asio::awaitable<absl::Status> Commit(const Work& work) override {
     Database::Body body = [&work](Transaction& txn) { return ReadAndBuffer(txn, work); };
-    const absl::StatusOr<uint64_t> committed = co_await database_.Run(std::move(body));
+    auto run = is_serializable_ ? database_.RunWith(IsolationLevel::kSerializable, std::move(body))
+                                : database_.Run(std::move(body));
+    const absl::StatusOr<uint64_t> committed = co_await std::move(run);
     co_return committed.status();
   }
 
@@ -47,18 +50,25 @@ class TinyKvSession final : public Session {
 
  private:
   Database& database_;
+  const bool& is_serializable_;  // belongs to the system
 };
 
 class TinyKvSystem final : public System {
  public:
   explicit TinyKvSystem(std::unique_ptr<Database> database) : database_(std::move(database)) {}
 
+  absl::Status SetSerializable(bool is_serializable) override {
+    is_serializable_ = is_serializable;
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<std::unique_ptr<Session>> Connect() override {
-    return std::make_unique<TinyKvSession>(*database_);
+    return std::make_unique<TinyKvSession>(*database_, is_serializable_);
   }
 
  private:
   const std::unique_ptr<Database> database_;
+  bool is_serializable_ = false;
 };
 
 }  // namespace

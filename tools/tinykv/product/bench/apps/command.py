@@ -54,7 +54,7 @@ def delays(text: str) -> list[int]:
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
     """Parses the flags."""
-    rows = "\n".join(f"  {name:9} {row.text}" for name, row in ROWS.items())
+    rows = "\n".join(f"  {name:19} {row.text}" for name, row in ROWS.items())
     parser = Parser(
         prog="./tinykv bench apps",
         description="Measures what applications do, next to other databases and an older TinyKV.",

@@ -14,14 +14,15 @@ OURS = "tinykv"
 POSTGRES, MONGODB, ETCD = PEERS = ("postgres", "mongodb", "etcd")
 OLDER = "older"
 FIRST_LOAD = "first"
+SNAPSHOT = "snapshot"  # TinyKV at its default level
 
 
 @dataclass(frozen=True)
 class Row:
-    """A workload, and the target for the ratio to each system that it is compared with."""
+    """A workload, and any target for the ratio to each system that it is compared with."""
 
     text: str
-    targets: Mapping[str, float]
+    targets: Mapping[str, float | None]
     workload: str = ""  # of app-bench
     clients: Sequence[int] = (1,)  # Each system gets the best of these, or of their neighbours.
     compares_latency: bool = False  # Otherwise it compares rates.
@@ -55,6 +56,16 @@ ROWS = {
     ),
     "loads": Row("the slowest of ten large loads", {FIRST_LOAD: SLOWEST_RATIO_MIN}),
 }
+SERIALIZABLE_ROWS = {
+    f"{name}-serializable": Row(
+        f"like {name}, but {OURS} and {POSTGRES} are serializable",
+        {SNAPSHOT: 0.8, POSTGRES: None},
+        ROWS[name].workload,
+        ROWS[name].clients,
+    )
+    for name in ("row", "rows", "orders")
+}
+ROWS |= SERIALIZABLE_ROWS
 
 
 @dataclass(frozen=True)

@@ -38,6 +38,11 @@ POSTGRES_SETTINGS = {
     "enable_bitmapscan": "off",
     "jit": "off",
     "unix_socket_directories": "",
+    # By default, SERIALIZABLE soon treats the reads of some rows as reads of their whole page or
+    # table, which causes needless conflicts. Other levels take no such locks.
+    "max_pred_locks_per_page": "64",
+    "max_pred_locks_per_relation": "256",
+    "max_pred_locks_per_transaction": "128",
 }
 SPARE_CONNECTIONS = 100  # A standby needs at least as many as initdb has chosen.
 

@@ -47,8 +47,10 @@ def lines_of(result: Result) -> list[Line]:
             if getattr(their, field)
         ]:
             ratio = statistics.median(ratios)
-            is_met = ratio <= target if row.compares_latency else ratio >= target
-            line |= {"ratio": ratio, "round_ratios": ratios, "verdict": verdict(is_met)}
+            line |= {"ratio": ratio, "round_ratios": ratios, "verdict": "no target"}
+            if target is not None:
+                is_met = ratio <= target if row.compares_latency else ratio >= target
+                line["verdict"] = verdict(is_met)
         lines.append(line)
     return lines
 
@@ -69,8 +71,10 @@ def table(results: Sequence[Result]) -> str:
             cells = [f"  {line['subject']:8}"]
             for title, field, form in COLUMNS:
                 cells.append((format(line[field], form) if field in line else "").rjust(len(title)))
-            if "target" in line:
+            if line.get("target") is not None:
                 bound = "p50 at most" if row.compares_latency else "at least"
                 cells.append(f"{bound} {line['target']}: {line['verdict']}")
+            else:
+                cells.append(line.get("verdict", ""))
             text.append("  ".join(cells).rstrip())
     return "\n".join(text)

@@ -15,8 +15,20 @@ from .. import scale, transactions
 from ..cluster import temporary_folder
 from ..loading import Client
 from . import peers
-from .job import FIRST_LOAD, OLDER, OURS, PEERS, POSTGRES, ROWS, Job, Result, Sample
-from .subjects import Accounts, Generated, Subject, Transfers
+from .job import (
+    FIRST_LOAD,
+    OLDER,
+    OURS,
+    PEERS,
+    POSTGRES,
+    ROWS,
+    SERIALIZABLE_ROWS,
+    SNAPSHOT,
+    Job,
+    Result,
+    Sample,
+)
+from .subjects import Accounts, AtSnapshotLevel, Generated, Subject, Transfers
 
 LOADS = 10
 LOAD_FLAGS = ("--memory-bytes", "400MiB")  # The data must outgrow the memory.
@@ -56,6 +68,7 @@ class Rounds:
         results = []
         for names, measure in (
             (("row", "rows", "orders"), self._clusters),
+            (tuple(SERIALIZABLE_ROWS), self._clusters),
             (("transfer", "accounts"), self._versions),
             (("scan",), self._single_servers),
             (("loads",), self._loads),
@@ -67,15 +80,21 @@ class Rounds:
 
     def _clusters(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
         job = self.job
+        compared = ROWS[names[0]].targets
         with Step(f"starting {OURS}"):
             arena = default_cluster(job.programs, folder, stack)
             servers = peers.Servers(arena.stores, arena.pids)
             subjects = {OURS: Generated(job, OURS, servers, folder, stack)}
-        for peer in (peer for peer in PEERS if peer in job.others):
+        for peer in (peer for peer in PEERS if peer in job.others and peer in compared):
             with Step(f"starting {peer}"):
                 servers = peers.start(peer, job.others[peer], folder, stack, job.clients_max)
                 subjects[peer] = Generated(job, peer, servers, folder, stack)
-        return self._rows(names, subjects, lambda: len(arena.regions()))
+        measured: dict[str, Subject] = dict(subjects)
+        if names[0] in SERIALIZABLE_ROWS:
+            for subject in subjects.values():
+                subject.set_serializable(True)
+            measured[SNAPSHOT] = AtSnapshotLevel(subjects[OURS])
+        return self._rows(names, measured, lambda: len(arena.regions()))
 
     def _versions(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
         builds = {OURS: self.job.programs}

@@ -88,6 +88,10 @@ class Generated(Subject):
     def check(self, workload: str) -> None:
         self._ask("check", workload, seconds=LOAD_SECONDS_MAX)
 
+    def set_serializable(self, is_serializable: bool) -> None:
+        """Chooses the level of the next measurements."""
+        self._ask("serializable", int(is_serializable))
+
     def _connect(self, clients: int) -> None:
         self._ask("clients", clients)
 
@@ -102,6 +106,21 @@ class Generated(Subject):
             return self._driver.receive(seconds)
         except CallFailed as failure:
             raise Failure(f"{self._system}: {failure}") from None
+
+
+class AtSnapshotLevel(Subject):
+    """The servers and the data of a serializable subject, under snapshot isolation."""
+
+    def __init__(self, subject: Generated) -> None:
+        """`subject` loads the data, and its check covers the commits of both levels."""
+        super().__init__(subject._generator, subject._servers)
+        self._subject = subject
+
+    def measure(self, workload: str, clients: int, seconds: float, relay: Sequence[int]) -> Sample:
+        self._subject.set_serializable(False)
+        sample = self._subject.measure(workload, clients, seconds, relay)
+        self._subject.set_serializable(True)
+        return sample
 
 
 class Accounts(Subject):
