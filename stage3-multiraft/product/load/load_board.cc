@@ -82,6 +82,8 @@ Figures FiguresOf(const std::map<StoreId, loadpb::Load>& loads) {
     figures["requests"] += rate(load.requests());
     figures["errors"] += rate(load.errors());
     figures["retries"] += rate(load.retries());
+    // If one store does not count its commits, their sum is unknown.
+    figures["commits"] += load.has_commits() ? rate(load.commits()) : kUnknown;
     figures["prewrites"] += rate(load.prewrites());
     figures["conflicts"] += rate(load.conflicts());
     figures["deadlocks"] += rate(load.deadlocks());

@@ -2,30 +2,42 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <string_view>
-#include <utility>
 
 namespace tinykv::load {
 namespace {
 
-enum class Kind { kOther, kRead, kWrite, kLock };
+// A call of the kind kUntimed counts as a request, but is in no latency. kOther does not count.
+enum class Kind { kOther, kRead, kWrite, kUntimed };
 
-// Methods for operators and background work may take long, and no application waits for them.
-// Requests for locks are no writes here, because they wait for other transactions on purpose.
+// Both protocols have the same names. A method that is not listed here counts as a read or a write,
+// so the dashboard cannot miss a new call.
 Kind KindOf(const MetricSink::Labels& labels) {
-  using enum Kind;
-  static constexpr std::pair<std::string_view, Kind> kKinds[] = {
-      {"KvGet", kRead},       {"KvBatchGet", kRead},       {"KvScan", kRead},
-      {"Coprocessor", kRead}, {"RawGet", kRead},           {"RawBatchGet", kRead},
-      {"RawScan", kRead},     {"RawBatchScan", kRead},     {"RawGetKeyTTL", kRead},
-      {"KvPrewrite", kWrite}, {"KvCommit", kWrite},        {"KvBatchRollback", kWrite},
-      {"RawPut", kWrite},     {"RawBatchPut", kWrite},     {"RawPutWithTTL", kWrite},
-      {"RawDelete", kWrite},  {"RawBatchDelete", kWrite},  {"RawCompareAndSwap", kWrite},
-      {"KvLock", kLock},      {"KvPessimisticLock", kLock}};
-  for (const auto& [method, kind] : kKinds) {
-    if (method == labels.at("method")) return kind;
+  // Operators and background work make these calls, and no application waits for them.
+  static constexpr std::string_view kOfOperators[] = {
+      "Backup",      "ChangeRegion", "Check",
+      "KvGC",        "KvLockWaits",  "KvScanLock",
+      "SplitRegion", "StoreStatus",  "UnsafeDestroyRange"};
+  // These wait for other transactions on purpose, or work through a whole region.
+  static constexpr std::string_view kLong[] = {"KvCheckTxnStatus",  "KvLock",
+                                               "KvPessimisticLock", "KvDeleteRange",
+                                               "RawChecksum",       "RawDeleteRange"};
+  // These only look after locks, mostly after a conflict. Many of them write nothing, so they would
+  // make the writes look fast.
+  static constexpr std::string_view kForLocks[] = {
+      "KvBatchRollback", "KvCheckSecondaryLocks", "KvCleanup",     "KVPessimisticRollback",
+      "KvReserve",       "KvResolveLock",         "KvTxnHeartBeat"};
+  const std::string_view method = labels.at("method");
+  const auto is_in = [method](const auto& names) {
+    return std::find(std::begin(names), std::end(names), method) != std::end(names);
+  };
+  if (is_in(kOfOperators)) return Kind::kOther;
+  if (is_in(kLong) || is_in(kForLocks)) return Kind::kUntimed;
+  for (const char* word : {"Get", "Scan", "Read", "Changes", "Coprocessor"}) {
+    if (method.find(word) != std::string_view::npos) return Kind::kRead;
   }
-  return kOther;
+  return Kind::kWrite;
 }
 
 uint64_t Whole(double value) { return static_cast<uint64_t>(std::llround(std::max(value, 0.0))); }
@@ -56,7 +68,7 @@ class LoadMeter::Reader final : public MetricSink {
   }
   void Histogram(std::string_view name, std::string_view /*help*/,
                  const LatencyHistogram& histogram, const Labels& labels) override {
-    const Kind kind = name == "tinykv_request_seconds" ? KindOf(labels) : Kind::kOther;
+    const Kind kind = name == "tinykv_accepted_request_seconds" ? KindOf(labels) : Kind::kOther;
     if (kind != Kind::kRead && kind != Kind::kWrite) return;
     auto& buckets = kind == Kind::kRead ? reading_.reads : reading_.writes;
     for (size_t i = 0; i < buckets.size(); ++i) buckets[i] += histogram.count(i);
@@ -87,6 +99,9 @@ loadpb::Load LoadMeter::Measure(const ProcessUsage& usage, Duration now) {
   load.set_requests(Whole(growth("requests")));
   load.set_errors(Whole(growth("errors")));
   load.set_retries(Whole(growth("retries")));
+  if (last.sums.contains("tinykv_txn_commits_total")) {
+    load.set_commits(Whole(growth("tinykv_txn_commits_total")));
+  }
   load.set_prewrites(Whole(growth("prewrites")));
   load.set_conflicts(Whole(growth("tinykv_txn_conflicts_total")));
   load.set_deadlocks(Whole(growth("tinykv_txn_deadlocks_total")));

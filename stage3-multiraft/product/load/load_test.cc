@@ -2,12 +2,14 @@
 
 #include <filesystem>
 #include <fstream>
+#include <optional>
 #include <string>
 #include <tuple>
 
 #include <nlohmann/json.hpp>
 
 #include "common/base/key_codec.h"
+#include "common/base/status.h"
 #include "common/env/temporary_directory.h"
 #include "stage3-multiraft/product/load/load_board.h"
 #include "stage3-multiraft/product/load/load_meter.h"
@@ -19,13 +21,19 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
+// Counts a request like HandlerRunner. A conflict has the outcome "ok", but is not accepted.
+void CountAnswer(Metrics& metrics, const char* method, const char* outcome,
+                 std::optional<Duration> accepted_in = std::nullopt) {
+  metrics.AddCounter("tinykv_requests_total", "", {{"method", method}, {"outcome", outcome}}).Add();
+  metrics.AddLatency("tinykv_request_seconds", "", {{"method", method}})
+      .Observe(accepted_in.value_or(milliseconds(1)));
+  if (!accepted_in) return;
+  metrics.AddLatency("tinykv_accepted_request_seconds", "", {{"method", method}})
+      .Observe(*accepted_in);
+}
+
 TEST(LoadMeter, CountsTheRequestsOfApplicationsInTheLastTwoPeriods) {
   Metrics metrics;
-  const auto answer = [&](const char* method, const char* outcome, Duration time) {
-    metrics.AddCounter("tinykv_requests_total", "", {{"method", method}, {"outcome", outcome}})
-        .Add();
-    metrics.AddLatency("tinykv_request_seconds", "", {{"method", method}}).Observe(time);
-  };
   double syncs = 0;
   const auto collector = metrics.AddCollector([&](MetricSink& sink) {
     EXPECT_FALSE(sink.wants_details());
@@ -33,11 +41,11 @@ TEST(LoadMeter, CountsTheRequestsOfApplicationsInTheLastTwoPeriods) {
     sink.Counter("tinykv_engine_wal_sync_seconds_total", "", syncs / 4);
   });
   LoadMeter meter(metrics, {.processor_time = seconds(100)}, seconds(0));
-  answer("KvGet", "ok", milliseconds(1));
-  answer("KvGC", "error", seconds(9));
+  CountAnswer(metrics, "KvGet", "ok", milliseconds(1));
+  CountAnswer(metrics, "KvGC", "error");
   EXPECT_EQ(meter.Measure({}, seconds(5)).requests(), 1u);
-  answer("KvPrewrite", "region_error", milliseconds(2));
-  answer("KvLock", "error", seconds(1));
+  CountAnswer(metrics, "KvPrewrite", "region_error");
+  CountAnswer(metrics, "KvLock", "error");
   syncs = 8;
   const loadpb::Load load = meter.Measure({.processor_time = seconds(103)}, seconds(10));
   EXPECT_EQ(load.period_micros(), 10'000'000u);
@@ -45,12 +53,44 @@ TEST(LoadMeter, CountsTheRequestsOfApplicationsInTheLastTwoPeriods) {
   EXPECT_EQ(load.errors(), 1u);
   EXPECT_EQ(load.retries(), 1u);
   EXPECT_EQ(load.reads(10), 1u);
-  EXPECT_EQ(load.writes(11), 1u);
-  EXPECT_EQ(load.writes(20), 0u) << "a request for a lock is no write";
+  EXPECT_FALSE(load.has_commits());
   EXPECT_EQ(load.sync_micros(), 250'000u);
   EXPECT_EQ(load.processor_micros(), 3'000'000u);
   EXPECT_EQ(meter.Measure({}, seconds(15)).requests(), 2u);
   EXPECT_EQ(meter.Measure({}, seconds(20)).requests(), 0u);
+}
+
+TEST(LoadMeter, SeesEveryCallOfApplications) {
+  const auto requests_reads_writes = [](const char* method) {
+    Metrics metrics;
+    LoadMeter meter(metrics, {}, seconds(0));
+    CountAnswer(metrics, method, "ok", milliseconds(1));
+    const loadpb::Load load = meter.Measure({}, seconds(5));
+    return Concat(load.requests(), " ", load.reads(10), " ", load.writes(10));
+  };
+  for (const char* method : {"KvCheckReads", "KvChanges", "RawBatchScan", "RawGetKeyTTL"}) {
+    EXPECT_EQ(requests_reads_writes(method), "1 1 0") << method;
+  }
+  for (const char* method : {"KvCommit", "RawCompareAndSwap", "NotYetInvented"}) {
+    EXPECT_EQ(requests_reads_writes(method), "1 0 1") << method;
+  }
+  for (const char* method : {"KvLock", "KvPessimisticLock", "KvReserve", "RawDeleteRange"}) {
+    EXPECT_EQ(requests_reads_writes(method), "1 0 0") << method;
+  }
+  EXPECT_EQ(requests_reads_writes("KvScanLock"), "0 0 0");
+}
+
+TEST(LoadMeter, CountsCommitsAndDoesNotTimeRefusedAttempts) {
+  Metrics metrics;
+  LoadMeter meter(metrics, {}, seconds(0));
+  CountAnswer(metrics, "KvPrewrite", "ok");
+  CountAnswer(metrics, "KvCommit", "ok", milliseconds(2));
+  metrics.AddCounter("tinykv_txn_commits_total", "", {}).Add();
+  const loadpb::Load load = meter.Measure({}, seconds(5));
+  EXPECT_EQ(load.requests(), 2u);
+  EXPECT_EQ(load.commits(), 1u);
+  EXPECT_EQ(load.writes(10), 0u);
+  EXPECT_EQ(load.writes(11), 1u);
 }
 
 TEST(ProcessUsage, HasTheLowestLimitsOfAllGroups) {
@@ -121,6 +161,17 @@ TEST_F(LoadBoardTest, JoinsTheHistogramsOfTheStores) {
   EXPECT_EQ(now["hot_key"].dump(), R"({"key":"a","per_second":30,"share":0.75,"store":2})");
   EXPECT_EQ(board_.Present(seconds(16)).dump(),
             R"({"cluster":{},"contended_key":null,"hot_key":null,"stores":[]})");
+}
+
+TEST_F(LoadBoardTest, AddsUpTheCommitsIfAllStoresCountThem) {
+  loadpb::Load load = Writes(10, 1);
+  load.set_commits(30);
+  Note(1, load);
+  Note(2, load);
+  EXPECT_EQ(board_.Present(now_)["cluster"]["commits"], 6);
+  Note(3, Writes(10, 1));
+  EXPECT_EQ(board_.Present(now_)["cluster"]["commits"].dump(), "null");
+  EXPECT_EQ(board_.Present(now_)["stores"][0]["commits"], 3);
 }
 
 TEST_F(LoadBoardTest, NamesTheKeyWithTheMostContention) {

@@ -1,6 +1,7 @@
 """Compares the reported health with what clients see, when disks and clocks go wrong."""
 
 import json
+import re
 import subprocess
 
 from .cluster import BIN, ClusterTest
@@ -90,4 +91,7 @@ class HealthTest(ClusterTest):
             session.communicate("put a 3\ncommit\n")
         metrics = self.stores[0].page("/metrics")
         self.assertRegex(metrics, r"\ntinykv_txn_conflicts_total [1-9]")
+        self.assertRegex(metrics, r"\ntinykv_txn_commits_total [1-9]")
+        counts = dict(re.findall(r'tinykv_(\w+)_seconds_count{method="KvPrewrite"} (\d+)', metrics))
+        self.assertIn(int(counts["accepted_request"]), range(1, int(counts["request"])))
         self.assertRegex(metrics, r"\ntinykv_store_free_bytes [1-9]")

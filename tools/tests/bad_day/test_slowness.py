@@ -76,6 +76,7 @@ class SlownessTest(ClusterTest):
 
         self.wait_until(lambda: keys() == ["flags", "stock"])
         self.assertIn("conflict. The likely cause is a hot key: “stock”", self.causes())
+        self.wait_until(lambda: self.load()["cluster"].get("commits"))
 
     def test_it_names_a_slow_disk(self):
         self.begin(stores=1)
