@@ -112,6 +112,8 @@ class DashboardFilesTest(unittest.TestCase):
 
 @needs_browser
 class PageTest(ScratchTest):
+    width = 1400  # of the window, in pixels
+
     def read(self, script: str, answers: dict[str, dict]) -> dict:
         """Opens the page, and returns what `script` returns. `answers` has JSON by route."""
         files = {f"/{path.name}": path.read_bytes() for path in PAGE_FILES}
@@ -137,7 +139,8 @@ class PageTest(ScratchTest):
         self.addCleanup(server.shutdown)
         address = f"http://127.0.0.1:{server.server_port}/"
         # The page never stops to ask for news, so end after one second of its time.
-        return visit(self, self.root / "browser", address, "--virtual-time-budget=1000")
+        flags = ("--virtual-time-budget=1000", f"--window-size={self.width},900")
+        return visit(self, self.root / "browser", address, *flags)
 
     def read_cluster(self, script: str, shown: dict, more: dict | None = None) -> dict:
         """Opens the page of the leading scheduler. `more` has the answers of the product."""
@@ -163,6 +166,17 @@ class DashboardTest(PageTest):
         self.assertEqual(seen["tiles"], ["3 of 3", "3", "3.0 MiB", "3,600", "0", "0"])
         self.assertEqual(seen["stores"], ["Store 1", "Store 2", "Store 3"])
         self.assertEqual((seen["lines"], seen["map"]), (6, "3 regions on 3 stores"))
+
+    def test_it_shows_the_advice_of_the_doctor(self) -> None:
+        stores = [store(1), store(2, trouble="does not check in"), store(3, trouble="is full")]
+        reported = [
+            {"server": "store 2", "cause": "silent", "problem": "it is away", "remedy": "start it"},
+            {"server": "store 3", "cause": "full_disk", "problem": "no space", "remedy": "delete"},
+        ]
+        script = """return {findings: texts(".finding")};"""
+        seen = self.read_cluster(script, cluster([""], stores), {"findings": reported})
+        expected = ["No space. To do: delete", "Store 2 does not check in. To do: start it"]
+        self.assertEqual(seen["findings"], expected)
 
     def test_it_says_what_is_wrong(self) -> None:
         stores = [

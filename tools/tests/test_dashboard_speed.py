@@ -10,7 +10,7 @@ from .test_dashboard import PageTest, cluster, store
 CALM = {
     **dict.fromkeys(("errors", "retries", "conflicts", "deadlocks"), 0),
     **{"lock_waits": 0, "lock_waiters": 0},
-    **{"requests": 300, "reads": 200, "writes": 100, "prewrites": 50},
+    **{"requests": 300, "reads": 200, "writes": 100, "prewrites": 50, "commits": 45},
     **{"read_p50_ms": 0.08, "read_p90_ms": 0.2, "read_p99_ms": 0.9},
     **{"write_p50_ms": 2, "write_p90_ms": 3, "write_p99_ms": 7.5},
 }
@@ -41,7 +41,8 @@ def past(start="a"):
 # Each case has the answer to /load, the level of the first sentence, and parts of all sentences.
 CASES = [
     (load(), "good", ["99% of the reads within 900 µs, and of the writes within 7.5 ms"]),
-    (load({"reads": 0, "writes": 0}), "good", ["get no reads or writes"]),
+    (load({"reads": 0, "writes": 0}), "note", ["300 requests per second, but these are refused"]),
+    (load({"requests": 0, "reads": 0, "writes": 0}), "good", ["get no reads or writes"]),
     (load(hot_key=HOT_KEY), "good", ["Nothing points"]),
     (load(second={"sync_ms": 90}), "good", ["Nothing points", "store 2 has a slow disk"]),
     (
@@ -83,6 +84,11 @@ CASES = [
         "warn",
         ["5 requests wait for a lock, for 500 ms or longer. The key “stock” on store 1 has 90%"],
     ),
+    (
+        load({"conflicts": 25}, contended_key=CONTENDED),
+        "warn",
+        ['Change a counter with "add", and read other values with "get_for_update"'],
+    ),
     (load({"deadlocks": 2}), "warn", ['2 deadlocks per second. "tinykv-ctl locks"']),
     (load({"errors": 30, "retries": 150}), "warn", ["10% of the requests fail", "repeat 50%"]),
 ]
@@ -110,17 +116,45 @@ class SpeedTest(PageTest):
                        slow: !all("#slow")[0].hidden, missing: text("#missing"),
                        lines: all("#speed .line").length, cells: all(".strip rect").length,
                        keys: [text(".cause"), text("#hot"), text(".keys b")],
-                       images: all("main img").length};""",
+                       images: all("main img").length, tile: texts(".tile")[0]};""",
             load(waits, waits, HOT_KEY | {"key": evil}, contended_key=CONTENDED | {"key": evil}),
             past(evil),
         )
         times = ["80 µs / 900 µs", "2 ms / 7.5 ms"]
         machine = ["1 ms", "0.50 of 4", "1.0 GiB of 8.0 GiB"]
-        self.assertEqual(seen["row"], ["Store 2", *times, "0", "0", "2.5", *machine])
+        self.assertEqual(seen["row"], ["Store 2", *times, "45", "0", "0", "2.5", *machine])
         self.assertEqual((seen["high"], seen["slow"]), (["2.5"], True))
+        self.assertEqual(seen["tile"], "Commits per second45")
         self.assertIn("lack 1 store", seen["missing"])
         self.assertEqual((seen["lines"], seen["cells"], seen["images"]), (16, 1, 0))
         self.assertEqual([evil in text for text in seen["keys"]], [True] * 3)
+
+    def test_a_spike_does_not_flatten_the_latencies(self):
+        before = past()
+        before["cluster"]["write_p99_ms"] = [9000, 7.5]
+        seen = self.read_speed(
+            """return {marks: texts("#writes .grid + text"),
+                       ends: all("#writes .line").map((line) => line.getPointAtLength(1e6).y)};""",
+            load(),
+            before,
+        )
+        self.assertEqual(seen["marks"], ["1 ms", "10 ms", "100 ms", "1 s", "10 s"])
+        self.assertGreater(seen["ends"][2] - seen["ends"][0], 20, "pixels between 2 and 7.5 ms")
+
+    def test_a_narrow_page_shows_all_stores_and_no_unknown_sum(self):
+        self.width = 390
+        stores = [{"id": i, **CALM, **MACHINE} for i in range(1, 7)]
+        stores[0]["commits"] = None
+        seen = self.read_speed(
+            """return {narrow: getComputedStyle(all("thead")[0]).display === "none",
+                       cut: all(".list").map((list) => list.scrollHeight - list.clientHeight),
+                       commits: texts("[data-title='Commits/s']"), tiles: text(".tile")};""",
+            load({"commits": None}, stores=stores),
+            past(),
+        )
+        self.assertEqual((seen["narrow"], seen["cut"]), (True, [0, 0]))
+        self.assertEqual(seen["commits"][:2], ["unknown", "45"])
+        self.assertNotIn("Commits", seen["tiles"])
 
     def test_it_shows_no_speed_while_all_stores_are_old(self):
         seen = self.read_speed(

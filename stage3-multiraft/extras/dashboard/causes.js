@@ -149,18 +149,25 @@ function contention({cluster, contended_key: contended}) {
     symptoms.push(`there are ${rate(cluster.deadlocks)} deadlocks per second`);
   }
   if (symptoms.length === 0) return [];
-  const cause = contentionCause(contended, hasLongWaits);
+  const cause = contentionCause(contended, hasLongWaits, hasConflicts(cluster));
   const text = `Transactions hinder each other: ${symptoms.join(", and ")}. ${cause}`;
   return [{level: "warn", text}];
 }
 
-function contentionCause(contended, hasLongWaits) {
+function contentionCause(contended, hasLongWaits, isRepeating) {
   if (!contended || contended.share < HOT_SHARE) {
     return '"tinykv-ctl locks" names the locked keys. Keep transactions short.';
   }
   const where = `${placeOf(contended)} has ${percent(contended.share)} of the conflicts and waits`;
-  if (!hasLongWaits) return `The likely cause is a hot key: ${where}. Spread its writes.`;
-  return `The key ${where}. "tinykv-ctl locks" shows who holds it. Keep transactions short.`;
+  if (hasLongWaits) {
+    return `The key ${where}. "tinykv-ctl locks" shows who holds it. Keep transactions short.`;
+  }
+  const advice = isRepeating ?
+      'Change a counter with "add", and read other values with "get_for_update", so that ' +
+          "transactions wait in line instead of repeating. Or spread its writes over more keys." :
+      'With "add" and "get_for_update", its writers take turns. Keep transactions short, or ' +
+          "spread its writes over more keys.";
+  return `The likely cause is a hot key: ${where}. ${advice}`;
 }
 
 function refusals({cluster, unavailable}) {
@@ -190,6 +197,11 @@ function unexplained(slowness, {hot_key: hot}) {
 function allWell(cluster) {
   const times = ["read", "write"].filter((kind) => cluster[`${kind}s`] > 0).map((kind) => (
       `${kind}s within ${milliseconds(cluster[`${kind}_p99_ms`])}`));
+  if (times.length === 0 && cluster.requests > 0) {
+    const text = `The stores get ${rate(cluster.requests)} requests per second, but these are ` +
+        "refused, or only handle locks or whole ranges.";
+    return {level: "note", text};
+  }
   if (times.length === 0) return {level: "good", text: "The stores get no reads or writes."};
   return {
     level: "good",

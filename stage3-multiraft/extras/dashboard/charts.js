@@ -40,6 +40,26 @@ function roundUp(value, base) {
   return 4 * unit * steps.find((step) => 4 * unit * step >= value * 0.999);
 }
 
+// An axis is a function of all values of a chart. It returns the `marks` that get a label, and the
+// function `heightOf`, which maps a value to a number from 0 to 1.
+
+// Returns an axis that starts at 0. `base` is 2 for bytes and 10 for counts.
+export const linear = (base) => (values) => {
+  const max = roundUp(Math.max(1, ...values), base);
+  return {marks: [0, 1, 2, 3, 4].map((i) => (max * i) / 4), heightOf: (value) => value / max};
+};
+
+// On this axis, each mark is ten times the one below. So a spike does not flatten the other values.
+export function logarithmic(values) {
+  const powers = values.filter((value) => value >= 1).map(Math.log10);
+  const low = powers.length > 0 ? Math.floor(Math.min(...powers)) : 0;
+  const steps = Math.ceil(Math.max(low + 1, ...powers)) - low;
+  return {
+    marks: Array.from({length: steps + 1}, (_, i) => 10 ** (low + i)),
+    heightOf: (value) => Math.max(0, Math.log10(value) - low) / steps,
+  };
+}
+
 // Draws a small line without axes.
 export function sparkline(values) {
   const box = {viewBox: "0 0 100 24", preserveAspectRatio: "none"};
@@ -54,10 +74,10 @@ export function sparkline(values) {
 }
 
 // LineChart shows the last hour of several series. Each has a name, a colour and values. `ages` are
-// the ages of the values in seconds, the oldest first. `base` is 2 for bytes and 10 for counts.
+// the ages of the values in seconds, the oldest first.
 export class LineChart {
-  constructor(place, base, format) {
-    Object.assign(this, {place, base, format, ages: [], series: []});
+  constructor(place, axis, format) {
+    Object.assign(this, {place, axis, format, ages: [], series: []});
     place.classList.add("chart");
     place.addEventListener("pointermove", (event) => this.tell(event));
     new ResizeObserver(() => this.draw()).observe(place);
@@ -78,11 +98,11 @@ export class LineChart {
     }
     const right = width - RIGHT;
     const bottom = HEIGHT - BOTTOM;
-    const max = roundUp(Math.max(1, ...series.flatMap(({values}) => values)), this.base);
-    const y = (value) => (value === null ? null : bottom - (value / max) * (bottom - TOP));
+    const {marks, heightOf} = this.axis(series.flatMap(({values}) => values));
+    const y = (value) => (value === null ? null : bottom - heightOf(value) * (bottom - TOP));
     this.xs = ages.map((age) => right - (age / ages[0]) * (right - LEFT));
     const drawing = shape("svg", {width, height: HEIGHT, role: "img"});
-    for (const value of [0, max / 4, max / 2, (max * 3) / 4, max]) {
+    for (const value of marks) {
       const level = y(value);
       drawing.append(
         shape("line", {class: "grid", x1: LEFT, x2: right, y1: level, y2: level}),

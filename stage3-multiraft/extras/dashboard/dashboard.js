@@ -1,11 +1,11 @@
 // This module keeps the page up to date.
-import {LineChart, sparkline} from "./charts.js";
+import {LineChart, linear, sparkline} from "./charts.js";
 import {answers, findingsOf, serverFinding} from "./findings.js";
 import {KeyMap} from "./key_map.js";
 import {Members} from "./members.js";
 import {showSpeed} from "./speed.js";
 import {showStores} from "./stores.js";
-import {bytes, count, counted, duration, element, operatorText, short} from "./text.js";
+import {bytes, count, counted, duration, element, operatorText, rate, short} from "./text.js";
 
 const INTERVAL = 2000; // ms
 const HISTORY_INTERVAL = 10_000; // ms
@@ -17,8 +17,8 @@ const COLOURS = 8; // With more stores, all have the same colour.
 
 const at = (id) => document.getElementById(id);
 const map = new KeyMap(at("map"));
-const leaders = new LineChart(at("leaders"), 10, short);
-const data = new LineChart(at("data"), 2, bytes);
+const leaders = new LineChart(at("leaders"), linear(10), short);
+const data = new LineChart(at("data"), linear(2), bytes);
 
 let history = null;
 let loadHistory = null;
@@ -135,7 +135,7 @@ function showCluster(cluster, load, members) {
   at("columns").textContent = regions > ranges.length ? crowding : "";
   const hasMany = stores.length > COLOURS;
   const colours = new Map(stores.map(({id}, i) => [id, `store-${hasMany ? 0 : i}`]));
-  showTiles(cluster);
+  showTiles(cluster, load?.cluster.commits ?? null);
   at("slow").hidden = !showSpeed(cluster, load, loadHistory, colours);
   map.show(cluster, colours);
   showStores(at("stores"), cluster, colours);
@@ -143,21 +143,25 @@ function showCluster(cluster, load, members) {
   showOperators(cluster);
 }
 
-function showTiles({stores, regions, bytes: size, operators}) {
+// `commits` is null unless all stores count them.
+function showTiles({stores, regions, bytes: size, operators}, commits) {
   const up = stores.filter(answers);
   const requests = up.reduce((total, store) => total + store.requests_per_second, 0);
   const lagging = stores.reduce((total, store) => total + store.lagging, 0);
   const tiles = [
-    ["Answering stores", `${up.length} of ${stores.length}`, "stores_up"],
-    ["Regions", count(regions), "regions"],
-    ["Data in one copy", bytes(size), "bytes"],
-    ["Requests per second", short(requests), "requests"],
-    ["Running operators", count(operators), "operators"],
-    ["Lagging peers", count(lagging), "lagging"],
+    ["Answering stores", `${up.length} of ${stores.length}`, history?.stores_up],
+    ["Regions", count(regions), history?.regions],
+    ["Data in one copy", bytes(size), history?.bytes],
+    ["Requests per second", short(requests), history?.requests],
+    ["Running operators", count(operators), history?.operators],
+    ["Lagging peers", count(lagging), history?.lagging],
   ];
+  if (commits !== null) {
+    tiles.unshift(["Commits per second", rate(commits), loadHistory?.cluster.commits]);
+  }
   at("tiles").replaceChildren(...tiles.map(([name, value, series]) => element(
       "div", "panel tile", element("span", "", name), element("b", "", value),
-      history ? sparkline(history[series]) : "")));
+      series ? sparkline(series) : "")));
 }
 
 function showHistory(colours) {

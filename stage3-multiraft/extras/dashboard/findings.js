@@ -15,7 +15,7 @@ export function findingsOf(cluster, silentMembers = [], reported = []) {
   const living = reported.filter(({cause}) => cause !== "silent");
   const isExplained = (name) => living.some(({server, problem}) => server === name && problem);
   const stores = cluster.stores.filter(({id}) => !isExplained(`store ${id}`))
-      .map((store) => storeFinding(store, cluster));
+      .map((store) => withRemedy(storeFinding(store, cluster), `store ${store.id}`, reported));
   const members = silentMembers.filter((id) => !isExplained(`scheduler ${id}`)).map((id) => ({
     level: "warn",
     text: `Scheduler ${id} does not answer. Start it, because most schedulers must run.`,
@@ -28,6 +28,13 @@ export function findingsOf(cluster, silentMembers = [], reported = []) {
 export function serverFinding({problem, note, remedy}) {
   const text = (problem ?? note).replace(/^./, (first) => first.toUpperCase());
   return {level: problem ? "warn" : "note", text: `${text}. To do: ${remedy}`};
+}
+
+// Adds the advice of "tinykv-ctl doctor" to this page's own warning about a silent server.
+function withRemedy(finding, name, reported) {
+  const silence = reported.find(({server, cause}) => server === name && cause === "silent");
+  if (!silence || finding?.level !== "warn") return finding;
+  return {...finding, text: `${finding.text} To do: ${silence.remedy}`};
 }
 
 function regionFindings(cluster) {

@@ -1,7 +1,7 @@
 // This module shows how fast the stores are, and why. Its data comes from /load and /load-history.
 import {showBusyRanges} from "./busy_ranges.js";
 import * as causes from "./causes.js";
-import {LineChart} from "./charts.js";
+import {LineChart, linear, logarithmic} from "./charts.js";
 import {meter, showTable, storeName} from "./stores.js";
 import {bytes, counted, element, keyText, milliseconds, percent, rate} from "./text.js";
 
@@ -19,12 +19,12 @@ const at = (id) => document.getElementById(id);
 const microseconds = (value) => milliseconds(value / 1000);
 const scaled = (values, factor) => values.map((value) => (value === null ? null : value * factor));
 const charts = {
-  read: new LineChart(at("reads"), 10, microseconds),
-  write: new LineChart(at("writes"), 10, microseconds),
-  events: new LineChart(at("events"), 10, rate),
-  syncs: new LineChart(at("syncs"), 10, microseconds),
-  processors: new LineChart(at("processors"), 10, (value) => percent(value / 100)),
-  memory: new LineChart(at("memory"), 2, bytes),
+  read: new LineChart(at("reads"), logarithmic, microseconds),
+  write: new LineChart(at("writes"), logarithmic, microseconds),
+  events: new LineChart(at("events"), linear(10), rate),
+  syncs: new LineChart(at("syncs"), logarithmic, microseconds),
+  processors: new LineChart(at("processors"), linear(10), (value) => percent(value / 100)),
+  memory: new LineChart(at("memory"), linear(2), bytes),
 };
 
 // Shows the page's part about speed, unless `load` is null. Returns whether something is slow.
@@ -65,10 +65,14 @@ function usageOf(text, used, limit, isFull) {
 function columnsOf(stores, colours) {
   const counter = (key, isHigh) => (store) => (
       marked(rate(store[key]), isHigh(store), store[key] === 0));
+  // Stores without transactions, and those of an older release, do not count commits.
+  const commits = ({commits: value}) => (
+      marked(value === null ? "unknown" : rate(value), false, !value));
   return [
     ["Store", ({id}) => storeName(id, colours.get(id) ?? "")],
     ["Reads, 50% / 99%", (store) => latencyOf(store, "read")],
     ["Writes, 50% / 99%", (store) => latencyOf(store, "write")],
+    ...(stores.some((store) => store.commits !== null) ? [["Commits/s", commits]] : []),
     ["Errors/s", counter("errors", causes.hasErrors)],
     ["Conflicts/s", counter("conflicts", causes.hasConflicts)],
     ["Lock waits/s", counter("lock_waits", causes.hasLockWaits)],
