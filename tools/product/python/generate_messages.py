@@ -25,9 +25,10 @@ CALLS = {
     "tinykvpb.TinyKv": """
         RawGet RawPut RawDelete RawScan RawPutWithTTL RawGetKeyTTL RawCompareAndSwap
         KvGet KvBatchGet KvScan KvChanges KvLock KvPrewrite KvCommit KvBatchRollback
-        KvCheckTxnStatus KvResolveLock KvTxnHeartBeat BatchCalls StoreStatus""",
+        KvCheckTxnStatus KvResolveLock KvTxnHeartBeat KvCheckReads KvReserve
+        BatchCalls StoreStatus""",
 }
-ENUMS = (".kvrpcpb.Op", ".kvrpcpb.RawMode")
+ENUMS = (".kvrpcpb.Op", ".kvrpcpb.RawMode", ".kvrpcpb.Refusal")
 BATCH = ".kvextpb.CallBatch"
 
 # These names are ambiguous without their packages.

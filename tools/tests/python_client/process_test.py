@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from .tools import ROOT, SOURCE, locked_keys, split
+from .tools import ROOT, SOURCE, locked_keys, python_blocks, split
 
 BEGINNING = """
 import asyncio, multiprocessing, os, sys, threading, time
@@ -87,14 +87,56 @@ with db.transaction() as txn:
     assert [key for key, _ in db.snapshot().scan(prefix="z")] == [b"z", b"z-child"]
 
 
+def test_forks_work_beside_cleanups_and_busy_threads(db, address):
+    code = """
+import signal
+async def read():
+    other = tkv.AsyncDatabase(sys.argv[1])
+    while True:
+        await asyncio.gather(other.get("a"), other.get("z"), other.put("big", bytes(20_000)))
+for work in (lambda: list(db.watch()), lambda: asyncio.run(read())):
+    threading.Thread(target=work, daemon=True).start()
+for number in range(int(sys.argv[2])):
+    db.run(write)
+    if (child := os.fork()) == 0:
+        signal.alarm(60)
+        db.put(f"child/{number}", "1")
+        os._exit(0)
+    assert os.waitpid(child, 0)[1] == 0
+os._exit(0)
+"""
+    split(address, "m")
+    forks = 200 if os.environ.get("TINYKV_EACH_GRPCIO") else 15
+    output_of("-c", BEGINNING + code, address, str(forks))
+    assert len(list(db.snapshot().scan(prefix="child/"))) == forks
+
+
+@pytest.mark.parametrize("is_preloaded", [False, True])
+def test_greenlets_that_wait_for_a_lock_let_its_owner_run(db, address, is_preloaded):
+    patch = "import gevent.monkey\ngevent.monkey.patch_all()\n"
+    # gunicorn --preload imports the application, forks, and applies the patches in the child.
+    fork = "db.get('n')\nif child := os.fork(): sys.exit(os.waitpid(child, 0)[1] != 0)\n"
+    code = """
+attempts = []
+def count(txn):
+    attempts.append(txn.add("n", wait=60))
+    time.sleep(0.01)
+gevent.joinall([gevent.spawn(db.run, count) for _ in range(30)], raise_error=True)
+assert attempts == list(range(1, 31)), attempts
+"""
+    beginning = BEGINNING + fork + patch if is_preloaded else patch + BEGINNING
+    output_of("-c", beginning + code, address)
+    assert db.get("n") == b"30"
+
+
 def test_the_programs_of_the_manual_work(address, tmp_path):
     def blocks(page):
-        text = page.read_text().replace("127.0.0.1:2379", address)
-        return re.findall(r"```python\n(.*?)```", text, re.DOTALL)
+        return [block.replace("127.0.0.1:2379", address) for block in python_blocks(page)]
 
-    blocking, with_asyncio, test = blocks(SOURCE / "README.md")
-    assert output_of("-c", blocking) == "{b'coins/ann': b'90', b'coins/bob': b'110'}\n"
-    assert output_of("-c", with_asyncio) == "b'110'\n"
+    *guide, test = blocks(ROOT / "docs/python.md")
+    for program in ("".join(guide), *blocks(SOURCE / "README.md")):
+        promised = re.findall(r"# prints (.*)", program)
+        assert promised and output_of("-c", program).splitlines() == promised
     [short] = blocks(ROOT / "README.md")
     assert output_of("-c", short) == "b'Suzhou'\n"
     (tmp_path / "test_it.py").write_text(test)

@@ -17,13 +17,26 @@ from tinykv.workspace import here
 SOURCE = own_client.source(here())
 PROJECT = tomllib.loads((SOURCE / "pyproject.toml").read_text())["project"]
 DEV = here().program("release", "tinykv-dev")
+TEST_TOOLS = (own_client.PYTEST, "gevent==26.9.0")
+
+
+def later_minor_versions(python, oldest):
+    """Returns a requirement for each minor version of grpcio on PyPI after that of `oldest`."""
+
+    def minors(text):
+        return {(int(major), int(minor)) for major, minor in re.findall(r"(\d+)\.(\d+)\.", text)}
+
+    listed = subprocess.check_output([python, "-m", "pip", "index", "versions", "grpcio"])
+    later = [one for one in sorted(minors(listed.decode())) if one > min(minors(oldest))]
+    assert later, listed
+    return [f"grpcio=={major}.{minor}.*" for major, minor in later]
 
 
 class PackageTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         try:
-            libraries = [*own_client.NEWEST_LIBRARIES, own_client.PYTEST]
+            libraries = [*own_client.NEWEST_LIBRARIES, *TEST_TOOLS]
             cls.python = own_client.installed(here(), libraries=libraries)
         except install.Unavailable as reason:
             raise unittest.SkipTest(str(reason)) from None
@@ -67,12 +80,16 @@ class PackageTest(unittest.TestCase):
     def test_with_the_newest_libraries(self):
         self.run_pytest(self.python)
 
-    def test_with_the_oldest_libraries(self):
+    def test_with_older_libraries(self):
+        """Tries the oldest ones, and with $TINYKV_EACH_GRPCIO each minor version of grpcio."""
         base = "python3.10" if version_of("python3.10", "--version") else None
         if base is None and sys.version_info >= (3, 13):
-            self.skipTest("the oldest grpcio has no wheel for this Python; install python3.10")
-        libraries = [line.replace(">=", "==") for line in PROJECT["dependencies"]]
+            self.skipTest("the oldest libraries may not support this Python; install python3.10")
+        oldest, protobuf = (line.replace(">=", "==") for line in PROJECT["dependencies"])
+        is_nightly = os.environ.get("TINYKV_EACH_GRPCIO")
         name = f"{own_client.NAME}-oldest"
-        python = own_client.installed(here(), name, [*libraries, own_client.PYTEST], base)
         files = ("data_test.py", "asyncio_test.py", "process_test.py", "interrupt_test.py")
-        self.run_pytest(python, *files, "-k", "not manual and not job_queue")
+        for grpcio in [oldest, *(later_minor_versions(self.python, oldest) if is_nightly else [])]:
+            with self.subTest(grpcio):
+                python = own_client.installed(here(), name, [grpcio, protobuf, *TEST_TOOLS], base)
+                self.run_pytest(python, *files, "-k", "not manual and not job_queue")

@@ -2,15 +2,21 @@
 
 import json
 import os
+import re
 import subprocess
 import time
 from pathlib import Path
 
+from tinykv_client import ConflictError
 from tinykv_client._channels import Code, Failure
 
 ROOT = Path(__file__).resolve().parents[3]
 SOURCE = ROOT / "tools/product/python"
 BIN = Path(os.environ.get("TINYKV_DEV", ROOT / "build/release/bin/tinykv-dev")).parent
+
+
+def python_blocks(page):
+    return re.findall(r"```python\n(.*?)```", page.read_text(), re.DOTALL)
 
 
 def wait_until(holds):
@@ -35,6 +41,14 @@ def split(address, *keys):
 
     for key in keys:
         wait_until(lambda key=key: is_bound(key))
+
+
+def commits(txn):
+    try:
+        txn.commit()
+    except ConflictError:
+        return False
+    return True
 
 
 def locked_keys(address):

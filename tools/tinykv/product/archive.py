@@ -39,6 +39,7 @@ OPENSSL = Path("/usr/bin/openssl")
 # The archive has these files of docs/, and those that the Debian package of the store has.
 MORE_DOCS = (
     *("clients.md", "early-stages.md", "sql.md", "dashboard.png", "example-config.toml"),
+    *("python.md", "transactions.md"),
     *("grafana-dashboard.json", "prometheus.yml", "prometheus-alerts.yml"),
 )
 
@@ -116,7 +117,6 @@ def add_documents(workspace: Workspace, root: Path) -> None:
         (root / folder).mkdir(parents=True, exist_ok=True)
         for source in sources:
             shutil.copy(source, root / folder)
-    shutil.copy(workspace.tools / "product/python/README.md", root / "docs/python.md")
     for file in (*root.glob("examples/*"), *root.glob("systemd/*")):
         file.write_text(replaced(file.read_text(encoding="utf-8"), PATHS), encoding="utf-8")
     shutil.copy(workspace.tools / "product/python/examples/job_queue.py", root / "examples")

@@ -15,7 +15,6 @@ from __future__ import annotations
 import argparse
 import contextlib
 import math
-import random
 import subprocess
 import sys
 import time
@@ -44,10 +43,10 @@ class Queue:
 
     def claim(self, txn: Transaction) -> tuple[str, bytes] | None:
         """Returns the new key and the input of a due job. Two claims of one job conflict."""
-        due = list(txn.scan(self.due, self._due_at(txn, 1), limit=WORKERS))
-        if not due:
+        due = next(txn.scan(self.due, self._due_at(txn, 1), limit=1), None)
+        if due is None:
             return None
-        key, work = random.choice(due)
+        key, work = due
         txn.delete(key)
         return self.submit(txn, key.decode().rpartition("/")[2], work, CLAIM_MS), work
 
@@ -57,7 +56,7 @@ class Queue:
             txn.delete(key)
             txn.put(self.results + key.rpartition("/")[2], result)
             # All workers need this key, so they wait for each other instead of having conflicts.
-            txn.put(self.finished, b"%d" % (int(txn.get_for_update(self.finished) or 0) + 1))
+            txn.add(self.finished)
 
     def _due_at(self, txn: Transaction, delay_ms: int) -> str:
         """Uses the time in the timestamp, so the clocks of the workers do not matter."""
@@ -125,7 +124,7 @@ def main() -> None:
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
     try:
-        with Database(options.address, lock_ttl=1) as db:
+        with Database(options.address, lock_ttl=1, isolation="serializable") as db:
             if options.work_on:
                 work_forever(db, Queue(options.work_on))
             else:

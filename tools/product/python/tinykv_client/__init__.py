@@ -1,6 +1,6 @@
-"""A client for TinyKV, for threads and for asyncio. README.md in this folder is its manual.
+"""A client for TinyKV, for threads and for asyncio. TinyKV's docs/python.md is its guide.
 
-    with Database("127.0.0.1:2379") as db:
+    with Database("127.0.0.1:2379", isolation="serializable") as db:
         with db.transaction() as txn:
             txn.put("city", "Suzhou")
         print(db.get("city"))
@@ -13,11 +13,12 @@ The protocol is written once, as coroutines. _runtime.py explains how threads ru
 from ._asyncio_api import (
     AsyncChangeStream,
     AsyncDatabase,
+    AsyncLease,
     AsyncRawKeys,
     AsyncSnapshot,
     AsyncTransaction,
 )
-from ._blocking_api import ChangeStream, Database, RawKeys, Snapshot, Transaction
+from ._blocking_api import ChangeStream, Database, Lease, RawKeys, Snapshot, Transaction
 from ._changes import Commit
 from ._channels import Tls
 from ._errors import (
@@ -26,17 +27,22 @@ from ._errors import (
     ConflictError,
     DeadlockError,
     Error,
+    LeaseLostError,
     LockTimeoutError,
     OutcomeUnknownError,
+    Refusal,
     RefusedError,
     UnavailableError,
 )
+from ._keys import KeyDict
 from ._raw import Swap
+from ._tuples import pack, unpack
 
 __all__ = [
     "AccessDeniedError",
     "AsyncChangeStream",
     "AsyncDatabase",
+    "AsyncLease",
     "AsyncRawKeys",
     "AsyncSnapshot",
     "AsyncTransaction",
@@ -47,15 +53,21 @@ __all__ = [
     "Database",
     "DeadlockError",
     "Error",
+    "KeyDict",
+    "Lease",
+    "LeaseLostError",
     "LockTimeoutError",
     "OutcomeUnknownError",
     "RawKeys",
+    "Refusal",
     "RefusedError",
     "Snapshot",
     "Swap",
     "Tls",
     "Transaction",
     "UnavailableError",
+    "pack",
+    "unpack",
 ]
 
 # Tracebacks and help() then show the names that users import.

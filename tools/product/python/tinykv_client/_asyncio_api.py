@@ -1,27 +1,43 @@
-"""The classes for asyncio. Their methods are documented in the classes for threads."""
+"""The classes for asyncio. The classes for threads document the details of their methods."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Iterable, Sequence
+from collections.abc import (
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Coroutine,
+    Generator,
+    Iterable,
+    Sequence,
+)
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
-from ._blocking_api import BufferedWrites
+from ._blocking_api import BaseLease, BufferedWrites, candidate_of
 from ._changes import Changes, Commit
 from ._channels import Tls
-from ._cluster import DEFAULT_ADDRESS, DEFAULT_LOCK_TTL, DEFAULT_TIMEOUT, Connection, Options
+from ._cluster import (
+    DEFAULT_ADDRESS,
+    DEFAULT_LOCK_TTL,
+    DEFAULT_TIMEOUT,
+    Connection,
+    Isolation,
+    Options,
+)
 from ._errors import ConflictError
-from ._keys import Data, Pair, Range
+from ._keys import Data, KeyDict, Pair, Range
+from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
-from ._reads import Cursor, Moment, Reader, timestamp_at
-from ._retries import Retries
+from ._reads import Moment, Pages, Reader, timestamp_at
+from ._retries import Retries, check_function
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
 T = TypeVar("T")
 P = ParamSpec("P")
 
 
-async def _pairs_of(cursor: Cursor | RawCursor) -> AsyncIterator[Pair]:
+async def _pairs_of(cursor: Pages) -> AsyncIterator[Pair]:
     while (page := await cursor.next_page()) is not None:
         for pair in page:
             yield pair
@@ -35,12 +51,18 @@ class AsyncSnapshot:
 
     @property
     def timestamp(self) -> int:
+        """The timestamp of the data. `timestamp >> 18` is its time in milliseconds since 1970."""
         return self._reader.timestamp
 
     async def get(self, key: Data) -> bytes | None:
+        """Returns the value, or None if the key does not exist."""
         return await self._reader.get(key)
 
-    async def get_many(self, keys: Iterable[Data]) -> dict[bytes, bytes]:
+    async def get_many(self, keys: Iterable[Data]) -> KeyDict[bytes]:
+        """Returns those keys that exist, with their values, in the order of `keys`.
+
+        Snapshot.get_many() has the details.
+        """
         return await self._reader.get_many(keys)
 
     def scan(
@@ -52,14 +74,26 @@ class AsyncSnapshot:
         limit: int | None = None,
         reverse: bool = False,
     ) -> AsyncIterator[Pair]:
+        """Returns the pairs from `start` on and before `end` whose keys begin with `prefix`.
+
+        Use it with `async for`. Snapshot.scan() has the details.
+        """
         return _pairs_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
 
     async def keep(self) -> None:
+        """Keeps this data readable for as long as the current data, which is usually 10 minutes.
+
+        Snapshot.keep() has the details.
+        """
         await self._reader.keep()
 
 
 class AsyncTransaction(AsyncSnapshot, BufferedWrites):
-    """A Transaction for asyncio. Several tasks may use it, and its locks are taken in turn."""
+    """A Transaction for asyncio. Several tasks may use it, and its locks are taken in turn.
+
+    put(), delete() and lock() take no await. If that of add(), delete_range() or require() is
+    forgotten, the commit raises TypeError.
+    """
 
     def __init__(self, txn: Txn) -> None:
         super().__init__(txn)
@@ -76,15 +110,62 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
             await self._txn.leave(None)
 
     async def get_for_update(self, key: Data, *, wait: float = DEFAULT_LOCK_WAIT) -> bytes | None:
+        """Locks a key until the transaction ends, and returns its newest value or the own write.
+
+        Transaction.get_for_update() has the details.
+        """
         async with self._turn:
             return await self._txn.get_for_update(key, wait)
 
+    def add(
+        self, key: Data, amount: int = 1, *, wait: float = DEFAULT_LOCK_WAIT
+    ) -> Coroutine[Any, Any, int]:
+        """Adds `amount` to a counter, and returns the sum. A missing key counts as 0.
+
+        Transaction.add() has the details.
+        """
+        return self._before_commit("add", lambda: self._txn.add(key, amount, wait))
+
+    def delete_range(
+        self, start: Data | None = None, end: Data | None = None, *, prefix: Data | None = None
+    ) -> Coroutine[Any, Any, None]:
+        """Deletes the keys that this transaction can see in a range, which is given as for scan().
+
+        Transaction.delete_range() has the details.
+        """
+        txn = self._txn
+        return self._before_commit("delete_range", lambda: txn.delete_range(start, end, prefix))
+
+    def require(self, lease: BaseLease) -> Coroutine[Any, Any, None]:
+        """Lets this transaction commit only before the lease is released or has another holder.
+
+        Transaction.require() has the details.
+        """
+        return self._before_commit("require", lambda: candidate_of(lease).require(self._txn))
+
     async def commit(self) -> int:
+        """Writes everything atomically. Returns the commit timestamp, or the snapshot's if there
+        are no writes.
+
+        Transaction.commit() has the details.
+        """
         async with self._turn:
             return await self._txn.commit()
 
     async def rollback(self) -> None:
+        """Discards the writes and releases the locks. After the end, it does nothing."""
         await self._txn.rollback()
+
+    def _before_commit(self, name: str, work: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
+        """Returns a coroutine for `work`, without which the transaction cannot commit."""
+
+        async def call() -> T:
+            self._txn.unawaited.remove(name)
+            async with self._turn:
+                return await work()
+
+        self._txn.unawaited.append(name)
+        return call()
 
 
 class _Beginning:
@@ -92,7 +173,8 @@ class _Beginning:
 
     _txn: AsyncTransaction
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: Connection, isolation: Isolation | None) -> None:
+        self._isolation = isolation
         self._connection = connection
 
     def __await__(self) -> Generator[Any, None, AsyncTransaction]:
@@ -100,11 +182,34 @@ class _Beginning:
 
     async def __aenter__(self) -> AsyncTransaction:
         cluster = self._connection.cluster()
-        self._txn = AsyncTransaction(await Txn.begin(cluster, cluster.asyncio))
+        self._txn = AsyncTransaction(await Txn.begin(cluster, cluster.asyncio, self._isolation))
         return self._txn
 
     async def __aexit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         await self._txn.__aexit__(kind, error, trace)
+
+
+class AsyncLease(BaseLease):
+    """A Lease for asyncio."""
+
+    def __init__(self, database: AsyncDatabase, candidate: Candidate) -> None:
+        self._database = database
+        self._candidate = candidate
+
+    async def acquire(self) -> bool:
+        """Takes or renews the lease. Returns False, without waiting, if it has another holder."""
+        return await self._run(self._candidate.acquire)
+
+    async def renew(self) -> None:
+        """Lets the ttl begin again. Raises LeaseLostError unless the lease is still held."""
+        await self._run(self._candidate.renew)
+
+    async def release(self) -> None:
+        """Frees the lease at once. Does nothing if it has another holder, or none."""
+        await self._run(self._candidate.release)
+
+    async def _run(self, body: Callable[[Txn], Awaitable[T]]) -> T:
+        return await self._database.run_with("snapshot", lambda txn: body(txn._txn))
 
 
 class AsyncChangeStream:
@@ -115,9 +220,14 @@ class AsyncChangeStream:
 
     @property
     def timestamp(self) -> int:
+        """All commits up to this timestamp have been returned. watch(after=...) continues here."""
         return self._changes.timestamp
 
     async def poll(self, timeout: float = 0) -> Commit | None:
+        """Returns the next commit, or None if there is none within `timeout` seconds.
+
+        ChangeStream.poll() has the details.
+        """
         return await self._changes.poll(timeout)
 
     def __aiter__(self) -> AsyncChangeStream:
@@ -134,20 +244,25 @@ class AsyncRawKeys:
         self._connection = connection
 
     async def get(self, key: Data) -> bytes | None:
+        """Returns the value, or None if the key does not exist."""
         return await self._raw().get(key)
 
     async def put(self, key: Data, value: Data, *, ttl: int | None = None) -> None:
+        """Sets a value, which expires after `ttl` seconds unless that is None."""
         await self._raw().put(key, value, ttl)
 
     async def delete(self, key: Data) -> None:
+        """Deletes a key, which need not exist."""
         await self._raw().delete(key)
 
     async def ttl(self, key: Data) -> int | None:
+        """Returns the remaining seconds, 0 if the key never expires, or None if it is missing."""
         return await self._raw().ttl(key)
 
     async def compare_and_swap(
         self, key: Data, expected: Data | None, value: Data | None, *, ttl: int | None = None
     ) -> Swap:
+        """Writes `value` only if the key has the value `expected`. None stands for no key."""
         return await self._raw().compare_and_swap(key, expected, value, ttl)
 
     def scan(
@@ -158,6 +273,7 @@ class AsyncRawKeys:
         prefix: Data | None = None,
         limit: int | None = None,
     ) -> AsyncIterator[Pair]:
+        """Does what Snapshot.scan() does, but each page shows its own moment."""
         return _pairs_of(RawCursor(self._raw(), Range.of(start, end, prefix), limit))
 
     def _raw(self) -> Raw:
@@ -176,8 +292,10 @@ class AsyncDatabase:
         lock_ttl: float = DEFAULT_LOCK_TTL,
         tls: Tls | None = None,
         token: str | None = None,
+        isolation: Isolation = "snapshot",
     ) -> None:
-        self._connection = Connection(Options.of(address, timeout, lock_ttl, tls, token))
+        """Takes the same arguments as Database."""
+        self._connection = Connection(Options.of(address, timeout, lock_ttl, tls, token, isolation))
         self.raw = AsyncRawKeys(self._connection)
 
     async def __aenter__(self) -> AsyncDatabase:
@@ -187,11 +305,12 @@ class AsyncDatabase:
         await self.close()
 
     async def close(self) -> None:
+        """Waits until the locks of ended transactions are removed, and closes the connections."""
         await asyncio.to_thread(self._connection.close)
 
-    def transaction(self) -> _Beginning:
+    def transaction(self, *, isolation: Isolation | None = None) -> _Beginning:
         """Use it as `async with db.transaction() as txn`, or as `txn = await db.transaction()`."""
-        return _Beginning(self._connection)
+        return _Beginning(self._connection, isolation)
 
     async def run(
         self,
@@ -200,10 +319,27 @@ class AsyncDatabase:
         *args: P.args,
         **kwargs: P.kwargs,
     ) -> T:
+        """Awaits `function(txn, *args, **kwargs)`, commits, and returns the function's result.
+
+        Database.run() has the details.
+        """
+        return await self.run_with(None, function, *args, **kwargs)
+
+    async def run_with(
+        self,
+        isolation: Isolation | None,
+        function: Callable[Concatenate[AsyncTransaction, P], Awaitable[T]],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> T:
+        """Does what run() does, at the given isolation level. None is that of the database."""
+        check_function(function)
         retries = Retries()
         try:
             while True:
-                txn = await self.transaction()
+                cluster = self._connection.cluster()
+                txn = AsyncTransaction(await retries.begin(cluster, cluster.asyncio, isolation))
                 try:
                     async with txn:
                         result = await function(txn, *args, **kwargs)
@@ -212,9 +348,17 @@ class AsyncDatabase:
                 except ConflictError as conflict:
                     await retries.wait_after(conflict, txn._txn)
         finally:
-            retries.end_turn()
+            retries.end()
+
+    def lease(self, name: Data, *, ttl: float = DEFAULT_LEASE_TTL) -> AsyncLease:
+        """Returns a new candidate for the lease `name`, which does not hold it yet.
+
+        Database.lease() has the details.
+        """
+        return AsyncLease(self, Candidate(name, ttl))
 
     async def snapshot(self, at: Moment | None = None) -> AsyncSnapshot:
+        """Returns the data of now, of a timestamp, of a datetime, or of a timedelta ago."""
         cluster = self._connection.cluster()
         timestamp = await timestamp_at(cluster, cluster.asyncio, at)
         return AsyncSnapshot(Reader(cluster, cluster.asyncio, timestamp))
@@ -227,20 +371,27 @@ class AsyncDatabase:
         prefix: Data | None = None,
         after: Moment | None = None,
     ) -> AsyncChangeStream:
+        """Returns the commits in a range that come after a moment, by default after this call.
+
+        Database.watch() has the details.
+        """
         cluster, keys = self._connection.cluster(), Range.of(start, end, prefix)
         timestamp = await timestamp_at(cluster, cluster.asyncio, after)
         return AsyncChangeStream(Changes(cluster, cluster.asyncio, keys, timestamp))
 
     async def get(self, key: Data) -> bytes | None:
+        """Reads one key from a new snapshot."""
         return await (await self.snapshot()).get(key)
 
     async def put(self, key: Data, value: Data) -> None:
+        """Sets one key in a transaction of its own."""
         async def write(txn: AsyncTransaction) -> None:
             txn.put(key, value)
 
         await self.run(write)
 
     async def delete(self, key: Data) -> None:
+        """Deletes one key in a transaction of its own."""
         async def write(txn: AsyncTransaction) -> None:
             txn.delete(key)
 

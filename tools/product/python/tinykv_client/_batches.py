@@ -22,11 +22,16 @@ Send = Callable[[Job, Keys], Awaitable[None]]
 
 
 async def call_for(
-    router: Router, job: Job, method: Method[Request, Response], request: Request, keys: Keys
+    router: Router,
+    job: Job,
+    method: Method[Request, Response],
+    request: Request,
+    keys: Keys,
+    update: Callable[[], Request] | None = None,
 ) -> Response:
-    """Calls the region of `keys`. Raises SeveralRegions."""
+    """Calls the region of `keys`, as Router.call() does. Raises SeveralRegions."""
     last = encode(keys[-1]) if len(keys) > 1 else b""
-    return (await router.call(job, method, request, encode(keys[0]), last))[0]
+    return (await router.call(job, method, request, encode(keys[0]), last, update))[0]
 
 
 async def split(

@@ -3,17 +3,25 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Concatenate, ParamSpec, TypeVar
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from ._changes import Changes, Commit
 from ._channels import Tls
-from ._cluster import DEFAULT_ADDRESS, DEFAULT_LOCK_TTL, DEFAULT_TIMEOUT, Connection, Options
+from ._cluster import (
+    DEFAULT_ADDRESS,
+    DEFAULT_LOCK_TTL,
+    DEFAULT_TIMEOUT,
+    Connection,
+    Isolation,
+    Options,
+)
 from ._errors import ConflictError
-from ._keys import Data, Pair, Range
+from ._keys import Data, KeyDict, Pair, Range
+from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
-from ._reads import Cursor, Moment, Reader, timestamp_at
-from ._retries import Retries
+from ._reads import Moment, Pages, Reader, timestamp_at
+from ._retries import Retries, check_function
 from ._runtime import finish
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
@@ -21,7 +29,7 @@ T = TypeVar("T")
 P = ParamSpec("P")
 
 
-def _pairs_of(cursor: Cursor | RawCursor) -> Iterator[Pair]:
+def _pairs_of(cursor: Pages) -> Iterator[Pair]:
     while (page := finish(cursor.next_page())) is not None:
         yield from page
 
@@ -41,8 +49,11 @@ class Snapshot:
         """Returns the value, or None if the key does not exist."""
         return finish(self._reader.get(key))
 
-    def get_many(self, keys: Iterable[Data]) -> dict[bytes, bytes]:
-        """Returns those keys that exist, with their values, in the order of `keys`."""
+    def get_many(self, keys: Iterable[Data]) -> KeyDict[bytes]:
+        """Returns those keys that exist, with their values, in the order of `keys`.
+
+        The keys of the result are bytes, but a lookup also finds them as str.
+        """
         return finish(self._reader.get_many(keys))
 
     def scan(
@@ -57,7 +68,8 @@ class Snapshot:
         """Returns the pairs from `start` on and before `end` whose keys begin with `prefix`.
 
         An empty `end` is no end. The iterator reads one page at a time. In a transaction, it shows
-        the writes that were made before this call.
+        the writes that were made before this call. A serializable transaction protects the range
+        as far as the iterator has come. After its end, the iterator raises ClosedError.
         """
         return _pairs_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
 
@@ -75,6 +87,11 @@ class BufferedWrites:
     _txn: Txn
 
     @property
+    def isolation(self) -> Isolation:
+        """The level of this transaction: "snapshot" or "serializable"."""
+        return self._txn.isolation
+
+    @property
     def commit_timestamp(self) -> int | None:
         """The result of commit(), or None unless that has succeeded."""
         return self._txn.commit_timestamp
@@ -88,9 +105,10 @@ class BufferedWrites:
         self._txn.delete(key)
 
     def lock(self, key: Data) -> None:
-        """Makes the commit fail if another transaction has written `key` since this one began.
+        """Makes the commit fail if another transaction writes or locks `key` during this one.
 
-        Lock a key that you only read, if your writes are wrong as soon as it changes.
+        Under snapshot isolation, lock a key that you only read, if your writes are wrong as soon as
+        it changes. Locks exclude each other. A serializable transaction needs none.
         """
         self._txn.lock(key)
 
@@ -122,9 +140,37 @@ class Transaction(Snapshot, BufferedWrites):
 
         The value may be newer than the snapshot, which the other reads still show. If another
         transaction has the key for `wait` seconds, raises LockTimeoutError. After any Error, the
-        transaction has lost all its locks, and its other calls raise the same error.
+        transaction has lost all its locks, and its other calls raise the same error. If a store
+        does not answer, the timeout of the database applies instead of `wait`.
         """
         return finish(self._txn.get_for_update(key, wait))
+
+    def add(self, key: Data, amount: int = 1, *, wait: float = DEFAULT_LOCK_WAIT) -> int:
+        """Adds `amount` to a counter, and returns the sum. A missing key counts as 0.
+
+        A counter is a decimal number of 64 bits, such as b"-12". It is read with get_for_update(),
+        so transactions wait for each other instead of failing. Raises ValueError if the key has
+        another value, and OverflowError if the sum does not fit.
+        """
+        return finish(self._txn.add(key, amount, wait))
+
+    def delete_range(
+        self, start: Data | None = None, end: Data | None = None, *, prefix: Data | None = None
+    ) -> None:
+        """Deletes the keys that this transaction can see in a range, which is given as for scan().
+
+        If another transaction adds a key there meanwhile, a serializable one has a conflict. Under
+        snapshot isolation, that key stays. After an error, nothing is deleted.
+        """
+        finish(self._txn.delete_range(start, end, prefix))
+
+    def require(self, lease: BaseLease) -> None:
+        """Lets this transaction commit only before the lease is released or has another holder.
+
+        Raises LeaseLostError unless the lease was held when the transaction began. After any error,
+        the transaction cannot commit. It works at both isolation levels.
+        """
+        finish(candidate_of(lease).require(self._txn))
 
     def commit(self) -> int:
         """Writes everything atomically. Returns the commit timestamp, or the snapshot's if there
@@ -138,6 +184,44 @@ class Transaction(Snapshot, BufferedWrites):
     def rollback(self) -> None:
         """Discards the writes and releases the locks. After the end, it does nothing."""
         finish(self._txn.rollback())
+
+
+class BaseLease:
+    """A Lease or an AsyncLease. All transactions accept both."""
+
+    _candidate: Candidate
+
+
+def candidate_of(lease: BaseLease) -> Candidate:
+    if not isinstance(lease, BaseLease):
+        raise TypeError(f"expected the result of lease(), not {type(lease).__name__}")
+    return lease._candidate
+
+
+class Lease(BaseLease):
+    """A claim to a name that has at most one holder. Threads can share it, and are one holder.
+
+    Nothing renews it in the background. All calls can be repeated after an OutcomeUnknownError.
+    """
+
+    def __init__(self, database: Database, candidate: Candidate) -> None:
+        self._database = database
+        self._candidate = candidate
+
+    def acquire(self) -> bool:
+        """Takes or renews the lease. Returns False, without waiting, if it has another holder."""
+        return self._run(self._candidate.acquire)
+
+    def renew(self) -> None:
+        """Lets the ttl begin again. Raises LeaseLostError unless the lease is still held."""
+        self._run(self._candidate.renew)
+
+    def release(self) -> None:
+        """Frees the lease at once. Does nothing if it has another holder, or none."""
+        self._run(self._candidate.release)
+
+    def _run(self, body: Callable[[Txn], Coroutine[Any, Any, T]]) -> T:
+        return self._database.run_with("snapshot", lambda txn: finish(body(txn._txn)))
 
 
 class ChangeStream:
@@ -155,7 +239,11 @@ class ChangeStream:
         return self._changes.timestamp
 
     def poll(self, timeout: float = 0) -> Commit | None:
-        """Returns the next commit, or None if there is none within `timeout` seconds."""
+        """Returns the next commit, or None if there is none within `timeout` seconds.
+
+        It asks the stores at least once. If one does not answer, it raises UnavailableError after
+        the timeout of the database, because None would claim that there is no commit.
+        """
         return finish(self._changes.poll(timeout))
 
     def __iter__(self) -> ChangeStream:
@@ -226,14 +314,19 @@ class Database:
         lock_ttl: float = DEFAULT_LOCK_TTL,
         tls: Tls | None = None,
         token: str | None = None,
+        isolation: Isolation = "snapshot",
     ) -> None:
         """`address` is HOST:PORT of a scheduler or a store, or a list of them, also with commas.
 
         A request gives up after `timeout` seconds. The time begins again with each page of a scan
         and each part of a commit. If this process dies or stalls, others may remove its locks
         after `lock_ttl` seconds.
+
+        `isolation` is the level of its transactions. With "snapshot", a commit fails if another
+        transaction has changed a key that this one writes. With "serializable", it also fails if a
+        key or a range that it has read has changed.
         """
-        self._connection = Connection(Options.of(address, timeout, lock_ttl, tls, token))
+        self._connection = Connection(Options.of(address, timeout, lock_ttl, tls, token, isolation))
         self.raw = RawKeys(self._connection)
 
     def __enter__(self) -> Database:
@@ -246,10 +339,13 @@ class Database:
         """Waits until the locks of ended transactions are removed, and closes the connections."""
         self._connection.close()
 
-    def transaction(self) -> Transaction:
-        """Begins a transaction. It sees all that have ended before."""
+    def transaction(self, *, isolation: Isolation | None = None) -> Transaction:
+        """Begins a transaction. It sees all that have ended before.
+
+        `isolation` replaces the level of the database.
+        """
         cluster = self._connection.cluster()
-        return Transaction(finish(Txn.begin(cluster, cluster.blocking)))
+        return Transaction(finish(Txn.begin(cluster, cluster.blocking, isolation)))
 
     def run(
         self,
@@ -263,10 +359,23 @@ class Database:
         After a conflict, it begins again, until the timeout. So the function must have no other
         effects than its writes. It never begins again after an OutcomeUnknownError.
         """
+        return self.run_with(None, function, *args, **kwargs)
+
+    def run_with(
+        self,
+        isolation: Isolation | None,
+        function: Callable[Concatenate[Transaction, P], T],
+        /,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> T:
+        """Does what run() does, at the given isolation level. None is that of the database."""
+        check_function(function)
         retries, txn = Retries(), None
         try:
             while True:
-                txn = self.transaction()
+                cluster = self._connection.cluster()
+                txn = Transaction(finish(retries.begin(cluster, cluster.blocking, isolation)))
                 try:
                     with txn:
                         result = function(txn, *args, **kwargs)
@@ -274,15 +383,23 @@ class Database:
                             result.close()
                             raise TypeError("an async function needs AsyncDatabase.run()")
                         retries.check_turn(txn._txn)
-                    retries.end_turn()
+                    retries.end()
                     return result
                 except ConflictError as conflict:
                     finish(retries.wait_after(conflict, txn._txn))
         except BaseException:  # Unlike finally, this also completes an end that was interrupted.
-            retries.end_turn()
+            retries.end()
             if txn is not None:
                 finish(txn._txn.rollback(waits=False))
             raise
+
+    def lease(self, name: Data, *, ttl: float = DEFAULT_LEASE_TTL) -> Lease:
+        """Returns a new candidate for the lease `name`, which does not hold it yet.
+
+        The lease expires `ttl` seconds after its last renewal, by the clock of the cluster. It uses
+        the keys NAME/holder and NAME/expiry.
+        """
+        return Lease(self, Candidate(name, ttl))
 
     def snapshot(self, at: Moment | None = None) -> Snapshot:
         """Returns the data of now, of a timestamp, of a datetime, or of a timedelta ago."""
@@ -298,7 +415,10 @@ class Database:
         prefix: Data | None = None,
         after: Moment | None = None,
     ) -> ChangeStream:
-        """Returns the commits in a range that come after a moment, by default after this call."""
+        """Returns the commits in a range that come after a moment, by default after this call.
+
+        The range is given as for scan(). So watch("a") also reports all keys after "a".
+        """
         cluster, keys = self._connection.cluster(), Range.of(start, end, prefix)
         timestamp = finish(timestamp_at(cluster, cluster.blocking, after))
         return ChangeStream(Changes(cluster, cluster.blocking, keys, timestamp))

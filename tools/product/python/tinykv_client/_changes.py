@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from . import _messages as pb
 from ._cluster import Cluster, checked_seconds
-from ._keys import Range, decode, encode
+from ._keys import KeyDict, Range, decode, encode
 from ._locks import error_of
 from ._reads import Reader
 from ._runtime import Runtime
@@ -56,7 +56,7 @@ class _Buffer:
             self.until = dropped - 1
 
     def commits(self) -> list[Commit]:
-        return [Commit(timestamp, self._commits[timestamp]) for timestamp in sorted(self._commits)]
+        return [Commit(at, KeyDict(self._commits[at])) for at in sorted(self._commits)]
 
 
 class Changes:

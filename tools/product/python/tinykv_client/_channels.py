@@ -15,7 +15,9 @@ from typing import Any
 
 import grpc
 
-from ._errors import AccessDeniedError, ClosedError, Error, RefusedError, UnavailableError
+from ._errors import AccessDeniedError, ClosedError, Error, Refusal, RefusedError, UnavailableError
+from ._forks import begin_call, end_call
+from ._gevent import adapt_to_gevent
 from ._interrupts import finish_with_statements
 
 Code = grpc.StatusCode
@@ -50,7 +52,12 @@ _UNUSED_SECONDS = 600.0
 _ADDRESS = re.compile(r"(\[[0-9a-fA-F:.]+\]|[\w.-]+):(?P<port>[0-9]{1,5})")
 
 _DENIED = (Code.PERMISSION_DENIED, Code.UNAUTHENTICATED)
-_REFUSED = (*_DENIED, Code.INVALID_ARGUMENT, Code.FAILED_PRECONDITION, Code.UNIMPLEMENTED)
+_REFUSED = {
+    **dict.fromkeys(_DENIED, Refusal.ACCESS_DENIED),
+    Code.INVALID_ARGUMENT: Refusal.BAD_REQUEST,
+    Code.FAILED_PRECONDITION: Refusal.WRONG_STATE,
+    Code.UNIMPLEMENTED: Refusal.UNSUPPORTED,
+}
 # Only the text tells that gRPC has not sent a request, or has not passed it to the handler.
 _NOT_CONNECTED = ("failed to connect to all addresses", "DNS resolution failed", "errors resolving")
 _TOO_LARGE = "message larger than max"
@@ -84,9 +91,10 @@ class Failure(Exception):
         return self.code in _DENIED
 
     def as_error(self) -> Error:
-        if self.is_denial:
-            return AccessDeniedError(self.message)
-        return RefusedError(self.message) if self.is_final else UnavailableError(self.message)
+        if not self.is_final:
+            return UnavailableError(self.message)
+        kind = AccessDeniedError if self.is_denial else RefusedError
+        return kind(self.message, code=_REFUSED.get(self.code, Refusal.BAD_REQUEST))
 
 
 def is_address(text: str) -> bool:
@@ -160,7 +168,9 @@ class Channels:
 
     def call(self, address: str, path: str, body: bytes, timeout: float) -> bytes:
         """Blocks until the response is there."""
+        call = object()
         try:
+            begin_call(call, timeout)
             response: bytes = self._stub(address, path, timeout)(body, timeout, self._metadata)
         except grpc.RpcError as error:
             raise self._failure(address, error) from None
@@ -169,15 +179,21 @@ class Channels:
             if isinstance(error, ValueError) and (self.is_closed or "closed channel" in str(error)):
                 raise self._failure(address, error) from None
             raise
+        finally:
+            end_call(call)
         return response
 
     def stream(self, address: str, path: str, body: bytes, timeout: float) -> Iterator[bytes]:
         """Does the same for a call with several responses. REQUIRES: not the main thread."""
+        call = object()
         try:
+            begin_call(call, timeout)
             stub = self._stub(address, path, timeout, is_stream=True)
             yield from stub(body, timeout, self._metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self._failure(address, error) from None
+        finally:
+            end_call(call)
 
     def start(
         self,
@@ -193,13 +209,18 @@ class Channels:
         """
 
         def finish(call: grpc.Future[bytes]) -> None:
+            end_call(finish)
             error = call.exception()
             done(call.result() if error is None else self._failure(address, error))
 
         try:
+            begin_call(finish, timeout)
             call = self._stub(address, path, timeout).future(body, timeout, self._metadata)
-        except (grpc.RpcError, ValueError) as error:
-            raise self._failure(address, error) from None
+        except Exception as error:
+            end_call(finish)
+            if isinstance(error, grpc.RpcError | ValueError):
+                raise self._failure(address, error) from None
+            raise
         call.add_done_callback(finish)
 
     def doubt(self, address: str) -> None:
@@ -212,7 +233,12 @@ class Channels:
             self.is_closed = True
             links = [*self._links.values(), *self._replaced]
             self._links, self._replaced = {}, []
-        _close(links)
+        call = object()
+        try:
+            begin_call(call, 0)
+            _close(links)
+        finally:
+            end_call(call)
 
     def _failure(self, address: str, error: Exception) -> Failure:
         if isinstance(error, grpc.RpcError):
@@ -246,6 +272,7 @@ class Channels:
         return unused
 
     def _connect(self, target: str) -> grpc.Channel:
+        adapt_to_gevent()
         if self._credentials is None:
             return grpc.insecure_channel(target, _OPTIONS)
         return grpc.secure_channel(target, self._credentials, _OPTIONS)

@@ -8,6 +8,7 @@ import os
 import weakref
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
+from typing import Literal, get_args
 
 from ._asyncio_runtime import AsyncioRuntime
 from ._batches import Keys, send_all, split
@@ -21,6 +22,8 @@ from ._runtime import BlockingRuntime, Runtime, finish
 from ._scheduler import Scheduler
 from ._turns import Turns
 from ._workers import LOG, Workers
+
+Isolation = Literal["snapshot", "serializable"]
 
 DEFAULT_ADDRESS = "127.0.0.1:2379"
 DEFAULT_TIMEOUT = 20.0
@@ -41,6 +44,13 @@ def checked_seconds(name: str, seconds: float, lowest: float) -> float:
     return seconds
 
 
+def checked_isolation(isolation: Isolation) -> Isolation:
+    if isolation not in get_args(Isolation):
+        kind = ValueError if isinstance(isolation, str) else TypeError
+        raise kind(f'isolation must be "snapshot" or "serializable", not {isolation!r}')
+    return isolation
+
+
 @dataclass(frozen=True)
 class Options:
     """The arguments of a database, after their checks."""
@@ -50,6 +60,7 @@ class Options:
     lock_ttl: float
     tls: Tls | None
     token: str | None
+    isolation: Isolation
 
     @staticmethod
     def of(
@@ -58,6 +69,7 @@ class Options:
         lock_ttl: float,
         tls: Tls | None,
         token: str | None,
+        isolation: Isolation,
     ) -> Options:
         words = address.split(",") if isinstance(address, str) else address
         if not isinstance(words, Sequence) or not all(isinstance(word, str) for word in words):
@@ -66,7 +78,8 @@ class Options:
         if not seeds or not all(map(is_address, seeds)):
             raise ValueError(f"address must be HOST:PORT, or several with commas, not {address!r}")
         timeout = checked_seconds("timeout", timeout, 0.01)
-        return Options(seeds, timeout, checked_seconds("lock_ttl", lock_ttl, 0.1), tls, token)
+        lock_ttl = checked_seconds("lock_ttl", lock_ttl, 0.1)
+        return Options(seeds, timeout, lock_ttl, tls, token, checked_isolation(isolation))
 
 
 class Cluster:
@@ -114,7 +127,8 @@ class Cluster:
             try:
                 await work(self.job(self.blocking))
             except Error as error:
-                LOG.warning("transaction %d may have left locks to others: %s", start, error)
+                if not self.is_inherited:
+                    LOG.warning("transaction %d may have left locks to others: %s", start, error)
 
         if not self._cleaners.submit(lambda: finish(run())):
             LOG.warning("transaction %d leaves its locks to others: no thread is free", start)
@@ -173,6 +187,9 @@ def _before_exit() -> None:
 def _after_fork() -> None:
     for cluster in list(_OPEN):
         cluster.is_inherited = True
+        # Unlike threads, the greenlets of gevent continue in the child.
+        cluster.channels.is_closed = True
+        cluster.heartbeats.forget_all()
         _INHERITED.append(cluster)
     _OPEN.clear()
 

@@ -2,7 +2,8 @@
 
 Phase 1 locks all keys, and stores the values next to the locks. Phase 2 replaces the locks by
 versions. The transaction is committed as soon as its primary key is. If one request has all keys,
-the store may do both phases at once.
+the store may do both phases at once. The reads of a serializable transaction are checked between
+the phases, when the commit timestamp is known.
 
 The result is never a lie: except after OutcomeUnknownError, a commit that has raised an Error has
 written nothing, and never will.
@@ -19,17 +20,23 @@ from functools import partial
 from . import _messages as pb
 from ._batches import Keys, call_for, send_all, split
 from ._cluster import Cluster
-from ._errors import ConflictError, Error, OutcomeUnknownError
-from ._heartbeats import Lease
+from ._errors import WITHOUT_EFFECT, ConflictError, Error, OutcomeUnknownError, Refusal
+from ._heartbeats import Lifetime
 from ._job import Job
+from ._keys import Range
 from ._locks import error_of, lock_timeout, locks_in
 from ._router import SeveralRegions
+from ._serializable import check_reads
 
 # Two transactions may wait for each other. So only the older one waits, and at most this long.
 _LOCK_WAIT_SECONDS = 0.05
 _END_OF_TIME = 2**64 - 1
 
-# A store checks these limits before it writes. Its other refusals may come after a write.
+# A transaction that has read more does not try a one-phase commit.
+_READ_BYTES_OF_PREWRITE_MAX = 128 << 10
+_BYTES_PER_RANGE = 100
+
+# An older store sends no codes. It checks these limits before it writes.
 _BEYOND_LIMIT = re.compile(r" bytes; (it must have 1 to|the limit is) \d+$")
 
 
@@ -40,6 +47,13 @@ class Writes:
     keys: Keys
     values: Mapping[bytes, bytes | None]
     locked_at: Mapping[bytes, int]  # has the for_update_ts of each pessimistic lock
+    reads: list[Range]  # They are merged, and must be unchanged at the commit timestamp.
+
+
+def _may_take_effect(error: pb.KeyProblem) -> bool:
+    if error.refusal:
+        return Refusal(error.refusal) not in WITHOUT_EFFECT
+    return bool(error.abort) and not _BEYOND_LIMIT.search(error.abort)
 
 
 class Committer:
@@ -49,10 +63,10 @@ class Committer:
     it calls settle().
     """
 
-    def __init__(self, cluster: Cluster, lease: Lease, writes: Writes) -> None:
+    def __init__(self, cluster: Cluster, lifetime: Lifetime, writes: Writes) -> None:
         self._cluster = cluster
-        self._lease = lease
-        self._start = lease.start
+        self._lifetime = lifetime
+        self._start = lifetime.start
         self._writes = writes
         self._batches: list[Keys] = []
         self._touched: dict[bytes, Keys] = {}  # These batches, by first key, may have locks.
@@ -63,13 +77,15 @@ class Committer:
         """Returns the commit timestamp."""
         cluster, writes = self._cluster, self._writes
         self._batches = await split(cluster.router, job, writes.keys, writes.values)
-        self._is_at_once = len(self._batches) == 1
+        read_bytes = sum(_BYTES_PER_RANGE + len(one.start) + len(one.end) for one in writes.reads)
+        self._is_at_once = len(self._batches) == 1 and read_bytes <= _READ_BYTES_OF_PREWRITE_MAX
+        self._lifetime.needs_beats = True  # A lock may exist long before its answer arrives.
         try:
             await send_all(cluster.router, job, self._batches, self._prewrite)
             if self._committed_at:
                 return self._committed_at
             # Readers with an older timestamp have found the locks. Others will find the commit.
-            timestamp = await cluster.scheduler.timestamp(job)
+            timestamp = await self._checked_timestamp(job)
         except Error as error:
             if timestamp := await self._outcome_after(job, error):
                 return timestamp
@@ -84,15 +100,30 @@ class Committer:
         batches = self._batches or await split(self._cluster.router, job, self._writes.keys)
         await self._cluster.end_locks(job, batches, self._start, timestamp)
 
-    async def _prewrite(self, job: Job, keys: Keys) -> None:
-        request = pb.PrewriteRequest(
+    async def _checked_timestamp(self, job: Job) -> int:
+        """Returns a new commit timestamp at which the reads hold."""
+        timestamp = await self._cluster.scheduler.timestamp(job)
+        if reads := self._writes.reads:
+            await check_reads(self._cluster, job, reads, self._start, timestamp)
+        return timestamp
+
+    def _prewrite_request(self, keys: Keys) -> pb.PrewriteRequest:
+        make = partial(
+            pb.PrewriteRequest,
             mutations=list(map(self._mutation, keys)),
-            primary_lock=self._lease.primary,
+            primary_lock=self._lifetime.primary,
             start_version=self._start,
-            min_commit_ts=self._start + 1,
-            # After a split, this also makes a part find the commit of an unanswered attempt.
-            key_count=len(self._writes.keys) if self._is_at_once else 0,
         )
+        # After a split, this also makes a part find the commit of an unanswered attempt.
+        key_count = len(self._writes.keys) if self._is_at_once else 0
+        if not self._writes.reads:
+            return make(key_count=key_count, min_commit_ts=self._start + 1)
+        reads = self._writes.reads if self._is_at_once else []
+        ranges = [pb.Range(start_key=one.start, end_key=one.end) for one in reads]
+        return make(reads=pb.SerializableReads(key_count=key_count, ranges=ranges))
+
+    async def _prewrite(self, job: Job, keys: Keys) -> None:
+        request = self._prewrite_request(keys)
         may_have_locks = False
         try:
             waits_until = None
@@ -105,8 +136,6 @@ class Committer:
                         raise ConflictError(text, lock.key)
                 await job.pause(error_of(errors[0]), is_hasty=not running)
             may_have_locks = True
-            if keys[0] <= self._lease.primary <= keys[-1]:
-                self._lease.is_held = True
         finally:
             if may_have_locks or pb.KV_PREWRITE in job.unanswered:
                 # A batch comes before its parts, so it remains if both begin with the same key.
@@ -115,10 +144,12 @@ class Committer:
     async def _send_prewrite(
         self, job: Job, request: pb.PrewriteRequest, keys: Keys
     ) -> list[pb.KeyProblem]:
-        request.lock_ttl = self._lease.ttl_ms
-        response = await call_for(self._cluster.router, job, pb.KV_PREWRITE, request, keys)
+        def ttl() -> pb.PrewriteRequest:
+            return pb.PrewriteRequest(lock_ttl=self._lifetime.ttl_ms)
+
+        response = await call_for(self._cluster.router, job, pb.KV_PREWRITE, request, keys, ttl)
         self._committed_at = response.commit_version or self._committed_at
-        if any(error.abort and not _BEYOND_LIMIT.search(error.abort) for error in response.errors):
+        if any(map(_may_take_effect, response.errors)):
             job.unanswered.add(pb.KV_PREWRITE)
         return response.errors
 
@@ -148,11 +179,11 @@ class Committer:
         The rollback also stops requests that arrive late.
         """
         request = pb.CheckTxnStatusRequest(
-            primary_key=self._lease.primary, lock_ts=self._start, current_ts=_END_OF_TIME
+            primary_key=self._lifetime.primary, lock_ts=self._start, current_ts=_END_OF_TIME
         )
         status = await self._cluster.locks.check(job, request)
         if status.lock_ttl:
-            raise lock_timeout(self._lease.primary, self._start)
+            raise lock_timeout(self._lifetime.primary, self._start)
         return status.commit_version
 
     async def _commit_primary(self, job: Job, timestamp: int) -> int:
@@ -171,7 +202,7 @@ class Committer:
                     raise refusal
                 # A reader has passed the locks, so no request with the old timestamp can succeed.
                 await job.pause(refusal, is_hasty=True)
-                timestamp = await self._cluster.scheduler.timestamp(job)
+                timestamp = await self._checked_timestamp(job)
             except Error:
                 self._start_rollback()
                 raise
@@ -180,7 +211,7 @@ class Committer:
 
     async def _send_commit(self, job: Job, timestamp: int) -> tuple[pb.CommitResponse, Keys]:
         """Commits the batch with the primary key. Returns the response and this batch."""
-        router, primary = self._cluster.router, self._lease.primary
+        router, primary = self._cluster.router, self._lifetime.primary
         while True:
             at = next(at for at, batch in enumerate(self._batches) if primary <= batch[-1])
             keys = self._batches[at]

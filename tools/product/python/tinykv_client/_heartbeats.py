@@ -23,15 +23,15 @@ _THREADS_MAX = 32
 _WAITING_MAX = 10_000
 
 
-class Lease:
+class Lifetime:
     """The lifetime of a transaction's locks. Heartbeats end when the last reference to it does."""
 
     def __init__(self, start: int, began: float, primary: bytes, ttl: float) -> None:
         """`began` is the moment of the timestamp `start` on the monotonic clock, or earlier."""
         self.start = start
         self.primary = primary
-        # Beats begin when the primary key is locked. Earlier ones would only add to a store's load.
-        self.is_held = False
+        # Beats begin with the first lock or prewrite. A wait for the first lock needs none.
+        self.needs_beats = False
         self.last_beat = time.monotonic()
         self.open_beats: list[None] = []  # Unlike a number, a list can be changed atomically.
         self._began = began
@@ -44,33 +44,37 @@ class Lease:
 
 
 class Heartbeats:
-    """Its threads run only while there are leases. Thread-safety: safe."""
+    """Its threads run only while there are lifetimes. Thread-safety: safe."""
 
     def __init__(self, router: Router, runtime: Runtime, ttl: float) -> None:
         self._router = router
         self._runtime = runtime
         self._ttl = ttl
         self._lock = threading.Lock()
-        self._leases: dict[int, weakref.ref[Lease]] = {}
+        self._lifetimes: dict[int, weakref.ref[Lifetime]] = {}
         self._is_ticking = False
         self._closed = threading.Event()
         self._timer = Workers("timer", 1, 1)
         self._senders = Workers("heartbeats", _THREADS_MAX, _WAITING_MAX)
 
-    def begin(self, start: int, began: float, primary: bytes) -> Lease:
-        lease = Lease(start, began, primary, self._ttl)
+    def begin(self, start: int, began: float, primary: bytes) -> Lifetime:
+        lifetime = Lifetime(start, began, primary, self._ttl)
         with self._lock:
-            self._leases[start] = weakref.ref(lease)
+            self._lifetimes[start] = weakref.ref(lifetime)
             if not self._is_ticking:
                 self._is_ticking = self._timer.submit(self._tick)
-        return lease
+        return lifetime
 
     def end(self, start: int) -> None:
         with self._lock:
-            self._leases.pop(start, None)
+            self._lifetimes.pop(start, None)
+
+    def forget_all(self) -> None:
+        """Ends all heartbeats after a fork, when a thread that is gone may hold the lock."""
+        self._lifetimes = {}
 
     def has(self, start: int) -> bool:
-        return start in self._leases
+        return start in self._lifetimes
 
     def close(self) -> None:
         self._closed.set()
@@ -83,34 +87,36 @@ class Heartbeats:
                 return
 
     def _start_beats(self) -> bool:
-        """Returns whether there are still leases."""
+        """Returns whether there are still lifetimes."""
         with self._lock:
-            leases = [lease for weak in self._leases.values() if (lease := weak()) is not None]
-            self._leases = {lease.start: weakref.ref(lease) for lease in leases}
-            self._is_ticking = bool(leases)
+            lifetimes = [one for weak in self._lifetimes.values() if (one := weak()) is not None]
+            self._lifetimes = {one.start: weakref.ref(one) for one in lifetimes}
+            self._is_ticking = bool(lifetimes)
         now = time.monotonic()
-        for lease in leases:
-            is_due = lease.is_held and now - lease.last_beat >= self._ttl / _BEATS_PER_TTL
-            if is_due and len(lease.open_beats) < _OPEN_BEATS_MAX:
-                lease.last_beat = now
-                lease.open_beats.append(None)
-                if not self._senders.submit(partial(self._beat, lease)):
-                    lease.open_beats.pop()
+        for lifetime in lifetimes:
+            is_due = lifetime.needs_beats and now - lifetime.last_beat >= self._ttl / _BEATS_PER_TTL
+            if is_due and len(lifetime.open_beats) < _OPEN_BEATS_MAX:
+                lifetime.last_beat = now
+                lifetime.open_beats.append(None)
+                if not self._senders.submit(partial(self._beat, lifetime)):
+                    lifetime.open_beats.pop()
                     LOG.warning("transactions may lose their locks: too many heartbeats wait")
                     break
-        return bool(leases)
+        return bool(lifetimes)
 
-    def _beat(self, lease: Lease) -> None:
-        request = pb.TxnHeartBeatRequest(
-            primary_lock=lease.primary, start_version=lease.start, advise_lock_ttl=lease.ttl_ms
-        )
+    def _beat(self, lifetime: Lifetime) -> None:
+        def ttl() -> pb.TxnHeartBeatRequest:
+            return pb.TxnHeartBeatRequest(advise_lock_ttl=lifetime.ttl_ms)
+
+        key = lifetime.primary
+        request = pb.TxnHeartBeatRequest(primary_lock=key, start_version=lifetime.start)
         job = Job(self._runtime, self._ttl)
         try:
             # The answer does not matter: if the lock is lost, the commit finds that out.
-            if self.has(lease.start):
-                finish(call_for(self._router, job, pb.KV_TXN_HEART_BEAT, request, [lease.primary]))
+            if self.has(lifetime.start):
+                finish(call_for(self._router, job, pb.KV_TXN_HEART_BEAT, request, [key], ttl))
         except Error as error:
-            if self.has(lease.start) and not self._closed.is_set():
-                LOG.warning("transaction %d may lose its locks: %s", lease.start, error)
+            if self.has(lifetime.start) and not self._closed.is_set():
+                LOG.warning("transaction %d may lose its locks: %s", lifetime.start, error)
         finally:
-            lease.open_beats.pop()
+            lifetime.open_beats.pop()

@@ -15,6 +15,8 @@ from ._runtime import Runtime
 ATTEMPT_SECONDS = 2.5
 _ATTEMPT_SHARE = 4
 _ATTEMPT_SECONDS_MIN = 0.05
+# A large request gets more time. Otherwise, a plain refusal could become an unknown outcome.
+_BYTES_PER_SECOND = 8 << 20
 
 _PAUSE_SECONDS_MIN = 0.002
 _PAUSE_SECONDS_MAX = 0.1
@@ -47,7 +49,11 @@ class Job:
 
     @property
     def attempt_timeout(self) -> float:
-        return max(min(self._attempt_seconds, self.timeout - self.elapsed), _ATTEMPT_SECONDS_MIN)
+        return self.attempt_timeout_for(0)
+
+    def attempt_timeout_for(self, size_bytes: int) -> float:
+        seconds = self._attempt_seconds + size_bytes // _BYTES_PER_SECOND
+        return max(min(seconds, self.timeout - self.elapsed), _ATTEMPT_SECONDS_MIN)
 
     async def pause(
         self, reason: Error, *, is_hasty: bool = False, seconds_max: float = _PAUSE_SECONDS_MAX

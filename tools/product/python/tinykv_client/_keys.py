@@ -3,28 +3,38 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any, TypeVar
 
-from ._errors import RefusedError
+from ._errors import Refusal, RefusedError
 
 Data = bytes | bytearray | memoryview | str
 Pair = tuple[bytes, bytes]
+V = TypeVar("V")
+
+# No setting lets a store accept more. It would drop a much larger request without an answer.
+_KEY_BYTES_MAX = 32 << 10
+_VALUE_BYTES_MAX = 128 << 20
 
 _GROUP_BYTES = 8
 _FULL_GROUP = 0xFF
 _QUOTED_BYTES_MAX = 80
 
 
-def as_bytes(data: Data, what: str = "a value") -> bytes:
+def as_bytes(data: Data, what: str = "a value", bytes_max: int = _VALUE_BYTES_MAX) -> bytes:
     """Returns a copy that cannot change. Text is encoded as UTF-8."""
-    if isinstance(data, str):
-        return data.encode()
-    if isinstance(data, bytes | bytearray | memoryview):
-        return bytes(data)
-    raise TypeError(f"{what} must be bytes or str, not {type(data).__name__}")
+    if type(data) is not bytes:
+        if not isinstance(data, Data):
+            advice = "; pack() makes a key from parts" if isinstance(data, tuple) else ""
+            raise TypeError(f"{what} must be bytes or str, not {type(data).__name__}{advice}")
+        data = data.encode() if isinstance(data, str) else bytes(data)
+    if len(data) > bytes_max:
+        text = f"{what} has {len(data)} bytes; no cluster accepts more than {bytes_max}"
+        raise RefusedError(text, code=Refusal.BAD_REQUEST)
+    return data
 
 
 def as_key(data: Data) -> bytes:
-    key = data if type(data) is bytes else as_bytes(data, "a key")
+    key = as_bytes(data, "a key", _KEY_BYTES_MAX)
     if not key:
         raise ValueError("a key must not be empty")
     return key
@@ -33,6 +43,43 @@ def as_key(data: Data) -> bytes:
 def quote(key: bytes) -> str:
     """Returns a key for a message."""
     return repr(key[:_QUOTED_BYTES_MAX])[1:] + "..." * (len(key) > _QUOTED_BYTES_MAX)
+
+
+class KeyDict(dict[bytes, V]):
+    """A dict whose keys are bytes. A lookup also finds a key that is given as str."""
+
+    def __contains__(self, key: object) -> bool:
+        return super().__contains__(self._stored(key))
+
+    def __getitem__(self, key: Data) -> V:
+        return super().__getitem__(self._stored(key))
+
+    def __setitem__(self, key: Data, value: V) -> None:
+        super().__setitem__(self._stored(key), value)
+
+    def __delitem__(self, key: Data) -> None:
+        super().__delitem__(self._stored(key))
+
+    def get(self, key: Data, default: Any = None, /) -> V | Any:
+        """Returns the value, or `default` if the key is missing."""
+        return super().get(self._stored(key), default)
+
+    def pop(self, key: Data, /, *default: Any) -> V | Any:
+        """Removes a key, and returns its value."""
+        return super().pop(self._stored(key), *default)
+
+    def setdefault(self, key: Data, default: Any = None, /) -> V | Any:
+        """Returns the value, after setting it to `default` if the key is missing."""
+        return super().setdefault(self._stored(key), default)
+
+    def copy(self) -> KeyDict[V]:
+        """Returns a shallow copy."""
+        return KeyDict(self)
+
+    def _stored(self, key: object) -> Any:
+        if isinstance(key, bytearray | memoryview):
+            return bytes(key)
+        return key.encode() if isinstance(key, str) and super().__contains__(key.encode()) else key
 
 
 @dataclass
@@ -53,6 +100,13 @@ class Range:
             if stem := common.rstrip(b"\xff"):
                 ends.append(stem[:-1] + bytes([stem[-1] + 1]))
         return Range(first, min(filter(None, ends), default=b""))
+
+    @staticmethod
+    def of_key(key: bytes) -> Range:
+        return Range(key, key + b"\0")
+
+    def __contains__(self, key: bytes) -> bool:
+        return self.start <= key and (not self.end or key < self.end)
 
     @property
     def is_empty(self) -> bool:
@@ -78,7 +132,8 @@ def decode(bound: bytes) -> bytes:
     )
     key = padded[: len(padded) - (_FULL_GROUP - bound[-1])]
     if encode(key) != bound:
-        raise RefusedError(f"the region bound {quote(bound)} is not the key of a transaction")
+        text = f"the region bound {quote(bound)} is not the key of a transaction"
+        raise RefusedError(text, code=Refusal.WRONG_STATE)
     return key
 
 

@@ -13,7 +13,14 @@ from dataclasses import dataclass
 
 from . import _messages as pb
 from ._batches import Keys, call_for
-from ._errors import AccessDeniedError, ConflictError, Error, LockTimeoutError, RefusedError
+from ._errors import (
+    AccessDeniedError,
+    ConflictError,
+    Error,
+    LockTimeoutError,
+    Refusal,
+    RefusedError,
+)
 from ._job import Job
 from ._keys import quote
 from ._router import Router, SeveralRegions
@@ -37,9 +44,16 @@ def error_of(error: pb.KeyProblem) -> Error:
         if conflict.conflict_ts == start:
             text = f"transaction {start} was rolled back at key {quote(key)}"
             return ConflictError(f"{text}; another one may hold its lock", key)
-        text = f"key {quote(key)} was changed at {conflict.conflict_ts}"
-        return ConflictError(f"{text}, after transaction {start} had begun", key)
-    return ConflictError(error.retryable) if error.retryable else RefusedError(error.abort)
+        when = f"at {conflict.conflict_ts}, after transaction {start} had begun"
+        text = f"key {quote(key)} was changed {when}"
+        if conflict.is_only_locked:
+            text = f"key {quote(key)} was locked {when}; locks exclude each other"
+        overtaken = ConflictError(text, key)
+        overtaken._is_overtaken = True
+        return overtaken
+    if error.retryable:
+        return ConflictError(error.retryable)
+    return RefusedError(error.abort, code=Refusal(error.refusal))
 
 
 def lock_timeout(key: bytes, owner: int) -> LockTimeoutError:
@@ -128,7 +142,15 @@ class Locks:
     async def clear_for_read(
         self, job: Job, locks: list[pb.LockInfo], timestamp: int, passed: set[int]
     ) -> None:
-        """Returns when a read at `timestamp` should try again.
+        """Returns when a read at `timestamp` should try again. See resolve_or_pass()."""
+        obstacle = await self.resolve_or_pass(job, locks, timestamp, passed)
+        named = obstacle or locks[0]
+        await job.pause(lock_timeout(named.key, named.lock_version), is_hasty=obstacle is None)
+
+    async def resolve_or_pass(
+        self, job: Job, locks: list[pb.LockInfo], timestamp: int, passed: set[int]
+    ) -> pb.LockInfo | None:
+        """Returns a lock for which a read at `timestamp` must still wait, or None.
 
         Adds transactions to `passed` that can only commit after `timestamp`.
         """
@@ -144,8 +166,7 @@ class Locks:
                     passed.add(lock.lock_version)
                     continue
             obstacle = lock
-        named = obstacle or locks[0]
-        await job.pause(lock_timeout(named.key, named.lock_version), is_hasty=obstacle is None)
+        return obstacle
 
     async def _remove(self, job: Job, keys: Keys, start: int, outcome: _Outcome) -> None:
         outcome.single_locks += len(keys)

@@ -7,7 +7,7 @@ from typing import Any
 
 from . import _messages as pb
 from ._cluster import Cluster
-from ._errors import Error, OutcomeUnknownError, RefusedError
+from ._errors import WITHOUT_EFFECT, Error, OutcomeUnknownError, Refusal, RefusedError
 from ._job import Job
 from ._keys import Data, Pair, Range, as_bytes, as_key, decode, encode, quote
 from ._protobuf import Method, Request, Response
@@ -15,7 +15,7 @@ from ._reads import PageSizes
 from ._regions import Route
 from ._runtime import Runtime
 
-# The errors of raw requests have no codes. The servers keep these texts for their clients.
+# Older stores send no codes, but only these texts.
 _ENCODED_BOUNDS = "the regions have encoded bounds"
 _UNKNOWN_WRITE = "; it is unknown whether the write was done"
 
@@ -114,7 +114,7 @@ class Raw:
         try:
             return (await self._call(job, method, request, key))[0]
         except Error as error:
-            if job.unanswered or str(error).endswith(_UNKNOWN_WRITE):
+            if job.unanswered:
                 text = str(error).removesuffix(_UNKNOWN_WRITE) + _UNKNOWN_WRITE
                 raise OutcomeUnknownError(text) from error
             raise
@@ -132,8 +132,16 @@ class Raw:
             response, route = await self._cluster.router.call(job, method, request, bound)
             if not response.error:
                 return response, route
-            if is_encoded or not response.error.startswith(_ENCODED_BOUNDS):
-                raise RefusedError(response.error)
+            if response.refusal:
+                is_wrong_mode = response.refusal == pb.REFUSAL_ENCODED_BOUNDS
+                may_take_effect = Refusal(response.refusal) not in WITHOUT_EFFECT
+            else:
+                is_wrong_mode = response.error.startswith(_ENCODED_BOUNDS)
+                may_take_effect = response.error.endswith(_UNKNOWN_WRITE)
+            if is_encoded or not is_wrong_mode:
+                if may_take_effect:
+                    job.unanswered.add(method)
+                raise RefusedError(response.error, code=Refusal(response.refusal))
             self._cluster.has_encoded_bounds = True
             job.unanswered.clear()  # No attempt in the wrong mode has had an effect.
 

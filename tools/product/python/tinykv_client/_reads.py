@@ -7,13 +7,14 @@ import time
 from collections import deque
 from collections.abc import Iterable
 from datetime import datetime, timedelta
+from typing import Protocol
 
 from . import _messages as pb
 from ._batches import Keys, call_for, send_all, split
 from ._cluster import Cluster
-from ._errors import AccessDeniedError, RefusedError
+from ._errors import Refusal, RefusedError
 from ._job import Job
-from ._keys import Data, Pair, Range, as_key, decode, encode, just_before
+from ._keys import Data, KeyDict, Pair, Range, as_key, decode, encode, just_before
 from ._locks import locks_in
 from ._regions import Route
 from ._runtime import LOGICAL_BITS, Runtime
@@ -24,6 +25,15 @@ Write = tuple[bytes, bytes | None]  # A value of None deletes the key.
 _FIRST_PAGE_PAIRS = 64
 _PAGE_PAIRS_MAX = 4096
 _PAGE_BYTES = 2 << 20
+# After these refusals, a smaller response may succeed.
+_MAYBE_TOO_LARGE = (Refusal.OUT_OF_RESOURCES, Refusal.UNKNOWN)
+
+
+class Pages(Protocol):
+    """The pairs of a scan."""
+
+    async def next_page(self) -> Iterable[Pair] | None:
+        """Returns None at the end. A page may be empty."""
 
 
 async def timestamp_at(cluster: Cluster, runtime: Runtime, at: Moment | None) -> int:
@@ -66,15 +76,18 @@ class Reader:
                 return None if response.not_found else response.value
             await self.clear(job, locks_in([response.error]))
 
-    async def get_many(self, keys: Iterable[Data]) -> dict[bytes, bytes]:
-        wanted = checked_keys(keys)
+    async def get_many(self, keys: Iterable[Data]) -> KeyDict[bytes]:
+        return KeyDict(await self.read_keys(checked_keys(keys)))
+
+    async def read_keys(self, wanted: list[bytes]) -> dict[bytes, bytes]:
+        """Reads the snapshot itself, also in a transaction, whose commit does not check this."""
         found: dict[bytes, bytes] = {}
 
         async def read(job: Job, batch: Keys) -> None:
             try:
                 await self._read_batch(job, batch, found)
-            except RefusedError as error:  # The response may be too large. The error has no code.
-                if len(batch) == 1 or isinstance(error, AccessDeniedError):
+            except RefusedError as error:
+                if len(batch) == 1 or error.code not in _MAYBE_TOO_LARGE:
                     raise
                 await read(job, batch[: len(batch) // 2])
                 await read(job, batch[len(batch) // 2 :])
@@ -84,13 +97,14 @@ class Reader:
             await send_all(router, job, await split(router, job, sorted(wanted)), read)
         return {key: found[key] for key in wanted if key in found}
 
-    def scan(self, keys: Range, limit: int | None, is_reverse: bool) -> Cursor:
+    def scan(self, keys: Range, limit: int | None, is_reverse: bool) -> Pages:
         return Cursor(self, keys, PageSizes(limit), is_reverse, [])
 
     async def keep(self) -> None:
         oldest = await self.cluster.scheduler.keep(self.cluster.job(self.runtime), self.timestamp)
         if oldest > self.timestamp:
-            raise RefusedError(f"the data of timestamp {self.timestamp} may already be deleted")
+            text = f"the data of timestamp {self.timestamp} may already be deleted"
+            raise RefusedError(text, code=Refusal.WRONG_STATE)
 
     def name_passed_locks(self, context: pb.Context) -> None:
         if self._passed:
@@ -205,8 +219,8 @@ class Cursor:
                 continue
             try:
                 page, locks = _pairs_and_locks(response.pairs)
-            except RefusedError:  # The response may be too large. The error has no code.
-                if request.limit == 1:
+            except RefusedError as error:
+                if request.limit == 1 or error.code not in _MAYBE_TOO_LARGE:
                     raise
                 request.limit = sizes.pairs = max(request.limit // 8, 1)
                 continue

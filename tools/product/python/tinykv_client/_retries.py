@@ -1,14 +1,21 @@
 """Decides when run() calls its function again.
 
 Transactions of one database that have had a conflict take turns. Otherwise, all of them would try
-again at once, and new ones could overtake them until their time is over.
+again at once, and new ones could overtake them until their time is over. Turns do not stop other
+databases, so a transaction that keeps failing makes a reservation in the stores.
 """
 
 from __future__ import annotations
 
+import inspect
+import time
+
+from ._cluster import Cluster, Isolation
 from ._errors import ConflictError
 from ._job import Job
-from ._keys import quote
+from ._keys import Range, quote
+from ._runtime import Runtime
+from ._serializable import Reservation
 from ._transaction import Txn
 from ._turns import Turn
 
@@ -17,22 +24,34 @@ _PAUSE_SECONDS_MAX = 0.02
 _KEYS_OF_TURN_MAX = 64
 
 
+def check_function(function: object) -> None:
+    """Refuses a function for run() whose body a call would not execute."""
+    if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+        raise TypeError("run() cannot execute a function with yield; return a list instead")
+
+
 class Retries:
     """The attempts of one run(). The time begins at the first conflict. Thread-safety: none."""
 
     def __init__(self) -> None:
         self._job: Job | None = None
         self._turn: Turn | None = None
+        self._reservation: Reservation | None = None
 
-    def end_turn(self) -> None:
+    async def begin(self, cluster: Cluster, runtime: Runtime, isolation: Isolation | None) -> Txn:
+        """Begins the next attempt."""
+        return await Txn.begin(cluster, runtime, isolation, self._needed_reservation())
+
+    def end(self) -> None:
         """run() calls this when it ends. It may be called again."""
-        if self._turn is not None:
-            self._turn.end()
+        self._end_turn()
+        if self._reservation is not None:
+            self._reservation.end()
 
     def check_turn(self, txn: Txn) -> None:
         """Raises a conflict instead of letting `txn` overtake transactions that wait."""
         # The transaction that has the turn may be waiting for the locks of this one.
-        if self._turn is not None or txn.has_ended or txn.has_locks:
+        if self._turn is not None or txn.has_ended or txn.has_locks or self._needed_reservation():
             return
         if key := txn.cluster.turns.find_taken(txn.keys):
             txn.failure = ConflictError(f"other transactions wait for key {quote(key)}", key)
@@ -43,10 +62,27 @@ class Retries:
         if conflict is not txn.failure:
             raise conflict
         job = self._job = self._job or Job(txn.runtime, txn.cluster.options.timeout)
-        if self._turn is None or (conflict.key and conflict.key not in self._turn.keys):
-            self.end_turn()
-            keys = {*txn.keys()[:_KEYS_OF_TURN_MAX], *filter(None, [conflict.key])}
+        if txn.commit_began is not None and (txn.is_serializable or conflict._is_overtaken):
+            self._reservation = self._reservation or Reservation(txn.cluster)
+            end = txn.commit_began if txn.is_serializable else time.monotonic()
+            self._reservation.note_conflict(end - txn.began, txn.is_serializable)
+        key = conflict.key if conflict.key in txn.keys() else None  # A read needs no turn.
+        if reservation := self._needed_reservation():
+            used = [*txn.reads, *map(Range.of_key, txn.keys())]
+            reservation.include(txn.timestamp, time.monotonic() - txn.began, used)
+            # The stores keep the order now, and the owner of a turn may wait for this transaction.
+            self._end_turn()
+        elif self._turn is None or (key and key not in self._turn.keys):
+            self._end_turn()
+            keys = {*txn.keys()[:_KEYS_OF_TURN_MAX], *filter(None, [key])}
             self._turn = Turn(txn.cluster.turns, keys)
             txn.cluster.turns.join(self._turn)
             await job.runtime.wait_for(self._turn.has_come, job.timeout - job.elapsed)
         await job.pause(conflict, is_hasty=True, seconds_max=_PAUSE_SECONDS_MAX)
+
+    def _needed_reservation(self) -> Reservation | None:
+        return self._reservation if self._reservation and self._reservation.is_needed else None
+
+    def _end_turn(self) -> None:
+        if self._turn is not None:
+            self._turn.end()

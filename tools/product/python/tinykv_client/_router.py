@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any
 
@@ -41,10 +41,12 @@ class Router:
         request: Request,
         bound: bytes,
         last_bound: bytes = b"",
+        update: Callable[[], Request] | None = None,
     ) -> tuple[Response, Route]:
         """Returns a response without a region error, and the region that has sent it.
 
-        Raises SeveralRegions if `last_bound` lies beyond the region of `bound`.
+        Raises SeveralRegions if `last_bound` lies beyond the region of `bound`. Each attempt
+        overwrites the fields that are set in the result of `update`.
         """
         body = request.SerializeToString()
         while True:
@@ -58,10 +60,10 @@ class Router:
                 route.pass_over(peer)
                 await job.pause(UnavailableError(f"store {peer.store_id} has no known address"))
                 continue
+            sent = peer.context + body + (update().SerializeToString() if update else b"")
             try:
-                answer = await job.runtime.call(
-                    address, method, peer.context + body, job.attempt_timeout
-                )
+                timeout = job.attempt_timeout_for(len(sent))
+                answer = await job.runtime.call(address, method, sent, timeout)
             except Failure as failure:
                 if failure.may_have_arrived:
                     job.unanswered.add(method)

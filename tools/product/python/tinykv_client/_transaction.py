@@ -1,16 +1,17 @@
-"""The state of a transaction: its buffered writes, its pessimistic locks and its end."""
+"""The state of a transaction: its reads, its buffered writes, its pessimistic locks and its end."""
 
 from __future__ import annotations
 
+import re
 import time
 from bisect import bisect_left
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from functools import partial
 from itertools import islice
 
 from . import _messages as pb
 from ._batches import call_for
-from ._cluster import Cluster, checked_seconds
+from ._cluster import Cluster, Isolation, checked_isolation, checked_seconds
 from ._commit import Committer, Writes
 from ._errors import (
     ClosedError,
@@ -19,118 +20,195 @@ from ._errors import (
     Error,
     LockTimeoutError,
     OutcomeUnknownError,
+    Refusal,
+    RefusedError,
     UnavailableError,
 )
-from ._heartbeats import Lease
+from ._heartbeats import Lifetime
 from ._job import ATTEMPT_SECONDS, Job
-from ._keys import Data, Range, as_bytes, as_key, quote
+from ._keys import Data, KeyDict, Pair, Range, as_bytes, as_key, quote
 from ._locks import lock_timeout, locks_in
-from ._reads import Cursor, PageSizes, Reader, checked_keys
+from ._reads import Cursor, Pages, PageSizes, Reader, checked_keys
 from ._runtime import Runtime
+from ._serializable import Reservation, merged
 
 DEFAULT_LOCK_WAIT = 10.0
 
 # A request waits this long in the store. Its repetition gets the same place in the queue.
 _WAIT_IN_STORE_SECONDS = 0.5
 
+_COUNTER = re.compile(rb"(-?)0*([0-9]{1,19})")
+_COUNTER_MIN, _COUNTER_MAX = -(2**63), 2**63 - 1
+
 
 class Txn(Reader):
     """Its reads also show its own writes. Thread-safety: none. Several reads may run at once."""
 
-    def __init__(self, cluster: Cluster, runtime: Runtime, start: int, began: float) -> None:
+    def __init__(
+        self, cluster: Cluster, runtime: Runtime, start: int, began: float, isolation: Isolation
+    ) -> None:
         super().__init__(cluster, runtime, start)
         self.commit_timestamp: int | None = None
         self.has_ended = False  # The caller has asked for a commit or a rollback.
         self.failure: Error | None = None  # This error has ended the transaction.
-        self._began = began
+        self.isolation = isolation
+        self.reads: list[Range] = []  # The commit checks that these keys have not changed.
+        self.unawaited: list[str] = []  # These calls of asyncio have not begun.
+        self.began = began
+        self.commit_began: float | None = None
+        self._conflict: ConflictError | None = None  # The commit will raise this.
         self._values: dict[bytes, bytes | None] = {}
         self._sorted_keys: list[bytes] = []  # has the oldest keys of _values
         self._locked: set[bytes] = set()  # The commit checks these keys, even without a value.
         # The keys with a pessimistic lock have had this value since this timestamp or longer.
         self._newest: dict[bytes, tuple[bytes | None, int]] = {}
         self._to_release: set[bytes] = set()
-        self._lease: Lease | None = None
+        self._lifetime: Lifetime | None = None
 
     @staticmethod
-    async def begin(cluster: Cluster, runtime: Runtime) -> Txn:
+    async def begin(
+        cluster: Cluster,
+        runtime: Runtime,
+        isolation: Isolation | None,
+        reservation: Reservation | None = None,
+    ) -> Txn:
+        level = cluster.options.isolation if isolation is None else checked_isolation(isolation)
         began = time.monotonic()
-        return Txn(cluster, runtime, await cluster.scheduler.timestamp(cluster.job(runtime)), began)
+        if reservation is None:
+            start = await cluster.scheduler.timestamp(cluster.job(runtime))
+        else:
+            start = await reservation.renew(runtime)
+        return Txn(cluster, runtime, start, began, level)
+
+    @property
+    def is_serializable(self) -> bool:
+        return self.isolation == "serializable"
 
     @property
     def has_locks(self) -> bool:
-        return self._lease is not None
+        return self._lifetime is not None
 
     def keys(self) -> list[bytes]:
         """Returns the keys that a commit would lock."""
         return [*self._values, *self._locked.difference(self._values)]
 
     async def get(self, key: Data) -> bytes | None:
-        self._check_open()
+        self.check_open()
         key = as_key(key)
-        return self._values[key] if key in self._values else await super().get(key)
+        if key in self._values:
+            return self._values[key]
+        if self.is_serializable:
+            self.reads.append(Range.of_key(key))
+        return await super().get(key)
 
-    async def get_many(self, keys: Iterable[Data]) -> dict[bytes, bytes]:
-        self._check_open()
+    async def get_many(self, keys: Iterable[Data]) -> KeyDict[bytes]:
+        self.check_open()
         wanted = checked_keys(keys)
         own = {key: self._values[key] for key in wanted if key in self._values}
-        found = own | await super().get_many([key for key in wanted if key not in own])
-        return {key: value for key in wanted if (value := found.get(key)) is not None}
+        others = [key for key in wanted if key not in own]
+        if self.is_serializable:
+            self.reads += map(Range.of_key, others)
+        found = own | await self.read_keys(others)
+        return KeyDict({key: value for key in wanted if (value := found.get(key)) is not None})
 
-    def scan(self, keys: Range, limit: int | None, is_reverse: bool) -> Cursor:
-        self._check_open()
+    def scan(self, keys: Range, limit: int | None, is_reverse: bool) -> Pages:
+        self.check_open()
         known = self._sorted_keys
         if new := list(islice(reversed(self._values), len(self._values) - len(known))):
             known += new
             known.sort()
         end = bisect_left(known, keys.end) if keys.end else len(known)
         writes = [(key, self._values[key]) for key in known[bisect_left(known, keys.start) : end]]
-        return Cursor(self, keys, PageSizes(limit), is_reverse, writes)
+        sizes = PageSizes(limit)
+        cursor = Cursor(self, keys, sizes, is_reverse, writes)
+        if not self.is_serializable:
+            return cursor
+        return _RecordedScan(self, cursor, keys, sizes, is_reverse)
 
     def put(self, key: Data, value: Data) -> None:
-        self._check_open()
-        self._values[as_key(key)] = value if type(value) is bytes else as_bytes(value)
+        self.check_open()
+        self._values[as_key(key)] = as_bytes(value)
 
     def delete(self, key: Data) -> None:
-        self._check_open()
+        self.check_open()
         self._values[as_key(key)] = None
 
+    async def delete_range(self, start: Data | None, end: Data | None, prefix: Data | None) -> None:
+        if start is None and end is None and prefix is None:
+            raise ValueError('delete_range() needs a start, an end or a prefix; prefix="" is all')
+        bounds, keys = Range.of(start, end, None), Range.of(start, end, prefix)
+        if bounds.is_empty and bounds.start != bounds.end:
+            raise ValueError(f"start {quote(bounds.start)} comes after end {quote(bounds.end)}")
+        pages = self.scan(keys, None, False)
+        # get_for_update() may have found keys that the snapshot lacks.
+        found = [key for key in self._newest if key in keys]
+        while (page := await pages.next_page()) is not None:
+            found += (key for key, _ in page)
+        self.check_open()
+        self._values.update(dict.fromkeys(found))
+
+    async def add(self, key: Data, amount: int, wait: float) -> int:
+        if isinstance(amount, bool) or not isinstance(amount, int):
+            raise TypeError(f"amount must be an int, not {type(amount).__name__}")
+        key = as_key(key)
+        value = await self.get_for_update(key, wait)
+        total = amount + (0 if value is None else _counter_in(key, value))
+        if not _COUNTER_MIN <= total <= _COUNTER_MAX:
+            raise OverflowError(f"counter {quote(key)} would need more than 64 bits")
+        self.put(key, b"%d" % total)
+        return total
+
     def lock(self, key: Data) -> None:
-        self._check_open()
-        self._locked.add(as_key(key))
+        self.check_open()
+        key = as_key(key)
+        self._locked.add(key)
+        # The store looks for no conflicts at a key with a pessimistic lock.
+        if key in self._newest and (newest := self._newest[key][1]) > self.timestamp:
+            self._conflict = self._conflict_at(key, newest)
 
     async def get_for_update(self, key: Data, wait: float) -> bytes | None:
-        self._check_open()
+        self.check_open()
         key, wait = as_key(key), checked_seconds("wait", wait, 0)
         if key not in self._newest:
             try:
                 await self._acquire(key, wait)
-            except Error as error:
-                self.failure = error
-                await self._release(waits=_is_reachable_after(error))
-                raise
-            except BaseException:
-                self.failure = ClosedError("the transaction was interrupted in get_for_update()")
-                await self._release(waits=False)
+            except BaseException as error:
+                if isinstance(error, RefusedError) and error.code is Refusal.BAD_REQUEST:
+                    self._to_release.discard(key)  # The store would refuse the whole rollback.
+                await self.fail(error, "get_for_update")
                 raise
         return self._values[key] if key in self._values else self._newest[key][0]
 
+    async def fail(self, error: BaseException, call: str) -> None:
+        """Releases the locks, and lets all further calls fail."""
+        if isinstance(error, Error):
+            self.failure = error
+        else:
+            self.failure = ClosedError(f"the transaction was interrupted in {call}()")
+        await self._release(waits=isinstance(error, Error) and _is_reachable_after(error))
+
     async def commit(self) -> int:
         try:
-            self._check_open()
+            self.check_open()
             job = self.cluster.job(self.runtime)
         finally:
             self.has_ended = True
-        if not self._values and not self._locked:
+        if not self._values and not self._locked and not self.unawaited:
             self.commit_timestamp = self.timestamp
             return self.timestamp
         held, committer = self._to_release, None
         try:
+            self.commit_began = time.monotonic()
+            if self.unawaited:
+                raise TypeError(f"{self.unawaited[0]}() was not awaited, so nothing is committed")
+            if self._conflict is not None:
+                raise self._conflict
             # From here on, a rollback of single keys could destroy a part of a commit.
             self._to_release = set()
             keys = sorted(self.keys())
             locked_at = {key: timestamp for key, (_, timestamp) in self._newest.items()}
-            writes = Writes(keys, self._values, locked_at)
-            committer = Committer(self.cluster, self._lease_for(keys[0]), writes)
+            writes = Writes(keys, self._values, locked_at, merged(self.reads))
+            committer = Committer(self.cluster, self._lifetime_for(keys[0]), writes)
             self.commit_timestamp = await committer.commit(job)
             return self.commit_timestamp
         except Error as error:
@@ -162,17 +240,21 @@ class Txn(Reader):
         elif not self.has_ended:
             await self.commit()
 
-    def _check_open(self) -> None:
+    def check_open(self) -> None:
         if self.has_ended:
             raise ClosedError("the transaction has ended")
         if self.failure is not None:
             raise self.failure
 
-    def _lease_for(self, key: bytes) -> Lease:
+    def _conflict_at(self, key: bytes, timestamp: int) -> ConflictError:
+        text = f"key {quote(key)} was changed or locked at {timestamp}"
+        return ConflictError(f"{text}, after transaction {self.timestamp} had begun", key)
+
+    def _lifetime_for(self, key: bytes) -> Lifetime:
         """Starts the heartbeats, with `key` as the primary, unless they have started."""
-        if self._lease is None:
-            self._lease = self.cluster.heartbeats.begin(self.timestamp, self._began, key)
-        return self._lease
+        if self._lifetime is None:
+            self._lifetime = self.cluster.heartbeats.begin(self.timestamp, self.began, key)
+        return self._lifetime
 
     async def _acquire(self, key: bytes, wait: float) -> None:
         job = self.cluster.job(self.runtime)
@@ -182,31 +264,30 @@ class Txn(Reader):
         response = await self._wait_for_lock(job, key, time.monotonic() + wait)
         if was_written and response.commit_version:
             # The earlier write may depend on the value in the snapshot.
-            raise ConflictError(
-                f"key {quote(key)} was changed at {response.commit_version}, and transaction "
-                f"{self.timestamp} has written it before it took the lock",
-                key,
-            )
+            raise self._conflict_at(key, response.commit_version)
         value = response.value if response.HasField("value") else None
         self._newest[key] = (value, max(self.timestamp, response.commit_version))
 
     async def _wait_for_lock(self, job: Job, key: bytes, until: float) -> pb.LockResponse:
         """Returns the response that has granted the lock."""
-        cluster, lease = self.cluster, self._lease_for(key)
+        cluster, lifetime = self.cluster, self._lifetime_for(key)
         # The lock must not be half expired when the store grants it.
         wait_max = min(_WAIT_IN_STORE_SECONDS, cluster.options.lock_ttl / 3, job.timeout / 8)
+
+        def ttl() -> pb.LockRequest:
+            return pb.LockRequest(lock_ttl=lifetime.ttl_ms)
+
         while True:
             sent = time.monotonic()
             wait = min(until - sent, wait_max)
             request = pb.LockRequest(
                 key=key,
-                primary_lock=lease.primary,
+                primary_lock=lifetime.primary,
                 start_version=self.timestamp,
-                lock_ttl=lease.ttl_ms,
                 is_first_lock=not self._newest,
                 wait_timeout=int(wait * 1000) if wait >= 0.001 else -1,
             )
-            response = await call_for(cluster.router, job, pb.KV_LOCK, request, [key])
+            response = await call_for(cluster.router, job, pb.KV_LOCK, request, [key], ttl)
             if response.deadlock:
                 raise _deadlock(key, response.deadlock)
             owner = response.held_by
@@ -214,13 +295,14 @@ class Txn(Reader):
                 running = await cluster.locks.resolve(job, locks_in([response.error]))
                 owner = running[0].lock_version if running else 0
             elif not owner:
-                lease.is_held = True
+                lifetime.needs_beats = True
                 return response
             if owner and time.monotonic() >= until:
                 raise lock_timeout(key, owner)
             # Others could overtake during a pause. It is needed only if the store has not waited.
-            if owner and time.monotonic() - sent >= wait / 2:
-                job.renew()
+            has_waited = time.monotonic() - sent >= wait / 2
+            if owner and (has_waited or job.elapsed > job.timeout / 4):
+                job.renew()  # The store answers, so only `until` ends the wait.
             else:
                 reason = lock_timeout(key, owner or response.error.locked.lock_version)
                 await job.pause(reason, is_hasty=not owner)
@@ -246,6 +328,52 @@ class Txn(Reader):
             if keys:
                 cluster.clean_up(self.timestamp, roll_back)
             self._to_release = set()
+
+
+class _RecordedScan:
+    """Adds the keys that the caller has passed to the reads of a transaction.
+
+    The rest of a page does not count, because the caller's writes cannot depend on it.
+    """
+
+    def __init__(
+        self, txn: Txn, cursor: Cursor, keys: Range, sizes: PageSizes, is_reverse: bool
+    ) -> None:
+        self._txn = txn
+        self._cursor = cursor
+        self._keys = keys
+        self._sizes = sizes
+        self._is_reverse = is_reverse
+        self._passed: Range | None = None
+
+    async def next_page(self) -> Iterable[Pair] | None:
+        self._txn.check_open()
+        if (page := await self._cursor.next_page()) is not None:
+            return self._recorded(page)
+        self._txn.check_open()
+        if self._sizes.remaining:  # The caller learns that there are no further keys.
+            self._txn.reads.append(self._keys)
+        return None
+
+    def _recorded(self, page: list[Pair]) -> Iterator[Pair]:
+        for pair in page:
+            self._txn.check_open()
+            if self._passed is None:
+                self._passed = Range(self._keys.start, self._keys.end)
+                self._txn.reads.append(self._passed)
+            if self._is_reverse:
+                self._passed.start = pair[0]
+            else:
+                self._passed.end = pair[0] + b"\0"
+            yield pair
+
+
+def _counter_in(key: bytes, value: bytes) -> int:
+    match = _COUNTER.fullmatch(value)
+    if match and _COUNTER_MIN <= (number := int(match[1] + match[2])) <= _COUNTER_MAX:
+        return number
+    text = f"{quote(value)} is not a decimal number of 64 bits"
+    raise ValueError(f"key {quote(key)} is no counter: {text}")
 
 
 def _is_reachable_after(error: Exception) -> bool:

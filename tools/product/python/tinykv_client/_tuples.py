@@ -1,0 +1,99 @@
+"""Turns tuples into keys that have the same order, and back.
+
+Each part is the number of its type, followed by bytes of which none is a prefix of another:
+
+    1 None   nothing
+    2 bool   0 or 1
+    3 int    128 + n, and n bytes, highest first; if negative, those of -part with all bits flipped
+    4 float  IEEE 754, highest byte first, with the sign flipped; if negative, with all bits flipped
+    5 bytes  the bytes, with 00 FF for each 00, and then 00 01
+    6 str    the same for its UTF-8
+    7 UUID   its 16 bytes
+
+Applications have stored such keys, so this format must never change.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import struct
+from typing import Any
+from uuid import UUID
+
+from ._keys import as_bytes, quote
+
+Part = bool | int | float | bytes | str | UUID | None
+
+_NONE, _BOOL, _INT, _FLOAT, _BYTES, _STR, _UUID = (bytes([number]) for number in range(1, 8))
+_END = b"\0\x01"
+_ZERO = b"\0\xff"
+_HIGH_BIT = 0x80
+
+
+def pack(*parts: Part) -> bytes:
+    """Returns a key that sorts like the tuple of its parts, as in `pack("booking", 7, "ann")`.
+
+    A scan with `prefix=pack("booking", 7)` finds exactly the keys that begin with these parts.
+    Parts of different types sort by type: None, bool, int, float, bytes, str, UUID.
+    """
+    return b"".join(map(_packed, parts))
+
+
+def unpack(key: bytes) -> tuple[Any, ...]:
+    """Returns the parts of a key. Raises ValueError unless pack() has made it."""
+    rest = key = as_bytes(key, "a key")
+    parts = []
+    with contextlib.suppress(ValueError, IndexError, struct.error):
+        while rest:
+            part, size = _first_part(rest[:1], rest[1:])
+            parts.append(part)
+            rest = rest[1 + size :]
+        if pack(*parts) == key:
+            return tuple(parts)
+    raise ValueError(f"key {quote(key)} was not made by pack()")
+
+
+def _flipped(data: bytes) -> bytes:
+    return bytes(byte ^ 0xFF for byte in data)
+
+
+def _packed(part: Part) -> bytes:
+    if part is None:
+        return _NONE
+    if isinstance(part, bool):
+        return _BOOL + bytes([part])
+    if isinstance(part, int):
+        if (size := (part.bit_length() + 7) // 8) >= _HIGH_BIT:
+            raise ValueError(f"an int in a key must fit into {_HIGH_BIT - 1} bytes")
+        data = bytes([_HIGH_BIT + size]) + abs(part).to_bytes(size, "big")
+        return _INT + (_flipped(data) if part < 0 else data)
+    if isinstance(part, float):
+        if math.isnan(part):
+            raise ValueError("NaN has no place in the order of keys")
+        data = struct.pack(">d", -abs(part))
+        return _FLOAT + (_flipped(data) if part < 0 else data)
+    if isinstance(part, bytes | str):
+        kind = _STR if isinstance(part, str) else _BYTES
+        return kind + as_bytes(part).replace(b"\0", _ZERO) + _END
+    if isinstance(part, UUID):
+        return _UUID + part.bytes
+    kinds = "None, bool, int, float, bytes, str or UUID"
+    raise TypeError(f"each argument of pack() must be {kinds}, not {type(part).__name__}")
+
+
+def _first_part(kind: bytes, data: bytes) -> tuple[Part, int]:
+    """Returns the part at the start of `data`, and its size there."""
+    if kind in (_BYTES, _STR):
+        size = data.index(_END)
+        text = data[:size].replace(_ZERO, b"\0")
+        return text.decode() if kind == _STR else text, size + len(_END)
+    if kind in (_INT, _FLOAT):
+        sign, data = (1, data) if data[0] & _HIGH_BIT else (-1, _flipped(data[:_HIGH_BIT]))
+        if kind == _FLOAT:
+            return sign * abs(struct.unpack_from(">d", data)[0]), 8
+        size = 1 + data[0] - _HIGH_BIT
+        return sign * int.from_bytes(data[1:size], "big"), size
+    if kind == _UUID:
+        return UUID(bytes=data[:16]), 16
+    return (bool(data[0]), 1) if kind == _BOOL else (None, 0)
