@@ -100,6 +100,18 @@ jobs:
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 200 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 200 + 200))
           build/solutions/V05-V06/build/release/bin/simulation_test
 
+  python:
+    name: Python client with each minor version of grpcio
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+      - run: |
+          ./tinykv setup
+          cmake --preset release && cmake --build build/release --target tinykv-dev tinykv-ctl
+      - run: TINYKV_EACH_GRPCIO=1 python3 -m unittest tests.python_client.test_package -k with_older_libraries
+        working-directory: tools
+
   bad-day:
     name: mistakes and an upgrade
     runs-on: ubuntu-24.04
