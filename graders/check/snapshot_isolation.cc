@@ -52,7 +52,8 @@ class IsolationChecker {
     for (const RecordedTxn& txn : history_.transactions) {
       if (Finding found = CheckWrites(txn)) return found;
       if (Finding found = CheckTold(txn)) return found;
-      if (Finding found = CheckReads(txn)) return found;
+      if (Finding found = CheckReads(txn, txn.start)) return found;
+      if (Finding found = CheckReadsAtCommit(txn)) return found;
     }
     if (Finding found = CheckConflicts()) return found;
     return CheckRealTime();
@@ -206,25 +207,34 @@ class IsolationChecker {
     return pairs;
   }
 
-  Finding CheckReads(const RecordedTxn& txn) const {
+  Finding CheckReadsAtCommit(const RecordedTxn& txn) const {
+    const CommittedTxn* const committed = CommitOf(txn);
+    if (!txn.is_serializable || committed == nullptr) return std::nullopt;
+    const Finding found = CheckReads(txn, committed->commit - 1);
+    if (!found) return std::nullopt;
+    return Broken(7, "the commit at ", committed->commit,
+                  " is not serializable: ", found->explanation);
+  }
+
+  Finding CheckReads(const RecordedTxn& txn, uint64_t at) const {
     std::map<std::string, const TxnStep*> own;
     for (const TxnStep& step : txn.steps) {
       if (step.kind == Kind::kPut || step.kind == Kind::kDelete) own[step.key] = &step;
       if (step.is_for_update && !own.contains(step.key)) {
         if (Finding found = CheckReadForUpdate(txn, step)) return found;
       } else if (step.kind == Kind::kGet) {
-        const auto expected = Expected(step.key, txn.start, own);
+        const auto expected = Expected(step.key, at, own);
         if (expected != step.value) {
           return Broken(3, txn.name, " has read ", TextOfValue(step.value), " at key ",
-                        Quote(step.key), ", but its snapshot at ", txn.start, " contains ",
-                        TextOfValue(expected), WriterOf(step.key, txn.start));
+                        Quote(step.key), ", but its snapshot at ", at, " contains ",
+                        TextOfValue(expected), WriterOf(step.key, at));
         }
       }
       if (step.kind == Kind::kScan) {
-        const Pairs expected = ExpectedPairs(step, txn.start, own);
+        const Pairs expected = ExpectedPairs(step, at, own);
         if (expected != step.pairs) {
           return Broken(3, "a scan of ", txn.name, " from key ", Quote(step.key), " has found ",
-                        TextOfPairs(step.pairs), ", but its snapshot at ", txn.start, " contains ",
+                        TextOfPairs(step.pairs), ", but its snapshot at ", at, " contains ",
                         TextOfPairs(expected));
         }
       }

@@ -12,12 +12,15 @@
 //   5. If a transaction began after another one had ended, its start timestamp is greater than all
 //      timestamps of the other one.
 //   6. A transaction commits after its start timestamp, and no timestamp is used twice.
+//   7. If a serializable transaction has committed writes, its gets and scans would have had the
+//   same
+//      results just before its commit. So it acts as if it had run at that moment.
 //
 // A get for update is an exception to rule 3: it returned the last version before the commit, or
 // without a commit, any version from the snapshot on. Rule 4 does not apply to its key, unless the
 // transaction had written that key before.
 //
-// These rules allow write skew, because snapshot isolation does. Without rule 5, it would not be
+// Rules 1 to 6 allow write skew, because snapshot isolation does. Without rule 5, it would not be
 // strict: clients could miss what they know from each other.
 #pragma once
 
@@ -62,6 +65,7 @@ struct RecordedTxn {
   uint64_t commit = 0;         // the commit timestamp that the client was told
   Moment began = 0;            // before the request for the start timestamp
   Moment ended = kNeverReturned;
+  bool is_serializable = false;
 };
 
 // CommittedVersion is one record in the database. Rollbacks do not count.

@@ -48,8 +48,11 @@ std::string CheckStored(const raft::Message& message, const raft_serverpb::RaftL
 }
 
 std::string CheckKvEngine(const raftstore::Peer& peer, lsm::DB& kv) {
-  const auto state = raftstore::ReadStored<raft_serverpb::RaftApplyState>(
-      kv, raftstore::kMetaFamily, raftstore::ApplyStateKey(peer.region_id()), "the apply state");
+  const auto read_state = [&] {
+    return raftstore::ReadStored<raft_serverpb::RaftApplyState>(
+        kv, raftstore::kMetaFamily, raftstore::ApplyStateKey(peer.region_id()), "the apply state");
+  };
+  const auto state = read_state();
   // A merge deletes the states before it stops the peer.
   if (!state.ok() || !state->has_value()) return "";
   const raft::Index applied = (*state)->applied_index();
@@ -70,6 +73,9 @@ std::string CheckKvEngine(const raftstore::Peer& peer, lsm::DB& kv) {
   if (!local.ok() || !local->has_value()) return "";
   const metapb::Region& stored = (*local)->region();
   if (stored.SerializeAsString() == peer.region().SerializeAsString()) return "";
+  // An applier with a thread of its own may have written between the two reads.
+  const auto again = read_state();
+  if (!again.ok() || !again->has_value() || (*again)->applied_index() != applied) return "";
   return Concat("has the region ", Quote(peer.region().ShortDebugString(), 300), " after entry ",
                 applied, ", but has stored ", Quote(stored.ShortDebugString(), 300));
 }

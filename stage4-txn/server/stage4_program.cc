@@ -151,7 +151,7 @@ class TxnParts {
                  "Transactions whose primary key this store has committed.",
                  static_cast<double>(handlers_.committed_transactions()));
     sink.Counter("tinykv_txn_conflicts_total",
-                 "Prewrites that have met a lock or a later write of another transaction.",
+                 "Prewrites and checks of reads that have met a lock or a later write.",
                  static_cast<double>(handlers_.conflicts()));
   }
 

@@ -161,11 +161,11 @@ asio::awaitable<absl::Status> TxnHandlers::AdmitPrewriteRequest(
   if (serializable_extension_ == nullptr || !serializable_extension_->HasReservations()) {
     co_return absl::OkStatus();
   }
-  std::vector<std::string> keys;
-  for (const kvrpcpb::Mutation& mutation : request.mutations()) keys.push_back(mutation.key());
+  std::vector<std::string> written;
+  for (const kvrpcpb::Mutation& mutation : request.mutations()) written.push_back(mutation.key());
   // The answer must arrive before the client's attempt times out.
   const uint64_t owner = co_await serializable_extension_->AwaitReservations(
-      std::move(keys), request.start_version(), std::chrono::milliseconds(500));
+      std::move(written), request.start_version(), std::chrono::milliseconds(500));
   if (owner == 0) co_return absl::OkStatus();
   co_return ServerIsBusy(Concat("transaction ", owner, " has reserved one of the keys"));
 }

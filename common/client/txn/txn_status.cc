@@ -58,16 +58,12 @@ absl::Status StatusOf(const kvrpcpb::KeyError& error) {
           Concat("transaction ", conflict.start_ts(), " was rolled back at key ",
                  Quote(conflict.key()), "; another one may hold its lock (see tinykv-ctl locks)"));
     }
-    if (conflict.is_only_locked()) {
-      return Conflict(conflict.key(),
-                      Concat("key ", Quote(conflict.key()), " was locked at ",
-                             conflict.conflict_ts(), ", after transaction ", conflict.start_ts(),
-                             " had begun; locks exclude each other"));
-    }
-    absl::Status status =
-        Conflict(conflict.key(),
-                 Concat("key ", Quote(conflict.key()), " was changed at ", conflict.conflict_ts(),
-                        ", after transaction ", conflict.start_ts(), " had begun"));
+    const bool is_lock = conflict.is_only_locked();
+    absl::Status status = Conflict(
+        conflict.key(),
+        Concat("key ", Quote(conflict.key()), is_lock ? " was locked at " : " was changed at ",
+               conflict.conflict_ts(), ", after transaction ", conflict.start_ts(), " had begun",
+               is_lock ? "; locks exclude each other" : ""));
     status.SetPayload(kOvertaken, absl::Cord());
     return status;
   }

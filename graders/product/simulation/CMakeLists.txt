@@ -2,6 +2,7 @@
 tinykv_test(simulation_test
   SOURCES
     backups.cc
+    clients/bookings.cc
     clients/holds.cc
     clients/lookups.cc
     clients/mirror.cc

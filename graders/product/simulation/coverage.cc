@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic transaction",
                                                                    "pessimistic transaction",
+                                                                   "serializable commit",
                                                                    "TiKV's protocol",
                                                                    "large transaction",
                                                                    "raw keys",
@@ -62,7 +63,7 @@ std::string_view NameOf(LastingFault fault) {
 void Coverage::Note(Feature feature, Duration from, Duration until) {
   const auto last = std::min<size_t>(until / std::chrono::seconds(1), kSecondsMax - 1);
   for (size_t second = from / std::chrono::seconds(1); second <= last; ++second) {
-    noted_[second] |= 1U << static_cast<size_t>(feature);
+    noted_[second] |= uint64_t{1} << static_cast<size_t>(feature);
   }
 }
 
@@ -86,7 +87,7 @@ void Coverage::Add(const Coverage& run) {
   }
   for (size_t one = 0; one < kLastingFaults; ++one)
     longest_waits_[one] = std::max(longest_waits_[one], run.longest_waits_[one]);
-  for (const uint32_t noted : run.noted_) {
+  for (const uint64_t noted : run.noted_) {
     for (size_t one = 0; one < kFeatures && noted != 0; ++one) {
       for (size_t other = 0; other <= one; ++other) {
         seconds_[one][other] += (noted >> one) & (noted >> other) & 1;

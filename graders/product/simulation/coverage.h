@@ -19,6 +19,7 @@ enum class Feature {
   // Clients and operators cause these.
   kOptimistic,
   kPessimistic,
+  kSerializable,
   kTikv,
   kLargeTxn,
   kRawKeys,
@@ -53,7 +54,7 @@ enum class Feature {
   kLostStore,
 };
 inline constexpr size_t kFeatures = static_cast<size_t>(Feature::kLostStore) + 1;
-static_assert(kFeatures <= 32);
+static_assert(kFeatures <= 64);
 
 // These faults hit a cluster one at a time (lasting/episodes.h).
 enum class LastingFault {
@@ -106,7 +107,7 @@ class Coverage {
   };
 
   std::array<Method, 256> methods_ = {};
-  std::array<uint32_t, kSecondsMax> noted_ = {};  // a bit for each feature
+  std::array<uint64_t, kSecondsMax> noted_ = {};  // a bit for each feature
   // The number of seconds with both features. The diagonal has those with one.
   std::array<std::array<uint64_t, kFeatures>, kFeatures> seconds_ = {};
   std::array<std::optional<Duration>, kLastingFaults> longest_waits_ = {};

@@ -9,6 +9,7 @@
 #include "common/client/cluster_status.h"
 #include "common/client/key_at_bound.h"
 #include "common/client/raw_client.h"
+#include "graders/product/simulation/clients/shift.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
 #include "stage3-multiraft/scheduler/service/etcd_calls.h"
 
@@ -170,6 +171,57 @@ absl::Status CheckHandover(Cluster& cluster, Database& database) {
                        client->Records().Scan(EncodeBytes(key), 1, ColumnFamily::kLock));
   if (!stored.empty() && stored.front().key == EncodeBytes(key)) return absl::OkStatus();
   return Unavailable("the lock of ", Quote(key), " is not stored");
+}
+
+absl::Status CheckNoStarvation(Cluster& cluster) {
+  const auto change = [](blocking::Transaction& txn) {
+    for (const char* key : {"a/busy", "z/busy"}) txn.Put(key, Concat(txn.timestamp()));
+    return absl::OkStatus();
+  };
+  const std::shared_ptr<Database> rival = OpenDatabase(cluster);
+  const Duration began = cluster.Now();
+  TKV_RETURN_IF_ERROR(blocking::Run(*rival, change).status());
+  const Duration pause = std::chrono::milliseconds(30);
+  const Duration slow =
+      std::min<Duration>(3 * (cluster.Now() - began + pause), std::chrono::seconds(1));
+  bool is_over = false;
+  absl::Status changed;
+  auto thread = MakeThreadExecutor({.threads = 1, .name = "rival"});
+  thread->Post([&] {
+    for (; !is_over; Thread::Sleep(pause)) changed.Update(blocking::Run(*rival, change).status());
+  });
+  const auto commit = blocking::RunWith(*OpenDatabase(cluster), IsolationLevel::kSerializable,
+                                        [&](blocking::Transaction& txn) {
+                                          TKV_RETURN_IF_ERROR(txn.Get("a/busy").status());
+                                          TKV_RETURN_IF_ERROR(txn.Scan("z/b", "z/c").status());
+                                          Thread::Sleep(slow);
+                                          txn.Put("a/report", "written");
+                                          return absl::OkStatus();
+                                        });
+  is_over = true;
+  thread.reset();
+  TKV_RETURN_IF_ERROR(commit.status());
+  return changed;
+}
+
+absl::Status CheckCommitAfterBreak(Cluster& cluster) {
+  const std::string key = "a/doomed/key";
+  const std::shared_ptr<Database> database =
+      OpenDatabase(cluster, {.isolation = IsolationLevel::kSerializable});
+  const auto create = [&](blocking::Transaction& txn) {
+    txn.Put(key, "old");
+    return absl::OkStatus();
+  };
+  TKV_RETURN_IF_ERROR(blocking::Run(*database, create).status());
+  TKV_ASSIGN_OR_RETURN(const auto txn, WaitFor(InlineExecutor(), database->Begin()));
+  TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), txn->Get(key)).status());
+  TKV_RETURN_IF_ERROR(DeleteRange(cluster, "a/doomed/", "a/doomed0"));
+  txn->Put(cluster.random().OneIn(2) ? key : "z/copy", "copied");
+  const auto commit = WaitFor(InlineExecutor(), database->Commit(*txn));
+  if (commit.ok())
+    Found("a serializable transaction has committed after the deletion of ", key,
+          ", which it has read");
+  return absl::IsAborted(commit.status()) ? absl::OkStatus() : commit.status();
 }
 
 absl::Status CheckSpace(Cluster& cluster) {

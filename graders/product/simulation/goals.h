@@ -24,6 +24,13 @@ absl::Status CheckNoLocks(Cluster& cluster);
 // also holds if its leader gets an orderly stop at once.
 absl::Status CheckHandover(Cluster& cluster, Database& database);
 
+// A slow serializable transaction commits, although another client keeps changing what it reads.
+absl::Status CheckNoStarvation(Cluster& cluster);
+
+// A serializable transaction fails if a range that it has read is deleted with its history. A
+// commit is a finding.
+absl::Status CheckCommitAfterBreak(Cluster& cluster);
+
 // The stores use no more space than a few keys need. REQUIRES: the tables are deleted.
 absl::Status CheckSpace(Cluster& cluster);
 

@@ -120,6 +120,7 @@ Plan Plan::Draw(uint64_t seed) {
   plan.lasting_faults.resize(2);
   for (LastingFault& fault : plan.lasting_faults)
     fault = static_cast<LastingFault>(random.Uniform(kLastingFaults));
+  if (random.Percent(80)) plan.features.insert(Feature::kSerializable);
   return plan;
 }
 

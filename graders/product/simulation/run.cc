@@ -46,6 +46,11 @@ class Run {
       Found("key ", Quote(*key), " has changed although no client has written it");
     }
     Reach("commit a transaction", [this] { return WriteInEachShift(); });
+    if (plan_.Has(Feature::kSerializable)) {
+      Reach("commit a slow serializable transaction",
+            [this] { return CheckNoStarvation(cluster_); });
+      Reach("refuse a commit after a break", [this] { return CheckCommitAfterBreak(cluster_); });
+    }
     PlayEpisodes(cluster_);
   }
 

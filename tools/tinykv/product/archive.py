@@ -136,7 +136,6 @@ def without_dead_links(page: Path) -> str:
     """Returns the text of a page, in which links to missing files are plain text."""
     text = page.read_text(encoding="utf-8")
     text = text.replace("../tools/packaging/archive/", "../")
-    text = text.replace("../tools/product/python/README.md", "python.md")
     return LINK.sub(lambda m: m[0] if (page.parent / m["path"]).exists() else m["text"], text)
 
 

@@ -24,13 +24,17 @@ using StepKind = check::TxnStep::Kind;
 
 class LibraryClient final : public TxnClient {
  public:
-  explicit LibraryClient(Cluster& cluster) : database_(OpenDatabase(cluster)) {}
+  explicit LibraryClient(Cluster& cluster) : cluster_(cluster), database_(OpenDatabase(cluster)) {}
 
   absl::StatusOr<uint64_t> Begin() override {
-    TKV_ASSIGN_OR_RETURN(txn_, WaitFor(InlineExecutor(), database_->Begin()));
+    const bool is_strict =
+        cluster_.plan().Has(Feature::kSerializable) && cluster_.random().OneIn(2);
+    const auto level = is_strict ? IsolationLevel::kSerializable : IsolationLevel::kSnapshot;
+    TKV_ASSIGN_OR_RETURN(txn_, WaitFor(InlineExecutor(), database_->BeginWith(level)));
     snapshot_ = txn_.get();
     return txn_->timestamp();
   }
+  bool is_serializable() const override { return txn_->reads() != nullptr; }
   void BeginAt(uint64_t timestamp) override {
     snapshot_ = &past_.emplace(database_->ReadAt(timestamp));
   }
@@ -55,6 +59,7 @@ class LibraryClient final : public TxnClient {
   void End() override { txn_.reset(); }
 
  private:
+  Cluster& cluster_;
   const std::shared_ptr<Database> database_;
   std::unique_ptr<Transaction> txn_;
   std::optional<Snapshot> past_;
@@ -178,7 +183,8 @@ class SharedKeys final : public Workload {
     RecordedTxn& txn = txns_.emplace_back(
         RecordedTxn{.name = Concat("transaction ", txns_.size(), " of ", Process::Current().name()),
                     .start = *start,
-                    .began = began});
+                    .began = began,
+                    .is_serializable = client.is_serializable()});
     running_[Process::Current().name()] = *start;
     absl::Status status = Read(client, txn, is_pessimistic);
     if (status.ok()) status = Write(client, txn);
@@ -195,12 +201,14 @@ class SharedKeys final : public Workload {
     txn.ended = ++moment_;
     if (!status.ok()) return;
     cluster_.Note(is_pessimistic ? Feature::kPessimistic : Feature::kOptimistic);
+    if (txn.is_serializable) cluster_.Note(Feature::kSerializable);
     if (is_tikv) cluster_.Note(Feature::kTikv);
   }
 
   absl::Status Read(TxnClient& client, RecordedTxn& txn, bool is_pessimistic) {
     if (!is_pessimistic && random_.OneIn(3)) TKV_RETURN_IF_ERROR(ReadMany(client, txn));
     if (is_pessimistic && random_.OneIn(5)) TKV_RETURN_IF_ERROR(Scan(client, txn));
+    if (txn.is_serializable && random_.OneIn(3)) TKV_RETURN_IF_ERROR(ReadMany(client, txn));
     std::set<std::string> read;
     for (uint64_t reads = random_.Between(1, 3); reads > 0; --reads) {
       const std::string key = AnyKey();

@@ -26,6 +26,7 @@ Shift::Shift(Cluster& cluster, Faults& faults, std::string prefix, bool follows_
     workloads_.push_back(StartRawKeys(*this));
     workloads_.push_back(StartRawModel(*this));
   }
+  if (cluster.plan().Has(Feature::kSerializable)) StartBookings(*this);
   StartQueries(*this);
   StartLookups(*this);
   StartHolds(*this);

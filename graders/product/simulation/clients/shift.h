@@ -59,7 +59,7 @@ class Shift {
   std::vector<std::unique_ptr<Workload>> workloads_;
 };
 
-// Short transactions fight over a few keys. Their history must have snapshot isolation.
+// Short transactions fight over a few keys. Their history must have their isolation levels.
 std::unique_ptr<Workload> StartSharedKeys(Shift& shift);
 // Large transactions write and delete whole tables, of which readers must never see a part.
 std::unique_ptr<Workload> StartTables(Shift& shift);
@@ -67,6 +67,8 @@ std::unique_ptr<Workload> StartTables(Shift& shift);
 std::unique_ptr<Workload> StartRawKeys(Shift& shift);
 // One client sends all raw calls of both protocols, and compares each answer with a model.
 std::unique_ptr<Workload> StartRawModel(Shift& shift);
+// Serializable transactions book the places of a room at the same time, and must not overfill it.
+void StartBookings(Shift& shift);
 // Queries of the coprocessor must return what a scan finds.
 void StartQueries(Shift& shift);
 // Splits, scatters and moves regions, and transfers their leaders.

@@ -33,6 +33,8 @@ class TxnClient {
 
   // Returns the start timestamp.
   virtual absl::StatusOr<uint64_t> Begin() = 0;
+  // Returns whether Begin() has drawn this level.
+  virtual bool is_serializable() const { return false; }
   // Begins a transaction that only reads, and needs no End().
   virtual void BeginAt(uint64_t timestamp) = 0;
   virtual absl::StatusOr<Value> Get(const std::string& key) = 0;
