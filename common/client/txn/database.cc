@@ -9,6 +9,10 @@
 #include "common/client/txn/retries.h"
 #include "common/client/txn/timed_operation.h"
 
+#ifdef TINYKV_PRODUCT
+#include "common/client/product/serializable_commit.h"
+#endif
+
 namespace tinykv {
 namespace {
 
@@ -117,13 +121,23 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
                     ? Commit(txn)
                     : CommitUntil(services_, txn, retries.EndOfCommit());
   absl::StatusOr<uint64_t> result = co_await std::move(commit);
+  const bool has_failed_early =
+      txn.locks() != nullptr && txn.locks()->is_aborted() && !IsDeadlock(result.status());
   const bool may_starve =
-      txn.reads() != nullptr ? absl::IsAborted(result.status()) : IsOvertaken(result.status());
-  if (may_starve) retries.NoteConflict(txn, began);
+      txn.reads() != nullptr || has_failed_early || IsOvertaken(result.status());
+  if (absl::IsAborted(result.status()) && may_starve) retries.NoteConflict(txn, began);
   co_return result;
 }
 
 absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
+#ifdef TINYKV_PRODUCT
+  // A serializable body that has seen both its snapshot and a newer value may have failed because
+  // of data that never existed together. So it runs again.
+  if (!result.ok() && txn.locks() != nullptr && !KeysReadIn(txn).ranges().empty()) {
+    for (const auto& [key, write] : *txn.writes()) txn.locks()->RequireUnchanged(key);
+    if (txn.locks()->is_aborted()) return absl::OkStatus();
+  }
+#endif
   const bool is_aborted = txn.locks() != nullptr && txn.locks()->is_aborted();
   if (is_aborted && absl::IsAborted(result)) return absl::OkStatus();
   return result;

@@ -54,8 +54,10 @@ absl::StatusOr<KeyOutcome> PessimisticLocks::Prewrite(const MvccReader& reader,
   if (key.lock) {
     // Keep what heartbeats and readers have raised.
     lock.ttl_ms = std::max(lock.ttl_ms, key.lock->ttl_ms);
-    // A serializable transaction takes its commit timestamp after this, and keeps it.
-    if (!request.has_reads()) lock.min_commit_ts = key.lock->min_commit_ts;
+    // A serializable transaction would have to check its reads again after each push. So its lock
+    // allows none, unless a reader already relies on it.
+    const bool was_pushed = key.lock->min_commit_ts > lock.start + 1;
+    if (was_pushed || !request.has_reads()) lock.min_commit_ts = key.lock->min_commit_ts;
   }
   writer.Lock(key.name, std::move(lock), key.mutation->value());
   return outcome;

@@ -4,7 +4,7 @@ tinykv_library(stage4_ranges
   DEPENDS lock_proto stage3_ranges stage4_verified)
 
 tinykv_test(stage4_ranges_test
-  SOURCES range_calls_test.cc ../serializable/library_test.cc
+  SOURCES range_calls_test.cc serializable_test.cc
   DEPENDS child_process common_txn stage3_caller
   LABELS server)
 add_dependencies(stage4_ranges_test stage4-server tinykv-dev tinyscheduler-server)

@@ -103,7 +103,9 @@ LockRecord WithoutTimes(LockRecord lock) {
 absl::Status CheckLock(const std::string& name, const LockRecord& old, const Key& key) {
   const std::string what = Concat("the lock of transaction ", old.start, " at key ", Quote(name));
   if (key.lock && key.lock->start == old.start) {
-    if (key.lock->min_commit_ts < old.min_commit_ts) return Internal(what, " has a lower minimum");
+    // Even without a minimum, a transaction commits after its start.
+    const uint64_t minimum = std::max(key.lock->min_commit_ts, old.start + 1);
+    if (minimum < old.min_commit_ts) return Internal(what, " has a lower minimum");
     const bool is_kept = old.is_pessimistic() || WithoutTimes(old) == WithoutTimes(*key.lock);
     return is_kept ? absl::OkStatus() : Internal(what, " has changed");
   }

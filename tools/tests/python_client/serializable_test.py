@@ -164,6 +164,40 @@ def test_a_slow_transaction_does_not_starve(connect, address, level, target):
     assert 0 < len(attempts) < 10
 
 
+@pytest.mark.parametrize("level", ["snapshot", "serializable"])
+def test_a_conflict_inside_the_function_leads_to_a_reservation(connect, level):
+    def reset(txn):
+        txn.put("k", "0")
+        if "KvReserve" not in network.calls:
+            others.put("k", "5")
+        return txn.add("k")
+
+    db, others = connect(isolation=level), connect()
+    network = Network(db)
+    assert db.run(reset) == 1
+
+
+def test_an_error_after_a_mix_of_old_and_new_data_is_a_conflict(db):
+    def append(txn, rivals):
+        if rivals:
+            db.run(append, rivals.pop())
+        number = txn.add("last")
+        txn.put(f"log/{number}", txn.get(f"log/{number - 1}") + b"x")
+
+    with pytest.raises(TypeError):
+        db.run(append, [])
+    db.put("log/0", "")
+    db.run(append, [[]])
+    assert db.get("log/2") == b"xx"
+
+
+def test_a_lease_does_not_overwrite_other_data(db):
+    db.put("card/holder", "kept")
+    with pytest.raises(ValueError, match="is no lease"):
+        db.lease("card").acquire()
+    assert db.get("card/holder") == b"kept"
+
+
 @pytest.mark.parametrize("level, bounds", [("snapshot", "m"), ("serializable", "")])
 def test_only_the_holder_of_a_lease_commits(connect, address, level, bounds):
     def begin(lease, key):

@@ -25,7 +25,6 @@ from ._cluster import (
     Isolation,
     Options,
 )
-from ._errors import ConflictError
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
@@ -345,8 +344,8 @@ class AsyncDatabase:
                         result = await function(txn, *args, **kwargs)
                         retries.check_turn(txn._txn)
                         return result
-                except ConflictError as conflict:
-                    await retries.wait_after(conflict, txn._txn)
+                except Exception as error:
+                    await retries.wait_after(error, txn._txn)
         finally:
             retries.end()
 

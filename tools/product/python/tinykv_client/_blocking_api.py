@@ -16,7 +16,6 @@ from ._cluster import (
     Isolation,
     Options,
 )
-from ._errors import ConflictError
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
@@ -385,8 +384,8 @@ class Database:
                         retries.check_turn(txn._txn)
                     retries.end()
                     return result
-                except ConflictError as conflict:
-                    finish(retries.wait_after(conflict, txn._txn))
+                except Exception as error:
+                    finish(retries.wait_after(error, txn._txn))
         except BaseException:  # Unlike finally, this also completes an end that was interrupted.
             retries.end()
             if txn is not None:

@@ -67,10 +67,13 @@ class Candidate:
 
     async def _check_held(self, txn: Txn) -> None:
         if (holder := await self._holder_in(txn)) != self._identity():
-            state = "has another holder" if holder else "has expired, or is not acquired"
+            state = "has another holder" if holder else "has expired, or was not acquired before"
             raise LeaseLostError(f"lease {quote(self._name)} {state}")
 
     async def _holder_in(self, txn: Txn) -> bytes | None:
         found = await txn.read_keys([self._holder_key, self._expiry_key])
-        is_valid = txn.timestamp >> LOGICAL_BITS < int(found.get(self._expiry_key, b"0"))
+        expiry = found.get(self._expiry_key, b"0")
+        if len(found) == 1 or not expiry.isdigit():
+            raise ValueError(f"{quote(self._name)} is no lease: its keys have other data")
+        is_valid = txn.timestamp >> LOGICAL_BITS < int(expiry)
         return found.get(self._holder_key) if is_valid else None

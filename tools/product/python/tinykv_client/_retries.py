@@ -11,7 +11,7 @@ import inspect
 import time
 
 from ._cluster import Cluster, Isolation
-from ._errors import ConflictError
+from ._errors import ConflictError, Error
 from ._job import Job
 from ._keys import Range, quote
 from ._runtime import Runtime
@@ -57,14 +57,20 @@ class Retries:
             txn.failure = ConflictError(f"other transactions wait for key {quote(key)}", key)
             raise txn.failure
 
-    async def wait_after(self, conflict: ConflictError, txn: Txn) -> None:
-        """Raises `conflict` if it belongs to another transaction, or if the time is over."""
-        if conflict is not txn.failure:
-            raise conflict
+    async def wait_after(self, error: Exception, txn: Txn) -> None:
+        """Raises `error` if it is no conflict of `txn`, and the conflict if the time is over."""
+        if isinstance(error, ConflictError) and error is txn.failure:
+            conflict = error
+        elif not isinstance(error, Error) and (mixed := txn.conflict_of_mixed_reads()):
+            conflict = mixed
+            conflict.__cause__ = error
+        else:
+            raise error
         job = self._job = self._job or Job(txn.runtime, txn.cluster.options.timeout)
-        if txn.commit_began is not None and (txn.is_serializable or conflict._is_overtaken):
+        body_ended = txn.commit_began if txn.is_serializable else None
+        if body_ended or conflict._is_overtaken:
             self._reservation = self._reservation or Reservation(txn.cluster)
-            end = txn.commit_began if txn.is_serializable else time.monotonic()
+            end = body_ended or time.monotonic()
             self._reservation.note_conflict(end - txn.began, txn.is_serializable)
         key = conflict.key if conflict.key in txn.keys() else None  # A read needs no turn.
         if reservation := self._needed_reservation():

@@ -246,9 +246,22 @@ class Txn(Reader):
         if self.failure is not None:
             raise self.failure
 
+    def conflict_of_mixed_reads(self) -> ConflictError | None:
+        """Returns a conflict if a serializable function has seen its snapshot and a newer value.
+
+        Such data may never have existed together, so an error of the function means nothing.
+        """
+        if self.is_serializable and self.reads and self.commit_began is None:
+            for key, (_, timestamp) in self._newest.items():
+                if timestamp > self.timestamp:
+                    return self._conflict_at(key, timestamp)
+        return None
+
     def _conflict_at(self, key: bytes, timestamp: int) -> ConflictError:
         text = f"key {quote(key)} was changed or locked at {timestamp}"
-        return ConflictError(f"{text}, after transaction {self.timestamp} had begun", key)
+        conflict = ConflictError(f"{text}, after transaction {self.timestamp} had begun", key)
+        conflict._is_overtaken = True
+        return conflict
 
     def _lifetime_for(self, key: bytes) -> Lifetime:
         """Starts the heartbeats, with `key` as the primary, unless they have started."""

@@ -145,6 +145,16 @@ TEST_P(LibraryCalls, AddUsesTheNewestNumber) {
   EXPECT_EQ(Begin().Get("a").value(), "42");
 }
 
+TEST_P(LibraryCalls, AnErrorAfterAMixOfOldAndNewDataIsAConflict) {
+  int attempts = 0;
+  const auto body = [&](blocking::Transaction& txn) {
+    if (++attempts == 1) TKV_RETURN_IF_ERROR(Write("a"));
+    return txn.GetForUpdate("a") == txn.Get("a") ? absl::NotFoundError("real") : Internal("mixed");
+  };
+  EXPECT_TRUE(absl::IsNotFound(blocking::Run(*database_, body).status()));
+  EXPECT_EQ(attempts, 2);
+}
+
 TEST_P(LibraryCalls, AWriteAfterTheCommitIsRefused) {
   blocking::Transaction txn = Begin(IsolationLevel::kSnapshot);
   txn.Put("a", "1");
