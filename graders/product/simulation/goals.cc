@@ -1,6 +1,7 @@
 #include "graders/product/simulation/goals.h"
 
 #include <algorithm>
+#include <atomic>
 #include <set>
 
 #include "absl/strings/match.h"
@@ -184,11 +185,14 @@ absl::Status CheckNoStarvation(Cluster& cluster) {
   const Duration pause = std::chrono::milliseconds(30);
   const Duration slow =
       std::min<Duration>(3 * (cluster.Now() - began + pause), std::chrono::seconds(1));
-  bool is_over = false;
+  std::atomic<bool> is_over = false;
   absl::Status changed;
   auto thread = MakeThreadExecutor({.threads = 1, .name = "rival"});
   thread->Post([&] {
-    for (; !is_over; Thread::Sleep(pause)) changed.Update(blocking::Run(*rival, change).status());
+    while (!is_over.load()) {
+      changed.Update(blocking::Run(*rival, change).status());
+      Thread::Sleep(pause);
+    }
   });
   const auto commit = blocking::RunWith(*OpenDatabase(cluster), IsolationLevel::kSerializable,
                                         [&](blocking::Transaction& txn) {
