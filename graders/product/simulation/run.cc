@@ -115,7 +115,13 @@ class Run {
       TKV_RETURN_IF_ERROR(CollectGarbage());
       return CheckNoLocks(cluster_);
     });
-    if (plan_.Has(Feature::kMerge)) Reach("merge", [this] { return CheckMerges(cluster_); });
+    const Duration late = cluster_.Now() + std::chrono::minutes(3);
+    const auto merge = [&] {
+      // Without automatic collection, the last old versions can keep the regions too large.
+      if (plan_.manual_gc && cluster_.Now() > late) TKV_RETURN_IF_ERROR(FreeSpace());
+      return CheckMerges(cluster_);
+    };
+    if (plan_.Has(Feature::kMerge)) Reach("merge", merge);
     Reach("keep three copies", [this] { return CheckCopies(cluster_); });
     Reach("tell the regions", [this] { return CheckRoutes(cluster_); });
     Reach("remove a lost store", [this] { return RemoveLostStore(); });

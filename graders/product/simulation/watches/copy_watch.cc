@@ -53,6 +53,10 @@ void CopyWatch::Compare(const RunningStore& store, const raftstore::Peer& peer) 
   const auto summary = SummaryOf(peer.region(), store.environment.engines.kv);
   if (!summary.ok())
     Found(store.process.name(), " cannot read a region: ", summary.status().ToString());
+  // An ingestion reaches the disk before its apply state. So after a restart, a copy can be ahead
+  // of its applied index until it has applied that entry again.
+  const bool is_first_look = met_.emplace(&store, peer.region_id()).second;
+  if (is_first_look && peer.core().log().last_index() > peer.applied().index) return;
   if (copies.summary.empty()) {
     copies.summary = *summary;
     copies.first_store = store.process.name();

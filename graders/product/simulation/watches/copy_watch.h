@@ -32,6 +32,7 @@ class CopyWatch {
   void Compare(const RunningStore& store, const raftstore::Peer& peer);
 
   Duration next_look_ = {};
+  std::set<std::pair<const RunningStore*, uint64_t>> met_;  // the regions of each start of a store
   // The key says whether the region is the scheduler's, and has its id and the index.
   std::map<std::tuple<bool, uint64_t, uint64_t>, Copies> copies_;
 };
