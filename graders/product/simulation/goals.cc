@@ -235,8 +235,12 @@ absl::Status CheckSpace(Cluster& cluster) {
     const sim::SimFileSystem& disk = store->machine().disk();
     if (disk.used_bytes() <= bytes_max) continue;
     std::string files;
-    for (const auto& [path, content] : disk.contents())
+    uint64_t manifests = 0;  // Each compaction adds to them, until they reach a limit of their own.
+    for (const auto& [path, content] : disk.contents()) {
       files += Concat('\n', content.size(), ' ', path);
+      if (absl::StrContains(path, "/MANIFEST-")) manifests += content.size();
+    }
+    if (disk.used_bytes() - manifests <= bytes_max) continue;
     return Unavailable(store->name(), " uses ", disk.used_bytes(), " bytes:", files);
   }
   return absl::OkStatus();
