@@ -29,7 +29,7 @@ from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
 from ._reads import Moment, Pages, Reader, timestamp_at
-from ._retries import Retries, check_function
+from ._retries import Retries, check_function, conflict_behind
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
 T = TypeVar("T")
@@ -345,7 +345,7 @@ class AsyncDatabase:
                         retries.check_turn(txn._txn)
                         return result
                 except Exception as error:
-                    await retries.wait_after(error, txn._txn)
+                    await retries.wait_after(conflict_behind(error, txn._txn), txn._txn)
         finally:
             retries.end()
 

@@ -20,7 +20,7 @@ from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
 from ._reads import Moment, Pages, Reader, timestamp_at
-from ._retries import Retries, check_function
+from ._retries import Retries, check_function, conflict_behind
 from ._runtime import finish
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
@@ -385,7 +385,7 @@ class Database:
                     retries.end()
                     return result
                 except Exception as error:
-                    finish(retries.wait_after(error, txn._txn))
+                    finish(retries.wait_after(conflict_behind(error, txn._txn), txn._txn))
         except BaseException:  # Unlike finally, this also completes an end that was interrupted.
             retries.end()
             if txn is not None:

@@ -30,6 +30,17 @@ def check_function(function: object) -> None:
         raise TypeError("run() cannot execute a function with yield; return a list instead")
 
 
+def conflict_behind(error: Exception, txn: Txn) -> ConflictError:
+    """Returns the conflict of `txn` that has caused `error`. Raises `error` if there is none."""
+    # This must not be a coroutine: Python would turn a StopIteration into a RuntimeError.
+    if isinstance(error, ConflictError) and error is txn.failure:
+        return error
+    if not isinstance(error, Error) and (conflict := txn.conflict_of_mixed_reads()):
+        conflict.__cause__ = error
+        return conflict
+    raise error
+
+
 class Retries:
     """The attempts of one run(). The time begins at the first conflict. Thread-safety: none."""
 
@@ -57,15 +68,8 @@ class Retries:
             txn.failure = ConflictError(f"other transactions wait for key {quote(key)}", key)
             raise txn.failure
 
-    async def wait_after(self, error: Exception, txn: Txn) -> None:
-        """Raises `error` if it is no conflict of `txn`, and the conflict if the time is over."""
-        if isinstance(error, ConflictError) and error is txn.failure:
-            conflict = error
-        elif not isinstance(error, Error) and (mixed := txn.conflict_of_mixed_reads()):
-            conflict = mixed
-            conflict.__cause__ = error
-        else:
-            raise error
+    async def wait_after(self, conflict: ConflictError, txn: Txn) -> None:
+        """Waits until the next attempt may begin. Raises `conflict` if the time is over."""
         job = self._job = self._job or Job(txn.runtime, txn.cluster.options.timeout)
         body_ended = txn.commit_began if txn.is_serializable else None
         if body_ended or conflict._is_overtaken:
