@@ -3,6 +3,7 @@ tinykv_test(simulation_test
   SOURCES
     backups.cc
     clients/bookings.cc
+    clients/counters.cc
     clients/holds.cc
     clients/lookups.cc
     clients/mirror.cc

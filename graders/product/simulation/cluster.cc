@@ -101,6 +101,8 @@ std::vector<Host*> Cluster::servers() const {
 
 uint64_t Cluster::safe_point() const { return answers_->safe_point(); }
 
+uint64_t Cluster::newest_timestamp() const { return answers_->newest_timestamp(); }
+
 bool Cluster::HasFullDisk() const {
   // The list may change while this thread waits for a disk.
   return std::ranges::any_of(std::vector(stores_), [](Host* store) {

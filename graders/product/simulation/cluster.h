@@ -66,6 +66,8 @@ class Cluster {
   uint64_t resignations() const { return resignations_; }
   // Returns the highest safe point that a scheduler has told.
   uint64_t safe_point() const;
+  // Returns the highest timestamp that a scheduler has given out.
+  uint64_t newest_timestamp() const;
   // Returns whether a store has less free space than its reserve.
   bool HasFullDisk() const;
   // Returns whether a scheduler has accepted the load of a running store since this time.

@@ -23,6 +23,7 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "leader transfer",
                                                                    "async commit",
                                                                    "abandoned commit",
+                                                                   "early start",
                                                                    "deadlock",
                                                                    "lock handover",
                                                                    "ingestion",

@@ -31,6 +31,7 @@ enum class Feature {
   kLeaderTransfer,
   kAsyncCommit,
   kAbandonedCommit,  // Its client has reported an async commit, and then left all locks behind.
+  kEarlyStart,       // A transaction has begun with the spare timestamp of an earlier commit.
   // Servers do these.
   kDeadlock,
   kHandover,  // A transaction has got a lock that another one had.

@@ -208,6 +208,33 @@ absl::Status CheckNoStarvation(Cluster& cluster) {
   return changed;
 }
 
+absl::Status CheckLockOfBusyKeys(Cluster& cluster) {
+  constexpr int kRivals = 4;
+  const Keys keys = {"a/wanted/1", "a/wanted/2"};
+  const std::shared_ptr<Database> rivals = OpenDatabase(cluster);
+  // A rival is back in the queue before the other one releases their key.
+  const Duration hold = std::chrono::milliseconds(100) + 8 * cluster.plan().network_delay;
+  std::atomic<bool> is_over = false;
+  auto threads = MakeThreadExecutor({.threads = kRivals, .name = "rival"});
+  for (int i = 0; i < kRivals; ++i) {
+    threads->Post([&, i] {
+      const auto keep = [&](blocking::Transaction& txn) {
+        absl::Status status = txn.Add(keys[i % 2], 1).status();
+        Thread::Sleep(hold);
+        return status;
+      };
+      while (!is_over.load() && blocking::Run(*rivals, keep).ok()) continue;
+    });
+    Thread::Sleep(hold / 2);
+  }
+  const auto commit = blocking::Run(*OpenDatabase(cluster), [&](blocking::Transaction& txn) {
+    return txn.GetManyForUpdate(keys).status();
+  });
+  is_over = true;
+  threads.reset();
+  return commit.status();
+}
+
 absl::Status CheckCommitAfterBreak(Cluster& cluster) {
   const std::string key = "a/doomed/key";
   const std::shared_ptr<Database> database =

@@ -27,6 +27,9 @@ absl::Status CheckHandover(Cluster& cluster, Database& database);
 // A slow serializable transaction commits, although another client keeps changing what it reads.
 absl::Status CheckNoStarvation(Cluster& cluster);
 
+// A request for two keys gets them, although other transactions always have both or wait for them.
+absl::Status CheckLockOfBusyKeys(Cluster& cluster);
+
 // A serializable transaction fails if a range that it has read is deleted with its history. A
 // commit is a finding.
 absl::Status CheckCommitAfterBreak(Cluster& cluster);

@@ -51,6 +51,8 @@ class Run {
             [this] { return CheckNoStarvation(cluster_); });
       Reach("refuse a commit after a break", [this] { return CheckCommitAfterBreak(cluster_); });
     }
+    if (plan_.Has(Feature::kPessimistic))
+      Reach("lock several busy keys", [this] { return CheckLockOfBusyKeys(cluster_); });
     PlayEpisodes(cluster_);
   }
 

@@ -45,12 +45,24 @@ class LibraryClient final : public TxnClient {
     return WaitFor(InlineExecutor(), snapshot_->GetMany(std::move(keys)));
   }
   absl::StatusOr<std::vector<KeyValue>> Scan(Range range) override {
+    if (!range.is_reverse && cluster_.random().OneIn(2)) {
+      std::vector<KeyValue> pairs;
+      const auto add = [&](std::string_view key, std::string_view value) {
+        pairs.push_back({std::string(key), std::string(value)});
+      };
+      TKV_RETURN_IF_ERROR(
+          blocking::Snapshot(*snapshot_).ScanEach(range.start, range.end, add, range.limit));
+      return pairs;
+    }
     return WaitFor(InlineExecutor(),
                    range.is_reverse ? snapshot_->ScanReverse(range.start, range.end, range.limit)
                                     : snapshot_->Scan(range.start, range.end, range.limit));
   }
   absl::StatusOr<Value> GetForUpdate(const std::string& key) override {
     return WaitFor(InlineExecutor(), txn_->GetForUpdate(key));
+  }
+  absl::StatusOr<Pairs> GetManyForUpdate(const std::vector<std::string>& keys) override {
+    return WaitFor(InlineExecutor(), txn_->GetManyForUpdate(keys));
   }
   absl::StatusOr<uint64_t> Commit(const Writes& writes) override {
     for (const auto& [key, value] : writes) value ? txn_->Put(key, *value) : txn_->Delete(key);
@@ -186,7 +198,7 @@ class SharedKeys final : public Workload {
                     .began = began,
                     .is_serializable = client.is_serializable()});
     running_[Process::Current().name()] = *start;
-    absl::Status status = Read(client, txn, is_pessimistic);
+    absl::Status status = Read(client, txn, is_pessimistic, /*locks_many=*/!is_tikv);
     if (status.ok()) status = Write(client, txn);
     running_.erase(Process::Current().name());
     std::erase_if(owners_, [&](const auto& owner) { return owner.second == *start; });
@@ -205,12 +217,16 @@ class SharedKeys final : public Workload {
     if (is_tikv) cluster_.Note(Feature::kTikv);
   }
 
-  absl::Status Read(TxnClient& client, RecordedTxn& txn, bool is_pessimistic) {
+  absl::Status Read(TxnClient& client, RecordedTxn& txn, bool is_pessimistic, bool locks_many) {
     if (!is_pessimistic && random_.OneIn(3)) TKV_RETURN_IF_ERROR(ReadMany(client, txn));
     if (is_pessimistic && random_.OneIn(5)) TKV_RETURN_IF_ERROR(Scan(client, txn));
     if (txn.is_serializable && random_.OneIn(3)) TKV_RETURN_IF_ERROR(ReadMany(client, txn));
     std::set<std::string> read;
     for (uint64_t reads = random_.Between(1, 3); reads > 0; --reads) {
+      if (is_pessimistic && locks_many && random_.OneIn(3)) {
+        TKV_RETURN_IF_ERROR(LockMany(client, txn, read));
+        continue;
+      }
       const std::string key = AnyKey();
       if (!read.insert(key).second) continue;
       const bool is_taken = owners_.contains(key);
@@ -224,6 +240,23 @@ class SharedKeys final : public Workload {
       // The application thinks, and sometimes for longer than a lock lives by itself.
       Rest(cluster_, std::chrono::milliseconds(random_.OneIn(100) ? 5000 : 50));
     }
+    return absl::OkStatus();
+  }
+
+  // The keys are unsorted, and may be repeated or among those that are already `locked`.
+  absl::Status LockMany(TxnClient& client, RecordedTxn& txn, std::set<std::string>& locked) {
+    std::vector<std::string> keys(random_.Between(2, 4));
+    for (std::string& key : keys) key = AnyKey();
+    TKV_ASSIGN_OR_RETURN(Pairs pairs, client.GetManyForUpdate(keys));
+    for (const std::string& key : keys) {
+      const auto pair = pairs.extract(key);
+      if (!locked.insert(key).second) continue;
+      txn.steps.push_back(
+          {.key = key, .value = pair ? pair.mapped() : TxnClient::Value(), .is_for_update = true});
+      txn.steps.push_back({.kind = StepKind::kLock, .key = key});
+      owners_[key] = txn.start;
+    }
+    if (!pairs.empty()) Found(txn.name, " has not asked for ", Quote(pairs.begin()->first));
     return absl::OkStatus();
   }
 

@@ -63,6 +63,8 @@ class Shift {
 std::unique_ptr<Workload> StartSharedKeys(Shift& shift);
 // Large transactions write and delete whole tables, of which readers must never see a part.
 std::unique_ptr<Workload> StartTables(Shift& shift);
+// Transactions with an early start must see all that has ended before they began.
+std::unique_ptr<Workload> StartCounters(Shift& shift);
 // Raw keys must be linearizable.
 std::unique_ptr<Workload> StartRawKeys(Shift& shift);
 // One client sends all raw calls of both protocols, and compares each answer with a model.
