@@ -51,6 +51,17 @@ TEST_F(Handover, NeedsNoWrite) {
   EXPECT_HAS(Read("a"), "v20");
 }
 
+TEST_F(Handover, AllLocksOfOurProtocolBeginInMemory) {
+  const std::string request = "key: 'b' primary_lock: 'b' start_version: 20 more_keys: ";
+  EXPECT_HAS(Call(&Locks::KvLock, request, "'a'"), "not in ascending order");
+  EXPECT_EQ(Call(&Locks::KvLock, request, "'c'"), "more { }");
+  EXPECT_EQ(memory_.size(), 2u);
+  EXPECT_TRUE(storage_.seen().writes.empty());
+  Pass(100);
+  storage_.ChangeLeaderTwice();
+  EXPECT_HAS(AllLocks(), R"(key: "c")");
+}
+
 TEST_F(Handover, GoesOnToTheNextWaiter) {
   HandOver();
   const Reply third = Lock("a", 30, kForce);
