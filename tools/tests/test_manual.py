@@ -20,6 +20,7 @@ class ManualTest(unittest.TestCase):
     def test_no_page_of_the_manual_is_too_long(self):
         # The book and its key teach, and take the room that this needs.
         pages = [name for name in PAGES if not name.startswith(("docs/book/", "graders/key/"))]
+        pages.remove("docs/ctl-reference.md")  # It is generated, and is as long as the help.
         words = {name: len((ROOT / name).read_text(encoding="utf-8").split()) for name in pages}
         self.assertIn("docs/ctl.md", words)
         self.assertEqual({name: count for name, count in words.items() if count > WORDS_MAX}, {})
