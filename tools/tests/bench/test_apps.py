@@ -7,8 +7,9 @@ import unittest
 from unittest import mock
 
 from tinykv.console import Failure, UsageError
-from tinykv.product.bench.apps import command, delay, report, rounds
-from tinykv.product.bench.apps.job import GENERATOR, Result, Sample
+from tinykv.process import output_of
+from tinykv.product.bench.apps import chart, command, delay, report, rounds, syncs
+from tinykv.product.bench.apps.job import GENERATOR, ROWS, Result, Sample
 
 from ..helpers import ScratchTest
 
@@ -55,6 +56,36 @@ class ReportTest(unittest.TestCase):
         _, postgres = report.lines_of(Result("scan", 0, samples, 1))
         self.assertEqual(postgres["verdict"], "not measured")
 
+    def test_slow_syncs_have_their_own_time(self):
+        results = [Result("row", 0, {}, 1, 0.1), Result("row-slow-sync", 0, {}, 1, 1.2)]
+        expected = ["a sync takes 0.100 ms", "a slow sync takes 1.200 ms"]
+        self.assertEqual(report.sync_times(results), expected)
+
+    def test_the_chart_has_the_ratios_to_postgres_without_delay(self):
+        lines = []
+        for row, delay_ms, rate in (("row", 0, 1), ("counter", 0, 5), ("row", 1, 9)):
+            samples = {"tinykv": [Sample(1, rate)], "postgres": [Sample(1, 2)]}
+            lines += report.lines_of(Result(row, delay_ms, samples, 1))
+        self.assertRegex(chart.chart(lines), r'counter: 2.50", .*\n.* 3\n  bar \[2.5, 0.5\]$')
+        self.assertLessEqual(set(chart.LABELS), set(ROWS))
+
+
+class SetUpTest(ScratchTest):
+    def test_regions_get_equal_numbers_of_warehouses(self):
+        self.assertEqual(rounds.warehouse_boundaries(16), [f"400{digit}" for digit in "3579bdf"])
+        self.assertEqual(rounds.warehouse_boundaries(2), ["4002"])
+
+    def test_only_processes_with_the_library_have_slow_syncs(self):
+        slow = syncs.SlowSyncs(self.root)
+        self.assertGreaterEqual(syncs.sync_ms(self.root, slow.library), 1)
+        with slow.preloaded("system"):
+            output_of(["sync", slow.library])
+            output_of(["sync", "--data", slow.library])
+        output_of(["sync", slow.library])
+        self.assertEqual(slow.check("system", 2), 2)
+        with self.assertRaisesRegex(Failure, "at least 3 syncs, but 2 were slow"):
+            slow.check("system", 3)
+
 
 class FlagsTest(ScratchTest):
     def setUp(self):
@@ -77,6 +108,7 @@ class FlagsTest(ScratchTest):
             ("--only=order", "did you mean 'orders'"),
             ("--against=mysql", "'mysql' is none of"),
             ("--delays=0,-1", "whole number"),
+            ("--concurrency=4096", "must not exceed --clients-max"),
             (f"--older={self.root}", "lacks stage4-server"),
             (f"--json={self.root}/missing/rows.json", "does not exist"),
         ):
@@ -88,6 +120,12 @@ class FlagsTest(ScratchTest):
         output = self.bench("--only=scan,transfer")
         for skipped in ("postgres: PATH has no postgres", "older: ", "the delay: unshare"):
             self.assertEqual(output.count(f"skipped {skipped}"), 2)  # at once, and in the report
+
+    def test_rows_without_their_programs_are_skipped_visibly(self):
+        output = self.bench("--only=scan,counter,row-slow-sync")
+        self.assertIn("skipped counter: this app-bench is too old", output)
+        self.assertIn("skipped row-slow-sync: PATH has no cc", output)
+        self.assertEqual(self.measure.call_args.args[0].rows, ["scan"])
 
     def test_what_is_named_must_exist(self):
         self.program("mongod", "#!/bin/sh\necho db version v6.0.1\n")

@@ -10,7 +10,7 @@ from tinykv.console import Failure
 from tinykv.process import output_of
 from tinykv.product.bench import transactions
 from tinykv.product.bench.apps import command, delay, peers
-from tinykv.product.bench.apps.job import GENERATOR, Job
+from tinykv.product.bench.apps.job import GENERATOR, ROWS, Job
 from tinykv.product.bench.apps.subjects import AtSnapshotLevel, Generated
 
 from ..bad_day.cluster import BIN
@@ -32,6 +32,8 @@ JOB = Job(
 
 # These are the numbers of the tables in tools/product/bench/apps/orders.cc.
 WAREHOUSE, DISTRICT, CUSTOMER, ITEM, STOCK, ORDER, NEW_ORDER, LINE, HISTORY = range(1, 10)
+ACCOUNT, COUNTER, BY_WAREHOUSE = 0x20, 0x21, 0x40
+WORKLOADS = {0: "rows", ACCOUNT: "accounts", COUNTER: "counter", BY_WAREHOUSE: "warehouses"}
 
 
 @unittest.skipUnless((BIN / GENERATOR).exists(), "needs ./tinykv build")
@@ -44,6 +46,13 @@ class ServersTest(ScratchTest):
     def exercise(self, system, servers):
         """Runs all workloads briefly, with conflicts, and checks their data."""
         subject = Generated(JOB, system, servers, self.root, self.stack)
+        if system in ("tinykv", "postgres"):
+            for name in ("contended-processes-locked", "orders-regions-locked", "counter"):
+                row = ROWS[name]
+                subject.load(row.workload)
+                subject.choose(row)
+                subject.measure(row.workload, JOB.clients_max, 0.01, ())
+                subject.check(row.workload)
         for workload in ("rows", "orders"):
             subject.load(workload)
             if system in ("tinykv", "postgres"):  # The subject is serializable after this.
@@ -84,11 +93,14 @@ class CheckTest(ServersTest):
             (HISTORY, None, "8: a warehouse has the payments of its history"),
             (0, "1000000,", "updates, but [0-9]+ were committed"),
             (0, None, "999 rows instead of 1000"),
+            (ACCOUNT, "1000000000,0,", "the sum of the balances is"),
+            (COUNTER, "-1", "the counter is .-1. after"),
+            (BY_WAREHOUSE, None, "were loaded, but"),
         ):
             key, value = self.first_record(table)
             self.ctl(*(["delete", key] if damaged is None else ["put", key, damaged]))
             with self.subTest(table=table), self.assertRaisesRegex(Failure, message):
-                subject.check("orders" if table else "rows")
+                subject.check(WORKLOADS.get(table, "orders"))
             self.ctl("put", key, value)
         subject.check("orders")
         subject.check("rows")

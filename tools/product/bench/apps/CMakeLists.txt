@@ -14,6 +14,6 @@ target_include_directories(app_bench_proto SYSTEM PUBLIC ${gen})
 target_link_libraries(app_bench_proto PUBLIC tinykv_grpc)
 
 tinykv_server(app-bench
-  SOURCES bson.cc delay.cc etcd_system.cc generator.cc main.cc mongodb_system.cc orders.cc postgres_system.cc rows.cc
-    socket.cc tinykv_system.cc workload.cc
+  SOURCES bson.cc delay.cc etcd_system.cc generator.cc hot_rows.cc main.cc mongodb_system.cc orders.cc
+    postgres_system.cc rows.cc socket.cc tinykv_system.cc workload.cc
   DEPENDS app_bench_proto bench_client bench_parts common_client common_txn tinykv_proto)

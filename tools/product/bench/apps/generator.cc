@@ -54,8 +54,10 @@ void StartOperation(Client& client, std::variant<Work, KeyRange> operation,
 
 }  // namespace
 
-Generator::Generator(System& system)
-    : system_(system), timers_(MakeThreadExecutor({.threads = 1, .name = "pauses"})) {}
+Generator::Generator(System& system, uint64_t seed)
+    : system_(system),
+      timers_(MakeThreadExecutor({.threads = 1, .name = "pauses"})),
+      seeds_(seed) {}
 
 absl::Status Generator::SetClients(uint32_t clients) {
   while (sessions_.size() < clients) {
@@ -125,7 +127,7 @@ absl::StatusOr<LoadResult> Generator::Run(const Workload& workload, RunTimes tim
   return result;
 }
 
-absl::Status Generator::Check(const Workload& workload) {
+absl::Status Generator::Check(const Workload& workload, uint64_t other_commits) {
   TKV_RETURN_IF_ERROR(SetClients(1));
   const auto read = [this](Key start, Key end, const Visit& visit) -> absl::Status {
     while (start < end) {
@@ -140,7 +142,7 @@ absl::Status Generator::Check(const Workload& workload) {
     }
     return absl::OkStatus();
   };
-  return workload.Check(read, commits_[&workload]);
+  return workload.Check(read, commits(workload) + other_commits);
 }
 
 }  // namespace tinykv::bench::apps

@@ -24,7 +24,7 @@ struct RunTimes {
 class Generator {
  public:
   // `system` must outlive the generator, and so must all workloads.
-  explicit Generator(System& system);
+  Generator(System& system, uint64_t seed);
 
   // Opens or closes sessions until there are `clients`.
   absl::Status SetClients(uint32_t clients);
@@ -35,15 +35,18 @@ class Generator {
   // includes the repetitions after conflicts. Errors: the first other error of an operation.
   absl::StatusOr<LoadResult> Run(const Workload& workload, RunTimes times);
 
-  // Checks the data against all commits of this workload. Errors: those of Workload::Check().
-  absl::Status Check(const Workload& workload);
+  // Checks the data against all commits of this workload, including those of other generators.
+  // Errors: those of Workload::Check().
+  absl::Status Check(const Workload& workload, uint64_t other_commits);
+
+  uint64_t commits(const Workload& workload) { return commits_[&workload]; }
 
  private:
   System& system_;
   const std::unique_ptr<Executor> timers_;
   std::vector<std::unique_ptr<Session>> sessions_;
   std::map<const Workload*, uint64_t> commits_;
-  Random seeds_{1};
+  Random seeds_;
 };
 
 }  // namespace tinykv::bench::apps

@@ -2,11 +2,14 @@
 // prints "ok", and then answers each line of its input with "ok WORD…" or "error TEXT":
 //
 //   prepare                      answers "ready" once the new servers are set up, else the reason
-//   load WORKLOAD                inserts the records of rows, scans or orders
+//   load WORKLOAD                inserts the records of a workload; AnswerLines() has the names
 //   clients COUNT                opens or closes sessions
 //   serializable 0|1             chooses the isolation level of the next runs
+//   locking 0|1                  chooses whether TinyKV locks the keys that it will change
 //   run WORKLOAD WARM_UP_MS MS   answers the operations per second, and their p50 and p99 in ms
-//   check WORKLOAD               fails unless the data is consistent, and has all commits
+//   commits WORKLOAD             answers the number of this generator's commits
+//   check WORKLOAD [COUNT]       fails unless the data is consistent, and has all these commits
+//                                and COUNT of other generators
 #include <CLI/CLI.hpp>
 #include <iostream>
 #include <map>
@@ -29,6 +32,7 @@ struct GeneratorFlags {
   Addresses addresses;
   uint32_t rows = 0;
   uint32_t warehouses = 0;
+  uint64_t seed = 1;
 };
 
 absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
@@ -50,11 +54,19 @@ absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
     TKV_RETURN_IF_ERROR(system.SetSerializable(is_serializable));
     return "chosen";
   }
+  if (bool is_locking = false; command == "locking" && words >> is_locking) {
+    system.SetLocking(is_locking);
+    return "chosen";
+  }
   std::string name;
   if (!(words >> name) || !workloads.contains(name)) return InvalidArgument("unknown command");
   const Workload& workload = *workloads.at(name);
+  if (command == "commits") return std::to_string(generator.commits(workload));
   if (command == "load" || command == "check") {
-    TKV_RETURN_IF_ERROR(command == "load" ? generator.Load(workload) : generator.Check(workload));
+    uint64_t other_commits = 0;
+    words >> other_commits;
+    TKV_RETURN_IF_ERROR(command == "load" ? generator.Load(workload)
+                                          : generator.Check(workload, other_commits));
     return "done";
   }
   int warm_up_ms = 0;
@@ -81,7 +93,10 @@ absl::Status AnswerLines(const GeneratorFlags& flags) {
   workloads["rows"] = RowUpdates(flags.rows);
   workloads["scans"] = RowScans(flags.rows);
   workloads["orders"] = Orders(flags.warehouses);
-  Generator generator(*system);
+  workloads["warehouses"] = OrdersByWarehouse(flags.warehouses);
+  workloads["accounts"] = AccountTransfers();
+  workloads["counter"] = CounterIncrements();
+  Generator generator(*system, flags.seed);
   std::cout << "ok" << std::endl;
   for (std::string line; std::getline(std::cin, line);) {
     const auto answer = AnswerLine(line, *system, generator, workloads);
@@ -101,6 +116,7 @@ int RunAppBench(int argc, char** argv) {
   generate->add_option("addresses", flags.addresses, "all servers, the leader first")->required();
   generate->add_option("--rows", flags.rows)->required()->check(CLI::Range(kScanRows, 10'000'000U));
   generate->add_option("--warehouses", flags.warehouses)->required()->check(CLI::Range(1, 1000));
+  generate->add_option("--seed", flags.seed, "must differ between the generators of one system");
   std::string device;
   int delay_ms = 0;
   CLI::App* delay = app.add_subcommand("delay", "delay the packets of a TUN device");

@@ -248,10 +248,69 @@ class OrderWorkload final : public Workload {
   const uint32_t warehouses_;
 };
 
+// ByWarehouse swaps the table and the warehouse in each key of the orders. So a region can hold all
+// rows of a warehouse, and most transactions write to one region.
+class ByWarehouse final : public Workload {
+ public:
+  explicit ByWarehouse(uint32_t warehouses) : orders_(warehouses) {}
+
+  Records InitialRecords() const override {
+    Records records = orders_.InitialRecords();
+    for (Record& record : records) record.key = Stored(record.key);
+    std::ranges::sort(records, {}, &Record::key);
+    return records;
+  }
+
+  std::variant<Work, KeyRange> Next(Random& random) const override {
+    Work work = std::get<Work>(orders_.Next(random));
+    for (Key& key : work.changed) key = Stored(key);
+    for (Key& key : work.unchanged) key = Stored(key);
+    work.compute = [compute =
+                        std::move(work.compute)](const Values& stored) -> absl::StatusOr<Writes> {
+      Values read;
+      for (const auto& [key, value] : stored) read[Original(key)] = value;
+      TKV_ASSIGN_OR_RETURN(Writes writes, compute(read));
+      for (Record& record : writes.updates) record.key = Stored(record.key);
+      for (Record& record : writes.inserts) record.key = Stored(record.key);
+      return writes;
+    };
+    return work;
+  }
+
+  // The check reads all tables at once, and needs an order only within a district.
+  absl::Status Check(const Reader& read, uint64_t commits) const override {
+    const auto read_all = [&read](Key start, Key end, const Visit& visit) {
+      return read(kStart, kEnd, [&](const Record& record) {
+        const Key key = Original(record.key);
+        return key >= start && key < end ? visit({key, record.value}) : absl::OkStatus();
+      });
+    };
+    return orders_.Check(read_all, commits);
+  }
+
+ private:
+  static constexpr Key kStart = Key{0x4000} << 48;
+  static constexpr Key kEnd = Key{0x5000} << 48;
+  static constexpr Key kDistrictAndId = (Key{1} << 40) - 1;
+
+  static Key Stored(Key key) {
+    return kStart | SiteOf(key).warehouse << 48 | Key{TableOf(key)} << 40 | (key & kDistrictAndId);
+  }
+  static Key Original(Key key) {
+    return (key >> 40 & 0xff) << 56 | ((key - kStart) >> 48) << 40 | (key & kDistrictAndId);
+  }
+
+  const OrderWorkload orders_;
+};
+
 }  // namespace
 
 std::unique_ptr<Workload> Orders(uint32_t warehouses) {
   return std::make_unique<OrderWorkload>(warehouses);
+}
+
+std::unique_ptr<Workload> OrdersByWarehouse(uint32_t warehouses) {
+  return std::make_unique<ByWarehouse>(warehouses);
 }
 
 }  // namespace tinykv::bench::apps

@@ -33,6 +33,9 @@ constexpr std::pair<const char*, const char*> kStatements[] = {
      "SELECT key, value FROM records WHERE key = ANY($1) ORDER BY key FOR NO KEY UPDATE"},
     {"scan", "SELECT key, value FROM records WHERE key >= $1 AND key < $2 ORDER BY key LIMIT $3"},
     {"update", "UPDATE records SET value = $2 WHERE key = $1"},
+    {"increment",
+     "UPDATE records SET value = (encode(value, 'escape')::bigint + 1)::text::bytea WHERE key = "
+     "$1"},
     {"update_all",
      "UPDATE records SET value = given.value FROM unnest($1::bigint[], $2::bytea[]) "
      "AS given (key, value) WHERE records.key = given.key"},
@@ -129,6 +132,11 @@ class PostgresSession final : public Session {
 
  private:
   asio::awaitable<absl::Status> Attempt(const Work& work) {
+    if (work.counter) {  // A single statement commits by itself, in one round trip.
+      AddCall("increment", {BigEndian<8>(*work.counter)});
+      const absl::StatusOr<Records> added = co_await Exchange();
+      co_return added.status();
+    }
     AddReads(work);
     Values values;
     if (!work.changed.empty()) {

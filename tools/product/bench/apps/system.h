@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,6 +38,8 @@ struct Work {
   std::vector<Key> changed = {};    // These keys are read, and then updated.
   std::vector<Key> unchanged = {};  // These keys are only read. It is empty if `changed` is.
   std::function<absl::StatusOr<Writes>(const Values& read)> compute = nullptr;
+  // If this key is set, the system only adds 1 to its decimal value, with its own operation.
+  std::optional<Key> counter = std::nullopt;
 
   std::vector<Key> AllKeys() const {
     std::vector<Key> keys = changed;
@@ -80,6 +83,9 @@ class System {
   virtual absl::Status SetSerializable(bool is_serializable) {
     return is_serializable ? absl::UnimplementedError("there is only one level") : absl::OkStatus();
   }
+  // Chooses whether TinyKV locks the changed keys when it reads them. The peers ignore this.
+  // REQUIRES: no transaction is running.
+  virtual void SetLocking(bool /*is_locking*/) {}
 
   virtual absl::StatusOr<std::unique_ptr<Session>> Connect() = 0;
 };

@@ -8,15 +8,36 @@
 namespace tinykv::bench::apps {
 namespace {
 
-asio::awaitable<absl::Status> ReadAndBuffer(Transaction& txn, const Work& work) {
+struct TransactionMode {
+  bool is_serializable = false;
+  bool is_locking = false;
+};
+
+std::vector<std::string> TextsOfKeys(const std::vector<Key>& keys) {
+  std::vector<std::string> texts;
+  texts.reserve(keys.size());
+  for (const Key key : keys) texts.push_back(TextOfKey(key));
+  return texts;
+}
+
+asio::awaitable<absl::Status> IncrementCounter(Transaction& txn, Key key) {
+  const absl::StatusOr<int64_t> sum = co_await txn.Add(TextOfKey(key), 1);
+  co_return sum.status();
+}
+
+asio::awaitable<absl::Status> ReadAndBuffer(Transaction& txn, const Work& work, bool is_locking) {
   Values values;
-  std::vector<std::string> keys;
-  for (const Key key : work.AllKeys()) keys.push_back(TextOfKey(key));
+  const std::vector<Key> keys = is_locking ? work.unchanged : work.AllKeys();
   if (keys.size() == 1) {
-    TKV_CO_ASSIGN_OR_RETURN(auto value, co_await txn.Get(std::move(keys[0])));
-    if (value) values[work.changed[0]] = *std::move(value);
+    TKV_CO_ASSIGN_OR_RETURN(auto value, co_await txn.Get(TextOfKey(keys[0])));
+    if (value) values[keys[0]] = *std::move(value);
   } else if (!keys.empty()) {
-    TKV_CO_ASSIGN_OR_RETURN(auto found, co_await txn.GetMany(std::move(keys)));
+    TKV_CO_ASSIGN_OR_RETURN(auto found, co_await txn.GetMany(TextsOfKeys(keys)));
+    for (auto& [key, value] : found) values[KeyOfText(key)] = std::move(value);
+  }
+  // The locks come last, so that other transactions do not wait for the reads above.
+  if (is_locking && !work.changed.empty()) {
+    TKV_CO_ASSIGN_OR_RETURN(auto found, co_await txn.GetManyForUpdate(TextsOfKeys(work.changed)));
     for (auto& [key, value] : found) values[KeyOfText(key)] = std::move(value);
   }
   TKV_CO_ASSIGN_OR_RETURN(Writes writes, work.compute(values));
@@ -27,30 +48,36 @@ asio::awaitable<absl::Status> ReadAndBuffer(Transaction& txn, const Work& work) 
 
 class TinyKvSession final : public Session {
  public:
-  TinyKvSession(Database& database, const bool& is_serializable)
-      : database_(database), is_serializable_(is_serializable) {}
+  TinyKvSession(Database& database, const TransactionMode& mode)
+      : database_(database), mode_(mode) {}
 
   asio::awaitable<absl::Status> Commit(const Work& work) override {
-    Database::Body body = [&work](Transaction& txn) { return ReadAndBuffer(txn, work); };
-    auto run = is_serializable_ ? database_.RunWith(IsolationLevel::kSerializable, std::move(body))
-                                : database_.Run(std::move(body));
+    Database::Body body = [this, &work](Transaction& txn) {
+      if (work.counter) return IncrementCounter(txn, *work.counter);
+      return ReadAndBuffer(txn, work, mode_.is_locking);
+    };
+    auto run = mode_.is_serializable
+                   ? database_.RunWith(IsolationLevel::kSerializable, std::move(body))
+                   : database_.Run(std::move(body));
     const absl::StatusOr<uint64_t> committed = co_await std::move(run);
     co_return committed.status();
   }
 
   asio::awaitable<absl::StatusOr<Records>> Scan(KeyRange range) override {
     TKV_CO_ASSIGN_OR_RETURN(const Snapshot snapshot, co_await database_.Read());
-    TKV_CO_ASSIGN_OR_RETURN(auto pairs, co_await snapshot.Scan(TextOfKey(range.start),
-                                                               TextOfKey(range.end), range.limit));
     Records records;
-    records.reserve(pairs.size());
-    for (KeyValue& pair : pairs) records.push_back({KeyOfText(pair.key), std::move(pair.value)});
+    const auto add = [&records](std::string_view key, std::string_view value) {
+      records.push_back({KeyOfText(key), std::string(value)});
+    };
+    const absl::Status status =
+        co_await snapshot.ScanEach(TextOfKey(range.start), TextOfKey(range.end), add, range.limit);
+    if (!status.ok()) co_return status;
     co_return records;
   }
 
  private:
   Database& database_;
-  const bool& is_serializable_;  // belongs to the system
+  const TransactionMode& mode_;  // belongs to the system
 };
 
 class TinyKvSystem final : public System {
@@ -58,17 +85,19 @@ class TinyKvSystem final : public System {
   explicit TinyKvSystem(std::unique_ptr<Database> database) : database_(std::move(database)) {}
 
   absl::Status SetSerializable(bool is_serializable) override {
-    is_serializable_ = is_serializable;
+    mode_.is_serializable = is_serializable;
     return absl::OkStatus();
   }
 
+  void SetLocking(bool is_locking) override { mode_.is_locking = is_locking; }
+
   absl::StatusOr<std::unique_ptr<Session>> Connect() override {
-    return std::make_unique<TinyKvSession>(*database_, is_serializable_);
+    return std::make_unique<TinyKvSession>(*database_, mode_);
   }
 
  private:
   const std::unique_ptr<Database> database_;
-  bool is_serializable_ = false;
+  TransactionMode mode_;
 };
 
 }  // namespace

@@ -49,5 +49,13 @@ std::unique_ptr<Workload> RowUpdates(uint32_t rows);
 std::unique_ptr<Workload> RowScans(uint32_t rows);
 // Returns a mix like the new orders and payments of TPC-C.
 std::unique_ptr<Workload> Orders(uint32_t warehouses);
+// Returns the same mix with keys that begin with their warehouse, and not with their table. The
+// first 16 bits are 0x4000 plus its number, which counts from 1. The items come before all
+// warehouses.
+std::unique_ptr<Workload> OrdersByWarehouse(uint32_t warehouses);
+// Returns transfers between two of eight accounts.
+std::unique_ptr<Workload> AccountTransfers();
+// Returns transactions that all add 1 to the same counter. Only TinyKV and PostgreSQL run them.
+std::unique_ptr<Workload> CounterIncrements();
 
 }  // namespace tinykv::bench::apps

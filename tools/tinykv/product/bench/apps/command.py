@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import json
 import resource
+import shutil
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -18,8 +19,19 @@ from ....process import capture
 from ....workspace import Workspace
 from ...clients import install
 from ...clients.arena import CTL
-from . import delay, peers, report
-from .job import GENERATOR, MONGODB, OLDER, PEERS, ROWS, Job, Result
+from . import delay, peers, report, syncs
+from .job import (
+    CLIENT_ROWS,
+    GENERATOR,
+    MONGODB,
+    OLDER,
+    PEERS,
+    REGION_ROWS,
+    ROWS,
+    SLOW_SYNC_ROWS,
+    Job,
+    Result,
+)
 
 SERVERS = (plans.SERVERS[4], scheduled.PROGRAM, CTL)
 
@@ -54,7 +66,7 @@ def delays(text: str) -> list[int]:
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
     """Parses the flags."""
-    rows = "\n".join(f"  {name:19} {row.text}" for name, row in ROWS.items())
+    rows = "\n".join(f"  {name:26} {row.text}" for name, row in ROWS.items())
     parser = Parser(
         prog="./tinykv bench apps",
         description="Measures what applications do, next to other databases and an older TinyKV.",
@@ -73,6 +85,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     for flag, default, low, high, text in NUMBERS:
         number = whole_number(flag, low, high)
         add(flag, type=number, default=default, metavar="N", help=f"{text} (default: {default})")
+    text = "use N clients instead of searching for the best concurrency"
+    add("--concurrency", type=whole_number("--concurrency", 1, 8192), metavar="N", help=text)
     text = f"use the servers, {CTL} and {GENERATOR} in DIR instead of building them"
     add("--programs", type=Path, metavar="DIR", help=text)
     add("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
@@ -84,6 +98,8 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     options = parse(words)
     if options.json and not options.json.absolute().parent.is_dir():
         raise UsageError(f"--json {options.json}: its folder does not exist")
+    if (options.concurrency or 0) > options.clients_max:
+        raise UsageError(f"--concurrency must not exceed --clients-max {options.clients_max}")
     notes: list[str] = []
     wanted = options.delays or [0, 1]
     if any(wanted) and (obstacle := delay.obstacle()):
@@ -144,7 +160,7 @@ def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) ->
         build.build(workspace, "release", [*SERVERS, GENERATOR])
         programs = workspace.program("release", GENERATOR).parent
     note(notes, f"tinykv: {version(programs / CTL)}")
-    rows, client_go = options.only, []
+    rows, client_go = possible_rows(options.only, programs / GENERATOR, notes), []
     if "accounts" in rows:
         try:
             with Step("installing client-go"):
@@ -155,8 +171,22 @@ def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) ->
     if not rows:
         raise Failure("no row can be measured")
     sizes = {flag[2:].replace("-", "_") for flag, *_ in NUMBERS}
-    numbers = {name: getattr(options, name) for name in sizes}
+    numbers = {name: getattr(options, name) for name in (*sizes, "concurrency")}
     return Job(rows, programs / GENERATOR, programs, others, client_go, **numbers)
+
+
+def possible_rows(rows: list[str], generator: Path, notes: list[str]) -> list[str]:
+    """Leaves out the rows that need a newer generator or a missing compiler, and notes them."""
+    is_old = "--seed" not in capture([generator, "generate", "--help"])[1]
+    newer = [*CLIENT_ROWS, *REGION_ROWS, *(name for name in ROWS if ROWS[name].locks)]
+    for applies, affected, reason in (
+        (is_old, newer, f"this {GENERATOR} is too old"),
+        (not shutil.which(syncs.COMPILER), list(SLOW_SYNC_ROWS), f"PATH has no {syncs.COMPILER}"),
+    ):
+        if applies and (skipped := [name for name in rows if name in affected]):
+            note(notes, f"skipped {', '.join(skipped)}: {reason}")
+            rows = [name for name in rows if name not in skipped]
+    return rows
 
 
 def version(program: Path) -> str:
@@ -171,7 +201,7 @@ def publish(
     lines = []
     for delay_ms, (round_trip, results) in runs.items():
         say(f"\n{delay_ms} ms of delay; the measured round trip is {round_trip:.3f} ms")
-        say(report.table(results))
+        say("\n".join([report.table(results), *report.sync_times(results)]))
         for result in results:
             lines += [{**line, "round_trip_ms": round_trip} for line in report.lines_of(result)]
     say("\n".join(["", report.LEGEND, *notes]))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ..scale import SLOWEST_RATIO_MIN
@@ -26,6 +26,8 @@ class Row:
     workload: str = ""  # of app-bench
     clients: Sequence[int] = (1,)  # Each system gets the best of these, or of their neighbours.
     compares_latency: bool = False  # Otherwise it compares rates.
+    locks: bool = False  # TinyKV reads the keys that it changes with GetManyForUpdate().
+    processes: int = 1  # The clients are divided among this many generators.
 
 
 ROWS = {
@@ -65,7 +67,46 @@ SERIALIZABLE_ROWS = {
     )
     for name in ("row", "rows", "orders")
 }
-ROWS |= SERIALIZABLE_ROWS
+
+PROCESSES = 4
+REGIONS = 8
+
+
+def with_locks(name: str, row: Row) -> dict[str, Row]:
+    """Returns a row, and one in which our transactions lock their keys as PostgreSQL's do."""
+    text = f"like {name}, but {OURS} locks the keys that it changes"
+    return {name: row, f"{name}-locked": replace(row, text=text, locks=True)}
+
+
+def like(name: str, difference: str) -> Row:
+    """Returns a copy of a row that is compared only with PostgreSQL, and has no target."""
+    return replace(ROWS[name], text=f"like {name}, but {difference}", targets={POSTGRES: None})
+
+
+CONTENDED = Row("64 clients move money between 8 accounts", {POSTGRES: None}, "accounts", (64,))
+IN_PROCESSES = f"the clients are in {PROCESSES} processes"
+
+# The rows of each of these groups share their servers.
+CLIENT_ROWS = {
+    "rows-processes": replace(like("rows", IN_PROCESSES), processes=PROCESSES),
+    "orders-locked": replace(like("orders", f"{OURS} locks the keys that it changes"), locks=True),
+    **with_locks("contended", CONTENDED),
+    **with_locks(
+        "contended-processes",
+        replace(CONTENDED, text=f"like contended, but {IN_PROCESSES}", processes=PROCESSES),
+    ),
+    "counter": Row("64 clients add 1 to the same counter", {POSTGRES: None}, "counter", (64,)),
+}
+ROWS |= SERIALIZABLE_ROWS | CLIENT_ROWS
+REGION_ROWS = with_locks(
+    "orders-regions",
+    replace(like("orders", f"split by warehouse into {REGIONS} regions"), workload="warehouses"),
+)
+SLOW_SYNC_ROWS = {
+    f"{name}-slow-sync": like(name, "each sync takes 1 ms longer")
+    for name in ("row", "orders-locked")
+}
+ROWS |= REGION_ROWS | SLOW_SYNC_ROWS
 
 
 @dataclass(frozen=True)
@@ -83,6 +124,7 @@ class Job:
     keys: int
     warehouses: int
     records: int
+    concurrency: int | None = None  # replaces the search for the best number of clients
 
 
 @dataclass(frozen=True)
@@ -106,3 +148,4 @@ class Result:
     delay_ms: int
     samples: Mapping[str, Sequence[Sample]]
     regions: int  # of our cluster, at the end
+    sync_ms: float | None = None  # measured before the servers start

@@ -8,7 +8,7 @@ from dataclasses import fields
 from typing import Any
 
 from ..scale import verdict
-from .job import OURS, ROWS, Result, Sample
+from .job import OURS, ROWS, SLOW_SYNC_ROWS, Result, Sample
 
 Line = dict[str, Any]
 
@@ -34,6 +34,8 @@ def lines_of(result: Result) -> list[Line]:
     common = {"workload": result.row, "delay_ms": result.delay_ms}
     ours = result.samples[OURS]
     lines: list[Line] = [{**common, "subject": OURS, **medians(ours), "regions": result.regions}]
+    if result.sync_ms is not None:
+        lines[0]["sync_ms"] = result.sync_ms
     for other, target in row.targets.items():
         line: Line = {**common, "subject": other, "target": target, "verdict": "not measured"}
         theirs = result.samples.get(other, [])
@@ -59,6 +61,16 @@ def medians(samples: Sequence[Sample]) -> Line:
     """Returns the median of each field that was measured."""
     values = {one.name: [getattr(sample, one.name) for sample in samples] for one in fields(Sample)}
     return {name: statistics.median(found) for name, found in values.items() if None not in found}
+
+
+def sync_times(results: Sequence[Result]) -> list[str]:
+    """Returns a sentence with the time of a sync, and another if some rows had slow syncs."""
+    times: dict[str, list[float]] = {}
+    for result in results:
+        if result.sync_ms is not None:
+            kind = "slow sync" if result.row in SLOW_SYNC_ROWS else "sync"
+            times.setdefault(kind, []).append(result.sync_ms)
+    return [f"a {kind} takes {statistics.median(own):.3f} ms" for kind, own in times.items()]
 
 
 def table(results: Sequence[Result]) -> str:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from contextlib import ExitStack
-from dataclasses import dataclass
+from contextlib import AbstractContextManager, ExitStack, nullcontext
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
@@ -14,15 +14,19 @@ from ...clients.arena import CTL, Arena
 from .. import scale, transactions
 from ..cluster import temporary_folder
 from ..loading import Client
-from . import peers
+from . import peers, syncs
 from .job import (
+    CLIENT_ROWS,
     FIRST_LOAD,
     OLDER,
     OURS,
     PEERS,
     POSTGRES,
+    REGION_ROWS,
+    REGIONS,
     ROWS,
     SERIALIZABLE_ROWS,
+    SLOW_SYNC_ROWS,
     SNAPSHOT,
     Job,
     Result,
@@ -54,6 +58,12 @@ def default_cluster(programs: Path, folder: Path, stack: ExitStack) -> Arena:
     return arena
 
 
+def warehouse_boundaries(warehouses: int) -> list[str]:
+    """Returns the keys that divide app-bench's OrdersByWarehouse() into up to REGIONS parts."""
+    firsts = {1 + part * warehouses // REGIONS for part in range(REGIONS)}
+    return [f"{0x4000 + warehouse:x}" for warehouse in sorted(firsts)[1:]]
+
+
 @dataclass(frozen=True)
 class Rounds:
     """Measures the rows of a job in the network of this process."""
@@ -72,21 +82,36 @@ class Rounds:
             (("transfer", "accounts"), self._versions),
             (("scan",), self._single_servers),
             (("loads",), self._loads),
+            (tuple(CLIENT_ROWS), self._clusters),
+            (tuple(REGION_ROWS), self._clusters),
+            (tuple(SLOW_SYNC_ROWS), self._slow_syncs),
         ):
             if wanted := [name for name in names if name in self.job.rows]:
                 with ExitStack() as stack:
-                    results += measure(wanted, temporary_folder(self.state, stack), stack)
+                    folder = temporary_folder(self.state, stack)
+                    sync_ms = syncs.sync_ms(folder)
+                    found = measure(wanted, folder, stack)
+                    results += [replace(one, sync_ms=one.sync_ms or sync_ms) for one in found]
         return results
 
-    def _clusters(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
+    def _clusters(
+        self,
+        names: list[str],
+        folder: Path,
+        stack: ExitStack,
+        environment: Callable[[str], AbstractContextManager[object]] = nullcontext,
+    ) -> list[Result]:
         job = self.job
         compared = ROWS[names[0]].targets
-        with Step(f"starting {OURS}"):
+        with Step(f"starting {OURS}"), environment(OURS):
             arena = default_cluster(job.programs, folder, stack)
+            if names[0] in REGION_ROWS:
+                for key in warehouse_boundaries(job.warehouses):
+                    arena.split(key)
             servers = peers.Servers(arena.stores, arena.pids)
             subjects = {OURS: Generated(job, OURS, servers, folder, stack)}
         for peer in (peer for peer in PEERS if peer in job.others and peer in compared):
-            with Step(f"starting {peer}"):
+            with Step(f"starting {peer}"), environment(peer):
                 servers = peers.start(peer, job.others[peer], folder, stack, job.clients_max)
                 subjects[peer] = Generated(job, peer, servers, folder, stack)
         measured: dict[str, Subject] = dict(subjects)
@@ -95,6 +120,17 @@ class Rounds:
                 subject.set_serializable(True)
             measured[SNAPSHOT] = AtSnapshotLevel(subjects[OURS])
         return self._rows(names, measured, lambda: len(arena.regions()))
+
+    def _slow_syncs(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
+        slow = syncs.SlowSyncs(folder)
+        sync_ms = syncs.sync_ms(folder, slow.library)
+        results = self._clusters(names, folder, stack, slow.preloaded)
+        for system in results[0].samples:
+            # Two servers sync each commit, and only commits of different clients share a sync.
+            samples = [sample for result in results for sample in result.samples[system]]
+            turns = self.job.seconds * sum(one.ops_per_second / one.clients for one in samples)
+            say(f"{system} has made {slow.check(system, 2 * int(turns)):,} slow syncs")
+        return [replace(result, sync_ms=sync_ms) for result in results]
 
     def _versions(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
         builds = {OURS: self.job.programs}
@@ -159,12 +195,15 @@ class Rounds:
 
     def _samples(self, name: str, subjects: Mapping[str, Subject]) -> dict[str, list[Sample]]:
         row, job = ROWS[name], self.job
+        ladder = (job.concurrency,) if job.concurrency and len(row.clients) > 1 else row.clients
+        for subject in subjects.values():
+            subject.choose(row)
 
         def rate(subject: Subject, clients: int) -> float:
             return subject.measure(row.workload, clients, job.seconds / 2, ()).ops_per_second
 
         best = {
-            key: best_clients(row.clients, job.clients_max, partial(rate, subject))
+            key: best_clients(ladder, job.clients_max, partial(rate, subject))
             for key, subject in subjects.items()
         }
         samples: dict[str, list[Sample]] = {key: [] for key in subjects}

@@ -16,7 +16,7 @@ from ....console import Failure
 from ...clients.arena import CTL, WAIT_SECONDS_MAX, Arena
 from ...clients.driver import CallFailed, Driver
 from ..usage import family_seconds
-from .job import Job, Sample
+from .job import Job, Row, Sample
 from .peers import Servers
 
 # With many clients, the first operations take long to end.
@@ -32,13 +32,13 @@ class Subject:
 
     def __init__(self, generator: int, servers: Sequence[int]) -> None:
         """Takes the ids of the processes."""
-        self._generator = generator
+        self._generators = [generator]
         self._servers = servers
 
     def measure(self, workload: str, clients: int, seconds: float, relay: Sequence[int]) -> Sample:
         """Runs a workload. `relay` has the process that delays the packets, if there is one."""
         self._connect(clients)
-        groups = ([self._generator], self._servers, relay)
+        groups = (self._generators, self._servers, relay)
         before = [family_seconds(pids) for pids in groups]
         begin = time.monotonic()
         sample = self._run(workload, clients, seconds)
@@ -51,6 +51,9 @@ class Subject:
 
     def load(self, workload: str) -> None:
         """Writes the data that a workload needs."""
+
+    def choose(self, row: Row) -> None:
+        """Makes the clients of the next measurements behave as `row` says."""
 
     def check(self, workload: str) -> None:
         """Errors: Failure if the data is not what the commits of a workload must have left."""
@@ -70,12 +73,14 @@ class Generated(Subject):
     ) -> None:
         """Starts the generator, and returns when the servers are ready."""
         sizes = [f"--rows={job.keys}", f"--warehouses={job.warehouses}"]
-        command: list[str | Path] = [job.generator, "generate", system, *servers.addresses, *sizes]
+        self._command = [str(job.generator), "generate", system, *servers.addresses, *sizes]
         self._system = system
-        self._driver = Driver(command, folder / f"generator-{system}.log")
-        stack.callback(self._driver.kill)
-        super().__init__(self._driver.pid, servers.pids)
-        self._driver.receive()
+        self._log = folder / f"generator-{system}.log"
+        self._stack = stack
+        self._drivers = [self._start()]  # The first one also loads and checks the data.
+        self._processes = 1
+        self._locks = False
+        super().__init__(self._drivers[0].pid, servers.pids)
         deadline = time.monotonic() + WAIT_SECONDS_MAX
         while (answer := self._ask("prepare")) != ["ready"]:
             if time.monotonic() > deadline:
@@ -85,25 +90,55 @@ class Generated(Subject):
     def load(self, workload: str) -> None:
         self._ask("load", workload, seconds=LOAD_SECONDS_MAX)
 
+    def choose(self, row: Row) -> None:
+        while len(self._drivers) < row.processes:
+            self._drivers.append(self._start(f"--seed={len(self._drivers) + 1}"))
+            self._generators.append(self._drivers[-1].pid)
+        if row.locks or self._locks:  # Older generators do not know this command.
+            self._ask_all(self._drivers, ("locking", int(row.locks)))
+        self._processes, self._locks = row.processes, row.locks
+
     def check(self, workload: str) -> None:
-        self._ask("check", workload, seconds=LOAD_SECONDS_MAX)
+        others = self._ask_all(self._drivers[1:], ("commits", workload))
+        commits = sum(int(count) for [count] in others)
+        self._ask("check", workload, commits, seconds=LOAD_SECONDS_MAX)
 
     def set_serializable(self, is_serializable: bool) -> None:
         """Chooses the level of the next measurements."""
         self._ask("serializable", int(is_serializable))
 
+    def _start(self, *flags: str) -> Driver:
+        driver = Driver([*self._command, *flags], self._log)
+        self._stack.callback(driver.kill)
+        driver.receive()
+        return driver
+
     def _connect(self, clients: int) -> None:
-        self._ask("clients", clients)
+        # Unused generators close their sessions, because PostgreSQL limits the connections.
+        self._ask_all(self._drivers[self._processes :], ("clients", 0))
+        for number, driver in enumerate(self._drivers[: self._processes]):
+            self._ask_all([driver], ("clients", len(range(number, clients, self._processes))))
 
     def _run(self, workload: str, clients: int, seconds: float) -> Sample:
         warm_up_ms = WARM_UP_MS + clients // CLIENTS_PER_WARM_UP_MS
         words = ("run", workload, warm_up_ms, round(1000 * seconds))
-        return Sample(clients, *map(float, self._ask(*words, seconds=seconds + WAIT_SECONDS_MAX)))
+        drivers = self._drivers[: min(self._processes, clients)]
+        answers = self._ask_all(drivers, words, seconds + WAIT_SECONDS_MAX)
+        if len(answers) > 1:  # The percentiles of several processes cannot be combined.
+            return Sample(clients, sum(float(answer[0]) for answer in answers))
+        return Sample(clients, *map(float, answers[0]))
 
     def _ask(self, *words: object, seconds: float = WAIT_SECONDS_MAX) -> list[str]:
-        self._driver.send(*words)
+        return self._ask_all(self._drivers[:1], words, seconds)[0]
+
+    def _ask_all(
+        self, drivers: Sequence[Driver], words: Sequence[object], seconds: float = WAIT_SECONDS_MAX
+    ) -> list[list[str]]:
+        """Runs a command in several generators at the same time."""
+        for driver in drivers:
+            driver.send(*words)
         try:
-            return self._driver.receive(seconds)
+            return [driver.receive(seconds) for driver in drivers]
         except CallFailed as failure:
             raise Failure(f"{self._system}: {failure}") from None
 
@@ -113,7 +148,7 @@ class AtSnapshotLevel(Subject):
 
     def __init__(self, subject: Generated) -> None:
         """`subject` loads the data, and its check covers the commits of both levels."""
-        super().__init__(subject._generator, subject._servers)
+        super().__init__(subject._generators[0], subject._servers)
         self._subject = subject
 
     def measure(self, workload: str, clients: int, seconds: float, relay: Sequence[int]) -> Sample:
