@@ -124,6 +124,8 @@ def constants_text(files: pb.FileDescriptorSet) -> str:
         for value in enum.value
     ]
     codes = {value.name: value.number for value in messages_of(files)[BATCH].enum_type[0].value}
+    # A batch occupies a thread until its last answer, and a request for a lock may wait long.
+    del codes["KvLock"]
     for path, call in calls_of(files).items():
         types = f"{class_name(call.input_type)}, {class_name(call.output_type)}"
         arguments = f'"{path}",\n    {types}, {codes.get(call.name)}'

@@ -126,6 +126,7 @@ def test_wrong_arguments_are_refused(db):
     of_keys = [db.get, db.delete, db.lease, db.watch, db.raw.get, db.raw.delete, db.raw.ttl]
     of_keys += [db.raw.scan, txn.get, txn.scan, txn.delete, txn.delete_range, txn.lock, txn.add]
     others = [txn.get_for_update, txn.get_many, txn.require, db.run, db.snapshot, db.watch().poll]
+    others.append(txn.get_many_for_update)
     for call, wrong in itertools.product([*of_keys, *others, unpack], [True, ("a", 1), object()]):
         pytest.raises(TypeError, call, wrong)
     for kind, call in [
@@ -133,6 +134,8 @@ def test_wrong_arguments_are_refused(db):
         (TypeError, lambda: db.run_with(print, print)),
         (TypeError, lambda: txn.add("a", 1.5)),
         (ValueError, lambda: txn.add("a", wait=-1)),
+        (TypeError, lambda: txn.get_many_for_update("ab")),
+        (ValueError, lambda: txn.get_many_for_update(["a", ""])),
         (ValueError, lambda: txn.delete_range()),
         (ValueError, lambda: txn.delete_range("z", "a")),
         (ValueError, lambda: db.lease("a", ttl=0)),

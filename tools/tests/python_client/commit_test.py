@@ -133,8 +133,7 @@ def test_an_interrupt_leaves_all_or_nothing(db, connect, address, call, rule, ex
     writer = connect(lock_ttl=600)
     Network(writer).once(call, rule)
     with pytest.raises(KeyboardInterrupt), writer.transaction() as txn:
-        txn.get_for_update("a")
-        txn.get_for_update("z")
+        txn.get_many_for_update(["a", "b", "z"])
         write_both(txn)
     txn.rollback()
     writer.close()

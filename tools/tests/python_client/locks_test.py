@@ -1,5 +1,6 @@
 """Tests transactions that meet each other."""
 
+import asyncio
 import gc
 import threading
 import time
@@ -7,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import tinykv_client as tkv
+from tinykv_client import _messages as pb
 
 from .tools import Network, locked_keys, lose_answer, lose_request, split, wait_until
 
@@ -71,12 +73,80 @@ def test_get_for_update_reads_the_newest_value_unless_the_key_was_written(db):
     assert db.get("b") is None
 
 
+def test_many_keys_are_locked_with_few_requests(db, connect, address):
+    def grant_one(send):  # An older store answers like this.
+        response = pb.LockResponse.FromString(send())
+        response.ClearField("more")
+        return response.SerializeToString()
+
+    txn, network = db.transaction(), Network(db)
+    db.run(write_both)
+    db.put("b", "")
+    split(address, "m")  # The client still has the old route.
+    txn.put("own", "1")
+    network.once("KvLock", lose_answer)
+    found = txn.get_many_for_update(iter(["z", "missing", "own", "b", "a", b"z"]))
+    assert list(found.items()) == [(b"z", b"new"), (b"own", b"1"), (b"b", b""), (b"a", b"new")]
+    pytest.raises(tkv.LockTimeoutError, connect().transaction().get_for_update, "missing", wait=0)
+    txn.delete("a")
+    network.calls.clear()
+    assert txn.get_many_for_update([]) == txn.get_many_for_update(["a"]) == {}
+    assert txn.get_many_for_update(f"k{number}" for number in range(300)) == {}
+    assert network.calls.count("KvLock") == 2
+    assert not pb.LockRequest.FromString(network.last_requests["KvLock"]).is_repeatable
+    txn.commit()
+    network.rules["KvLock"] = grant_one
+    assert db.run(lambda txn: txn.get_many_for_update(["z", "own"])) == {b"z": b"new", b"own": b"1"}
+    assert pb.LockRequest.FromString(network.last_requests["KvLock"]).is_repeatable
+
+
+def test_a_failure_at_one_key_releases_the_others(db, connect, address):
+    async def roll_back_meanwhile():
+        async with tkv.AsyncDatabase(address, lock_ttl=600) as other, other.transaction() as txn:
+            # A new database must look up its regions first.
+            await asyncio.gather(txn.get_many_for_update(free), txn.rollback())
+
+    split(address, "m")
+    free, writer, owner = ["a", "n", "o"], connect(lock_ttl=600), db.transaction()
+    owner.get_for_update("taken")
+    pytest.raises(tkv.ClosedError, asyncio.run, roll_back_meanwhile())
+    for kind, key in [
+        (tkv.LockTimeoutError, "taken"),
+        (tkv.ConflictError, "written"),
+        (tkv.RefusedError, "z" * 5000),
+    ]:
+        txn = writer.transaction()
+        txn.put("written", "from the snapshot")
+        db.put("written", "newest")
+        txn.get_for_update("n")
+        pytest.raises(kind, txn.get_many_for_update, [*free, key], wait=0)
+        pytest.raises(kind, txn.commit)
+        assert db.run(lambda txn: txn.get_many_for_update(free, wait=30)) == {}
+
+
+def test_tasks_that_lock_all_keys_at_once_need_one_attempt(db, address):
+    async def increment(other, keys):
+        async with other.transaction() as txn:
+            found = await txn.get_many_for_update(list(keys), wait=60)
+            for key in keys:
+                txn.put(key, str(int(found.get(key, 0)) + 1))
+
+    async def main():
+        async with tkv.AsyncDatabase(address, isolation="serializable", lock_ttl=600) as other:
+            await asyncio.gather(*(increment(other, keys) for keys in ["ab", "zba", "z"] * 6))
+
+    split(address, "m")
+    asyncio.run(main())
+    assert dict(db.snapshot().scan()) == {b"a": b"12", b"b": b"12", b"z": b"12"}
+
+
 def test_a_deadlock_ends_one_transaction(db):
     def take(txn, key):
         try:
-            txn.get_for_update(key, wait=60)
+            txn.get_many_for_update([key.upper(), key], wait=60)
             return txn.commit() > 0
-        except tkv.DeadlockError:
+        except tkv.DeadlockError as error:
+            assert error.key == key.encode()
             return False
 
     first, second = db.transaction(), db.transaction()

@@ -72,6 +72,7 @@ class Network:
 
     def __init__(self, db):
         self.calls = []
+        self.last_requests = {}  # by the name of the call
         self.rules = {}  # by the name of the call; "*" is for all others
         channels = db._connection.cluster().channels
         self._call, channels.call = channels.call, self._intercept
@@ -91,5 +92,6 @@ class Network:
     def _intercept(self, address, path, body, timeout):
         name = path.rpartition("/")[2]
         self.calls.append(name)
+        self.last_requests[name] = body
         rule = self.rules.get(name) or self.rules.get("*") or (lambda send: send())
         return rule(lambda: self._call(address, path, body, max(timeout, 10)))

@@ -116,6 +116,16 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         async with self._turn:
             return await self._txn.get_for_update(key, wait)
 
+    async def get_many_for_update(
+        self, keys: Iterable[Data], *, wait: float = DEFAULT_LOCK_WAIT
+    ) -> KeyDict[bytes]:
+        """Locks all keys as get_for_update() does. Returns those that exist, as get_many() does.
+
+        Transaction.get_many_for_update() has the details.
+        """
+        async with self._turn:
+            return await self._txn.get_many_for_update(keys, wait)
+
     def add(
         self, key: Data, amount: int = 1, *, wait: float = DEFAULT_LOCK_WAIT
     ) -> Coroutine[Any, Any, int]:

@@ -144,6 +144,16 @@ class Transaction(Snapshot, BufferedWrites):
         """
         return finish(self._txn.get_for_update(key, wait))
 
+    def get_many_for_update(
+        self, keys: Iterable[Data], *, wait: float = DEFAULT_LOCK_WAIT
+    ) -> KeyDict[bytes]:
+        """Locks all keys as get_for_update() does. Returns those that exist, as get_many() does.
+
+        It usually needs one request for each region, and `wait` counts for all keys together.
+        Transactions that take all their locks with one such call do not deadlock with each other.
+        """
+        return finish(self._txn.get_many_for_update(keys, wait))
+
     def add(self, key: Data, amount: int = 1, *, wait: float = DEFAULT_LOCK_WAIT) -> int:
         """Adds `amount` to a counter, and returns the sum. A missing key counts as 0.
 

@@ -13,7 +13,7 @@ from typing import Literal, get_args
 from ._asyncio_runtime import AsyncioRuntime
 from ._batches import Keys, send_all, split
 from ._channels import Channels, Tls, is_address
-from ._errors import ClosedError, Error
+from ._errors import ClosedError, Error, Refusal, RefusedError
 from ._heartbeats import Heartbeats
 from ._job import ATTEMPT_SECONDS, Job
 from ._locks import Locks
@@ -118,7 +118,16 @@ class Cluster:
         await send_all(self.router, job, batches, send)
 
     async def roll_back(self, job: Job, keys: Keys, start: int) -> None:
-        await self.end_locks(job, await split(self.router, job, keys), start, 0)
+        """Removes pessimistic locks. Skips the keys that are too long to have one."""
+        while keys:
+            try:
+                return await self.end_locks(job, await split(self.router, job, keys), start, 0)
+            except RefusedError as error:
+                if error.code is not Refusal.BAD_REQUEST:
+                    raise
+                # The store refuses the whole request, and only the store knows its limit.
+                longest = max(map(len, keys))
+                keys = [key for key in keys if len(key) < longest]
 
     def clean_up(self, start: int, work: Callable[[Job], Awaitable[None]]) -> None:
         """Ends the locks of a transaction in the background. If this fails, other clients do it."""

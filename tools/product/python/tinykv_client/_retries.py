@@ -51,7 +51,9 @@ class Retries:
 
     async def begin(self, cluster: Cluster, runtime: Runtime, isolation: Isolation | None) -> Txn:
         """Begins the next attempt."""
-        return await Txn.begin(cluster, runtime, isolation, self._needed_reservation())
+        txn = await Txn.begin(cluster, runtime, isolation, self._needed_reservation())
+        txn.is_repeatable = True
+        return txn
 
     def end(self) -> None:
         """run() calls this when it ends. It may be called again."""

@@ -10,7 +10,7 @@ from functools import partial
 from itertools import islice
 
 from . import _messages as pb
-from ._batches import call_for
+from ._batches import Keys, call_for, split
 from ._cluster import Cluster, Isolation, checked_isolation, checked_seconds
 from ._commit import Committer, Writes
 from ._errors import (
@@ -20,8 +20,6 @@ from ._errors import (
     Error,
     LockTimeoutError,
     OutcomeUnknownError,
-    Refusal,
-    RefusedError,
     UnavailableError,
 )
 from ._heartbeats import Lifetime
@@ -29,6 +27,7 @@ from ._job import ATTEMPT_SECONDS, Job
 from ._keys import Data, KeyDict, Pair, Range, as_bytes, as_key, quote
 from ._locks import lock_timeout, locks_in
 from ._reads import Cursor, Pages, PageSizes, Reader, checked_keys
+from ._router import SeveralRegions
 from ._runtime import Runtime
 from ._serializable import Reservation, merged
 
@@ -36,6 +35,7 @@ DEFAULT_LOCK_WAIT = 10.0
 
 # A request waits this long in the store. Its repetition gets the same place in the queue.
 _WAIT_IN_STORE_SECONDS = 0.5
+_KEYS_PER_LOCK_REQUEST_MAX = 256
 
 _COUNTER = re.compile(rb"(-?)0*([0-9]{1,19})")
 _COUNTER_MIN, _COUNTER_MAX = -(2**63), 2**63 - 1
@@ -52,6 +52,7 @@ class Txn(Reader):
         self.has_ended = False  # The caller has asked for a commit or a rollback.
         self.failure: Error | None = None  # This error has ended the transaction.
         self.isolation = isolation
+        self.is_repeatable = False  # run() begins again after a conflict, such as a lost lock.
         self.reads: list[Range] = []  # The commit checks that these keys have not changed.
         self.unawaited: list[str] = []  # These calls of asyncio have not begun.
         self.began = began
@@ -167,17 +168,22 @@ class Txn(Reader):
             self._conflict = self._conflict_at(key, newest)
 
     async def get_for_update(self, key: Data, wait: float) -> bytes | None:
+        found = await self.get_many_for_update([key], wait, "get_for_update")
+        return next(iter(found.values()), None)
+
+    async def get_many_for_update(
+        self, keys: Iterable[Data], wait: float, call: str = "get_many_for_update"
+    ) -> KeyDict[bytes]:
         self.check_open()
-        key, wait = as_key(key), checked_seconds("wait", wait, 0)
-        if key not in self._newest:
+        wanted, wait = checked_keys(keys), checked_seconds("wait", wait, 0)
+        if missing := sorted(key for key in wanted if key not in self._newest):
             try:
-                await self._acquire(key, wait)
+                await self._acquire(missing, wait)
             except BaseException as error:
-                if isinstance(error, RefusedError) and error.code is Refusal.BAD_REQUEST:
-                    self._to_release.discard(key)  # The store would refuse the whole rollback.
-                await self.fail(error, "get_for_update")
+                await self.fail(error, call)
                 raise
-        return self._values[key] if key in self._values else self._newest[key][0]
+        found = ((key, self._values.get(key, self._newest[key][0])) for key in wanted)
+        return KeyDict({key: value for key, value in found if value is not None})
 
     async def fail(self, error: BaseException, call: str) -> None:
         """Releases the locks, and lets all further calls fail."""
@@ -269,40 +275,60 @@ class Txn(Reader):
             self._lifetime = self.cluster.heartbeats.begin(self.timestamp, self.began, key)
         return self._lifetime
 
-    async def _acquire(self, key: bytes, wait: float) -> None:
-        job = self.cluster.job(self.runtime)
-        was_written = key in self._values or key in self._locked
-        self._locked.add(key)
-        self._to_release.add(key)
-        response = await self._wait_for_lock(job, key, time.monotonic() + wait)
-        if was_written and response.commit_version:
-            # The earlier write may depend on the value in the snapshot.
-            raise self._conflict_at(key, response.commit_version)
-        value = response.value if response.HasField("value") else None
-        self._newest[key] = (value, max(self.timestamp, response.commit_version))
+    async def _acquire(self, keys: Keys, wait: float) -> None:
+        """Locks one region after the other. In parallel, two such calls could deadlock."""
+        job, began = self.cluster.job(self.runtime), time.monotonic()
+        written = {key for key in keys if key in self._values or key in self._locked}
+        self._locked.update(keys)
+        at = 0
+        while ahead := keys[at : at + _KEYS_PER_LOCK_REQUEST_MAX]:
+            batch = (await split(self.cluster.router, job, ahead))[0]
+            self.check_open()  # Another task may have rolled back.
+            self._to_release.update(batch)
+            try:
+                response = await self._wait_for_locks(job, batch, began, began + wait)
+            except SeveralRegions:
+                continue
+            granted: list[pb.LockResponse | pb.LockedValue] = [response, *response.more]
+            for key, newest in zip(batch, granted, strict=False):
+                if key in written and newest.commit_version:
+                    # The earlier write may depend on the value in the snapshot.
+                    raise self._conflict_at(key, newest.commit_version)
+                value = newest.value if newest.HasField("value") else None
+                self._newest[key] = (value, max(self.timestamp, newest.commit_version))
+                at += 1
+            job.renew()
 
-    async def _wait_for_lock(self, job: Job, key: bytes, until: float) -> pb.LockResponse:
-        """Returns the response that has granted the lock."""
-        cluster, lifetime = self.cluster, self._lifetime_for(key)
+    async def _wait_for_locks(
+        self, job: Job, keys: Keys, began: float, until: float
+    ) -> pb.LockResponse:
+        """Returns a response that has granted at least the first lock. Raises SeveralRegions."""
+        cluster, lifetime = self.cluster, self._lifetime_for(keys[0])
         # The lock must not be half expired when the store grants it.
         wait_max = min(_WAIT_IN_STORE_SECONDS, cluster.options.lock_ttl / 3, job.timeout / 8)
 
-        def ttl() -> pb.LockRequest:
-            return pb.LockRequest(lock_ttl=lifetime.ttl_ms)
+        def update() -> pb.LockRequest:
+            return pb.LockRequest(
+                lock_ttl=lifetime.ttl_ms,
+                # An attempt without an answer may have locked some of the keys.
+                is_first_lock=not self._newest and pb.KV_LOCK not in job.unanswered,
+                waited_ms=int((time.monotonic() - began) * 1000),
+            )
 
         while True:
             sent = time.monotonic()
             wait = min(until - sent, wait_max)
             request = pb.LockRequest(
-                key=key,
+                key=keys[0],
+                more_keys=keys[1:],
                 primary_lock=lifetime.primary,
                 start_version=self.timestamp,
-                is_first_lock=not self._newest,
+                is_repeatable=self.is_repeatable,
                 wait_timeout=int(wait * 1000) if wait >= 0.001 else -1,
             )
-            response = await call_for(cluster.router, job, pb.KV_LOCK, request, [key], ttl)
+            response = await call_for(cluster.router, job, pb.KV_LOCK, request, keys, update)
             if response.deadlock:
-                raise _deadlock(key, response.deadlock)
+                raise _deadlock(response.deadlock)
             owner = response.held_by
             if response.HasField("error"):
                 running = await cluster.locks.resolve(job, locks_in([response.error]))
@@ -311,14 +337,13 @@ class Txn(Reader):
                 lifetime.needs_beats = True
                 return response
             if owner and time.monotonic() >= until:
-                raise lock_timeout(key, owner)
+                raise _obstacle(keys, response)
             # Others could overtake during a pause. It is needed only if the store has not waited.
             has_waited = time.monotonic() - sent >= wait / 2
             if owner and (has_waited or job.elapsed > job.timeout / 4):
                 job.renew()  # The store answers, so only `until` ends the wait.
             else:
-                reason = lock_timeout(key, owner or response.error.locked.lock_version)
-                await job.pause(reason, is_hasty=not owner)
+                await job.pause(_obstacle(keys, response), is_hasty=not owner)
 
     async def _release(self, waits: bool) -> None:
         """Removes the pessimistic locks. REQUIRES: the transaction can never be committed.
@@ -393,6 +418,15 @@ def _is_reachable_after(error: Exception) -> bool:
     return isinstance(error, LockTimeoutError) or not isinstance(error, UnavailableError)
 
 
-def _deadlock(key: bytes, cycle: Iterable[pb.LockWait]) -> DeadlockError:
+def _obstacle(keys: Keys, response: pb.LockResponse) -> LockTimeoutError:
+    if response.HasField("error"):
+        return lock_timeout(response.error.locked.key, response.error.locked.lock_version)
+    if len(keys) == 1:
+        return lock_timeout(keys[0], response.held_by)
+    subject = f"one of {len(keys)} keys from {quote(keys[0])} to {quote(keys[-1])}"
+    return LockTimeoutError(f"{subject} is locked by transaction {response.held_by}")
+
+
+def _deadlock(cycle: list[pb.LockWait]) -> DeadlockError:
     waits = [f"transaction {w.waiter} waits for {w.owner} at key {quote(w.key)}" for w in cycle]
-    return DeadlockError(f"deadlock: {'; '.join(waits)}", key)
+    return DeadlockError(f"deadlock: {'; '.join(waits)}", cycle[-1].key)
