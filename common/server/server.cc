@@ -161,10 +161,10 @@ absl::Status Server::Start() {
     state.ports.push_back(std::move(stores));
   }
   std::ranges::move(TinyKvRpcs(state.handlers, state.runner), std::back_inserter(rpcs));
+  std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
 #ifdef TINYKV_PRODUCT
   AddBatchCalls(state.options.message_bytes_max, rpcs);
 #endif
-  std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
   state.address = clients->address();
   clients->Serve(std::move(rpcs), state.options, state.rules, *state.watch);
   state.ports.push_back(std::move(clients));

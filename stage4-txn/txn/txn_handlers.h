@@ -62,6 +62,8 @@ struct SchedulerAnswers {
   // If this is set, one-phase commits use it instead of `new_timestamp`. It should give up soon,
   // because readers wait meanwhile.
   TimestampSource commit_timestamp = nullptr;
+  // Nobody else gets the timestamp after each result of `commit_timestamp`.
+  bool has_spare_timestamps = false;
 };
 
 class TxnHandlers final {
@@ -85,6 +87,7 @@ class TxnHandlers final {
         limits_(limits),
         new_timestamp_(std::move(scheduler.new_timestamp)),
         commit_timestamp_(scheduler.commit_timestamp ? scheduler.commit_timestamp : new_timestamp_),
+        has_spare_timestamps_(scheduler.has_spare_timestamps),
         future_(new_timestamp_, scheduler.clock),
         locks_(make_locks ? make_locks({*this, executor_, latches_, new_timestamp_}) : nullptr) {}
 
@@ -213,6 +216,7 @@ class TxnHandlers final {
   const TxnLimits limits_;
   const TimestampSource new_timestamp_;
   const TimestampSource commit_timestamp_;
+  const bool has_spare_timestamps_;
   TimestampLimit future_;
   PendingCommits commits_{executor_};
   Latches latches_{executor_};

@@ -45,7 +45,8 @@ CallStream::~CallStream() {
 
 CallStream::Added CallStream::Add(kvextpb::CallBatch::Method method, Shortcuts::Call& call) {
   const size_t size = call.request.ByteSizeLong();
-  const bool reads_keys = method == kvextpb::CallBatch::KvBatchGet;
+  const bool reads_keys =
+      method == kvextpb::CallBatch::KvBatchGet || method == kvextpb::CallBatch::KvLock;
   if (size > (reads_keys ? kBatchedKeysBytesMax : kBatchedRequestBytesMax)) return Added::kNo;
   MutexLock lock(mutex_);
   if (state_ != State::kOpen || (reads_keys && method > last_method_) ||

@@ -24,6 +24,7 @@ constexpr Duration kWaitInStoreMax = std::chrono::milliseconds(500);
 // More unanswered heartbeats would only add to the queue of a slow store.
 constexpr int kOpenBeatsMax = 3;
 constexpr Limit<size_t> kReleasedKeysMax = {"keys of a release", 128};  // in one request
+constexpr Limit<size_t> kLockedKeysMax = {"keys of a request for locks", 256, 2};
 
 // Returns the ttl for a lock of a transaction that began at `began`.
 uint64_t TtlFromNow(const Services& services, Duration began) {
@@ -40,7 +41,7 @@ class Pulse : public std::enable_shared_from_this<Pulse> {
   Pulse(Services& services, const Transaction& txn, const std::string& primary)
       : running_(services.background), services_(services), began_(txn.began()) {
     request_.set_primary_lock(primary);
-    request_.set_start_version(txn.timestamp());
+    request_.set_start_version(txn.start_timestamp());
   }
 
   // The next beat does not wait for the last one, which may hang at a store that has failed.
@@ -104,13 +105,13 @@ asio::awaitable<absl::Status> ReleaseKeys(Services& shared, uint64_t start, Keys
   }
 }
 
-absl::Status DeadlockOf(const std::string& key, const kvextpb::LockResponse& response) {
+absl::Status DeadlockOf(const kvextpb::LockResponse& response) {
   std::string cycle;
   for (const kvextpb::LockWait& wait : response.deadlock()) {
     cycle += Concat(cycle.empty() ? "" : "; ", "transaction ", wait.waiter(), " waits for ",
                     wait.owner(), " at key ", Quote(wait.key()));
   }
-  return Deadlock(key, Concat("deadlock: ", cycle));
+  return Deadlock(response.deadlock().rbegin()->key(), Concat("deadlock: ", cycle));
 }
 
 // Invariant: the write buffer of the transaction has all locked keys. So its prewrite finds out if
@@ -118,28 +119,48 @@ absl::Status DeadlockOf(const std::string& key, const kvextpb::LockResponse& res
 class PessimisticLocks final : public HeldLocks {
  public:
   PessimisticLocks(Services& services, Transaction& txn)
-      : services_(services), txn_(txn), start_(txn.timestamp()) {}
+      : services_(services), txn_(txn), start_(txn.start_timestamp()) {}
   ~PessimisticLocks() override {
     if (end_.ok()) Release(services_.EndFromNow());
   }
 
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(
       std::string key) override {
+    Keys keys(1, std::move(key));
+    TKV_CO_ASSIGN_OR_RETURN(auto found, co_await GetManyForUpdate(std::move(keys)));
+    if (found.empty()) co_return std::nullopt;
+    co_return std::move(found.begin()->second);
+  }
+
+  asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> GetManyForUpdate(
+      std::vector<std::string> keys) override {
     TKV_CO_RETURN_IF_ERROR(end_);
-    if (!held_.contains(key)) {
+    // All transactions lock their keys in the same order, so they form no cycle.
+    Wanted wanted = {.since = services_.clock.Now()};
+    for (const std::string& key : keys) {
+      if (!held_.contains(key)) wanted.was_written.emplace(key, txn_.writes()->contains(key));
+    }
+    for (const auto& [key, was_written] : wanted.was_written) txn_.Lock(key);
+    while (!wanted.was_written.empty()) {
       const Duration end = services_.EndFromNow();
-      end_ = co_await Acquire(key);
-      if (!end_.ok()) {
-        // This key may be locked, too. If it is invalid, the store refuses its whole request.
-        services_.background.Start(ReleaseKeys(services_, start_, Keys(1, key), end));
-        Release(end);
-        co_return end_;
+      end_ = co_await AcquireFirstKeys(wanted);
+      if (end_.ok()) continue;
+      // These keys may be locked, too. If one is invalid, the store refuses its whole request.
+      services_.background.Start(ReleaseKeys(services_, start_, wanted.FirstKeys(), end));
+      Release(end);
+      co_return end_;
+    }
+    std::map<std::string, std::string> found;
+    for (std::string& key : keys) {
+      const BufferedWrite& own = txn_.writes()->at(key);
+      const std::optional<std::string>& newest = held_.at(key).value;
+      if (own.op == kvrpcpb::Op::Put) {
+        found.emplace(std::move(key), own.value);
+      } else if (own.op == kvrpcpb::Op::Lock && newest) {
+        found.emplace(std::move(key), *newest);
       }
     }
-    const BufferedWrite& own = txn_.writes()->at(key);
-    if (own.op == kvrpcpb::Op::Put) co_return own.value;
-    if (own.op == kvrpcpb::Op::Del) co_return std::nullopt;
-    co_return held_.at(key).value;
+    co_return found;
   }
 
   asio::awaitable<absl::StatusOr<uint64_t>> Commit() override {
@@ -177,32 +198,56 @@ class PessimisticLocks final : public HeldLocks {
     uint64_t timestamp = 0;  // The key has had no later commit.
   };
 
-  asio::awaitable<absl::Status> Acquire(const std::string& key) {
-    const bool was_written = txn_.writes()->contains(key);
-    txn_.Lock(key);
+  // Wanted has the keys that a call still has to lock.
+  struct Wanted {
+    Keys FirstKeys() const {
+      Keys keys;
+      for (const auto& [key, unused] : was_written) {
+        if (keys.size() == kLockedKeysMax) break;
+        keys.push_back(key);
+      }
+      return keys;
+    }
+
+    std::map<std::string, bool> was_written = {};  // by the transaction, before the call
+    Duration since = {};
+  };
+
+  // Moves at least one key from `wanted` to `held_`.
+  asio::awaitable<absl::Status> AcquireFirstKeys(Wanted& wanted) {
     if (held_.empty()) {
-      primary_ = key;
+      primary_ = wanted.was_written.begin()->first;
       pulse_ = std::make_shared<Pulse>(services_, txn_, primary_);
       pulse_->ScheduleBeat();
     }
-    TKV_CO_ASSIGN_OR_RETURN(kvextpb::LockResponse response, co_await WaitForLock(key));
-    // The earlier write may depend on the value in the snapshot.
-    if (was_written && response.commit_version() != 0) {
-      co_return Conflict(
-          key, Concat("key ", Quote(key), " was changed at ", response.commit_version(),
-                      ", and transaction ", start_, " has written it before it took the lock"));
+    TKV_CO_ASSIGN_OR_RETURN(kvextpb::LockResponse response, co_await WaitForLocks(wanted));
+    TKV_CO_RETURN_IF_ERROR(HoldFirstKey(wanted, response));
+    for (kvextpb::LockedValue& locked : *response.mutable_more()) {
+      if (!wanted.was_written.empty()) TKV_CO_RETURN_IF_ERROR(HoldFirstKey(wanted, locked));
     }
-    Newest& newest = held_[key];
-    newest.timestamp = std::max(start_, response.commit_version());
-    if (response.has_value()) newest.value = std::move(*response.mutable_value());
     co_return absl::OkStatus();
   }
 
-  // Returns the response that has granted the lock.
-  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> WaitForLock(const std::string& key) {
+  template <typename Locked>
+  absl::Status HoldFirstKey(Wanted& wanted, Locked& locked) {
+    const auto& [key, was_written] = *wanted.was_written.begin();
+    // The earlier write may depend on the value in the snapshot.
+    if (was_written && locked.commit_version() != 0) {
+      return Conflict(
+          key, Concat("key ", Quote(key), " was changed at ", locked.commit_version(),
+                      ", and transaction ", start_, " has written it before it took the lock"));
+    }
+    Newest& newest = held_[key];
+    newest.timestamp = std::max(start_, locked.commit_version());
+    if (locked.has_value()) newest.value = std::move(*locked.mutable_value());
+    wanted.was_written.erase(wanted.was_written.begin());
+    return absl::OkStatus();
+  }
+
+  // Returns the response that has granted the locks of the first keys.
+  asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> WaitForLocks(const Wanted& wanted) {
     const TransactionOptions& options = services_.options;
-    const Duration until =
-        services_.clock.Now() + std::min(options.for_update_wait_max, options.deadline);
+    const Duration until = wanted.since + std::min(options.for_update_wait_max, options.deadline);
     TimedOperation operation(services_);
     Services& timed = operation.services();
     RetrySchedule schedule = timed.NewSchedule();
@@ -210,18 +255,19 @@ class PessimisticLocks final : public HeldLocks {
       const Duration sent = services_.clock.Now();
       const Duration wait =
           std::min(until - sent, std::min(kWaitInStoreMax, BeatInterval(services_)));
-      auto response = co_await timed.cluster.Lock(RequestFor(key, wait));
+      auto response = co_await timed.cluster.Lock(RequestFor(wanted, wait));
       absl::Status obstacle = response.status();
       if (absl::IsUnimplemented(obstacle)) {
         co_return Annotate(obstacle, "the store is too old for pessimistic locks");
       }
       if (response.ok()) {
-        if (!response->deadlock().empty()) co_return DeadlockOf(key, *response);
+        if (!response->deadlock().empty()) co_return DeadlockOf(*response);
         if (response->has_error()) {
           obstacle = co_await timed.Settle(std::move(*response->mutable_error()));
         } else if (response->held_by() != 0) {
-          obstacle =
-              Unavailable("key ", Quote(key), " is locked by transaction ", response->held_by());
+          obstacle = Unavailable("key ", Quote(wanted.was_written.begin()->first),
+                                 wanted.was_written.size() > 1 ? " or a later one" : "",
+                                 " is locked by transaction ", response->held_by());
         } else {
           co_return response;
         }
@@ -234,12 +280,17 @@ class PessimisticLocks final : public HeldLocks {
     }
   }
 
-  kvextpb::LockRequest RequestFor(const std::string& key, Duration wait) const {
+  kvextpb::LockRequest RequestFor(const Wanted& wanted, Duration wait) const {
     kvextpb::LockRequest request;
-    request.set_key(key);
+    Keys keys = std::move(services_.cluster.GroupByRegion(wanted.FirstKeys()).front());
+    request.set_key(std::move(keys.front()));
+    for (size_t i = 1; i < keys.size(); ++i) request.add_more_keys(std::move(keys[i]));
+    request.set_waited_ms(
+        static_cast<uint32_t>((services_.clock.Now() - wanted.since) / kMillisecond));
     request.set_primary_lock(primary_);
     request.set_start_version(start_);
     request.set_lock_ttl(TtlFromNow(services_, txn_.began()));
+    request.set_is_repeatable(txn_.is_repeatable());
     request.set_is_first_lock(held_.empty());
     request.set_wait_timeout(wait < kMillisecond ? -1 : wait / kMillisecond);
     return request;

@@ -47,7 +47,7 @@ class StoreReservation final : public RangeReservation {
     const bool is_often = ++conflicts_ >= kConflictsBeforeReservation;
     const bool is_long = wasted_ >= kWasteBeforeReservation;
     if (!(is_serializable ? is_often || is_long : is_often && is_long)) return;
-    if (id_ == 0) id_ = txn.timestamp();
+    if (id_ == 0) id_ = txn.start_timestamp();
     ttl_ = std::clamp(kReservedTimeMin + 2 * (services_.clock.Now() - txn.began()), ttl_,
                       kReservedTimeMax);
     const RangeSet read = KeysReadIn(txn);

@@ -26,7 +26,7 @@ constexpr uint64_t kStreamMessageBytesMin = 2 << 20;
 constexpr Duration kProbeLifetime = std::chrono::milliseconds(50);
 constexpr Duration kRouteCheckInterval = std::chrono::seconds(1);
 
-// Only these requests are batched. They take little time, and can be repeated if the stream breaks.
+// Only these requests are batched. They are small, and can be repeated if the stream breaks.
 std::optional<kvextpb::CallBatch::Method> BatchMethodOf(const google::protobuf::Message& request) {
   using Batch = kvextpb::CallBatch;
   static const std::pair<const google::protobuf::Descriptor*, Batch::Method> kMethods[] = {
@@ -34,6 +34,7 @@ std::optional<kvextpb::CallBatch::Method> BatchMethodOf(const google::protobuf::
       {kvrpcpb::BatchGetRequest::descriptor(), Batch::KvBatchGet},
       {kvrpcpb::PrewriteRequest::descriptor(), Batch::KvPrewrite},
       {kvrpcpb::CommitRequest::descriptor(), Batch::KvCommit},
+      {kvextpb::LockRequest::descriptor(), Batch::KvLock},
       {kvrpcpb::RawGetRequest::descriptor(), Batch::RawGet},
       {kvrpcpb::RawPutRequest::descriptor(), Batch::RawPut},
       {kvrpcpb::RawDeleteRequest::descriptor(), Batch::RawDelete}};

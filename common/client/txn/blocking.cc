@@ -5,6 +5,7 @@
 
 #include "common/base/mutex.h"
 #include "common/base/status.h"
+#include "common/client/txn/timed_operation.h"
 #include "common/env/burst.h"
 #include "common/env/coroutine.h"
 #include "common/env/executor.h"
@@ -71,6 +72,28 @@ absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<Isola
 }
 
 }  // namespace
+
+uint64_t Snapshot::timestamp() const {
+  if (snapshot_.early_ == nullptr) return snapshot_.timestamp_;
+  TimedOperation operation(snapshot_.services());
+  const auto timestamp = WaitFor(InlineExecutor(), snapshot_.early_->CatchUp(operation.services()));
+  return timestamp.ok() ? *timestamp : snapshot_.early_->Reveal();
+}
+
+absl::Status Snapshot::ScanEach(std::string start, std::string end,
+                                const tinykv::Snapshot::Visitor& visitor, size_t limit) const {
+  tinykv::Snapshot::Cursor cursor = {.rest = {std::move(start), std::move(end), limit}};
+  while (cursor.rest.limit > 0) {
+    TKV_RETURN_IF_ERROR(WaitFor(InlineExecutor(), snapshot_.Advance(cursor)));
+    for (const auto& [key, value] : cursor.page) visitor(key, value);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::map<std::string, std::string>> Transaction::GetManyForUpdate(
+    std::vector<std::string> keys) {
+  return WaitFor(InlineExecutor(), txn_.GetManyForUpdate(std::move(keys)));
+}
 
 absl::Status Transaction::DeleteRange(std::string start, std::string end) {
   return WaitFor(InlineExecutor(), txn_.DeleteRange(std::move(start), std::move(end)));

@@ -32,7 +32,7 @@ class Snapshot {
  public:
   explicit Snapshot(tinykv::Snapshot snapshot) : snapshot_(std::move(snapshot)) {}
 
-  uint64_t timestamp() const { return snapshot_.timestamp(); }
+  uint64_t timestamp() const;
   absl::StatusOr<std::optional<std::string>> Get(std::string key) const {
     return WaitFor(InlineExecutor(), snapshot_.Get(std::move(key)));
   }
@@ -48,6 +48,10 @@ class Snapshot {
     return WaitFor(InlineExecutor(),
                    snapshot_.ScanReverse(std::move(start), std::move(end), limit));
   }
+  // Calls `visitor` on this thread.
+  absl::Status ScanEach(std::string start, std::string end,
+                        const tinykv::Snapshot::Visitor& visitor,
+                        size_t limit = tinykv::Snapshot::kNoLimit) const;
 
  private:
   tinykv::Snapshot snapshot_;
@@ -65,6 +69,8 @@ class Transaction : public Snapshot {
   absl::StatusOr<std::optional<std::string>> GetForUpdate(std::string key) {
     return WaitFor(InlineExecutor(), txn_.GetForUpdate(std::move(key)));
   }
+  absl::StatusOr<std::map<std::string, std::string>> GetManyForUpdate(
+      std::vector<std::string> keys);
   absl::Status DeleteRange(std::string start, std::string end);
   absl::StatusOr<int64_t> Add(std::string key, int64_t amount);
 

@@ -35,7 +35,7 @@ void AddKeys(Keys keys, Request& request) {
 Committer::Committer(Services& services, const Transaction& txn)
     : running_(services.background),
       services_(services),
-      start_(txn.timestamp()),
+      start_(txn.start_timestamp()),
       began_(txn.began()),
       writes_(txn.writes()),
       keys_(KeysOf(*writes_)),

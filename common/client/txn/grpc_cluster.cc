@@ -99,7 +99,9 @@ asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> GrpcCluster::Lock(
 
 asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> GrpcCluster::LockUntil(
     kvextpb::LockRequest request, Duration until) {
-  EncodedKeys encoded = KeyBounds(KeySpan(request.key()), request);
+  KeySpan keys(request.key());
+  if (!request.more_keys().empty()) keys.last = *request.more_keys().rbegin();
+  EncodedKeys encoded = KeyBounds(keys, request);
   co_return co_await AwaitCallback<absl::StatusOr<kvextpb::LockResponse>>([&](auto done) {
     connection_->Start<kvextpb::LockRequest, kvextpb::LockResponse>(
         &Rpcs::KvLock, std::move(request), std::move(done), std::move(encoded), until);

@@ -1,14 +1,17 @@
 // ClientLocking is what the product adds to the transactions of the course: pessimistic locks,
-// async commit, serializable transactions, and reads that pass the locks of running transactions.
+// async commit, serializable transactions, early starts, and reads that pass the locks of running
+// transactions.
 //
 // common/client/product/ implements these interfaces. Hand-outs lack that folder, and no exercise
 // needs them.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <asio/awaitable.hpp>
 
@@ -34,6 +37,10 @@ class HeldLocks {
   // Implement the methods of Transaction and Database with the same names.
   virtual asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(
       std::string key) = 0;
+  virtual asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> GetManyForUpdate(
+      std::vector<std::string> /*keys*/) {
+    co_return absl::UnimplementedError("this client locks only single keys");
+  }
   virtual asio::awaitable<absl::StatusOr<uint64_t>> Commit() = 0;
 
   // Returns whether GetForUpdate() has failed with kAborted.
@@ -73,6 +80,40 @@ class RangeReservation {
   virtual asio::awaitable<absl::StatusOr<uint64_t>> Renew() = 0;
 };
 
+// A store sends a SpareTimestamp with the answer to a one-phase commit.
+struct SpareTimestamp {
+  uint64_t timestamp = 0;
+  Duration requested = {};  // on the client's clock, before the scheduler has issued it
+};
+
+// An EarlyStart lets an attempt of Database::Run() begin with a spare timestamp, instead of waiting
+// for a new one. Where this could show old data, the attempt first catches up with the present.
+//
+// Thread-safety: safe.
+class EarlyStart {
+ public:
+  virtual ~EarlyStart() = default;
+
+  // Return the arguments of Transaction's constructor. CatchUp() may change the start.
+  virtual uint64_t start() const = 0;
+  virtual Duration began() const = 0;
+  // Returns whether the body must run again, whatever its result is.
+  virtual bool must_repeat() const = 0;
+
+  // Reads sorted keys. Returns nullopt unless their values are current. The caller then catches up.
+  virtual asio::awaitable<std::optional<kvrpcpb::BatchGetResponse>> TryRead(
+      std::vector<std::string> keys) = 0;
+  // Returns the timestamp of all further reads. `services` are those of a TimedOperation.
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> CatchUp(Services& services) = 0;
+  // Returns the snapshot's timestamp at once. If that is the spare one, the body must run again.
+  virtual uint64_t Reveal() = 0;
+  // Returns the timestamp of a transaction whose body has ended. Errors: kAborted if the body must
+  // run again; those of reads.
+  virtual asio::awaitable<absl::StatusOr<uint64_t>> Prepare(bool has_writes) = 0;
+  // Turns the error of a commit into a conflict, if the spare timestamp may have caused it.
+  virtual absl::Status Explain(absl::Status error) = 0;
+};
+
 // Thread-safety: safe.
 class ClientLocking {
  public:
@@ -87,6 +128,13 @@ class ClientLocking {
   // Both return null if there are no serializable transactions.
   virtual std::shared_ptr<RecordedReads> NewReads() { return nullptr; }
   virtual std::unique_ptr<RangeReservation> NewReservation() { return nullptr; }
+
+  virtual void AddSpare(SpareTimestamp /*spare*/) {}
+  // Returns null if the next attempt should get a new timestamp.
+  virtual std::shared_ptr<EarlyStart> StartEarly() { return nullptr; }
+  // Returns the running attempt that has revealed this spare timestamp, or null.
+  virtual std::shared_ptr<EarlyStart> FindRevealed(uint64_t /*timestamp*/) { return nullptr; }
+  virtual void StopEarlyStarts() {}
 
   // Returns the operation for a commit that ends at the time `end`, or null for an ordinary one.
   virtual std::shared_ptr<TimedCommit> NewCommit(const Transaction& /*txn*/, Duration /*end*/) {

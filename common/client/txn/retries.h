@@ -35,7 +35,10 @@ class Retries {
   // least a quarter of the usual time. After a body that has used up all time, it is the usual one.
   Duration EndOfCommit() const;
 
-  // Only the product needs the last two methods; see RangeReservation.
+  // Only the product needs the last four methods; see EarlyStart and RangeReservation.
+  bool is_first_attempt() const { return schedule_.attempts() == 0; }
+  // Gives the other attempts their whole time, because the first may fail only for starting early.
+  void NoteEarlyStart() { has_early_start_ = true; }
   void NoteConflict(const Transaction& txn, Duration commit_began);
   // Returns null unless the next attempt needs the reservation.
   RangeReservation* reservation() const {
@@ -48,6 +51,7 @@ class Retries {
 
   Services& services_;
   RetrySchedule schedule_;
+  bool has_early_start_ = false;
   Keys keys_;                                      // of the last attempt
   std::optional<Turns::Turn> turn_;                // for the keys of an earlier attempt
   std::unique_ptr<RangeReservation> reservation_;  // null before NoteConflict()

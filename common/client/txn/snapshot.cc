@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "common/base/coding.h"
 #include "common/base/limit.h"
 #include "common/base/status.h"
 #include "common/client/txn/lock_quota.h"
@@ -17,13 +18,35 @@ namespace {
 constexpr Limit<uint32_t> kPagePairsMax = {"pairs of a page", 1024, 8};
 
 // Returns the first key after `key`.
-std::string After(const std::string& key) { return key + '\0'; }
+std::string After(std::string_view key) { return std::string(key) + '\0'; }
 
 bool IsEmpty(const std::string& start, const std::string& end) {
   return !end.empty() && end <= start;
 }
 
+absl::Status Unpack(const kvrpcpb::ScanResponse& response,
+                    std::vector<std::pair<std::string_view, std::string_view>>& pairs) {
+  pairs.clear();
+  for (std::string_view rest = response.packed_pairs(); !rest.empty();) {
+    auto& [key, value] = pairs.emplace_back();
+    if (!GetLengthPrefixed(&rest, &key) || !GetLengthPrefixed(&rest, &value)) {
+      return DataLoss("a store has sent a damaged page of a scan");
+    }
+  }
+  for (const kvrpcpb::KvPair& pair : response.pairs()) pairs.emplace_back(pair.key(), pair.value());
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+uint64_t Snapshot::timestamp() const {
+  if (writes_ != nullptr && services_->locking != nullptr) services_->locking->StopEarlyStarts();
+  return early_ != nullptr ? early_->Reveal() : timestamp_;
+}
+
+uint64_t Snapshot::start_timestamp() const {
+  return early_ != nullptr ? early_->start() : timestamp_;
+}
 
 asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::string key) const {
   if (writes_ != nullptr) {
@@ -32,18 +55,26 @@ asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::s
     if (own != writes_->end() && own->second.op == kvrpcpb::Op::Del) co_return std::nullopt;
   }
   if (reads_ != nullptr) reads_->Add(key, After(key));
-  kvrpcpb::GetRequest request;
-  request.set_key(key);
-  request.set_version(timestamp_);
   TimedOperation operation(*services_);
   Services& services = operation.services();
+  uint64_t timestamp = timestamp_;
+  if (early_ != nullptr) {
+    Keys keys(1, key);
+    auto current = co_await early_->TryRead(std::move(keys));
+    if (current && current->pairs().empty()) co_return std::nullopt;
+    if (current) co_return std::move(*current->mutable_pairs(0)->mutable_value());
+    TKV_CO_ASSIGN_OR_RETURN(timestamp, co_await early_->CatchUp(services));
+  }
+  kvrpcpb::GetRequest request;
+  request.set_key(key);
+  request.set_version(timestamp);
   RetrySchedule schedule = services.NewSchedule();
   while (true) {
     auto response = co_await services.cluster.Call(KeySpan(key), request);
     absl::Status result = response.status();
     if (response.ok()) {
       if (response->has_error()) {
-        result = co_await services.SettleOrPass(std::move(*response->mutable_error()), timestamp_,
+        result = co_await services.SettleOrPass(std::move(*response->mutable_error()), timestamp,
                                                 schedule, *request.mutable_context());
       } else if (response->not_found()) {
         co_return std::nullopt;
@@ -82,6 +113,17 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
   kvrpcpb::Context context;
   TimedOperation operation(*services_);
   Services& services = operation.services();
+  uint64_t timestamp = timestamp_;
+  if (early_ != nullptr && !keys.empty()) {
+    auto current = co_await early_->TryRead(keys);
+    if (current) {
+      for (kvrpcpb::KvPair& pair : *current->mutable_pairs()) {
+        found.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
+      }
+      co_return found;
+    }
+    TKV_CO_ASSIGN_OR_RETURN(timestamp, co_await early_->CatchUp(services));
+  }
   RetrySchedule schedule = services.NewSchedule();
   while (!keys.empty()) {
     std::vector<Keys> groups = services.cluster.GroupByRegion(keys);
@@ -96,7 +138,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     }
     kvrpcpb::BatchGetRequest request;
     if (!context.passed_locks().empty()) *request.mutable_context() = context;
-    request.set_version(timestamp_);
+    request.set_version(timestamp);
     for (const std::string& key : keys) request.add_keys(key);
     auto response = co_await services.cluster.Call(KeySpan(keys), std::move(request));
     absl::Status result = response.status();
@@ -107,7 +149,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
         if (pair.has_error()) {
           keys.push_back(pair.error().locked().key());  // Read it again.
           if (!quota.Admits(pair.error())) continue;
-          result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp_,
+          result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp,
                                                        schedule, context));
         } else {
           found.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
@@ -120,63 +162,77 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
 }
 
 asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadRange(Range range) const {
-  const Range whole = range;
-  std::vector<KeyValue> found;
-  auto pairs_max = static_cast<uint32_t>(std::min<size_t>(range.limit, kPagePairsMax));
-  while (found.size() < range.limit) {
-    TKV_CO_ASSIGN_OR_RETURN(Page page, co_await ReadPage(range, pairs_max));
-    const bool is_last = page.empty();
-    std::string next;
-    if (!is_last) next = range.is_reverse ? page.back().key : After(page.back().key);
-    if (writes_ != nullptr) {
-      Range part = range;
-      if (!is_last) (range.is_reverse ? part.start : part.end) = next;
-      AddWrites(part, page);
-    }
-    if (found.empty()) {
-      found = std::move(page);
-    } else {
-      found.insert(found.end(), std::move_iterator(page.begin()), std::move_iterator(page.end()));
-    }
-    if (is_last) break;
-    (range.is_reverse ? range.end : range.start) = std::move(next);
+  Page found;
+  Cursor cursor = {.rest = std::move(range)};
+  while (cursor.rest.limit > 0) {
+    TKV_CO_RETURN_IF_ERROR(co_await Advance(cursor));
+    if (found.empty()) found.reserve(cursor.page.size());
+    for (const auto& [key, value] : cursor.page)
+      found.push_back({std::string(key), std::string(value)});
   }
-  if (found.size() > range.limit) found.resize(range.limit);
-  RecordScan(whole, found);
   co_return found;
 }
 
-asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& range,
-                                                                   uint32_t& pairs_max) const {
-  if (IsEmpty(range.start, range.end)) co_return Page();
+asio::awaitable<absl::Status> Snapshot::ScanEach(std::string start, std::string end,
+                                                 Visitor visitor, size_t limit) const {
+  Cursor cursor = {.rest = {std::move(start), std::move(end), limit}};
+  while (cursor.rest.limit > 0) {
+    TKV_CO_RETURN_IF_ERROR(co_await Advance(cursor));
+    for (const auto& [key, value] : cursor.page) visitor(key, value);
+  }
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::Status> Snapshot::Advance(Cursor& cursor) const {
+  Range& rest = cursor.rest;
+  Views& page = cursor.page;
+  if (cursor.pairs_max == 0)
+    cursor.pairs_max = static_cast<uint32_t>(std::min<size_t>(rest.limit, kPagePairsMax));
+  TKV_CO_ASSIGN_OR_RETURN(cursor.response, co_await ReadPage(rest, cursor.pairs_max));
+  TKV_CO_RETURN_IF_ERROR(Unpack(cursor.response, page));
+  const bool is_last = page.empty();
+  Range part = rest;
+  if (!is_last && rest.is_reverse) rest.end = part.start = page.back().first;
+  if (!is_last && !rest.is_reverse) rest.start = part.end = After(page.back().first);
+  if (writes_ != nullptr) AddWrites(part, page);
+  page.resize(std::min(page.size(), rest.limit));
+  RecordScan(std::move(part), page);
+  rest.limit = is_last ? 0 : rest.limit - page.size();
+  co_return absl::OkStatus();
+}
+
+asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> Snapshot::ReadPage(
+    const Range& range, uint32_t& pairs_max) const {
+  if (IsEmpty(range.start, range.end)) co_return kvrpcpb::ScanResponse();
   kvrpcpb::ScanRequest request;
   request.set_start_key(range.start);
   request.set_end_key(range.end);
   request.set_reverse(range.is_reverse);
   request.set_limit(pairs_max);
-  request.set_version(timestamp_);
+  request.set_accepts_packed(true);
   TimedOperation operation(*services_);
   Services& services = operation.services();
+  uint64_t timestamp = timestamp_;
+  if (early_ != nullptr) {
+    TKV_CO_ASSIGN_OR_RETURN(timestamp, co_await early_->CatchUp(services));
+  }
+  request.set_version(timestamp);
   RetrySchedule schedule = services.NewSchedule();
   while (true) {
     auto response = co_await services.cluster.Call(
         KeySpan(range.is_reverse ? range.end : range.start), request);
     absl::Status result = response.status();
     if (response.ok()) {
-      Page page;
-      page.reserve(response->pairs_size());
+      if (std::none_of(response->pairs().begin(), response->pairs().end(),
+                       std::mem_fn(&kvrpcpb::KvPair::has_error)))
+        co_return response;
+      // Remove the locks, and then read all pairs again.
       LockQuota quota;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
-        if (pair.has_error()) {
-          if (!quota.Admits(pair.error())) continue;
-          result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp_,
-                                                       schedule, *request.mutable_context()));
-        } else {
-          page.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
-        }
+        if (!pair.has_error() || !quota.Admits(pair.error())) continue;
+        result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp,
+                                                     schedule, *request.mutable_context()));
       }
-      // If there were no locks, this is the result. Otherwise, read all pairs again.
-      if (std::cmp_equal(page.size(), response->pairs_size())) co_return page;
     }
     // The page may be too large for a message or for the store. Older stores do not say this.
     if ((absl::IsResourceExhausted(result) || absl::IsUnknown(result)) && pairs_max > 1) {
@@ -188,28 +244,26 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadPage(const Range& 
   }
 }
 
-void Snapshot::RecordScan(Range range, const Page& found) const {
-  if (reads_ == nullptr || range.limit == 0) return;
+void Snapshot::RecordScan(Range range, const Views& found) const {
+  if (reads_ == nullptr) return;
   if (found.size() == range.limit) {
-    if (range.is_reverse) range.start = found.back().key;
-    if (!range.is_reverse) range.end = After(found.back().key);
+    if (range.is_reverse) range.start = found.back().first;
+    if (!range.is_reverse) range.end = After(found.back().first);
   }
   reads_->Add(std::move(range.start), std::move(range.end));
 }
 
-void Snapshot::AddWrites(const Range& range, Page& page) const {
+void Snapshot::AddWrites(const Range& range, Views& page) const {
   if (IsEmpty(range.start, range.end)) return;
   const auto begin = writes_->lower_bound(range.start);
   const auto end = range.end.empty() ? writes_->end() : writes_->lower_bound(range.end);
   if (begin == end) return;
-  std::map<std::string, std::string> pairs;
-  for (KeyValue& pair : page) pairs.emplace(std::move(pair.key), std::move(pair.value));
+  std::map<std::string_view, std::string_view> pairs(page.begin(), page.end());
   for (auto write = begin; write != end; ++write) {
     if (write->second.op == kvrpcpb::Op::Put) pairs[write->first] = write->second.value;
     if (write->second.op == kvrpcpb::Op::Del) pairs.erase(write->first);
   }
-  page.clear();
-  for (auto& [key, value] : pairs) page.push_back({key, std::move(value)});
+  page.assign(pairs.begin(), pairs.end());
   if (range.is_reverse) std::reverse(page.begin(), page.end());
 }
 

@@ -11,11 +11,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -27,6 +29,11 @@
 
 namespace tinykv {
 
+namespace blocking {
+class Snapshot;
+}  // namespace blocking
+
+class EarlyStart;
 class RecordedReads;
 struct Services;
 
@@ -37,7 +44,12 @@ class Snapshot {
 
   static constexpr size_t kNoLimit = std::numeric_limits<size_t>::max();
 
-  uint64_t timestamp() const { return timestamp_; }
+  // The arguments of a Visitor are valid only during the call.
+  using Visitor = std::function<void(std::string_view key, std::string_view value)>;
+
+  // Asking a Transaction for its timestamp turns TransactionOptions::early_start off. If it has
+  // already started early, the result may be too old, and Database::Run() then repeats the body.
+  uint64_t timestamp() const;
 
   // Returns the value, or nullopt if the key does not exist.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> Get(std::string key) const;
@@ -57,6 +69,11 @@ class Snapshot {
       std::string start, std::string end, size_t limit = kNoLimit) const {
     return ReadRange({std::move(start), std::move(end), limit, /*is_reverse=*/true});
   }
+  // Does what Scan() does, but passes each pair to `visitor` without a copy, and keeps only one
+  // page in memory. An error may come after some pairs. REQUIRES: `visitor` does not use the
+  // transaction.
+  asio::awaitable<absl::Status> ScanEach(std::string start, std::string end, Visitor visitor,
+                                         size_t limit = kNoLimit) const;
 
  protected:
   Snapshot(Services& services, uint64_t timestamp, std::shared_ptr<const WriteBuffer> writes)
@@ -66,9 +83,17 @@ class Snapshot {
   // Returns null unless the snapshot belongs to a serializable transaction.
   RecordedReads* reads() const { return reads_.get(); }
   void set_reads(std::shared_ptr<RecordedReads> reads) { reads_ = std::move(reads); }
+  // Returns null unless the snapshot has begun with a spare timestamp.
+  EarlyStart* early_start() const { return early_.get(); }
+  // Returns the timestamp that names the transaction in the stores.
+  uint64_t start_timestamp() const;
 
  private:
+  friend class Database;
+  friend class blocking::Snapshot;
+
   using Page = std::vector<KeyValue>;
+  using Views = std::vector<std::pair<std::string_view, std::string_view>>;
 
   struct Range {
     std::string start = {};
@@ -76,23 +101,33 @@ class Snapshot {
     size_t limit = kNoLimit;
     bool is_reverse = false;
   };
+  struct Cursor {
+    Range rest;              // The scan ends when the limit is 0.
+    uint32_t pairs_max = 0;  // of a page; 0 before the first one
+    kvrpcpb::ScanResponse response = {};
+    Views page = {};  // It points into `response` and into the transaction's writes.
+  };
 
   asio::awaitable<absl::StatusOr<Page>> ReadRange(Range range) const;
+  // Moves `cursor` to the next page, which may be empty.
+  asio::awaitable<absl::Status> Advance(Cursor& cursor) const;
   // Reads keys from the database. REQUIRES: they are sorted.
   asio::awaitable<absl::StatusOr<Page>> ReadKeys(std::vector<std::string> keys) const;
   // Returns the next pairs of a scan. Only an empty page means that there are no more. Lowers
   // `pairs_max` if that many pairs are too large for one page.
-  asio::awaitable<absl::StatusOr<Page>> ReadPage(const Range& range, uint32_t& pairs_max) const;
+  asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> ReadPage(const Range& range,
+                                                                  uint32_t& pairs_max) const;
   // Records the part of `range` on which the result of its scan depends.
-  void RecordScan(Range range, const Page& found) const;
+  void RecordScan(Range range, const Views& found) const;
   // Changes `page`, which contains the first pairs of a scan, as the transaction's writes say.
-  void AddWrites(const Range& range, Page& page) const;
+  void AddWrites(const Range& range, Views& page) const;
 
   Services* services_;  // never null
   uint64_t timestamp_;
   // Reads see these writes. Null if the snapshot does not belong to a transaction.
   std::shared_ptr<const WriteBuffer> writes_ = nullptr;
   std::shared_ptr<RecordedReads> reads_ = nullptr;
+  std::shared_ptr<EarlyStart> early_ = nullptr;
 };
 
 }  // namespace tinykv

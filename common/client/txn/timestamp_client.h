@@ -35,6 +35,9 @@ class TimestampClient {
   // Gives up at the time `until` at the latest.
   asio::awaitable<absl::StatusOr<uint64_t>> Get(std::optional<Duration> until = std::nullopt);
 
+  // Lets each caller of Get() also own the timestamp after its result. REQUIRES: no call has begun.
+  void TakeSpares() { stride_ = 2; }
+
   // Other requests may use the same connection to the scheduler.
   SchedulerConnection& connection() { return *connection_; }
 
@@ -64,6 +67,7 @@ class TimestampClient {
 
   const ClientOptions options_;
   const std::unique_ptr<SchedulerConnection> connection_;
+  uint32_t stride_ = 1;  // the number of timestamps for each caller
 
   Mutex mutex_;
   std::vector<Caller> waiting_ ABSL_GUARDED_BY(mutex_);

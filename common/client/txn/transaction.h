@@ -45,8 +45,9 @@ class Transaction : public Snapshot {
 
   // Deletes the keys from `start` on and before `end` that the transaction can see. An empty `end`
   // means that the range has no end. If another transaction adds a key there meanwhile, a
-  // serializable one has a conflict. Under snapshot isolation, that key stays. REQUIRES: no other
-  // call is running. Errors: those of reads. Nothing is deleted then.
+  // serializable one has a conflict. Under snapshot isolation, that key stays.
+  // REQUIRES: no other call is running.
+  // Errors: those of reads. Nothing is deleted then.
   asio::awaitable<absl::Status> DeleteRange(std::string start, std::string end);
 
   // Locks `key` at once (a pessimistic lock), and returns its newest value or this transaction's
@@ -60,15 +61,24 @@ class Transaction : public Snapshot {
   // those of reads. If a store does not grant the lock, the transaction releases its other locks,
   // and its commit returns the same error.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(std::string key);
+  // Does the same for several keys, with one request for each region, and returns those that exist.
+  // Transactions that lock all their keys in one such call never have a deadlock with each other.
+  asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> GetManyForUpdate(
+      std::vector<std::string> keys);
 
   // Adds `amount` to a counter, and returns the sum. A counter is a decimal number, such as "-12",
   // and a missing key counts as 0. It is read with GetForUpdate(), so transactions wait for each
-  // other instead of failing. Errors: kFailedPrecondition if the value is no such number;
-  // kOutOfRange if the sum needs more than 64 bits; those of GetForUpdate().
+  // other instead of failing.
+  // Errors: kFailedPrecondition if the value is no such number; kOutOfRange if the sum needs more
+  // than 64 bits; those of GetForUpdate().
   asio::awaitable<absl::StatusOr<int64_t>> Add(std::string key, int64_t amount);
 
   using Snapshot::reads;
+  using Snapshot::start_timestamp;
+  bool has_early_start() const { return early_start() != nullptr; }
   const std::shared_ptr<WriteBuffer>& writes() const { return own_; }
+  // Returns whether Database::Run() begins again after a conflict.
+  bool is_repeatable() const { return is_repeatable_; }
   Duration began() const { return began_; }
   // Returns null before the first GetForUpdate().
   HeldLocks* locks() const { return locks_.get(); }
@@ -80,6 +90,8 @@ class Transaction : public Snapshot {
               std::shared_ptr<WriteBuffer> writes)
       : Snapshot(services, start, writes), began_(began), own_(std::move(writes)) {}
 
+  // Makes `locks_` ready to lock the first key.
+  asio::awaitable<absl::Status> BeginLocking();
   // REQUIRES: nothing was read yet. Errors: kUnimplemented if the client lacks the level.
   absl::Status SetIsolation(IsolationLevel level);
 
@@ -88,6 +100,7 @@ class Transaction : public Snapshot {
   std::unique_ptr<HeldLocks> locks_;
   mutable bool is_committed_ = false;
   bool has_late_writes_ = false;
+  bool is_repeatable_ = false;
 };
 
 }  // namespace tinykv

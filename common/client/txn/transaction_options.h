@@ -52,6 +52,10 @@ struct TransactionOptions {
 
   // Database::Run() and Database::Begin() use this level.
   IsolationLevel isolation = IsolationLevel::kSnapshot;
+
+  // Database::Run() may begin with a timestamp that an earlier commit has brought along, and then
+  // checks that its reads are current. This saves a round trip, and keeps all guarantees.
+  bool early_start = true;
 };
 
 }  // namespace tinykv

@@ -33,11 +33,18 @@ bool FollowSplit(const absl::Status& status, kvrpcpb::Context& context) {
   return false;
 }
 
+// Returns whether the keys have got another leader or region. That is no fault of this store, and
+// the transaction learns of its lost locks when it commits.
+bool HasMoved(const absl::Status& status) {
+  const std::optional<errorpb::Error> error = RegionErrorOf(status);
+  return error &&
+         (error->has_not_leader() || error->has_stale_command() || error->has_epoch_not_match() ||
+          error->has_key_not_in_region() || error->has_region_not_found());
+}
+
 }  // namespace
 
-bool Handovers::Take(const StorageReader& reader, const std::vector<std::string>& keys,
-                     uint64_t start, const WriteSet& locks) {
-  if (!parts_.waits.IsContended(keys)) return false;
+bool Handovers::Take(const StorageReader& reader, uint64_t start, const WriteSet& locks) {
   kvrpcpb::Context context = reader.context();
   const uint64_t id = parts_.memory.Hold(context, locks);
   if (id == 0) return false;
@@ -89,7 +96,7 @@ asio::awaitable<absl::Status> Handovers::Store(Group group) {
   if (FollowSplit(status, group.context)) {
     status = co_await runner.Run(group.context, group.keys, decide);
   }
-  parts_.monitor.Report(kStoreLocksJob, status);
+  if (!HasMoved(status)) parts_.monitor.Report(kStoreLocksJob, status);
   const std::vector<std::string> lost = parts_.memory.Drop(group.id);
   for (const std::string& key : group.keys) {
     if (std::ranges::count(lost, EncodeBytes(key)) > 0) parts_.waits.ForgetOwner(key, group.start);

@@ -1,4 +1,4 @@
-// Handovers gives contended keys to their next transactions with locks in memory (memory_locks.h).
+// Handovers gives keys to their next transactions with locks in memory (memory_locks.h).
 //
 // Most of these locks are prewritten within milliseconds. The others are stored after kMemoryTime.
 // So a long transaction keeps its locks if the leader changes.
@@ -38,11 +38,9 @@ class Handovers {
   // Waits for the locks that are being stored. REQUIRES: not called by a task of the executor.
   ~Handovers() { Close(); }
 
-  // Takes `locks` for the transaction `start` in memory, if a transaction waits or has waited for
-  // one of their `keys`. Returns false if the caller must write them.
-  // REQUIRES: the same as for MemoryLocks::Hold().
-  bool Take(const StorageReader& reader, const std::vector<std::string>& keys, uint64_t start,
-            const WriteSet& locks);
+  // Takes `locks` for the transaction `start` in memory. Returns false if the caller must write
+  // them. REQUIRES: the same as for MemoryLocks::Hold().
+  bool Take(const StorageReader& reader, uint64_t start, const WriteSet& locks);
 
   // Takes no more locks, and waits until none is only in memory. A store does this before it stops.
   // Errors: kDeadlineExceeded after `timeout`.

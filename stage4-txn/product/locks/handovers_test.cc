@@ -51,8 +51,9 @@ TEST_F(Handover, NeedsNoWrite) {
   EXPECT_HAS(Read("a"), "v20");
 }
 
-TEST_F(Handover, AllLocksOfOurProtocolBeginInMemory) {
-  const std::string request = "key: 'b' primary_lock: 'b' start_version: 20 more_keys: ";
+TEST_F(Handover, AllLocksOfARepeatableTransactionBeginInMemory) {
+  const std::string request =
+      "key: 'b' primary_lock: 'b' start_version: 20 is_repeatable: true more_keys: ";
   EXPECT_HAS(Call(&Locks::KvLock, request, "'a'"), "not in ascending order");
   EXPECT_EQ(Call(&Locks::KvLock, request, "'c'"), "more { }");
   EXPECT_EQ(memory_.size(), 2u);

@@ -20,6 +20,8 @@ constexpr int64_t kWaitMillisMax = 1000;
 // A waiting request notices within this time that its region has split or has another leader.
 constexpr Duration kRegionCheckInterval = std::chrono::milliseconds(200);
 constexpr size_t kTagBytesMax = 256;
+// With more bytes of values, a request of TinyKV's protocol leaves its other keys to the next one.
+constexpr size_t kLockedValueBytesMax = 1 << 20;
 
 absl::Status CheckLockRequest(const LockRequest& request) {
   for (const tikvpb::Mutation& mutation : request.mutations()) {
@@ -32,9 +34,6 @@ absl::Status CheckLockRequest(const LockRequest& request) {
     return InvalidArgument("min_commit_ts is too large");
   if (request.force() || !LockRequest::WakeUpMode_IsValid(request.wake_up_mode())) {
     return InvalidArgument("TinyKV locks keys only in the modes Normal and ForceLock");
-  }
-  if (request.wake_up_mode() == LockRequest::ForceLock && request.mutations_size() != 1) {
-    return InvalidArgument("ForceLock needs one key, not ", request.mutations_size());
   }
   if (request.lock_only_if_exists() && !request.return_values()) {
     return InvalidArgument("lock_only_if_exists needs return_values");
@@ -50,19 +49,23 @@ Duration WaitTimeOf(const LockRequest& request) {
 // Locker makes the decisions for one request. Each attempt runs under the latches of all keys.
 class Locker {
  public:
-  Locker(const LockRequest& request, LockWaits& waits, Duration now)
-      : request_(request), waits_(waits), since_(now) {
+  Locker(const LockRequest& request, LockWaits& waits, Duration since)
+      : request_(request), waits_(waits), since_(since) {
     for (const tikvpb::Mutation& mutation : request.mutations()) keys_.push_back(mutation.key());
   }
 
   // Returns the locks to write. Returns none if the request has failed, or has got a ticket.
-  absl::StatusOr<WriteSet> Attempt(StorageReader& reader, bool may_wait) {
+  absl::StatusOr<WriteSet> Attempt(StorageReader& reader, bool may_wait, Duration now) {
     reader_ = &reader;
     renews_ = false;
     TKV_ASSIGN_OR_RETURN(const int free, CountFreeKeys(may_wait));
-    const bool is_blocked = free < request_.mutations_size();
+    // A request that was passed for too long takes its first keys, so that it cannot starve.
+    const bool takes_some = is_passable_ && may_wait && has_waited_ && free > 0 &&
+                            now - since_ >= LockWaits::kPassingTime;
+    const bool is_blocked = free < request_.mutations_size() && !takes_some;
     WriteSet writes;
     for (int i = 0; i < free; ++i) {
+      if (is_passable_ && (is_blocked || bytes_ >= kLockedValueBytesMax)) break;
       TKV_ASSIGN_OR_RETURN(auto error, LockKey(request_.mutations(i), writes));
       if (!error) continue;
       // The wait ends with a conflict anyway, and until then the request keeps its turns.
@@ -77,6 +80,13 @@ class Locker {
     bytes_ = 0;
     TKV_RETURN_IF_ERROR(MeetOther(keys_[free], may_wait));
     return WriteSet();
+  }
+
+  // Gets a ticket without an attempt, if the queues show that it would be blocked.
+  bool JoinIfOwned() {
+    if (is_passable_) ticket_ = waits_.JoinIfOwned(NewWish());
+    has_waited_ = has_waited_ || ticket_.has_value();
+    return ticket_.has_value();
   }
 
   void Fail(lockpb::KeyError error) {
@@ -103,6 +113,7 @@ class Locker {
     for (const std::string& key : keys_) {
       TKV_ASSIGN_OR_RETURN(const auto lock, MvccReader(*reader_).GetLock(key));
       if (lock ? lock->start != start_ : may_wait && waits_.MustYield(key, start_)) break;
+      if (lock) is_first_lock_ = false;  // The answer to an earlier request was lost.
       ++free;
     }
     return free;
@@ -116,15 +127,20 @@ class Locker {
       return absl::OkStatus();
     }
     if (lock) awaited_ = key;
-    LockWaits::Wish wish = {
-        .key = key,
-        .start = start_,
-        .owner = lock ? lock->start : 0,
-        .is_first_lock = request_.is_first_lock(),
-        .tag = AdditionsOf(request_.context()).resource_group_tag().substr(0, kTagBytesMax),
-        .since = since_};
+    LockWaits::Wish wish = NewWish();
+    wish.key = key;
+    wish.owner = lock ? lock->start : 0;
     TKV_ASSIGN_OR_RETURN(ticket_, waits_.Join(std::move(wish), keys_));
+    has_waited_ = true;
     return absl::OkStatus();
+  }
+
+  LockWaits::Wish NewWish() const {
+    return {.start = start_,
+            .is_first_lock = is_first_lock_,
+            .tag = AdditionsOf(request_.context()).resource_group_tag().substr(0, kTagBytesMax),
+            .since = since_,
+            .passable = is_passable_ ? &keys_ : nullptr};
   }
 
   // Returns the error for a key that the transaction has prewritten or left. It is no conflict,
@@ -210,6 +226,8 @@ class Locker {
   const LockRequest& request_;
   const uint64_t start_ = request_.start_version();
   const bool is_forced_ = request_.wake_up_mode() == LockRequest::ForceLock;
+  // Only TinyKV's protocol has such requests.
+  const bool is_passable_ = is_forced_ && request_.mutations_size() > 1;
   StorageReader* reader_ = nullptr;  // that of the running attempt
   LockWaits& waits_;
   const Duration since_;
@@ -217,6 +235,8 @@ class Locker {
   std::string awaited_;  // the last key for whose lock the request has waited
   std::optional<LockWaits::Ticket> ticket_;
   bool is_expected_again_ = false;
+  bool is_first_lock_ = request_.is_first_lock();
+  bool has_waited_ = false;
   bool renews_ = false;
   size_t bytes_ = 0;
   lockpb::PessimisticLockResponse response_;
@@ -226,12 +246,25 @@ class Locker {
 
 PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::LockKeys(
     const LockRequest& request) {
+  if (request.wake_up_mode() == LockRequest::ForceLock && request.mutations_size() != 1) {
+    co_return InvalidArgument("ForceLock needs one key, not ", request.mutations_size());
+  }
+  const uint64_t reserver = co_await AwaitReservations(request);
+  if (reserver != 0) {
+    co_return ServerIsBusy(Concat("transaction ", reserver, " has reserved one of the keys"));
+  }
+  co_return co_await WaitAndLock(request, nullptr);
+}
+
+PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::WaitAndLock(
+    const LockRequest& request, const kvextpb::LockRequest* own) {
   const Clock& clock = environment_.clock;
   const Duration since = clock.Now();
   const Duration deadline = since + WaitTimeOf(request);
   StorageReader* reader = nullptr;
   CommandStorage storage(handlers_.storage(), this, &reader);
-  Locker locker(request, *waits_, since);
+  Locker locker(request, *waits_,
+                since - std::chrono::milliseconds(own != nullptr ? own->waited_ms() : 0));
   TKV_CO_RETURN_IF_ERROR(CheckLockRequest(request));
   for (const std::string& key : locker.keys()) TKV_CO_RETURN_IF_ERROR(handlers_.CheckKey(key));
   TKV_CO_RETURN_IF_ERROR(Annotate(handlers_.CheckKey(request.primary_lock()), "the primary"));
@@ -239,23 +272,23 @@ PessimisticLocks::Answer<lockpb::PessimisticLockResponse> PessimisticLocks::Lock
   TKV_CO_RETURN_IF_ERROR(co_await AwaitFormat(format_deadline));
   const uint64_t newest = std::max(request.start_version(), request.for_update_ts());
   TKV_CO_RETURN_IF_ERROR(co_await handlers_.CheckTimestamp(newest));
-  const uint64_t reserver = co_await AwaitReservations(request);
-  if (reserver != 0) {
-    co_return ServerIsBusy(Concat("transaction ", reserver, " has reserved one of the keys"));
-  }
 
   const auto decide = [&](const MvccReader&) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(handlers_.CheckLockAt(request.start_version()));
-    TKV_ASSIGN_OR_RETURN(WriteSet locks, locker.Attempt(*reader, clock.Now() < deadline));
-    const bool is_in_memory =
-        handovers_ && !locks.empty() && !locker.renews() &&
-        handovers_->Take(*reader, locker.keys(), request.start_version(), locks);
+    const Duration now = clock.Now();
+    TKV_ASSIGN_OR_RETURN(WriteSet locks, locker.Attempt(*reader, now < deadline, now));
+    const bool is_repeatable = own != nullptr && own->is_repeatable();
+    const bool is_in_memory = handovers_ && !locks.empty() && !locker.renews() &&
+                              (is_repeatable || waits_->IsContended(locker.keys())) &&
+                              handovers_->Take(*reader, request.start_version(), locks);
     return is_in_memory ? WriteSet() : std::move(locks);
   };
   CommandRunner runner(storage, parts_.latches);
   absl::Status status;
   while (status.ok()) {
-    status = co_await runner.Run(request.context(), locker.keys(), decide);
+    if (clock.Now() >= deadline || !locker.JoinIfOwned()) {
+      status = co_await runner.Run(request.context(), locker.keys(), decide);
+    }
     const std::optional<LockWaits::Ticket> ticket = locker.TakeTicket();
     if (!ticket) break;
     if (status.ok()) status = co_await AwaitTurn(request.context(), *ticket, deadline);

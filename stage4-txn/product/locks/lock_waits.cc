@@ -40,26 +40,72 @@ absl::StatusOr<LockWaits::Ticket> LockWaits::Join(Wish wish, const KeyList& keys
   Ticket ticket = 0;
   {
     MutexLock lock(mutex_);
-    if (waiters_.size() >= waiters_max_) {
-      return ServerIsBusy(Concat(waiters_.size(), " requests wait for locks"));
-    }
-    const auto at = queues_.try_emplace(wish.key).first;
-    Queue& queue = at->second;
-    if (2 * queue.order.size() >= waiters_max_) {
-      return ServerIsBusy(
-          Concat(queue.order.size(), " requests wait for the lock of key ", Quote(wish.key)));
-    }
-    ticket = ++last_id_;
-    queue.owner = wish.owner;
-    queue.order.emplace(start, ticket);
-    const bool is_next = queue.order.begin()->first == start;
-    waiters_[ticket] = {.wish = std::move(wish), .joined = clock_.Now()};
-    Settle(at);
+    const auto queue = queues_.find(wish.key);
+    const bool is_next = queue == queues_.end() || queue->second.order.empty() ||
+                         queue->second.order.begin()->first >= start;
     // Without its turns, a request for several busy keys might never find all of them free.
-    if (is_next) return ticket;
+    const bool keeps_turns = is_next && wish.passable == nullptr;
+    TKV_ASSIGN_OR_RETURN(ticket, Enqueue(std::move(wish)));
+    if (keeps_turns) return ticket;
   }
   EndTurns(keys, start);
   return ticket;
+}
+
+std::optional<LockWaits::Ticket> LockWaits::JoinIfOwned(Wish wish) {
+  if (IsIdle()) return std::nullopt;
+  absl::StatusOr<Ticket> ticket;
+  {
+    MutexLock lock(mutex_);
+    const auto queue = FindOwned(wish);
+    if (queue == queues_.end()) return std::nullopt;
+    wish.key = queue->first;
+    wish.owner = queue->second.owner;
+    ticket = Enqueue(wish);
+  }
+  if (!ticket.ok()) return std::nullopt;  // Join() reports this if the key is really locked.
+  if (note_) note_(wish.key);
+  EndTurns(*wish.passable, wish.start);
+  return *ticket;
+}
+
+absl::StatusOr<LockWaits::Ticket> LockWaits::Enqueue(Wish wish) {
+  if (waiters_.size() >= waiters_max_) {
+    return ServerIsBusy(Concat(waiters_.size(), " requests wait for locks"));
+  }
+  const auto at = queues_.try_emplace(wish.key).first;
+  Queue& queue = at->second;
+  if (2 * queue.order.size() >= waiters_max_) {
+    return ServerIsBusy(
+        Concat(queue.order.size(), " requests wait for the lock of key ", Quote(wish.key)));
+  }
+  const Ticket ticket = ++last_id_;
+  queue.owner = wish.owner;
+  queue.order.emplace(wish.start, ticket);
+  waiters_[ticket] = {.wish = std::move(wish), .joined = clock_.Now()};
+  Settle(at);
+  return ticket;
+}
+
+LockWaits::Queues::iterator LockWaits::FindOwned(const Wish& wish) {
+  if (wish.passable == nullptr || clock_.Now() - wish.since >= kPassingTime) return queues_.end();
+  for (const std::string& key : *wish.passable) {
+    const auto queue = queues_.find(key);
+    if (queue == queues_.end()) continue;
+    if (queue->second.owner != 0 && queue->second.owner != wish.start) return queue;
+  }
+  return queues_.end();
+}
+
+void LockWaits::PassBlocked(Queue& queue) {
+  while (!queue.order.empty()) {
+    Wish& wish = waiters_.at(queue.order.begin()->second).wish;
+    const auto other = FindOwned(wish);
+    if (other == queues_.end()) return;
+    wish.key = other->first;
+    other->second.order.insert(queue.order.extract(queue.order.begin()));
+    if (!wish.is_first_lock) ReportSoon(wish.key);
+  }
 }
 
 void LockWaits::SetOwner(const std::string& key, uint64_t owner) {
@@ -186,6 +232,7 @@ void LockWaits::OnTurnTimeout(const std::string& key, uint64_t id) {
 
 void LockWaits::Settle(Queues::iterator queue) {
   Queue& state = queue->second;
+  if (state.owner == 0 && state.turn.id == 0) PassBlocked(state);
   if (state.owner != 0) {
     state.turn = {};
     WakeTransaction(state, state.owner, std::nullopt);  // These requests are repetitions.

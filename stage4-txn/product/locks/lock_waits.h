@@ -5,6 +5,10 @@
 // younger ones wait as if the key were locked. Queues and turns only decide the order of requests.
 // The locks in the storage decide what is correct.
 //
+// A request for several keys waits in one queue at a time. If it can be passed, it is not woken
+// while another of its keys has an owner. It moves to that queue, and the next request gets the
+// free key.
+//
 // Thread-safety: safe. A std::shared_ptr must own the object, because timers may outlive it.
 #pragma once
 
@@ -42,6 +46,8 @@ using NoteContention = std::function<void(std::string_view key)>;
 class LockWaits : public std::enable_shared_from_this<LockWaits> {
  public:
   static constexpr Duration kTurn = std::chrono::milliseconds(20);
+  // Later requests may pass one that has waited for less than this.
+  static constexpr Duration kPassingTime = std::chrono::milliseconds(250);
 
   using Ticket = uint64_t;
   using KeyList = std::vector<std::string>;
@@ -53,6 +59,8 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
     bool is_first_lock = false;
     std::string tag = {};
     Duration since = {};
+    // All keys of a request that can be passed, or null. They must live until Leave().
+    const KeyList* passable = nullptr;
   };
 
   // `executor` and `clock` must outlive this object. One key may have half of `waiters_max`.
@@ -73,14 +81,19 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   bool IsContended(const KeyList& keys) const;
   // Returns whether an older transaction than `start` has the turn.
   bool MustYield(const std::string& key, uint64_t start) const;
-  // Adds a request to the queue of one of its `keys`. Leave() must follow. If the request is not
-  // the first there, its turns at the other keys end. Errors: "server is busy" if too many wait.
+  // Adds a request to the queue of one of its `keys`. Leave() must follow. If the request can be
+  // passed or is not the first there, its turns at the other keys end.
+  // Errors: "server is busy" if too many wait.
   absl::StatusOr<Ticket> Join(Wish wish, const KeyList& keys);
   // Records who has the lock of `key` now. 0 wakes the next transaction.
   void SetOwner(const std::string& key, uint64_t owner);
   // Records that a client is told to ask again for the free `keys`. Some clients begin a new
   // transaction instead. So the keys are kept only for a transaction that has come back before.
   void ExpectAgain(const KeyList& keys, uint64_t start);
+
+  // Does what Join() does if one of the passable keys is known to have another owner. This needs no
+  // latches, for which the request would wait while it holds those of its free keys.
+  std::optional<Ticket> JoinIfOwned(Wish wish);
 
   // Waits until the request is woken, and returns true. Returns false after `timeout`.
   asio::awaitable<bool> Wait(Ticket ticket, Duration timeout);
@@ -127,6 +140,11 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   void OnWaitTimeout(Ticket ticket);
   void OnTurnTimeout(const std::string& key, uint64_t id);
 
+  absl::StatusOr<Ticket> Enqueue(Wish wish) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the queue of a passable key that another transaction owns, or the end.
+  Queues::iterator FindOwned(const Wish& wish) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Moves the first requests to other queues, as long as they could not use the key of this one.
+  void PassBlocked(Queue& queue) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Restores the invariant of a queue that has changed. This may remove it.
   void Settle(Queues::iterator queue) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void BeginTurn(Queues::iterator queue, uint64_t start) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -11,7 +11,14 @@
 namespace tinykv::txn {
 namespace {
 
-using HeldLock = MemoryLocks::Table::value_type;
+using HeldLock = MemoryLocks::Entry;
+
+// Returns the place of `key` in `table`, and whether it is there.
+auto PlaceIn(auto& table, std::string_view key) {
+  const auto at =
+      std::ranges::partition_point(table, [key](const auto& held) { return held->key < key; });
+  return std::pair(at, at != table.end() && (*at)->key == key);
+}
 
 // MergedLockIterator shows the stored locks and those in memory.
 class MergedLockIterator final : public StorageIterator {
@@ -46,12 +53,12 @@ class MergedLockIterator final : public StorageIterator {
   }
   std::string_view key() const override { return IsAtHeld() ? KeyOf(held_[at_]) : stored_->key(); }
   std::string_view value() const override {
-    return IsAtHeld() ? held_[at_]->second.record : stored_->value();
+    return IsAtHeld() ? held_[at_]->record : stored_->value();
   }
   absl::Status status() const override { return stored_->status(); }
 
  private:
-  static std::string_view KeyOf(const HeldLock* lock) { return lock->first; }
+  static std::string_view KeyOf(const HeldLock* lock) { return lock->key; }
 
   bool HasHeld() const { return at_ >= 0 && at_ < std::ssize(held_); }
   bool IsAtHeld() const {
@@ -88,9 +95,9 @@ class MemoryLockReader final : public StorageReader {
                                                  std::string_view key) override {
     auto found = stored_->Get(family, key);
     if (family != ColumnFamily::kLock || !found.ok() || *found) return found;
-    const auto held = table_->find(key);
-    if (held == table_->end() || !Counts(held->second, context())) return found;
-    return held->second.record;
+    const auto [held, is_held] = PlaceIn(*table_, key);
+    if (!is_held || !Counts(**held, context())) return found;
+    return (*held)->record;
   }
 
   std::unique_ptr<StorageIterator> NewIterator(ColumnFamily family,
@@ -99,12 +106,12 @@ class MemoryLockReader final : public StorageReader {
     if (family != ColumnFamily::kLock) return stored;
     const kvrpcpb::Context read = context();
     std::vector<const HeldLock*> held;
-    for (const HeldLock& lock : *table_) {
-      const std::string& key = lock.first;
+    for (const auto& lock : *table_) {
+      const std::string& key = lock->key;
       const bool is_wanted = (!options.lower_bound || key >= *options.lower_bound) &&
                              (!options.upper_bound || key < *options.upper_bound) &&
                              (!options.prefix || key.starts_with(*options.prefix));
-      if (is_wanted && Counts(lock.second, read) && Covers(key).ok()) held.push_back(&lock);
+      if (is_wanted && Counts(*lock, read) && Covers(key).ok()) held.push_back(lock.get());
     }
     if (held.empty()) return stored;
     return std::make_unique<MergedLockIterator>(std::move(stored), std::move(held));
@@ -126,7 +133,7 @@ asio::awaitable<absl::Status> MemoryLocks::Write(const kvrpcpb::Context& context
   if (size_ > 0) {
     const auto table = Current();
     for (const Modify& modify : writes.modifies()) {
-      if (modify.column_family == ColumnFamily::kLock && table->contains(modify.key)) {
+      if (modify.column_family == ColumnFamily::kLock && PlaceIn(*table, modify.key).second) {
         keys.push_back(modify.key);
       }
     }
@@ -145,13 +152,14 @@ uint64_t MemoryLocks::Hold(const kvrpcpb::Context& read, const WriteSet& locks) 
   const size_t locks_max = LimitOf("locks in memory", kLocksMax, 1);
   if (refuses_ || table_->size() + locks.modifies().size() > locks_max) return 0;
   const uint64_t group = ++groups_;
-  auto table = std::make_shared<Table>(*table_);
+  Table table = *table_;
   for (const Modify& modify : locks.modifies()) {
-    (*table)[modify.key] = {
-        .record = modify.value, .region = read.region_id(), .term = read.term(), .group = group};
+    auto [at, is_held] = PlaceIn(table, modify.key);
+    if (!is_held) at = table.emplace(at);
+    *at = std::make_shared<Entry>(
+        Entry{modify.key, modify.value, read.region_id(), read.term(), group});
   }
-  size_ = table->size();
-  table_ = std::move(table);
+  Publish(std::move(table));
   return group;
 }
 
@@ -162,16 +170,17 @@ void MemoryLocks::RefuseMore() {
 
 bool MemoryLocks::Has(uint64_t group) const {
   const auto table = Current();
-  return std::ranges::any_of(*table,
-                             [group](const auto& held) { return held.second.group == group; });
+  return std::ranges::any_of(*table, [group](const auto& held) { return held->group == group; });
 }
 
 std::vector<std::string> MemoryLocks::Drop(uint64_t group) {
   std::vector<std::string> keys;
-  EraseIf([&](const HeldLock& held) {
-    if (held.second.group == group) keys.push_back(held.first);
-    return held.second.group == group;
-  });
+  Table kept;
+  MutexLock lock(mutex_);
+  for (const auto& held : *table_) {
+    held->group == group ? keys.push_back(held->key) : kept.push_back(held);
+  }
+  Publish(std::move(kept));
   return keys;
 }
 
@@ -180,19 +189,25 @@ std::shared_ptr<const MemoryLocks::Table> MemoryLocks::Current() const {
   return table_;
 }
 
-void MemoryLocks::EraseIf(absl::FunctionRef<bool(const Table::value_type& lock)> matches) {
-  auto table = std::make_shared<Table>();
+void MemoryLocks::Erase(const std::vector<std::string>& keys) {
   MutexLock lock(mutex_);
-  std::ranges::remove_copy_if(*table_, std::inserter(*table, table->end()), matches);
-  size_ = table->size();
-  table_ = std::move(table);
+  Table table = *table_;
+  for (const std::string& key : keys) {
+    if (const auto [at, is_held] = PlaceIn(table, key); is_held) table.erase(at);
+  }
+  Publish(std::move(table));
+}
+
+void MemoryLocks::Publish(Table table) {
+  size_ = table.size();
+  table_ = std::make_shared<Table>(std::move(table));
 }
 
 asio::awaitable<absl::Status> MemoryLocks::WriteAndErase(const kvrpcpb::Context& context,
                                                          WriteSet writes,
                                                          std::vector<std::string> keys) {
   TKV_CO_RETURN_IF_ERROR(co_await storage_.Write(context, std::move(writes)));
-  EraseIf([&](const HeldLock& held) { return std::ranges::count(keys, held.first) > 0; });
+  Erase(keys);
   co_return absl::OkStatus();
 }
 

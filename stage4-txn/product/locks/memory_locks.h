@@ -1,5 +1,5 @@
 // MemoryLocks is a storage that shows pessimistic locks which are only in the leader's memory. A
-// waiting transaction gets its lock like this, without a round through Raft.
+// transaction gets its lock like this, without a round through Raft.
 //
 // It is safe to lose a pessimistic lock (txn_handlers.h). But a lost lock must not come back,
 // because another transaction may have changed the key meanwhile. These invariants hold:
@@ -13,13 +13,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "common/base/mutex.h"
 #include "common/storage/storage.h"
 
@@ -27,15 +25,16 @@ namespace tinykv::txn {
 
 class MemoryLocks final : public Storage {
  public:
-  static constexpr size_t kLocksMax = 256;
+  static constexpr size_t kLocksMax = 2048;
 
   struct Entry {
+    std::string key;  // in the storage
     std::string record;
     uint64_t region = 0;
     uint64_t term = 0;
     uint64_t group = 0;
   };
-  using Table = std::map<std::string, Entry, std::less<>>;  // by storage key
+  using Table = std::vector<std::shared_ptr<const Entry>>;  // sorted by key
 
   // `storage` must outlive this object.
   explicit MemoryLocks(Storage& storage) : storage_(storage) {}
@@ -62,7 +61,8 @@ class MemoryLocks final : public Storage {
 
  private:
   std::shared_ptr<const Table> Current() const;
-  void EraseIf(absl::FunctionRef<bool(const Table::value_type& lock)> matches);
+  void Erase(const std::vector<std::string>& keys);
+  void Publish(Table table) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   asio::awaitable<absl::Status> WriteAndErase(const kvrpcpb::Context& context, WriteSet writes,
                                               std::vector<std::string> keys);
   asio::awaitable<absl::StatusOr<std::unique_ptr<StorageReader>>> ReaderWithLocks(

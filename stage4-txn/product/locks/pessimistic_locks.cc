@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kFormatPause = std::chrono::milliseconds(20);
 // A new cluster reaches its format level within this time. Later, no prewrite waits for the level.
 constexpr Duration kStartTime = std::chrono::seconds(3);
+constexpr int kKeysOfLockRequestMax = 1024;
 
 PessimisticLocks::Answer<lockpb::DetectResponse> DetectHere(std::shared_ptr<care::WaitGraph> graph,
                                                             const Clock* clock,
@@ -26,12 +27,29 @@ DetectDeadlocks DetectorOf(const LockEnvironment& environment) {
   return std::bind_front(DetectHere, std::make_shared<care::WaitGraph>(), &environment.clock);
 }
 
+absl::Status CheckMoreKeys(const kvextpb::LockRequest& request) {
+  if (request.more_keys_size() >= kKeysOfLockRequestMax) {
+    return InvalidArgument("a request may lock ", kKeysOfLockRequestMax, " keys");
+  }
+  const std::string* previous = &request.key();
+  for (const std::string& key : request.more_keys()) {
+    if (key <= *previous) return InvalidArgument("key ", Quote(key), " is not in ascending order");
+    previous = &key;
+  }
+  return absl::OkStatus();
+}
+
 lockpb::PessimisticLockRequest ForceLockOf(const kvextpb::LockRequest& request) {
   lockpb::PessimisticLockRequest forced;
   *forced.mutable_context() = request.context();
   tikvpb::Mutation& mutation = *forced.add_mutations();
   mutation.set_op(tikvpb::PessimisticLock);
   mutation.set_key(request.key());
+  for (const std::string& key : request.more_keys()) {
+    tikvpb::Mutation& further = *forced.add_mutations();
+    further.set_op(tikvpb::PessimisticLock);
+    further.set_key(key);
+  }
   forced.set_primary_lock(request.primary_lock());
   forced.set_start_version(request.start_version());
   forced.set_lock_ttl(request.lock_ttl());
@@ -58,7 +76,7 @@ LockRecord RecordOf(const lockpb::LockInfo& info) {
 
 // Returns the error of a request that has met a prewritten lock, or that comes too late.
 kvrpcpb::KeyError LockErrorOf(const lockpb::KeyError& error, const kvextpb::LockRequest& request) {
-  if (error.has_locked()) return LockedError({request.key(), RecordOf(error.locked())});
+  if (error.has_locked()) return LockedError({error.locked().key(), RecordOf(error.locked())});
   // If the transaction has ended at this key, a conflict makes the library begin a new one.
   const uint64_t start = request.start_version();
   kvrpcpb::PrewriteRequest loser;
@@ -92,24 +110,30 @@ PessimisticLocks::PessimisticLocks(const TxnHandlers::LockParts& parts, LockEnvi
 
 PessimisticLocks::Answer<kvextpb::LockResponse> PessimisticLocks::KvLock(
     const kvextpb::LockRequest& request) {
+  TKV_CO_RETURN_IF_ERROR(CheckMoreKeys(request));
   lockpb::PessimisticLockRequest forced = ForceLockOf(request);
   kvextpb::LockResponse response;
   const uint64_t reserver = co_await AwaitReservations(forced);
   response.set_held_by(reserver);
   if (reserver != 0) co_return response;
-  TKV_CO_ASSIGN_OR_RETURN(auto result, co_await LockKeys(forced));
+  TKV_CO_ASSIGN_OR_RETURN(auto result, co_await WaitAndLock(forced, &request));
   if (!result.errors().empty() && IsPessimisticLock(result.errors(0))) {
     const LockRecord met = RecordOf(result.errors(0).locked());
     TKV_CO_ASSIGN_OR_RETURN(const bool is_removed, co_await RemoveIfDead(request.context(), met));
     if (is_removed) {
       forced.set_wait_timeout(-1);
-      TKV_CO_ASSIGN_OR_RETURN(result, co_await LockKeys(forced));
+      TKV_CO_ASSIGN_OR_RETURN(result, co_await WaitAndLock(forced, &request));
     }
   }
   if (result.errors().empty()) {
-    lockpb::LockResult& locked = *result.mutable_results(0);
-    if (locked.existence()) response.set_value(std::move(*locked.mutable_value()));
-    response.set_commit_version(locked.locked_with_conflict_ts());
+    const auto move_to = [](auto& answer, lockpb::LockResult& locked) {
+      if (locked.existence()) answer.set_value(std::move(*locked.mutable_value()));
+      answer.set_commit_version(locked.locked_with_conflict_ts());
+    };
+    move_to(response, *result.mutable_results(0));
+    for (int i = 1; i < result.results_size(); ++i) {
+      move_to(*response.add_more(), *result.mutable_results(i));
+    }
   } else if (const lockpb::KeyError& error = result.errors(0); error.has_deadlock()) {
     *response.mutable_deadlock() = error.deadlock().wait_chain();
   } else if (IsPessimisticLock(error)) {

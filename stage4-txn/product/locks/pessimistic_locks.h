@@ -78,6 +78,9 @@ class PessimisticLocks final : public LockExtension {
   Handovers* handovers() { return handovers_ ? &*handovers_ : nullptr; }
 
  private:
+  // Implements both requests for locks. `own` is the request of TinyKV's protocol, or null.
+  Answer<lockpb::PessimisticLockResponse> WaitAndLock(const lockpb::PessimisticLockRequest& request,
+                                                      const kvextpb::LockRequest* own);
   // Returns the result of check_format. While that is about to change, waits until `deadline`.
   asio::awaitable<absl::Status> AwaitFormat(Duration deadline);
   // Waits for the reservations of older transactions, as long as the request may wait for locks.

@@ -102,6 +102,7 @@ asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& con
     versions.Delete(ColumnFamily::kLock, std::move(key));
   absl::Status status = co_await CommandStorage::Write(kept, std::move(versions));
   if (status.ok()) commit_timestamp_ = *timestamp;
+  has_committed_ = status.ok();
   co_return status;
 }
 

@@ -67,6 +67,8 @@ class OnePhaseStorage final : public CommandStorage {
 
   // Returns the commit timestamp of the transaction, or 0 if the keys are locked.
   uint64_t commit_timestamp() const { return commit_timestamp_; }
+  // Returns whether this copy of the request has committed the transaction.
+  bool has_committed() const { return has_committed_; }
   // Returns the conflict at a key that was read, if there is one. Nothing was written then.
   const std::optional<kvrpcpb::KeyError>& read_conflict() const { return read_conflict_; }
 
@@ -83,6 +85,7 @@ class OnePhaseStorage final : public CommandStorage {
   Plan plan_;
   StorageReader* reader_ = nullptr;  // null before the first reader
   uint64_t commit_timestamp_ = 0;
+  bool has_committed_ = false;
   std::optional<kvrpcpb::KeyError> read_conflict_;
 };
 
