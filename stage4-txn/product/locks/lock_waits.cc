@@ -12,6 +12,7 @@ namespace {
 
 // One report has all changes of this time. Shorter waits cost the detector nothing.
 constexpr Duration kReportDelay = std::chrono::milliseconds(10);
+constexpr Duration kTimerStep = std::chrono::milliseconds(10);
 constexpr Limit<size_t> kSentBackMax = {"waiters that were sent back", 4096};
 // A larger request gets turns only at keys that have a queue.
 constexpr size_t kKeptKeysMax = 64;
@@ -202,6 +203,8 @@ size_t LockWaits::waiting() const {
 }
 
 void LockWaits::After(Duration delay, absl::AnyInvocable<void(LockWaits&)> step) {
+  // Most timers find nothing to do. Those that are due together wake the thread only once.
+  if (delay > kTimerStep) delay += (kTimerStep - (clock_.Now() + delay) % kTimerStep) % kTimerStep;
   executor_.PostAfter(delay, [weak = weak_from_this(), step = std::move(step)]() mutable {
     if (const auto self = weak.lock()) step(*self);
   });
@@ -256,7 +259,7 @@ void LockWaits::Wake(Queue& queue, Ticket ticket) {
   queue.order.erase({waiter.wish.start, ticket});
   waiter.is_woken = true;
   if (waiter.resume == nullptr) return;
-  executor_.Post([resume = std::exchange(waiter.resume, nullptr)]() mutable { resume(true); });
+  woken_.Post([resume = std::exchange(waiter.resume, nullptr)]() mutable { resume(true); });
 }
 
 void LockWaits::WakeTransaction(Queue& queue, uint64_t start,

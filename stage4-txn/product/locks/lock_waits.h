@@ -34,6 +34,7 @@
 #include "common/env/executor.h"
 #include "common/server/server.h"
 #include "proto/lockpb.pb.h"
+#include "stage4-txn/product/locks/burst_queue.h"
 
 namespace tinykv::txn {
 
@@ -163,6 +164,7 @@ class LockWaits : public std::enable_shared_from_this<LockWaits> {
   void OnReported(const lockpb::DetectResponse& response);
 
   Executor& executor_;
+  BurstQueue woken_{executor_};
   const Clock& clock_;
   const DetectDeadlocks detect_;
   const size_t waiters_max_;
