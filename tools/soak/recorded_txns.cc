@@ -1,41 +1,69 @@
 #include "tools/soak/recorded_txns.h"
 
+#include <map>
 #include <numeric>
-#include <optional>
 #include <utility>
 
 #include "common/base/status.h"
-#include "common/client/txn/blocking.h"
+#include "common/env/coroutine.h"
+#include "common/env/wait_for.h"
 
 namespace tinykv::soak {
 namespace {
 
 using Json = nlohmann::json;
 using Outcome = check::JepsenWriter::Outcome;
+using Texts = std::map<std::string, std::string>;
 
 constexpr size_t kLists = 8;
 constexpr size_t kRegisters = 2;
 constexpr uint64_t kListsPerTxnMax = 4;
 constexpr uint64_t kWritesPerKey = 100;
 
-// Reads a key whose value is JSON. Returns null if the key is absent. A damaged value is returned
-// as text, which no transaction has written.
-absl::StatusOr<Json> ReadJson(blocking::Transaction& txn, TxnMode mode, const std::string& key) {
-  TKV_ASSIGN_OR_RETURN(const std::optional<std::string> text,
-                       mode == TxnMode::kPessimistic ? txn.GetForUpdate(key) : txn.Get(key));
-  if (!text) return Json();
-  const Json value = Json::parse(*text, nullptr, /*allow_exceptions=*/false);
-  return value.is_discarded() ? Json(*text) : value;
+// Returns the keys that `call` must read or lock, in the order of its steps.
+std::vector<std::string> KeysOf(const check::JepsenWriter::Call& call, TxnMode mode) {
+  std::vector<std::string> keys;
+  if (call.function == "txn") {
+    for (const Json& step : call.value) {
+      if (step[0] == "r") keys.push_back(step[1].get<std::string>());
+    }
+  } else if (call.function == "read" || mode == TxnMode::kPessimistic) {
+    keys.push_back(call.value[0].get<std::string>());
+  }
+  return keys;
+}
+
+asio::awaitable<absl::StatusOr<Texts>> ReadTexts(Transaction& txn, TxnMode mode, bool at_once,
+                                                 std::vector<std::string> keys) {
+  const bool locks = mode == TxnMode::kPessimistic;
+  if (at_once && locks) co_return co_await txn.GetManyForUpdate(std::move(keys));
+  if (at_once) co_return co_await txn.GetMany(std::move(keys));
+  Texts texts;
+  for (const std::string& key : keys) {
+    auto read = locks ? txn.GetForUpdate(key) : txn.Get(key);
+    TKV_CO_ASSIGN_OR_RETURN(const auto text, co_await std::move(read));
+    if (text) texts[key] = *text;
+  }
+  co_return texts;
+}
+
+// Parses the value of a key. Returns null if the key is absent. A damaged value is returned as
+// text, which no transaction has written.
+Json JsonAt(const Texts& texts, const std::string& key) {
+  const auto found = texts.find(key);
+  if (found == texts.end()) return nullptr;
+  const Json value = Json::parse(found->second, nullptr, /*allow_exceptions=*/false);
+  return value.is_discarded() ? Json(found->second) : value;
 }
 
 // Runs steps such as ["r", key, null] and ["append", key, 7], and fills in what the reads return.
-// REQUIRES: each append directly follows a read of its key.
-absl::Status RunListSteps(blocking::Transaction& txn, TxnMode mode, Json& steps) {
+// REQUIRES: each append directly follows the only read of its key.
+void RunListSteps(Transaction& txn, const Texts& texts, Json& steps) {
   Json list;
   for (Json& step : steps) {
     const std::string key = step[1];
     if (step[0] == "r") {
-      TKV_ASSIGN_OR_RETURN(list, ReadJson(txn, mode, key));
+      list = JsonAt(texts, key);
       if (list.is_null()) list = Json::array();
       if (!list.is_array()) list = Json::array({list});
       step[2] = list;
@@ -44,32 +72,27 @@ absl::Status RunListSteps(blocking::Transaction& txn, TxnMode mode, Json& steps)
       txn.Put(key, list.dump(-1, ' ', true, Json::error_handler_t::replace));
     }
   }
-  return absl::OkStatus();
 }
 
-absl::Status RunSteps(blocking::Transaction& txn, TxnMode mode, check::JepsenWriter::Call& call) {
-  if (call.function == "txn") return RunListSteps(txn, mode, call.value);
-  const std::string key = call.value[0];
-  if (call.function == "write") {
-    if (mode == TxnMode::kPessimistic) TKV_RETURN_IF_ERROR(txn.GetForUpdate(key).status());
-    txn.Put(key, call.value[1].dump());
+void RunSteps(Transaction& txn, const Texts& texts, check::JepsenWriter::Call& call) {
+  if (call.function == "txn") {
+    RunListSteps(txn, texts, call.value);
+  } else if (call.function == "write") {
+    txn.Put(call.value[0].get<std::string>(), call.value[1].dump());
   } else {
-    TKV_ASSIGN_OR_RETURN(call.value[1], ReadJson(txn, mode, key));
+    call.value[1] = JsonAt(texts, call.value[0].get<std::string>());
   }
-  return absl::OkStatus();
-}
-
-absl::Status RunOnce(Database& database, TxnMode mode, check::JepsenWriter::Call& call) {
-  TKV_ASSIGN_OR_RETURN(const auto txn, WaitFor(InlineExecutor(), database.Begin()));
-  blocking::Transaction blocking_txn(*txn);
-  TKV_RETURN_IF_ERROR(RunSteps(blocking_txn, mode, call));
-  return WaitFor(InlineExecutor(), database.Commit(*txn)).status();
 }
 
 }  // namespace
 
-RecordedTxns::RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts)
-    : database_(database), history_(history), accounts_(accounts), slots_(kLists + kRegisters) {}
+RecordedTxns::RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts,
+                           Counters* counters)
+    : database_(database),
+      history_(history),
+      accounts_(accounts),
+      counters_(counters),
+      slots_(kLists + kRegisters) {}
 
 absl::Status RecordedTxns::UseLists(Random& random, TxnMode mode) {
   std::vector<size_t> lists(kLists);
@@ -83,7 +106,7 @@ absl::Status RecordedTxns::UseLists(Random& random, TxnMode mode) {
     steps.push_back(Json::array({"r", slot.key, nullptr}));
     if (appends) steps.push_back(Json::array({"append", slot.key, slot.writes}));
   }
-  return Run(history_.Begin("txn", std::move(steps)), mode);
+  return Run(history_.Begin("txn", std::move(steps)), mode, /*at_once=*/random.OneIn(2));
 }
 
 absl::Status RecordedTxns::UseRegister(Random& random, TxnMode mode) {
@@ -104,9 +127,22 @@ RecordedTxns::Slot RecordedTxns::Use(size_t slot, bool writes, Random& random) {
   return used;
 }
 
-absl::Status RecordedTxns::Run(check::JepsenWriter::Call call, TxnMode mode) {
+absl::Status RecordedTxns::Run(check::JepsenWriter::Call call, TxnMode mode, bool at_once) {
   check::JepsenWriter::Call answered = call;
-  absl::Status status = RunOnce(database_, mode, answered);
+  const std::vector<std::string> keys = KeysOf(call, mode);
+  int attempts = 0;
+  const auto body = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
+    // A repetition would write the same values, and so hide the effects of a failed attempt.
+    if (++attempts > 1) co_return MakeStatus(absl::StatusCode::kAborted, "the attempt has failed");
+    if (counters_ != nullptr && txn.has_early_start()) {
+      counters_->Call("early start", false, absl::OkStatus());
+    }
+    TKV_CO_ASSIGN_OR_RETURN(const Texts texts, co_await ReadTexts(txn, mode, at_once, keys));
+    RunSteps(txn, texts, answered);
+    co_return absl::OkStatus();
+  };
+  // Only Run() starts early, and Begin() does not.
+  absl::Status status = WaitFor(InlineExecutor(), database_.Run(body)).status();
   if (status.ok()) {
     history_.End(answered, Outcome::kOk);
   } else {

@@ -4,8 +4,8 @@
 // the order of all earlier appends, so a checker of isolation needs no timestamps. The second kind
 // reads or writes one key, which must behave like a linearizable register.
 //
-// A pessimistic transaction locks all its keys, in random order. It acts as if its snapshot were
-// taken at its commit, so the checkers need not know the mode.
+// A pessimistic transaction locks all its keys, at once or in random order. It acts as if its
+// snapshot were taken at its commit, so the checkers need not know the mode.
 //
 // Few keys are in use at a time, so transactions often conflict. A failed one is not repeated.
 // After some writes, a new key replaces the old one. This keeps lists and the checkers' searches
@@ -24,13 +24,16 @@
 #include "common/client/txn/database.h"
 #include "graders/check/jepsen_writer.h"
 #include "tools/soak/bank.h"
+#include "tools/soak/counters.h"
 
 namespace tinykv::soak {
 
 class RecordedTxns {
  public:
-  // `database` and `history` must outlive this object. `accounts` is the size of the bank.
-  RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts);
+  // The arguments must outlive this object. `accounts` is the size of the bank. `counters` counts
+  // the early starts, and may be null.
+  RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts,
+               Counters* counters = nullptr);
 
   // Run one random transaction of each kind. Errors: those of Database::Commit().
   absl::Status UseLists(Random& random, TxnMode mode = TxnMode::kOptimistic);
@@ -47,12 +50,14 @@ class RecordedTxns {
   // value that no other transaction writes to this key.
   Slot Use(size_t slot, bool writes, Random& random);
 
-  // Runs the steps of `call` in one transaction, and writes the outcome.
-  absl::Status Run(check::JepsenWriter::Call call, TxnMode mode);
+  // Runs the steps of `call` in one transaction, and writes the outcome. If `at_once` is true, one
+  // call reads all keys.
+  absl::Status Run(check::JepsenWriter::Call call, TxnMode mode, bool at_once = false);
 
   Database& database_;
   check::JepsenWriter& history_;
   const uint32_t accounts_;
+  Counters* const counters_;
   Mutex mutex_;
   std::vector<Slot> slots_ ABSL_GUARDED_BY(mutex_);  // first the lists, then the registers
   uint64_t keys_ ABSL_GUARDED_BY(mutex_) = 0;        // the number of keys so far
