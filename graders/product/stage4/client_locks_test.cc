@@ -69,6 +69,7 @@ class OneStore final : public Cluster {
   bool loses_heartbeats = false;
   bool loses_commit_answers = false;
   bool ignores_more_keys = false;
+  uint64_t oldest_start = 0;  // of a prewrite that is not refused
   int lock_requests = 0;
   int packed_pages = 0;
   int lost_heartbeats = 0;
@@ -107,6 +108,12 @@ class OneStore final : public Cluster {
       TKV_CO_ASSIGN_OR_RETURN(const auto page, co_await scan_(*scan));
       if (!page.packed_pairs().empty()) ++packed_pages;
       co_return TxnResponse(page);
+    }
+    if (const auto* prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request);
+        prewrite != nullptr && prewrite->start_version() < oldest_start) {
+      kvrpcpb::PrewriteResponse refusal;
+      SetError(refusal, FailedPrecondition("the transaction is too old"));
+      co_return TxnResponse(refusal);
     }
     txn::TxnHandlers& handlers = is_old ? old_handlers_ : handlers_;
     co_return co_await HandleWith(handlers, std::move(request));
@@ -367,6 +374,21 @@ TEST_F(ClientLocksTest, GetManyForUpdateNeedsOneRequestForEachRegionOfANewStore)
   }
 }
 
+TEST_F(ClientLocksTest, OneRequestRemovesTheLocksOfManyDeadOwners) {
+  Keys keys;
+  for (int i = 0; i < 30; ++i) {
+    kvextpb::LockRequest request;
+    request.set_key(keys.emplace_back(Concat("a", i)));
+    request.set_primary_lock(request.key());
+    request.set_start_version(Await(store_.Timestamp()).value());
+    request.set_lock_ttl(1);
+    ASSERT_TRUE(Await(store_.Lock(request)).ok());
+  }
+  const auto txn = Await(database_.Begin()).value();
+  EXPECT_TRUE(Await(txn->GetManyForUpdate(keys)).ok());
+  EXPECT_EQ(store_.lock_requests, 31);
+}
+
 TEST_F(ClientLocksTest, ARequestForSeveralKeysIsPassedOnlyUntilItIsOld) {
   for (const bool is_old : {false, true}) {
     auto first = Begin({"k1"});
@@ -507,6 +529,16 @@ TEST_F(EarlyStartTest, AReadNoticesABreakInTheHistory) {
   ASSERT_TRUE(BeginRun());
   Read("a");
   EXPECT_GT(txn_->start_timestamp(), before_);
+}
+
+TEST_F(EarlyStartTest, ACommitThatIsRefusedForItsAgeIsRepeated) {
+  ASSERT_TRUE(BeginRun());
+  store_.oldest_start = before_;
+  txn_->Put("b", Read("a") + "er");
+  ASSERT_FALSE(EndBody());
+  txn_->Put("b", Read("a") + "er");
+  ASSERT_TRUE(EndBody());
+  EXPECT_EQ(Get("b"), "older");
 }
 
 TEST_F(EarlyStartTest, ABodyWithoutWritesReturnsANewTimestamp) {

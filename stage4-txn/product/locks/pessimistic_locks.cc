@@ -14,6 +14,8 @@ namespace {
 constexpr Duration kFormatPause = std::chrono::milliseconds(20);
 // A new cluster reaches its format level within this time. Later, no prewrite waits for the level.
 constexpr Duration kStartTime = std::chrono::seconds(3);
+// A request removes dead locks for this long, so that its answer arrives before its timeout.
+constexpr Duration kRemovalTime = std::chrono::milliseconds(500);
 constexpr int kKeysOfLockRequestMax = 1024;
 
 PessimisticLocks::Answer<lockpb::DetectResponse> DetectHere(std::shared_ptr<care::WaitGraph> graph,
@@ -117,13 +119,15 @@ PessimisticLocks::Answer<kvextpb::LockResponse> PessimisticLocks::KvLock(
   response.set_held_by(reserver);
   if (reserver != 0) co_return response;
   TKV_CO_ASSIGN_OR_RETURN(auto result, co_await WaitAndLock(forced, &request));
-  if (!result.errors().empty() && IsPessimisticLock(result.errors(0))) {
+  forced.set_wait_timeout(-1);
+  // Each key may have another dead owner.
+  const Duration until = environment_.clock.Now() + kRemovalTime;
+  for (int left = forced.mutations_size(); left > 0 && environment_.clock.Now() < until; --left) {
+    if (result.errors().empty() || !IsPessimisticLock(result.errors(0))) break;
     const LockRecord met = RecordOf(result.errors(0).locked());
     TKV_CO_ASSIGN_OR_RETURN(const bool is_removed, co_await RemoveIfDead(request.context(), met));
-    if (is_removed) {
-      forced.set_wait_timeout(-1);
-      TKV_CO_ASSIGN_OR_RETURN(result, co_await WaitAndLock(forced, &request));
-    }
+    if (!is_removed) break;
+    TKV_CO_ASSIGN_OR_RETURN(result, co_await WaitAndLock(forced, &request));
   }
   if (result.errors().empty()) {
     const auto move_to = [](auto& answer, lockpb::LockResult& locked) {
