@@ -1,6 +1,6 @@
 // A spare timestamp is older than the transaction that starts with it. The transaction still sees
 // all that ended before it began, for two reasons:
-//   1. A read counts only if its keys have not changed since the spare timestamp, and nobody is
+//   1. A read counts only if its keys have not changed since the spare timestamp, and no client is
 //      committing them. So a new snapshot would have shown the same values.
 //   2. The next change of these keys gets its timestamp after that read. So the moment just before
 //      this change is new enough, and agrees with all reads so far. The snapshot can move there.
@@ -82,6 +82,12 @@ class EarlyStarts::Attempt final : public EarlyStart {
 
   asio::awaitable<std::optional<kvrpcpb::BatchGetResponse>> TryRead(Keys keys) override {
     if (!MayRead(keys)) co_return std::nullopt;
+    // A program's own Cluster may lack the call with which CatchUp() checks this read.
+    const auto probe = co_await shared_.cluster.SendRanges(kvextpb::RangesRequest(), Duration());
+    if (absl::IsUnimplemented(probe.status())) {
+      owner_->Stop();
+      co_return std::nullopt;
+    }
     kvrpcpb::BatchGetRequest request;
     request.set_version(spare_.timestamp);
     request.set_checks_current(true);
@@ -108,7 +114,7 @@ class EarlyStarts::Attempt final : public EarlyStart {
     // Several reads may catch up at the same time. The first one decides.
     MutexLock lock(mutex_);
     if (snapshot_ != 0) co_return snapshot_.load();
-    // A start timestamp also names its transaction, so it must be one that nobody else has.
+    // A start timestamp also names its transaction, so it must be one that no other client has.
     if (*found == now && !is_committing_) start_ = now;
     snapshot_ = *found;
     co_return *found;

@@ -111,6 +111,7 @@ asio::awaitable<absl::StatusOr<kvextpb::LockResponse>> GrpcCluster::LockUntil(
 asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> GrpcCluster::SendRanges(
     kvextpb::RangesRequest request, Duration until) {
 #ifdef TINYKV_PRODUCT
+  if (request.ranges().empty()) co_return kvextpb::RangesResponse();
   EncodedKeys encoded = KeyBounds(KeySpan(request.ranges(0).start_key()), request);
   Connection::Method<kvextpb::RangesRequest, kvextpb::RangesResponse> method = &Rpcs::KvCheckReads;
   if (request.has_reservation()) method = &Rpcs::KvReserve;
