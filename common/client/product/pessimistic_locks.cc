@@ -126,7 +126,8 @@ class PessimisticLocks final : public HeldLocks {
 
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> GetForUpdate(
       std::string key) override {
-    Keys keys(1, std::move(key));
+    Keys keys;
+    keys.push_back(std::move(key));
     TKV_CO_ASSIGN_OR_RETURN(auto found, co_await GetManyForUpdate(std::move(keys)));
     if (found.empty()) co_return std::nullopt;
     co_return std::move(found.begin()->second);

@@ -32,8 +32,9 @@ void StartBookings(Shift& shift) {
       ClientOptions options = cluster.OptionsOfClient();
       if (cluster.random().OneIn(2)) options.address = cluster.schedulers().front()->address();
       const std::shared_ptr<Database> database =
-          Database::Open(options,
-                         {.seed = options.seed, .isolation = IsolationLevel::kSerializable})
+          Database::Open(options, {.seed = options.seed,
+                                   .isolation = IsolationLevel::kSerializable,
+                                   .early_start = true})
               .value();
       return [&, database] {
         Thread::Sleep(kBookingInterval - cluster.Now() % kBookingInterval);  // All begin together.

@@ -81,7 +81,8 @@ void StartLookups(Shift& shift);
 void StartHolds(Shift& shift);
 
 // Returns a client of the library, with options that the seed has drawn.
-std::shared_ptr<Database> OpenDatabase(Cluster& cluster, TransactionOptions options = {});
+std::shared_ptr<Database> OpenDatabase(Cluster& cluster,
+                                       TransactionOptions options = {.early_start = true});
 
 // Blocks the calling thread for a random time up to `longest`.
 void Rest(Cluster& cluster, Duration longest);
