@@ -62,7 +62,7 @@ struct SchedulerAnswers {
   // If this is set, one-phase commits use it instead of `new_timestamp`. It should give up soon,
   // because readers wait meanwhile.
   TimestampSource commit_timestamp = nullptr;
-  // Nobody else gets the timestamp after each result of `commit_timestamp`.
+  // If this is true, a call of `commit_timestamp` that returns t also reserves t + 1.
   bool has_spare_timestamps = false;
 };
 
