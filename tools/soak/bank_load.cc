@@ -49,8 +49,7 @@ absl::StatusOr<std::unique_ptr<BankLoad>> BankLoad::Make(const SoakLoadOptions& 
                                                      const absl::Status& status) {
     if (!status.ok()) counters.FailedAttempt(status);
   };
-  TransactionOptions transactions = {
-      .deadline = options.deadline, .seed = options.seed, .early_start = true};
+  TransactionOptions transactions = {.deadline = options.deadline, .seed = options.seed};
   if (options.is_serializable) transactions.isolation = IsolationLevel::kSerializable;
   TKV_ASSIGN_OR_RETURN(load->database_, Database::Open(client, transactions));
   load->bank_ = std::make_unique<Bank>(

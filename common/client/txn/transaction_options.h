@@ -55,7 +55,7 @@ struct TransactionOptions {
 
   // Database::Run() may begin with a timestamp that an earlier commit has brought along, and then
   // checks that its reads are current. This saves a round trip, and keeps all guarantees.
-  bool early_start = false;
+  bool early_start = true;
 };
 
 }  // namespace tinykv

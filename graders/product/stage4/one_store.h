@@ -197,7 +197,7 @@ class ClientLocksTest : public testing::Test {
   sim::SimClock clock_;
   sim::SimExecutor executor_{clock_};
   OneStore store_{executor_, clock_};
-  Database database_{store_, clock_, executor_, {.early_start = true}};
+  Database database_{store_, clock_, executor_, {}};
   const Duration began_ = clock_.Now();
   int bodies_ = 0;
 };

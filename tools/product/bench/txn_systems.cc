@@ -32,8 +32,7 @@ absl::StatusOr<TxnStores> OpenStores(const std::string& name, const TxnBenchOpti
   if (name == "raw") {
     TKV_ASSIGN_OR_RETURN(stores.connection, Connection::Open({.address = leader}));
   } else {
-    TKV_ASSIGN_OR_RETURN(stores.database,
-                         Database::Open({.address = leader}, {.early_start = true}));
+    TKV_ASSIGN_OR_RETURN(stores.database, Database::Open({.address = leader}));
   }
   return stores;
 }

@@ -32,9 +32,8 @@ void StartBookings(Shift& shift) {
       ClientOptions options = cluster.OptionsOfClient();
       if (cluster.random().OneIn(2)) options.address = cluster.schedulers().front()->address();
       const std::shared_ptr<Database> database =
-          Database::Open(options, {.seed = options.seed,
-                                   .isolation = IsolationLevel::kSerializable,
-                                   .early_start = true})
+          Database::Open(options,
+                         {.seed = options.seed, .isolation = IsolationLevel::kSerializable})
               .value();
       return [&, database] {
         Thread::Sleep(kBookingInterval - cluster.Now() % kBookingInterval);  // All begin together.

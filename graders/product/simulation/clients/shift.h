@@ -81,8 +81,7 @@ void StartLookups(Shift& shift);
 void StartHolds(Shift& shift);
 
 // Returns a client of the library, with options that the seed has drawn.
-std::shared_ptr<Database> OpenDatabase(Cluster& cluster,
-                                       TransactionOptions options = {.early_start = true});
+std::shared_ptr<Database> OpenDatabase(Cluster& cluster, TransactionOptions options = {});
 
 // Blocks the calling thread for a random time up to `longest`.
 void Rest(Cluster& cluster, Duration longest);

@@ -40,7 +40,7 @@ void Probes::Work(const std::string& key) {
       options.on_attempt = [this](const std::string&, const absl::Status& status) {
         if (!status.ok()) cluster_.Log(Concat("an attempt has failed: ", MessageOf(status)));
       };
-      database = Database::Open(options, {.seed = options.seed, .early_start = true}).value();
+      database = Database::Open(options, {.seed = options.seed}).value();
     }
     waiting_since_.try_emplace(key, cluster_.Now());
     uint64_t read = 0;

@@ -1,4 +1,4 @@
-// TinyKV is called through the client library, with its default options and early starts.
+// TinyKV is called through the client library, with its default options.
 #include <utility>
 
 #include "common/base/status.h"
@@ -105,7 +105,7 @@ class TinyKvSystem final : public System {
 absl::StatusOr<std::unique_ptr<System>> OpenTinyKv(const Addresses& addresses) {
   std::string list;
   for (const std::string& address : addresses) list += Concat(list.empty() ? "" : ",", address);
-  TKV_ASSIGN_OR_RETURN(auto database, Database::Open({.address = list}, {.early_start = true}));
+  TKV_ASSIGN_OR_RETURN(auto database, Database::Open({.address = list}));
   return std::make_unique<TinyKvSystem>(std::move(database));
 }
 
