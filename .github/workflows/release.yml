@@ -15,6 +15,13 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
+      - name: Compare the tag with the version
+        run: |
+          version=$(./tinykv --version | awk 'NR == 1 { print $2 }')
+          case "$GITHUB_REF_NAME" in
+            "v$version" | "v$version"-*) ;;
+            *) echo "the tag is $GITHUB_REF_NAME, but common/base/version.h says $version" >&2; exit 1 ;;
+          esac
       - name: Make the packages
         run: |
           docker run --rm -v "$PWD:/src" -w /src debian:12 sh -ec '
@@ -39,6 +46,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --verify-tag --notes ""
+          gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --verify-tag \
+            --notes "See [the changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs/changelog.md)."
           gh release upload "$GITHUB_REF_NAME" --clobber build/packages/*.tar.gz build/packages/*.deb \
             "$RUNNER_TEMP"/wheel/*.whl

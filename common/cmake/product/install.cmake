@@ -31,7 +31,17 @@ install(DIRECTORY common/base common/client common/env common/storage DESTINATIO
   PATTERN "*_test_util.h" EXCLUDE)
 install(DIRECTORY ${PROJECT_BINARY_DIR}/moved/common/client DESTINATION include/tinykv/common)  # see moved_headers.txt
 install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/gen/proto DESTINATION include/tinykv FILES_MATCHING PATTERN "*.h")
-install(FILES common/cmake/product/TinyKVConfig.cmake DESTINATION lib/cmake/TinyKV)
+
+# The package has the version of the programs. Later versions keep all released interfaces, so it satisfies a request for
+# any earlier version, also one with a lower major number.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/common/base/version.h)
+file(STRINGS ${PROJECT_SOURCE_DIR}/common/base/version.h version REGEX "char kVersion")
+string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" version "${version}")
+include(CMakePackageConfigHelpers)
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/TinyKVConfigVersion.cmake
+  VERSION ${version} COMPATIBILITY AnyNewerVersion)
+install(FILES common/cmake/product/TinyKVConfig.cmake ${PROJECT_BINARY_DIR}/TinyKVConfigVersion.cmake
+  DESTINATION lib/cmake/TinyKV)
 
 add_custom_target(install_test DEPENDS tinykv)  # ./tinykv test --label builds the target with the name of a test.
 add_test(NAME install_test

@@ -28,6 +28,17 @@ endfunction()
 
 extract(cpp ${folder}/program/main.cc)
 extract(cmake ${folder}/program/CMakeLists.txt)
+# The package satisfies requests for earlier versions, but not for a later one.
+file(APPEND ${folder}/program/CMakeLists.txt [[
+if(TinyKV_FOUND)
+  find_package(TinyKV 0.1 REQUIRED)
+  find_package(TinyKV 1.0 REQUIRED)
+  find_package(TinyKV 1000 QUIET)
+  if(TinyKV_FOUND)
+    message(FATAL_ERROR "the package claims to be version 1000")
+  endif()
+endif()
+]])
 foreach(release 30b629e 7bcb23e7 ea0b741b)
   set(released ${SOURCE}/tools/tests/released/${release}.cpp)
   file(APPEND ${folder}/program/CMakeLists.txt
