@@ -1,4 +1,16 @@
 # This test runs the servers' own code on simulated machines; see docs/simulation.md.
+
+# It replaces private classes of gRPC, which differ between versions. The answer is cached, because pkg-config is slow.
+if(NOT TINYKV_GRPC_VERSION)
+  execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --modversion grpc++
+                  OUTPUT_VARIABLE version OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  set(TINYKV_GRPC_VERSION ${version} CACHE INTERNAL "the version of gRPC")
+endif()
+if(NOT TINYKV_GRPC_VERSION MATCHES "^1[.]51[.]")
+  message(STATUS "simulation_test is left out: it needs gRPC 1.51, and this is ${TINYKV_GRPC_VERSION}")
+  return()
+endif()
+
 tinykv_test(simulation_test
   SOURCES
     backups.cc

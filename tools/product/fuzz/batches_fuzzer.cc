@@ -86,6 +86,8 @@ class FakeStream final : public grpc::ServerCallbackReaderWriter<Bytes, Bytes> {
   void SendInitialMetadata() override {}
   grpc::internal::ServerReactor* reactor() override { return reactor_; }
   void CallOnDone() override {}
+  // Newer versions of gRPC require this method. In version 1.51, it overrides nothing.
+  [[maybe_unused]] grpc_call* call() { return nullptr; }
 
   Rpc::StreamReactor* const reactor_;
   Bytes* reading_ = nullptr;
