@@ -67,6 +67,9 @@ COMMANDS = {
         ),
         "check-history": Command("history", "check what clients have seen with adya and Porcupine"),
         "fuzz": Command("product.fuzz", "search for invalid inputs that crash TinyKV"),
+        "check-manual": Command(
+            "product.instructions.command", "run the commands of the manual on clean systems"
+        ),
     },
     "Prepare the machine": {
         "setup": Command("setup", "install missing packages (the other commands do this too)"),

@@ -1,0 +1,1 @@
+"""./tinykv check-manual: runs the commands of the manual on clean systems."""
