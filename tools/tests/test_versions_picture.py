@@ -1,19 +1,15 @@
 """Runs the transactions of the chapter "Versions" on a real server, and compares its picture."""
 
-import json
 import re
 import shutil
 import unittest
 
 from tinykv.workspace import here
 
+from .bad_day.cluster import ClusterTest
 from .dead_client import DeadClient, field
-from .helpers import ScratchTest
-from .released.servers import Servers
 
 PICTURE = here().root / "tools/product/book/pictures/stage4/versions.txt"
-NAMES = ("stage4-server", "tinyscheduler-server", "tinykv-ctl")
-PROGRAMS = [here().program("release", name) for name in NAMES]
 RECORD = re.compile(r'(dot|box) (\d+)[ \d]* "(?:lock: )?(\w+) ?(\d*)\\nby (\d+)"')
 READ = re.compile(r'"at (\d+): (\d+)"')
 
@@ -37,20 +33,18 @@ def as_drawn(record):
     return shape, place, record["kind"], record.get("value", ""), record["start"]
 
 
-@unittest.skipUnless(all(path.exists() for path in PROGRAMS), "needs ./tinykv build")
 @unittest.skipUnless(shutil.which("curl"), "curl is not installed")
-class VersionsPictureTest(ScratchTest):
+class VersionsPictureTest(ClusterTest):
+    has_faults = False
+
     def test_a_server_has_the_records_and_the_answers_of_the_picture(self):
-        servers = self.enterContext(Servers(PROGRAMS[0].parent, self.root))
-        servers.start_scheduler("--cluster.new", "true", "--cluster.id", "1")
-        words = ["--listen", servers.store, "--status-listen", servers.status[0]]
-        words += ["--cluster.scheduler", servers.scheduler, "--txn.manual-gc", "true"]
-        servers.start("stage4-server", "--data", "store", *words)
-        servers.wait_until("--address", servers.store, "scan", "zzz")
-        run_transactions(servers.store)
+        self.begin_scheduler()
+        store = self.add_store("--txn.manual-gc", "true")
+        self.insist("scan", "zzz")
+        run_transactions(store.address)
         _, ann, bob = re.split(r'row "(?:ann|bob)"', PICTURE.read_text("utf-8"))
         for key, drawn in (("ann", ann), ("bob", bob)):
-            records = map(json.loads, servers.ctl("--json", "mvcc", key)[1].splitlines())
+            records = self.objects("mvcc", key)
             self.assertCountEqual(RECORD.findall(drawn), map(as_drawn, records))
-            reads = [(at, servers.ctl("get", key, "--at", at)[1].strip()) for at in ("15", "35")]
+            reads = [(at, self.insist("get", key, "--at", at).strip()) for at in ("15", "35")]
             self.assertEqual(READ.findall(drawn), reads)

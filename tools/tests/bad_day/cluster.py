@@ -1,17 +1,16 @@
 """Runs a scheduler and stores of the release build. Tests can break their disks and clocks."""
 
+import contextlib
 import json
-import os
 import re
 import shlex
 import shutil
 import subprocess
-import time
 import unittest
 import urllib.request
 from pathlib import Path
 
-from tinykv.ports import HOST, free_ports
+from tinykv.product import harness
 
 from ..dead_client import DeadClient
 from ..helpers import ScratchTest
@@ -51,31 +50,12 @@ system_clock::time_point system_clock::now() noexcept {
 """
 
 
-class Server:
-    def __init__(self, test, name, program):
-        port = free_ports(2)
-        self.address, self.status = f"{HOST}:{port}", f"{HOST}:{port + 1}"
-        self.data = test.root / name
-        self.words = [program, "--data", self.data, "--listen", self.address]
-        self.process = None
-        self.programs = test.programs
-        test.addCleanup(self.kill)
-
-    def start(self):
-        """Returns when the server listens, or has ended."""
-        faults = {"LD_PRELOAD": str(self.data.with_name("faults.so")), "FAULTS": str(self.data)}
-        command = [self.programs / self.words[0], *self.words[1:], "--status-listen", self.status]
-        with self.data.with_suffix(".log").open("a") as log:
-            self.process = subprocess.Popen(
-                command, env=os.environ | faults, stdout=subprocess.PIPE, stderr=log
-            )
-        with self.process.stdout:
-            self.process.stdout.readline()
-
-    def kill(self):
-        if self.process:
-            self.process.kill()
-            self.process.wait()
+class Server(harness.Server):
+    def spawn(self, **options):
+        if (library := self.data.with_name("faults.so")).exists():
+            self.env |= {"LD_PRELOAD": str(library), "FAULTS": str(self.data)}
+        # Ctrl-C must reach the servers, because unittest then skips its cleanups.
+        super().spawn(start_new_session=False, **options)
 
     def copy(self):
         self.kill()
@@ -100,7 +80,7 @@ class Server:
         self.start()
 
     def log(self):
-        return self.data.with_suffix(".log").read_text()
+        return self.log_file.read_text()
 
     def page(self, path):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -113,7 +93,22 @@ class Server:
 
 @unittest.skipUnless((BIN / "stage4-server").exists(), "needs ./tinykv build")
 class ClusterTest(ScratchTest):
-    programs = BIN  # of the servers that are added
+    has_faults = True  # False saves the time for compiling the faults of disks and clocks.
+
+    def setUp(self):
+        super().setUp()
+        self.cluster = harness.Cluster(BIN, self.root, self.enterContext(contextlib.ExitStack()))
+        self.cluster.server_type = Server
+        self.stores, self.schedulers = self.cluster.stores, self.cluster.schedulers
+        self.ctl = ctl = self.cluster.ctl
+        ctl.cwd, ctl.poll_seconds = self.root, 0.5
+        ctl.check = lambda: None  # Many tests expect a server to end.
+        self.addresses, self.insist, self.objects = ctl.addresses, ctl.insist, ctl.objects
+        self.split, self.timestamp = ctl.split, ctl.timestamp
+
+    @property
+    def last(self):
+        return self.ctl.last
 
     def begin(self, stores=3, stage=4, schedulers=1, flags=()):
         self.begin_scheduler(schedulers, flags)
@@ -124,50 +119,32 @@ class ClusterTest(ScratchTest):
             self.insist("doctor")
 
     def begin_scheduler(self, schedulers=1, flags=()):
-        compiler = ["c++", "-w", "-shared", "-fPIC", "-xc++", "-", "-o", self.root / "faults.so"]
-        subprocess.run(compiler, input=FAULTS, text=True, check=True)
-        self.stores = []
-        names = ["scheduler", "scheduler-2", "scheduler-3"][:schedulers]
-        self.schedulers = [Server(self, name, "tinyscheduler-server") for name in names]
-        self.scheduler = self.schedulers[0]
-        members = ",".join(f"{i}={one.address}" for i, one in enumerate(self.schedulers, 1))
-        for i, member in enumerate(self.schedulers, 1):
-            member.words += ["--cluster.stores", members, "--cluster.new", "true"]
-            member.words += ["--cluster.store-id", str(i), *flags]
-            member.words += ["--cluster.id", "4711"] if schedulers > 1 else []
+        if self.has_faults:
+            compiler = ["c++", "-w", "-shared", "-fPIC", "-xc++", "-", "-o", "faults.so"]
+            subprocess.run(compiler, cwd=self.root, input=FAULTS, text=True, check=True)
+        for member in self.cluster.add_schedulers(schedulers, *flags):
             member.start()
-        if self.programs != BIN:  # Older stores do not wait for the scheduler.
+        self.scheduler = self.schedulers[0]
+        if self.cluster.programs != BIN:  # Older stores do not wait for the scheduler.
             self.insist("--address", self.scheduler.address, "tso")
 
     def add_store(self, *flags, stage=4):
-        store = Server(self, f"store-{len(self.stores)}", f"stage{stage}-server")
-        store.words += ["--cluster.scheduler", ",".join(one.address for one in self.schedulers)]
-        store.words += flags
-        self.stores.append(store)
+        store = self.cluster.add_store(*flags, stage=stage)
         store.start()
         return store
 
-    def addresses(self):
-        return ",".join(store.address for store in self.stores)
+    def standalone(self, name, *flags):
+        """Returns a standalone server, which has not started yet. Commands now go to it."""
+        self.stores[:] = self.cluster.add_members(name, "stage4-server", 1, *flags)
+        return self.stores[0]
 
-    def ctl(self, *words, typed=""):
-        self.last = subprocess.run(
-            [BIN / "tinykv-ctl", *map(str, words)],
-            env=os.environ | {"TINYKV_ADDRESS": self.addresses()},
-            cwd=self.root,
-            input=typed,
-            capture_output=True,
-            text=True,
-            check=False,
-        )
-        return self.last
-
-    def start_ctl(self, *words):
-        command = [BIN / "tinykv-ctl", "--address", self.addresses(), *words]
-        child = subprocess.Popen(command, cwd=self.root, stdout=subprocess.DEVNULL)
-        self.addCleanup(child.wait)
+    def open_ctl(self, *words, **options):
+        child = self.enterContext(self.ctl.spawn(*words, **options))
         self.addCleanup(child.kill)
         return child
+
+    def start_ctl(self, *words):
+        return self.open_ctl(*words, stdout=subprocess.DEVNULL, stderr=None)
 
     def leave_locks(self, *keys, commits_primary=False):
         """Leaves a transaction that puts "2" at the keys. The cluster must have one region."""
@@ -182,34 +159,7 @@ class ClusterTest(ScratchTest):
         return [lock["key"] for lock in self.objects("locks")]
 
     def wait_until(self, holds):
-        deadline = time.monotonic() + SECONDS_MAX
-        while not holds():
-            logs = "".join(one.log()[-1000:] for one in [self.scheduler, *self.stores])
-            self.assertLess(time.monotonic(), deadline, f"{self.last}\n{logs}")
-            time.sleep(0.5)
-
-    def insist(self, *words, typed=""):
-        """Waits until the cluster lets a command succeed. Returns its output."""
-        self.wait_until(lambda: self.ctl(*words, typed=typed).returncode == 0)
-        return self.last.stdout
-
-    def objects(self, *words):
-        return [json.loads(line) for line in self.insist("--json", *words).splitlines()]
-
-    def split(self, *keys):
-        """Waits until a region begins at each key. A split may succeed after its deadline."""
-
-        def is_bound(key):
-            last = [one for one in self.objects("region", "list") if one["start"] <= key][-1]
-            if last["start"] != key:
-                self.ctl("region", "split", last["region"], key)
-            return last["start"] == key
-
-        for key in keys:
-            self.wait_until(lambda key=key: is_bound(key))
-
-    def timestamp(self):
-        return int(self.objects("tso")[0]["timestamp"])
+        self.ctl.until("the condition holds", holds)
 
     def seconds(self):
         """Returns the time of a new timestamp."""
@@ -237,7 +187,8 @@ class ClusterTest(ScratchTest):
         for line in re.sub(r"\b[A-Z]+\b", lambda name: str(values[name[0]]), script).splitlines():
             words = shlex.split(line)
             if words[-1] == "&":
-                self.scheduler.words = words[:-1]
+                self.scheduler.program = BIN / words[0]
+                self.scheduler.flags = [*words[1:-1], "--status-listen", self.scheduler.status]
                 self.scheduler.start()
             else:
                 output += self.ctl(*words[1:], typed="yes\n").stdout

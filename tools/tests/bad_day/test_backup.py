@@ -10,7 +10,7 @@ import signal
 import subprocess
 import threading
 
-from .cluster import BIN, ROOT, ClusterTest, Server
+from .cluster import BIN, ROOT, ClusterTest
 
 ODD = "\\x00\tzero\n\\xff\\xff\t\\x00\\x0a\nempty\t\nlong\t" + "x" * 300 + "\n"
 ACCOUNTS = [f"{letter}-account" for letter in "bnz"]
@@ -30,7 +30,7 @@ class BackupTest(ClusterTest):
         for server in [*self.stores, self.scheduler]:
             server.lose()
         self.scheduler.start()
-        self.stores = []
+        self.stores.clear()
         for _ in range(stores):
             self.add_store(*flags, stage=stage)
         self.insist("doctor" if stores >= 3 else "scan")
@@ -47,21 +47,17 @@ class BackupTest(ClusterTest):
         """Runs a block of commands in a section of the manual. Returns their output."""
         section = (ROOT / "docs/backup.md").read_text().split(f"# {title}\n")[1]
         script = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[block].replace("\\\n", "")
-        alone = Server(self, "restored", "stage4-server")
+        alone = self.cluster.add_server("restored", "stage4-server")
         places = {"NEW": self.scheduler.address}
-        places |= {"127.0.0.1:20170": alone.address, "127.0.0.1:20190": alone.status}
+        places |= {"127.0.0.1:20170": alone.address, "127.0.0.1:20190": str(alone.status)}
         output = ""
         for line in re.sub("|".join(places), lambda name: places[name[0]], script).splitlines():
             words = shlex.split(line)
             if words[0] == "tinykv-ctl":
                 output += self.must(*words[1:])
             elif words[-1] == "&":
-                alone.process = subprocess.Popen(
-                    [BIN / words[0], *words[1:-1]],
-                    cwd=self.root,
-                    stdout=subprocess.DEVNULL,
-                    stderr=subprocess.DEVNULL,
-                )
+                alone.program, alone.flags = BIN / words[0], words[1:-1]
+                alone.spawn(cwd=self.root)
             else:
                 subprocess.run(words, cwd=self.root, check=True)
         return output
@@ -77,8 +73,7 @@ class BackupTest(ClusterTest):
             for number in itertools.islice(numbers, 20):
                 puts = "".join(f"put {account} {number}\n" for account in ACCOUNTS)
                 script += f"begin\n{puts}commit\n"
-            command = [BIN / "tinykv-ctl", "--address", self.addresses(), "txn"]
-            subprocess.run(command, input=script, text=True, capture_output=True, check=False)
+            self.ctl.spawn("txn").communicate(script)
 
     def test_a_busy_cluster_is_restored_into_one_of_another_size(self):
         self.begin()
@@ -145,7 +140,7 @@ class BackupTest(ClusterTest):
         # The backup syncs slowly, so it is still running when it has written its first chunk.
         (self.root / "ctl.sync").write_text("500")
         slow = ["env", f"LD_PRELOAD={self.root}/faults.so", f"FAULTS={self.root}/ctl"]
-        words = [BIN / "tinykv-ctl", "--address", self.addresses(), "backup", "--to", "tuesday"]
+        words = self.ctl.command("backup", "--to", "tuesday")
         with subprocess.Popen([*slow, *words], cwd=self.root) as backup:
             self.wait_until((self.root / "tuesday/000002.write.sst").exists)
             backup.kill()
@@ -263,12 +258,8 @@ class BackupTest(ClusterTest):
         self.run_manual("Into a cluster with a scheduler")
         self.assertEqual(self.must("dump"), before)
 
-        alone = Server(self, "alone", "stage4-server")
-        alone.words += ["--cluster.store-id", "1", "--cluster.stores", f"1={alone.address}"]
-        alone.words += ["--cluster.new", "true", "--cluster.id", "7"]
-        alone.words += ["--cluster.restore", self.root / "monday"]
-        alone.start()
-        self.stores = [alone]
+        flags = ["--cluster.id", "7", "--cluster.restore", self.root / "monday"]
+        self.standalone("alone", *flags).start()
         self.assertEqual(self.insist("dump"), before)
         self.delete_all()
         self.must("restore", "converted")

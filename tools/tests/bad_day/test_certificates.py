@@ -106,7 +106,7 @@ class CertificateTest(ClusterTest):
     def test_only_users_see_the_load(self):
         self.start(more_flags=["--security.users-file", self.file("users", "ann write\n")])
         self.wait_until(lambda: json.loads(self.page("/load", self.scheduler))["stores"])
-        self.assertIn(self.scheduler.status, self.page("/pages", self.scheduler))
+        self.assertIn(str(self.scheduler.status), self.page("/pages", self.scheduler))
         self.issue("stranger", "ca")
         for path in ("/load", "/load-history", "/pages"):
             with self.assertRaisesRegex(urllib.error.HTTPError, "40[13]"):
@@ -152,7 +152,7 @@ class CertificateTest(ClusterTest):
     def test_a_wrong_certificate_does_not_replace_a_working_one(self):
         self.start()
         # After its restart, the scheduler must have files that work.
-        words = self.scheduler.words
+        words = self.scheduler.flags
         for suffix in ("crt", "key"):
             words[words.index(self.root / f"used.{suffix}")] = self.root / f"store.{suffix}"
         self.issue("other-ca")

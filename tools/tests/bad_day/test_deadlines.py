@@ -1,12 +1,13 @@
 """Tests that commands end at their deadline, survive a stall, and find new leaders soon."""
 
 import signal
-import subprocess
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from .cluster import BIN, SECONDS_MAX, ClusterTest, Server
+from tinykv.product.harness import free_addresses
+
+from .cluster import SECONDS_MAX, ClusterTest
 
 DEADLINE_SECONDS = 8
 # A command may take half a second more, and two seconds to explain the outage. The rest is for a
@@ -25,13 +26,6 @@ class DeadlineTest(ClusterTest):
     def pause(self, *servers):
         for server in servers:
             server.process.send_signal(signal.SIGSTOP)
-
-    def open_ctl(self, *words):
-        command = [BIN / "tinykv-ctl", "--address", self.addresses(), *words]
-        pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
-        child = self.enterContext(subprocess.Popen(command, cwd=self.root, text=True, **pipes))
-        self.addCleanup(child.kill)
-        return child
 
     def assert_end_in_time(self, *commands):
         def run(command):
@@ -82,7 +76,7 @@ class DeadlineTest(ClusterTest):
         self.commit(session)
         self.wait_for_check_ins()  # The client meanwhile learns where the scheduler is.
         store.kill()
-        store.words[store.words.index(store.address)] = Server(self, "unused", "").address
+        store.flags[store.flags.index(store.address)] = free_addresses(1)[0]
         store.start()
         self.commit(session)
 

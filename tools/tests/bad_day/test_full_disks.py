@@ -18,7 +18,7 @@ class FullDiskTest(ClusterTest):
     def fill(self, *servers):
         for server in servers:
             server.kill()
-            server.words += HUGE_RESERVE
+            server.flags += HUGE_RESERVE
             server.start()
         self.wait_until(lambda: all(map(is_full, servers)))
 
@@ -77,7 +77,7 @@ class FullDiskTest(ClusterTest):
         self.insist("delete", "a")
 
     def test_the_steps_of_the_manual_free_a_small_disk(self):
-        disk = self.root / "store-1"
+        disk = self.root / "store-2"
         disk.mkdir()
         mount = ["mount", "-t", "tmpfs", "-o", "size=64m", "tmpfs", disk]
         if not shutil.which("mount") or subprocess.run(mount, check=False).returncode != 0:

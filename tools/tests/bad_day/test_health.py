@@ -2,9 +2,8 @@
 
 import json
 import re
-import subprocess
 
-from .cluster import BIN, ClusterTest
+from .cluster import ClusterTest
 
 
 class HealthTest(ClusterTest):
@@ -82,9 +81,7 @@ class HealthTest(ClusterTest):
 
     def test_metrics_show_conflicts_and_free_space(self):
         self.begin(stores=1)
-        command = [BIN / "tinykv-ctl", "--address", self.addresses(), "txn"]
-        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
-        with subprocess.Popen(command, text=True, **pipes) as session:
+        with self.ctl.spawn("txn") as session:
             print("begin\nget a", file=session.stdin, flush=True)
             self.assertIn("1\n", iter(session.stdout.readline, ""))
             self.insist("put", "a", "2")

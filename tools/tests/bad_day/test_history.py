@@ -9,7 +9,7 @@ import threading
 import time
 
 from ..dead_client import field
-from .cluster import BIN, SECONDS_MAX, ClusterTest, Server
+from .cluster import SECONDS_MAX, ClusterTest
 from .test_backup import random_pairs
 
 DELETED = "was deleted with its history"
@@ -121,8 +121,8 @@ class HistoryCase(ClusterTest):
         return child
 
     def spawn(self, *words, prefix=()):
-        address = ["--address", self.addresses(), "--deadline", f"{SECONDS_MAX}s"]
-        return self.start([*prefix, BIN / "tinykv-ctl", *address, *map(str, words)], text=True)
+        command = self.ctl.command("--deadline", f"{SECONDS_MAX}s", *words)
+        return self.start([*prefix, *command], text=True)
 
     def finish(self, child, typed=""):
         """Returns the exit status, and the output followed by the errors."""
@@ -364,7 +364,7 @@ class BreaksTest(HistoryCase):
         self.wait_for_check_ins()
         cluster = json.loads(self.stores[0].page("/status"))["store"]["cluster_id"]
         self.scheduler.lose()
-        self.scheduler.words += ["--cluster.id", str(cluster)]
+        self.scheduler.flags += ["--cluster.id", str(cluster)]
         self.scheduler.start()
         self.insist("recover", "scheduler", "--yes")
         self.restart(*self.stores)
@@ -373,11 +373,7 @@ class BreaksTest(HistoryCase):
 
     def restore_into_standalone_servers(self, known):
         for flags in (["--cluster.restore", self.root / "files"], []):
-            alone = Server(self, f"alone-{len(flags)}", "stage4-server")
-            alone.words += ["--cluster.store-id", "1", "--cluster.stores", f"1={alone.address}"]
-            alone.words += ["--cluster.new", "true", "--cluster.id", "7", *flags]
-            self.stores = [alone]
-            self.restart(alone)
+            self.restart(self.standalone(f"alone-{len(flags)}", "--cluster.id", "7", *flags))
             if not flags:
                 self.insist("restore", "monday")
             self.expect_end(self.watch("--after", known), RESTORED)

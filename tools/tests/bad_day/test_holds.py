@@ -12,7 +12,7 @@ class HoldsTest(ClusterTest):
 
     def restart_store(self, *flags):
         self.stores[0].kill()
-        self.stores[0].words += flags
+        self.stores[0].flags += flags
         self.stores[0].start()
 
     def test_a_hold_survives_the_scheduler_and_stops_the_stores(self):

@@ -3,23 +3,14 @@
 import re
 import subprocess
 
-from .cluster import BIN, ClusterTest
+from .cluster import ClusterTest
 
 
 class Session:
     """A transaction in `tinykv-ctl txn`."""
 
     def __init__(self, test):
-        self.process = test.enterContext(
-            subprocess.Popen(
-                [BIN / "tinykv-ctl", "--address", test.addresses(), "--deadline=2m", "txn"],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=subprocess.STDOUT,
-                text=True,
-            )
-        )
-        test.addCleanup(self.process.kill)
+        self.process = test.open_ctl("--deadline=2m", "txn", stderr=subprocess.STDOUT)
         self.began, self.start = re.match(r"began at (\S+) \((\d+)\)", self.ask("begin")).groups()
 
     def send(self, lines):

@@ -19,7 +19,7 @@ class MergesTest(ClusterTest):
         before = self.insist("dump")
 
         self.scheduler.kill()
-        self.scheduler.words += ["--scheduler.merge-delay", "1s"]
+        self.scheduler.flags += ["--scheduler.merge-delay", "1s"]
         self.scheduler.start()
         for left in range(7, 0, -1):
             self.wait_until(lambda left=left: len(self.regions()) <= left)

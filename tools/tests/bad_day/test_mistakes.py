@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from tinykv.ports import HOST, free_ports
 
-from .cluster import BIN, ClusterTest, Server
+from .cluster import BIN, ClusterTest
 
 
 class MistakeTest(ClusterTest):
@@ -37,7 +37,7 @@ class MistakeTest(ClusterTest):
         self.wait_until(lambda: json.loads(self.scheduler.page("/status"))["uptime_seconds"] > 11)
         with ThreadPoolExecutor() as pool:
             joining = pool.submit(self.add_store)
-            log = self.root / "store-2.log"
+            log = self.root / "store-3.log"
             self.wait_until(lambda: joining.done() or (log.exists() and "waits" in log.read_text()))
             self.stores[0].start()
         self.assertGreater(joining.result().id(), used)
@@ -97,9 +97,9 @@ class MistakeTest(ClusterTest):
         old.copy()
         behind.kill()
         self.insist("put", "b", "2")
-        self.stores = [old, current]
+        self.stores[:] = [old, current]
         self.wait_for_check_ins()
-        self.stores = [old, behind, current]
+        self.stores[:] = [old, behind, current]
         self.scheduler.kill()
         current.kill()
         old.start_from_copy()
@@ -115,10 +115,10 @@ class MistakeTest(ClusterTest):
         self.begin()
         self.wait_for_highest_level()
         cluster = json.loads(self.scheduler.page("/status"))["scheduler"]["cluster_id"]
-        member = Server(self, "member", "tinyscheduler-server")
+        member = self.cluster.add_server("member", "tinyscheduler-server")
         members = f"1={self.scheduler.address},2={HOST}:{free_ports(2)}"
-        member.words += ["--cluster.stores", members, "--cluster.store-id", "2"]
-        member.words += ["--cluster.join", "true", "--cluster.id", str(cluster)]
+        member.flags += ["--cluster.stores", members, "--cluster.store-id", "2"]
+        member.flags += ["--cluster.join", "true", "--cluster.id", str(cluster)]
         member.start()
         self.insist("--address", self.scheduler.address, "region", "add-peer", 1, 2)
         self.wait_for_doctor("member 2 of the scheduler does not work")

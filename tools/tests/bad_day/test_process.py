@@ -8,7 +8,7 @@ import signal
 import subprocess
 import unittest
 
-from .cluster import BIN, SECONDS_MAX, ClusterTest, Server
+from .cluster import BIN, SECONDS_MAX, ClusterTest
 
 
 def stop(server, *signals):
@@ -28,7 +28,7 @@ class SignalTest(ClusterTest):
     def test_a_renamed_log_is_opened_again(self):
         self.begin(stores=1)
         for server, number in ((self.scheduler, signal.SIGHUP), (self.stores[0], signal.SIGUSR1)):
-            log = server.data.with_suffix(".log")
+            log = server.log_file
             log.rename(log.with_suffix(".1"))
             log.touch()
             server.process.send_signal(number)
@@ -40,13 +40,9 @@ class SignalTest(ClusterTest):
         self.assertIn("stopped", self.stores[0].log())
 
     def test_a_truncated_log_has_no_gap(self):
-        server = Server(self, "alone", "stage4-server")
-        words = [*server.words[1:], "--status-listen", server.status, "--cluster.new", "true"]
-        words += ["--cluster.store-id", "1", "--cluster.stores", f"1={server.address}"]
-        with server.data.with_suffix(".log").open("w") as log:  # as the shell opens it for 2>
-            server.process = subprocess.Popen(
-                [BIN / "stage4-server", *words], stdout=subprocess.PIPE, stderr=log
-            )
+        server = self.standalone("alone")
+        with server.log_file.open("w") as log:  # as the shell opens it for 2>
+            server.spawn(stdout=subprocess.PIPE, stderr=log)
             with server.process.stdout:
                 server.process.stdout.readline()
             log.truncate(0)
@@ -85,9 +81,8 @@ class BlockedLogTest(ClusterTest):
         pipe = os.open(self.root / "pipe", os.O_RDWR | os.O_NONBLOCK)
         self.addCleanup(os.close, pipe)
         block(pipe)
-        command = [BIN / store.words[0], *store.words[1:], "--status-listen", store.status]
         with (self.root / "pipe").open("w") as output:
-            store.process = subprocess.Popen(command, stdout=output, stderr=output)
+            store.spawn(stdout=output, stderr=output)
         self.split("m")
         self.insist("put", "a", "2")
         self.wait_until(lambda: "cannot write its log" in self.ctl("doctor").stdout)
@@ -97,9 +92,8 @@ class BlockedLogTest(ClusterTest):
         self.begin(stores=1)
         store = self.stores[0]
         store.kill()
-        command = [BIN / store.words[0], *store.words[1:], "--status-listen", store.status]
         with open("/dev/full", "w") as full:
-            store.process = subprocess.Popen(command, stdout=full, stderr=full)
+            store.spawn(stdout=full, stderr=full)
         self.insist("put", "a", "2")
         self.assertRegex(store.page("/metrics"), r"(?m)^tinykv_log_dropped_lines_total [1-9]")
 
@@ -115,7 +109,7 @@ class HandoverTest(ClusterTest):
         self.split("c", "e", "g", "i", "k")
         first = self.stores[0]
         first.kill()
-        first.words += self.PATIENT
+        first.flags += self.PATIENT
         first.start()
         number = first.id()
         regions = [region["region"] for region in self.objects("region", "list")]
@@ -174,10 +168,10 @@ class MembersTest(ClusterTest):
         members = f"1={first.address}"
         self.wait_until(lambda: "format level has risen" in first.log())
         for number in (2, 3):
-            added = Server(self, f"scheduler-{number}", "tinyscheduler-server")
+            added = self.cluster.add_server(f"scheduler-{number}", "tinyscheduler-server")
             members += f",{number}={added.address}"
-            added.words += ["--cluster.store-id", str(number), "--cluster.stores", members]
-            added.words += ["--cluster.join", "true", "--cluster.id", str(cluster)]
+            added.flags += ["--cluster.store-id", str(number), "--cluster.stores", members]
+            added.flags += ["--cluster.join", "true", "--cluster.id", str(cluster)]
             added.start()
             self.insist("--address", first.address, "region", "add-peer", 1, number)
         self.wait_until(lambda: first.log().count("votes now") == 2)

@@ -2,7 +2,7 @@
 
 import shutil
 
-from .cluster import ClusterTest, Server
+from .cluster import ClusterTest
 
 FAMILIES = ("default", "lock", "write")
 
@@ -71,7 +71,7 @@ class RawKeysTest(ClusterTest):
         self.add_store()
         self.add_store()
         self.scheduler.kill()
-        self.scheduler.words += ["--scheduler.merge-delay", "1s"]
+        self.scheduler.flags += ["--scheduler.merge-delay", "1s"]
         self.scheduler.start()
         self.wait_until(lambda: len(self.objects("region", "list")) == 1)
         self.wait_for_highest_level()
@@ -81,7 +81,7 @@ class RawKeysTest(ClusterTest):
     def test_raw_keys_alone_make_a_region_split(self):
         self.begin(stores=1)
         self.stores[0].kill()
-        self.stores[0].words += ["--cluster.region-bytes", "64KiB"]
+        self.stores[0].flags += ["--cluster.region-bytes", "64KiB"]
         self.stores[0].start()
         self.must("load", "-", "--cf", "lock", typed=lines("v" * 100, 2000))
         self.wait_until(lambda: len(self.objects("region", "list")) > 2)
@@ -116,10 +116,7 @@ class RawKeysTest(ClusterTest):
             self.assertGreater(int(self.must("ttl", "z")), 3000)
 
         self.lose_cluster()
-        self.stores = [alone := Server(self, "standalone", "stage4-server")]
-        alone.words += ["--cluster.store-id", "1", "--cluster.stores", f"1={alone.address}"]
-        alone.words += ["--cluster.new", "true"]
-        alone.start()
+        self.standalone("standalone").start()
         self.must("restore", "later")
         self.assertEqual(self.dumps(), wanted["later"])
         self.check_expiry()

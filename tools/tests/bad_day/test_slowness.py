@@ -100,7 +100,7 @@ class SlownessTest(ClusterTest):
         self.wait_until(lambda: len({view["leader"] for view in views()} - {0}) == 1)
         follower = self.schedulers[views()[0]["leader"] % 3]
         # On a busy machine, another member may take the lead at any time.
-        self.wait_until(lambda: "<title>Cluster 4711</title>" in self.open(follower))
+        self.wait_until(lambda: "<title>Cluster 1</title>" in self.open(follower))
         self.assertIn("Open its page", self.open(follower, "?stay"))
 
         number = self.schedulers.index(follower) + 1

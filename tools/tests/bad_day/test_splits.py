@@ -5,7 +5,7 @@ import random
 import re
 import subprocess
 
-from .cluster import BIN, ClusterTest
+from .cluster import ClusterTest
 
 SHAPES = {
     "ascending": lambda n: f"a{n:06}",
@@ -95,7 +95,7 @@ class SplitsTest(ClusterTest):
         self.begin(stores=1)
         (self.root / "pairs").write_text("".join(f"k{n:06}\tv\n" for n in range(90_000)))
         load = self.start_ctl("load", "pairs")
-        scan = [BIN / "tinykv-ctl", "--address", self.addresses(), "--deadline=1m", "scan", "k"]
+        scan = self.ctl.command("--deadline=1m", "scan", "k")
         quiet = dict.fromkeys(("stdout", "stderr"), subprocess.DEVNULL)
         while load.poll() is None:
             scans = [subprocess.Popen([*scan, "--limit", "1"], **quiet) for _ in range(3)]

@@ -2,11 +2,12 @@
 
 import itertools
 import os
-import subprocess
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+
+from tinykv.product.harness import CTL, Ctl
 
 from .cluster import BIN, ClusterTest
 
@@ -28,7 +29,7 @@ class UpgradeTest(ClusterTest):
         silent = self.stores[2].id()
         self.stores[2].kill()
         self.scheduler.kill()
-        self.scheduler.words[self.scheduler.words.index("--scheduler.format-level-max") + 1] = "4"
+        self.scheduler.flags[self.scheduler.flags.index("--scheduler.format-level-max") + 1] = "4"
         self.scheduler.start()
         self.wait_for_note(f"waits for store {silent}\n")
         self.assertEqual(self.formats(), {"format 1"})
@@ -44,17 +45,11 @@ class UpgradeTest(ClusterTest):
 
     def write(self, programs, name, is_over):
         """Puts keys until the end. Returns the lines of their dump. No request may fail."""
-        lines = []
+        ctl, lines = Ctl(programs / CTL, self.addresses), []
         for i in itertools.takewhile(lambda _: not is_over.is_set(), itertools.count()):
             pairs = [(f"{i % 10}-{name}-{i}-{j}", str(j)) for j in range(20)]
             puts = "".join(f"put {key} {value}\n" for key, value in pairs)
-            done = subprocess.run(
-                [programs / "tinykv-ctl", "--address", self.addresses(), "--deadline=1m", "txn"],
-                input=f"begin\n{puts}commit\n",
-                text=True,
-                capture_output=True,
-                check=False,
-            )
+            done = ctl("--deadline=1m", "txn", typed=f"begin\n{puts}commit\n")
             self.assertEqual(done.returncode, 0, done)
             lines += [f"{key}\t{value}" for key, value in pairs]
         return lines
@@ -62,7 +57,7 @@ class UpgradeTest(ClusterTest):
     def replace(self, server, programs):
         server.process.terminate()
         server.process.wait()
-        server.programs = programs
+        server.program = programs / server.program.name
         server.start()
         self.wait_until(
             lambda: all(
@@ -75,7 +70,7 @@ class UpgradeTest(ClusterTest):
 
     @unittest.skipUnless(OLD, "needs $TINYKV_OLD_PROGRAMS")
     def test_a_cluster_of_30b629e_is_upgraded_under_load(self):
-        self.programs = old = Path(OLD)
+        self.cluster.programs = old = Path(OLD)
         self.begin(schedulers=3)
         is_over = threading.Event()
         self.addCleanup(is_over.set)
@@ -99,7 +94,7 @@ class UpgradeTest(ClusterTest):
         self.wait_until(lambda: "does not support; upgrade its program" in late.log())
         for server in (last, self.scheduler):
             server.kill()
-            server.programs = old
+            server.program = old / server.program.name
             server.start()
             self.assertEqual(server.process.wait(60), 1)
             self.assertIn("has format 4", server.log())

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import tinykv_client as tkv
 from tinykv_client import pack, unpack
 
-from ..bad_day.cluster import ClusterTest, Server
+from ..bad_day.cluster import ClusterTest
 from .tools import ROOT, Network, commits, lose_answer, lose_request, python_blocks, wait_until
 
 CLIENTS = 5
@@ -98,13 +98,7 @@ class Clients:
 
 
 class RecipesTest(ClusterTest):
-    def begin_scheduler(self, *_settings):
-        """Saves the time for compiling the faults of disks and clocks."""
-        self.stores, self.scheduler = [], Server(self, "scheduler", "tinyscheduler-server")
-        self.schedulers = [self.scheduler]
-        self.scheduler.words += ["--cluster.stores", f"1={self.scheduler.address}"]
-        self.scheduler.words += ["--cluster.new", "true", "--cluster.store-id", "1"]
-        self.scheduler.start()
+    has_faults = False
 
     def test_the_recipes_hold_while_stores_are_killed(self):
         self.begin()
