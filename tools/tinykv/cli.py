@@ -42,6 +42,7 @@ COMMANDS = {
         "status": Command("cluster.status", "show which servers run and whether they are healthy"),
         "down": Command("cluster.down", "stop the servers; their data is kept"),
         "package": Command("product.debs", "make Debian packages and an archive of the programs"),
+        "configure": Command("product.configure.command", "write the files for several machines"),
         "dev": Command("cluster.dev", "run a whole cluster in one process and in memory, for tests"),
     },
     "Work on the project": {

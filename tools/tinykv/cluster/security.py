@@ -38,8 +38,7 @@ def create(folder: Path, stage: int, hosts: Iterable[str] = ()) -> dict[str, str
     The certificate of the servers is valid for this machine's loopback addresses, and for `hosts`.
     """
     folder.mkdir(mode=0o700, parents=True)
-    usage = ["-addext", "keyUsage=critical,keyCertSign"]  # Python 3.13 refuses a CA without it.
-    make_certificate(folder, "ca", ["-addext", "basicConstraints=critical,CA:TRUE", *usage])
+    make_authority(folder)
     signed = ["-CA", "ca.crt", "-CAkey", "ca.key"]
     names = ",".join(map(alternative_name, sorted({"localhost", "127.0.0.1", "[::1]", *hosts})))
     make_certificate(folder, STORE, [*signed, "-addext", f"subjectAltName={names}"])
@@ -59,10 +58,16 @@ def create(folder: Path, stage: int, hosts: Iterable[str] = ()) -> dict[str, str
     return flags
 
 
-def make_certificate(folder: Path, name: str, more: Sequence[str]) -> None:
+def make_authority(folder: Path, days: int = VALID_DAYS) -> None:
+    """Creates the files ca.crt and ca.key."""
+    usage = ["-addext", "keyUsage=critical,keyCertSign"]  # Python 3.13 refuses a CA without it.
+    make_certificate(folder, "ca", ["-addext", "basicConstraints=critical,CA:TRUE", *usage], days)
+
+
+def make_certificate(folder: Path, name: str, more: Sequence[str], days: int = VALID_DAYS) -> None:
     """Creates the files NAME.crt and NAME.key. `more` has further arguments for openssl."""
     openssl = str(installed.ROOT / "libexec" / "openssl") if installed.ROOT else "openssl"
-    command = [openssl, "req", "-x509", "-config", "/dev/null", "-days", str(VALID_DAYS)]
+    command = [openssl, "req", "-x509", "-config", "/dev/null", "-days", str(days)]
     command += ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc"]
     command += ["-subj", f"/CN={name}", "-out", f"{name}.crt", "-keyout", f"{name}.key", *more]
     status, output = capture(command, cwd=folder)

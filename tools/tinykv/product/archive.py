@@ -52,7 +52,7 @@ PATHS = {
 
 # The manual is written for a checkout. In the archive, its commands have these forms.
 COMMANDS = {
-    r"\./tinykv (?=up|status|down)": "tinykv ",
+    r"\./tinykv (?=up|status|down|configure)": "tinykv ",
     r"\./tinykv dev": "tinykv-dev",
     r"build/release/bin/": "",
     # A name in parentheses is that of the build, and one in a path is that of the original TinyKV.

@@ -1,4 +1,4 @@
-"""Runs up, status and down as bin/tinykv of the archive. They are the commands of ./tinykv.
+"""Runs up, status, down and configure as bin/tinykv of the archive. They are the commands of ./tinykv.
 
 In place of a checkout, any folder of the user has the state in .tinykv. So the archive may be
 read-only, and a newer one finds the same data.
@@ -18,7 +18,7 @@ from ..workspace import Workspace, shown
 
 COMMANDS = {
     "up": cli.Command("cluster.up", "start a cluster, or restart its dead servers"),
-    **{name: cli.COMMANDS["Run a server"][name] for name in ("status", "down")},
+    **{name: cli.COMMANDS["Run a server"][name] for name in ("status", "down", "configure")},
 }
 
 
@@ -34,7 +34,7 @@ def dispatch(root: Path, words: list[str]) -> int:
         workspace = workspace_of(Path.cwd())
     except FileNotFoundError as error:
         raise Failure("the current folder was deleted; change to another one") from error
-    if words[0] in COMMANDS and not {"-h", "--help"} & set(words):
+    if words[0] in COMMANDS.keys() - {"configure"} and not {"-h", "--help"} & set(words):
         check(workspace, writes=words[0] == "up")
         if words[0] == "up" and workspace.root.is_relative_to(root):
             warn(f"{shown(workspace.state)} is inside the archive; keep it when you upgrade")
@@ -48,7 +48,7 @@ def help_text(root: Path) -> str:
         "",
         f"usage: {installed.script()} COMMAND [FLAGS]",
         "",
-        *(f"  {name:<7} {command.summary}" for name, command in COMMANDS.items()),
+        *(f"  {name:<9} {command.summary}" for name, command in COMMANDS.items()),
         "",
         "The data and the logs are in .tinykv, in this folder or in a parent with a cluster.",
         f"COMMAND -h lists the flags of a command. See also {shown(root / 'README.md')}.",

@@ -1,0 +1,1 @@
+"""./tinykv configure: writes the settings and the certificates of a cluster of several machines."""

@@ -1,0 +1,231 @@
+"""Runs ./tinykv configure. It contacts no host.
+
+All files are first written to a draft folder, so a failure of openssl changes nothing.
+"""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import dataclasses
+import fcntl
+import json
+import os
+import secrets
+import shlex
+import shutil
+import tempfile
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from ...cluster import installed, security
+from ...console import Failure, UsageError, say
+from ...flags import Parser
+from ...workspace import Workspace, shown
+from . import layout as layouts
+from . import texts
+from .layout import SCHEDULERS, Layout
+
+CA_DAYS = 3650
+CERTIFICATE_DAYS = 365
+
+HELP = """\
+Each host gets a store, and the first three also get a scheduler. All connections use mutual TLS.
+
+  DIR/hosts/HOST     copy this folder to the host, and run its script `install` as root
+  DIR/clients/admin  after `. admin.env`, tinykv-ctl reaches the cluster
+  DIR/ca.key         signs all certificates; keep it secret
+
+Run the command again with the same DIR to add hosts or users, or to renew the certificates.
+It keeps the authority, the cluster's id and all settings. See docs/install.md.
+"""
+
+
+def add_flags(parser: Parser) -> None:
+    """Adds the flags of ./tinykv configure to `parser`."""
+    parser.epilog = HELP
+    flag = parser.add_argument
+    flag("hosts", nargs="*", type=layouts.host, metavar="HOST", help="a name or an IP address")
+    flag("--dir", required=True, type=Path, help="the folder for the files of this cluster")
+    flag(
+        "--data",
+        type=layouts.data,
+        metavar="PATH",
+        help=f"where new hosts keep their data (default: as before, or {layouts.DATA_DEFAULT})",
+    )
+    flag("--ipv6", action="store_true", help="let new hosts that have names listen on IPv6, too")
+    flag(
+        "--user",
+        action="append",
+        default=[],
+        type=layouts.user,
+        metavar="NAME=ROLE",
+        help="add a user with a certificate; ROLE is read, write or admin",
+    )
+    flag("--renew", action="store_true", help="replace the certificates of all hosts and users")
+
+
+def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv configure with the flags in `words`."""
+    add_flags(parser)
+    options = parser.parse(words, is_mixed=True)
+    for names in (options.hosts, [name for name, _ in options.user]):
+        if twice := [name for name in names if names.count(name) > 1]:
+            raise UsageError(f"{twice[0]} is named twice")
+    if not installed.ROOT and not shutil.which("openssl"):
+        raise Failure("the program openssl is missing; install the package openssl")
+    folder = Path(os.path.expanduser(options.dir)).resolve()
+    layout_for(folder, options)  # A mistake must not even create the folder.
+    with locked(folder):
+        layout = layout_for(folder, options)
+        with tempfile.TemporaryDirectory(prefix=".draft-", dir=folder) as scratch:
+            draft = Draft(folder, Path(scratch), layout, options.renew)
+            draft.add_all(options.hosts, dict(options.user))
+            changed = draft.publish()
+    describe(folder, layout, changed)
+    return 0
+
+
+@contextlib.contextmanager
+def locked(folder: Path) -> Iterator[None]:
+    """Creates the folder, and keeps other runs out of it. Only the user can read new files."""
+    folder.mkdir(mode=0o700, parents=True, exist_ok=True)
+    descriptor = os.open(folder, os.O_RDONLY)
+    mask = os.umask(0o077)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.umask(mask)
+        os.close(descriptor)
+
+
+def layout_for(folder: Path, options: argparse.Namespace) -> Layout:
+    """Returns the layout that `folder` has, or a new one, with the changes of the flags."""
+    if (folder / layouts.FILE).exists():
+        old = layouts.load(folder)
+        for name in ("ca.crt", "ca.key", "users"):
+            if not (folder / name).is_file():
+                raise Failure(f"{shown(folder / name)} is missing; restore it from a copy")
+    elif any(not path.name.startswith(".draft-") for path in folder.glob("*")):
+        raise Failure(f"{shown(folder)} has files, but no {layouts.FILE}; choose another --dir")
+    elif options.renew:
+        raise UsageError(f"--renew: {shown(folder)} has no cluster")
+    elif len(options.hosts) < SCHEDULERS:
+        raise UsageError(f"{shown(folder)} has no cluster yet, and a new one needs three hosts")
+    else:
+        old = Layout(1 + secrets.randbelow(layouts.ID_MAX), options.hosts[:SCHEDULERS])
+    new = dataclasses.replace(old, data=options.data or old.data, ipv6=options.ipv6 or old.ipv6)
+    if new != old and set(options.hosts) <= names_in(folder / "hosts"):
+        raise UsageError("--data and --ipv6 are for new hosts; edit the settings of the others")
+    return new
+
+
+def names_in(folder: Path) -> set[str]:
+    """Returns the names of the subfolders, except hidden ones."""
+    return {path.name for path in folder.glob("[!.]*") if path.is_dir()}
+
+
+@dataclasses.dataclass(frozen=True)
+class Draft:
+    """Collects the new files for `folder` in `root`."""
+
+    folder: Path
+    root: Path
+    layout: Layout
+    renews: bool
+
+    def add_all(self, hosts: Sequence[str], users: dict[str, str]) -> None:
+        """Writes the files of these hosts and users, and of those that the folder has."""
+        if not (self.folder / layouts.FILE).exists():
+            security.make_authority(self.root, CA_DAYS)
+            self.write("users", "# NAME ROLE\n")
+            self.write(".gitignore", "*\n")
+            users = {"admin": "admin", **users}
+        self.write(layouts.FILE, json.dumps(dataclasses.asdict(self.layout), indent=2) + "\n")
+        listed = self.add_users(users)
+        for host in {*hosts, *map(layouts.host, names_in(self.folder / "hosts"))}:
+            self.add_host(host)
+        for name in listed & {*users, *names_in(self.folder / "clients")}:
+            place = f"clients/{name}"
+            self.add_certificate(place, name, "extendedKeyUsage=clientAuth")
+            variables = texts.environment(self.layout, name, self.folder / place)
+            self.write(f"{place}/{name}.env", variables)
+
+    def add_users(self, users: dict[str, str]) -> set[str]:
+        """Appends the new users to the list, and returns all names in it."""
+        file = self.newest("users")
+        try:
+            lines = file.read_text(encoding="utf-8-sig").splitlines()
+        except UnicodeError as error:
+            raise Failure(f"{shown(file)} is not in UTF-8") from error
+        listed = {}
+        for number, line in enumerate(lines, 1):
+            match line.partition("#")[0].split():
+                case [name, "read" | "write" | "admin" as role, *token] if name not in listed:
+                    listed[name] = [role, *token]
+                case [_, *_]:
+                    raise Failure(f"{shown(file)}:{number}: want a new name, and then its role")
+        for name, role in users.items():
+            if name not in listed:
+                lines.append(f"{name} {role}")
+            elif listed[name] != [role]:
+                raise UsageError(f"the user {name} exists; to change it, edit {shown(file)}")
+        self.write("users", "\n".join([*lines, ""]))
+        return {*listed, *users}
+
+    def add_host(self, host: str) -> None:
+        """Writes the files of a host. Its settings stay, because the user may have edited them."""
+        place = f"hosts/{host}"
+        names = f"subjectAltName={security.alternative_name(host)}"
+        self.add_certificate(place, security.STORE, names)
+        shutil.copyfile(self.newest("users"), self.root / place / "users")
+        self.write(f"{place}/install", texts.install_script(self.layout, host))
+        (self.root / place / "install").chmod(0o700)
+        for role in texts.roles_of(self.layout, host):
+            if not (self.folder / place / f"{role}.toml").exists():
+                self.write(f"{place}/{role}.toml", texts.settings(self.layout, host, role))
+
+    def add_certificate(self, place: str, name: str, extension: str) -> None:
+        """Creates a subfolder with the CA's certificate, and with its own if it needs a new one."""
+        (self.root / place).mkdir(parents=True)
+        shutil.copyfile(self.newest("ca.crt"), self.root / place / "ca.crt")
+        old = [self.folder / place / f"{name}.{suffix}" for suffix in ("crt", "key")]
+        if self.renews or not all(file.exists() for file in old):
+            more = ["-CA", str(self.newest("ca.crt")), "-CAkey", str(self.newest("ca.key"))]
+            more += ["-addext", extension]
+            security.make_certificate(self.root / place, name, more, CERTIFICATE_DAYS)
+
+    def newest(self, name: str) -> Path:
+        """Returns the file of the draft, or else that of the folder."""
+        return (self.root if (self.root / name).exists() else self.folder) / name
+
+    def write(self, name: str, text: str) -> None:
+        """Adds a file to the draft."""
+        (self.root / name).write_text(text, encoding="utf-8", errors="surrogateescape")
+
+    def publish(self) -> set[Path]:
+        """Moves the files that differ into the folder. Returns the subfolders that have changed."""
+        changed = set()
+        files = [path for path in self.root.rglob("*") if path.is_file()]
+        # The authority comes first, so that no certificate exists without it.
+        for file in sorted(files, key=lambda path: (len(path.parts), path)):
+            target = self.folder / file.relative_to(self.root)
+            if not target.exists() or target.read_bytes() != file.read_bytes():
+                target.parent.mkdir(parents=True, exist_ok=True)
+                file.replace(target)
+                changed.add(target.parent)
+        return changed - {self.folder}
+
+
+def describe(folder: Path, layout: Layout, changed: set[Path]) -> None:
+    """Prints what the user must do with the subfolders that have changed."""
+    if not changed:
+        say(f"{shown(folder)} is up to date")
+    if hosts := sorted(path for path in changed if path.parent.name == "hosts"):
+        say("Copy each of these folders to its host, and run its script `install` there as root:")
+    for path in hosts:
+        say(f"  {shown(path)}  ({'scheduler and ' if path.name in layout.schedulers else ''}store)")
+    for path in sorted(changed - set(hosts)):
+        say(f"To use tinykv-ctl as the user {path.name}:")
+        say(f"  . {shlex.quote(shown(path / f'{path.name}.env'))}")
