@@ -13,7 +13,6 @@ from ..console import Failure, UsageError, say
 from ..course import Course
 from ..flags import Parser, seed_count
 from ..grade import points
-from ..product import hole_check
 from ..workspace import EDITABLE, Workspace, shown
 from . import check, repository, tree
 
@@ -91,6 +90,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if read.check_cluster:
         if len(words) > 1:
             parser.error("--check-cluster takes no other arguments")
+        from ..product import hole_check  # That module imports this package.
+
         return hole_check.run(workspace)
     if read.check == (read.folder is not None):
         parser.error("either DIR or --check is required")
