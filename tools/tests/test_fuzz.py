@@ -37,6 +37,7 @@ class FuzzTest(ScratchTest):
             self.file(f"tools/product/fuzz/corpus/{name}/input")
             self.file(f"build/fuzz/bin/{name}-fuzzer", text).chmod(0o755)
         self.ensure = self.enterContext(mock.patch("tinykv.setup.ensure"))
+        self.enterContext(mock.patch("tinykv.setup.offers_clang_16", return_value=True))
         self.build = self.enterContext(mock.patch("tinykv.build.build"))
 
     def fuzz(self, *words: str) -> tuple[int, str]:

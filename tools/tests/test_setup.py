@@ -7,7 +7,7 @@ import io
 import os
 from unittest import mock
 
-from tinykv import git, setup
+from tinykv import git, packages, setup
 from tinykv.console import Failure
 
 from .helpers import ScratchTest
@@ -33,6 +33,12 @@ for word in "$@"; do
   if [ -n "$seen" ]; then echo "$word" >> "$FAKE_INSTALLED"; fi
   if [ "$word" = --no-install-recommends ]; then seen=1; fi
 done
+"""
+
+# This fake apt-cache knows the packages in $FAKE_OFFERED after an update. It never fails.
+APT_CACHE = """#!/bin/sh
+grep -q update "$FAKE_LOG" && for name in $FAKE_OFFERED; do echo "Package: $name"; done
+exit 0
 """
 
 SUDO_THAT_ASKS = "#!/bin/sh\necho 'sudo: a password is required' >&2\nexit 1\n"
@@ -74,6 +80,25 @@ class SetupTest(ScratchTest):
         self.enterContext(mock.patch.object(setup, "install", install))
         with contextlib.redirect_stderr(io.StringIO()):
             self.assertEqual(git.git(self.root, "status").stdout, "status\n")
+
+    def ensure_linters(self, offered: str) -> str:
+        self.program("apt-get", APT_GET)
+        self.program("apt-cache", APT_CACHE)
+        os.environ["FAKE_OFFERED"] = offered
+        with contextlib.redirect_stdout(io.StringIO()) as text:
+            setup.ensure_linters()
+        return text.getvalue()
+
+    def test_clang_16_is_found_although_the_lists_are_empty_at_first(self) -> None:
+        self.ensure_linters("clang clang-16")
+        self.assertEqual(setup.missing(packages.LINT), [])
+        self.assertEqual(setup.with_offered_clang(packages.FUZZ), packages.FUZZ)
+
+    def test_without_clang_16_linters_are_skipped_and_fuzzers_take_the_default(self) -> None:
+        self.assertIn("skip clang-format", self.ensure_linters("clang clang-19"))
+        self.assertNotIn("install", self.log.read_text())
+        names = list(setup.with_offered_clang(packages.FUZZ))
+        self.assertEqual(names, ["clang", "libclang-rt-dev", "llvm"])
 
     def test_packages_that_dpkg_does_not_list_are_missing(self) -> None:
         self.assertEqual(setup.missing(["a", "here", "removed", "b"]), ["a", "removed", "b"])

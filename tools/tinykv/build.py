@@ -169,6 +169,8 @@ def configure(workspace: Workspace, preset: str) -> None:
         return
     check_path(workspace.root)
     command = ["cmake", "--fresh", "--preset", preset]
+    if preset.startswith("fuzz") and not shutil.which("clang++-16"):
+        command.append("-DCMAKE_CXX_COMPILER=clang++")
     with Step(f"configuring {preset}"):
         status, output = capture(command, cwd=workspace.root)
         if status != 0:

@@ -28,11 +28,45 @@ def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         say(f"all {len(wanted)} packages are installed; nothing to do")
         return 0
     ensure(packages.BUILD)
-    if all(capture(["apt-cache", "show", name])[0] == 0 for name in packages.LINT):
+    ensure_linters()
+    return 0
+
+
+def ensure_linters() -> None:
+    """Installs clang's linters, or says that the system lacks them.
+
+    Other versions format and warn differently, so they would reject the given code.
+    """
+    if offers_clang_16():
         ensure(packages.LINT)
     else:
         say("this system has no clang 16; only ./tinykv lint and handout --check need it")
-    return 0
+        say("they skip clang-format and clang-tidy here, and run all other checks")
+
+
+def with_offered_clang(wanted: dict[str, str]) -> dict[str, str]:
+    """Returns `wanted`, but with the system's default version of clang if it lacks version 16."""
+    if offers_clang_16():
+        return wanted
+    return {name.replace("-16", ""): purpose for name, purpose in wanted.items()}
+
+
+def offers_clang_16() -> bool:
+    """Returns whether clang 16 is installed, or apt can install it. Debian 13 lacks it."""
+    if shutil.which("clang-16"):
+        return True
+    if shutil.which("apt-cache") is None:
+        return False
+    # Every system has some clang, unless its lists of packages are still empty.
+    if not is_offered("clang") and (prefix := root_prefix()) is not None:
+        capture([*prefix, *APT, "update"])
+    return is_offered("clang-16")
+
+
+def is_offered(name: str) -> bool:
+    """Returns whether apt's lists have a package."""
+    # apt-cache also succeeds for a name that other packages only mention.
+    return f"Package: {name}" in capture(["apt-cache", "show", name])[1].splitlines()
 
 
 def has_own_libraries() -> bool:

@@ -108,6 +108,7 @@ class AblationTest(ScratchTest):
         report.parent.mkdir(exist_ok=True)
         with contextlib.ExitStack() as patches:
             patches.enter_context(mock.patch("tinykv.setup.ensure"))
+            patches.enter_context(mock.patch("tinykv.setup.ensure_linters"))
             patches.enter_context(mock.patch("tinykv.lint.checks.clang_format", return_value=[]))
             text = patches.enter_context(contextlib.redirect_stdout(io.StringIO()))
             code = check.run(self.workspace, Options(json=report, **options))

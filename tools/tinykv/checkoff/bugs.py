@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import re
+import shutil
 import subprocess
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
@@ -61,9 +62,14 @@ def without_comments(code: str) -> str:
     return cpp_text.LITERAL.sub(lambda one: " " if one[0].startswith("/") else one[0], code)
 
 
+def formatter() -> str | None:
+    """Returns the installed formatter, if there is one. Any version will do for a sheet."""
+    return shutil.which(FORMATTER) or shutil.which("clang-format")
+
+
 def formatted(code: str) -> str:
     """Returns code in our format, without comments and empty lines. They could betray a change."""
-    words = [FORMATTER, f"--style={STYLE}"]
+    words = [formatter() or FORMATTER, f"--style={STYLE}"]
     plain = re.sub(r"\n\s*\n", "\n", without_comments(code).replace("\f", " "))
     done = subprocess.run(words, input=plain, capture_output=True, encoding="utf-8", check=True)
     return done.stdout.lstrip("\n")

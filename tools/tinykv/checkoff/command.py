@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import secrets
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterable, Sequence
@@ -72,9 +71,9 @@ def last_bug(file: Path, part: str) -> Planted:
 
 def ensure_formatter() -> None:
     """Installs the formatter. Errors: Failure."""
-    if not shutil.which(bugs.FORMATTER):
-        setup.ensure({bugs.FORMATTER: "formats the function of a sheet"})
-    if not shutil.which(bugs.FORMATTER):
+    if not bugs.formatter():
+        setup.ensure(setup.with_offered_clang({bugs.FORMATTER: "formats the function of a sheet"}))
+    if not bugs.formatter():
         raise Failure(f"{bugs.FORMATTER} is missing; install it")
 
 

@@ -330,7 +330,8 @@ class Bench:
 
     def _troubles_of_the_handout(self, variant: Variant) -> list[str]:
         """Returns all problems of the hand-out except for its points."""
-        setup.ensure({**packages.BUILD, **packages.LINT})
+        setup.ensure(packages.BUILD)
+        setup.ensure_linters()
         found = []
         # Build everything (no targets) at the guided level. Otherwise, leave out tests of given code.
         graders = [part.program for part in points.load(self._handout).parts]

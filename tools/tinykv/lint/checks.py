@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from ..console import GREEN, RED, Step, colour, say
+from ..console import GREEN, RED, Failure, Step, colour, say
 from ..files import listed
 from ..gtest_report import FailedCase, Tally
 from ..process import capture
@@ -55,6 +55,10 @@ def quick_checks(workspace: Workspace) -> list[Check]:
         return lambda: list(rule.check(workspace.root, read))
 
     house = [Check(rule.name, findings_of(rule)) for rule in rules.RULES]
+    if not workspace.is_handout:
+        from ..product.import_cycles import cycles  # Hand-outs lack this module.
+
+        house.append(Check("Python's imports have no cycle", lambda: cycles(workspace.root)))
     return [
         *house,
         Check("formatting", lambda: clang_format(workspace, files), CLANG_FORMAT),
@@ -64,7 +68,7 @@ def quick_checks(workspace: Workspace) -> list[Check]:
 def slow_checks(workspace: Workspace) -> list[Check]:
     """Returns clang-tidy, which takes minutes in a new tree."""
     files = sources(workspace)
-    return [Check("clang-tidy", lambda: analyse(workspace, files))]
+    return [Check("clang-tidy", lambda: analyse(workspace, files), clang_tidy.CLANG_TIDY)]
 
 
 def sources(workspace: Workspace) -> list[str]:
@@ -74,6 +78,8 @@ def sources(workspace: Workspace) -> list[str]:
 
 def fix_format(workspace: Workspace) -> None:
     """Runs clang-format on all C++ files."""
+    if shutil.which(CLANG_FORMAT) is None:
+        raise Failure(f"--fix needs {CLANG_FORMAT}, because other versions format differently")
     capture([CLANG_FORMAT, "-i", *sources(workspace)], cwd=workspace.root)
 
 

@@ -21,7 +21,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         about = f"run only clang-tidy, ruff and mypy, on the files added after {new_files.RELEASE}"
         parser.add_argument("--new", action="store_true", help=about)
     options = parser.parse(words)
-    setup.ensure({**packages.BUILD, **packages.LINT})
+    setup.ensure(packages.BUILD)
+    setup.ensure_linters()
     if options.fix:
         fix_format(workspace)
     if not options.new:
@@ -35,5 +36,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     total = run_checks(checks)
     for case in total.failed:
         say(case.message)
+    for reason in total.skipped:
+        say(f"skipped: {reason}")
     say(f"{total}")
     return 1 if total.failed else 0

@@ -70,7 +70,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
             guess = did_you_mean(name, known)
             raise UsageError(f"unknown fuzzer '{name}'{guess} (fuzzers: {', '.join(known)})")
     names = options.names or known
-    setup.ensure({**packages.BUILD, **packages.FUZZ})
+    setup.ensure({**packages.BUILD, **setup.with_offered_clang(packages.FUZZ)})
     limit = f"-runs={options.runs}" if options.runs else f"-max_total_time={options.seconds}"
     # With -runs=0, libFuzzer only repeats the inputs that it has kept.
     limits = {FAST_PRESET: limit, PRESET: "-runs=0"} if options.fast else {PRESET: limit}
