@@ -19,6 +19,8 @@ on:
         value: ${{ jobs.run-autograding-tests.outputs.points }}
       max_points:
         value: ${{ jobs.run-autograding-tests.outputs.max_points }}
+      result:
+        value: ${{ jobs.run-autograding-tests.outputs.result }}
 
 permissions:
   contents: read
@@ -42,6 +44,7 @@ jobs:
     outputs:
       points: ${{ steps.points.outputs.points }}
       max_points: ${{ steps.points.outputs.max_points }}
+      result: ${{ steps.points.outputs.result }}
     steps:
       - name: A release is named
         run: |

@@ -15,6 +15,8 @@ stages: [kit, grade]
 default:
   image: ubuntu:24.04
   before_script:
+    # Otherwise, a package asks for the time zone, and waits for the answer.
+    - export DEBIAN_FRONTEND=noninteractive
     - apt-get -q update && apt-get -q -y install --no-install-recommends ca-certificates git python3
     # A private release must have the students' group on its allowlist for job tokens.
     - >

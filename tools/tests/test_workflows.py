@@ -26,6 +26,20 @@ class WorkflowsTest(unittest.TestCase):
         old = [(name, major) for name, major in uses if int(major) < FIRST_ON_NODE_24[name]]
         self.assertEqual(old, [])
 
+    def test_no_template_lets_a_package_ask_a_question(self):
+        root = here().root
+        patterns = ("graders/handout/*.yml", "tools/tinykv/classroom/templates/*.sh", ".devc*/D*")
+        for file in (file for pattern in patterns for file in root.glob(pattern)):
+            text = file.read_text(encoding="utf-8")
+            if install := re.search(r"apt-get .*install", text):
+                self.assertIn("DEBIAN_FRONTEND=noninteractive", text[: install.start()], file)
+
+    def test_the_students_workflow_passes_on_all_outputs_of_the_report(self):
+        text = (here().root / "graders/handout/classroom.yml").read_text(encoding="utf-8")
+        for name in ("points", "max_points", "result"):
+            self.assertRegex(text, rf" {name}: \S+ steps\.points\.outputs\.{name} ")
+            self.assertRegex(text, rf" {name}:\s+value: \S+ jobs\.[\w-]+\.outputs\.{name} ")
+
     def test_jobs_that_run_all_tests_allow_the_sandbox_first(self):
         for name in ("ci", "nightly"):
             text = (here().root / f".github/workflows/{name}.yml").read_text(encoding="utf-8")
