@@ -58,6 +58,7 @@ REFERENCE_ONLY = (
     ".github/pull_request_template.md",
     ".github/workflows/book.yml",
     ".github/workflows/ci.yml",
+    ".github/workflows/devcontainer.yml",
     ".github/workflows/nightly.yml",
     ".github/workflows/release.yml",
     "CONTRIBUTING.md",

@@ -1,0 +1,44 @@
+"""Compiles the graders of a new hand-out for the Dockerfile: python3 fill_cache.py [PART…]."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "tools"))
+
+from tinykv import build, course, restore
+from tinykv.console import Failure
+from tinykv.grade import points
+from tinykv.workspace import Workspace, here
+
+
+def refuse_solutions(workspace: Workspace) -> None:
+    """Raises a Failure unless all holes are open, because the image may become public."""
+    remedy = "build the image in a new hand-out without solved parts"
+    if not workspace.is_handout or course.of(workspace).solved:
+        raise Failure(f"this tree has solutions; {remedy}")
+    for hole, stub in json.loads((workspace.root / restore.STUBS).read_bytes()).items():
+        if stub["body"].encode() not in (workspace.root / stub["file"]).read_bytes():
+            raise Failure(f"the hole {hole} is not open; {remedy}")
+
+
+def fill_cache(workspace: Workspace, parts: Sequence[str]) -> None:
+    """Compiles the graders of these parts, by default all. Errors: Failure."""
+    refuse_solutions(workspace)
+    manifest = points.load(workspace)
+    wanted = {task.part for task in manifest.chosen(parts, ())}
+    programs = sorted({part.program for part in manifest.parts if part.id in wanted})
+    # Files that are compiled already would not reach the cache.
+    shutil.rmtree(workspace.build("release"), ignore_errors=True)
+    build.build(workspace, "release", programs)
+
+
+if __name__ == "__main__":
+    try:
+        fill_cache(here(), sys.argv[1:])
+    except Failure as failure:
+        sys.exit(f"{failure.details}\n{failure}".strip())
