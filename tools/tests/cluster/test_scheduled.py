@@ -124,6 +124,23 @@ class ScheduledTest(RunningTest):
         self.assertEqual(self.names(), names)
         self.assertNotIn("--cluster.new", self.flags("scheduler-1"))
 
+    def test_up_completes_a_first_start_that_was_killed(self) -> None:
+        left = self.root / "left"
+
+        def copy_and_fail(*_: object) -> None:
+            (self.data / "scheduler-1").mkdir()
+            (self.data / "store-2").mkdir()
+            shutil.copytree(self.data, left)
+            raise Failure("killed")
+
+        with mock.patch("tinykv.cluster.up.start", copy_and_fail):
+            self.assert_up_fails("killed", schedulers=3, stores=2)
+        shutil.copytree(left, self.data, dirs_exist_ok=True)
+        self.up()
+        self.assertEqual(len(self.names()), 5)
+        self.assertIn(self.flags("scheduler-3")["--cluster.id"], (left / "first-start").read_text())
+        self.assertFalse((self.data / "first-start").exists())
+
     def test_add_store_uses_the_settings_of_the_others(self) -> None:
         self.up()
         text = self.add_store()

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ..console import UsageError
-from . import address as addresses
+from . import address as addresses, first_start
 from .address import Address
 from .arguments import pairs, settings
 from .server import Plan
@@ -40,8 +40,10 @@ class Group:
         return nth(self.listen, number, "--listen", self.port_step)
 
     def known(self) -> list[int]:
-        """Returns the numbers of the servers that have data."""
-        return sorted(int(path.name[-1]) for path in self.data.glob(f"{self.role}-[1-9]"))
+        """Returns the numbers of the servers that have data, or belong to a killed first start."""
+        names = {path.name for path in self.data.glob(f"{self.role}-[1-9]")}
+        names.update(first_start.unfinished(self.data)[1])
+        return [n for n in range(1, NUMBER_MAX + 1) if f"{self.role}-{n}" in names]
 
     def plan(self, number: int, more: dict[str, str]) -> Plan:
         """Returns the plan for a server with `more` flags."""
@@ -67,11 +69,12 @@ class Group:
         """
         known = self.known()
         members = ",".join(f"{n}={self.address(n).reachable}" for n in numbers)
-        cluster_id = self.cluster_id(is_new=not known)
+        begun_id = first_start.unfinished(self.data)[0]
+        cluster_id = begun_id or self.cluster_id(is_new=not known)
         found = []
         for number in numbers:
             flags = {"--cluster.store-id": str(number), "--cluster.stores": members}
-            if not known:
+            if not known or (begun_id and known == list(numbers)):
                 flags |= {"--cluster.new": "true", "--cluster.id": cluster_id}
             elif may_join and number not in known:
                 flags |= {"--cluster.join": "true", "--cluster.id": cluster_id}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import os
 import shlex
 from collections.abc import Sequence
@@ -13,7 +14,7 @@ from ..console import Failure, UsageError, say, warn
 from ..flags import Parser
 from ..workspace import Workspace, shown
 from . import address as addresses, copies, installed, last_flags, owner, plans, scheduled
-from . import security, sql, state
+from . import first_start, security, sql, state
 from .address import Address
 from .group import STORES_DEFAULT, remember_cluster_id
 from .installed import script, title
@@ -244,8 +245,9 @@ def start_all(workspace: Workspace, options: Options, program: Path | None) -> C
     wanted = plans.all_plans(workspace, program, options)
     if data:
         owner.remember(data, empty.solution)
-    cluster = start(workspace, empty, wanted)
-    remember_cluster_id(wanted[0])
+    with first_start.recorded(data, wanted) if data else contextlib.nullcontext():
+        cluster = start(workspace, empty, wanted)
+        remember_cluster_id(wanted[0])
     return cluster
 
 
