@@ -1,10 +1,11 @@
 # An image with all programs of TinyKV. Build it in the root of the repository:
 #
-#   docker build --file tools/packaging/Dockerfile --tag tinykv .
+#   DOCKER_BUILDKIT=1 docker build --file tools/packaging/Dockerfile --tag tinykv .
 
 FROM debian:12 AS build
 COPY . /source
-RUN /source/tinykv package
+# This file needs BuildKit. The unused mount lets the older builder say so before the compilation, and not after it.
+RUN --mount=type=tmpfs,target=/mnt /source/tinykv package
 
 FROM debian:12
 # The user has a fixed number, so that later images can read the same volumes. Without systemd-standalone-sysusers, apt
@@ -14,8 +15,10 @@ RUN --mount=from=build,source=/source/build/packages,target=/packages \
     && useradd --uid 10001 --gid 10001 --home-dir /var/lib/tinykv --shell /usr/sbin/nologin tinykv \
     && install -d -o tinykv -g tinykv -m 700 /var/lib/tinykv /var/lib/tinykv-cluster \
     && apt-get update \
-    && apt-get install -y --no-install-recommends systemd-standalone-sysusers /packages/*.deb \
+    && apt-get install -y --no-install-recommends curl systemd-standalone-sysusers /packages/*.deb \
     && rm -rf /var/lib/apt/lists/*
+COPY --chmod=755 tools/packaging/healthcheck /usr/local/bin/tinykv-healthcheck
+HEALTHCHECK --interval=5s --timeout=5s --start-period=60s CMD ["tinykv-healthcheck"]
 USER 10001:10001
 # The servers keep their data in the current folder by default.
 WORKDIR /var/lib/tinykv

@@ -13,8 +13,6 @@ x-server: &server
   network_mode: service:ports
   restart: unless-stopped
   stop_grace_period: 30s
-  ulimits:
-    nofile: 100000
 
 services:
   # This container only keeps the network, so that each server can stop and start alone. Its health is that of the cluster.
@@ -46,7 +44,8 @@ services:
 
   scheduler:
     <<: *server
-    # After the cluster has been healthy once, a scheduler that has lost its volume must not begin a new one.
+    # After the cluster has been healthy once, a scheduler that has lost its volume must not begin a new one. The
+    # setting cluster.bootstrap would not prevent this, because a single scheduler has no other one to ask.
     entrypoint:
       - sh
       - -c

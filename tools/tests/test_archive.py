@@ -150,6 +150,10 @@ class ProgramsTest(ScratchTest):
         self.assertRegex(self.output("tinykv", "--version"), r"^tinykv \d")
         self.assertEqual(list(self.folder.iterdir()), [])
 
+    def test_configure_needs_no_other_program(self):
+        self.output("tinykv", "configure", "--dir", "files", "a", "b", "c")
+        self.assertIn("CERTIFICATE", (self.folder / "files/hosts/c/store.crt").read_text())
+
     def test_servers_use_the_names_of_their_files_and_not_of_links(self):
         for target, name in installed.NAMES.items():
             self.assertIn(f"Usage: {name} ", self.output(name, "--help"))

@@ -13,6 +13,7 @@ import time
 import unittest
 import urllib.parse
 import urllib.request
+import zlib
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
@@ -81,6 +82,13 @@ class AlertRulesTest(unittest.TestCase):
         names = re.findall(r"alert: (\w+)", ALERTS.read_text())
         self.assertEqual(set(re.findall(r'alertname="(\w+)"', cases.read_text())), set(names))
         self.assertEqual(len(alert_queries()), len(names))
+
+
+class SettingsTest(unittest.TestCase):
+    def test_they_are_the_released_files(self) -> None:
+        # After any change, even of a comment, dpkg stops an upgrade to ask about an edited file.
+        sums = {file.stem: zlib.crc32(file.read_bytes()) for file in PACKAGING.glob("*.toml")}
+        self.assertEqual(sums, {"scheduler": 2776492119, "server": 3267857606})
 
 
 class ServersTest(ScratchTest):
