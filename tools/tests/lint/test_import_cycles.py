@@ -1,0 +1,26 @@
+"""Tests the house rule on import cycles."""
+
+from tinykv.product.import_cycles import cycles
+
+from ..helpers import ScratchTest
+
+
+class ImportCyclesTest(ScratchTest):
+    def places(self, text):
+        """Returns the places of the findings. Package a imports b, which imports the module c."""
+        self.file("tools/tinykv/p/a/one.py", "from . import two\nfrom ..b.one import name\n")
+        self.file("tools/tinykv/p/b/deep/two.py", "from ... import c\n")
+        self.file("tools/tinykv/p/c.py", text)
+        return [line.split(": ")[0].removeprefix("tools/tinykv/p/") for line in cycles(self.root)]
+
+    def test_each_import_of_a_cycle_is_named(self):
+        for text in ("from .a import two", "from . import a", "import tinykv.p.a.two"):
+            self.assertCountEqual(self.places(text), ["a/one.py:2", "b/deep/two.py:1", "c.py:1"])
+
+    def test_other_imports_are_allowed(self):
+        for text in ("import a", "from .. import a", "def f():\n    from . import a"):
+            self.assertEqual(self.places(text), [])
+
+    def test_a_broken_file_is_named(self):
+        for text in ("from", "from .... import a", "\0"):
+            self.assertEqual(self.places(text), ["c.py"])
