@@ -6,7 +6,8 @@ A developer's Python is often newer than the system's, and hides a package that 
 import sys
 
 from tinykv.product import new_files
-from tinykv.product.clients import install, own_client
+from tinykv.product import install
+from tinykv.product.clients import own_client
 from tinykv.workspace import here
 
 from .helpers import ScratchTest

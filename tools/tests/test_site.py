@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 from tinykv.product.book import command, links, pages
-from tinykv.product.clients.install import Unavailable
+from tinykv.product.install import Unavailable
 from tinykv.workspace import here
 
 from .browser import needs_browser, visit

@@ -122,6 +122,7 @@ class ClusterTest(ScratchTest):
         if self.has_faults:
             compiler = ["c++", "-w", "-shared", "-fPIC", "-xc++", "-", "-o", "faults.so"]
             subprocess.run(compiler, cwd=self.root, input=FAULTS, text=True, check=True)
+        del self.stores[:], self.schedulers[:]  # A test may lose its cluster, and begin another.
         for member in self.cluster.add_schedulers(schedulers, *flags):
             member.start()
         self.scheduler = self.schedulers[0]

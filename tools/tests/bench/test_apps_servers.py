@@ -7,11 +7,11 @@ import shutil
 import unittest
 
 from tinykv.console import Failure
-from tinykv.process import output_of
 from tinykv.product.bench import transactions
 from tinykv.product.bench.apps import command, delay, peers
 from tinykv.product.bench.apps.job import GENERATOR, ROWS, Job
 from tinykv.product.bench.apps.subjects import AtSnapshotLevel, Generated
+from tinykv.product.harness import CTL, Ctl
 
 from ..bad_day.cluster import BIN
 from ..helpers import ScratchTest
@@ -64,17 +64,14 @@ class ServersTest(ScratchTest):
 
 
 class CheckTest(ServersTest):
-    def ctl(self, *words):
-        return output_of([BIN / "tinykv-ctl", "--address", self.address, *words])
-
     def first_record(self, table):
-        output = self.ctl("--json", "scan", f"{table:02x}", "--prefix", "--limit=1")
-        lines = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
+        lines = self.ctl.objects("scan", f"{table:02x}", "--prefix", "--limit=1")
         return (lines[0]["key"], lines[0]["value"]) if lines and "key" in lines[0] else None
 
     def test_each_kind_of_damage_is_found(self):
         store = transactions.start_one_store(BIN / "stage4-server", self.root, self.stack)
         self.address = str(store.address)
+        self.ctl = Ctl(BIN / CTL, lambda: self.address)
         subject = self.exercise("tinykv", peers.Servers([self.address], store.pids))
         for _ in range(100):  # A busy machine may need more time for an order and a payment.
             if self.first_record(ORDER) and self.first_record(HISTORY):
@@ -98,10 +95,10 @@ class CheckTest(ServersTest):
             (BY_WAREHOUSE, None, "were loaded, but"),
         ):
             key, value = self.first_record(table)
-            self.ctl(*(["delete", key] if damaged is None else ["put", key, damaged]))
+            self.ctl.insist(*(["delete", key] if damaged is None else ["put", key, damaged]))
             with self.subTest(table=table), self.assertRaisesRegex(Failure, message):
                 subject.check(WORKLOADS.get(table, "orders"))
-            self.ctl("put", key, value)
+            self.ctl.insist("put", key, value)
         subject.check("orders")
         subject.check("rows")
         # The orders are consistent, but another generator has not committed them.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import os
+import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -126,13 +127,10 @@ class MeasureTest(ScratchTest):
         self.assert_nothing_left()
 
     def test_stores_of_stage_3_have_a_single_region(self) -> None:
-        started = []
-        launch = cluster.launch
-        with mock.patch.object(
-            cluster, "launch", lambda plans, stack: started.extend(plans) or launch(plans, stack)
-        ):
+        with mock.patch("subprocess.Popen", wraps=subprocess.Popen) as popen:
             self.assertEqual(self.measure("--against", "stage3"), 0)
-        fixed = [(plan.program.name, "--cluster.region-bytes" in plan.flags) for plan in started[1:]]
+        started = [call.args[0] for call in popen.call_args_list]
+        fixed = [(words[0].name, "--cluster.region-bytes" in words) for words in started[1:]]
         self.assertEqual(fixed, 3 * [("stage3-server", True)] + 3 * [("stage2-server", False)])
         self.assert_nothing_left()
 

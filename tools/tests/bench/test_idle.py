@@ -8,6 +8,7 @@ from pathlib import Path
 from unittest import mock
 
 from tinykv.product.bench import idle
+from tinykv.product.harness import Server
 from tinykv.console import Failure
 
 from ..helpers import ScratchTest
@@ -24,18 +25,18 @@ class IdleTest(ScratchTest):
         self.enterContext(contextlib.redirect_stdout(io.StringIO()))
 
     def test_a_failover_lasts_until_the_remaining_stores_lead_all_regions(self) -> None:
+        stores = idle.Stores(Path("programs"), self.root, contextlib.ExitStack())
         children = [mock.Mock() for _ in range(3)]
-        running = [(mock.Mock(), child, 0) for child in children]
-        with mock.patch.object(idle, "launch", return_value=running):
-            stores = idle.Stores(Path("server"), self.root, contextlib.ExitStack())
+        for child in children:
+            stores.add_store().process = child
         answers = [
             *(status(1), status(4), status(0)),
             *(status(1), status(0)),  # Both still follow the dead store.
-            *(status(5), None),
+            *(status(5), {}),
             *(status(5), status(0, without_leader=2)),
             *(status(3), status(2)),
         ]
-        with mock.patch.object(idle.server, "ask", side_effect=answers) as ask:
+        with mock.patch.object(Server, "report", side_effect=answers) as ask:
             stores.kill_leader(5)
         self.assertEqual(ask.call_count, len(answers))
         self.assertEqual([child.kill.called for child in children], [False, True, False])

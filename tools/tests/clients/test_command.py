@@ -6,7 +6,8 @@ import unittest
 from unittest import mock
 
 from tinykv import cli
-from tinykv.product.clients import arena, command, examples, install
+from tinykv.product import install
+from tinykv.product.clients import arena, command, examples
 from tinykv.console import UsageError
 from tinykv.workspace import here
 

@@ -11,7 +11,8 @@ from pathlib import Path
 
 from tinykv.files import is_of_product
 from tinykv.process import version_of
-from tinykv.product.clients import install, own_client
+from tinykv.product import install
+from tinykv.product.clients import own_client
 from tinykv.workspace import here
 
 SOURCE = own_client.source(here())

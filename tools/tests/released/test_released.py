@@ -14,7 +14,8 @@ from tinykv.classroom import sandbox
 from tinykv.console import Failure
 from tinykv.grade import points
 from tinykv.ports import free_ports
-from tinykv.product.clients import install, own_client
+from tinykv.product import install
+from tinykv.product.clients import own_client
 from tinykv.workspace import here
 
 from ..helpers import ScratchTest

@@ -318,6 +318,6 @@ def member_flags(number: int, members: Sequence[Server]) -> list[str]:
     return ["--cluster.store-id", str(number), "--cluster.stores", addresses]
 
 
-def pids(servers: Sequence[Server]) -> list[int]:
+def pids_of(servers: Sequence[Server]) -> list[int]:
     """Returns the process ids of those servers that run."""
     return [one.pid for one in servers if one.pid]

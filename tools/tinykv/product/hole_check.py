@@ -23,7 +23,7 @@ from ..handout import open_classes, tree
 from ..handout.check import lay_out
 from ..ports import HOST, free_ports
 from ..workspace import Workspace, shown
-from .clients.arena import POLL_SECONDS
+from .harness import POLL_SECONDS
 from .hole_workload import Workload
 from .solution_tree import read_project
 

@@ -7,18 +7,17 @@ from __future__ import annotations
 
 import contextlib
 import io
-import json
 import signal
 import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from ..cluster import server, state, up
 from ..console import Failure, Step
 from ..workspace import Workspace, here
-from .clients.arena import wait_for
+from .harness import CTL, Ctl, leader_address
 
 # A leader ends a transfer after one second. This only decides when the next attempt begins.
 TRANSFER_SECONDS = 4.0
@@ -39,8 +38,6 @@ COUNT_BY_ID = (
 )
 TWO_LARGEST = f"tp: TypeTopN topN {{ order_by {{ expr {ID} desc: true }} limit: 2 }}"
 
-T = TypeVar("T")
-
 
 class Workload:
     """The steps for a new cluster of `workspace`. `has_run` tells whether a hole has run."""
@@ -50,7 +47,7 @@ class Workload:
         self._workspace = workspace
         self._store = store
         self._has_run = has_run
-        self._last = ""  # The output of the last program, for an error message.
+        self._ctl = Ctl(store.with_name(CTL), lambda: ",".join(s.address for s in self._stores()))
 
     def run(self) -> None:
         """Runs all steps. Errors: Failure."""
@@ -62,87 +59,79 @@ class Workload:
             "a transfer": self._transfer,
             "a transfer to a paused store": self._fail_a_transfer,
             "a move to a fourth store": self._move,
-            "a compaction of the logs": lambda: self._insist("compact"),
+            "a compaction of the logs": lambda: self._ctl.insist("compact"),
         }
         for title, step in steps.items():
             with Step(title):
                 step()
 
     def _use_keys(self) -> None:
-        self._insist("raw", "put", "a", "raw")
-        self._insist("put", "a", "1")
-
-        def is_split() -> bool:
-            region = self._region_of("m")
-            if region["start"] != "m":
-                self._ctl("region", "split", str(region["region"]), "m")
-            return bool(region["start"] == "m")
-
-        self._until("a region begins at m", is_split)
-        self._insist("txn", typed="begin\nput a 2\nput n 2\ncommit\n")
-        expect("the scan", [pair.get("value") for pair in self._insist("scan")][:2], ["2", "2"])
-        expect("the raw key", self._insist("raw", "get", "a")[0]["value"], "raw")
+        self._ctl.insist("raw", "put", "a", "raw")
+        self._ctl.insist("put", "a", "1")
+        self._ctl.split("m")
+        self._ctl.insist("txn", typed="begin\nput a 2\nput n 2\ncommit\n")
+        expect("the scan", [one.get("value") for one in self._ctl.objects("scan")][:2], ["2", "2"])
+        expect("the raw key", self._ctl.objects("raw", "get", "a")[0]["value"], "raw")
 
     def _conflict(self) -> None:
         """Lets a transaction lose in its second region, so that it must roll back."""
 
         def has_lost() -> bool:
-            with self._start("txn") as session:
+            with self._ctl.spawn("--json", "txn", stderr=subprocess.STDOUT) as session:
                 assert session.stdin and session.stdout
                 print("begin", file=session.stdin, flush=True)
                 session.stdout.readline()  # The session answers, or reports an error.
-                self._insist("put", "n", "4")
-                self._last = session.communicate("put a 3\nput n 3\ncommit\n")[0]
-            return '"ABORTED"' in self._last
+                self._ctl.insist("put", "n", "4")
+                return '"ABORTED"' in session.communicate("put a 3\nput n 3\ncommit\n")[0]
 
-        self._until("a transaction has a conflict", has_lost)
-        expect("the key of the loser", self._insist("get", "a")[0]["value"], "2")
+        self._ctl.until("a transaction has a conflict", has_lost)
+        expect("the key of the loser", self._ctl.objects("get", "a")[0]["value"], "2")
 
     def _abandon_a_lock(self) -> None:
         def is_locked() -> bool:
             put = 'mutations { key: "a" value: "lost" } primary_lock: "a" lock_ttl: 1'
-            request = f"{put} start_version: {self._timestamp()}"
+            request = f"{put} start_version: {self._ctl.timestamp()}"
             return self._call("a", "KvPrewrite", "kvrpcpb.PrewriteRequest", request) == b""
 
-        self._until("a key is locked", is_locked)
-        expect("the locked key", self._insist("get", "a")[0]["value"], "2")
+        self._ctl.until("a key is locked", is_locked)
+        expect("the locked key", self._ctl.objects("get", "a")[0]["value"], "2")
 
     def _select(self) -> None:
         for id_ in range(4):
-            self._insist("put", rf"{ROWS}\x0{id_}", EMPTY_ROW)
+            self._ctl.insist("put", rf"{ROWS}\x0{id_}", EMPTY_ROW)
         # In a result, the byte 8 precedes a small number, which is doubled.
         for last, rows in ((COUNT_BY_ID, b"\x08\x02" * 3), (TWO_LARGEST, b"\x08\x06\x08\x04")):
             plan = encoded("tipb.DAGRequest", f"{SELECT} executors {{ {last} }}")
             data = "".join(f"\\x{byte:02x}" for byte in plan)
             request = rf'tp: 103 data: "{data}" ranges {{ start: "{ROWS}\0" end: "{ROWS}\x09" }}'
-            request += f" start_ts: {self._timestamp()}"
+            request += f" start_ts: {self._ctl.timestamp()}"
 
             def has_rows(request: str = request, rows: bytes = rows) -> bool:
                 answer = self._call("t", "Coprocessor", "coprocessor.Request", request)
                 return answer is not None and rows in answer
 
-            self._until("a plan returns the right rows", has_rows)
+            self._ctl.until("a plan returns the right rows", has_rows)
 
     def _transfer(self) -> None:
         """Hands a leadership over. The scheduler may hand it back at once."""
 
         def is_accepted() -> bool:
-            region = self._region_of("a")
+            region = self._ctl.region_of("a")
             words = map(str, (region["region"], follower_of(region)["store"]))
-            return bool(self._ctl("region", "transfer", *words))
+            return self._ctl("region", "transfer", *words).returncode == 0
 
-        self._until("a leader accepts a transfer", is_accepted)
+        self._ctl.until("a leader accepts a transfer", is_accepted)
 
     def _fail_a_transfer(self) -> None:
         """Asks for a transfer before the leader notices that its target is paused."""
 
         def has_given_up() -> bool:
-            region = self._region_of("a")
+            region = self._ctl.region_of("a")
             target = follower_of(region)
             member = next(one for one in self._stores() if one.address == target["address"])
             change = f"transfer_to: {target['store']}"
             request = encoded("kvrpcpb.ChangeRegionRequest", f"{context_of(region)} {change}")
-            self._insist("put", "a", "2")  # This wakes the region.
+            self._ctl.insist("put", "a", "2")  # This wakes the region.
             server.send(member, signal.SIGSTOP)
             try:
                 self._send(region, "ChangeRegion", request)
@@ -155,27 +144,21 @@ class Workload:
         any(has_given_up() for _ in range(TRANSFERS_MAX))
 
     def _move(self) -> None:
-        old = {peer["store"] for peer in self._region_of("a")["peers"]}
+        old = {peer["store"] for peer in self._ctl.region_of("a")["peers"]}
         with contextlib.redirect_stdout(io.StringIO()):
             up.add_store(self._workspace, self._store)
 
         def has_moved() -> bool:
-            region = self._region_of("a")
+            region = self._ctl.region_of("a")
             stores = {peer["store"] for peer in region["peers"]}
-            for new in {one["store"] for one in self._insist("store", "list")} - old - stores:
+            known = {one["store"] for one in self._ctl.objects("store", "list")}
+            for new in known - old - stores:
                 move = (region["region"], follower_of(region)["store"], new)
                 self._ctl("region", "move", *map(str, move))
             return not old <= stores
 
-        self._until("a region has left a store", has_moved)
-        expect("the moved key", self._insist("get", "a")[0]["value"], "2")
-
-    def _until(self, what: str, find: Callable[[], T]) -> T:
-        """Calls `find` until it returns a true value, and returns this value."""
-        try:
-            return wait_for(what, find)
-        except Failure as failure:
-            raise Failure(str(failure), failure.details or self._last) from None
+        self._ctl.until("a region has left a store", has_moved)
+        expect("the moved key", self._ctl.objects("get", "a")[0]["value"], "2")
 
     def _stores(self) -> list[state.Member]:
         cluster = state.load(self._workspace)
@@ -184,59 +167,19 @@ class Workload:
             raise Failure(f"{dead[0].name} has died", server.tail(Path(dead[0].log)))
         return cluster.stores
 
-    def _start(self, *words: str) -> subprocess.Popen[str]:
-        """Starts tinykv-ctl, which ends by itself at its deadline."""
-        addresses = ",".join(store.address for store in self._stores())
-        command = [
-            str(self._store.with_name("tinykv-ctl")),
-            "--json",
-            "--address",
-            addresses,
-            *words,
-        ]
-        pipe = subprocess.PIPE
-        return subprocess.Popen(
-            command, stdin=pipe, stdout=pipe, stderr=subprocess.STDOUT, text=True
-        )
-
-    def _ctl(self, *words: str, typed: str = "") -> list[dict[str, Any]]:
-        """Runs tinykv-ctl. Returns the objects that it prints, at least one; none if it fails."""
-        with self._start(*words) as child:
-            self._last = child.communicate(typed)[0]
-        objects = [json.loads(line) for line in self._last.splitlines() if line.startswith("{")]
-        return (objects or [{}]) if child.returncode == 0 else []
-
-    def _insist(self, *words: str, typed: str = "") -> list[dict[str, Any]]:
-        """Repeats a command until it succeeds."""
-        what = f"tinykv-ctl {' '.join(words)} succeeds"
-        return self._until(what, lambda: self._ctl(*words, typed=typed))
-
-    def _timestamp(self) -> int:
-        return int(self._insist("tso")[0]["timestamp"])
-
-    def _region_of(self, key: str) -> dict[str, Any]:
-        """Returns the region of a key as soon as it has a leader."""
-
-        def led() -> dict[str, Any]:
-            region = self._insist("region", "show", "--key", key)[0]
-            return region if region["leader"] in (p["store"] for p in region["peers"]) else {}
-
-        return self._until(f"the region of {key} has a leader", led)
-
     def _call(self, key: str, name: str, type_: str, request: str) -> bytes | None:
         """Sends a request in protobuf's text format to the leader for a key."""
-        region = self._region_of(key)
+        region = self._ctl.region_of(key)
         return self._send(region, name, encoded(type_, f"{context_of(region)} {request}"))
 
     def _send(self, region: dict[str, Any], name: str, request: bytes) -> bytes | None:
         """Makes one call of gRPC at the leader of a region. Returns the response, if it has one."""
-        leader = next(peer for peer in region["peers"] if peer["store"] == region["leader"])
         words = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge", "--max-time", "20"]
         words += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
-        words += ["--data-binary", "@-", f"http://{leader['address']}/tinykvpb.TinyKv/{name}"]
+        words += ["--data-binary", "@-", f"http://{leader_address(region)}/tinykvpb.TinyKv/{name}"]
         frame = b"\0" + len(request).to_bytes(4, "big") + request
         done = subprocess.run(words, input=frame, capture_output=True, check=False)
-        self._last = f"{name}: {done.stdout + done.stderr!r}"
+        self._ctl.last = done  # A timeout shows it.
         return done.stdout[5:] if done.stdout else None
 
 

@@ -112,11 +112,16 @@ class Server:
 
     def disk_bytes(self) -> int:
         """Returns the size of the data on disk."""
-        total = 0
-        for folder, _, names in os.walk(self.data):
-            for name in names:
-                try:
-                    total += os.stat(os.path.join(folder, name)).st_blocks * 512
-                except FileNotFoundError:
-                    pass  # The file was deleted in the meantime.
-        return total
+        return disk_bytes(self.data)
+
+
+def disk_bytes(data: Path) -> int:
+    """Returns the space that the files of a running server take."""
+    total = 0
+    for folder, _, names in os.walk(data):
+        for name in names:
+            try:
+                total += os.stat(os.path.join(folder, name)).st_blocks * 512
+            except FileNotFoundError:
+                pass  # The file was deleted in the meantime.
+    return total

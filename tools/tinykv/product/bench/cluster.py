@@ -5,19 +5,15 @@ from __future__ import annotations
 import contextlib
 import shutil
 import subprocess
-import tempfile
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...cluster import group, leader, plans, security, server
+from ...cluster import group, plans, security
 from ...cluster.address import Address
-from ...cluster.server import Plan
 from ...console import Failure, Step
-from ...ports import HOST, free_ports
+from ..harness import NODES, Cluster, free_addresses, pids_of, temporary_folder
 from . import etcd
-
-NODES = 3
 
 # With these settings, the stores of stage 3 do not split their regions. Each result is for a certain
 # number of regions, and a region of 96 MiB must move as a whole.
@@ -38,7 +34,7 @@ class Subject:
     """A running system to measure: the address to call, and the processes that do the work."""
 
     name: str
-    address: Address
+    address: Address | str
     pids: Sequence[int]
     leads: Callable[[], int] = lambda: 1  # Returns the number of the leading server.
 
@@ -106,52 +102,21 @@ def measure(
         return status
 
 
-def temporary_folder(state: Path, stack: contextlib.ExitStack) -> Path:
-    """Creates a folder below `state`, which `stack` removes."""
-    state.mkdir(parents=True, exist_ok=True)
-    return Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="bench-", dir=state)))
-
-
 def end(child: subprocess.Popen) -> None:
     """Kills a server. It need not shut down cleanly, because its data will be deleted."""
     child.kill()
     child.wait()
 
 
-def free_addresses(count: int) -> list[Address]:
-    """Returns addresses that are free at the moment."""
-    first = free_ports(count)
-    return [Address(HOST, port) for port in range(first, first + count)]
-
-
-def launch(
-    wanted: Sequence[Plan], stack: contextlib.ExitStack
-) -> list[tuple[Plan, subprocess.Popen, int]]:
-    """Starts our servers and waits until they serve. `stack` ends them."""
-    started: list[tuple[Plan, subprocess.Popen, int]] = []
-    for plan in wanted:
-        log_begin = server.prepare_log(plan.log)
-        child = server.spawn(plan)
-        stack.callback(end, child)
-        started.append((plan, child, log_begin))
-    for plan, child, log_begin in started:
-        server.wait_until_serving(plan, child, log_begin)
-    return started
-
-
 def start_echo(program: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:
     """Starts the server of the empty call, an rpc that does as little as possible."""
-    listen, status = free_addresses(2)
-    flags = {
-        "--data": str(folder / "echo"),
-        "--listen": str(listen),
-        "--status-listen": str(status),
-    }
-    plan = Plan(program, ["serve", *group.words(flags)], status, folder / "echo.log")
+    cluster = Cluster(program.parent, folder, stack)
+    echo = cluster.add_server("echo", program.name)
+    echo.flags.insert(0, "serve")
     with Step("starting the server of the empty call") as step:
-        [(_, child, _)] = launch([plan], stack)
+        cluster.start(echo)
         step.result("serves")
-    return Subject("echo", listen, [child.pid])
+    return Subject("echo", echo.address, [echo.pid])
 
 
 def start_tinykv(
@@ -162,46 +127,11 @@ def start_tinykv(
     settings: dict[str, str] | None = None,
 ) -> Subject:
     """Starts three stores with the flags that `./tinykv up --stage 2` uses, and with `settings`."""
-    addresses = free_addresses(2 * NODES)
-    clients = addresses[:NODES]
-    new = {**(settings or {}), "--cluster.new": "true"}
-    wanted = [
-        store_plan(program, folder / name, number, clients, status, new)
-        for number, status in enumerate(addresses[NODES:], 1)
-    ]
+    cluster = Cluster(program.parent, folder / name, stack)
     with Step(f"starting {name}") as step:
-        started = launch(wanted, stack)
-        members = [server.new_member(plan, child) for plan, child, _ in started]
-        leads = leader.wait_for(members, started)
+        leads = cluster.start_static(program.name, *group.words(settings or {}))
         step.result(f"store-{leads} leads")
-    return Subject(
-        name,
-        clients[leads - 1],
-        [child.pid for _, child, _ in started],
-        lambda: leader.agreed([server.ask_member(member) for member in members]),
-    )
-
-
-def store_plan(
-    program: Path,
-    folder: Path,
-    number: int,
-    clients: Sequence[Address],
-    status: Address,
-    more: dict[str, str],
-) -> Plan:
-    """Returns the plan for store `number` (from 1). `clients` has the addresses of all stores."""
-    flags = {
-        "--data": str(folder / f"store-{number}"),
-        "--listen": str(clients[number - 1]),
-        "--status-listen": str(status),
-        "--cluster.id": "1",  # tools/product/bench/timestamp_bench.cc has the same number.
-        "--cluster.store-id": str(number),
-        "--cluster.stores": ",".join(f"{n}={client}" for n, client in enumerate(clients, 1)),
-        **more,
-    }
-    log = folder / f"store-{number}.log"
-    return Plan(program, group.words(flags), status, log, number)
+    return Subject(name, cluster.stores[leads - 1].address, pids_of(cluster.stores), cluster.leader)
 
 
 def start_etcd(program: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:

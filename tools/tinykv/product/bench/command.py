@@ -13,7 +13,8 @@ from ...cluster import plans, scheduled
 from ...console import Failure, UsageError, say
 from ...flags import Parser
 from ...workspace import Workspace
-from . import cluster, headline, idle, loading, lsm, regions, restore, scale, scheduler, transactions
+from ..harness import CTL
+from . import cluster, headline, idle, lsm, regions, restore, scale, scheduler, transactions
 from .apps import command as apps
 
 PROGRAM = "tinykv-bench"
@@ -88,13 +89,13 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         return python_bench.bench(workspace, words[1:])
     if words[0] == "restore":
         options = restore.parse(words[1:])
-        build.build(workspace, "release", [loading.CTL, plans.SERVERS[4], scheduled.PROGRAM])
+        build.build(workspace, "release", [CTL, plans.SERVERS[4], scheduled.PROGRAM])
         return restore.bench(workspace.state, workspace.program("release", plans.SERVERS[4]), options)
     if words[0] == "scale":
         options = scale.parse(words[1:])
         if options.programs is None:
-            build.build(workspace, "release", [loading.CTL, plans.SERVERS[4], scheduled.PROGRAM])
-        folder = options.programs or workspace.program("release", loading.CTL).parent
+            build.build(workspace, "release", [CTL, plans.SERVERS[4], scheduled.PROGRAM])
+        folder = options.programs or workspace.program("release", CTL).parent
         return scale.bench(workspace.state, folder.absolute() / plans.SERVERS[4], options)
     program = workspace.program("release", PROGRAM)
     if words[0] == "etcd":

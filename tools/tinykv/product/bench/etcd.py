@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ... import workspace
-from ..clients.install import GO_SETTINGS, Unavailable, go_toolchain, run
+from ..install import GO_SETTINGS, Unavailable, go_toolchain, run
 from ...cluster import server
 from ...cluster.address import Address
 from ...console import Failure, Step

@@ -12,6 +12,7 @@ from ...cluster import plans
 from ...console import UsageError
 from ...files import write_atomically
 from ...flags import Parser, whole_number
+from ..harness import temporary_folder
 from . import cluster, etcd, transactions
 
 
@@ -40,7 +41,7 @@ def bench(
     peer = etcd.install()
     rows = []
     with contextlib.ExitStack() as stack:
-        file = cluster.temporary_folder(state, stack) / "rows.json"
+        file = temporary_folder(state, stack) / "rows.json"
         words = ["--against=etcd", f"--rounds={options.rounds}", f"--seconds={options.seconds}"]
         for stage, measure, workloads in (
             (4, transactions.measure, ",".join(transactions.THROUGH_THE_LIBRARY)),

@@ -10,16 +10,15 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from ...cluster import server
 from ...console import Failure, Step, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
 from ...process import capture, memory_bytes, processor_seconds
-from .cluster import NODES, Programs, end, free_addresses, launch, store_plan, temporary_folder
+from ..harness import Cluster, pids_of, temporary_folder, wait_for
+from .cluster import Programs
 
 # Each request for /status takes time from the store that it measures, so do not ask too often.
 POLL_SECONDS = 0.1
-WAIT_SECONDS_MAX = 120.0
 
 
 @dataclass(frozen=True)
@@ -35,36 +34,23 @@ class Row:
         return f"{self.measurement:<48} {self.value:7.3g}  at most {self.target:g}: {verdict}"
 
 
-class Stores:
+class Stores(Cluster):
     """The stores of a new cluster. `stack` ends them."""
-
-    def __init__(self, program: Path, folder: Path, stack: contextlib.ExitStack) -> None:
-        addresses = free_addresses(2 * NODES)
-        self.addresses = ",".join(map(str, addresses[:NODES]))
-        self._stack = stack
-        new = {"--cluster.new": "true"}
-        self._plans = [
-            store_plan(program, folder, number, addresses[:NODES], status, new)
-            for number, status in enumerate(addresses[NODES:], 1)
-        ]
-        self._running = launch(self._plans, stack)
 
     def wait_for_leaders(self, regions: int) -> list[int]:
         """Waits until each store knows a leader of each region. Returns how many each one leads."""
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        while time.monotonic() < deadline:
-            answers = [server.ask(plan.status_address) or {} for plan, _, _ in self._running]
-            stores = [answer.get("store", {}) for answer in answers]
+
+        def find() -> list[int]:
+            stores = [store.report().get("store", {}) for store in self.stores if store.pid]
             led = [store.get("regions_led", 0) for store in stores]
             counts = {(s.get("regions"), s.get("regions_without_leader")) for s in stores}
-            if sum(led) == regions and counts == {(regions, 0)}:
-                return led
-            time.sleep(POLL_SECONDS)
-        raise Failure(f"after {WAIT_SECONDS_MAX:.0f} s, not all {regions} regions have a leader")
+            return led if sum(led) == regions and counts == {(regions, 0)} else []
+
+        return wait_for(f"all {regions} regions have a leader", find, poll_seconds=POLL_SECONDS)
 
     def usage(self, seconds: float) -> tuple[float, float]:
         """Returns the processors that all stores use when idle, and the largest memory in bytes."""
-        pids = [child.pid for _, child, _ in self._running]
+        pids = pids_of(self.stores)
         time.sleep(seconds)  # The regions compact their logs and fall asleep.
         begin, before = time.monotonic(), sum(map(processor_seconds, pids))
         time.sleep(seconds)
@@ -74,18 +60,17 @@ class Stores:
     def kill_leader(self, regions: int) -> float:
         """Kills the store that leads the most regions. Returns the seconds until others lead."""
         led = self.wait_for_leaders(regions)
-        _, child, _ = self._running.pop(led.index(max(led)))
         begin = time.monotonic()
-        end(child)
+        self.stores[led.index(max(led))].kill()
         self.wait_for_leaders(regions)
         return time.monotonic() - begin
 
     def restart(self, regions: int) -> float:
         """Kills and starts all stores. Returns the seconds until all regions have a leader."""
-        for _, child, _ in self._running:
-            end(child)
+        for store in self.stores:
+            store.kill()
         begin = time.monotonic()
-        self._running = launch(self._plans, self._stack)
+        self.start(*self.stores)
         self.wait_for_leaders(regions)
         return time.monotonic() - begin
 
@@ -110,7 +95,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
 def bench(state: Path, programs: Programs, options: argparse.Namespace) -> int:
     """Runs the benchmark in a temporary folder below `state`, and prints the results."""
     with contextlib.ExitStack() as stack:
-        stores = Stores(programs.server, temporary_folder(state, stack), stack)
+        stores = Stores(programs.server.parent, temporary_folder(state, stack), stack)
+        stores.start_static(programs.server.name)
         rows = measure(stores, programs.bench, options.regions, options.seconds)
     for row in rows:
         say(str(row))
@@ -127,7 +113,7 @@ def measure(stores: Stores, splitter: Path, regions: int, seconds: float) -> lis
         processors, memory_before = stores.usage(seconds)
         step.result(f"{processors:.3f} processors, {memory_before / 1e6:.0f} MB on a store")
     with Step(f"splitting it into {regions:,} regions"):
-        words = ["split", "--addresses", stores.addresses, "--regions", str(regions)]
+        words = ["split", "--addresses", stores.addresses(), "--regions", str(regions)]
         status, output = capture([splitter, *words])
         if status != 0:
             raise Failure("the region cannot be split", output)

@@ -5,27 +5,20 @@ from __future__ import annotations
 import base64
 import contextlib
 import hashlib
-import json
 import os
 import random
 import shutil
 import subprocess
 import time
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
-from ...cluster import scheduled
-from ...cluster.group import Group
 from ...console import Failure, Step
-from ...process import capture, output_of
-from .cluster import NODES, free_addresses, launch
+from ..harness import NODES, Cluster, Ctl, pids_of
 
-CTL = "tinykv-ctl"
 KEY_BYTES = 16
 TEXT_BYTES = 100  # A value has this text twice.
-WAIT_SECONDS_MAX = 120.0
-POLL_SECONDS = 0.5
 
 
 @dataclass(frozen=True)
@@ -45,9 +38,9 @@ class Row:
 
 @dataclass(frozen=True)
 class Client:
-    """Runs tinykv-ctl for one cluster."""
+    """Measures the commands of one cluster."""
 
-    words: Sequence[str | Path]
+    ctl: Ctl
     stores: Sequence[int] = ()  # their process ids
 
     def measure(self, name: str, records: int, *words: str | Path) -> Row:
@@ -55,10 +48,8 @@ class Client:
         with Step(name) as step:
             begin = time.monotonic()
             # Compactions may stall the writes of a large load for longer than the default.
-            command = [*self.words, "--deadline", "1m", "--json", *words]
-            with subprocess.Popen(
-                command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
-            ) as child:
+            flags = ("--deadline", "1m", "--json")
+            with self.ctl.spawn(*flags, *words, stderr=subprocess.STDOUT) as child:
                 output = child.stdout.read() if child.stdout else ""
                 _, status, usage = os.wait4(child.pid, 0)
             row = Row(name, records, time.monotonic() - begin, usage.ru_maxrss * 1024)
@@ -67,27 +58,11 @@ class Client:
             step.result(f"{row.rate:,.0f} records/s")
         return row
 
-    def wait_until_settled(self) -> None:
-        """Returns when a new cluster has all its copies and features."""
-        deadline = time.monotonic() + WAIT_SECONDS_MAX
-        # A note, too, has output: it says that the format level has not risen yet.
-        while (answer := capture([*self.words, "--json", "doctor"])) != (0, ""):
-            if time.monotonic() > deadline:
-                raise Failure("the new cluster has a problem", answer[1])
-            time.sleep(POLL_SECONDS)
-
-    def count_regions(self) -> int:
-        """Returns the number of regions."""
-        lines = output_of([*self.words, "--json", "region", "list"]).splitlines()
-        return sum(line.startswith("{") and "region" in json.loads(line) for line in lines)
-
     def digest(self) -> str:
         """Returns a hash of all keys and values."""
         digest = hashlib.sha256()
         with Step("reading all data") as step:
-            with subprocess.Popen(
-                [*self.words, "dump"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
-            ) as child:
+            with self.ctl.spawn("dump", text=False, stderr=subprocess.DEVNULL) as child:
                 while child.stdout and (block := child.stdout.read(1 << 20)):
                     digest.update(block)
             if child.returncode != 0:
@@ -108,15 +83,11 @@ def write_records(file: Path, count: int, seed: int) -> None:
 @contextlib.contextmanager
 def new_cluster(server: Path, folder: Path, flags: Sequence[str] = ()) -> Iterator[Client]:
     """Runs a scheduler and three stores with `flags`, and then removes their data."""
-    addresses = free_addresses(2 * NODES + 1 + scheduled.STATUS_PORT_OFFSET)
-    group = Group("store", server, None, folder / "data", folder, addresses[0], addresses[NODES])
-    scheduler, *stores = scheduled.plans(group, addresses[2 * NODES], 1, NODES)
-    client = Client([server.with_name(CTL), "--address", ",".join(map(str, addresses[:NODES]))])
     with contextlib.ExitStack() as stack:
         with Step("starting a cluster") as step:
-            launch([scheduler], stack)
-            started = launch([replace(one, flags=[*one.flags, *flags]) for one in stores], stack)
-            client.wait_until_settled()
+            cluster = Cluster(server.parent, folder, stack)
+            cluster.start_default(*flags)
+            cluster.wait_until_settled()
             step.result(f"{NODES} stores have a copy")
-        yield replace(client, stores=[child.pid for _, child, _ in started])
+        yield Client(cluster.ctl, pids_of(cluster.stores))
     shutil.rmtree(folder)

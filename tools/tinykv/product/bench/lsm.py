@@ -13,8 +13,9 @@ from typing import Any
 from ... import setup
 from ...console import say
 from ...packages import LEVELDB
+from ..harness import temporary_folder
 from . import rocksdb
-from .cluster import peers_of, temporary_folder, values_of
+from .cluster import peers_of, values_of
 
 # With --large, these workloads should reach this multiple of RocksDB's rate.
 LARGE_RATIO_MIN = 1.3

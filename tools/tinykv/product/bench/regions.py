@@ -6,18 +6,10 @@ import contextlib
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from ...cluster import leader, server
-from ...cluster.address import Address
+from ...cluster import group
 from ...console import Step
-from .cluster import (
-    FIXED_REGIONS,
-    NODES,
-    Programs,
-    free_addresses,
-    launch,
-    store_plan,
-    temporary_folder,
-)
+from ..harness import CLUSTER_ID, NODES, Cluster, member_flags, temporary_folder
+from .cluster import FIXED_REGIONS, Programs
 
 
 def measure(
@@ -30,24 +22,18 @@ def measure(
     """
     with contextlib.ExitStack() as stack:
         clients = start(programs.server, temporary_folder(state, stack), stack)
-        addresses = ",".join(map(str, clients))
+        addresses = ",".join(clients)
         return call([programs.bench, "regions", *words, "--addresses", addresses])
 
 
-def start(program: Path, folder: Path, stack: contextlib.ExitStack) -> list[Address]:
+def start(program: Path, folder: Path, stack: contextlib.ExitStack) -> list[str]:
     """Starts a new cluster, and one more store, to which regions can move."""
-    addresses = free_addresses(2 * (NODES + 1))
-    clients, status_pages = addresses[: NODES + 1], addresses[NODES + 1 :]
-    new = {**FIXED_REGIONS, "--cluster.new": "true"}
-    first = [
-        store_plan(program, folder, number, clients[:NODES], status_pages[number - 1], new)
-        for number in range(1, NODES + 1)
-    ]
-    joins = {**FIXED_REGIONS, "--cluster.join": "true"}
-    last = store_plan(program, folder, NODES + 1, clients, status_pages[NODES], joins)
+    cluster = Cluster(program.parent, folder, stack)
+    flags = group.words(FIXED_REGIONS)
     with Step("starting tinykv") as step:
-        started = launch(first, stack)
-        leader.wait_for([server.new_member(plan, child) for plan, child, _ in started], started)
-        launch([last], stack)
+        cluster.start_static(program.name, *flags)
+        last = cluster.add_server("store-4", program.name, *flags, "--cluster.join", "true")
+        last.flags += [*member_flags(NODES + 1, cluster.servers), "--cluster.id", CLUSTER_ID]
+        cluster.start(last)
         step.result(f"{NODES + 1} stores serve")
-    return clients
+    return [store.address for store in cluster.servers]

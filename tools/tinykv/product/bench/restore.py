@@ -12,7 +12,7 @@ from pathlib import Path
 from ...console import Failure, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
-from .cluster import temporary_folder
+from ..harness import temporary_folder
 from .loading import Row, new_cluster, write_records
 
 TARGET_RATIO = 10

@@ -8,7 +8,6 @@ import contextlib
 import itertools
 import json
 import random
-import subprocess
 import time
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass
@@ -17,8 +16,8 @@ from pathlib import Path
 from ...console import Failure, Step, UsageError, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
+from ..harness import temporary_folder
 from . import usage
-from .cluster import temporary_folder
 from .loading import KEY_BYTES, TEXT_BYTES, Client, new_cluster, write_records
 
 RECORD_BYTES = KEY_BYTES + 2 * TEXT_BYTES
@@ -131,7 +130,7 @@ def measure_load(client: Client, files: Sequence[Path], records: int) -> Load:
         read_p50_ms=1000 * latencies[len(latencies) // 2],
         read_p99_ms=1000 * latencies[len(latencies) * 99 // 100],
         peak_bytes=max(map(usage.peak_memory_bytes, client.stores)),
-        regions=client.count_regions(),
+        regions=len(client.ctl.regions()),
     )
 
 
@@ -140,9 +139,7 @@ def read_latencies(client: Client, files: Sequence[Path]) -> list[float]:
     generator = random.Random(len(files))
     line_bytes = RECORD_BYTES + 2
     latencies = []
-    with subprocess.Popen(
-        [*client.words, "txn"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
-    ) as child:
+    with client.ctl.spawn("txn", text=False, stderr=None) as child:
         commands, answers = child.stdin, child.stdout
         assert commands is not None and answers is not None
         commands.write(b"begin\n")
@@ -169,13 +166,13 @@ def measure_space(client: Client, folder: Path) -> Space:
             value = base64.b64encode(generator.randbytes(DELETED_VALUE_BYTES * 3 // 4))
             out.write(b"key-%08d\t%s\n" % (number, value))
     client.measure("load", DELETED_RECORDS, "load", "--format", "dump", file)
-    before = disk_bytes(folder / "data")
+    before = disk_bytes(folder)
     client.measure("delete", DELETED_RECORDS, "delete", "key-", "--prefix")
     with Step("waiting for the disk space"):
         time.sleep(KEEP_SECONDS)
         expired = time.monotonic()
         while True:
-            space = Space(before, disk_bytes(folder / "data"), time.monotonic() - expired)
+            space = Space(before, disk_bytes(folder), time.monotonic() - expired)
             if space.after_bytes <= SPACE_RATIO_MAX * before or space.seconds >= SPACE_SECONDS_MAX:
                 return space
             time.sleep(1)

@@ -3,28 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-import dataclasses
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from ...cluster import group, plans, scheduled
-from ...cluster.group import Group
-from ...cluster.server import Plan
+from ...cluster import group, plans
 from ...console import Step
+from ..harness import NODES, Cluster, pids_of, temporary_folder
 from . import postgres
 from .cluster import (
     FIXED_REGIONS,
-    NODES,
     Programs,
     Subject,
     find_etcd,
-    free_addresses,
-    launch,
     peers_of,
     start_etcd,
     start_tinykv,
-    store_plan,
-    temporary_folder,
     values_of,
 )
 
@@ -69,32 +62,20 @@ def start_stores(
     program: Path, folder: Path, stack: contextlib.ExitStack, settings: dict[str, str]
 ) -> Subject:
     """Starts three stores of stage 4 and a scheduler."""
-    addresses = free_addresses(2 * NODES + 1 + scheduled.STATUS_PORT_OFFSET)
-    stores = Group(
-        "store", program, None, folder / "tinykv", folder, addresses[0], addresses[NODES]
-    )
-    scheduler, *found = scheduled.plans(stores, addresses[2 * NODES], 1, NODES)
+    cluster = Cluster(program.parent, folder / "tinykv", stack)
     with Step("starting tinykv") as step:
-        launch([scheduler], stack)
-        started = launch([with_flags(plan, settings) for plan in found], stack)
+        cluster.start_default(*group.words(settings))
         step.result(f"{NODES} stores serve")
-    return Subject("tinykv", addresses[0], [child.pid for _, child, _ in started])
-
-
-def with_flags(plan: Plan, flags: dict[str, str]) -> Plan:
-    """Returns the same plan with more flags."""
-    return dataclasses.replace(plan, flags=[*plan.flags, *group.words(flags)])
+    return Subject("tinykv", cluster.stores[0].address, pids_of(cluster.stores))
 
 
 def start_one_store(program: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:
     """Starts a standalone server of stage 4."""
-    listen, status = free_addresses(2)
-    new = {"--cluster.new": "true"}
-    plan = store_plan(program, folder / "one-store", 1, [listen], status, new)
+    cluster = Cluster(program.parent, folder / "one-store", stack)
     with Step("starting one store") as step:
-        [(_, child, _)] = launch([plan], stack)
+        cluster.start_static(program.name, count=1)
         step.result("serves")
-    return Subject("one-store", listen, [child.pid])
+    return Subject("one-store", cluster.addresses(), pids_of(cluster.stores))
 
 
 def start_postgres(programs: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:

@@ -20,7 +20,7 @@ from ...handout import tree
 from ...process import version_of
 from ...workspace import Workspace, shown
 from .. import playground
-from ..clients import install
+from .. import install
 from . import links, pages
 
 HELP = """\

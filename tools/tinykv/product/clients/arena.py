@@ -3,32 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-import json
-import subprocess
-import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import TypeVar
 
 from ... import build
-from ..bench.cluster import NODES, free_addresses, launch
-from ...cluster import group, plans, scheduled, security, server
-from ...console import Failure, UsageError
+from ...cluster import group, plans, scheduled, security
+from ...console import UsageError
 from ...flags import Parser
 from ...workspace import Workspace
+from ..harness import CTL, NODES, Cluster, leader_address
 from .driver import Driver
 
 # The first stage that serves each mode.
 STAGES = {"raw": 3, "txn": 4}
 
-CTL = "tinykv-ctl"
 PROGRAMS = [*(plans.SERVERS[stage] for stage in STAGES.values()), scheduled.PROGRAM, CTL]
-
-# The longest time to wait for something that usually takes a second or two.
-WAIT_SECONDS_MAX = 90.0
-POLL_SECONDS = 0.05
-
-T = TypeVar("T")
 
 
 def add_programs_flag(parser: Parser) -> None:
@@ -47,17 +36,7 @@ def find_programs(workspace: Workspace, folder: Path | None) -> Path:
     return folder.absolute()
 
 
-def wait_for(what: str, find: Callable[[], T]) -> T:
-    """Calls `find` until it returns a true value, and returns this value."""
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
-    while not (found := find()):
-        if time.monotonic() > deadline:
-            raise Failure(f"waited {WAIT_SECONDS_MAX:.0f} s in vain until {what}")
-        time.sleep(POLL_SECONDS)
-    return found
-
-
-class Arena:
+class Arena(Cluster):
     """A new cluster, and the drivers that call it. `stack` ends all of these processes."""
 
     def __init__(
@@ -74,41 +53,22 @@ class Arena:
 
         With `raw_port`, the cluster has transactions, and the drivers use its port for raw keys.
         """
+        super().__init__(programs, folder, stack)
         stage = stage or STAGES["txn" if raw_port else mode]
         self.mode = mode
-        self.folder = folder
         self.certificates = folder / "tls" if tls else None
-        self._programs = programs
-        self._stack = stack
         self._drivers = 0
-        addresses = free_addresses(2 * NODES + 1 + scheduled.STATUS_PORT_OFFSET)
-        self.address = str(addresses[2 * NODES + raw_port])
-        stores = group.Group(
-            "store",
-            programs / plans.SERVERS[stage],
-            None,
-            folder / "data",
-            folder,
-            addresses[0],
-            addresses[NODES],
-            protection=security.create(self.certificates, stage) if tls else {},
-        )
-        scheduler, *store_plans = scheduled.plans(stores, addresses[2 * NODES], 1, NODES)
-        self._stores = {group.pairs(plan.flags)["--listen"]: plan for plan in store_plans}
-        self._running: dict[str, tuple[server.Plan, subprocess.Popen, int]] = {}
-        self._start([scheduled.with_raw_port(scheduler) if raw_port else scheduler])
-        self._start(store_plans)
+        flags = []
+        if self.certificates:
+            flags = group.words(security.create(self.certificates, stage))
+            files = {"ca": "ca.crt", "certificate": "admin.crt", "key": "admin.key"}
+            self.ctl.flags = [f"--tls-{flag}={self.certificates / files[flag]}" for flag in files]
+        [scheduler] = self.add_schedulers(1, *flags)
+        scheduler.flags += [scheduled.RAW_PORT_FLAG, 1] if raw_port else []
+        self.address = scheduler.raw_address if raw_port else scheduler.address
+        self.start(scheduler)
+        self.start(*(self.add_store(*flags, stage=stage) for _ in range(NODES)))
         self.wait_until_healthy()
-
-    @property
-    def stores(self) -> list[str]:
-        """The addresses of the stores."""
-        return list(self._stores)
-
-    @property
-    def pids(self) -> list[int]:
-        """The process ids of the running servers."""
-        return [child.pid for _, child, _ in self._running.values()]
 
     def connect(self, program: Sequence[str | Path], *more: str) -> Driver:
         """Starts a driver, and returns when it is connected."""
@@ -116,13 +76,9 @@ class Arena:
         certificates = [self.certificates] if self.certificates else []
         command = [*program, self.mode, self.address, *certificates, *more]
         driver = Driver(command, self.folder / f"driver-{self._drivers}.log")
-        self._stack.callback(driver.kill)
+        self.stack.callback(driver.kill)
         driver.receive()
         return driver
-
-    def regions(self) -> list[dict]:
-        """Returns the regions that the stores report."""
-        return [line for line in self._ctl("region", "list") if "region" in line]
 
     def wait_until_healthy(self) -> None:
         """Returns when each region has a leader, and a peer with data on each store."""
@@ -132,63 +88,22 @@ class Arena:
             return region["leader"] != 0 and len(peers) == NODES
 
         def all_are_healthy() -> bool:
-            self.check_servers()
-            regions = self.regions()
+            regions = self.ctl.regions()
             return bool(regions) and all(map(is_healthy, regions))
 
-        wait_for("each region has a leader and three peers", all_are_healthy)
+        self.ctl.until("each region has a leader and three peers", all_are_healthy)
 
     def split(self, key: str) -> None:
         """Returns when a region begins at `key`."""
-
-        def is_split() -> bool:
-            region = self._region_of(key)
-            if region and region["start"] != key:
-                self._ctl("region", "split", str(region["region"]), key)
-            return region.get("start") == key
-
-        wait_for(f"a region is split at {key}", is_split)
+        self.ctl.split(key)
         self.wait_until_healthy()
 
     def kill_leader(self, key: str) -> None:
         """Kills the store that leads the region of `key`, with SIGKILL."""
-
-        def leading_address() -> str | None:
-            region = self._region_of(key)
-            leaders = [peer for peer in region.get("peers", []) if peer["store"] == region["leader"]]
-            return leaders[0]["address"] if leaders else None
-
-        plan = self._stores[wait_for(f"the region of {key} has a leader", leading_address)]
-        _, child, _ = self._running.pop(plan.name)
-        child.kill()
-        child.wait()
+        address = leader_address(self.ctl.region_of(key))
+        next(store for store in self.stores if store.address == address).kill()
 
     def restart(self) -> None:
         """Starts the stores that were killed, and returns when the cluster is healthy."""
-        self._start([plan for plan in self._stores.values() if plan.name not in self._running])
+        self.start(*(store for store in self.stores if not store.pid))
         self.wait_until_healthy()
-
-    def check_servers(self) -> None:
-        """Raises a Failure if a server has ended by itself."""
-        for plan, child, log_begin in self._running.values():
-            if child.poll() is not None:
-                raise server.ended(plan, child, log_begin)
-
-    def _start(self, wanted: Sequence[server.Plan]) -> None:
-        self._running |= {started[0].name: started for started in launch(wanted, self._stack)}
-
-    def _region_of(self, key: str) -> dict:
-        """Returns the region of a key, or {} if the stores cannot name it at the moment."""
-        lines = self._ctl("region", "show", "--key", key)
-        return next((line for line in lines if "region" in line), {})
-
-    def _ctl(self, *words: str) -> list[dict]:
-        """Runs tinykv-ctl, and returns the objects that it prints. Errors are left out."""
-        flags = ["--address", ",".join(self._stores), "--json"]
-        if self.certificates:
-            files = {"ca": "ca.crt", "certificate": "admin.crt", "key": "admin.key"}
-            flags += [f"--tls-{flag}={self.certificates / name}" for flag, name in files.items()]
-        with open(self.folder / "ctl.log", "ab") as errors:
-            command = [self._programs / CTL, *flags, *words]
-            done = subprocess.run(command, stdout=subprocess.PIPE, stderr=errors, check=False)
-        return [json.loads(line) for line in done.stdout.splitlines()]

@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from ...console import Failure
-from .arena import wait_for
+from ..harness import wait_for
 from .driver import NONE, CallFailed, Driver, flat, paired, short
 
 # Each check begins with these pairs. Transactions encode keys in groups of 8 bytes, and store long

@@ -16,9 +16,10 @@ from ... import solution
 from ...console import GREEN, RED, Failure, Step, UsageError, colour, did_you_mean, duration, say
 from ...flags import Parser
 from ...workspace import Workspace, shown
-from . import calls, examples, install, loads, own_client, ycsb
+from .. import install
+from ..install import Command, Unavailable
+from . import calls, examples, loads, own_client, ycsb
 from .arena import Arena, add_programs_flag, find_programs
-from .install import Command, Unavailable
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 
@@ -265,7 +266,7 @@ def run_test(workspace: Workspace, programs: Path, test: Test, program: Command)
                 try:
                     return test.run(workspace, arena, program)
                 finally:
-                    arena.check_servers()  # A crash is the cause of any other failure.
+                    arena.check()  # A crash is the cause of any other failure.
         except Failure as failure:
             removal.pop_all()
             raise Failure(f"{failure}; logs: {shown(folder)}", failure.details) from None

@@ -9,7 +9,8 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from ...console import Failure
-from .arena import Arena, wait_for
+from ..harness import wait_for
+from .arena import Arena
 from .calls import abandon, retry, write
 from .driver import NONE, CallFailed, Driver, paired, short
 
@@ -220,7 +221,7 @@ def wait_for_progress(arena: Arena, workers: Sequence[Worker], when: str) -> Non
         worker.steps_max = goal + STEPS_PER_PHASE  # Otherwise, it could win every conflict.
 
     def has_ended() -> bool:
-        arena.check_servers()
+        arena.check()
         is_wrong = any(worker.failure for worker in workers)
         return is_wrong or all(worker.steps >= goal for worker, goal in goals.items())
 

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ...process import version_of
 from ...workspace import Workspace
-from . import install
+from .. import install
 
 NAME = "tinykv-client"
 

@@ -15,8 +15,9 @@ from ...files import write_atomically
 from ...flags import Parser, whole_number
 from ...process import output_of
 from ...workspace import Workspace
-from ..bench.cluster import temporary_folder
-from . import install, own_client
+from .. import install
+from ..harness import temporary_folder
+from . import own_client
 from .arena import Arena, add_programs_flag, find_programs
 
 PEER = "tikv-client"

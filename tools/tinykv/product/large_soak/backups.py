@@ -141,11 +141,11 @@ class Backups:
         frame = b"\0" + len(message).to_bytes(4, "big") + message
 
         def attempt() -> None:
-            store = next(number for number, one in list(cluster.stores.items()) if one.pid)
+            store = next(one for one in cluster.stores if one.pid)
             command = ["curl", "-sS", "--noproxy", "*", "--http2-prior-knowledge"]
             command += ["--max-time", str(DESTROY_SECONDS_MAX), "--data-binary", "@-"]
             command += ["-H", "content-type: application/grpc", "-H", "te: trailers"]
-            command.append(f"http://{cluster.store_address(store)}/tikvpb.Tikv/UnsafeDestroyRange")
+            command.append(f"http://{store.address}/tikvpb.Tikv/UnsafeDestroyRange")
             response = b"".join(clients.commands.lines(command, frame))
             if response != EMPTY_RESPONSE:
                 raise CommandFailed(f"UnsafeDestroyRange has answered {response!r}", "")

@@ -18,6 +18,7 @@ from ...soak import ctl, leftovers
 from ...soak.leftovers import Record
 from ...soak.load import Violation
 from ...soak.run import tell_failure
+from ...soak.servers import disk_bytes
 from ...soak.verdicts import MIB, Verdict
 from . import placement, schedule
 from .backups import DATA_AGREES, READERS_FAIL, RESTORES, Backup, Backups
@@ -164,7 +165,7 @@ class Soak:
             self._commands.cancel()
         finally:
             for cluster in self._clusters:
-                cluster.close()
+                cluster.stack.close()
 
     def tell(self, what: str) -> None:
         """Prints an event, and adds it to the outcome."""
@@ -180,7 +181,7 @@ class Soak:
         return cluster
 
     def _start(self, cluster: Cluster, stores: int) -> None:
-        cluster.scheduler.start()
+        cluster.start_scheduler()
         self._wait(cluster.silent_server)
         for number in range(1, stores + 1):
             cluster.start_store(number)
@@ -235,7 +236,7 @@ class Soak:
             self.tell(f"killed store-{event.store}, at {self._progress():.0%} of the data")
         else:
             self._tick(max(0.0, self._killed + event.down_seconds_min - time.monotonic()))
-            verb = "restarted" if event.store in self._cluster.stores else "added"
+            verb = "restarted" if event.store <= len(self._cluster.stores) else "added"
             self._cluster.start_store(event.store)
             stream.interrupt()
             self.tell(f"{verb} store-{event.store}")
@@ -336,7 +337,7 @@ class Soak:
         self._tasks.check()
         self._commands.check(COMMAND_SECONDS_MAX * math.ceil(self._options.data_bytes / GIB))
         if time.monotonic() - self._told > PROGRESS_SECONDS:
-            used = sum(one.disk_bytes() for cluster in self._clusters for one in cluster.servers)
+            used = sum(disk_bytes(one.data) for each in self._clusters for one in each.servers)
             self.tell(
                 f"{self._progress():.0%} is written; the servers use {used / GIB:.1f} GiB of disk"
             )

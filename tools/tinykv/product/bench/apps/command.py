@@ -17,8 +17,8 @@ from ....files import write_atomically
 from ....flags import Parser, whole_number
 from ....process import capture
 from ....workspace import Workspace
-from ...clients import install
-from ...clients.arena import CTL
+from ... import install
+from ...harness import CTL
 from . import delay, peers, report, syncs
 from .job import (
     CLIENT_ROWS,

@@ -24,7 +24,7 @@ from ....ports import HOST
 from ....process import capture
 from ....workspace import here
 from ...clients.driver import Driver
-from ..cluster import temporary_folder
+from ...harness import temporary_folder
 from .job import Job, Result
 from .rounds import Rounds
 

@@ -13,9 +13,9 @@ from pathlib import Path
 from ....cluster import server
 from ....console import Failure
 from ....process import output_of, version_of
-from ...clients.arena import wait_for
+from ...harness import NODES, free_addresses, wait_for
 from .. import etcd, postgres
-from ..cluster import NODES, end, free_addresses
+from ..cluster import end
 from .job import ETCD, MONGODB, POSTGRES
 
 PROGRAMS = {POSTGRES: "postgres", MONGODB: "mongod", ETCD: "etcd"}

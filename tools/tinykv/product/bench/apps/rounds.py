@@ -10,10 +10,9 @@ from pathlib import Path
 
 from ....cluster import plans
 from ....console import Step, say
-from ...clients.arena import CTL, Arena
+from ...clients.arena import Arena
+from ...harness import pids_of, temporary_folder
 from .. import scale, transactions
-from ..cluster import temporary_folder
-from ..loading import Client
 from . import peers, syncs
 from .job import (
     CLIENT_ROWS,
@@ -54,7 +53,7 @@ def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float])
 def default_cluster(programs: Path, folder: Path, stack: ExitStack) -> Arena:
     """Starts a cluster, and waits for its format level, which decides how it commits."""
     arena = Arena(programs, "txn", folder, stack)
-    Client([programs / CTL, "--address", ",".join(arena.stores)]).wait_until_settled()
+    arena.wait_until_settled()
     return arena
 
 
@@ -108,7 +107,7 @@ class Rounds:
             if names[0] in REGION_ROWS:
                 for key in warehouse_boundaries(job.warehouses):
                     arena.split(key)
-            servers = peers.Servers(arena.stores, arena.pids)
+            servers = peers.Servers([one.address for one in arena.stores], pids_of(arena.servers))
             subjects = {OURS: Generated(job, OURS, servers, folder, stack)}
         for peer in (peer for peer in PEERS if peer in job.others and peer in compared):
             with Step(f"starting {peer}"), environment(peer):
@@ -119,7 +118,7 @@ class Rounds:
             for subject in subjects.values():
                 subject.set_serializable(True)
             measured[SNAPSHOT] = AtSnapshotLevel(subjects[OURS])
-        return self._rows(names, measured, lambda: len(arena.regions()))
+        return self._rows(names, measured, lambda: len(arena.ctl.regions()))
 
     def _slow_syncs(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
         slow = syncs.SlowSyncs(folder)
@@ -144,12 +143,12 @@ class Rounds:
         def subject(name: str, build: str) -> Subject:
             if name == "accounts":
                 return Accounts(self.job, arenas[build])
-            return Transfers(builds[build], arenas[build], stack)
+            return Transfers(arenas[build], stack)
 
         results = []
         for name in names:
             subjects = {build: subject(name, build) for build in builds}
-            results += self._rows([name], subjects, lambda: len(arenas[OURS].regions()))
+            results += self._rows([name], subjects, lambda: len(arenas[OURS].ctl.regions()))
         return results
 
     def _single_servers(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:

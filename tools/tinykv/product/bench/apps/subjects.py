@@ -13,8 +13,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from ....console import Failure
-from ...clients.arena import CTL, WAIT_SECONDS_MAX, Arena
+from ...clients.arena import Arena
 from ...clients.driver import CallFailed, Driver
+from ...harness import CTL, WAIT_SECONDS_MAX, pids_of
 from ..usage import family_seconds
 from .job import Job, Row, Sample
 from .peers import Servers
@@ -165,7 +166,7 @@ class Accounts(Subject):
 
     def __init__(self, job: Job, arena: Arena) -> None:
         self._driver = arena.connect(job.client_go)
-        super().__init__(self._driver.pid, arena.pids)
+        super().__init__(self._driver.pid, pids_of(arena.servers))
 
     def load(self, workload: str) -> None:
         self._run(workload, 1, 1)  # This also opens the connections.
@@ -186,18 +187,15 @@ class Transfers(Subject):
     ACCOUNTS = 50  # in each region
     BOUNDARY = "b"
 
-    def __init__(self, programs: Path, arena: Arena, stack: contextlib.ExitStack) -> None:
+    def __init__(self, arena: Arena, stack: contextlib.ExitStack) -> None:
         self._arena = arena
         self._pairs = [(f"a/{n:04}", f"{self.BOUNDARY}/{n:04}") for n in range(self.ACCOUNTS)]
         self._next = itertools.cycle(self._pairs)
         self._commits = 0
-        command: list[str | Path] = [programs / CTL, "--address", ",".join(arena.stores), "txn"]
-        pipe = subprocess.PIPE
-        self._child = stack.enter_context(
-            subprocess.Popen(command, stdin=pipe, stdout=pipe, stderr=subprocess.STDOUT)
-        )
+        self._child = arena.ctl.spawn("txn", text=False, stderr=subprocess.STDOUT)
+        stack.enter_context(self._child)
         stack.callback(self._child.kill)
-        super().__init__(self._child.pid, arena.pids)
+        super().__init__(self._child.pid, pids_of(arena.servers))
 
     def load(self, workload: str) -> None:
         self._arena.split(self.BOUNDARY)
@@ -208,7 +206,7 @@ class Transfers(Subject):
         self._send(["rollback"], "rolled")
 
     def check(self, workload: str) -> None:
-        if self.BOUNDARY not in [region["start"] for region in self._arena.regions()]:
+        if self.BOUNDARY not in [region["start"] for region in self._arena.ctl.regions()]:
             raise Failure("the regions of the transfers have merged; use fewer --seconds")
         balances = self._balances([key for pair in self._pairs for key in pair])
         self._send(["rollback"], "rolled")
