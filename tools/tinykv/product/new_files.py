@@ -13,9 +13,11 @@ from ..console import Failure
 from ..files import cache_folder, listed
 from ..git import git
 from ..lint.checks import Check, analyse
+from ..lint.clang_tidy import CLANG_TIDY
 from ..process import capture, version_of
 from ..workspace import Workspace
-from .clients import install, own_client
+from . import install
+from .clients import own_client
 
 # This does not move with later releases, so that a file that has passed the checks keeps them.
 RELEASE = "30b629e"
@@ -59,7 +61,7 @@ def checks_of(workspace: Workspace, files: list[str]) -> list[Check]:
     ruff = ["ruff", "check", "--config=tools/ruff.toml", f"--cache-dir={cache / 'ruff'}"]
     mypy = ["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={cache / 'mypy'}"]
     return [
-        Check("clang-tidy", lambda: analyse(workspace, cpp, only_these=True)),
+        Check("clang-tidy", lambda: analyse(workspace, cpp, only_these=True), CLANG_TIDY),
         Check("ruff", lambda: run_python_tool(workspace, ruff, python)),
         Check("mypy", lambda: run_python_tool(workspace, [*mypy, "--allow-untyped-calls"], typed)),
     ]
