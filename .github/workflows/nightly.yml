@@ -1,6 +1,6 @@
 # Searches for rare bugs: runs the simulations and property tests with seeds that no run has used
 # before, the fuzzers, the generated mutants, all of TiKV's clients, and the soak tests. A failure
-# prints the command that repeats it.
+# prints the command that repeats it. The job `manual` runs the commands that the manual prints.
 name: nightly
 
 on:
@@ -35,7 +35,8 @@ jobs:
           - {name: clients on second solutions, command: clients --solution V05+V06}
           - {name: soak, command: soak --minutes 60 --seed "$SEED" --json report.json}
           - {name: soak with raw keys, command: soak --stage 3 --minutes 60 --seed "$SEED" --json report.json}
-          - {name: large soak, command: soak --large --seed "$SEED" --json report.json}
+          # This size needs 8 GiB of disk space beside the build. GitHub promises only 14 GB.
+          - {name: large soak, command: soak --large --data-mib 1024 --seed "$SEED" --json report.json}
     env:
       CCACHE_DIR: /tmp/ccache
       CCACHE_MAXSIZE: 2G
@@ -132,3 +133,44 @@ jobs:
       - run: |
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 1000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 1000 + 1000))
           build/release/bin/mistakes_test
+
+  manual:
+    name: manual (${{ matrix.scenarios }}) on Debian ${{ matrix.debian }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        # The scenarios of one job share their compiler cache and their packages.
+        include:
+          - {scenarios: setup instructor grade, debian: 12}
+          - {scenarios: setup instructor grade, debian: 13}
+          - {scenarios: tutorial readme package, debian: 12}
+          - {scenarios: tutorial readme package, debian: 13}
+          - {scenarios: archive systemd machines upgrade memory, debian: 12}
+          - {scenarios: archive, debian: 13}
+          - {scenarios: compose, debian: 12}
+          - {scenarios: solution, debian: 12}
+          - {scenarios: proofs, debian: 13}
+          - {scenarios: devcontainer, debian: 12}
+          - {scenarios: conda gradescope, debian: 12}
+          - {scenarios: github gitlab classroom50, debian: 13}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0  # The upgrade compiles an old release.
+      - name: Allow the sandbox of the graders
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - name: Install micromamba
+        if: contains(matrix.scenarios, 'conda')
+        run: |
+          sudo curl -fsSL --retry 3 -o /usr/local/bin/micromamba \
+            https://github.com/mamba-org/micromamba-releases/releases/latest/download/micromamba-linux-64
+          sudo chmod +x /usr/local/bin/micromamba
+      - run: sudo ./tinykv check-manual ${{ matrix.scenarios }} --debian ${{ matrix.debian }} --strict
+      - if: failure()
+        uses: actions/upload-artifact@v6
+        with:
+          name: manual-${{ strategy.job-index }}
+          path: .tinykv/instructions
+          include-hidden-files: true

@@ -2,11 +2,32 @@
 
 from __future__ import annotations
 
+from . import containers, course, first_steps, laptop, one_machine, services, three_machines
 from .check import Scenario
 from .pages import Block
 
+# A test fails if one of these has a block of commands that is in neither list below.
+PAGES = (
+    "README.md",
+    "docs/tutorial.md",
+    "docs/book/setup.md",
+    "docs/install.md",
+    "docs/instructor.md",
+    "docs/upgrading.md",
+    "tools/packaging/archive/README.md",
+)
+
 SCENARIOS: list[Scenario] = [
+    *course.SCENARIOS,
+    *first_steps.SCENARIOS,
+    *one_machine.SCENARIOS,
+    *three_machines.SCENARIOS,
+    *containers.SCENARIOS,
+    *laptop.SCENARIOS,
+    *services.SCENARIOS,
 ]
 
 LEFT_OUT: dict[Block, str] = {
+    Block(course.INSTRUCTORS, "gh repo create"): "it needs an account on GitHub",
+    Block(course.STUDENTS, "$ ./tinykv debug"): "it needs a wrong solution, and a person at gdb",
 }
