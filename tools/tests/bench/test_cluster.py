@@ -13,6 +13,7 @@ from unittest import mock
 
 from tinykv.product.bench import cluster, etcd, regions, scheduler
 from tinykv.product.bench.cluster import Programs
+from tinykv.product.harness import free_addresses
 from tinykv.cluster.address import Address
 from tinykv.cluster.state import birth
 from tinykv.console import Failure
@@ -52,7 +53,7 @@ class FlagsTest(unittest.TestCase):
         self.assertEqual(cluster.peers_of(["--against"]), [])
 
     def test_addresses_differ(self) -> None:
-        found = cluster.free_addresses(6)
+        found = free_addresses(6)
         self.assertEqual(len({address.port for address in found}), 6)
 
     def test_etcd_gets_all_members_and_syncs(self) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import shutil
-import subprocess
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,7 +11,7 @@ from pathlib import Path
 from ...cluster import group, plans, security
 from ...cluster.address import Address
 from ...console import Failure, Step
-from ..harness import NODES, Cluster, free_addresses, pids_of, temporary_folder
+from ..harness import Cluster, pids_of, temporary_folder
 from . import etcd
 
 # With these settings, the stores of stage 3 do not split their regions. Each result is for a certain
@@ -102,12 +101,6 @@ def measure(
         return status
 
 
-def end(child: subprocess.Popen) -> None:
-    """Kills a server. It need not shut down cleanly, because its data will be deleted."""
-    child.kill()
-    child.wait()
-
-
 def start_echo(program: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:
     """Starts the server of the empty call, an rpc that does as little as possible."""
     cluster = Cluster(program.parent, folder, stack)
@@ -137,10 +130,7 @@ def start_tinykv(
 def start_etcd(program: Path, folder: Path, stack: contextlib.ExitStack) -> Subject:
     """Starts three servers of etcd."""
     with Step("starting etcd") as step:
-        nodes = etcd.start(
-            program, folder, free_addresses(2 * NODES), lambda child: stack.callback(end, child)
-        )
+        nodes = etcd.start(program, folder, stack)
         leads = etcd.wait_for_leader(nodes)
         step.result(f"etcd-{leads} leads")
-    pids = [node.child.pid for node in nodes]
-    return Subject("etcd", nodes[leads - 1].client, pids, lambda: etcd.leader_of(nodes))
+    return Subject("etcd", nodes[leads - 1].status, pids_of(nodes), lambda: etcd.leader_of(nodes))

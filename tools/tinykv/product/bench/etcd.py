@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import subprocess
-import time
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Sequence
+from contextlib import ExitStack
 from pathlib import Path
 
 from ... import workspace
+from ..harness import NODES, Cluster, Server, free_addresses, wait_for
 from ..install import GO_SETTINGS, Unavailable, go_toolchain, run
 from ...cluster import server
 from ...cluster.address import Address
@@ -18,25 +17,12 @@ from ...files import cache_folder
 MODULE = "go.etcd.io/etcd/server/v3"
 VERSION = "3.7.4"
 
-# The longest time to wait for a leader. An election usually takes a second or two.
-START_SECONDS_MAX = 60.0
-
 # etcd keeps all versions of all values. With its default quota of 2 GiB, a run with large values
 # would fail.
 QUOTA_BYTES = 8 << 30
 # These settings give etcd more memory, so that it needs less processor time.
 ENTRIES_PER_SNAPSHOT = 100_000
-ENVIRONMENT = ("env", "GOGC=400")
-
-
-@dataclass(frozen=True)
-class Node:
-    """One server of the cluster."""
-
-    number: int
-    client: Address
-    child: subprocess.Popen
-    log: Path
+ENVIRONMENT = {"GOGC": "400"}
 
 
 def install() -> Path:
@@ -80,23 +66,14 @@ def flags(
     return [word for pair in pairs.items() for word in pair]
 
 
-def start(
-    program: Path,
-    folder: Path,
-    addresses: Sequence[Address],
-    watch: Callable[[subprocess.Popen], object],
-) -> list[Node]:
-    """Starts one server for each pair of addresses, and passes each child process to `watch`."""
-    count = len(addresses) // 2
-    clients, peers = addresses[:count], addresses[count:]
-    nodes: list[Node] = []
-    for number in range(1, count + 1):
-        words = flags(number, clients, peers, folder / f"etcd-{number}")
-        log = folder / f"etcd-{number}.log"
-        plan = server.Plan(program, words, clients[number - 1], log, prefix=ENVIRONMENT)
-        child = server.spawn(plan)
-        watch(child)
-        nodes.append(Node(number, clients[number - 1], child, log))
+def start(program: Path, folder: Path, stack: ExitStack) -> list[Server]:
+    """Starts three servers. Clients call the status address of each. `stack` ends them."""
+    cluster = Cluster(program.parent, folder, stack)
+    nodes = [cluster.add_server(f"etcd-{n + 1}", program.name) for n in range(NODES)]
+    clients, peers = [node.status for node in nodes], free_addresses(NODES)
+    for number, node in enumerate(nodes, 1):
+        node.flags, node.env = flags(number, clients, peers, node.data), ENVIRONMENT
+        node.spawn()
     return nodes
 
 
@@ -114,24 +91,19 @@ def agreed(reports: Sequence[dict | None]) -> int:
     return members.index(leader) + 1
 
 
-def leader_of(nodes: Sequence[Node]) -> int:
+def leader_of(nodes: Sequence[Server]) -> int:
     """Asks all servers for the leader. Returns its number, or 0 if they do not agree."""
-    return agreed([status(node.client) for node in nodes])
+    return agreed([status(node.status) for node in nodes])
 
 
-def wait_for_leader(nodes: Sequence[Node]) -> int:
+def wait_for_leader(nodes: Sequence[Server]) -> int:
     """Waits until all servers agree on a leader, and returns its number."""
-    deadline = time.monotonic() + START_SECONDS_MAX
-    while True:
+
+    def find() -> int:
         for node in nodes:
-            if node.child.poll() is not None:
-                how = f"ended with status {node.child.returncode} at its start"
-                raise Failure(f"etcd-{node.number} {how}", server.tail(node.log))
-        if found := leader_of(nodes):
-            return found
-        if time.monotonic() > deadline:
-            raise Failure(
-                f"etcd has elected no leader within {START_SECONDS_MAX:.0f} s",
-                server.tail(nodes[0].log),
-            )
-        time.sleep(server.POLL_SECONDS)
+            if node.process.poll() is not None:
+                how = f"ended with status {node.process.returncode} at its start"
+                raise Failure(f"{node.name} {how}", server.tail(node.log_file))
+        return leader_of(nodes)
+
+    return wait_for("etcd has elected a leader", find, lambda: server.tail(nodes[0].log_file))

@@ -16,6 +16,7 @@ from pathlib import Path
 from ...console import Failure, Step, UsageError, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
+from ...soak.servers import disk_bytes
 from ..harness import temporary_folder
 from . import usage
 from .loading import KEY_BYTES, TEXT_BYTES, Client, new_cluster, write_records
@@ -166,25 +167,17 @@ def measure_space(client: Client, folder: Path) -> Space:
             value = base64.b64encode(generator.randbytes(DELETED_VALUE_BYTES * 3 // 4))
             out.write(b"key-%08d\t%s\n" % (number, value))
     client.measure("load", DELETED_RECORDS, "load", "--format", "dump", file)
-    before = disk_bytes(folder)
+    stores = list(folder.glob("store-?"))
+    before = sum(map(disk_bytes, stores))
     client.measure("delete", DELETED_RECORDS, "delete", "key-", "--prefix")
     with Step("waiting for the disk space"):
         time.sleep(KEEP_SECONDS)
         expired = time.monotonic()
         while True:
-            space = Space(before, disk_bytes(folder), time.monotonic() - expired)
+            space = Space(before, sum(map(disk_bytes, stores)), time.monotonic() - expired)
             if space.after_bytes <= SPACE_RATIO_MAX * before or space.seconds >= SPACE_SECONDS_MAX:
                 return space
             time.sleep(1)
-
-
-def disk_bytes(data: Path) -> int:
-    """Returns the space that the files of the stores take."""
-    total = 0
-    for path in data.glob("store-*/**/*"):
-        with contextlib.suppress(FileNotFoundError):
-            total += path.stat().st_blocks * 512
-    return total
 
 
 def verdict(is_met: bool) -> str:

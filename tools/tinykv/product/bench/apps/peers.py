@@ -4,18 +4,14 @@ from __future__ import annotations
 
 import shutil
 import socket
-import subprocess
 from contextlib import ExitStack
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 
-from ....cluster import server
 from ....console import Failure
 from ....process import output_of, version_of
-from ...harness import NODES, free_addresses, wait_for
+from ...harness import NODES, Cluster, Server, free_addresses, pids_of
 from .. import etcd, postgres
-from ..cluster import end
 from .job import ETCD, MONGODB, POSTGRES
 
 PROGRAMS = {POSTGRES: "postgres", MONGODB: "mongod", ETCD: "etcd"}
@@ -59,7 +55,7 @@ MONGODB_FLAGS = (
     "--nounixsocket",
 )
 # The manual's page on TCMalloc recommends this.
-PROCESSOR_CACHES = ("env", "GLIBC_TUNABLES=glibc.pthread.rseq=0")
+PROCESSOR_CACHES = {"GLIBC_TUNABLES": "glibc.pthread.rseq=0"}
 
 
 @dataclass(frozen=True)
@@ -120,21 +116,16 @@ def start_postgres(
 
 def start_mongodb(program: Path, folder: Path, stack: ExitStack) -> Servers:
     """Starts the members of a replica set, and waits until they listen. app-bench initiates it."""
-    addresses = free_addresses(NODES)
-    children: list[subprocess.Popen[bytes]] = []
-    plans = []
-    prefix = PROCESSOR_CACHES if allows_processor_caches() else ()
-    for number, address in enumerate(addresses, 1):
-        data = folder / f"mongodb-{number}"
-        data.mkdir()
-        flags = [f"--dbpath={data}", f"--bind_ip={address.host}", f"--port={address.port}"]
-        log = data.with_suffix(".log")
-        plans.append(server.Plan(program, [*flags, *MONGODB_FLAGS], address, log, prefix=prefix))
-        children.append(server.spawn(plans[-1]))
-        stack.callback(end, children[-1])
-    for plan, child in zip(plans, children, strict=True):
-        wait_for("MongoDB listens", partial(listens, plan, child))
-    return Servers(list(map(str, addresses)), [child.pid for child in children])
+    cluster = Cluster(program.parent, folder, stack)
+    nodes = [cluster.add_server(f"mongodb-{n + 1}", program.name) for n in range(NODES)]
+    for node in nodes:
+        node.data.mkdir()
+        listen = [f"--bind_ip={node.status.host}", f"--port={node.status.port}"]
+        node.flags = [f"--dbpath={node.data}", *listen, *MONGODB_FLAGS]
+        node.env = PROCESSOR_CACHES if allows_processor_caches() else {}
+        node.spawn()
+    cluster.ctl.until("MongoDB listens", lambda: all(map(listens, nodes)))
+    return Servers([str(node.status) for node in nodes], pids_of(nodes))
 
 
 def allows_processor_caches() -> bool:
@@ -142,18 +133,14 @@ def allows_processor_caches() -> bool:
     return version_of("uname", "-r") < (6, 19)  # See MongoDB's issue SERVER-121912.
 
 
-def listens(plan: server.Plan, child: subprocess.Popen[bytes]) -> bool:
-    """Returns whether a server accepts connections. Errors: Failure if it has ended."""
-    if child.poll() is not None:
-        raise server.ended(plan, child, 0)
+def listens(node: Server) -> bool:
+    """Returns whether a server accepts connections."""
     with socket.socket() as probe:
-        return probe.connect_ex((plan.status_address.host, plan.status_address.port)) == 0
+        return probe.connect_ex((node.status.host, node.status.port)) == 0
 
 
 def start_etcd(program: Path, folder: Path, stack: ExitStack) -> Servers:
     """Starts three servers of etcd, and waits for their leader."""
-    addresses = free_addresses(2 * NODES)
-    nodes = etcd.start(program, folder, addresses, lambda child: stack.callback(end, child))
-    leader = etcd.wait_for_leader(nodes)
-    nodes.sort(key=lambda node: node.number != leader)
-    return Servers([str(node.client) for node in nodes], [node.child.pid for node in nodes])
+    nodes = etcd.start(program, folder, stack)
+    nodes.insert(0, nodes.pop(etcd.wait_for_leader(nodes) - 1))
+    return Servers([str(node.status) for node in nodes], pids_of(nodes))
