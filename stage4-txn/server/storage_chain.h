@@ -4,6 +4,8 @@
 //   In TxnHandlers (txn/extras/):
 //     1. CommandStorage    wakes the requests that wait for a lock. Only commands pass it. For a
 //                          prewrite it is a OnePhaseStorage, which may write versions at once.
+//                          For KvResolveLock it is a ResolveStorage. The prewrite of an async
+//                          commit also passes an AsyncPrewrite, which makes its locks async.
 //     2. CollectedStorage  knows the safe point, below which versions may be gone.
 //     3. RecentCommits     remembers the last commits for change streams.
 //   In MakeStorageChain(), and only in the product (product/locks/, ranges/, scale/):

@@ -4,8 +4,7 @@
 // 1. ChangePeer adds the peer as a learner. This increases conf_ver, like any addition.
 // 2. The leader's Tutor sends it a snapshot and the committed entries.
 // 3. A second ChangePeer makes it a voter. This leaves the epoch as it is, so the scheduler sees
-// one
-//    change, and a peer that is pending for a while.
+//    one change, and a peer that is pending for a while.
 //
 // A learner gets only committed entries. Otherwise, its log could be longer than those of the
 // voters when their leader fails. They would need its vote, and it would refuse them, but would not

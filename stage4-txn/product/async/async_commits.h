@@ -5,11 +5,9 @@
 //      readers of the key had to wait. So each reader with a later one finds the lock. It never
 //      changes, and the transaction commits at the largest one.
 //   2. A prewrite answers with the min_commit_ts 0 only if one of its keys has an ordinary lock.
-//   The
-//      transaction then commits in two phases, and only its primary decides.
+//      The transaction then commits in two phases, and only its primary decides.
 //   3. If all keys have async locks, only the transaction's own client can roll it back. Every
-//   other
-//      attempt commits it. So clients that do not know async commit need no change.
+//      other attempt commits it. So clients that do not know async commit need no change.
 //   4. A key that is found without a lock gets a rollback record, so the finding is final.
 //   5. Stores end the primary before the other keys. So a client that gives up and a store that
 //      commits for it cannot both succeed.
