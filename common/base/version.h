@@ -10,9 +10,9 @@ extern "C" [[gnu::weak]] const char* TinyKvCommit();
 
 namespace tinykv {
 
-inline constexpr char kVersion[] = "0.1.0";
+inline constexpr char kVersion[] = "1.0.0";
 
-// Returns the output of --version. Its first line, such as "tinykv-ctl 0.1.0", is for scripts. A
+// Returns the output of --version. Its first line, such as "tinykv-ctl 1.0.0", is for scripts. A
 // second line names the commit if the program was built in a git checkout.
 inline std::string VersionLine(std::string_view program) {
   const std::string commit = TinyKvCommit == nullptr ? "" : TinyKvCommit();

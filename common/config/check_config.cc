@@ -18,9 +18,6 @@ constexpr uint64_t kMemberMessageBytesMin = 4 << 20;
 // The minimum snapshot rate. 4 parallel snapshots then each send 1 MiB every 4 s (timeout: 10 s).
 constexpr uint64_t kSnapshotRateMin = 1 << 20;
 
-// With less memory, the program and a few of the largest messages would leave nothing for data.
-constexpr uint64_t kMemoryBytesMin = 256 << 20;
-
 // Checks that a server without a cluster has no settings of [cluster] and [raft], because it would
 // ignore them.
 absl::Status CheckAlone(const ServerConfig& server, int stage) {
@@ -67,7 +64,7 @@ absl::Status CheckBeginning(const ServerConfig::Cluster& cluster, int stage) {
 
 // Checks how the store is named in a cluster without a scheduler.
 absl::Status CheckStoreId(const ServerConfig::Cluster& cluster) {
-  if (!cluster.address.empty() || !cluster.location.empty()) {
+  if ((!cluster.address.empty() && cluster.store_id == 0) || !cluster.location.empty()) {
     return InvalidArgument(
         "cluster.address and cluster.location are for stores with a scheduler; set "
         "cluster.scheduler, or remove them");
@@ -84,6 +81,12 @@ absl::Status CheckStoreId(const ServerConfig::Cluster& cluster) {
   if (!stores.contains(cluster.store_id)) {
     return InvalidArgument("cluster.store_id is ", cluster.store_id,
                            ", which is not among cluster.stores, ", Quote(cluster.stores));
+  }
+  if (!cluster.address.empty() && cluster.address != stores.at(cluster.store_id)) {
+    return InvalidArgument(
+        "cluster.address is ", cluster.address,
+        ", but without cluster.scheduler, it must be the entry of this server in cluster.stores, ",
+        Quote(cluster.stores));
   }
   return absl::OkStatus();
 }
@@ -107,7 +110,7 @@ absl::Status CheckWithScheduler(const ServerConfig& server, int stage) {
   if (cluster != allowed) {
     return InvalidArgument(
         "cluster.scheduler is set, so the scheduler decides how this store begins; remove "
-        "cluster.id, store_id, stores, new, join, rejoin and restore");
+        "cluster.id, store_id, stores, new, bootstrap, join, rejoin and restore");
   }
   TKV_ASSIGN_OR_RETURN(const Address address, ParseAddress(AddressOf(server)));
   if (address.port == 0 || address.IsWildcard()) {

@@ -1,12 +1,17 @@
 #include "common/config/config_flags.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <cstring>
 #include <deque>
 #include <utility>
 #include <vector>
 
+#include <unistd.h>
 #include <CLI/CLI.hpp>
 
+#include "absl/strings/ascii.h"
+#include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/config/config_file.h"
 
@@ -18,6 +23,29 @@ std::string FlagOf(const Config::Key& key) {
   std::string flag = Concat("--", key.name);
   std::replace(flag.begin(), flag.end(), '_', '-');
   return flag;
+}
+
+constexpr std::string_view kVariablePrefix = "TINYKV_";
+
+// Sets the keys that have a variable. An unknown variable is no error, because other programs use
+// the prefix too: Kubernetes sets TINYKV_PORT if a service is called tinykv.
+absl::Status LoadEnvironment(const Config& config) {
+  std::vector<std::string> names;  // without the prefix, which would make all of them similar
+  for (const Config::Key& key : config.keys()) {
+    std::string& name = names.emplace_back(absl::AsciiStrToUpper(key.name));
+    std::replace(name.begin(), name.end(), '.', '_');
+    const std::string variable = Concat(kVariablePrefix, name);
+    const std::string value = EnvironmentValue(variable);
+    if (!value.empty()) TKV_RETURN_IF_ERROR(Annotate(key.set(value), variable));
+  }
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view variable(*entry, std::strcspn(*entry, "="));
+    if (!variable.starts_with(kVariablePrefix)) continue;
+    const std::string_view name = variable.substr(kVariablePrefix.size());
+    if (std::ranges::count(names, name) > 0 || DidYouMean(name, names).empty()) continue;
+    log::Warning("ignores a variable that looks like a misspelled setting", {{"name", variable}});
+  }
+  return absl::OkStatus();
 }
 
 // Returns the placeholder for a value in the output of --help.
@@ -61,6 +89,11 @@ struct CommandLine {
                             ->type_name(std::string(PlaceholderOf(key.type)))
                             ->default_str(key.default_text)
                             ->group(GroupOf(key)));
+    }
+    if (program.reads_environment) {
+      app.footer(
+          "Each setting is also an environment variable: --cluster.store-id is "
+          "TINYKV_CLUSTER_STORE_ID.");
     }
     app.allow_extras();  // CheckExtras() reports unknown flags.
   }
@@ -114,15 +147,24 @@ absl::StatusOr<ProgramAction> LoadConfig(FileSystem& file_system, const ProgramD
   if (line.help) return ProgramAction::kHelp;
   if (line.version) return ProgramAction::kPrintVersion;
 
+  if (program.reads_environment && line.config_file.empty()) {
+    line.config_file = EnvironmentValue(kConfigVariable);
+  }
   if (!line.config_file.empty()) {
     TKV_RETURN_IF_ERROR(LoadConfigFile(file_system, line.config_file, config));
   }
+  if (program.reads_environment) TKV_RETURN_IF_ERROR(LoadEnvironment(config));
   for (size_t i = 0; i < line.options.size(); ++i) {
     if (line.options[i]->count() == 0) continue;
     const auto& [key, text] = line.settings[i];
     TKV_RETURN_IF_ERROR(Annotate(key->set(text), FlagOf(*key)));
   }
   return line.check_config ? ProgramAction::kCheckConfig : ProgramAction::kRun;
+}
+
+std::string EnvironmentValue(const std::string& name) {
+  const char* const value = std::getenv(name.c_str());
+  return value == nullptr ? "" : value;
 }
 
 std::string HelpText(const ProgramDescription& program, const Config& config) {

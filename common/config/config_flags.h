@@ -20,7 +20,15 @@ enum class ProgramAction { kRun, kCheckConfig, kHelp, kPrintVersion };
 struct ProgramDescription {
   std::string name;
   std::string purpose;  // one sentence for --help
+  // If true, variables such as TINYKV_CLUSTER_STORE_ID override the file. Flags override them.
+  bool reads_environment = false;
 };
+
+// This variable can take the place of --config.
+inline constexpr char kConfigVariable[] = "TINYKV_CONFIG";
+
+// Returns the value of an environment variable, or "" if it is not set.
+std::string EnvironmentValue(const std::string& name);
 
 // Sets the keys of `config` from the file, if the command line names one, and then from the flags.
 // Sets nothing for kHelp and kPrintVersion.

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "common/base/address.h"
+#include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/env/memory_file_system.h"
 
@@ -114,6 +115,8 @@ void AddClusterKeys(Config& config, ServerConfig::Cluster* cluster) {
              CheckOptionalAddress);
   config.Add("cluster.new", &cluster->is_new,
              "Begin a new cluster, if the data directory is empty");
+  config.Add("cluster.bootstrap", &cluster->bootstrap,
+             "Ask the other schedulers how to begin, if the data directory is empty; may stay set");
   config.Add("cluster.join", &cluster->join,
              "Join a running cluster as a new store, if the data directory is empty");
   config.Add("cluster.rejoin", &cluster->rejoin,
@@ -254,6 +257,26 @@ void ShareMemory(const Config& config, ServerConfig& server) {
   const uint64_t surplus = total - std::min(total, uint64_t{2} << 30);
   server.engine.block_cache_bytes = total / 5 + surplus / 2;
   server.engine.cache_includes_indexes = true;
+}
+
+void FitMemoryInto(uint64_t limit, const Config& config, ServerConfig& server) {
+  if (limit == 0) return;
+  // With 8 GiB, all defaults fit. A quarter is left for the program and the kernel's buffers.
+  if (!config.WasSet("memory_bytes") && limit < 8 * kGiB) {
+    const uint64_t cache_bytes = server.engine.block_cache_bytes;
+    server.memory_bytes = std::max(limit / 4 * 3, kMemoryBytesMin);
+    ShareMemory(config, server);
+    // Nothing may grow, because several servers may share the container.
+    if (server.engine.block_cache_bytes > cache_bytes) {
+      server.engine.block_cache_bytes = cache_bytes;
+      server.engine.cache_includes_indexes = false;
+    }
+    log::Info("sizes its memory by its limit",
+              {{"limit", FormatSize(limit)}, {"memory_bytes", FormatSize(server.memory_bytes)}});
+  }
+  if (server.memory_bytes <= limit) return;
+  log::Warning("the server may need more memory than its limit allows, and is then killed",
+               {{"limit", FormatSize(limit)}, {"memory_bytes", FormatSize(server.memory_bytes)}});
 }
 
 void ReturnFreeMemorySoon() {

@@ -18,6 +18,9 @@ namespace tinykv {
 class FileSystem;
 class MemoryFileSystem;
 
+// With less memory, the program and a few of the largest messages would leave nothing for data.
+inline constexpr uint64_t kMemoryBytesMin = 256 << 20;
+
 struct ServerConfig {
   std::string listen = "127.0.0.1:20160";
   std::string status_listen = "127.0.0.1:20180";
@@ -87,8 +90,9 @@ struct ServerConfig {
     // The addresses of the scheduler's members, separated by commas. The scheduler gives the store
     // its id and the addresses of the other stores. Only stores of stage 3 use it and the next two.
     std::string scheduler;
-    std::string address;   // see AddressOf()
-    std::string location;  // as in metapb.Store
+    std::string address;     // see AddressOf()
+    std::string location;    // as in metapb.Store
+    bool bootstrap = false;  // A scheduler without data chooses between is_new and rejoin itself.
     bool operator==(const Cluster&) const = default;
   } cluster;
 
@@ -158,6 +162,10 @@ std::string AddressOf(const ServerConfig& server);
 // Derives the sizes in `server` from its memory_bytes, except for those that were set through
 // `config`. Does nothing if memory_bytes is 0. docs/limits.md has a table of the shares.
 void ShareMemory(const Config& config, ServerConfig& server);
+
+// Lowers the sizes in `server` for a container with `limit` bytes of memory, unless memory_bytes
+// was set through `config`. Warns if they still do not fit. Does nothing if `limit` is 0.
+void FitMemoryInto(uint64_t limit, const Config& config, ServerConfig& server);
 
 // Makes the allocator of this process return free memory to the system soon, if it is jemalloc.
 void ReturnFreeMemorySoon();

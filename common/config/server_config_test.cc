@@ -70,6 +70,23 @@ TEST(MemoryBytes, GivesTheSizesThatAreNotSet) {
   EXPECT_GE(server.shares.queue_bytes, server.limits.message_bytes);
 }
 
+TEST(MemoryBytes, FollowsTheLimitOfAContainerUnlessItIsSet) {
+  const auto fitted = [](uint64_t mebibytes, const char* own = nullptr) {
+    ServerConfig server;
+    Config config;
+    AddServerKeys(config, &server);
+    EXPECT_TRUE(own == nullptr || config.Find("memory_bytes")->set(own).ok());
+    FitMemoryInto(mebibytes << 20, config, server);
+    return server;
+  };
+  EXPECT_EQ(fitted(300).memory_bytes, 256u << 20);
+  EXPECT_EQ(fitted(512).engine.memtable_bytes, 24u << 20);
+  EXPECT_EQ(fitted(4096).engine, ServerConfig().engine);  // The cache does not grow.
+  EXPECT_EQ(fitted(8192), ServerConfig());
+  EXPECT_EQ(fitted(0), ServerConfig());
+  EXPECT_EQ(fitted(300, "0"), ServerConfig());
+}
+
 TEST(MemoryBytes, HasAMinimum) {
   ServerConfig server;
   server.memory_bytes = 400;

@@ -26,7 +26,8 @@ constexpr std::chrono::milliseconds kRetryInterval{100};
 // Limit the warnings, so that a client that connects again and again does not fill the log.
 constexpr Duration kWarningInterval = std::chrono::seconds(10);
 
-asio::error_code OpenListener(const tcp::endpoint& endpoint, tcp::acceptor& listener) {
+asio::error_code OpenListener(const tcp::endpoint& endpoint, bool listens,
+                              tcp::acceptor& listener) {
   asio::error_code error;
   listener.open(endpoint.protocol(), error);
   // Without this option, bind() fails while old connections are in the state TIME_WAIT.
@@ -35,14 +36,14 @@ asio::error_code OpenListener(const tcp::endpoint& endpoint, tcp::acceptor& list
   // client has acknowledged the previous one.
   if (!error) listener.set_option(tcp::no_delay(true), error);
   if (!error) listener.bind(endpoint, error);
-  if (!error) listener.listen(tcp::acceptor::max_listen_connections, error);
+  if (!error && listens) listener.listen(tcp::acceptor::max_listen_connections, error);
   return error;
 }
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> ConnectionAcceptor::Listen(
-    const Address& address) {
+absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> ConnectionAcceptor::Open(const Address& address,
+                                                                             bool listens) {
   std::unique_ptr<ConnectionAcceptor> acceptor(new ConnectionAcceptor);
   auto& listeners = acceptor->listeners_;
   asio::error_code error;
@@ -57,7 +58,7 @@ absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> ConnectionAcceptor::Listen(
                     [&](const auto& listener) { return listener.local_endpoint() == endpoint; });
     if (is_repeated) continue;  // The hosts file may have an address twice.
     tcp::acceptor listener(acceptor->context_);
-    const asio::error_code failure = OpenListener(endpoint, listener);
+    const asio::error_code failure = OpenListener(endpoint, listens, listener);
     if (!failure) {
       listeners.push_back(std::move(listener));
     } else if (failure != asio::error::address_in_use) {
@@ -65,7 +66,7 @@ absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> ConnectionAcceptor::Listen(
       // enough.
       error = failure;
     } else if (address.port == 0 && !listeners.empty()) {
-      return Listen(address);  // Try another port.
+      return Open(address, listens);  // Try another port.
     } else {
       // Clients that use this IP address would reach another process.
       const Address taken{.host = endpoint.address().to_string(), .port = endpoint.port()};
@@ -74,8 +75,10 @@ absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> ConnectionAcceptor::Listen(
     }
   }
   if (!listeners.empty()) return acceptor;
-  return Unavailable("cannot listen on ", address.ToString(), ": ", error.message(),
-                     "; choose an address of this machine");
+  const bool may_come = !listens && (found.empty() || error.value() == EADDRNOTAVAIL);
+  return MakeStatus(may_come ? absl::StatusCode::kNotFound : absl::StatusCode::kUnavailable,
+                    Concat("cannot listen on ", address.ToString(), ": ", error.message(),
+                           "; choose an address of this machine"));
 }
 
 ConnectionAcceptor::~ConnectionAcceptor() {

@@ -40,7 +40,13 @@ class ConnectionAcceptor {
   // Listens on all IP addresses of the host in `address`. Skips an IP address that this machine
   // does not have if another one works. Port 0 selects a free port. Connections wait until Start().
   // Errors: kUnavailable if no IP address works, or if the port is taken on one of them.
-  static absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> Listen(const Address& address);
+  static absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> Listen(const Address& address) {
+    return Open(address, /*listens=*/true);
+  }
+  // See CheckPort() in port.h.
+  static absl::Status Check(const Address& address) {
+    return Open(address, /*listens=*/false).status();
+  }
 
   // Closes the port. After this returns, the consumer is not called any more.
   ~ConnectionAcceptor();
@@ -64,6 +70,8 @@ class ConnectionAcceptor {
  private:
   ConnectionAcceptor() = default;
 
+  static absl::StatusOr<std::unique_ptr<ConnectionAcceptor>> Open(const Address& address,
+                                                                  bool listens);
   asio::awaitable<void> AcceptFrom(asio::ip::tcp::acceptor& listener);
   // Returns the reason if the connection must be refused.
   absl::Status Admit(asio::ip::tcp::socket& connection);

@@ -68,6 +68,8 @@ absl::Status CheckContent(FileSystem& file_system, const std::string& path, int 
   for (const std::string& name : names) {
     // An interrupted call of ClaimDataDirectory() can leave these files.
     if (name == kLockName || name == kIdentityTemporaryName) continue;
+    // File systems create these folders on a new disk.
+    if (name == "lost+found" || name == ".snapshot" || name == ".zfs") continue;
     return FailedPrecondition("not a data directory of TinyKV: it has other files (", Quote(name),
                               ") and no file ", kIdentityName,
                               "; choose an empty or a new one with --data");

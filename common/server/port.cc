@@ -83,6 +83,7 @@ class GrpcPort final : public Port {
     services_ = MakeServices(std::move(rpcs), rules);
     for (const auto& service : services_) builder.RegisterService(service.get());
 #ifdef TINYKV_PRODUCT
+    unknown_calls_.unavailable_reason = options.unavailable_reason;
     builder.RegisterCallbackGenericService(&unknown_calls_);
 #endif
     server_ = builder.BuildAndStart();
@@ -124,6 +125,11 @@ TKV_REPLACEABLE absl::StatusOr<std::unique_ptr<Port>> OpenPort(const std::string
   TKV_ASSIGN_OR_RETURN(auto acceptor, ConnectionAcceptor::Listen(actual));
   actual.port = acceptor->port();
   return std::make_unique<GrpcPort>(actual.ToString(), std::move(acceptor));
+}
+
+TKV_REPLACEABLE absl::Status CheckPort(const std::string& address) {
+  TKV_ASSIGN_OR_RETURN(const Address parsed, ParseAddress(address));
+  return ConnectionAcceptor::Check(parsed);
 }
 
 }  // namespace tinykv

@@ -43,4 +43,8 @@ class Port {
 // Returns a port of gRPC. Errors: same as Server::Start().
 absl::StatusOr<std::unique_ptr<Port>> OpenPort(const std::string& address);
 
+// Returns OK if the port could be opened now. Accepts no connection. Errors: kNotFound if the name
+// does not resolve or the machine lacks the address, which may both change; those of OpenPort().
+absl::Status CheckPort(const std::string& address);
+
 }  // namespace tinykv

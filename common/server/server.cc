@@ -131,6 +131,8 @@ const std::shared_ptr<const Credentials>& Server::credentials() const {
   return state_->guard->own_credentials();
 }
 
+const ServerOptions& Server::options() const { return state_->options; }
+
 Monitor& Server::monitor() const { return *state_->options.monitor; }
 
 absl::Status Server::Start() {
@@ -164,6 +166,9 @@ absl::Status Server::Start() {
   std::ranges::move(state.added_rpcs, std::back_inserter(rpcs));
 #ifdef TINYKV_PRODUCT
   AddBatchCalls(state.options.message_bytes_max, rpcs);
+  if (!state.options.unavailable_reason.empty()) {
+    std::erase_if(rpcs, [](const Rpc& rpc) { return !rpc.path.ends_with("/StoreStatus"); });
+  }
 #endif
   state.address = clients->address();
   clients->Serve(std::move(rpcs), state.options, state.rules, *state.watch);

@@ -109,6 +109,12 @@ struct ServerOptions {
   std::chrono::milliseconds keepalive_timeout{20'000};
 
   Monitor* monitor = &Monitor::None();  // never null; it must outlive all that reports to it
+
+  // Implements WaitForOthers() of server_main.h. It may be empty.
+  std::function<absl::Status(std::string_view event, const absl::Status& why)> wait_for_others = {};
+  // If this is not empty, only StoreStatus is served. All other calls get UNAVAILABLE with this
+  // text.
+  std::string unavailable_reason = {};
 };
 
 class Server {
@@ -131,6 +137,8 @@ class Server {
   // Adds a port that is `offset` above that of clients. At the start, `adapt` gets a copy of each
   // added rpc, may change it, and returns whether the port serves it. REQUIRES: not started.
   void AddPort(uint64_t offset, std::function<bool(Rpc&)> adapt);
+
+  const ServerOptions& options() const;
 
   // Returns the credentials with which this server calls other servers. They may be null.
   const std::shared_ptr<const Credentials>& credentials() const;

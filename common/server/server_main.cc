@@ -2,9 +2,6 @@
 
 #include <atomic>
 #include <cerrno>
-#include <cstdio>
-#include <cstdlib>
-#include <filesystem>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -19,7 +16,6 @@
 #include "common/base/version.h"
 #include "common/config/config.h"
 #include "common/config/config_flags.h"
-#include "common/config/original_flags.h"
 #include "common/env/clock.h"
 #include "common/env/file_system.h"
 #include "common/env/prepare_threads.h"
@@ -29,8 +25,11 @@
 #include "common/server/data_directory.h"
 #include "common/server/descriptor_limit.h"
 #include "common/server/library_logs.h"
+#include "common/server/notify_systemd.h"
 #include "common/server/output_queue.h"
+#include "common/server/port.h"
 #include "common/server/process_output.h"
+#include "common/server/read_config.h"
 #include "common/server/signals.h"
 
 namespace tinykv {
@@ -38,6 +37,10 @@ namespace {
 
 // The server checks its parts, and the free space of a full disk, at this interval.
 constexpr Duration kLookInterval = std::chrono::seconds(1);
+
+// While it waits for its address or for other servers, it looks and warns at these intervals.
+constexpr Duration kWaitInterval = std::chrono::milliseconds(200);
+constexpr Duration kWaitWarningInterval = std::chrono::seconds(10);
 
 // The server warns if it may open fewer files. Thousands of clients and a large store need no more.
 constexpr uint64_t kDescriptorsWanted = 10'000;
@@ -52,6 +55,11 @@ bool Reopens(const ServerProgram& program, const ServerConfig& config) {
 // was removed from its cluster.
 bool NeedsOperator(const absl::Status& health) {
   return absl::IsDataLoss(health) || absl::IsFailedPrecondition(health);
+}
+
+absl::Status PauseStart() {
+  return WaitForStopSignal(kWaitInterval) ? absl::CancelledError("stopped while it waited")
+                                          : absl::OkStatus();
 }
 
 void CollectJobs(const Monitor& monitor, MetricSink& sink) {
@@ -98,7 +106,7 @@ std::vector<Monitor::Finding> CheckLogAndFiles(const Guard& guard) {
 class Process final : public RunningServer {
  public:
   Process(const ServerProgram& program, const ServerConfig& config,
-          const std::shared_ptr<Guard>& guard)
+          const std::shared_ptr<Guard>& guard, std::shared_ptr<StatusServer> status_server)
       : program_(program),
         config_(config),
         guard_(*guard),
@@ -111,11 +119,27 @@ class Process final : public RunningServer {
                  .buffer_bytes_max = config.limits.buffer_bytes,
                  .connections_max = config.limits.connections,
                  .idle_timeout = config.limits.idle_time,
-                 .monitor = &monitor_},
+                 .monitor = &monitor_,
+                 .wait_for_others = std::bind_front(&Process::Wait, this, "READY=1")},
                 metrics_, clock_),
-        status_server_([this] { return Status(); }, metrics_, guard) {
+        status_server_(std::move(status_server)) {
     monitor_.AddCheck([this] { return CheckLogAndFiles(guard_); });
     monitor_.AddCheck([this] { return certificates_.Findings(); });
+  }
+
+  // Waits until the machine has the addresses of the server, which may come late in a boot. The
+  // probes answer as soon as they have theirs. Open() reports all other errors.
+  absl::Status WaitForAddresses() {
+    while (true) {
+      StartStatusServer().IgnoreError();
+      const absl::Status status = CheckPorts();
+      if (!absl::IsNotFound(status)) break;
+      TKV_RETURN_IF_ERROR(Wait("", "the server waits for its address", status));
+    }
+    // After a crash, a large store may need more than the usual timeout of a start. Ask for an
+    // hour.
+    Report("EXTEND_TIMEOUT_USEC=3600000000", "the server opens its data");
+    return absl::OkStatus();
   }
 
   // Starts all parts. The caller must call Stop() even after an error.
@@ -129,25 +153,35 @@ class Process final : public RunningServer {
                    {{"error", ErrnoStatus("chmod", config_.data, errno)}});
     }
     LookAtCertificates();
+    // A taken port must fail the start before the parts wait for other servers.
+    TKV_RETURN_IF_ERROR(StartStatusServer());
+    TKV_RETURN_IF_ERROR(CheckPorts());
     TKV_ASSIGN_OR_RETURN(parts_, program_.open(config_, server_, metrics_));
-    status_server_.AddPages(parts_->Pages());
-    // Start the status server before the gRPC server. If the port of the status server is taken,
-    // the process fails before it serves a client.
-    TKV_RETURN_IF_ERROR(status_server_.Start(config_.status_listen));
+    status_server_->ShowPages([this] { return Status(); }, metrics_, parts_->Pages());
     TKV_RETURN_IF_ERROR(server_.Start());
     serving_.store(true);
+    Health().IgnoreError();  // This sets the readiness. The owner asks again.
     return absl::OkStatus();
   }
 
-  absl::Status Health() override { return parts_->Health(); }
+  absl::Status Health() override {
+    absl::Status health = parts_->Health();
+    status_server_->SetReady(health.ok() && parts_->IsReady() && HasDescriptorForConnection());
+    return health;
+  }
 
   // Running requests need time too, so this takes only half of shutdown_patience.
-  void HandOver() { parts_->HandOver(config_.shutdown_patience / 2); }
+  void HandOver() {
+    status_server_->SetReady(false);
+    NotifySystemd("STOPPING=1", "the server stops");
+    parts_->HandOver(config_.shutdown_patience / 2);
+  }
 
   absl::Status Stop() {
     serving_.store(false);
+    status_server_->SetReady(false);
     server_.Shutdown(config_.shutdown_patience);
-    status_server_.Stop();
+    status_server_->HidePages("the server closes its data");
     return parts_ == nullptr ? absl::OkStatus() : parts_->Close();
   }
 
@@ -155,9 +189,8 @@ class Process final : public RunningServer {
   // as soon as opening them again can help.
   absl::Status Serve() {
     while (!WaitForStopSignal(kLookInterval)) {
-      if (guard_.Reload()) TKV_RETURN_IF_ERROR(status_server_.Restart());
-      LookAtCertificates();
-      absl::Status health = parts_->Health();
+      TKV_RETURN_IF_ERROR(ReloadSecurity());
+      absl::Status health = Health();
       server_.SetServing(health.ok());
       if (health.ok() || NeedsOperator(health)) continue;
       const bool may_wait = absl::IsResourceExhausted(health) && Reopens(program_, config_);
@@ -168,13 +201,13 @@ class Process final : public RunningServer {
 
   const std::string& address() const { return server_.address(); }
   const std::string& cluster_address() const { return server_.cluster_address(); }
-  const std::string& status_address() const override { return status_server_.address(); }
+  const std::string& status_address() const override { return status_server_->address(); }
 
   void LogServing() const {
     log::Info("serving", {{"program", program_.name},
                           {"version", kVersion},
                           {"address", server_.address()},
-                          {"status_address", status_server_.address()},
+                          {"status_address", status_server_->address()},
                           {"data", config_.data},
                           {"pid", getpid()}});
     if (descriptor_limit_ >= kDescriptorsWanted) return;
@@ -185,6 +218,41 @@ class Process final : public RunningServer {
   }
 
  private:
+  absl::Status StartStatusServer() {
+    if (!status_server_->address().empty()) return absl::OkStatus();
+    return status_server_->Start(config_.status_listen);
+  }
+
+  absl::Status CheckPorts() const {
+    if (status_server_->address().empty()) TKV_RETURN_IF_ERROR(CheckPort(config_.status_listen));
+    if (!config_.cluster.listen.empty()) TKV_RETURN_IF_ERROR(CheckPort(config_.cluster.listen));
+    return CheckPort(config_.listen);
+  }
+
+  // Tells systemd and the status page what the server does instead of serving.
+  void Report(std::string_view for_systemd, const std::string& activity) {
+    NotifySystemd(for_systemd, activity);
+    status_server_->HidePages(activity);
+    next_warning_ = {};
+  }
+
+  // See WaitForOthers().
+  absl::Status Wait(std::string_view for_systemd, std::string_view event, const absl::Status& why) {
+    if (clock_.Now() >= next_warning_) {
+      log::Warning(event, {{"error", why}});
+      Report(for_systemd, Concat(event, ": ", MessageOf(why)));
+      next_warning_ = clock_.Now() + kWaitWarningInterval;
+    }
+    TKV_RETURN_IF_ERROR(PauseStart());
+    return ReloadSecurity();
+  }
+
+  absl::Status ReloadSecurity() {
+    if (guard_.Reload()) TKV_RETURN_IF_ERROR(status_server_->Restart());
+    LookAtCertificates();
+    return absl::OkStatus();
+  }
+
   void LookAtCertificates() {
     if (const std::optional<TlsFiles> files = guard_.tls()) certificates_.Look(*files);
   }
@@ -203,12 +271,14 @@ class Process final : public RunningServer {
     status["cluster_address"] = server_.cluster_address();
     status["security"] = {{"tls", guard_.tls().has_value()},
                           {"error", MessageOf(guard_.problem())}};
-    status["status_address"] = status_server_.address();
+    status["status_address"] = status_server_->address();
     status["requests_in_flight"] = server_.requests_in_flight();
     const bool refuses_connections = !HasDescriptorForConnection();
     status["refuses_connections"] = refuses_connections;
     const absl::Status health = parts_->Health();
     status["serving"] = !refuses_connections && health.ok();
+    status["ready"] = status_server_->is_ready();
+    status["memory_bytes"] = config_.memory_bytes;
     status["error"] = MessageOf(health);
     status["findings"] = FindingsOf(monitor_);
     status.update(parts_->Status());
@@ -220,6 +290,7 @@ class Process final : public RunningServer {
   Guard& guard_;
   Clock& clock_ = SystemClock();
   const Duration started_ = clock_.Now();
+  Duration next_warning_{};
   uint64_t descriptor_limit_ = 0;
   std::atomic<bool> serving_{false};
   Metrics metrics_;
@@ -235,61 +306,13 @@ class Process final : public RunningServer {
   std::unique_ptr<FileLock> data_lock_;
   std::unique_ptr<StageParts> parts_;
   Server server_;
-  StatusServer status_server_;
+  const std::shared_ptr<StatusServer> status_server_;  // It stays when the server opens again.
 };
-
-// Returns the name for the help, the version and errors. It differs from that of the build if the
-// program's file has its installed name. The name of a link to the file does not count.
-std::string ShownName(const ServerProgram& program) {
-  constexpr std::pair<std::string_view, std::string_view> kInstalledNames[] = {
-      {"stage3-server", "tinykv-raw-server"},
-      {"stage4-server", "tinykv-server"},
-      {"tinyscheduler-server", "tinykv-scheduler"}};
-  std::error_code error;  // Without /proc, the path is empty.
-  const std::string file = std::filesystem::read_symlink("/proc/self/exe", error).filename();
-  for (const auto& [built, installed] : kInstalledNames) {
-    // Linux appends " (deleted)" after an upgrade has replaced the file.
-    if (program.name == built && file.starts_with(installed)) return std::string(installed);
-  }
-  return program.name;
-}
 
 // Prints why the program ends, and returns `exit_status`.
 int Fail(const ServerProgram& program, const absl::Status& status, int exit_status) {
   PrintErrorLine(Concat(ShownName(program), ": ", MessageOf(status)));
   return exit_status;
-}
-
-// Fills `server` with the defaults, LOG_LEVEL, the configuration file and the flags. Later sources
-// override earlier ones.
-absl::StatusOr<ProgramAction> ReadConfig(const ServerProgram& program, int argc, char** argv,
-                                         ServerConfig* server) {
-  const ProgramDescription description = {ShownName(program), program.purpose};
-  if (const char* level = std::getenv("LOG_LEVEL")) server->log_level = level;
-  Config config;
-  AddServerKeys(config, server);
-  std::vector<std::string> words =
-      TranslateOriginalFlags({argv, argv + argc}, program.is_scheduler);
-  std::vector<char*> ours;
-  for (std::string& word : words) ours.push_back(word.data());
-  TKV_ASSIGN_OR_RETURN(
-      const ProgramAction action,
-      ReadCommandLine(description, static_cast<int>(ours.size()), ours.data(), config));
-  if (action == ProgramAction::kHelp) {
-    std::printf("%s", HelpOnOriginalFlags(program.is_scheduler).c_str());
-  }
-  if (action == ProgramAction::kHelp || action == ProgramAction::kPrintVersion) return action;
-  AddDefaultCluster(words, program.stage, program.is_scheduler, *server);
-  TKV_RETURN_IF_ERROR(CheckServerConfig(*server));
-  TKV_RETURN_IF_ERROR(CheckStageConfig(*server, program.stage));
-  TKV_RETURN_IF_ERROR(log::SetLevel(server->log_level));
-  ShareMemory(config, *server);
-  if (server->memory_bytes > 0) ReturnFreeMemorySoon();
-  // Errors then contain the path in one form only, which the server hides from clients.
-  std::error_code error;
-  const std::filesystem::path data = std::filesystem::absolute(server->data, error);
-  if (!error) server->data = data;
-  return action;
 }
 
 // Prints the address for the process that started this one. Also stores it in `config`, so that the
@@ -307,14 +330,14 @@ struct End {
   bool was_told = false;  // stopped by a signal
 };
 
-End RunOnce(const ServerProgram& program, ServerConfig& config, const std::shared_ptr<Guard>& guard,
-            bool& is_announced) {
-  Process process(program, config, guard);
-  absl::Status status = process.Open();
+End RunOnce(Process process, ServerConfig& config, bool& is_announced) {
+  absl::Status status = process.WaitForAddresses();
+  if (status.ok()) status = process.Open();
   const bool has_started = status.ok();
   if (has_started) {
     process.LogServing();
     if (!std::exchange(is_announced, true)) Announce(process, config);
+    NotifySystemd("READY=1", "the server runs");
     status = process.Serve();
   }
   const bool was_told = has_started && status.ok();
@@ -335,9 +358,10 @@ int RunUntilStopped(const ServerProgram& program, int argc, char** argv) {
   if (!guard.ok()) return Fail(program, guard.status(), 2);
   if (*action == ProgramAction::kCheckConfig) return 0;
 
+  const auto status_server = std::make_shared<StatusServer>(*guard);
   bool is_announced = false;
   while (true) {
-    const End end = RunOnce(program, config, *guard, is_announced);
+    const End end = RunOnce(Process(program, config, *guard, status_server), config, is_announced);
     if (end.status.ok() || absl::IsCancelled(end.status)) break;
     if (!end.was_told && absl::IsAborted(end.status)) {
       log::Info("the server opens again", {{"reason", end.status}});
@@ -348,6 +372,9 @@ int RunUntilStopped(const ServerProgram& program, int argc, char** argv) {
     }
     log::Warning("the disk is full or too many files are open; the server opens again when it can",
                  {{"error", end.status}});
+    status_server->HidePages(std::string(MessageOf(end.status)));
+    // If this is the first start, the usual timeout applies to it again.
+    NotifySystemd("EXTEND_TIMEOUT_USEC=1", MessageOf(end.status));
     do {
       if (WaitForStopSignal(kLookInterval)) return 0;
     } while (!program.has_disk_space(config));
@@ -374,21 +401,17 @@ TKV_REPLACEABLE void PrepareProcess() {
   PrepareThreads();
 }
 
-absl::StatusOr<ProgramAction> ReadCommandLine(const ProgramDescription& program, int argc,
-                                              char** argv, const Config& config) {
-  TKV_ASSIGN_OR_RETURN(const ProgramAction action,
-                       LoadConfig(PosixFileSystem(), program, argc, argv, config));
-  if (action == ProgramAction::kHelp) std::printf("%s", HelpText(program, config).c_str());
-  if (action == ProgramAction::kPrintVersion) {
-    std::printf("%s\n", VersionLine(program.name).c_str());
-  }
-  return action;
+absl::Status WaitForOthers(const Server& server, std::string_view event, const absl::Status& why) {
+  if (const auto& wait = server.options().wait_for_others) return wait(event, why);
+  log::Warning(event, {{"error", why}});
+  return PauseStart();
 }
 
 absl::StatusOr<RunningServer*> RunningServer::Start(const ServerProgram& program,
                                                     const ServerConfig& config) {
   TKV_ASSIGN_OR_RETURN(const std::shared_ptr<Guard> guard, Guard::Open({}));
-  auto process = std::make_unique<Process>(program, config, guard);
+  auto process =
+      std::make_unique<Process>(program, config, guard, std::make_shared<StatusServer>(guard));
   const absl::Status status = process->Open();
   if (status.ok()) return process.release();
   process->Stop().IgnoreError();  // The first error is more useful.

@@ -34,6 +34,10 @@ class StageParts {
   // Returns an error if the parts can no longer serve requests.
   virtual absl::Status Health() { return absl::OkStatus(); }
 
+  // Returns whether healthy parts also have what they need from other servers, such as a leader.
+  // One thread calls this about once a second, for /readyz. It must not block.
+  virtual bool IsReady() { return true; }
+
   // Lets other servers take over the work of this one, before an orderly stop. Requests are still
   // served meanwhile. Returns after `timeout` at the latest, and soon if no server can take over.
   virtual void HandOver(Duration /*timeout*/) {}
@@ -72,7 +76,7 @@ struct ServerProgram {
   bool is_scheduler = false;  // selects the flags of common/config/original_flags.h
 };
 
-// Reads the flags and the configuration, locks the data directory, opens the parts, and serves
+// Reads the settings, waits for its address, locks the data directory, opens the parts, and serves
 // until a stop signal arrives (signals.h). Then it hands its work over, and closes everything in
 // the opposite order. When the server is ready, it prints HOST:PORT in one line to standard output,
 // because the caller may have selected port 0.
@@ -102,6 +106,10 @@ absl::StatusOr<ProgramAction> ReadCommandLine(const ProgramDescription& program,
 // earlier. REQUIRES: PrepareProcess() was called.
 bool WaitForStopSignal(Duration timeout);
 
+// A start that needs another server calls this between its attempts. It reports `event` and `why`
+// to the operator, and pauses. Errors: the start must end; kCancelled after a stop signal.
+absl::Status WaitForOthers(const Server& server, std::string_view event, const absl::Status& why);
+
 // RunningServer is a server with its parts and its status page.
 //
 // Thread-safety: none.
@@ -116,7 +124,7 @@ class RunningServer {
   // Returns HOST:PORT of the status page, with the actual port.
   virtual const std::string& status_address() const = 0;
 
-  // See StageParts.
+  // See StageParts. This also updates /readyz, so call it about once a second.
   virtual absl::Status Health() = 0;
 };
 

@@ -410,11 +410,13 @@ TEST_F(ServerMainTest, RefusesAWrongConfigurationWithStatus2) {
   EXPECT_FALSE(PosixFileSystem().Exists(data_));
 }
 
-TEST_F(ServerMainTest, TakesTheLogLevelFromTheEnvironmentUnlessItIsSet) {
-  setenv("LOG_LEVEL", "loud", 1);
-  EXPECT_TRUE(Contains(Refusal(Toy<ToyParts>(), Flags({"--check-config"}), 2), "loud"));
-  Child child(Toy<ToyParts>(), Flags({"--check-config", "--log-level=error"}));
-  EXPECT_EQ(child.Wait(), 0);
+TEST_F(ServerMainTest, AcceptsTheLogLevelsOfOtherPrograms) {
+  for (const std::string level : {"", "INFO", "warn", "loud"}) {
+    setenv("LOG_LEVEL", level.c_str(), 1);
+    Child child(Toy<ToyParts>(), Flags({"--check-config"}));
+    EXPECT_EQ(child.Wait(), 0);
+    EXPECT_EQ(child.Errors().empty(), level != "loud");
+  }
   unsetenv("LOG_LEVEL");
 }
 

@@ -1,7 +1,10 @@
 #include "common/server/status_server.h"
 
 #include <array>
+#include <atomic>
 #include <map>
+#include <mutex>
+#include <shared_mutex>
 #include <string_view>
 #include <utility>
 
@@ -109,14 +112,28 @@ absl::Status CheckCaller(const Guard& guard, MHD_Connection* connection) {
 
 struct StatusServer::State {
   MHD_Result Answer(MHD_Connection* connection, std::string_view method, const char* path) const {
+    const bool is_read = method == "GET" || method == "HEAD";
+    if (const std::string_view page = path; is_read && (page == "/livez" || page == "/readyz")) {
+      const bool is_ok = page == "/livez" || is_ready;
+      return SendPage(connection, is_ok ? MHD_HTTP_OK : MHD_HTTP_SERVICE_UNAVAILABLE, "text/plain",
+                      is_ok ? "ok\n" : "not ready\n");
+    }
     if (const absl::Status admitted = CheckCaller(*guard, connection); !admitted.ok()) {
       const unsigned code =
           absl::IsUnauthenticated(admitted) ? MHD_HTTP_UNAUTHORIZED : MHD_HTTP_FORBIDDEN;
       return SendPage(connection, code, "application/json",
                       ToText({{"error", MessageOf(admitted)}, {"status", code}}));
     }
+    std::unique_lock turn(turn_mutex);
+    const std::shared_lock lock(pages_mutex);
+    turn.unlock();
+    if (pages.empty()) {
+      const unsigned code = MHD_HTTP_SERVICE_UNAVAILABLE;
+      return SendPage(connection, code, "application/json",
+                      ToText({{"serving", false}, {"error", why_hidden}, {"status", code}}));
+    }
     const auto found = pages.find(path);
-    if (found != pages.end() && (method == "GET" || method == "HEAD")) {
+    if (found != pages.end() && is_read) {
       return SendPage(connection, MHD_HTTP_OK, found->second.content_type, found->second.content());
     }
     nlohmann::json answer = {{"error", Concat(method, " ", path, " is not served here")},
@@ -163,7 +180,11 @@ struct StatusServer::State {
   }
 
   std::shared_ptr<const Guard> guard;
+  std::atomic<bool> is_ready = false;
+  mutable std::mutex turn_mutex;          // keeps new readers from passing a writer of pages_mutex
+  mutable std::shared_mutex pages_mutex;  // guards the next two members
   std::map<std::string, StatusPage> pages;
+  std::string why_hidden = "the server starts";
   std::string address;
   std::vector<int> sockets;          // one for each IP address; they stay open during a restart
   std::optional<TlsFiles> tls;       // what the daemons use
@@ -172,16 +193,39 @@ struct StatusServer::State {
 
 StatusServer::StatusServer(const std::function<nlohmann::json()>& status, const Metrics& metrics,
                            std::shared_ptr<const Guard> guard)
-    : state_(std::make_unique<State>()) {
+    : StatusServer(std::move(guard)) {
+  ShowPages(status, metrics, {});
+}
+
+StatusServer::StatusServer(std::shared_ptr<const Guard> guard) : state_(std::make_unique<State>()) {
   state_->guard = guard != nullptr ? std::move(guard) : std::make_shared<Guard>();
-  AddPages({{"/", "text/html; charset=utf-8", [] { return kStatusPage; }},
-            {"/status", "application/json", [status] { return ToText(status()); }},
-            {"/metrics", "text/plain; version=0.0.4", [&metrics] { return metrics.Text(); }}});
 }
 
 StatusServer::~StatusServer() { Stop(); }
 
+void StatusServer::ShowPages(const std::function<nlohmann::json()>& status, const Metrics& metrics,
+                             std::vector<StatusPage> more) {
+  more.insert(more.begin(),
+              {{"/", "text/html; charset=utf-8", [] { return kStatusPage; }},
+               {"/status", "application/json", [status] { return ToText(status()); }},
+               {"/metrics", "text/plain; version=0.0.4", [&metrics] { return metrics.Text(); }}});
+  AddPages(std::move(more));
+}
+
+void StatusServer::HidePages(std::string reason) {
+  const std::lock_guard turn(state_->turn_mutex);
+  const std::lock_guard lock(state_->pages_mutex);
+  state_->pages.clear();
+  state_->why_hidden = std::move(reason);
+}
+
+TKV_REPLACEABLE void StatusServer::SetReady(bool is_ready) { state_->is_ready = is_ready; }
+
+bool StatusServer::is_ready() const { return state_->is_ready; }
+
 void StatusServer::AddPages(std::vector<StatusPage> pages) {
+  const std::lock_guard turn(state_->turn_mutex);
+  const std::lock_guard lock(state_->pages_mutex);
   for (StatusPage& page : pages) {
     std::string path = page.path;
     state_->pages.insert_or_assign(std::move(path), std::move(page));
@@ -194,7 +238,11 @@ TKV_REPLACEABLE absl::Status StatusServer::Start(const std::string& listen) {
   address.port = acceptor->port();
   state_->address = address.ToString();
   state_->sockets = acceptor->ReleaseSockets();
-  return Restart();
+  absl::Status status = Restart();
+  if (status.ok()) return status;
+  Stop();
+  state_->address.clear();
+  return status;
 }
 
 absl::Status StatusServer::Restart() {

@@ -3,15 +3,17 @@
 //   /         a page for a browser, which reads /status every second
 //   /status   JSON
 //   /metrics  the text format of Prometheus
+//   /livez    always 200
+//   /readyz   200 while the server can serve requests, else 503
 //
 // A program can add other pages.
 //
 // It uses TLS if the gRPC server does, and its callers need the role read. A browser sends a token
-// as the password.
+// as the password. The last two pages are probes for a supervisor, and everyone may read them.
 //
 // It has its own threads, so it also answers when the gRPC server is overloaded.
 //
-// Thread-safety: call Start() and Stop() from one thread; address() is safe.
+// Thread-safety: call the methods that are not const from one thread; the others are safe.
 #pragma once
 
 #include <functional>
@@ -41,24 +43,35 @@ class StatusServer {
   // there is no TLS and no check of roles.
   StatusServer(const std::function<nlohmann::json()>& status, const Metrics& metrics,
                std::shared_ptr<const Guard> guard = {});
+  // Creates a server that has only the probes until ShowPages().
+  explicit StatusServer(std::shared_ptr<const Guard> guard);
   ~StatusServer();  // same as Stop()
 
   StatusServer(const StatusServer&) = delete;
   StatusServer& operator=(const StatusServer&) = delete;
 
-  // Adds pages, or replaces those with the same path. REQUIRES: not started.
+  // Adds pages, or replaces those with the same path.
   void AddPages(std::vector<StatusPage> pages);
+
+  // Serves the usual pages, as the first constructor does, and `more`.
+  void ShowPages(const std::function<nlohmann::json()>& status, const Metrics& metrics,
+                 std::vector<StatusPage> more);
+  // Removes all pages, and answers with 503 and `reason` instead. Returns when no page is running.
+  void HidePages(std::string reason);
+
+  void SetReady(bool is_ready);
+  bool is_ready() const;
 
   // Starts to serve on `listen`, which is HOST:PORT. Port 0 selects a free port.
   // Errors: kUnavailable if the address is taken or does not belong to this machine;
   // kInvalidArgument if it is malformed.
   absl::Status Start(const std::string& listen);
 
-  // Ends all connections, and continues with the guard's current certificates. REQUIRES: started.
+  // Ends all connections, and continues with the guard's current certificates.
   // Errors: kUnavailable if the server has stopped, because it cannot use them.
   absl::Status Restart();
 
-  // Returns HOST:PORT with the actual port. REQUIRES: started.
+  // Returns HOST:PORT with the actual port, or "" before the start.
   const std::string& address() const;
 
   // Stops the server. Returns when no request is running.

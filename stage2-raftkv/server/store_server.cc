@@ -51,6 +51,9 @@ constexpr size_t kReplicas = 3;
 // /status and /metrics wait at most this long for the store's actor, which may wait for its disk.
 constexpr Duration kReportTimeout = std::chrono::seconds(1);
 
+// A store is not ready if its actor has not answered for so many calls of IsReady().
+constexpr int kSlowLooksMax = 5;
+
 // Several stores cannot agree on a random number for their cluster, so they use this one.
 constexpr uint64_t kSharedClusterId = 1;
 
@@ -59,7 +62,7 @@ using Stores = std::map<StoreId, std::string>;
 // Returns whether a store without data takes kSharedClusterId.
 bool TakesSharedClusterId(const ServerConfig::Cluster& cluster, const Stores& stores) {
   if ((cluster.id & kClusterNumberBits) != 0) return false;
-  return cluster.rejoin || (cluster.is_new && stores.size() > 1);
+  return cluster.rejoin || ((cluster.is_new || cluster.bootstrap) && stores.size() > 1);
 }
 
 std::string NamesOf(const std::vector<StoreId>& stores) {
@@ -177,7 +180,7 @@ absl::Status StoreServer::Open(Server& server, Metrics& metrics) {
   disk_ = WatchRemovals(FileSystemOf(config_), server.monitor());
   TKV_RETURN_IF_ERROR(MaybeRestore());
   TKV_RETURN_IF_ERROR(OpenEngines());
-  TKV_ASSIGN_OR_RETURN(const Stores stores, Begin());
+  TKV_ASSIGN_OR_RETURN(const Stores stores, Begin(server));
   TKV_RETURN_IF_ERROR(snapshots_->Open());
   TKV_RETURN_IF_ERROR(backups_->Open());
   own_address_ = stores.at(config_.cluster.store_id);
@@ -193,7 +196,7 @@ absl::Status StoreServer::Open(Server& server, Metrics& metrics) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Stores> StoreServer::Begin() {
+absl::StatusOr<Stores> StoreServer::Begin(const Server& server) {
   const std::string place = Concat("data directory ", config_.data);
   if (options_.begin) {
     const auto ident = options_.begin(engines());
@@ -204,7 +207,7 @@ absl::StatusOr<Stores> StoreServer::Begin() {
   }
   TKV_ASSIGN_OR_RETURN(Stores stores, ParseStores(config_.cluster.stores));
   absl::Status is_ours = CompleteClusterId(stores);
-  if (is_ours.ok()) is_ours = CheckOrBegin(stores);
+  if (is_ours.ok()) is_ours = CheckOrBegin(stores, server);
   if (!is_ours.ok()) return WithAdvice(Annotate(is_ours, place));
   return stores;
 }
@@ -238,6 +241,20 @@ std::map<StoreId, std::string> StoreServer::Addresses() const {
   std::map<StoreId, std::string> addresses = transport_->Addresses();
   addresses[config_.cluster.store_id] = own_address_;
   return addresses;
+}
+
+bool StoreServer::IsReady() {
+  // The actor may wait for its disk. Then it gets no further questions.
+  if (const int looks = unanswered_looks_++; looks > 0) return is_ready_ && looks < kSlowLooksMax;
+  store_->Inspect([this](const raftstore::Peers& peers) {
+    const auto has_leader = [](const auto& entry) {
+      return entry.second->core().leader() != 0 && entry.second->rejoin() == nullptr;
+    };
+    is_ready_ =
+        peers.empty() ? !config_.cluster.scheduler.empty() : std::ranges::any_of(peers, has_leader);
+    unanswered_looks_ = 0;
+  });
+  return is_ready_;
 }
 
 absl::Status StoreServer::Close() {
@@ -355,7 +372,7 @@ absl::Status StoreServer::CompleteClusterId(const Stores& stores) {
   return absl::OkStatus();
 }
 
-absl::Status StoreServer::CheckOrBegin(const Stores& stores) const {
+absl::Status StoreServer::CheckOrBegin(const Stores& stores, const Server& server) const {
   const raft_serverpb::StoreIdent ident = IdentOf(config_.cluster);
   absl::Status found = raftstore::CheckStoreIdent(engines(), ident);
   const ServerConfig::Cluster& cluster = config_.cluster;
@@ -369,7 +386,10 @@ absl::Status StoreServer::CheckOrBegin(const Stores& stores) const {
   if (!absl::IsNotFound(found)) return found;
   TKV_RETURN_IF_ERROR(CheckRestored());
   if (cluster.join) return raftstore::InitializeStore(engines(), ident, {});
-  if (!cluster.is_new && !cluster.rejoin) {
+  auto beginning = cluster.rejoin ? raftstore::StoreStart::kRejoin : raftstore::StoreStart::kNew;
+  if (cluster.bootstrap && !cluster.is_new && options_.choose_start) {
+    TKV_ASSIGN_OR_RETURN(beginning, options_.choose_start(cluster, server));
+  } else if (!cluster.is_new && !cluster.rejoin) {
     return FailedPrecondition(
         "there is no store in it. If the whole cluster is new, start each of its stores with "
         "--cluster.new true. If this store had data, do not start it as a new one, because it "
@@ -383,8 +403,6 @@ absl::Status StoreServer::CheckOrBegin(const Stores& stores) const {
   const metapb::Region first = raftstore::FirstRegion(members);
   const bool is_member = raftstore::FindPeerOnStore(first, cluster.store_id) != nullptr;
   if (!is_member) return raftstore::InitializeStore(engines(), ident, {});
-  const auto beginning =
-      cluster.rejoin ? raftstore::StoreStart::kRejoin : raftstore::StoreStart::kNew;
   return raftstore::InitializeStore(engines(), ident, first, beginning);
 }
 
@@ -398,6 +416,9 @@ std::string StoreServer::Advice() const {
   if (stores.ok() && stores->size() < kReplicas) {
     return "With fewer than three stores, the others cannot replace this one. Start a new cluster "
            "from a backup (--cluster.restore) or a dump (tinykv-ctl load)";
+  }
+  if (config_.cluster.bootstrap && options_.choose_start) {
+    return "Start it with an empty directory, while the other members run: they give it its data";
   }
   if (options_.stores_are_fixed) {
     return "Start the store with --cluster.rejoin true, while all other stores run: they give it "

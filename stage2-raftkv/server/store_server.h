@@ -3,6 +3,7 @@
 // share it.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,6 +24,7 @@
 #include "lsm/db.h"
 #include "stage1-standalone/raw_handlers.h"
 #include "stage1-standalone/server_engine.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/extras/backup.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
 #include "stage2-raftkv/raftstore/store.h"
@@ -53,6 +55,9 @@ struct StoreServerOptions {
   std::function<std::unique_ptr<Storage>(Storage&)> wrap_storage = {};
   // Runs before an orderly stop, and returns HandoverParts::ranks. It may be empty.
   std::function<std::map<StoreId, int>()> prepare_stop = {};
+  // Decides how a store without data starts if cluster.bootstrap is set. It may be empty.
+  std::function<absl::StatusOr<raftstore::StoreStart>(const ServerConfig::Cluster&, const Server&)>
+      choose_start = {};
 };
 
 class StoreServer : public StageParts {
@@ -64,6 +69,9 @@ class StoreServer : public StageParts {
   absl::Status Open(Server& server, Metrics& metrics);
 
   absl::Status Health() override { return store_->status(); }
+  // Returns whether a region had a leader at the last call, or the store waits for its first
+  // region.
+  bool IsReady() override;
   void HandOver(Duration timeout) override;
   absl::Status Close() override;
   nlohmann::json Status() override;
@@ -88,13 +96,13 @@ class StoreServer : public StageParts {
   absl::Status OpenEngines();
   // Makes sure that the engines belong to this store. Returns the known addresses of stores,
   // including its own.
-  absl::StatusOr<Stores> Begin();
+  absl::StatusOr<Stores> Begin(const Server& server);
   // If the configuration has no cluster.id, takes it from the data, or chooses a random one for a
   // new cluster. Several stores cannot agree on a random one, so they use 1, with a warning.
   absl::Status CompleteClusterId(const Stores& stores);
   // Checks that the engines belong to this store. If no store has started with them yet,
   // initializes them for a new, joining or rejoining store, if the configuration allows this.
-  absl::Status CheckOrBegin(const Stores& stores) const;
+  absl::Status CheckOrBegin(const Stores& stores, const Server& server) const;
   // Says what to do when the data of this store is lost.
   std::string Advice() const;
   // Adds the solution to an error about damaged data. Returns other errors unchanged.
@@ -117,6 +125,8 @@ class StoreServer : public StageParts {
   // Each member uses only earlier ones, which outlive it.
   ServerConfig config_;
   const StoreServerOptions options_;
+  std::atomic<bool> is_ready_ = false;
+  std::atomic<int> unanswered_looks_ = 0;  // calls of IsReady() since the actor has answered
   std::unique_ptr<FileSystem> disk_;
   const std::unique_ptr<Executor> background_;
   const std::unique_ptr<Executor> raft_actor_;

@@ -28,6 +28,7 @@ tinykv_library(stage3_deadlocks
 tinykv_library(stage3_care
   SOURCES
     check_in.cc
+    checks/first_start.cc
     health/findings_board.cc
     health/health_watch.cc
     health/neighbours.cc
@@ -36,7 +37,6 @@ tinykv_library(stage3_care
     load/load_meter.cc
     load/load_reporter.cc
     load/load_service.cc
-    load/process_usage.cc
     raw_port/raw_port.cc
     scheduler_care.cc
   DEPENDS stage3_checks stage3_cluster_json stage3_deadlocks stage3_ranges common_client
@@ -45,6 +45,7 @@ tinykv_test(stage3_care_test
   SOURCES
     merges/merge_policy_test.cc
     recovery/rebuild_plan_test.cc
+    checks/first_start_test.cc
     checks/orphans_test.cc
     checks/record_file_test.cc
     checks/roster_test.cc

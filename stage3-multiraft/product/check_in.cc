@@ -172,6 +172,16 @@ class CheckIn final : public StoreCare {
                               StallTime() / std::chrono::seconds(1), " s");
   }
 
+  bool IsReady() const override {
+    if (FitnessOf(watch_->own()) == Fitness::kUnable) return false;
+    // A scheduler that has lost its data accepts check-ins, but no reports.
+    for (const Monitor::JobState& job : monitor_->Jobs()) {
+      if (job.name == "report" && job.keeps_failing) return false;
+    }
+    MutexLock lock(mutex_);
+    return checked_in_at_ != Duration();
+  }
+
   bool IsBusy() const override {
     // The scheduler hears this only when the store has it again.
     carepb::Health health = watch_->own();

@@ -7,6 +7,7 @@
 #include "common/server/handler_runner.h"
 #include "common/storage/timestamp.h"
 #include "stage3-multiraft/product/checks/care_client.h"
+#include "stage3-multiraft/product/checks/first_start.h"
 #include "stage3-multiraft/product/checks/registrar.h"
 #include "stage3-multiraft/product/deadlocks/deadlock_service.h"
 #include "stage3-multiraft/product/health/findings_board.h"
@@ -42,6 +43,15 @@ class ServedRegistrar final : public SchedulerCare {
         has_stores_(options.has_stores),
         probe_file_(PosixFileSystem(), config.data, clock, "DISK-PROBE"),
         registrar_(actor, clock, options) {}
+
+  absl::StatusOr<raftstore::StoreStart> ChooseStart(const ServerConfig::Cluster& cluster,
+                                                    const Server& server) override {
+    return AgreeOnStart(cluster, server);
+  }
+
+  bool IsReady() const override {
+    return !needs_recovery_ && (!watch_ || FitnessOf(watch_->own()) != Fitness::kUnable);
+  }
 
   void Start(Parts parts) override {
     Server& server = parts.server;
@@ -199,7 +209,10 @@ class ServedRegistrar final : public SchedulerCare {
     }
     actor_.Post([this, levels] {
       registrar_.SetMembers(levels);
-      board_.SetProblems(registrar_.Problems());
+      const std::vector<carepb::Problem> problems = registrar_.Problems();
+      needs_recovery_ =
+          std::ranges::count(problems, std::string("new_scheduler"), &carepb::Problem::cause) > 0;
+      board_.SetProblems(problems);
     });
     asking.PostAfter(registrar_.is_rising() ? Duration(kRisingInterval) : kMemberInterval,
                      [this, &asking] { AskMembers(asking); });
@@ -217,6 +230,7 @@ class ServedRegistrar final : public SchedulerCare {
   Monitor* monitor_ = nullptr;
   std::function<std::map<StoreId, std::string>()> members_;
 
+  std::atomic<bool> needs_recovery_ = false;
   Mutex mutex_;
   std::atomic<uint32_t> closed_level_ = 1;  // changes under the mutex
   std::map<StoreId, CareClient> clients_;   // Only asking_ uses them.

@@ -16,6 +16,7 @@
 #include "common/config/server_config.h"
 #include "common/server/server.h"
 #include "common/server/status_server.h"
+#include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/store.h"
 #include "stage3-multiraft/scheduler/scheduler_core.h"
 
@@ -52,6 +53,8 @@ class StoreCare {
 
   // See StageParts::Health().
   virtual absl::Status Health() const { return absl::OkStatus(); }
+  // See StageParts::IsReady().
+  virtual bool IsReady() const { return true; }
   // Returns whether the store should get no peers and no leaders.
   virtual bool IsBusy() const { return false; }
   virtual bool HasSlowDisk() const { return false; }
@@ -94,7 +97,14 @@ class SchedulerCare {
 
   virtual ~SchedulerCare() = default;
 
+  // See StoreServerOptions::choose_start.
+  virtual absl::StatusOr<raftstore::StoreStart> ChooseStart(const ServerConfig::Cluster&,
+                                                            const Server&) {
+    return absl::UnimplementedError("hand-outs lack cluster.bootstrap; use cluster.new");
+  }
   virtual void Start(Parts) {}
+  // See StageParts::IsReady().
+  virtual bool IsReady() const { return true; }
   // See StoreServerOptions::prepare_stop.
   virtual std::map<StoreId, int> PrepareStop() { return {}; }
   // Runs before the parts and the actor end. A second call does nothing.

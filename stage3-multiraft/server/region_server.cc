@@ -77,15 +77,13 @@ metapb::Store RecordOf(const ServerConfig& config) {
 // Begins the store. A new store waits for the scheduler, because servers may start in any order.
 absl::StatusOr<raft_serverpb::StoreIdent> BeginWithScheduler(raftstore::Engines engines,
                                                              SchedulerClient& scheduler,
-                                                             const metapb::Store& record) {
+                                                             const metapb::Store& record,
+                                                             const Server& server) {
   while (true) {
     auto ident = WaitFor(InlineExecutor(), raftstore::BeginStore(engines, scheduler, record));
     const absl::Status& status = ident.status();
     if (!absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status)) return ident;
-    log::Warning("a new store waits for the scheduler", {{"error", status}});
-    if (WaitForStopSignal(std::chrono::milliseconds(200))) {
-      return absl::CancelledError("the store was stopped while it waited for the scheduler");
-    }
+    TKV_RETURN_IF_ERROR(WaitForOthers(server, "a new store waits for the scheduler", status));
   }
 }
 
@@ -109,6 +107,7 @@ struct RegionServer::Observations {
   raftstore::RequestSample requests{SystemClock(), std::random_device()()};
   raftstore::RequestSample contention{SystemClock(), std::random_device()()};
   std::unique_ptr<StoreCare> care = std::make_unique<StoreCare>();
+  const Server* server = nullptr;  // null before Start()
 };
 
 absl::StatusOr<std::unique_ptr<GrpcSchedulerClient>> RegionServer::ConnectScheduler(
@@ -159,7 +158,8 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
   result.prepare_stop = [observed] { return observed->care->PrepareStop(); };
   result.begin = [scheduler, observed, record = RecordOf(config)](
                      raftstore::Engines engines) -> absl::StatusOr<raft_serverpb::StoreIdent> {
-    TKV_ASSIGN_OR_RETURN(auto ident, BeginWithScheduler(engines, *scheduler, record));
+    TKV_ASSIGN_OR_RETURN(auto ident,
+                         BeginWithScheduler(engines, *scheduler, record, *observed->server));
     if ((ident.cluster_id() & ~kClusterNumberBits) != 0) {
       return FailedPrecondition(
           "it belongs to a scheduler or to a standalone server, and not to a store with a "
@@ -178,6 +178,7 @@ absl::Status RegionServer::Start(Server& server, Metrics& metrics) {
   if (scheduler_ != nullptr && config_.memory == nullptr) {
     observed_->care = MakeStoreCare(config_, server, SystemClock(), has_transactions_);
   }
+  observed_->server = &server;
   credentials_ = server.credentials();
   if (scheduler_ != nullptr) members_file_.emplace(config_);
   TKV_RETURN_IF_ERROR(Open(server, metrics));

@@ -46,6 +46,7 @@ class RegionServer : public StoreServer {
   absl::Status Start(Server& server, Metrics& metrics);
 
   absl::Status Health() override;
+  bool IsReady() override { return StoreServer::IsReady() && care().IsReady(); }
   nlohmann::json Status() override;
   void HandOver(Duration timeout) override;
   absl::Status Close() override;

@@ -59,7 +59,11 @@ SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServ
               .serves_raw_requests = options.serves_raw_requests,
               .has_transactions = options.has_transactions,
               .extensions = GroupExtensions(config, [this] { return care_->format_level(); }),
-              .prepare_stop = [this] { return care_->PrepareStop(); }}),
+              .prepare_stop = [this] { return care_->PrepareStop(); },
+              .choose_start =
+                  [this](const ServerConfig::Cluster& cluster, const Server& server) {
+                    return care_->ChooseStart(cluster, server);
+                  }}),
       actor_(MakeThreadExecutor({.threads = 1, .name = "scheduler"})),
       runner_(*actor_, config.limits.requests_in_flight),
       care_(MakeSchedulerCare(config_, *actor_, SystemClock(), std::random_device()(),

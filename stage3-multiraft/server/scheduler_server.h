@@ -43,6 +43,7 @@ class SchedulerServer : public StageParts {
   absl::Status Begin(Server& server, Metrics& metrics);
 
   absl::Status Health() override { return group_.Health(); }
+  bool IsReady() override { return group_.IsReady() && care_->IsReady(); }
   nlohmann::json Status() override;
   std::vector<StatusPage> Pages() override;
   void HandOver(Duration timeout) override { group_.HandOver(timeout); }

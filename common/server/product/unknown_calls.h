@@ -17,14 +17,18 @@ class UnknownCalls final : public grpc::CallbackGenericService {
  public:
   grpc::ServerGenericBidiReactor* CreateReactor(
       grpc::GenericCallbackServerContext* context) override {
+    if (!unavailable_reason.empty()) return new Refusal({grpc::UNAVAILABLE, unavailable_reason});
     const std::string& path = context->method();
-    return new Refusal(Concat("this TinyKV server lacks the call ", Quote(path), AdviceFor(path)));
+    return new Refusal({grpc::UNIMPLEMENTED, Concat("this TinyKV server lacks the call ",
+                                                    Quote(path), AdviceFor(path))});
   }
+
+  std::string unavailable_reason;  // See ServerOptions. Set it before the first call.
 
  private:
   class Refusal final : public grpc::ServerGenericBidiReactor {
    public:
-    explicit Refusal(const std::string& text) { Finish({grpc::StatusCode::UNIMPLEMENTED, text}); }
+    explicit Refusal(const grpc::Status& status) { Finish(status); }
     void OnDone() override { delete this; }
   };
 

@@ -7,8 +7,8 @@
 #include "absl/strings/str_replace.h"
 #include "common/base/strings.h"
 #include "common/server/descriptor_limit.h"
+#include "common/server/product/process_usage.h"
 #include "stage3-multiraft/product/health/symptoms.h"
-#include "stage3-multiraft/product/load/process_usage.h"
 
 namespace tinykv::care {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 
 #include "common/base/metrics.h"
+#include "common/server/product/process_usage.h"
 #include "proto/loadpb.pb.h"
-#include "stage3-multiraft/product/load/process_usage.h"
 
 namespace tinykv::load {
 

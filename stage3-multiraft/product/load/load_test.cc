@@ -106,6 +106,20 @@ TEST(ProcessUsage, HasTheLowestLimitsOfAllGroups) {
   EXPECT_EQ(usage.memory_bytes_max, 4096u);
 }
 
+TEST(ProcessUsage, ReadsGroupsOfVersion1ThatAContainerSeesAsTheRoot) {
+  const TemporaryDirectory root;
+  const auto read = [&root](const char* quota, const char* bytes) {
+    std::ofstream(root.path() + "/cpu.cfs_quota_us") << quota;
+    std::ofstream(root.path() + "/cpu.cfs_period_us") << "100000\n";
+    std::ofstream(root.path() + "/memory.limit_in_bytes") << bytes;
+    ProcessUsage usage = {.processors = 8, .memory_bytes_max = 1 << 30};
+    ApplyGroupLimits(root.path(), "/docker/1f", usage);
+    return std::tuple(usage.processors, usage.memory_bytes_max, usage.has_memory_limit);
+  };
+  EXPECT_EQ(read("50000\n", "4096\n"), std::tuple(0.5, 4096u, true));
+  EXPECT_EQ(read("-1\n", "9223372036854771712\n"), std::tuple(8.0, 1u << 30, false));
+}
+
 class LoadBoardTest : public testing::Test {
  protected:
   static constexpr StoreId kStores = 120;

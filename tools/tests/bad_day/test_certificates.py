@@ -94,7 +94,8 @@ class CertificateTest(ClusterTest):
     def page(self, path, server=None, user="ann"):
         context = ssl.create_default_context(cafile=self.root / "trusted.crt")
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-        context.load_cert_chain(self.root / f"{user}.crt", self.root / f"{user}.key")
+        if user:
+            context.load_cert_chain(self.root / f"{user}.crt", self.root / f"{user}.key")
         handlers = urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context)
         url = f"https://{(server or self.store).status}{path}"
         with urllib.request.build_opener(*handlers).open(url, timeout=SECONDS_MAX) as answer:
@@ -111,6 +112,9 @@ class CertificateTest(ClusterTest):
         for path in ("/load", "/load-history", "/pages"):
             with self.assertRaisesRegex(urllib.error.HTTPError, "40[13]"):
                 self.page(path, self.scheduler, "stranger")
+        self.assertEqual(self.page("/livez", user=None), "ok\n")
+        with self.assertRaisesRegex(urllib.error.HTTPError, "403"):
+            self.page("/status", user=None)
 
     def test_servers_warn_weeks_ahead_until_both_are_renewed(self):
         self.start(ca_ends=25 * DAY, ends=20 * DAY)

@@ -1,4 +1,4 @@
-#include "stage3-multiraft/product/load/process_usage.h"
+#include "common/server/product/process_usage.h"
 
 #include <dirent.h>
 #include <sched.h>
@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "common/base/replaceable.h"
+#include "common/base/strings.h"
 
 namespace tinykv::load {
 namespace {
@@ -34,12 +35,18 @@ Duration ProcessorWait() {
   return wait;
 }
 
-std::string ControlGroup() {
+// Each line is NUMBER:CONTROLLERS:GROUP. In version 2, there is one line, without controllers.
+void ApplyOwnGroups(ProcessUsage& usage) {
   std::ifstream groups("/proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {
-    if (line.starts_with("0::")) return line.substr(3);
+  std::string number, controllers, group;
+  while (std::getline(groups, number, ':') && std::getline(groups, controllers, ':') &&
+         std::getline(groups, group)) {
+    if (controllers.empty()) ApplyGroupLimits("/sys/fs/cgroup", group, usage);
+    for (const char* name : {"cpu", "memory"}) {
+      if (Concat(',', controllers, ',').find(Concat(',', name, ',')) == std::string::npos) continue;
+      ApplyGroupLimits(Concat("/sys/fs/cgroup/", name), group, usage);
+    }
   }
-  return "";
 }
 
 }  // namespace
@@ -57,18 +64,27 @@ TKV_REPLACEABLE ProcessUsage ReadProcessUsage() {
   if (cpu_set_t allowed = {}; sched_getaffinity(0, sizeof(allowed), &allowed) == 0) {
     usage.processors = CPU_COUNT(&allowed);
   }
-  ApplyGroupLimits("/sys/fs/cgroup", ControlGroup(), usage);
+  ApplyOwnGroups(usage);
   return usage;
 }
 
 void ApplyGroupLimits(const std::string& root, std::string group, ProcessUsage& usage) {
   while (true) {
-    if (const auto [quota, period] = NumbersIn(root + group + "/cpu.max"); period > 0) {
+    const std::string folder = root + group;
+    auto [quota, period] = NumbersIn(folder + "/cpu.max");
+    if (period == 0) {
+      quota = NumbersIn(folder + "/cpu.cfs_quota_us").first;  // -1 becomes the largest number.
+      period = NumbersIn(folder + "/cpu.cfs_period_us").first;
+    }
+    if (quota > 0 && period > 0) {
       usage.processors =
           std::min(usage.processors, static_cast<double>(quota) / static_cast<double>(period));
     }
-    if (const uint64_t bytes = NumbersIn(root + group + "/memory.max").first; bytes > 0) {
-      usage.memory_bytes_max = std::min(usage.memory_bytes_max, bytes);
+    for (const char* file : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
+      const uint64_t bytes = NumbersIn(folder + file).first;
+      if (bytes == 0 || bytes >= usage.memory_bytes_max) continue;
+      usage.memory_bytes_max = bytes;
+      usage.has_memory_limit = true;
     }
     const size_t slash = group.rfind('/');
     if (slash == std::string::npos) return;
