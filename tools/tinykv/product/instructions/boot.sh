@@ -12,9 +12,9 @@ ip link set lo up
 
 # Of the kernel's settings, only those of the network belong to this root.
 mount -t proc proc proc
-for path in proc/sys/*; do
-  [ "$path" = proc/sys/net ] || mount --bind -o ro "$path" "$path"
-done
+mount --bind proc/sys proc/sys
+mount --bind proc/sys/net proc/sys/net
+mount -o remount,bind,ro proc/sys
 mount -t sysfs -o ro sysfs sys
 mount -t tmpfs -o mode=755 tmpfs run
 # The sandbox of the graders can mount its own /proc only if an uncovered one exists.

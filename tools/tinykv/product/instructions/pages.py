@@ -88,6 +88,6 @@ def matches(shown: str, output: str) -> bool:
 
 def stable(output: str) -> list[str]:
     """Returns the lines without what differs between runs: times, ids, sizes, and who leads."""
-    varying = r"\b([0-9a-f]{16}|\d+[-:.][-:.\d]+|\d{4,}|store-\d|leader|follower|[Lo~])\b"
+    varying = r"\b([0-9a-f]{16}|\d+[-:.][-:.\d]+|\d{4,}|pid \d+|store-\d|leader|follower|[Lo~])\b"
     output = re.sub(rf"[\d.]+( m?s| B|/s)\b|\bs\d{{4}}\b|{varying}", "_", output)
     return [" ".join(line.split()) + "\n" for line in output.splitlines() if line.strip()]

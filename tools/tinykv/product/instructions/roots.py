@@ -27,7 +27,7 @@ COMMAND_SECONDS_MAX = 4 * 3600
 WAIT_SECONDS_MAX = 180
 IDLE = ("bash", "-c", "while :; do sleep infinity; done")  # A shell collects ended orphans.
 SYSTEMD = ("setpriv", "--bounding-set=-sys_module,-sys_time,-audit_control,-audit_read,-syslog")
-SYSTEMD_PACKAGES = ("systemd", "systemd-sysv", "dbus")
+PACKAGE = pages.Block("docs/install.md", "./tinykv package")
 
 
 class Root:
@@ -47,11 +47,13 @@ class Root:
         self._online = check.cleanup.enter_context(contextlib.ExitStack())
         output_of(["tar", "--numeric-owner", "-xf", image, "-C", self.path])
         self.write("/etc/hostname", f"{name}\n")
-        self.write("/etc/hosts", "127.0.0.1 localhost\n")
+        self.write("/etc/hosts", f"127.0.0.1 localhost {name}\n")
         self.write("/etc/resolv.conf", "nameserver 10.0.2.3\n")  # slirp4netns answers there.
         self.write("/etc/ccache.conf", "cache_dir = /var/cache/ccache\numask = 0\n")
         self.boot()
         self._go_online()
+        if self._has_systemd:
+            check.cleanup.callback(self.attempt, "journalctl -n 300 -u 'tinykv-*'", seconds=20)
 
     def boot(self) -> None:
         """Starts the system, without a network. If it runs, all its processes are killed first."""
@@ -110,6 +112,11 @@ class Root:
     def copy_in(self, source: Path, name: str) -> None:
         """Copies a file or a folder of the host to a new place in the root."""
         output_of(["cp", "-rHT", "--remove-destination", "--preserve=mode", source, self.file(name)])
+
+    def add_user(self) -> None:
+        """Adds USER, who may use sudo without a password."""
+        self.run(f"useradd --create-home --shell /bin/bash {USER}")
+        self.write(f"/etc/sudoers.d/{USER}", f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
 
     def clone(self, name: str = CHECKOUT, commit: str = "") -> None:
         """Gives the root a clone of a commit, or of the working tree with its changes."""
@@ -223,8 +230,7 @@ class Terminal:
 def newcomer(check: Check, commit: str = "", release: int = 0) -> Terminal:
     """Returns the terminal of a plain user with sudo, in a clone whose path has a space."""
     root = Root(check, ("git", "sudo"), "localhost", release)
-    root.run(f"useradd --create-home --shell /bin/bash {USER}")
-    root.write(f"/etc/sudoers.d/{USER}", f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
+    root.add_user()
     root.clone(CHECKOUT, commit)
     root.run(f"chown -R {USER}: /home/{USER} /srv")
     return Terminal(root, USER, CHECKOUT)
@@ -234,7 +240,7 @@ def packages_of(check: Check, commit: str = "") -> Path:
     """Returns a folder with packages for Debian 12. Builds them, unless the user has given some."""
     if commit not in check.packages:
         builder = newcomer(check, commit, release=12)
-        builder.run(pages.inline("docs/install.md", "./tinykv package"))
+        builder.follow(PACKAGE)
         built = builder.root.file(f"{CHECKOUT}/build/packages")
         check.packages[commit] = built.rename(check.scratch / f"packages-{commit}")
         builder.run("rm -r build")

@@ -1,0 +1,88 @@
+"""Follows the pages for students and instructors."""
+
+from __future__ import annotations
+
+import re
+
+from .check import Check, Scenario
+from .pages import FENCE, Block, inline, text_of
+from .roots import CHECKOUT, Terminal, newcomer
+
+STUDENTS = "docs/book/setup.md"
+SET_UP = Block(STUDENTS, "git init")
+UPDATE = Block(STUDENTS, "git pull")
+GRADE = Block(STUDENTS, "./tinykv grade 1")
+DEBUG = Block(STUDENTS, "gdb --args")
+
+INSTRUCTORS = "docs/instructor.md"
+HAND_OUT = Block(INSTRUCTORS, "--course ../course.toml")
+RELEASE = Block(INSTRUCTORS, "--through 2")
+HELP_ONE = Block(INSTRUCTORS, "../handout-2")
+SOLUTION = Block(INSTRUCTORS, "up --solution")
+
+
+def student(check: Check) -> Terminal:
+    """Returns a terminal in a new hand-out."""
+    terminal = newcomer(check)
+    terminal.run(inline(STUDENTS, "./tinykv start ../my-tinykv"))
+    terminal.run("cd ../my-tinykv")
+    return terminal
+
+
+def set_up(check: Check) -> None:
+    """Sets up a hand-out without a history, as from a zip file. Updates one that has it."""
+    terminal = student(check)
+    terminal.run("cp -r . ../unzipped && cd ../unzipped && rm -rf .git")
+    terminal.run("git config --global user.name Ann && git config --global user.email ann@invalid")
+    terminal.follow(SET_UP)
+    terminal.run("g++ --version && cmake --version")
+    terminal.run(f"cd '{CHECKOUT}'")
+    terminal.follow(UPDATE)
+
+
+def grade(check: Check) -> None:
+    """Grades a new hand-out, and loads a grader into the debugger."""
+    terminal = student(check)
+    output = terminal.follow(GRADE, statuses=[1])
+    for line in re.findall(r"(?m)^(?:Next task|Begin with the hole|0 of 100).*", text_of(STUDENTS)):
+        check.expect(line in output, f"the grading prints '{line}'", output)
+    terminal.run("sudo apt-get install -y --no-install-recommends gdb")
+    output = terminal.follow(DEBUG, statuses=[0, 1])
+    check.expect("Reading symbols from" in output, "gdb loads the grader", output)
+
+
+def instruct(check: Check) -> None:
+    """Hands out a course and releases a stage. A repository in a folder stands for GitHub."""
+    terminal = newcomer(check)
+    course = next(text for _, kind, text in FENCE.findall(text_of(INSTRUCTORS)) if kind == "toml")
+    terminal.run(f"cat >../course.toml <<'END'\n{course}END")
+    terminal.follow(HAND_OUT)
+    terminal.run("git init --bare -b main ~/hub && git -C ../handout remote add origin ~/hub")
+    terminal.run("git -C ../handout push -u origin main && git clone ~/hub ../student")
+    terminal.follow(RELEASE)
+    terminal.follow(HELP_ONE)
+    terminal.run("cd ../student && ! grep -q stage2 graders/handout-files.txt")
+    terminal.run(inline(INSTRUCTORS, "./tinykv update URL").replace("URL", "~/hub"))
+    terminal.run("grep -q stage2 graders/handout-files.txt")
+
+
+def run_solution(check: Check) -> None:
+    """Runs the product on a hand-out that has our solutions in its holes."""
+    terminal = newcomer(check)
+    terminal.run("ann=../submissions/ann && ./tinykv start $ann")
+    terminal.run("xargs cp --parents -t $ann <$ann/graders/handout-files.txt")
+    terminal.follow(SOLUTION)
+
+
+def prove(check: Check) -> None:
+    """Runs the check that instructors need before each release."""
+    newcomer(check).run(inline(INSTRUCTORS, "./tinykv handout --check"))
+
+
+SCENARIOS = [
+    Scenario("setup", "a student's set-up and update", set_up, [SET_UP, UPDATE], (12, 13)),
+    Scenario("grade", "the first grading, and gdb (compiles)", grade, [GRADE, DEBUG], (12, 13)),
+    Scenario("instructor", "hand out a course", instruct, [HAND_OUT, RELEASE, HELP_ONE], (12, 13)),
+    Scenario("solution", "the product on a student's code (compiles)", run_solution, [SOLUTION]),
+    Scenario("proofs", "./tinykv handout --check (compiles)", prove, debians=[13]),
+]
