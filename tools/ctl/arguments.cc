@@ -34,6 +34,30 @@ std::string WithSilentLast(const std::string& addresses, const std::vector<std::
   return absl::StrJoin(all, ",");
 }
 
+// Redirection owns what a session with other addresses refers to.
+struct Redirection {
+  Redirection(const Session& first, ClientOptions other_options, std::unique_ptr<RawClient> other)
+      : options(std::move(other_options)),
+        client(std::move(other)),
+        session(first.With(*client, options)) {}
+
+  ClientOptions options;
+  std::unique_ptr<RawClient> client;
+  Session session;
+};
+
+// Runs a command with the clients that earlier ones have left. Drops them after an error, because
+// the stores may have other addresses by now.
+ExitCode RunWithKeptClients(Session& session, const Arguments& arguments) {
+  const bool is_redirected = arguments.uses_data && session.redirected != nullptr;
+  const ExitCode code = arguments.run(is_redirected ? *session.redirected : session, arguments);
+  if (code == ExitCode::kError) {
+    session.redirected = nullptr;
+    session.database = nullptr;
+  }
+  return code;
+}
+
 }  // namespace
 
 void AddTtl(CLI::App& command, Arguments& arguments) {
@@ -194,7 +218,8 @@ void AddAllCommands(CLI::App& app, Arguments& arguments) {
 ExitCode RunCommand(Session& session, const Arguments& arguments) {
   session.deadline.Begin();
   session.explain = arguments.uses_data ? arguments.explain : nullptr;
-  const bool may_redirect = arguments.uses_data && arguments.find_stores != nullptr;
+  const bool may_redirect =
+      arguments.uses_data && arguments.find_stores != nullptr && session.redirected == nullptr;
   session.first_error = absl::OkStatus();
   const std::string stores = may_redirect ? arguments.find_stores(session) : "";
   const absl::Status error = std::exchange(session.first_error, {});
@@ -202,14 +227,16 @@ ExitCode RunCommand(Session& session, const Arguments& arguments) {
   if (absl::IsFailedPrecondition(error)) return session.Fail(error);
   if (!error.ok() && session.deadline.IsOver()) return session.Fail(error);
   const std::vector<std::string> silent = std::exchange(session.silent_addresses, {});
-  if (stores.empty() && silent.empty()) return arguments.run(session, arguments);
+  if (!may_redirect || (stores.empty() && silent.empty()))
+    return RunWithKeptClients(session, arguments);
   ClientOptions options = session.options;
   options.address = WithSilentLast(stores.empty() ? options.address : stores, silent);
-  const auto client = RawClient::Open(options);
+  auto client = RawClient::Open(options);
   if (!client.ok()) return session.Fail(client.status());
-  Session redirected = session.With(**client, options);
-  if (stores.empty()) redirected.has_transactions = session.has_transactions;
-  return arguments.run(redirected, arguments);
+  const auto owner = std::make_shared<Redirection>(session, std::move(options), *std::move(client));
+  session.redirected = std::shared_ptr<Session>(owner, &owner->session);
+  if (stores.empty()) owner->session.has_transactions = session.has_transactions;
+  return RunWithKeptClients(session, arguments);
 }
 
 std::string SuggestionFor(const CLI::App& app, const std::vector<std::string>& words) {

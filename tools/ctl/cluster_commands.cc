@@ -120,6 +120,10 @@ ExitCode RunCluster(Session& session, const Arguments& /*arguments*/) {
     PrintObjects(session, *cluster);
   } else {
     PrintText(session, *cluster);
+    for (const StoreCondition& store : cluster->stores) {
+      const std::string advice = AdviceOnTls(MessageOf(store.error));
+      if (!advice.empty()) session.err << "tinykv-ctl: " << store.address << ": " << advice << '\n';
+    }
   }
   NoteGroupOfScheduler(session, *cluster);
   if (!cluster->IsWhole()) return ExitCode::kNotFound;

@@ -40,5 +40,16 @@ TEST(ReplWords, AreAllCommands) {
                    "scheduler", "store", "table",   "tso",      "ttl",  "txn",  "watch"}));
 }
 
+TEST(AdviceOnTls, IsGivenOnlyIfARunningServerFailsToConnect) {
+  const std::string failed = "failed to connect to all addresses; last error: ";
+  EXPECT_EQ(AdviceOnTls(failed + "Socket closed"), kMayNeedTls);
+  EXPECT_TRUE(AdviceOnTls(failed + "Hostname Verification Check failed.")
+                  .starts_with("the server's certificate does not name"));
+  EXPECT_TRUE(
+      AdviceOnTls(failed + "wrong version number").starts_with("the server does not use TLS"));
+  EXPECT_EQ(AdviceOnTls(failed + "Connection refused"), "");
+  EXPECT_EQ(AdviceOnTls("Socket closed"), "");
+}
+
 }  // namespace
 }  // namespace tinykv::ctl

@@ -28,6 +28,25 @@ std::string CauseOf(Session& session, const absl::Status& error) {
 
 }  // namespace
 
+// gRPC has the same code for all failed connections, so only the text tells them apart.
+std::string AdviceOnTls(std::string_view error) {
+  const auto has = [&](const char* text) { return error.find(text) != std::string_view::npos; };
+  if (!has("failed to connect")) return "";
+  if (has("Hostname Verification")) {
+    return "the server's certificate does not name this address. Use an address that it names, or "
+           "give the server a certificate for this one";
+  }
+  if (has("wrong version number")) {
+    return "the server does not use TLS. Leave out the flags --tls-*, and unset the variables "
+           "TINYKV_TLS_*";
+  }
+  if (has("Socket closed") || has("Connection reset") || has("Broken pipe") ||
+      has("certificate required")) {
+    return kMayNeedTls;
+  }
+  return "";
+}
+
 absl::StatusOr<bool> Session::HasTransactions() {
   if (has_transactions) return *has_transactions;
   TKV_ASSIGN_OR_RETURN(const auto connection, Connection::Open(options));
@@ -62,7 +81,8 @@ ExitCode Session::Fail(const absl::Status& status, Json details) {
     details["code"] = absl::StatusCodeToString(status.code());
     PrintJson(details);
   } else {
-    const std::string cause = CauseOf(*this, status);
+    std::string cause = CauseOf(*this, status);
+    if (cause.empty()) cause = AdviceOnTls(MessageOf(status));
     if (!cause.empty()) err << "tinykv-ctl: " << cause << '\n';
     err << "tinykv-ctl: " << MessageOf(status) << '\n';
   }

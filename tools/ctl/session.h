@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <istream>
+#include <memory>
 #include <optional>
 #include <ostream>
 #include <string>
@@ -17,6 +18,10 @@
 #include "common/env/clock.h"
 #include "tools/ctl/command_deadline.h"
 #include "tools/ctl/text_format.h"
+
+namespace tinykv {
+class Database;
+}
 
 namespace tinykv::ctl {
 
@@ -57,6 +62,10 @@ struct Session {
   std::vector<std::string> silent_addresses = {};
   absl::Status first_error = {};
 
+  // Commands on data keep these for the next one, because clients learn which servers answer.
+  std::shared_ptr<Session> redirected = nullptr;  // has better addresses than `options`
+  std::shared_ptr<Database> database = nullptr;
+
   // Returns the same session with other servers.
   Session With(RawClient& other, const ClientOptions& other_options) const {
     return {other, other_options, clock, deadline,    out,    err, json,
@@ -86,5 +95,12 @@ struct Session {
   ExitCode Fail(const absl::Status& status);
   ExitCode Fail(const absl::Status& status, nlohmann::ordered_json details);
 };
+
+inline constexpr char kMayNeedTls[] =
+    "the server closes the connection. If it uses TLS, give --tls-ca, --tls-certificate and "
+    "--tls-key with files that it accepts, or set their variables, as admin.env does";
+
+// Returns what to do if the text of an error suggests that TLS has failed, and otherwise "".
+std::string AdviceOnTls(std::string_view error);
 
 }  // namespace tinykv::ctl

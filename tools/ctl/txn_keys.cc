@@ -18,7 +18,7 @@ namespace {
 class TxnKeys final : public KeyAccess {
  public:
   // Reads the data of `arguments.moment`, or the current data if it is empty.
-  TxnKeys(std::unique_ptr<Database> database, const Session& session, const Arguments& arguments)
+  TxnKeys(std::shared_ptr<Database> database, const Session& session, const Arguments& arguments)
       : database_(std::move(database)),
         session_(session),
         moment_(arguments.moment),
@@ -114,7 +114,7 @@ class TxnKeys final : public KeyAccess {
 
   static constexpr Duration kHoldInterval = std::chrono::seconds(2);
 
-  const std::unique_ptr<Database> database_;
+  const std::shared_ptr<Database> database_;
   const Session& session_;
   const Clock& clock_ = session_.clock;
   const std::string moment_;
@@ -131,9 +131,14 @@ class TxnKeys final : public KeyAccess {
 
 absl::StatusOr<std::unique_ptr<KeyAccess>> OpenTransactions(Session& session,
                                                             const Arguments& arguments) {
+  if (session.database != nullptr && !arguments.is_serializable) {
+    return std::make_unique<TxnKeys>(session.database, session, arguments);
+  }
   TransactionOptions options = {.deadline = session.options.deadline, .seed = session.options.seed};
   if (arguments.is_serializable) options.isolation = IsolationLevel::kSerializable;
-  TKV_ASSIGN_OR_RETURN(auto database, Database::Open(session.options, options));
+  TKV_ASSIGN_OR_RETURN(std::shared_ptr<Database> database,
+                       Database::Open(session.options, options));
+  if (!arguments.is_serializable) session.database = database;
   return std::make_unique<TxnKeys>(std::move(database), session, arguments);
 }
 

@@ -24,6 +24,12 @@ std::string NamesOfStores(const std::set<StoreId>& stores) {
   return Concat(stores.size() == 1 ? "store " : "stores ", absl::StrJoin(stores, ", "));
 }
 
+bool IsCertain(std::string_view advice) { return !advice.empty() && advice != kMayNeedTls; }
+
+bool FailsInTls(const StoreCondition& server) {
+  return IsCertain(AdviceOnTls(MessageOf(server.error)));
+}
+
 class Examination {
  public:
   explicit Examination(const Evidence& evidence) : evidence_(evidence) {}
@@ -37,6 +43,7 @@ class Examination {
     ExamineRegions();
     ExamineZones();
     AddNotesOfScheduler();
+    AdviseOnTls();
     std::ranges::stable_sort(
         findings_, {}, [](const Finding& one) { return std::pair(!one.is_outage, one.is_note); });
     return std::move(findings_);
@@ -45,7 +52,12 @@ class Examination {
  private:
   bool HasSignOfLife(care::ServerId server) const {
     const auto& present = evidence_.registrar.stores();
+    const auto refuses = [&](const StoreCondition& one) {
+      return one.store_id == server.id && FailsInTls(one);
+    };
+    const ClusterStatus& asked = server.is_scheduler ? evidence_.members : cluster_;
     return evidence_.health.contains(server) ||
+           (server.id != 0 && std::ranges::any_of(asked.stores, refuses)) ||
            (!server.is_scheduler && std::ranges::count(present, server.id, &metapb::Store::id) > 0);
   }
 
@@ -56,11 +68,21 @@ class Examination {
            });
   }
 
+  // A server with which TLS fails is running, so starting or recovering it would not help.
+  void AdviseOnTls() {
+    for (Finding& finding : findings_) {
+      const std::string advice = AdviceOnTls(finding.problem);
+      if (advice.empty()) continue;
+      // A server that is dying, or lacks file descriptors, also closes connections.
+      finding.remedy = IsCertain(advice) ? advice : Concat(advice, ". Otherwise, ", finding.remedy);
+    }
+  }
+
   void AddUnknown(care::ServerId server, const StoreCondition& condition) {
     findings_.push_back(
-        {.problem =
-             Concat("the state of ", server.Name(),
-                    " is unknown: other servers have just heard it, but it ", TroubleOf(condition)),
+        {.problem = Concat("the state of ", server.Name(), " is unknown: ",
+                           FailsInTls(condition) ? "it runs" : "other servers have just heard it",
+                           ", but it ", TroubleOf(condition)),
          .remedy = Concat(
              "run this command again. If this lasts, check the network from this machine to ",
              condition.address),
@@ -72,6 +94,8 @@ class Examination {
     constexpr char kRecover[] = "If its data is lost, run: tinykv-ctl recover scheduler";
     if (absl::IsFailedPrecondition(evidence_.scheduler_error))
       return Concat("start it with its own directory. ", kRecover);
+    if (std::ranges::any_of(evidence_.members.stores, FailsInTls))
+      return "TLS fails with some of its members; see the other findings";
     int living = 0;
     bool is_used = false;
     bool has_cause = false;
@@ -175,7 +199,9 @@ class Examination {
         AddUnknown(server, store);
         continue;
       }
-      findings_.push_back({.problem = Concat("the store at ", store.address, " ", TroubleOf(store)),
+      // An address that only the user has named may be that of a scheduler.
+      const char* kind = store.store_id == 0 ? "the server at " : "the store at ";
+      findings_.push_back({.problem = Concat(kind, store.address, " ", TroubleOf(store)),
                            .remedy = evidence_.health.empty()
                                          ? "start it, or read its log. If it runs, give --address "
                                            "another server, which may know the cause"
@@ -344,9 +370,12 @@ class Examination {
     if (std::ranges::all_of(cluster_.stores, is_silent)) {
       const bool any_lives =
           !evidence_.health.empty() && !evidence_.health.begin()->first.is_scheduler;
+      const auto has_advice = [](const Finding& one) { return !AdviceOnTls(one.problem).empty(); };
+      const char* remedy = std::ranges::any_of(findings_, has_advice)
+                               ? "see the other findings"
+                               : "start the stores, or correct --address";
       findings_.push_back({kNoStoreAnswers,
-                           any_lives ? "some of them run, so see the other findings"
-                                     : "start the stores, or correct --address",
+                           any_lives ? "some of them run, so see the other findings" : remedy,
                            true});
       return;
     }
