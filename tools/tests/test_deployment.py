@@ -137,7 +137,7 @@ class ServersTest(ScratchTest):
 @needs_build
 class UnitsTest(ServersTest):
     def start_units(self, store: str) -> None:
-        """Starts the command of each unit, with the one edit that docs/install.md asks for."""
+        """Starts the command of each unit, with the one edit that the settings ask for."""
         for role, program in (("scheduler", "tinykv-scheduler"), ("server", store)):
             settings = (PACKAGING / f"{role}.toml").read_text().replace("new = false", "new = true")
             self.file(f"{role}.toml", self.moved(settings))

@@ -11,6 +11,7 @@ import dataclasses
 import fcntl
 import json
 import os
+import re
 import secrets
 import shlex
 import shutil
@@ -161,9 +162,9 @@ class Draft:
             raise Failure(f"{shown(file)} is not in UTF-8") from error
         listed = {}
         for number, line in enumerate(lines, 1):
-            match line.partition("#")[0].split():
-                case [name, "read" | "write" | "admin" as role, *token] if name not in listed:
-                    listed[name] = [role, *token]
+            match re.findall(r"\S+", line.partition("#")[0], re.ASCII):
+                case [name, "read" | "write" | "admin" as old, *token] if name not in listed:
+                    listed[name] = [old, *token]
                 case [_, *_]:
                     raise Failure(f"{shown(file)}:{number}: want a new name, and then its role")
         for name, role in users.items():
@@ -171,6 +172,8 @@ class Draft:
                 lines.append(f"{name} {role}")
             elif listed[name] != [role]:
                 raise UsageError(f"the user {name} exists; to change it, edit {shown(file)}")
+        if "admin" not in (*users.values(), *(words[0] for words in listed.values())):
+            raise Failure(f"{shown(file)} would have no administrator; add --user NAME=admin")
         self.write("users", "\n".join([*lines, ""]))
         return {*listed, *users}
 

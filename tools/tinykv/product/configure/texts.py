@@ -54,9 +54,14 @@ roles='{roles}'
 fail() {{ echo "install: $*" >&2; exit 1; }}
 is_installed() {{ grep -qsF "$mark" "/etc/tinykv/$1.toml"; }}
 data_in() {{ [ ! -f "$1" ] || sed -n "s/^ *data *= *[\\"']\\([^\\"']*\\).*/\\1/p" "$1"; }}
-data_of() {{ if is_installed "$1"; then data_in "/etc/tinykv/$1.toml"; else data_in "$1.toml"; fi; }}
+data_of() {{
+  if is_installed "$1"; then data_in "/etc/tinykv/$1.toml"; else data_in "$1.toml"; fi
+}}
 # A running server must never read half of a file.
-put() {{ install -o "$2" -m "$3" "$1" "/etc/tinykv/$1.new"; mv "/etc/tinykv/$1.new" "/etc/tinykv/$1"; }}
+put() {{
+  install -o "$2" -m "$3" "$1" "/etc/tinykv/$1.new"
+  mv "/etc/tinykv/$1.new" "/etc/tinykv/$1"
+}}
 
 case $* in '' | --force) ;; *) fail "the only flag is --force" ;; esac
 [ "$(id -u)" = 0 ] || fail "run this as root"

@@ -1,0 +1,148 @@
+"""Tests ./tinykv configure, the script that it writes, and a cluster with its files."""
+
+import contextlib
+import io
+import os
+import re
+import shutil
+import tomllib
+
+from tinykv.console import Failure
+from tinykv.flags import Parser
+from tinykv.ports import free_ports
+from tinykv.process import capture
+from tinykv.product.configure.command import command
+
+from .test_deployment import PACKAGING, PROGRAMS, ServersTest, needs_build
+
+
+class ConfigureTest(ServersTest):
+    def setUp(self):
+        super().setUp()
+        self.folder = self.root / "ann's cluster"
+
+    def configure(self, words=""):
+        with contextlib.redirect_stdout(io.StringIO()):
+            command(self.workspace, Parser(), ["--dir", str(self.folder), *words.split()])
+
+    def contents(self):
+        files = [path for path in self.folder.rglob("*") if path.is_file()]
+        return {str(path.relative_to(self.folder)): path.read_bytes() for path in files}
+
+    def changed_by(self, words):
+        before = self.contents()
+        self.configure(words)
+        return {name for name, _ in before.items() ^ self.contents().items()}
+
+    def settings(self, host, role):
+        return tomllib.loads((self.folder / "hosts" / host / f"{role}.toml").read_text())
+
+    def install(self, host, machine, *words):
+        """Runs the script of a host as this user, with the folder `machine` as the root."""
+        copy = self.root / "copy"
+        shutil.copytree(self.folder / "hosts" / host, copy, dirs_exist_ok=True)
+        for file in (copy / "install", *copy.glob("*.toml")):
+            paths = r"/(etc|var/lib|run|srv)/"
+            text = re.sub(paths, lambda m: f"{self.root / machine}{m[0]}", file.read_text())
+            file.write_text(re.sub(r" -o \S+", "", text))
+        script = 'id() { echo 0; }; . "$0"'
+        return capture(["sh", "-c", script, copy / "install", *words])
+
+    def test_names_listen_everywhere_and_only_three_hosts_have_a_scheduler(self):
+        self.configure("DB1. [fd00:0::2] 10.0.0.3 db4")
+        first = self.settings("db1", "server")
+        self.assertEqual(first["listen"], "0.0.0.0:20160")
+        self.assertEqual(first["cluster"]["address"], "db1:20160")
+        self.assertEqual(first["cluster"]["scheduler"], "db1:2379,[fd00::2]:2379,10.0.0.3:2379")
+        self.assertEqual(self.settings("fd00::2", "scheduler")["listen"], "[fd00::2]:2379")
+        self.assertNotIn("hosts/db4/scheduler.toml", self.contents())
+        self.assertEqual([p for p in self.folder.rglob("*") if p.stat().st_mode & 0o077], [])
+        self.assertEqual(list(self.folder.rglob("ca.key")), [self.folder / "ca.key"])
+
+    def test_later_runs_change_only_what_they_are_asked_to(self):
+        self.configure("a b c --data /srv/disk --ipv6")
+        (self.folder / "hosts/a/server.toml").write_text("# edited")
+        self.assertEqual(self.changed_by("c b a"), set())
+        self.assertEqual({os.path.dirname(name) for name in self.changed_by("d")}, {"hosts/d"})
+        added = self.settings("d", "server")
+        self.assertEqual((added["data"], added["listen"]), ("/srv/disk/server", "[::]:20160"))
+        owners = ["clients/admin/admin", *(f"hosts/{host}/store" for host in "abcd")]
+        renewed = {f"{owner}.{suffix}" for owner in owners for suffix in ("crt", "key")}
+        self.assertEqual(self.changed_by("--renew"), renewed)
+
+    def test_mistakes_create_nothing(self):
+        hosts = ("", "A", "c:2379", "c,d", "../c", "10.0.0.256", "0.0.0.0", "fe80::1")
+        flags = ("--data disk", "--data /home/ann", "--user store=read", "--user ann", "--renew")
+        for words in (*hosts, *(f"c {flag}" for flag in flags)):
+            with self.subTest(words), self.assertRaises(Failure):
+                self.configure(f"a b {words}")
+        self.assertFalse(self.folder.exists())
+
+    def test_a_damaged_folder_gets_no_new_authority_and_no_new_id(self):
+        self.configure("a b c")
+        for name in ("ca.key", "ca.crt", "cluster.json", "users"):
+            file, whole = self.folder / name, self.contents()
+            for text in ("damaged", ""):
+                file.write_text(text)
+                self.assertRaises(Failure, self.configure, "a b c d")
+            file.unlink()
+            self.assertRaisesRegex(Failure, name, self.configure, "a b c d")
+            file.write_bytes(whole[name])
+            self.assertEqual(self.contents(), whole)
+
+    def test_install_needs_the_disk_and_keeps_edited_settings(self):
+        self.configure("a b c --data /srv/disk")
+        self.assertIn("mount its disk first", self.install("a", "m")[1])
+        self.assertFalse((self.root / "m").exists())
+        (self.root / "m/srv/disk").mkdir(parents=True)
+        self.assertEqual(self.install("a", "m")[0], 0)
+        unit = self.root / "m/etc/systemd/system/tinykv-server.service.d/data.conf"
+        self.assertRegex(unit.read_text(), "RequiresMountsFor=.*/srv/disk/server")
+        self.assertEqual((self.root / "m/etc/tinykv/store.key").stat().st_mode & 0o777, 0o600)
+        settings = self.root / "m/etc/tinykv/server.toml"
+        settings.write_text(settings.read_text() + "# edited\n")
+        self.file("m/srv/disk/server/table")
+        self.assertEqual(self.install("a", "m")[0], 0)
+        self.assertIn("not those of b", self.install("b", "m")[1])
+        self.assertIn("# edited", settings.read_text())
+        self.assertEqual(self.install("b", "m", "--force")[0], 0)
+
+    def as_user(self, user, words):
+        variables = self.root / "moved" / user / f"{user}.env"
+        script = f'. "$1" && "$2" {words}'
+        return capture(["bash", "-c", script, "bash", variables, PROGRAMS["tinykv-ctl"]])
+
+    def problems_of(self, user, words):
+        status, output = self.as_user(user, words)
+        return [output] if status != 0 else []
+
+    @needs_build
+    def test_three_hosts_form_a_cluster(self):
+        hosts = ["127.0.0.2", "127.0.0.3", "127.0.0.4"]
+        self.configure(" ".join([*hosts, "--user ann=read"]))
+        ports = {port: str(free_ports(2)) for port in ("2379", "2381", "20160", "20180")}
+        for file in (*self.folder.rglob("*.toml"), *self.folder.rglob("*.env")):
+            file.write_text(re.sub(r"(?<=\d:)\d+", lambda m: ports[m[0]], file.read_text()))
+        (self.folder / "clients").rename(self.root / "moved")
+        for host in hosts:
+            self.assertEqual(self.install(host, host)[0], 0)
+            for role in ("scheduler", "server"):
+                link = self.root / f"{host}-{role}.toml"
+                link.symlink_to(self.root / host / f"etc/tinykv/{role}.toml")
+                self.start(PROGRAMS[f"tinykv-{role}"], ["--config", str(link)])
+            if host == hosts[0]:
+                self.assertNotEqual(self.problems_of_health(), [])
+        self.wait_until_none(lambda: self.problems_of("admin", "doctor"))
+        self.wait_until_none(lambda: self.problems_of("admin", "put a 1"))
+        self.assertIn("needs the role write", self.as_user("ann", "--deadline 1m put a 2")[1])
+        store = f"{hosts[0]}:{ports['20160']}"
+        self.wait_for_text("give --tls-ca", lambda: self.ctl(store, "doctor"))
+        if shutil.which("curl"):
+            self.wait_until_none(self.problems_of_health)
+
+    def wait_for_text(self, text, run):
+        self.wait_until_none(lambda: [] if text in (output := run()[1]) else [output])
+
+    def problems_of_health(self):
+        results = [capture([PACKAGING / "healthcheck", str(one.pid)]) for one in self.servers]
+        return [output for status, output in results if status != 0]
