@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import tomllib
+from functools import partial
 
 from tinykv.console import Failure
 from tinykv.flags import Parser
@@ -131,6 +132,8 @@ class ConfigureTest(ServersTest):
                 link.symlink_to(self.root / host / f"etc/tinykv/{role}.toml")
                 self.start(PROGRAMS[f"tinykv-{role}"], ["--config", str(link)])
             if host == hosts[0]:
+                run = partial(self.as_user, "admin", f"--address {host}:{ports['2379']} doctor")
+                self.wait_for_text("member 2 of the scheduler does not work", run)
                 self.assertNotEqual(self.problems_of_health(), [])
         self.wait_until_none(lambda: self.problems_of("admin", "doctor"))
         self.wait_until_none(lambda: self.problems_of("admin", "put a 1"))

@@ -149,7 +149,12 @@ absl::Status GatherServers(const Session& session, const Addresses& addresses, E
   const bool are_members =
       std::ranges::any_of(evidence.cluster.stores, IsScheduler, &StoreCondition::status);
   GatherHealth(session, evidence.cluster, are_members, evidence);
-  if (are_members) evidence.cluster = {};
+  if (are_members) {
+    // GatherMembers() learns nothing from schedulers that still wait for each other.
+    evidence.members = std::exchange(evidence.cluster, ClusterStatus());
+    std::erase_if(evidence.members.stores,
+                  [](const StoreCondition& one) { return one.store_id == 0; });
+  }
   // Others may know which server has an address that is silent.
   std::vector<StoreCondition>& stores = evidence.cluster.stores;
   for (const auto& [server, health] : evidence.health) {
