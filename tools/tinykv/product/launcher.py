@@ -1,4 +1,4 @@
-"""Runs up, status, down and configure as bin/tinykv of the archive. They are the commands of ./tinykv.
+"""Runs up, status, down and configure of ./tinykv as bin/tinykv of the archive.
 
 In place of a checkout, any folder of the user has the state in .tinykv. So the archive may be
 read-only, and a newer one finds the same data.
