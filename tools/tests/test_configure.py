@@ -54,6 +54,7 @@ class ConfigureTest(ServersTest):
         first = self.settings("db1", "server")
         self.assertEqual(first["listen"], "0.0.0.0:20160")
         self.assertEqual(first["cluster"]["address"], "db1:20160")
+        self.assertEqual(self.settings("db1", "scheduler")["cluster"]["address"], "db1:2379")
         self.assertEqual(first["cluster"]["scheduler"], "db1:2379,[fd00::2]:2379,10.0.0.3:2379")
         self.assertEqual(self.settings("fd00::2", "scheduler")["listen"], "[fd00::2]:2379")
         self.assertNotIn("hosts/db4/scheduler.toml", self.contents())

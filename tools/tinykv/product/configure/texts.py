@@ -20,6 +20,7 @@ status_listen = "{status_listen}"
 data = "{data}"
 
 [cluster]
+address = "{address}"
 {cluster}
 
 [security]
@@ -141,7 +142,7 @@ def settings(layout: Layout, host: str, role: str) -> str:
         number = layout.schedulers.index(host) + 1
         cluster = SCHEDULER.format(id=layout.id, number=number, members=members)
     else:
-        cluster = f'address = "{address(host, port)}"\nscheduler = "{",".join(schedulers)}"'
+        cluster = f'scheduler = "{",".join(schedulers)}"'
     # On Debian, a machine's own name means 127.0.1.1, where no other machine could reach it.
     everywhere = "::" if layout.ipv6 else "0.0.0.0"
     interface = everywhere if security.alternative_name(host).startswith("DNS:") else host
@@ -150,6 +151,7 @@ def settings(layout: Layout, host: str, role: str) -> str:
         listen=address(interface, port),
         status_listen=address(interface, status_port),
         data=f"{layout.data}/{role}",
+        address=address(host, port),
         cluster=cluster,
         store=security.STORE,
     )
