@@ -235,7 +235,13 @@ FileSystem& FileSystemOf(const ServerConfig& server) {
 }
 
 std::string AddressOf(const ServerConfig& server) {
-  return server.cluster.address.empty() ? server.listen : server.cluster.address;
+  if (!server.cluster.address.empty()) return server.cluster.address;
+  const absl::StatusOr<Address> listen = ParseAddress(server.listen);
+  if (!listen.ok() || !listen->IsWildcard()) return server.listen;
+  // Other machines cannot use 0.0.0.0, but a member of a group has an entry in cluster.stores.
+  const auto stores = ParseStores(server.cluster.stores);
+  const StoreId self = server.cluster.store_id;
+  return stores.ok() && stores->contains(self) ? stores->at(self) : server.listen;
 }
 
 void ShareMemory(const Config& config, ServerConfig& server) {

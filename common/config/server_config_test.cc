@@ -53,6 +53,14 @@ TEST(ServerConfig, NeedsMessagesThatHoldAKeyAndAValue) {
             "limits.value_bytes (8MiB) together; it must be at least 8197KiB");
 }
 
+TEST(AddressOf, AMemberThatListensEverywhereIsItsEntry) {
+  ServerConfig server;
+  server.listen = "0.0.0.0:2379";
+  server.cluster.store_id = 2;
+  server.cluster.stores = "1=a:2379,2=b:2379";
+  EXPECT_EQ(AddressOf(server), "b:2379");
+}
+
 TEST(MemoryBytes, GivesTheSizesThatAreNotSet) {
   ServerConfig server;
   Config config;
