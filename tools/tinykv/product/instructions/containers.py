@@ -52,9 +52,13 @@ def memory(check: Check) -> None:
         raise Skipped("Docker cannot limit memory on this machine")
     limit = "--memory 300m --memory-swap 300m"
     terminal.run(f"docker run --detach --name store {limit} tinykv:local tinykv-server")
+    beside = "docker run --rm --network container:store"
+    settings = ("BOOTSTRAP=true", "ID=7", "STORE_ID=1", "STORES=1=127.0.0.1:2379")
+    variables = " ".join(f"--env TINYKV_CLUSTER_{setting}" for setting in settings)
+    terminal.run(f"{beside} --detach {variables} tinykv:local tinykv-scheduler")
     terminal.root.wait_for("docker inspect -f {{.State.Health.Status}} store | grep -x healthy")
     terminal.run(f"head -c {RECORDS * 3000} /dev/urandom | base64 -w 4000 | nl -n rz >/data.tsv")
-    ctl = "docker run --rm --network container:store -v /data.tsv:/data.tsv tinykv:local tinykv-ctl"
+    ctl = f"{beside} --volume /data.tsv:/data.tsv tinykv:local tinykv-ctl"
     terminal.run(f"{ctl} load /data.tsv || {{ docker ps -a; docker logs store; false; }}")
     count = terminal.run(f"{ctl} --deadline 2m scan --count")
     check.expect(str(RECORDS) in count.split(), f"the store has {RECORDS} records", count)

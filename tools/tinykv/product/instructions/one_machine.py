@@ -7,7 +7,7 @@ from .pages import Block
 from .roots import PACKAGE, USER, Root, Terminal, newcomer, packages_of
 
 INSTALL = "docs/install.md"
-ONE_MACHINE = Block(INSTALL, "new = true")
+ONE_MACHINE = Block(INSTALL, "replicas 1")
 ARCHIVE_UP = Block("tools/packaging/archive/README.md", "tinykv up")
 ARCHIVE_UNITS = Block("tools/packaging/archive/README.md", "useradd")
 SYSTEM = ("systemd", "systemd-sysv", "dbus", "sudo", "openssh-server", "curl")
@@ -50,22 +50,33 @@ def units(check: Check) -> None:
     terminal.run("sudo apt-get install -y --reinstall ./build/packages/*.deb")
     terminal.run(f"sudo systemctl restart {UNITS}")
     root.wait_for(HAS_GREETING)
+    lose_scheduler(terminal)
     terminal.run(f"sudo apt-get purge -y {UNITS}")
     terminal.run("test ! -e /etc/tinykv && sudo test -d /var/lib/tinykv/server")
     terminal.run(f"pidof {UNITS}", [1])
 
 
 def fail_to_start(terminal: Terminal) -> None:
-    """Checks that systemctl reports a wrong setting and missing data, and repairs both."""
+    """Checks that systemctl reports a wrong setting and a read-only disk, and repairs both."""
     terminal.run("sudo sed -i '1i lisen = 1' /etc/tinykv/server.toml")
     terminal.run("sudo systemctl restart tinykv-server", [1])
     terminal.root.wait_for("journalctl -u tinykv-server | grep lisen")
     terminal.run("sudo sed -i 1d /etc/tinykv/server.toml")
-    data = "/var/lib/tinykv/scheduler"
-    terminal.run(f"sudo systemctl stop {UNITS} && sudo mv {data} {data}.away")
-    terminal.run("sudo systemctl start tinykv-scheduler", [1])
-    terminal.root.run(f"systemctl stop {UNITS}; rm -rf {data}; mv {data}.away {data}")
+    terminal.run("echo TINYKV_DATA=/usr/read-only | sudo tee /etc/default/tinykv-scheduler")
+    terminal.run("sudo systemctl restart tinykv-scheduler", [1])
+    terminal.run("sudo rm /etc/default/tinykv-scheduler")
     terminal.root.check.note("ok: a unit's start fails if its server's does")
+
+
+def lose_scheduler(terminal: Terminal) -> None:
+    """Deletes the data of the only scheduler, and rebuilds it."""
+    terminal.run("sudo systemctl stop tinykv-scheduler && sudo rm -r /var/lib/tinykv/scheduler")
+    terminal.run("sudo systemctl start tinykv-scheduler")
+    terminal.root.wait_for("tinykv-ctl doctor | grep 'recover scheduler'")
+    terminal.run("tinykv-ctl put greeting lost", [2])
+    terminal.run("tinykv-ctl recover scheduler --yes")
+    terminal.root.wait_for(HAS_GREETING)
+    terminal.root.check.note("ok: a scheduler without its data serves only after a recovery")
 
 
 def archive(check: Check) -> None:

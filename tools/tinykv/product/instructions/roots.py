@@ -111,7 +111,7 @@ class Root:
 
     def copy_in(self, source: Path, name: str) -> None:
         """Copies a file or a folder of the host to a new place in the root."""
-        output_of(["cp", "-rHT", "--remove-destination", "--preserve=mode", source, self.file(name)])
+        output_of(["cp", "-rHT", "--remove-destination", source, self.file(name)])
 
     def add_user(self) -> None:
         """Adds USER, who may use sudo without a password."""

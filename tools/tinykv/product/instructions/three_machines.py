@@ -147,8 +147,9 @@ def upgrade(check: Check) -> None:
     for root in site.hosts.values():
         root.run("mkdir -p /srv/disk/lost+found")
     site.admin.follow(CONFIGURE, {"--dir": "--data /srv/disk --dir", **ADDRESSES})
-    # The old release does not know this setting.
-    site.admin.run("sed -i 's/^bootstrap = true/new = true/' ~/my-cluster/hosts/*/scheduler.toml")
+    # The schedulers of the old release know neither of these settings.
+    edits = "s/^bootstrap = true/new = true/; /^address =/d"
+    site.admin.run(f"sed -i '{edits}' ~/my-cluster/hosts/*/scheduler.toml")
     site.start(ADDRESSES)
     for root in site.hosts.values():
         root.run("sed -i 's/^new = true/new = false/' /etc/tinykv/scheduler.toml")
@@ -185,5 +186,5 @@ def roll(site: Site) -> None:
 STEPS = [CONFIGURE, START, EXAMINE]
 SCENARIOS = [
     Scenario("machines", "three machines with TLS, under faults", machines, [*STEPS, RENEW]),
-    Scenario("upgrade", f"the same from {OLD_RELEASE}; a late address", upgrade, [*STEPS, CAN_STOP]),
+    Scenario("upgrade", "their rolling upgrade; a late address", upgrade, [*STEPS, CAN_STOP]),
 ]
