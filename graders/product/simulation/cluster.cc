@@ -23,6 +23,7 @@ constexpr char kDataFolder[] = "/dev/null/data";
 
 constexpr int64_t kClockRatePpmMax = 200;
 constexpr Duration kClockOffsetMax = std::chrono::milliseconds(200);
+constexpr Duration kAddressDelayMax = std::chrono::seconds(3);
 
 // Servers log these events when they have done something by themselves.
 constexpr std::pair<std::string_view, Feature> kLoggedFeatures[] = {
@@ -86,6 +87,19 @@ Host& Cluster::AddStore() {
 
 Host& Cluster::AddClient(std::string name, std::function<void()> program) {
   return AddHost(std::move(name), [program = std::move(program)](Host&) { program(); });
+}
+
+void Cluster::Boot(Host& host) {
+  host.Start();
+  const bool is_server = std::ranges::count(servers(), &host) > 0;
+  if (!is_server || !plan_.Has(Feature::kLateAddress) || random().OneIn(2)) return;
+  Process& process = host.process();
+  process.lacks_address = true;
+  const Duration delay(random().Uniform(kAddressDelayMax.count()));
+  world_.After(delay, [this, &process, began = Now()] {
+    process.lacks_address = false;
+    Note(Feature::kLateAddress, began);
+  });
 }
 
 void Cluster::LoseStore(Host& store) {
@@ -175,7 +189,7 @@ Host& Cluster::AddHost(std::string name, std::function<void(Host&)> program) {
       network_,
       Host::Options{std::move(name), machine, plan_.locks_per_preemption, std::move(program)});
   host.disk().sync_time = plan_.sync_time;
-  world_.After({}, [&host] { host.Start(); });
+  world_.After({}, [this, &host] { Boot(host); });
   return host;
 }
 
@@ -188,7 +202,7 @@ void Cluster::AddSchedulers() {
       std::string& members = used.emplace_back("--cluster.stores=");
       for (size_t i = 0; i < schedulers_.size(); ++i)
         members += Concat(i == 0 ? "" : ",", i + 1, '=', schedulers_[i]->address());
-      if (host.starts() == 1) used.emplace_back("--cluster.new=true");
+      if (!plan_.bootstraps && host.starts() == 1) used.emplace_back("--cluster.new=true");
       Serve(host, SchedulerProgram(), std::move(used));
     }));
   }

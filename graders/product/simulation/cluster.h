@@ -42,6 +42,9 @@ class Cluster {
   // crash, so it must keep its state outside.
   Host& AddStore();
   Host& AddClient(std::string name, std::function<void()> program);
+  // Starts the program of a machine that is down. A server may get its address only later.
+  // REQUIRES: called by an event of the world.
+  void Boot(Host& host);
   // Never lets this store run again.
   void LoseStore(Host& store);
 

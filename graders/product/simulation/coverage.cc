@@ -42,7 +42,9 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "slow thread",
                                                                    "late call",
                                                                    "full disk",
-                                                                   "lost store"};
+                                                                   "lost store",
+                                                                   "late address",
+                                                                   "lost scheduler disk"};
 
 constexpr std::array<std::string_view, kLastingFaults> kLastingFaultNames = {
     "one cut link", "cut off",       "slow disk",      "all disks slow",

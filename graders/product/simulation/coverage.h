@@ -53,8 +53,10 @@ enum class Feature {
   kLateCall,
   kFullDisk,
   kLostStore,
+  kLateAddress,
+  kLostSchedulerDisk,
 };
-inline constexpr size_t kFeatures = static_cast<size_t>(Feature::kLostStore) + 1;
+inline constexpr size_t kFeatures = static_cast<size_t>(Feature::kLostSchedulerDisk) + 1;
 static_assert(kFeatures <= 64);
 
 // These faults hit a cluster one at a time (lasting/episodes.h).

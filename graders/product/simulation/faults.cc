@@ -28,7 +28,7 @@ bool ChangesRecords(std::string_view path) {
 Faults::Faults(Cluster& cluster, Duration end) : cluster_(cluster), end_(end) {
   using enum Feature;
   for (const Feature fault : {kCrash, kPowerLoss, kOrderlyStop, kPause, kPartition, kSlowDisk,
-                              kSlowThread, kFullDisk, kLostStore}) {
+                              kSlowThread, kFullDisk, kLostStore, kLostSchedulerDisk}) {
     if (cluster.plan().Has(fault)) kinds_.push_back(fault);
   }
   InjectNext();
@@ -104,6 +104,7 @@ void Faults::Inject(Feature fault, Host& victim) {
   sim::World& world = cluster_.world();
   if (fault == Feature::kPartition) return Partition(victim);
   if (fault == Feature::kLostStore) return LoseStore(victim);
+  if (fault == Feature::kLostSchedulerDisk) return LoseSchedulerDisk(victim);
   if (fault == Feature::kFullDisk) return FillDisk(victim);
   if (fault == Feature::kSlowThread) return SlowDownThreads(victim);
   cluster_.Log(Concat(NameOf(fault), " of ", victim.name()));
@@ -117,7 +118,7 @@ void Faults::Inject(Feature fault, Host& victim) {
     return Last(fault, &victim, [&] { victim.disk().sync_time = cluster_.plan().sync_time; });
   }
   victim.Crash(fault == Feature::kCrash ? sim::CrashKind::kProcess : sim::CrashKind::kPower);
-  Last(fault, &victim, [&] { victim.Start(); });
+  Last(fault, &victim, [&] { cluster_.Boot(victim); });
 }
 
 void Faults::StopInOrder(Host& server) {
@@ -133,7 +134,7 @@ void Faults::StopInOrder(Host& server) {
   server.on_exit = [this, &server, began = cluster_.Now()] {
     --running_;
     cluster_.Note(Feature::kOrderlyStop, began);
-    Last(Feature::kOrderlyStop, &server, [&] { server.Start(); });
+    Last(Feature::kOrderlyStop, &server, [&] { cluster_.Boot(server); });
   };
 }
 
@@ -204,6 +205,21 @@ void Faults::LoseStore(Host& store) {
   cluster_.world().After(Plan::kStoreDownTime, [this, began = cluster_.Now()] {
     cluster_.Note(Feature::kLostStore, began);
   });
+}
+
+void Faults::LoseSchedulerDisk(Host& victim) {
+  const std::vector<Host*>& all = cluster_.schedulers();
+  Host* const member =
+      std::ranges::count(all, &victim) > 0 ? &victim : all[random_.Uniform(all.size())];
+  // Only one member can rejoin at a time (rejoin.h). Trust /readyz for that, as a supervisor does.
+  const bool other_rejoins =
+      erased_ != nullptr && erased_ != member && !erased_->process().is_ready;
+  if (other_rejoins || !MayHit(*member)) return;
+  erased_ = member;
+  cluster_.Log(Concat(member->name(), " loses its disk"));
+  member->Crash(sim::CrashKind::kPower);
+  member->disk().Erase();
+  Last(Feature::kLostSchedulerDisk, member, [this, member] { cluster_.Boot(*member); });
 }
 
 // Clients fill the disks only up to the reserve. Here, another program takes some or all of that.

@@ -50,6 +50,8 @@ class Faults {
   // `names` describes the two sides for the log.
   void Separate(const std::vector<std::vector<sim::NodeId>>& sides, const std::string& names);
   void LoseStore(Host& store);
+  // Erases the disk of `victim` if it is a scheduler, or else that of any scheduler.
+  void LoseSchedulerDisk(Host& victim);
   void FillDisk(Host& server);
   void WatchDisks();
 
@@ -69,6 +71,7 @@ class Faults {
   Aim events_ = {.rarity = 3};
   Aim saves_ = {};
   std::map<std::string, grading::CallFaults> late_calls_;  // by path
+  Host* erased_ = nullptr;  // This scheduler has lost its disk last. It is null at first.
   int running_ = 0;
   bool is_partitioned_ = false;
 };

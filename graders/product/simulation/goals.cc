@@ -309,7 +309,16 @@ absl::Status CheckSafePoints(Cluster& cluster) {
   return absl::OkStatus();
 }
 
+absl::Status CheckReady(const std::vector<Host*>& servers) {
+  for (Host* server : servers) {
+    if (server->is_up() && server->process().is_ready) continue;
+    return Unavailable(server->name(), " is not ready");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckHealth(Cluster& cluster) {
+  TKV_RETURN_IF_ERROR(CheckReady(cluster.servers()));
   for (Host* server : cluster.servers()) {
     if (!server->process().is_serving) return Unavailable(server->name(), " is not serving");
   }

@@ -46,7 +46,10 @@ absl::Status CheckLoads(Cluster& cluster);
 // Each member of the scheduler answers etcd's read of the safe point. An old answer is a finding.
 absl::Status CheckSafePoints(Cluster& cluster);
 
-// All servers pass gRPC's health checks, and the doctor finds no problem.
+// These servers answer /readyz with 200. This function does not block.
+absl::Status CheckReady(const std::vector<Host*>& servers);
+
+// All servers are ready and pass gRPC's health checks, and the doctor finds no problem.
 absl::Status CheckHealth(Cluster& cluster);
 
 }  // namespace tinykv::simulation

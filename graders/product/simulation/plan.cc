@@ -121,6 +121,11 @@ Plan Plan::Draw(uint64_t seed) {
   for (LastingFault& fault : plan.lasting_faults)
     fault = static_cast<LastingFault>(random.Uniform(kLastingFaults));
   if (random.Percent(80)) plan.features.insert(Feature::kSerializable);
+  if (random.Percent(60)) plan.features.insert(Feature::kLateAddress);
+  plan.bootstraps = !random.OneIn(5);
+  if (plan.bootstraps) plan.scheduler_flags.emplace_back("--cluster.bootstrap=true");
+  if (plan.bootstraps && plan.schedulers == 3 && random.Percent(75))
+    plan.features.insert(Feature::kLostSchedulerDisk);
   return plan;
 }
 

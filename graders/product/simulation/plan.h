@@ -49,6 +49,7 @@ struct Plan {
   uint64_t region_bytes = 0;
   uint64_t memtable_bytes = 0;
   bool manual_gc = false;
+  bool bootstraps = false;             // Otherwise, the first start of a scheduler has cluster.new.
   bool has_only_tikv_clients = false;  // for the shared keys
   std::vector<std::string> store_flags = {};
   std::vector<std::string> scheduler_flags = {};

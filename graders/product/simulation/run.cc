@@ -23,6 +23,7 @@ class Run {
 
   void Play() {
     Insist(cluster_, "start the cluster", [this] { return CheckCopies(cluster_); });
+    Insist(cluster_, "get ready", [this] { return CheckReady(cluster_.servers()); });
     // This kind of backup needs a cluster with one region.
     Reach("copy the first region", [this] { return RunCtl(cluster_, "backup first"); });
     WorkUnderFaults();

@@ -70,6 +70,17 @@ void ReportCrashes() {
   alarm(kRealSecondsMax);
 }
 
+// Removes the variables that servers read. Those that switch a planted bug on must stay.
+void ClearSettings() {
+  for (const char* name : {"LOG_LEVEL", "NOTIFY_SOCKET"}) unsetenv(name);
+  std::vector<std::string> names;
+  for (char** entry = environ; *entry != nullptr; ++entry)
+    names.emplace_back(*entry, std::strcspn(*entry, "="));
+  for (const std::string& name : names) {
+    if (name.starts_with("TINYKV_") && !name.starts_with("TINYKV_MUTANT")) unsetenv(name.c_str());
+  }
+}
+
 class Child {
  public:
   explicit Child(Plan plan) : plan_(std::move(plan)), pid_(fork()) {
@@ -77,7 +88,7 @@ class Child {
     if (pid_ > 0) return;
     outcome_of_child = outcome_;
     dup2(log_, STDERR_FILENO);
-    unsetenv("LOG_LEVEL");  // The checks read the logs.
+    ClearSettings();
     ReportCrashes();
     absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);  // It is slow.
     outcome_->hash = Simulate(plan_, outcome_->coverage);

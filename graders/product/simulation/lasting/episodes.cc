@@ -45,6 +45,7 @@ class Episodes {
         Concat("the lasting fault '", NameOf(kind), "' of ", victim.name(), sickness_.text);
     cluster_.Log(situation_ = "during " + fault);
     Thread::Sleep(kNoticeTime);
+    CheckReadiness(victim);
     CheckDoctor();
     if (sickness_.must_resign && !Thread::Await([&] { return !Leads(victim); }, kNoticeTime)) {
       Found(victim.name(), " still leads ", situation_);
@@ -155,6 +156,18 @@ class Episodes {
       });
       RunInWorld(cluster_, [&] { cluster_.LoseStore(*store); });
     }
+  }
+
+  void CheckReadiness(Host& victim) {
+    if (sickness_.ends_readiness) {
+      if (victim.process().is_ready) Found(victim.name(), " is still ready ", situation_);
+      cluster_.Log(Concat(victim.name(), " is not ready ", situation_));
+    }
+    if (sickness_.stops_service) return;
+    std::vector<Host*> healthy = cluster_.servers();
+    for (Host* sick : sickness_.sick) std::erase(healthy, sick);
+    if (Thread::Await([&] { return CheckReady(healthy).ok(); }, kNoticeTime)) return;
+    Found(MessageOf(CheckReady(healthy)), ' ', situation_);
   }
 
   void CheckDoctor() {

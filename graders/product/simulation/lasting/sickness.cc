@@ -35,6 +35,12 @@ Sickness CutLinks(Cluster& cluster, Host& victim, std::vector<Host*> others) {
   result.must_resign =
       reaches_its_kind && of_other_kind >= needed && !IsOnlyScheduler(cluster, victim);
   result.may_cost_copies = !IsScheduler(cluster, victim) && of_other_kind > 0 && !reaches_its_kind;
+  // A store needs a scheduler, and one of several schedulers must hear another one.
+  result.ends_readiness =
+      !IsOnlyScheduler(cluster, victim) &&
+      std::ranges::all_of(cluster.schedulers(), [&](const Host* member) {
+        return member == &victim || blocked.contains({member->node(), victim.node()});
+      });
   result.heal = [&blocked] { blocked.clear(); };
   return result;
 }
@@ -100,6 +106,7 @@ Sickness Weaken(Cluster& cluster, LastingFault kind, Host& victim) {
       result.cause = "";  // No other disk compares.
   } else if (kind == LastingFault::kHungDisk) {
     disk.hangs = true;
+    result.ends_readiness = true;
     result.must_resign = false;
   } else if (kind == LastingFault::kFullDisk) {
     const uint64_t left =
@@ -110,6 +117,7 @@ Sickness Weaken(Cluster& cluster, LastingFault kind, Host& victim) {
   } else {
     victim.process().lacks_descriptors = true;
     result.cause = "no_descriptors";
+    result.ends_readiness = true;
   }
   result.heal = [&cluster, &victim, space] {
     victim.disk().sync_time = cluster.plan().sync_time;

@@ -19,6 +19,7 @@ struct Sickness {
   bool shows_life = true;      // The sick servers answer the doctor, or talk to other servers.
   bool stops_service = false;  // A region or the scheduler lacks a healthy majority.
   bool must_resign = false;  // The victim could keep its leaderships, but another server is fitter.
+  bool ends_readiness = false;  // The victim runs, but must answer /readyz with 503.
   bool hits_all_alike = false;
   bool may_cost_copies = false;  // The scheduler may give up the peers of the sick servers.
   std::function<void()> heal = [] {};

@@ -28,6 +28,13 @@ class Disk final : public FileSystem {
   void SetCapacity(uint64_t bytes);
   std::filesystem::space_info space() const;
 
+  // Removes all files. REQUIRES: the machine is down.
+  void Erase() {
+    files_.Erase();
+    ++erasures_;
+  }
+  int erasures() const { return erasures_; }
+
   Duration sync_time = {};    // A sync takes up to this time.
   bool hangs = false;         // No sync ends meanwhile.
   bool is_read_only = false;  // No file can be created, written or synced.
@@ -70,6 +77,7 @@ class Disk final : public FileSystem {
   sim::SimFileSystem& files_;
   Random& random_;
   uint64_t capacity_bytes_ = kUsualBytes;
+  int erasures_ = 0;
 };
 
 }  // namespace tinykv::simulation

@@ -12,6 +12,7 @@
 
 #include "common/base/status.h"
 #include "common/server/port.h"
+#include "common/server/server.h"
 #include "common/transport/wire_bytes.h"
 #include "graders/product/simulation/system/call.h"
 
@@ -192,8 +193,10 @@ class SimulatedPort final : public Port {
 
   const std::string& address() const override { return address_; }
 
-  void Serve(std::vector<Rpc> rpcs, const ServerOptions& /*options*/, CallRules& rules,
+  void Serve(std::vector<Rpc> rpcs, const ServerOptions& options, CallRules& rules,
              ConnectionWatch& /*watch*/) override {
+    if (!options.unavailable_reason.empty())
+      refusal_ = {grpc::StatusCode::UNAVAILABLE, options.unavailable_reason};
     for (Rpc& rpc : rpcs) {
       process_.network().on_method(rpc.path);
       TKV_CHECK(rpcs_.emplace(rpc.path, rpc).second);
@@ -217,7 +220,7 @@ class SimulatedPort final : public Port {
  private:
   void Take(const std::shared_ptr<Call>& call, CallRules& rules) {
     const auto found = rpcs_.find(call->path());
-    if (found == rpcs_.end()) return call->Finish({grpc::StatusCode::UNIMPLEMENTED, ""});
+    if (found == rpcs_.end()) return call->Finish(refusal_);
     const Rpc& rpc = found->second;
     if (const auto* upload = std::get_if<Rpc::Upload>(&rpc.serve)) {
       auto* const served = new ServedUpload(call, calls_);
@@ -233,6 +236,7 @@ class SimulatedPort final : public Port {
   Process& process_ = Process::Current();
   const std::string address_;
   std::map<std::string, Rpc> rpcs_;
+  grpc::Status refusal_{grpc::StatusCode::UNIMPLEMENTED, ""};  // for all other calls
   int calls_ = 0;
 };
 
@@ -240,7 +244,13 @@ class SimulatedPort final : public Port {
 }  // namespace tinykv::simulation
 
 absl::StatusOr<std::unique_ptr<tinykv::Port>> tinykv::OpenPort(const std::string& address) {
+  TKV_RETURN_IF_ERROR(CheckPort(address));
   return std::make_unique<simulation::SimulatedPort>(address);
+}
+
+absl::Status tinykv::CheckPort(const std::string& address) {
+  if (!simulation::Process::Current().lacks_address) return absl::OkStatus();
+  return NotFound("this machine lacks the address ", address);
 }
 
 bool grpc::ServerContextBase::IsCancelled() const {

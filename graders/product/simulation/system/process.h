@@ -64,10 +64,15 @@ class Process {
   bool has_stop_signal() const { return has_stop_signal_; }
 
   // REQUIRES: the machine crashes.
-  void End() { has_ended_ = true; }
+  void End() {
+    has_ended_ = true;
+    is_ready = false;
+  }
   bool has_ended() const { return has_ended_; }
 
   bool is_serving = false;         // the answer of the server to gRPC's health checks
+  bool is_ready = false;           // its answer to /readyz
+  bool lacks_address = false;      // It can then open no port.
   bool lacks_descriptors = false;  // It then refuses new connections.
   int held_mutexes = 0;            // by all threads together
   std::set<std::string> executor_names;

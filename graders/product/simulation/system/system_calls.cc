@@ -20,9 +20,9 @@
 #include "common/server/connection_watch.h"
 #include "common/server/descriptor_limit.h"
 #include "common/server/process_output.h"
+#include "common/server/product/process_usage.h"
 #include "common/server/server_main.h"
 #include "graders/product/simulation/system/process.h"
-#include "stage3-multiraft/product/load/process_usage.h"
 
 using tinykv::Duration;
 using tinykv::simulation::Process;
@@ -61,6 +61,7 @@ void FlushOutput() {}
 load::ProcessUsage load::ReadProcessUsage() { return {}; }
 void ConnectionWatch::Start() {}
 absl::Status StatusServer::Start(const std::string& /*listen*/) { return absl::OkStatus(); }
+void StatusServer::SetReady(bool is_ready) { Process::Current().is_ready = is_ready; }
 
 }  // namespace tinykv
 

@@ -100,6 +100,8 @@ grading::StoreWatch& CourseWatches::WatchOf(const RunningStore& store) {
   Machine& machine = machines_[store.process.machine().id()];
   if (machine.last != &store) machine.watch.OnRestart();
   machine.last = &store;
+  const int erasures = store.process.disk().erasures();
+  if (std::exchange(machine.erasures, erasures) != erasures) machine.watch.OnDiskLost();
   return machine.watch;
 }
 

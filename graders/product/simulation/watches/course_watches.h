@@ -30,6 +30,7 @@ class CourseWatches {
  private:
   struct Machine {
     const RunningStore* last = nullptr;  // This store was opened last.
+    int erasures = 0;                    // of its disk
     grading::StoreWatch watch = {};
     // In these regions and terms, the machine has told another member to campaign.
     std::set<std::pair<raftstore::RegionId, raft::Term>> called_elections = {};
