@@ -57,6 +57,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
 def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
     """Adds the flags to the parser, and parses the words."""
     parser.epilog = "scenarios:\n" + "\n".join(f"  {s.name:<15} {s.summary}" for s in SCENARIOS)
+    parser.epilog += "\n\nA scenario that needs packages compiles them, unless a flag names them."
     add = parser.add_argument
     add("names", nargs="*", metavar="SCENARIO", help="see below; default: all, which takes hours")
     add("--debian", type=int, choices=(12, 13), help="use only this release")
