@@ -21,6 +21,15 @@ void WatchMembers(const Peer& peer, StoreWatch& watch) {
   }
 }
 
+// Without this, a leader must stay awake until it steps down. Asleep, it would go on telling the
+// scheduler that it leads, although the others have elected a successor.
+bool HearsMajority(const Peer& peer, const StoreWatch& watch) {
+  const auto is_heard = [&watch](const metapb::Peer& member) {
+    return !member.is_learner() && !watch.IsSilent(member.store_id());
+  };
+  return 2 * std::ranges::count_if(peer.region().peers(), is_heard) > VotersIn(peer.region());
+}
+
 }  // namespace
 
 void Peer::NoteUse() {
@@ -52,6 +61,7 @@ bool Peer::MaybeSleep() {
   if (!services_.options.idle_regions_sleep || !IsLeader() || !IsIdle()) return false;
   WatchMembers(*this, services_.watch);
   if (!HasNothingToDo() || !AllHaveTheLog(/*except_silent=*/true)) return false;
+  if (!HearsMajority(*this, services_.watch)) return false;
   for (const metapb::Peer& member : region_.peers()) {
     if (member.id() == self_.id()) continue;
     Send({.from = self_.id(),
@@ -82,6 +92,10 @@ void Peer::Wake() {
 }
 
 bool Peer::OnSilence(StoreId store) {
+  if (IsLeader() && IsAsleep() && !HearsMajority(*this, services_.watch)) {
+    Wake();
+    return true;
+  }
   const metapb::Peer* leader = Leader();
   if (IsLeader() || leader == nullptr || leader->store_id() != store) return false;
   Wake();

@@ -81,6 +81,14 @@ TEST_F(SleepTest, ARegionGetsANewLeaderIfTheOldStoreStops) {
   EXPECT_TRUE(Put(1, "a").ok());
 }
 
+TEST_F(SleepTest, ALeaderThatIsCutOffInItsSleepStepsDown) {
+  WaitForSleep();
+  const StoreId cut = LeaderOf(1);
+  nodes_[cut]->wire->is_cut = true;
+  RunFor(seconds(5));
+  EXPECT_NE(PeerOf(cut, 1)->core().role(), raft::Role::kLeader);
+}
+
 TEST_F(SleepTest, ARegionGetsANewLeaderIfTheOldStoreRestarts) {
   WaitForSleep();
   LosePower(LeaderOf(1));
