@@ -32,7 +32,9 @@ std::shared_ptr<grpc::Channel> MakeClientChannel(const std::string& address,
   // While gRPC waits before it reconnects, all calls fail. By default this wait grows to two
   // minutes, so a client would not notice a restarted store before its deadline.
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, ToGrpcMillis(options.backoff_min));
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, ToGrpcMillis(options.backoff_max));
+  // Despite its name, this is the time for one attempt to connect. TLS needs several round trips.
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+                   ToGrpcMillis(std::max<Duration>(options.backoff_max, std::chrono::seconds(1))));
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, ToGrpcMillis(options.backoff_max));
   // The default is 30 s. It suits an IP address, because after each resolution, calls wait for the
   // next attempt to connect instead of failing at once.

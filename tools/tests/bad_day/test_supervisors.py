@@ -1,9 +1,14 @@
 """Starts and watches servers as systemd, Docker and Kubernetes do."""
 
+import contextlib
+import select
 import shutil
 import signal
 import socket
+import socketserver
 import subprocess
+import threading
+import time
 import urllib.error
 
 from tinykv.product import harness
@@ -87,6 +92,14 @@ class SupervisorTest(ClusterTest):
         self.wait_for_readiness(503, third, store)
         second.stop()
 
+        third.lose()  # The manual says to rebuild from three empty directories.
+        second.spawn()
+        third.spawn()
+        self.insist("recover", "scheduler", typed="yes\n")
+        self.wait_for_readiness(200, *self.cluster.servers)
+        self.assertEqual(self.insist("get", "a"), "1\n")
+        self.assertGreater(self.timestamp(), before)
+
     def test_a_single_scheduler_is_not_ready_after_a_lost_disk(self):
         (scheduler,) = self.add_schedulers(1)
         scheduler.start()
@@ -101,6 +114,29 @@ class SupervisorTest(ClusterTest):
         self.insist("recover", "scheduler", typed="yes\n")
         self.wait_for_readiness(200, scheduler, store)
         self.assertEqual(self.insist("get", "a"), "1\n")
+
+    def test_a_store_checks_in_if_connections_take_long_to_open(self):
+        (scheduler,) = self.add_schedulers(1)
+
+        class Distant(socketserver.BaseRequestHandler):
+            def handle(self):
+                time.sleep(0.3)  # like the round trips of TLS between continents
+                with contextlib.suppress(OSError), socket.create_connection(target) as far:
+                    other = {far: self.request, self.request: far}
+                    while data := (source := select.select(other, [], [])[0][0]).recv(65536):
+                        other[source].sendall(data)
+
+        target = tuple(scheduler.address.split(":"))
+        proxy = self.enterContext(socketserver.ThreadingTCPServer((target[0], 0), Distant))
+        proxy.daemon_threads = True
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        self.addCleanup(proxy.shutdown)
+        scheduler.address = f"{target[0]}:{proxy.server_address[1]}"
+        scheduler.env["TINYKV_CLUSTER_ADDRESS"] = scheduler.address
+        scheduler.env["TINYKV_CLUSTER_STORES"] = f"1={scheduler.address}"
+        scheduler.start()
+        self.wait_for_readiness(200, self.add_store())
+        self.assertEqual(self.stores[0].report()["error"], "")
 
     def test_systemd_hears_of_a_start_only_if_the_server_has_its_port(self):
         self.add_schedulers(1)  # It never starts.
@@ -137,7 +173,7 @@ class SupervisorTest(ClusterTest):
         settings = self.file("settings.toml", 'memory_bytes = "300MiB"\n')
         for variables, flags, mebibytes in [
             ({"TINYKV_CONFIG": str(settings), "TINYKV_MEMORY_BYTE": "1"}, [], 300),
-            ({"TINYKV_MEMORY_BYTES": "400MiB"}, [], 400),
+            ({"TINYKV_MEMORY_BYTES": "400MiB\r"}, [], 400),
             ({}, ["--memory-bytes", "500MiB"], 500),
         ]:
             server.env |= variables
