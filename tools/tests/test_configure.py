@@ -72,6 +72,14 @@ class ConfigureTest(ServersTest):
         renewed = {f"{owner}.{suffix}" for owner in owners for suffix in ("crt", "key")}
         self.assertEqual(self.changed_by("--renew"), renewed)
 
+    def test_a_scheduler_is_never_skipped_and_a_second_role_is_refused(self):
+        self.configure("a b c")
+        shutil.rmtree(self.folder / "hosts/b")
+        self.assertIn("hosts/b/store.crt", self.changed_by("--renew"))
+        (self.folder / "users").write_text("admin admin\neve read write\n")
+        with self.assertRaisesRegex(Failure, "users:2: only the hash"):
+            self.configure()
+
     def test_mistakes_create_nothing(self):
         hosts = ("", "A", "c:2379", "c,d", "../c", "10.0.0.256", "0.0.0.0", "fe80::1")
         flags = ("--data disk", "--data /home/ann", "--user store=read", "--user ann", "--renew")

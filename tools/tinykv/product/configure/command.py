@@ -145,7 +145,13 @@ class Draft:
             users = {"admin": "admin", **users}
         self.write(layouts.FILE, json.dumps(dataclasses.asdict(self.layout), indent=2) + "\n")
         listed = self.add_users(users)
-        for host in {*hosts, *map(layouts.host, names_in(self.folder / "hosts"))}:
+        try:
+            earlier = [*map(layouts.host, names_in(self.folder / "hosts"))]
+        except UsageError as error:
+            raise Failure(
+                f"each folder in {shown(self.folder / 'hosts')} must be that of a host", str(error)
+            ) from None
+        for host in {*hosts, *earlier, *self.layout.schedulers}:
             self.add_host(host)
         for name in listed & {*users, *names_in(self.folder / "clients")}:
             place = f"clients/{name}"
@@ -164,6 +170,10 @@ class Draft:
         for number, line in enumerate(lines, 1):
             match re.findall(r"\S+", line.partition("#")[0], re.ASCII):
                 case [name, "read" | "write" | "admin" as old, *token] if name not in listed:
+                    if not re.fullmatch(r"([0-9a-f]{64})?", " ".join(token)):
+                        raise Failure(
+                            f"{shown(file)}:{number}: only the hash of a token may follow the role"
+                        )
                     listed[name] = [old, *token]
                 case [_, *_]:
                     raise Failure(f"{shown(file)}:{number}: want a new name, and then its role")
@@ -229,6 +239,8 @@ def describe(folder: Path, layout: Layout, changed: set[Path]) -> None:
         say("Copy each of these folders to its host, and run its script `install` there as root:")
     for path in hosts:
         say(f"  {shown(path)}  ({'scheduler and ' if path.name in layout.schedulers else ''}store)")
+    if hosts and not {path.name for path in hosts} >= set(layout.schedulers):
+        say(f"The schedulers stay on {', '.join(layout.schedulers)}. For others, use a new --dir.")
     for path in sorted(changed - set(hosts)):
         say(f"To use tinykv-ctl as the user {path.name}:")
         say(f"  . {shlex.quote(shown(path / f'{path.name}.env'))}")
