@@ -11,6 +11,7 @@
 #include <CLI/CLI.hpp>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/strip.h"
 #include "common/base/log.h"
 #include "common/base/status.h"
 #include "common/config/config_file.h"
@@ -42,7 +43,10 @@ absl::Status LoadEnvironment(const Config& config) {
     const std::string_view variable(*entry, std::strcspn(*entry, "="));
     if (!variable.starts_with(kVariablePrefix)) continue;
     const std::string_view name = variable.substr(kVariablePrefix.size());
-    if (std::ranges::count(names, name) > 0 || DidYouMean(name, names).empty()) continue;
+    if (std::ranges::count(names, name) > 0) continue;
+    const bool has_more_words = std::ranges::any_of(
+        names, [name](const std::string& known) { return name.starts_with(known + '_'); });
+    if (!has_more_words && DidYouMean(name, names).empty()) continue;
     log::Warning("ignores a variable that looks like a misspelled setting", {{"name", variable}});
   }
   return absl::OkStatus();
@@ -164,7 +168,8 @@ absl::StatusOr<ProgramAction> LoadConfig(FileSystem& file_system, const ProgramD
 
 std::string EnvironmentValue(const std::string& name) {
   const char* const value = std::getenv(name.c_str());
-  return value == nullptr ? "" : value;
+  // A file of variables may have the line ends of Windows.
+  return std::string(absl::StripSuffix(value == nullptr ? "" : value, "\r"));
 }
 
 std::string HelpText(const ProgramDescription& program, const Config& config) {

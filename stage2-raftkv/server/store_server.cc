@@ -252,6 +252,7 @@ bool StoreServer::IsReady() {
     };
     is_ready_ =
         peers.empty() ? !config_.cluster.scheduler.empty() : std::ranges::any_of(peers, has_leader);
+    is_rejoining_ = peers.size() == 1 && peers.begin()->second->rejoin() != nullptr;
     unanswered_looks_ = 0;
   });
   return is_ready_;
@@ -506,6 +507,11 @@ bool StoreServer::WaitsForDiskSpace() const {
 std::vector<Monitor::Finding> StoreServer::Examine() const {
   std::vector<Monitor::Finding> findings;
   if (!store_->status().ok()) return findings;  // This error is reported already.
+  if (is_rejoining_ && options_.choose_start) {
+    findings.push_back({"has no data yet, and does not vote until it has that of the others",
+                        "let both others run. If one of them has no data either, see \"Rebuilding "
+                        "the scheduler\" in docs/recovery.md"});
+  }
   for (lsm::DB* engine : {raft_.get(), kv_.get()}) {
     if (const absl::Status error = engine->GetStatistics().write_error; !error.ok()) {
       findings.push_back({Concat("cannot flush or compact: ", MessageOf(error)),

@@ -126,6 +126,7 @@ class StoreServer : public StageParts {
   ServerConfig config_;
   const StoreServerOptions options_;
   std::atomic<bool> is_ready_ = false;
+  std::atomic<bool> is_rejoining_ = false;
   std::atomic<int> unanswered_looks_ = 0;  // calls of IsReady() since the actor has answered
   std::unique_ptr<FileSystem> disk_;
   const std::unique_ptr<Executor> background_;

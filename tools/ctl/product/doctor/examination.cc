@@ -111,8 +111,7 @@ class Examination {
     const std::vector<RegionLeader>& group = evidence_.members.regions;
     if (2 * living > (group.empty() ? std::ssize(evidence_.members.stores)
                                     : raftstore::VotersIn(group.front().region))) {
-      return "most of its members run, so nothing is lost. Solve their problems, or read their "
-             "logs";
+      return "most of its members run. Solve their problems, or read their logs";
     }
     return Concat("start it, or repair its network. ", kRecover);
   }
