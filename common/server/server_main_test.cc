@@ -455,9 +455,12 @@ TEST_F(ServerMainTest, SaysInOneLineWhyItCannotStart) {
 }
 
 TEST_F(ServerMainTest, ClosesItsPartsAlsoWhenItCannotServe) {
-  Child other(Toy<ToyParts>(), Flags());
-  const std::string taken = other.OutputLine();
-  Child child(Toy<ToyParts>(), Flags({"--data=" + data_ + "2", "--listen=" + taken}));
+  ServerProgram program = Toy<ToyParts>();
+  program.open = [](const ServerConfig&, Server& server, Metrics&) {
+    server.AddPort(0, {});  // The server's first port has taken this one.
+    return std::make_unique<ToyParts>();
+  };
+  Child child(program, Flags());
   EXPECT_EQ(child.Wait(), 1);
   EXPECT_EQ(child.Output(), "closed\n");
 }

@@ -18,7 +18,7 @@ DATA = ("cpp", "ini", "json", "mermaid", "text", "toml", "yaml")
 
 @dataclass(frozen=True)
 class Command:
-    """What a reader types, and the output that the page shows for it, if any."""
+    """Has the text that a reader types, and the output that the page shows for it, if any."""
 
     text: str
     shown: str | None = None
