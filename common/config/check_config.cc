@@ -44,6 +44,11 @@ absl::Status CheckBeginning(const ServerConfig::Cluster& cluster, int stage) {
                            " replaces a store that has lost its data by a new one; give this store "
                            "a new number (cluster.store_id) and set cluster.join");
   }
+  if (cluster.join && cluster.bootstrap) {
+    return InvalidArgument(
+        "cluster.bootstrap and cluster.join are both true; set only cluster.join to add this "
+        "member, and remove it once the member has been added");
+  }
   if (cluster.join && cluster.is_new) {
     return InvalidArgument(
         "cluster.new and cluster.join are both true; set only cluster.new to begin a new cluster, "

@@ -200,6 +200,17 @@ TEST(StageConfig, AMemberBeginsInOneWay) {
                        "cluster.new and cluster.rejoin are both true"));
 }
 
+TEST(StageConfig, JoinDoesNotSilentlyOverrideBootstrap) {
+  ServerConfig server;
+  server.cluster.store_id = 1;
+  server.cluster.stores = "1=127.0.0.1:20161";
+  server.cluster.join = true;
+  EXPECT_TRUE(CheckStageConfig(server, 3).ok());
+  server.cluster.bootstrap = true;
+  EXPECT_TRUE(Contains(MessageOf(CheckStageConfig(server, 3)),
+                       "cluster.bootstrap and cluster.join are both true"));
+}
+
 TEST(StageConfig, ABackupIsRestoredAsANewClusterOnly) {
   ServerConfig server;
   server.cluster.store_id = 1;
