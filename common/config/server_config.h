@@ -156,7 +156,8 @@ absl::StatusOr<std::map<StoreId, std::string>> ParseStores(std::string_view text
 // Returns the file system that has the data directory.
 FileSystem& FileSystemOf(const ServerConfig& server);
 
-// Returns the address at which other stores and clients reach a store that has a scheduler.
+// Returns the address at which others reach this server: cluster.address, or else `listen`. If that
+// is a wildcard such as 0.0.0.0, a member of a group uses its entry in cluster.stores.
 std::string AddressOf(const ServerConfig& server);
 
 // Derives the sizes in `server` from its memory_bytes, except for those that were set through

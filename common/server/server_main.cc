@@ -160,13 +160,13 @@ class Process final : public RunningServer {
     status_server_->ShowPages([this] { return Status(); }, metrics_, parts_->Pages());
     TKV_RETURN_IF_ERROR(server_.Start());
     serving_.store(true);
-    Health().IgnoreError();  // This sets the readiness. The owner asks again.
+    UpdateReadiness(parts_->Health());
     return absl::OkStatus();
   }
 
   absl::Status Health() override {
     absl::Status health = parts_->Health();
-    status_server_->SetReady(health.ok() && parts_->IsReady() && HasDescriptorForConnection());
+    UpdateReadiness(health);
     return health;
   }
 
@@ -218,6 +218,10 @@ class Process final : public RunningServer {
   }
 
  private:
+  void UpdateReadiness(const absl::Status& health) {
+    status_server_->SetReady(health.ok() && parts_->IsReady() && HasDescriptorForConnection());
+  }
+
   absl::Status StartStatusServer() {
     if (!status_server_->address().empty()) return absl::OkStatus();
     return status_server_->Start(config_.status_listen);
@@ -330,7 +334,7 @@ struct End {
   bool was_told = false;  // stopped by a signal
 };
 
-End RunOnce(Process process, ServerConfig& config, bool& is_announced) {
+End RunOnce(Process&& process, ServerConfig& config, bool& is_announced) {
   absl::Status status = process.WaitForAddresses();
   if (status.ok()) status = process.Open();
   const bool has_started = status.ok();

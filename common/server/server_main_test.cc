@@ -411,11 +411,16 @@ TEST_F(ServerMainTest, RefusesAWrongConfigurationWithStatus2) {
 }
 
 TEST_F(ServerMainTest, AcceptsTheLogLevelsOfOtherPrograms) {
-  for (const std::string level : {"", "INFO", "warn", "loud"}) {
+  for (const std::string level : {"", "INFO", "trace", "warn", "FATAL", "loud"}) {
+    SCOPED_TRACE(level);
     setenv("LOG_LEVEL", level.c_str(), 1);
-    Child child(Toy<ToyParts>(), Flags({"--check-config"}));
+    Child child(Toy<ToyParts>(), Flags({}));
+    ASSERT_FALSE(child.OutputLine().empty());
+    child.Signal(SIGTERM);
     EXPECT_EQ(child.Wait(), 0);
-    EXPECT_EQ(child.Errors().empty(), level != "loud");
+    const std::string log = child.Errors();
+    EXPECT_EQ(Contains(log, "serving"), level != "warn" && level != "FATAL");
+    EXPECT_EQ(Contains(log, "ignores LOG_LEVEL"), level == "loud");
   }
   unsetenv("LOG_LEVEL");
 }

@@ -82,7 +82,8 @@ class Peer {
   // A peer that sleeps needs no ticks. Messages and requests wake it.
   bool IsAsleep() const { return asleep_since_.has_value(); }
   void Wake();
-  // Handles the silence of a store. If it has the leader, wakes this peer, and returns true.
+  // Handles the silence of a store. Wakes this peer and returns true if that store has the leader,
+  // or if this is a sleeping leader that no longer hears a majority.
   bool OnSilence(StoreId store);
 
   // ---- peer_removal.cc ----

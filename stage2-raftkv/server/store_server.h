@@ -70,7 +70,7 @@ class StoreServer : public StageParts {
 
   absl::Status Health() override { return store_->status(); }
   // Returns whether a region had a leader at the last call, or the store waits for its first
-  // region.
+  // region. Each call asks the actor again, which also renews the finding about a rejoin.
   bool IsReady() override;
   void HandOver(Duration timeout) override;
   absl::Status Close() override;

@@ -24,6 +24,7 @@
 #include "stage3-multiraft/product/ranges/store_calls.h"
 #include "stage3-multiraft/product/recovery/rebuild.h"
 #include "stage3-multiraft/product/upgrades/format_level.h"
+#include "stage3-multiraft/raftstore/reporter.h"
 #include "stage3-multiraft/server/care.h"
 
 namespace tinykv::care {
@@ -176,7 +177,7 @@ class CheckIn final : public StoreCare {
     if (FitnessOf(watch_->own()) == Fitness::kUnable) return false;
     // A scheduler that has lost its data accepts check-ins, but no reports.
     for (const Monitor::JobState& job : monitor_->Jobs()) {
-      if (job.name == "report" && job.keeps_failing) return false;
+      if (job.name == raftstore::Reporter::kJobName && job.keeps_failing) return false;
     }
     MutexLock lock(mutex_);
     return checked_in_at_ != Duration();

@@ -21,7 +21,7 @@ constexpr Duration kLookInterval = std::chrono::milliseconds(50);
 // After an error, the reporter waits for this time.
 constexpr Duration kErrorPause = std::chrono::seconds(1);
 
-constexpr Monitor::Job kReportJob = {.name = "report",
+constexpr Monitor::Job kReportJob = {.name = Reporter::kJobName,
                                      .trouble = "cannot report to the scheduler",
                                      .remedy = "start the scheduler, or correct cluster.scheduler"};
 // The scheduler repeats an order after each report of its region.

@@ -30,6 +30,9 @@ namespace tinykv::raftstore {
 
 class Reporter {
  public:
+  // The monitor lists the reports to the scheduler under this name.
+  static constexpr char kJobName[] = "report";
+
   // Everything that these parts refer to must outlive the reporter.
   struct Parts {
     Store& store;
