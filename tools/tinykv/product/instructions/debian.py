@@ -21,8 +21,8 @@ SETTINGS = ("usr/local/share/ca-certificates/**/*.crt", "etc/pip.conf", "etc/con
 
 
 def variables() -> dict[str, str]:
-    """Returns the host's variables that name a proxy, a registry or the trusted authorities."""
-    wanted = re.compile(r"(?i)(https?|no)_proxy|pip_index_url|npm_config_registry")
+    """Returns the host's variables for proxies, registries, trusted authorities and warnings."""
+    wanted = re.compile(r"(?i)(https?|no)_proxy|pip_index_url|npm_config_registry|tinykv_werror")
     return {
         name: value
         for name, value in os.environ.items()
