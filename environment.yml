@@ -5,6 +5,7 @@ dependencies:
   - python>=3.11
   - git
   - gxx=15
+  - binutils
   - cmake
   - ninja
   - pkg-config
