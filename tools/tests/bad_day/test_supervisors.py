@@ -100,6 +100,17 @@ class SupervisorTest(ClusterTest):
         self.assertEqual(self.insist("get", "a"), "1\n")
         self.assertGreater(self.timestamp(), before)
 
+    def test_the_doctor_guides_the_replacement_of_a_scheduler(self):
+        first, _, third = self.add_schedulers(3)
+        self.cluster.add_store()
+        for server in self.cluster.servers:
+            server.spawn()
+        self.wait_for_readiness(200, *self.cluster.servers)
+        third.lose()
+        self.wait_for_doctor("cluster.bootstrap, start it with an empty directory")
+        self.insist("--address", first.address, "region", "remove-peer", 1, 3)
+        self.wait_for_doctor("note:    the scheduler has two members")
+
     def test_a_single_scheduler_is_not_ready_after_a_lost_disk(self):
         (scheduler,) = self.add_schedulers(1)
         scheduler.start()

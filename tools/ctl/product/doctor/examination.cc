@@ -19,6 +19,9 @@ using care::Finding;
 constexpr size_t kKeyColumns = 24;
 constexpr char kSchedulerFirst[] =
     "repair the scheduler first, because a store that starts waits for it";
+constexpr char kRejoin[] =
+    "If its data is lost and it has the setting cluster.bootstrap, start it with an empty "
+    "directory. If its data is lost and it lacks that setting";
 
 std::string NamesOfStores(const std::set<StoreId>& stores) {
   return Concat(stores.size() == 1 ? "store " : "stores ", absl::StrJoin(stores, ", "));
@@ -160,6 +163,14 @@ class Examination {
     const auto find = [&](StoreId id) {
       return std::ranges::find(group.stores, id, &StoreCondition::store_id);
     };
+    // Once a member is removed, none can ever rejoin with an empty directory. So that comes last.
+    const bool can_rejoin = region.region.region_epoch().conf_ver() <= 1;
+    if (raftstore::VotersIn(region.region) == 2 && !group.regions.empty()) {
+      findings_.push_back(
+          {.problem = "the scheduler has two members, so it stops if either of them fails",
+           .remedy = "add a third; see \"Adding and removing servers\" in docs/operating.md",
+           .is_note = true});
+    }
     for (const metapb::Peer& member : region.region.peers()) {
       const care::ServerId server = {.is_scheduler = true, .id = member.store_id()};
       if (IsExplained(server)) continue;
@@ -180,7 +191,7 @@ class Examination {
       if (is_listed && !there->error.ok() && HasSignOfLife(server)) {
         AddUnknown(server, *there);
       } else if (peer == nullptr) {
-        add("does not work", "silent", "start it", "If its data is lost");
+        add("does not work", "silent", "start it", can_rejoin ? kRejoin : "If its data is lost");
       } else if (LagOf(region, *peer) > kMemberLagMax) {
         // A leader never repeats entries that a member has acknowledged.
         add("lags behind", "lag", "wait some seconds",
