@@ -11,10 +11,6 @@
 #include "proto/tinykvpb.grpc.pb.h"
 #include "stage2-raftkv/server/stage2_server_test_util.h"
 
-// gRPC resolves names with c-ares, whose version 1.18 leaks a copy of the name "localhost"
-// (https://github.com/c-ares/c-ares/issues/439). LeakSanitizer calls this function.
-extern "C" const char* __lsan_default_suppressions() { return "leak:libcares.so\n"; }
-
 namespace tinykv {
 namespace {
 

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 import os
+from pathlib import Path
+
+KNOWN_LEAKS = Path(__file__).resolve().with_name("known_leaks.txt")
 
 # Options from the environment come after these and override them.
 OPTIONS = {
     "ASAN_OPTIONS": "strict_string_checks=1:check_initialization_order=1",
+    "LSAN_OPTIONS": f'suppressions="{KNOWN_LEAKS}":print_suppressions=0',
     "UBSAN_OPTIONS": "print_stacktrace=1",
     "TSAN_OPTIONS": "second_deadlock_stack=1",
 }
