@@ -1,6 +1,7 @@
 """Starts and watches servers as systemd, Docker and Kubernetes do."""
 
 import contextlib
+import json
 import select
 import shutil
 import signal
@@ -110,6 +111,26 @@ class SupervisorTest(ClusterTest):
         self.wait_for_doctor("cluster.bootstrap, start it with an empty directory")
         self.insist("--address", first.address, "region", "remove-peer", 1, 3)
         self.wait_for_doctor("note:    the scheduler has two members")
+
+    def test_a_scheduler_from_an_old_copy_rejoins_as_the_doctor_says(self):
+        schedulers = self.add_schedulers(3)
+        for one in schedulers:  # A new leader would bring the member up to date.
+            one.flags += ["--raft.election-ticks", "50"]
+        self.cluster.add_store()
+        for server in self.cluster.servers:
+            server.spawn()
+        self.wait_for_readiness(200, *self.cluster.servers)
+        leads = [json.loads(one.page("/status"))["scheduler"]["leads"] for one in schedulers]
+        follower = schedulers[leads.index(False)]
+        follower.copy()
+        self.wait_for_check_ins()
+        follower.start_from_copy()
+        self.wait_for_doctor("old copy and it has the setting cluster.bootstrap, start it with an")
+        follower.lose()
+        follower.start()
+        self.wait_for_readiness(200, follower)
+        self.insist("scheduler", "config", "replicas", 1)
+        self.insist("doctor")
 
     def test_a_single_scheduler_is_not_ready_after_a_lost_disk(self):
         (scheduler,) = self.add_schedulers(1)

@@ -20,8 +20,7 @@ constexpr size_t kKeyColumns = 24;
 constexpr char kSchedulerFirst[] =
     "repair the scheduler first, because a store that starts waits for it";
 constexpr char kRejoin[] =
-    "If its data is lost and it has the setting cluster.bootstrap, start it with an empty "
-    "directory. If its data is lost and it lacks that setting";
+    " and it has the setting cluster.bootstrap, start it with an empty directory. ";
 
 std::string NamesOfStores(const std::set<StoreId>& stores) {
   return Concat(stores.size() == 1 ? "store " : "stores ", absl::StrJoin(stores, ", "));
@@ -163,8 +162,6 @@ class Examination {
     const auto find = [&](StoreId id) {
       return std::ranges::find(group.stores, id, &StoreCondition::store_id);
     };
-    // Once a member is removed, none can ever rejoin with an empty directory. So that comes last.
-    const bool can_rejoin = region.region.region_epoch().conf_ver() <= 1;
     if (raftstore::VotersIn(region.region) == 2 && !group.regions.empty()) {
       findings_.push_back(
           {.problem = "the scheduler has two members, so it stops if either of them fails",
@@ -175,10 +172,14 @@ class Examination {
       const care::ServerId server = {.is_scheduler = true, .id = member.store_id()};
       if (IsExplained(server)) continue;
       const auto add = [&](const char* problem, const char* cause, std::string remedy,
-                           const char* last_resort) {
+                           const char* if_lost) {
         if (region.store_id != 0) {
-          remedy += Concat(". ", last_resort, ", run: tinykv-ctl --address ",
-                           find(region.store_id)->address, " region remove-peer 1 ", server.id);
+          remedy += Concat(". ", if_lost);
+          // After a removal, no member can ever rejoin with an empty directory. So that comes last.
+          const bool can_rejoin = region.region.region_epoch().conf_ver() <= 1;
+          if (can_rejoin) remedy += Concat(kRejoin, if_lost, " and it lacks that setting");
+          remedy += Concat(", run: tinykv-ctl --address ", find(region.store_id)->address,
+                           " region remove-peer 1 ", server.id);
         }
         findings_.push_back({.problem = Concat("member ", server.id, " of the scheduler ", problem),
                              .remedy = remedy,
@@ -191,11 +192,12 @@ class Examination {
       if (is_listed && !there->error.ok() && HasSignOfLife(server)) {
         AddUnknown(server, *there);
       } else if (peer == nullptr) {
-        add("does not work", "silent", "start it", can_rejoin ? kRejoin : "If its data is lost");
+        add("does not work", "silent", "start it", "If its data is lost");
       } else if (LagOf(region, *peer) > kMemberLagMax) {
         // A leader never repeats entries that a member has acknowledged.
-        add("lags behind", "lag", "wait some seconds",
-            "If it was started from an old copy, it never catches up. Then");
+        add("lags behind", "lag",
+            "wait some seconds. Only an old copy of its directory never catches up",
+            "If it was started from an old copy");
       }
     }
   }
