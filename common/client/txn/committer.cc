@@ -17,6 +17,11 @@ namespace {
 constexpr size_t kBatchBytes = 256 << 10;
 // A batch ends earlier if its next key would bring it this far above options.batch_bytes.
 constexpr size_t kBatchBytesMax = 1 << 20;
+// A region gets this many batches at a time. More would only make all its other requests wait, and
+// would all be sent again after a change of its leader.
+constexpr size_t kLanesPerRegion = 4;
+// No heartbeat is sent while this many are unanswered.
+constexpr int kUnansweredBeatsMax = 64;
 
 Keys KeysOf(const WriteBuffer& writes) {
   Keys keys;
@@ -28,6 +33,28 @@ Keys KeysOf(const WriteBuffer& writes) {
 template <typename Request>
 void AddKeys(Keys keys, Request& request) {
   for (std::string& key : keys) *request.add_keys() = std::move(key);
+}
+
+// A Lane has coroutines that run one after the other, until one fails.
+using Lane = std::vector<asio::awaitable<absl::Status>>;
+
+asio::awaitable<absl::Status> RunLane(Lane lane) {
+  for (auto& part : lane) TKV_CO_RETURN_IF_ERROR(co_await std::move(part));
+  co_return absl::OkStatus();
+}
+
+// Deals the parts of each region out to its lanes, and returns a coroutine for each lane.
+// `regions` has one key for each part, in the same order.
+std::vector<asio::awaitable<absl::Status>> InLanes(std::vector<asio::awaitable<absl::Status>> parts,
+                                                   const std::vector<Keys>& regions) {
+  std::vector<asio::awaitable<absl::Status>> all;
+  auto part = parts.begin();
+  for (const Keys& keys : regions) {
+    std::vector<Lane> lanes(std::min(keys.size(), kLanesPerRegion));
+    for (size_t i = 0; i < keys.size(); ++i) lanes[i % lanes.size()].push_back(std::move(*part++));
+    for (Lane& lane : lanes) all.push_back(RunLane(std::move(lane)));
+  }
+  return all;
 }
 
 }  // namespace
@@ -146,9 +173,14 @@ asio::awaitable<absl::Status> Committer::ForBatches(Keys keys, SendKeys send) {
   while (true) {
     std::vector<Keys> batches = Batches(keys);
     if (batches.size() > 1) {
+      Keys firsts;
+      for (const Keys& batch : batches) firsts.push_back(batch.front());
       std::vector<asio::awaitable<absl::Status>> parts;
       parts.reserve(batches.size());
       for (Keys& batch : batches) parts.push_back(ForBatches(std::move(batch), send));
+      if (parts.size() > kLanesPerRegion) {
+        parts = InLanes(std::move(parts), services_.cluster.GroupByRegion(std::move(firsts)));
+      }
       absl::Status first_error;
       for (const absl::Status& result : co_await RunAll(std::move(parts))) {
         if (result.ok()) continue;
@@ -221,10 +253,22 @@ bool Committer::MayWaitFor(const kvrpcpb::LockInfo& lock) const {
          services_.clock.Now() - prewrite_began_ < services_.options.lock_wait_max;
 }
 
+// A heartbeat may queue behind the prewrites for longer than a lock lives. So the next one does not
+// wait for its answer. Then a reader who asks whether the lock has expired always queues behind a
+// heartbeat that is recent enough.
 void Committer::StartTimer() {
-  // Most transactions have ended before.
-  services_.executor.PostAfter(services_.options.lock_ttl / 2, [weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->services_.background.Start(HeartBeat(self));
+  const Duration interval =
+      std::max<Duration>(services_.options.lock_ttl / 2, std::chrono::milliseconds(1));
+  services_.executor.PostAfter(interval, [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    // If only `self` and the heartbeats own the Committer, the commit has ended.
+    const bool is_running = self.use_count() > 1 + self->open_beats_;
+    if (is_running && self->open_beats_ < kUnansweredBeatsMax) {
+      ++self->open_beats_;
+      self->services_.background.Start(HeartBeat(self));
+    }
+    self->StartTimer();
   });
 }
 
@@ -235,7 +279,7 @@ asio::awaitable<absl::Status> Committer::HeartBeat(std::shared_ptr<Committer> se
   request.set_start_version(self->start_);
   request.set_advise_lock_ttl(self->LockTtl());
   const auto answer = co_await self->services_.cluster.Call(KeySpan(primary), std::move(request));
-  self->StartTimer();  // After an error, the region may soon work again.
+  --self->open_beats_;
   co_return answer.status();
 }
 

@@ -105,8 +105,9 @@ class Committer : public std::enable_shared_from_this<Committer> {
   static asio::awaitable<absl::Status> CommitOthers(std::shared_ptr<Committer> self,
                                                     uint64_t commit);
   static asio::awaitable<absl::Status> RollBack(std::shared_ptr<Committer> self, Keys locked);
-  // Extends the life of the primary's lock, again and again, until this object is destroyed.
+  // Extends the life of the primary's lock.
   static asio::awaitable<absl::Status> HeartBeat(std::shared_ptr<Committer> self);
+  // Sends heartbeats at regular intervals, until the commit has ended.
   void StartTimer();
   // Returns how long a lock must live from now on. This counts from the start timestamp.
   uint64_t LockTtl() const;
@@ -128,6 +129,7 @@ class Committer : public std::enable_shared_from_this<Committer> {
   std::atomic<bool> has_conflict_ = false;  // Stores will refuse all prewrites from now on.
   // The commit timestamp if the store or CommitPrimary() has chosen it, or else 0.
   std::atomic<uint64_t> committed_at_ = 0;
+  std::atomic<int> open_beats_ = 0;  // the number of unanswered heartbeats
   Mutex mutex_;
   // The store has refused to lock these keys, so they need no rollback.
   std::set<std::string, std::less<>> unlocked_ ABSL_GUARDED_BY(mutex_);

@@ -213,6 +213,48 @@ TEST_F(ClientLocksTest, ARequestForSeveralKeysIsPassedOnlyUntilItIsOld) {
   }
 }
 
+TEST_F(ClientLocksTest, ReadersDoNotRollBackACommitThatWaitsBehindItsOwnPrewrites) {
+  Database other_client(store_, clock_, executor_, {});
+  for (uint64_t seed = 0; seed < 10; ++seed) {
+    Random random(seed);
+    store_.prewrite_time = milliseconds(random.Between(100, 2000));
+    const auto writer = Begin();
+    for (uint64_t batch = random.Between(2, 9); batch > 0; --batch)
+      writer->Put(Concat("k", batch), std::string(256 << 10, 'v'));
+    writer->Put(std::string(4 << 10, 'l'), "too long a key for an async commit");
+    const auto commit = Start(database_.Commit(*writer));
+    std::vector<std::unique_ptr<Transaction>> readers;
+    while (!commit->done()) {
+      Start(readers.emplace_back(Await(other_client.Begin()).value())->Get("k1"));
+      executor_.RunFor(milliseconds(random.Between(1, 2000)));
+    }
+    EXPECT_EQ(commit->Take().status(), absl::OkStatus()) << "seed " << seed;
+    executor_.RunFor(seconds(60));
+  }
+}
+
+TEST_F(ClientLocksTest, ASmallCommitDoesNotWaitForAllBatchesOfALargeOne) {
+  store_.prewrite_time = milliseconds(100);
+  const std::string value(256 << 10, 'v');
+  const auto large = Begin();
+  for (int batch = 0; batch < 21; ++batch) large->Put(Concat("k", batch), value);
+  const auto commit = Start(database_.Commit(*large));
+  Put("k", "small");
+  EXPECT_LT(clock_.Now() - began_, seconds(1));
+  EXPECT_EQ(Await(commit).status(), absl::OkStatus());
+  for (int batch = 0; batch < 21; ++batch) EXPECT_TRUE(Get(Concat("k", batch)) == value) << batch;
+}
+
+TEST_F(ClientLocksTest, UnansweredHeartbeatsDoNotKeepACommitAlive) {
+  store_.loses_heartbeats = true;
+  store_.prewrite_time = seconds(4);
+  const auto txn = Begin();
+  txn->Put("k", "v");
+  EXPECT_EQ(Commit(*txn), absl::OkStatus());
+  executor_.RunFor(seconds(60));
+  EXPECT_EQ(store_.lost_heartbeats, 2);
+}
+
 TEST_F(ClientLocksTest, ScanEachShowsPackedPagesAndOwnWrites) {
   const std::string large(300, 'v');
   for (const char* key : {"a", "b", "d", "e"}) Put(key, *key == 'a' ? "" : large);

@@ -76,6 +76,7 @@ class OneStore final : public Cluster {
   int lost_heartbeats = 0;
   Duration commit_delay = {};
   Duration one_phase_delay = {};  // after the commit has got its timestamp
+  Duration prewrite_time = {};    // If it is set, all but reads wait behind earlier prewrites.
   std::optional<kvextpb::LockRequest> first_lock;
 
  private:
@@ -87,6 +88,12 @@ class OneStore final : public Cluster {
   }
 
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan, TxnRequest request) override {
+    if (prewrite_time != Duration() && !std::holds_alternative<kvrpcpb::GetRequest>(request)) {
+      const bool is_prewrite = std::holds_alternative<kvrpcpb::PrewriteRequest>(request);
+      busy_until_ = std::max(busy_until_, clock_.Now());
+      busy_until_ += is_prewrite ? prewrite_time : milliseconds(1);
+      co_await SleepFor(executor_, busy_until_ - clock_.Now());
+    }
     if (loses_heartbeats && std::holds_alternative<kvrpcpb::TxnHeartBeatRequest>(request)) {
       ++lost_heartbeats;
       co_await SleepFor(executor_, seconds(20));
@@ -123,6 +130,7 @@ class OneStore final : public Cluster {
   sim::SimExecutor& executor_;
   const Clock& clock_;
   uint64_t last_ = 0;
+  Duration busy_until_ = {};
   ModelStorage storage_{executor_};
   txn::TxnHandlers old_handlers_{storage_, executor_, {}};
   const txn::StatusHandler ask_primary_ = [this](const auto& asked) {
