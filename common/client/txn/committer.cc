@@ -178,7 +178,9 @@ asio::awaitable<absl::Status> Committer::ForBatches(Keys keys, SendKeys send) {
       std::vector<asio::awaitable<absl::Status>> parts;
       parts.reserve(batches.size());
       for (Keys& batch : batches) parts.push_back(ForBatches(std::move(batch), send));
-      if (parts.size() > kLanesPerRegion) {
+      // The rollback after a timeout has no time to wait for answers, so it sends all at once.
+      const Duration time_left = schedule.Remaining(services_.clock.Now());
+      if (parts.size() > kLanesPerRegion && time_left > services_.options.deadline / 4) {
         parts = InLanes(std::move(parts), services_.cluster.GroupByRegion(std::move(firsts)));
       }
       absl::Status first_error;
@@ -262,7 +264,7 @@ void Committer::StartTimer() {
   services_.executor.PostAfter(interval, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
-    // If only `self` and the heartbeats own the Committer, the commit has ended.
+    // If only `self` and the heartbeats own the Committer, all its work has ended.
     const bool is_running = self.use_count() > 1 + self->open_beats_;
     if (is_running && self->open_beats_ < kUnansweredBeatsMax) {
       ++self->open_beats_;

@@ -5,7 +5,8 @@
 // is committed, whatever happens to the client. These promises hold:
 //   1. A request has the keys of one region, and at most 1 MiB of them and their values, unless it
 //      has only one key. options.batch_bytes adds to this limit. Requests to different regions do
-//      not wait for each other's answers, except for the commit of the primary.
+//      not wait for each other's answers, except for the commit of the primary. Keys that
+//      Cluster::GroupByRegion() has put into one group may count as one region for this.
 //   2. A request is repeated while its region is unavailable, does not answer or splits, until
 //      options.deadline.
 //   3. The lock of another transaction is removed if that transaction has ended or expired. For a
@@ -107,7 +108,7 @@ class Committer : public std::enable_shared_from_this<Committer> {
   static asio::awaitable<absl::Status> RollBack(std::shared_ptr<Committer> self, Keys locked);
   // Extends the life of the primary's lock.
   static asio::awaitable<absl::Status> HeartBeat(std::shared_ptr<Committer> self);
-  // Sends heartbeats at regular intervals, until the commit has ended.
+  // Sends heartbeats at regular intervals, until the commit and its clean-up have ended.
   void StartTimer();
   // Returns how long a lock must live from now on. This counts from the start timestamp.
   uint64_t LockTtl() const;

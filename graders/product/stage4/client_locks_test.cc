@@ -245,6 +245,22 @@ TEST_F(ClientLocksTest, ASmallCommitDoesNotWaitForAllBatchesOfALargeOne) {
   for (int batch = 0; batch < 21; ++batch) EXPECT_TRUE(Get(Concat("k", batch)) == value) << batch;
 }
 
+TEST_F(ClientLocksTest, ALargeCommitThatTimesOutLeavesNoLocksInWorkingRegions) {
+  store_.silent_key = std::string(4 << 10, 'z');  // This is too long for an async commit.
+  const auto txn = Begin();
+  for (int batch = 0; batch < 21; ++batch)
+    txn->Put(Concat("k", batch), std::string(256 << 10, 'v'));
+  txn->Put(store_.silent_key, "v");
+  EXPECT_EQ(Commit(*txn).code(), absl::StatusCode::kDeadlineExceeded);
+  executor_.RunFor(seconds(60));
+  kvrpcpb::GetRequest get;
+  get.set_version(Await(store_.Timestamp()).value());
+  for (const auto& [key, write] : *txn->writes()) {
+    get.set_key(key);
+    EXPECT_TRUE(Await(store_.Call(KeySpan(key), get)).value().not_found()) << key;
+  }
+}
+
 TEST_F(ClientLocksTest, UnansweredHeartbeatsDoNotKeepACommitAlive) {
   store_.loses_heartbeats = true;
   store_.prewrite_time = seconds(4);

@@ -60,6 +60,16 @@ class OneStore final : public Cluster {
     co_return co_await checks_.KvCheckReads(request);
   }
 
+  const TimeLimit* time_limit() const override { return silent_key.empty() ? nullptr : &limit_; }
+  asio::awaitable<absl::StatusOr<TxnResponse>> SendUntil(KeySpan keys, TxnRequest request,
+                                                         Duration until) override {
+    if (!silent_key.empty()) {
+      co_await SleepFor(executor_, milliseconds(200));
+      if (keys.first == silent_key || clock_.Now() > until) co_return DeadlineExceeded("no answer");
+    }
+    co_return co_await Send(std::move(keys), std::move(request));
+  }
+
   void BreakHistory() {
     rangepb::DeletedRanges breaks;
     (*breaks.add_ranges() = ranges::RangeOf("a", "z")).set_timestamp(++last_);
@@ -77,6 +87,8 @@ class OneStore final : public Cluster {
   Duration commit_delay = {};
   Duration one_phase_delay = {};  // after the commit has got its timestamp
   Duration prewrite_time = {};    // If it is set, all but reads wait behind earlier prewrites.
+  // If it is set, requests for this key fail. The others take 200 ms, and keep their deadlines.
+  std::string silent_key;
   std::optional<kvextpb::LockRequest> first_lock;
 
  private:
@@ -131,6 +143,7 @@ class OneStore final : public Cluster {
   const Clock& clock_;
   uint64_t last_ = 0;
   Duration busy_until_ = {};
+  TimeLimit limit_;
   ModelStorage storage_{executor_};
   txn::TxnHandlers old_handlers_{storage_, executor_, {}};
   const txn::StatusHandler ask_primary_ = [this](const auto& asked) {
