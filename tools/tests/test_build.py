@@ -22,7 +22,7 @@ case "$1" in
   [ ! -e broken ] || { echo "CMake Error: no compiler"; exit 1; }
   mkdir -p "build/$3" && echo "CMAKE_HOME_DIRECTORY:INTERNAL=$PWD" > "build/$3/CMakeCache.txt" ;;
 --build)
-  [ ! -e wrong ] || { echo "[1/2] a.cc"; echo "a.cc:1: error: what?"; exit 1; }
+  [ ! -e wrong ] || { cat wrong; echo "[1/2] a.cc"; echo "a.cc:1: error: what?"; exit 1; }
   [ -e built ] && echo "ninja: no work to do." || { echo "[1/1] a.cc"; touch built; } ;;
 esac
 """
@@ -118,3 +118,9 @@ class BuildTest(ScratchTest):
         with self.assertRaisesRegex(Failure, "the release build .* failed") as caught:
             self.build()
         self.assertEqual(caught.exception.details, "a.cc:1: error: what?")
+
+    def test_the_warnings_of_other_steps_do_not_hide_an_error(self) -> None:
+        self.file("wrong", "b.cc:1: warning: why?\n" * 1000 + "FAILED: a.o\n")
+        with self.assertRaises(Failure) as caught:
+            self.build()
+        self.assertEqual(caught.exception.details, "FAILED: a.o\na.cc:1: error: what?")

@@ -258,7 +258,10 @@ def compile_targets(
         status = follow(command, on_line, cwd=workspace.root, env=environment)
         if status != 0:
             where = shown(folder)
-            raise Failure(f"the {preset} build in {where} failed; see above", shortened(said))
+            # The warnings of earlier steps could fill all lines that are shown.
+            first = next((n for n, line in enumerate(said) if line.startswith("FAILED: ")), 0)
+            details = shortened(said[first:])
+            raise Failure(f"the {preset} build in {where} failed; see above", details)
         step.result("up to date" if steps == 0 else f"{steps} steps")
     for line in said:  # Warnings of cmake or the linker.
         print(line)
