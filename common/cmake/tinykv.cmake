@@ -34,6 +34,10 @@ target_compile_options(tinykv_flags INTERFACE -Wall -Wextra -Wshadow -Wnon-virtu
 # A unity build includes the .cc files. g++ then warns about types that use their unnamed
 # namespaces, as it does for headers.
 target_compile_options(tinykv_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
+# g++ 15 wrongly warns that Asio frees the frames of coroutines with another allocator.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 15)
+  target_compile_options(tinykv_flags INTERFACE -Wno-mismatched-new-delete)
+endif()
 # Asio uses aligned_alloc only if a macro from some standard header is defined. Without this definition, the
 # allocator would depend on the order of includes, and memory could be freed by the wrong function.
 target_compile_definitions(tinykv_flags INTERFACE ASIO_NO_DEPRECATED ASIO_HAS_STD_ALIGNED_ALLOC=1)

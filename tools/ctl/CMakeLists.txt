@@ -1,6 +1,7 @@
 # tinykv-ctl is the command line of users and operators.
 pkg_check_modules(LIBEDIT REQUIRED IMPORTED_TARGET libedit)
 find_package(nlohmann_json REQUIRED)
+find_package(Iconv REQUIRED)  # This is a part of the C library on Debian, but not with conda-forge.
 
 # ctl_records and ctl_files have the code that runs for each record of a dump or a load. Only this code needs to be fast.
 tinykv_library(ctl_records SOURCES key_access.cc text_format.cc DEPENDS common_ctl)
@@ -23,7 +24,7 @@ tinykv_library(common_ctl
 tinykv_library(ctl_files
   SOURCES load/json_pairs.cc load/pair_file.cc load/table_pairs.cc load/text_file.cc progress_bar.cc transfer_commands.cc
           txn_keys.cc
-  DEPENDS common_ctl common_txn
+  DEPENDS common_ctl common_txn Iconv::Iconv
   WITH_PRODUCT ctl_backup ctl_sorted_load)
 
 tinykv_library(ctl_cluster
