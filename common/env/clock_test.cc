@@ -1,6 +1,7 @@
 #include "common/env/clock.h"
 
 #include <gtest/gtest.h>
+#include <linux/sched.h>
 #include <sched.h>
 #include <sys/wait.h>
 #include <unistd.h>
