@@ -40,8 +40,12 @@ class Session:
     def type(self, command: Command) -> None:
         """Types a line, and compares what follows its echo."""
         self._terminal.root.check.note(command.text)
-        print(command.text.removeprefix(PROMPT), file=self._child.stdin, flush=True)
-        self._terminal.compare(command, self._read().partition("\n")[2])
+        line = command.text.removeprefix(PROMPT)
+        print(line, file=self._child.stdin, flush=True)
+        output = self._read().partition("\n")[2]
+        # The line editor prints its prompt before it switches off the echo of the terminal. A line
+        # that arrives in between is shown twice.
+        self._terminal.compare(command, re.sub(rf"\A{re.escape(line)}\r*\n", "", output))
 
     def _read(self) -> str:
         """Returns the output up to the next prompt, or to the end of the session."""
