@@ -69,7 +69,12 @@ class BatchStream final : public Rpc::StreamReactor {
     }
     Take(steps);  // Another thread can start the next batch meanwhile.
     {
+#pragma GCC diagnostic push
+#ifndef __clang__  // g++ 14 does not see that ~Burst() clears the pointer to this object.
+#pragma GCC diagnostic ignored "-Wdangling-pointer"
+#endif
       const Burst burst;
+#pragma GCC diagnostic pop
       for (std::unique_ptr<Call>& call : calls) call.release()->Start();
     }
     if (reads_later) ReadOn();

@@ -27,7 +27,8 @@ template <typename Request, typename Response>
 asio::awaitable<SchedulerGroup::Reply> CallRegistrar(
     care::Registrar& registrar,
     scheduler::Answer<Response> (care::Registrar::*call)(const Request&), Request request) {
-  TKV_CO_ASSIGN_OR_RETURN(const Response response, co_await (registrar.*call)(request));
+  auto answer = (registrar.*call)(request);  // g++ 15 crashes if this is part of the next line.
+  TKV_CO_ASSIGN_OR_RETURN(const Response response, co_await std::move(answer));
   co_return response.SerializeAsString();
 }
 
