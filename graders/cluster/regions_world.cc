@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/cluster/region_clients.h"
@@ -341,9 +342,8 @@ void RegionsWorld::Ask(const Led& led, const raft_cmdpb::AdminRequest& admin) {
   command.mutable_header()->set_region_id(region.id());
   *command.mutable_header()->mutable_region_epoch() = region.region_epoch();
   *command.mutable_admin_request() = admin;
-  world_.trace().AddNote(
-      world_.clock().Now(), led.store->id(),
-      Concat("region ", region.id(), ": is asked for ", admin.ShortDebugString()));
+  world_.trace().AddNote(world_.clock().Now(), led.store->id(),
+                         Concat("region ", region.id(), ": is asked for ", ProtoText(admin)));
   const raft_cmdpb::AdminCmdType type = admin.cmd_type();
   led.store->store().Propose(
       std::move(command), [this, type, id = region.id()](const auto& status) {

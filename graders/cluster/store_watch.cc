@@ -1,5 +1,6 @@
 #include "graders/cluster/store_watch.h"
 
+#include "common/base/proto_text.h"
 #include "common/base/strings.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/stored_message.h"
@@ -76,8 +77,8 @@ std::string CheckKvEngine(const raftstore::Peer& peer, lsm::DB& kv) {
   // An applier with a thread of its own may have written between the two reads.
   const auto again = read_state();
   if (!again.ok() || !again->has_value() || (*again)->applied_index() != applied) return "";
-  return Concat("has the region ", Quote(peer.region().ShortDebugString(), 300), " after entry ",
-                applied, ", but has stored ", Quote(stored.ShortDebugString(), 300));
+  return Concat("has the region ", Quote(ProtoText(peer.region()), 300), " after entry ", applied,
+                ", but has stored ", Quote(ProtoText(stored), 300));
 }
 
 std::string CheckRaftEngine(const raftstore::Peer& peer, lsm::DB& raft) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
@@ -254,7 +255,7 @@ class Scene {
   }
 
   void SayCall(const std::string& call, uint64_t store) {
-    steps_.Say(Concat(call, " at store ", store, " with {", context_.ShortDebugString(), '}'));
+    steps_.Say(Concat(call, " at store ", store, " with {", ProtoText(context_), '}'));
   }
 
   void StartWrite(uint64_t store) {
@@ -334,9 +335,9 @@ class Scene {
     }
     const std::string difference = DifferenceOf(content, content_);
     if (!difference.empty()) return Wrong("for the last reader, the pair " + difference);
-    const std::string context = reader.context().ShortDebugString();
-    if (context == FullContext().ShortDebugString()) return std::nullopt;
-    return Wrong(Concat("the context() of the reader must be {", FullContext().ShortDebugString(),
+    const std::string context = ProtoText(reader.context());
+    if (context == ProtoText(FullContext())) return std::nullopt;
+    return Wrong(Concat("the context() of the reader must be {", ProtoText(FullContext()),
                         "}, but it is {", context, '}'));
   }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "graders/cluster/store_process.h"
 #include "graders/sim/sim_clock.h"
@@ -40,7 +41,7 @@ std::array<std::pair<const char*, std::string>, 9> FieldsOf(const LoadedPeer& pe
   std::string members;
   for (const raft::PeerId id : peer.raft.members) members += Concat(id, ' ');
   return {{{"region", DescribeRegion(peer.region)},
-           {"apply_state", peer.apply_state.ShortDebugString()},
+           {"apply_state", ProtoText(peer.apply_state)},
            {"applied_term", Concat(peer.applied_term)},
            {"raft.hard_state", TextOf(peer.raft.hard_state)},
            {"raft.members", members},
@@ -299,8 +300,8 @@ class Session {
     raft_serverpb::RaftLocalState state;
     state.ParseFromString(records[raftstore::RaftStateKey(id())]);
     if (expected.has_state && state.SerializeAsString() != RaftState().SerializeAsString()) {
-      return Wrong(Concat("the stored RaftLocalState must be {", RaftState().ShortDebugString(),
-                          "}, but it is {", state.ShortDebugString(), '}'));
+      return Wrong(Concat("the stored RaftLocalState must be {", ProtoText(RaftState()),
+                          "}, but it is {", ProtoText(state), '}'));
     }
     const auto erase = [&](raft::Index from, const std::string& end) {
       records.erase(records.lower_bound(LogKey(id(), from)), records.lower_bound(end));

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/proto_text.h"
 #include "common/base/strings.h"
 #include "graders/stage3/drawn_program.h"
 #include "graders/stage3/scheduler_tasks.h"
@@ -160,7 +161,7 @@ class Session {
       return Wrong(Concat("NextStep() returns ", Describe(step), ", but must return ",
                           Describe(expected.step), ": ", expected.reason,
                           Describe(step) == Describe(expected.step)
-                              ? Concat("; the orders differ: ", step.order.ShortDebugString())
+                              ? Concat("; the orders differ: ", ProtoText(step.order))
                               : ""));
     }
     CountWork("steps of plans");

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/proto_text.h"
 #include "common/base/strings.h"
 #include "graders/stage3/region_tasks.h"
 #include "graders/task/fields.h"
@@ -195,7 +196,7 @@ std::ostream& operator<<(std::ostream& out, const Program& program) {
   out << "the members of region " << kRegion << " change; on store 1 it has these peers:\n";
   for (size_t count = 0; count <= program.history.size(); ++count) {
     const PeerId peer = PeerAfter(program, count);
-    out << "  " << EpochWith(program, ConfVerAfter(program, count)).ShortDebugString() << ": "
+    out << "  " << ProtoText(EpochWith(program, ConfVerAfter(program, count))) << ": "
         << (peer == raft::kNone ? "none" : Concat("peer ", peer)) << '\n';
   }
   if (scene->reported_at) {

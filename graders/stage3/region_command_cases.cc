@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/cluster/region_watch.h"
@@ -137,7 +138,7 @@ std::string Describe(const Outcome& outcome, bool is_exact) {
   const AppliedRegion& left = outcome.region;
   std::string text =
       Concat(outcome.applied.ok() ? "success" : "an error", ", ", text_of(left.region),
-             ", the apply state {", left.state.ShortDebugString(), "} in term ", left.applied_term);
+             ", the apply state {", ProtoText(left.state), "} in term ", left.applied_term);
   if (!outcome.applied.ok()) return text;  // The applier ignores the effect.
   for (const metapb::Region& begun : outcome.effect.begun) text += ", the new " + text_of(begun);
   return text;

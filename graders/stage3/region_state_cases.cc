@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "graders/cluster/applier_bench.h"
@@ -165,8 +166,8 @@ class Session {
     for (const auto& [id, moment] : regions.held) held.push_back(MomentOf(id, moment).region);
     if (Result found = CheckKvEngine(bench_.kv(), history_, held)) return found;
     for (const auto& [id, moment] : regions.held) {
-      const std::string saved = bench_.ApplyState(id).value().ShortDebugString();
-      const std::string right = AppliedAt(id, moment).state.ShortDebugString();
+      const std::string saved = ProtoText(bench_.ApplyState(id).value());
+      const std::string right = ProtoText(AppliedAt(id, moment).state);
       if (saved == right) continue;
       return Wrong(Concat("region ", id, " has the apply state {", saved, "}, not {", right, "}"));
     }

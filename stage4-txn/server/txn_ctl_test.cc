@@ -13,6 +13,7 @@
 
 #include <grpcpp/generic/generic_stub.h>
 
+#include "common/base/proto_text.h"
 #include "common/base/text_test_util.h"
 #include "common/client/connection.h"
 #include "common/client/scheduler_connection.h"
@@ -260,7 +261,7 @@ class LockingClient {
     request.set_start_version(start);
     request.set_primary_lock(key);
     request.add_mutations()->set_key(key);
-    return connection_->Call(&Connection::Rpcs::KvPrewrite, request).value().ShortDebugString();
+    return ProtoText(connection_->Call(&Connection::Rpcs::KvPrewrite, request).value());
   }
 
  private:

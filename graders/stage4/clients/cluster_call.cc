@@ -4,6 +4,7 @@
 #include <array>
 #include <string_view>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "graders/stage4/clients/client_plan.h"
 
@@ -29,7 +30,7 @@ std::string ResultText(const ClusterCall& call) {
   if (!call.request) return Concat(call.timestamp);
   for (const kvrpcpb::KeyError* error : call.KeyErrors()) {
     if (error->has_conflict()) return "conflict at " + Quote(error->conflict().key(), 16);
-    if (!error->has_locked()) return error->ShortDebugString();
+    if (!error->has_locked()) return ProtoText(*error);
   }
   if (!call.KeyErrors().empty()) {
     const kvrpcpb::LockInfo& lock = call.KeyErrors().front()->locked();

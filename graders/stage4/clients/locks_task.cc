@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/client/txn/lock_resolver.h"
 #include "graders/sim/coroutines.h"
@@ -104,7 +105,7 @@ class Scene {
       const std::string asked = Quote(question.primary_key());
       question.clear_primary_key();
       return Wrong(Concat("the status check at key ", asked, " must be about this lock, and set ",
-                          "no other field, but it has ", question.ShortDebugString()));
+                          "no other field, but it has ", ProtoText(question)));
     }
     return std::nullopt;
   }

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "graders/sim/coroutines.h"
@@ -103,7 +104,7 @@ TEST(RawCommands, HideAValueAsSoonAsItExpires) {
   EXPECT_EQ(scene.Scan("", "", false, 2), "b=2 d=3 ");
   EXPECT_EQ(scene.Scan("", "", true), "d=3 b=2 ");
   EXPECT_TRUE(scene.Ttl("a").not_found());
-  EXPECT_EQ(scene.Ttl("b").ShortDebugString(), "");
+  EXPECT_EQ(ProtoText(scene.Ttl("b")), "");
   EXPECT_EQ(scene.Ttl("d").ttl(), 10u);
   EXPECT_TRUE(absl::IsInvalidArgument(scene.Put("a", "1", ~uint64_t{0})));
 }
@@ -130,9 +131,9 @@ TEST(RawCommands, KeepValuesThatLookLikeExpiredOnes) {
 
 TEST(RawCommands, SwapOnlyTheExpectedValue) {
   RawScene scene;
-  EXPECT_EQ(scene.Run(scene.Swap("", "1"))->ShortDebugString(), "previous_not_exist: true");
+  EXPECT_EQ(ProtoText(*scene.Run(scene.Swap("", "1"))), "previous_not_exist: true");
   EXPECT_TRUE(scene.Run(scene.Swap(std::nullopt, "1"))->succeed());
-  EXPECT_EQ(scene.Run(scene.Swap(std::nullopt, "2"))->ShortDebugString(), "previous_value: \"1\"");
+  EXPECT_EQ(ProtoText(*scene.Run(scene.Swap(std::nullopt, "2"))), "previous_value: \"1\"");
   EXPECT_FALSE(scene.Run(scene.Swap("3", "2"))->succeed());
   EXPECT_TRUE(scene.Run(scene.Swap("1", std::nullopt))->succeed());
   EXPECT_EQ(scene.Get("k"), "none");
@@ -207,7 +208,7 @@ TEST(RawCommands, PutAllPairsOfABatchOrNone) {
 
   tikvpb::RawKeysRequest keys;
   for (const char* key : {"x", "c", "a"}) keys.add_keys(key);
-  EXPECT_EQ(scene.Run(scene.commands.BatchGet(keys))->ShortDebugString(),
+  EXPECT_EQ(ProtoText(*scene.Run(scene.commands.BatchGet(keys))),
             R"(pairs { key: "c" value: "3" } pairs { key: "a" })");
   ASSERT_TRUE(scene.Run(scene.commands.BatchDelete(keys)).ok());
   EXPECT_EQ(scene.Scan("", ""), "b= ");
@@ -222,7 +223,7 @@ TEST(RawCommands, ScanAndDeleteWithinTheirBounds) {
   ranges.set_each_limit(2);
   ranges.set_key_only(true);
   for (const char* start : {"a", "b"}) ranges.add_ranges()->set_start_key(start);
-  EXPECT_EQ(scene.Run(scene.commands.BatchScan(ranges))->ShortDebugString(),
+  EXPECT_EQ(ProtoText(*scene.Run(scene.commands.BatchScan(ranges))),
             R"(pairs { key: "a" } pairs { key: "b" } pairs { key: "c" })");
 
   for (int i = 0; i < 100; ++i) {

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "common/base/proto_text.h"
 #include "common/base/text_test_util.h"
 #include "common/env/file_system.h"
 #include "common/env/temporary_directory.h"
@@ -167,7 +168,7 @@ TEST_F(BatchCommands, RefuseSingleRequestsAndGoOn) {
                        "needs the role write"));
   EXPECT_EQ(Parsed<tikvpb::PrewriteResponse>(all[2].kvprewrite()).errors(0).abort(), "not here");
   EXPECT_EQ(Parsed<kvrpcpb::GetResponse>(all[3].kvget()).error().abort(), "not here");
-  EXPECT_EQ(Parsed<tikvpb::RawPairsResponse>(all[4].rawscan()).ShortDebugString(),
+  EXPECT_EQ(ProtoText(Parsed<tikvpb::RawPairsResponse>(all[4].rawscan())),
             R"(region_error { message: "not here" 9: "" })");
   EXPECT_EQ(all[5].call_case(), tikvpb::Command::CALL_NOT_SET);
   EXPECT_TRUE(all[6].has_rawget());

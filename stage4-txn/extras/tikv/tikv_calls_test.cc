@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/base/text_test_util.h"
 #include "common/storage/timestamp.h"
@@ -28,7 +29,7 @@ class TikvTxn : public testing::Test {
     const auto pending = sim::Spawn(executor_, call(request));
     executor_.RunUntilIdle();
     const absl::StatusOr<Response> response = pending->Take();
-    return response.ok() ? response->ShortDebugString() : std::string(MessageOf(response.status()));
+    return response.ok() ? ProtoText(*response) : std::string(MessageOf(response.status()));
   }
 
   template <typename Request, typename Response>
@@ -241,7 +242,7 @@ TEST_F(TikvTxn, ReadsPastTheLocksThatTheClientNames) {
     request.set_version(1000);
     const auto pending = sim::Spawn(executor_, TikvGet(handlers_, request));
     executor_.RunUntilIdle();
-    return pending->Take()->ShortDebugString();
+    return ProtoText(*pending->Take());
   };
   EXPECT_TRUE(Contains(get(199), "locked"));
   EXPECT_EQ(get(200), "value: \"v10\"");

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/base/text_test_util.h"
 #include "common/env/coroutine.h"
@@ -50,8 +51,7 @@ class LocksTest : public testing::Test {
                                      Reply reply) {
     const absl::StatusOr<Response> response = co_await call(request);
     const std::string kind = RegionErrorOf(response.status()) ? "region error: " : "";
-    *reply =
-        response.ok() ? response->ShortDebugString() : Concat(kind, MessageOf(response.status()));
+    *reply = response.ok() ? ProtoText(*response) : Concat(kind, MessageOf(response.status()));
   }
 
   template <typename Request, typename Response>

@@ -1,3 +1,4 @@
+#include "common/base/proto_text.h"
 #include "common/env/coroutine.h"
 #include "stage4-txn/product/locks/locks_test_util.h"
 #include "stage4-txn/server/verified_calls.h"
@@ -96,7 +97,7 @@ TEST_F(OwnProtocol, ResolvesTwiceAtOnceAlthoughAPessimisticLockVanishes) {
       std::bind_front(&Handlers::CheckAndResolveLock, store_.get());
   const Reply first = std::make_shared<std::string>("waits");
   StartCoroutine(AsioExecutor(executor_), Await(resolve, request, first));
-  EXPECT_EQ(Call(resolve, request.ShortDebugString()), "");
+  EXPECT_EQ(Call(resolve, ProtoText(request)), "");
   EXPECT_EQ(*first, "");
   EXPECT_EQ(Read("a") + Read("b") + AllLocks(), R"(value: "v10"not_found: true)");
 }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "common/base/check.h"
 #include "common/base/key_codec.h"
+#include "common/base/proto_text.h"
 #include "common/base/text_test_util.h"
 #include "common/client/raw_client.h"
 #include "common/client/txn/blocking.h"
@@ -163,7 +164,7 @@ class RangeCalls : public testing::Test {
     tikvpb::Command::GetReflection()
         ->MutableUnknownFields(batch.add_requests())
         ->AddLengthDelimited(field, std::string(request_bytes, 'x'));
-    return SendBatch(batch).ShortDebugString();
+    return ProtoText(SendBatch(batch));
   }
 
   const TemporaryDirectory folder_;
@@ -268,7 +269,7 @@ TEST_F(RangeCalls, AStoreSplitsAtManyKeysAndDeletesOnlyWithinARegion) {
   for (const char* key : {"m", "", "f", "m"}) split.add_split_keys(key);
   rangepb::SplitRegionResponse parts;
   ASSERT_TRUE(Send(store_, "/tikvpb.Tikv/SplitRegion", split, parts).ok());
-  ASSERT_EQ(parts.regions_size(), 3) << parts.ShortDebugString();
+  ASSERT_EQ(parts.regions_size(), 3) << ProtoText(parts);
   EXPECT_EQ(parts.regions(1).start_key(), EncodeBytes("f"));
   EXPECT_EQ(parts.regions(1).end_key(), EncodeBytes("m"));
 
@@ -276,7 +277,7 @@ TEST_F(RangeCalls, AStoreSplitsAtManyKeysAndDeletesOnlyWithinARegion) {
   const auto remove = [&] {
     rangepb::PlainResponse response;
     EXPECT_TRUE(Send(store_, "/tikvpb.Tikv/KvDeleteRange", request, response).ok());
-    return response.ShortDebugString();
+    return ProtoText(response);
   };
   *request.mutable_context() = split.context();
   EXPECT_TRUE(Contains(remove(), "epoch_not_match"));
@@ -403,7 +404,7 @@ TEST_F(RangeCalls, AWriterIsToldWhichRoleItLacks) {
   }
   for (const char* name : {"SplitRegion", "KvDeleteRange", "UnsafeDestroyRange"}) {
     EXPECT_TRUE(Send(store_, Concat("/tikvpb.Tikv/", name).c_str(), empty, response).ok());
-    EXPECT_TRUE(Contains(response.ShortDebugString(), "needs the role admin")) << name;
+    EXPECT_TRUE(Contains(ProtoText(response), "needs the role admin")) << name;
   }
   EXPECT_TRUE(Contains(AnswerTo(tikvpb::Command::kKvDeleteRange, 0), "needs the role admin"));
 }
