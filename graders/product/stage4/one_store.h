@@ -64,7 +64,8 @@ class OneStore final : public Cluster {
   asio::awaitable<absl::StatusOr<TxnResponse>> SendUntil(KeySpan keys, TxnRequest request,
                                                          Duration until) override {
     if (!silent_key.empty()) {
-      co_await SleepFor(executor_, milliseconds(200));
+      if (std::holds_alternative<kvrpcpb::BatchRollbackRequest>(request))
+        co_await SleepFor(executor_, milliseconds(200));
       if (keys.first == silent_key || clock_.Now() > until) co_return DeadlineExceeded("no answer");
     }
     co_return co_await Send(std::move(keys), std::move(request));
@@ -87,7 +88,7 @@ class OneStore final : public Cluster {
   Duration commit_delay = {};
   Duration one_phase_delay = {};  // after the commit has got its timestamp
   Duration prewrite_time = {};    // If it is set, all but reads wait behind earlier prewrites.
-  // If it is set, requests for this key fail. The others take 200 ms, and keep their deadlines.
+  // If it is set, requests for this key fail. Rollbacks take 200 ms, and fail if they are late.
   std::string silent_key;
   std::optional<kvextpb::LockRequest> first_lock;
 
