@@ -173,14 +173,18 @@ asio::awaitable<absl::Status> Committer::ForBatches(Keys keys, SendKeys send) {
   while (true) {
     std::vector<Keys> batches = Batches(keys);
     if (batches.size() > 1) {
+      // The rollback after a timeout has no time to wait for answers, so it sends all at once.
+      const bool uses_lanes =
+          batches.size() > kLanesPerRegion &&
+          schedule.Remaining(services_.clock.Now()) > services_.options.deadline / 4;
       Keys firsts;
-      for (const Keys& batch : batches) firsts.push_back(batch.front());
       std::vector<asio::awaitable<absl::Status>> parts;
       parts.reserve(batches.size());
-      for (Keys& batch : batches) parts.push_back(ForBatches(std::move(batch), send));
-      // The rollback after a timeout has no time to wait for answers, so it sends all at once.
-      const Duration time_left = schedule.Remaining(services_.clock.Now());
-      if (parts.size() > kLanesPerRegion && time_left > services_.options.deadline / 4) {
+      for (Keys& batch : batches) {
+        if (uses_lanes) firsts.push_back(batch.front());
+        parts.push_back(ForBatches(std::move(batch), send));
+      }
+      if (uses_lanes) {
         parts = InLanes(std::move(parts), services_.cluster.GroupByRegion(std::move(firsts)));
       }
       absl::Status first_error;
