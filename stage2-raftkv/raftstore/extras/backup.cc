@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/proto_text.h"
 #include "common/base/status.h"
 #include "common/env/small_file.h"
 #include "stage2-raftkv/raft/bootstrap.h"
@@ -147,8 +148,7 @@ absl::Status CheckAndChange(lsm::DB& kv, const Manifest& manifest, const std::st
   TKV_ASSIGN_OR_RETURN(const Manifest found, DescribeEngine(kv));
   if (!google::protobuf::util::MessageDifferencer::Equals(found, manifest)) {
     return DataLoss(ManifestPath(backup), " does not say what is in ", EnginePath(backup),
-                    ": it has ", manifest.ShortDebugString(), ", and there is ",
-                    found.ShortDebugString());
+                    ": it has ", ProtoText(manifest), ", and there is ", ProtoText(found));
   }
   TKV_RETURN_IF_ERROR(ReadAll(kv));
   return MakeBeginning(kv, manifest.applied_index());
