@@ -51,6 +51,7 @@ struct MemberState {
   const kvrpcpb::PeerStatus* status = nullptr;  // null if `trouble` says why
   std::string trouble = {};
   uint64_t lag = 0;
+  bool answers = false;
 };
 
 std::vector<MemberState> MembersOf(const ClusterStatus& group) {
@@ -69,6 +70,7 @@ std::vector<MemberState> MembersOf(const ClusterStatus& group) {
     };
     if (!store.error.ok() && store.store_id != 0 && std::ranges::any_of(group.regions, lacks_it))
       continue;
+    member.answers = TroubleOf(store).empty();
     if (member.status == nullptr) member.trouble = TroubleOf(store);
     if (member.status == nullptr && member.trouble.empty()) member.trouble = "has no data yet";
     members.push_back(std::move(member));
@@ -152,12 +154,18 @@ ExitCode RunOperatorList(Session& session, const Arguments& /*arguments*/) {
 ExitCode RunSchedulerMembers(Session& session, const Arguments& /*arguments*/) {
   const auto group = ReadMembers(session);
   if (!group.ok()) return session.Fail(group.status());
+  const std::vector<MemberState> members = MembersOf(*group);
   if (session.json) {
-    PrintMemberObjects(session, MembersOf(*group));
+    PrintMemberObjects(session, members);
   } else {
-    PrintMembers(session, MembersOf(*group));
+    PrintMembers(session, members);
   }
-  return group->IsWhole() ? ExitCode::kOk : ExitCode::kNotFound;
+  if (group->regions.empty() || group->regions.front().store_id == 0) {
+    if (!session.json) session.err << "tinykv-ctl: no member leads; the command doctor says why\n";
+    return ExitCode::kNotFound;
+  }
+  const bool all_answer = std::ranges::all_of(members, &MemberState::answers);
+  return all_answer ? ExitCode::kOk : ExitCode::kNotFound;
 }
 
 ExitCode RunSchedulerConfig(Session& session, const Arguments& arguments) {

@@ -150,12 +150,16 @@ Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
   const auto entry = entries_.find(id);
   const Duration last_at = entry == entries_.end() ? began_ : entry->second.last_at;
   const bool is_gone = SilenceOf(id) > kLostAfter;
+  const bool is_offline = store.record.state() == metapb::Offline;
+  const std::string if_lost =
+      is_offline ? "wait: it is offline, so its peers are replaced if enough other stores are up"
+                 : ReplacementOf(id);
   if (old_copies_.contains(id)) {
     return {{.trouble =
                  "was started from an old copy of its directory, which lacks acknowledged writes",
              .is_stalled = true,
              .is_lost = is_gone},
-            "start it with its current directory. If that is lost, " + ReplacementOf(id),
+            "start it with its current directory. If that is lost, " + if_lost,
             "old_copy"};
   }
   if (now - last_at <= kStallMax) {
@@ -168,10 +172,9 @@ Judgement Roster::Judge(const scheduler::StoreInfo& store, Duration now) const {
     return {};  // It runs an older version now.
   return {{.trouble = "does not check in with the scheduler",
            .is_stalled = true,
-           .is_lost = is_gone && store.record.state() == metapb::Offline},
-          IsGreeted(id, now)
-              ? "repair the network between them; other stores still reach it"
-              : "start it, or repair its network. If its data is lost, " + ReplacementOf(id),
+           .is_lost = is_gone && is_offline},
+          IsGreeted(id, now) ? "repair the network between them; other stores still reach it"
+                             : "start it, or repair its network. If its data is lost, " + if_lost,
           "silent"};
 }
 

@@ -99,6 +99,13 @@ TEST_F(RosterTest, SilenceCountsUnlessAnOlderVersionReports) {
   EXPECT_FALSE(Health(3).is_stalled);
 }
 
+TEST_F(RosterTest, DoesNotAdviseTakingAStoreOfflineTwice) {
+  Pass(seconds(16), /*heard=*/1);
+  EXPECT_TRUE(Contains(roster_.Judge(infos_[2], now_).remedy, "store offline 2"));
+  infos_[2].record.set_state(metapb::Offline);
+  EXPECT_TRUE(Contains(roster_.Judge(infos_[2], now_).remedy, "wait: it is offline"));
+}
+
 TEST_F(RosterTest, SilenceCountsOnlyWhileTheSchedulerRunsAndHearsAStore) {
   now_ += seconds(3600);
   Pass(seconds(1), /*heard=*/1);

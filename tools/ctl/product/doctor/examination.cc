@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_join.h"
 #include "common/base/status.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -119,6 +120,12 @@ class Examination {
   }
 
   void ExamineScheduler() {
+    if (absl::IsFailedPrecondition(evidence_.scheduler_error)) {
+      // An empty scheduler answers reports with advice for a new cluster, which is wrong here.
+      std::erase_if(findings_, [](const Finding& one) {
+        return absl::StrContains(one.problem, "cannot report to the scheduler");
+      });
+    }
     if (!evidence_.scheduler_error.ok()) {
       findings_.push_back(
           {std::string(MessageOf(evidence_.scheduler_error)), RemedyForScheduler(), true});
@@ -191,6 +198,11 @@ class Examination {
       const auto* peer = is_listed ? FindWorkingPeer(*there, region.region_id) : nullptr;
       if (is_listed && !there->error.ok() && HasSignOfLife(server)) {
         AddUnknown(server, *there);
+      } else if (peer == nullptr && is_listed && TroubleOf(*there).empty()) {
+        // Without a leader, there is no more advice than the member has given itself.
+        if (region.store_id == 0 && !there->status.findings().empty()) continue;
+        add("does not work", "silent", "it runs, but has no data yet, so wait or read its log",
+            "If its data is lost");
       } else if (peer == nullptr) {
         add("does not work", "silent", "start it", "If its data is lost");
       } else if (LagOf(region, *peer) > kMemberLagMax) {
@@ -356,6 +368,17 @@ class Examination {
             Concat("wait, add a store, or run: tinykv-ctl scheduler config replicas ", peers)};
   }
 
+  const char* RemedyForSilentStores() const {
+    if (!evidence_.health.empty() && !evidence_.health.begin()->first.is_scheduler)
+      return "some of them run, so see the other findings";
+    const auto has_advice = [](const Finding& one) { return !AdviceOnTls(one.problem).empty(); };
+    if (std::ranges::any_of(findings_, has_advice)) return "see the other findings";
+    const ClusterStatus& group = evidence_.members;
+    if (!group.stores.empty() && (group.regions.empty() || group.regions.front().store_id == 0))
+      return kSchedulerFirst;
+    return "start the stores, or correct --address";
+  }
+
   void ExamineRegions() {
     std::map<std::string, std::vector<const RegionLeader*>> by_problem;
     std::vector<metapb::Region> known;
@@ -380,15 +403,7 @@ class Examination {
       return !store.error.ok() && !absl::IsUnimplemented(store.error);
     };
     if (std::ranges::all_of(cluster_.stores, is_silent)) {
-      const bool any_lives =
-          !evidence_.health.empty() && !evidence_.health.begin()->first.is_scheduler;
-      const auto has_advice = [](const Finding& one) { return !AdviceOnTls(one.problem).empty(); };
-      const char* remedy = std::ranges::any_of(findings_, has_advice)
-                               ? "see the other findings"
-                               : "start the stores, or correct --address";
-      findings_.push_back({kNoStoreAnswers,
-                           any_lives ? "some of them run, so see the other findings" : remedy,
-                           true});
+      findings_.push_back({kNoStoreAnswers, RemedyForSilentStores(), true});
       return;
     }
     if (evidence_.has_scheduler || !known.empty()) ExamineGaps(known);
