@@ -61,7 +61,9 @@ std::string FindStoresOfScheduler(Session& session) {
   session.first_error = all.status();
   if (all.ok() && all->stores().empty()) {
     session.first_error = FailedPrecondition(
-        "there is no store yet; start one with --cluster.scheduler ", session.options.address);
+        "there is no store yet; start one with --cluster.scheduler ", session.options.address,
+        " (but if this scheduler replaces a lost one, start no new store: name the old stores with "
+        "--address)");
   }
   constexpr int kEnough = 16;  // Each store names the others.
   std::string addresses;

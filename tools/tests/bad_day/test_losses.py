@@ -1,5 +1,6 @@
 """Follows docs/recovery.md."""
 
+import json
 import re
 import shutil
 
@@ -20,6 +21,26 @@ class LossTest(ClusterTest):
                 peer["lag"] == 0 for one in self.objects("region", "list") for peer in one["peers"]
             )
         )
+
+    def test_a_store_that_was_lost_with_the_scheduler_is_replaced(self):
+        self.begin()
+        self.wait_for_check_ins()
+        lost = self.stores.pop()
+        old = lost.id()
+        number = json.loads(self.scheduler.page("/status"))["scheduler"]["cluster_id"]
+        lost.lose()
+        self.scheduler.lose()
+        self.scheduler.flags += ["--cluster.id", str(number)]
+        self.scheduler.start()
+        mistake = ("--address", self.scheduler.address, "recover", "scheduler", "--dry-run")
+        self.wait_until(lambda: "name the old stores" in self.ctl(*mistake).stderr)
+        self.insist("recover", "scheduler", "--yes")
+        self.add_store()
+        self.wait_for_doctor(f"run: tinykv-ctl recover stores {old}")
+        self.assertIn("no write is lost", self.insist("recover", "stores", old, "--yes"))
+        self.insist("doctor")
+        self.stores[0].kill()
+        self.assertEqual(self.insist("get", "a"), "1\n")
 
     def test_a_scheduler_is_rebuilt_after_all_its_ids_and_timestamps(self):
         self.begin()

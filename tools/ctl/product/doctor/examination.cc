@@ -43,6 +43,7 @@ class Examination {
     ExamineScheduler();
     ExamineMembers();
     ExamineStores();
+    ExamineForgottenStores();
     ExamineRegions();
     ExamineZones();
     AddNotesOfScheduler();
@@ -202,7 +203,7 @@ class Examination {
         // Without a leader, there is no more advice than the member has given itself.
         if (region.store_id == 0 && !there->status.findings().empty()) continue;
         add("does not work", "silent", "it runs, but has no data yet, so wait or read its log",
-            "If its data is lost");
+            "If this lasts");
       } else if (peer == nullptr) {
         add("does not work", "silent", "start it", "If its data is lost");
       } else if (LagOf(region, *peer) > kMemberLagMax) {
@@ -232,6 +233,24 @@ class Examination {
                                          : "start it, or read its log",
                            .server = server,
                            .cause = store.error.ok() ? "stopped" : "silent"});
+    }
+  }
+
+  // A rebuilt scheduler knows only the stores that have run since. It cannot take others offline.
+  void ExamineForgottenStores() {
+    if (evidence_.stores.empty()) return;
+    std::set<StoreId> forgotten;
+    for (const RegionLeader& region : cluster_.regions) {
+      for (const metapb::Peer& peer : region.region.peers()) forgotten.insert(peer.store_id());
+    }
+    for (const metapb::Store& store : evidence_.stores) forgotten.erase(store.id());
+    for (const StoreId id : forgotten) {
+      if (HasSignOfLife({.id = id})) continue;
+      findings_.push_back(
+          {.problem = Concat("store ", id, " has peers, but the scheduler does not know it"),
+           .remedy = Concat("start it. If its data is lost, run: tinykv-ctl recover stores ", id),
+           .server = {.id = id},
+           .cause = "silent"});
     }
   }
 
