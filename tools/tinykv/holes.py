@@ -15,7 +15,7 @@ YourCodeHere() never returns, so the function compiles whatever its result type 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from dataclasses import dataclass
 
 from . import cpp_text
@@ -175,9 +175,13 @@ def cut(text: str) -> str:
     return "".join(lines)
 
 
-def filled(text: str) -> str:
-    """Returns the text without the marks of its holes. REQUIRES: find() reports no errors."""
-    marks = {line for hole in find(text)[0] for line in (hole.first_line, hole.last_line)}
+def filled(text: str, only: Container[str] | None = None) -> str:
+    """Returns the text without the marks of its holes, or of those with an id in `only`.
+
+    REQUIRES: find() reports no errors.
+    """
+    chosen = [hole for hole in find(text)[0] if only is None or hole.id in only]
+    marks = {line for hole in chosen for line in (hole.first_line, hole.last_line)}
     lines = enumerate(text.splitlines(keepends=True), start=1)
     return "".join(line for number, line in lines if number not in marks)
 
