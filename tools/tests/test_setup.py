@@ -144,6 +144,24 @@ class SetupTest(ScratchTest):
         self.ensure("libgrpc-dev", "new")
         self.assertEqual(self.installed.read_text().split(), ["here", "new"])
 
+    def test_grpc_in_a_conda_environment_for_another_purpose_does_not_count(self) -> None:
+        self.program("apt-get", APT_GET)
+        self.program("grpc_cpp_plugin", "#!/bin/sh\n")
+        self.file("conda-meta/history")
+        self.ensure("libgrpc-dev")
+        self.assertEqual(self.installed.read_text().split(), ["here", "libgrpc-dev"])
+
+    def test_an_old_system_is_sent_to_micromamba_and_then_needs_no_libraries(self) -> None:
+        self.program("apt-get", APT_GET)
+        mint = {"PRETTY_NAME": "Mint 21", "VERSION_CODENAME": "vera", "UBUNTU_CODENAME": "jammy"}
+        self.enterContext(mock.patch("platform.freedesktop_os_release", return_value=mint))
+        with self.assertRaisesRegex(Failure, "Mint 21 are too old.*micromamba create"):
+            self.ensure("libgrpc-dev")
+        self.assertEqual(self.log.read_text(), "")
+        self.program("grpc_cpp_plugin", "#!/bin/sh\n")
+        self.ensure("libgrpc-dev", "gdb")
+        self.assertEqual(self.installed.read_text().split(), ["here", "gdb"])
+
     def test_without_apt_the_missing_packages_are_listed(self) -> None:
         with self.assertRaisesRegex(Failure, "install these packages by hand: new"):
             self.ensure("here", "new")

@@ -10,7 +10,7 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from . import packages, setup, solution
+from . import packages, prefixes, setup, solution
 from .console import Failure, Step, UsageError, did_you_mean, say
 from .files import files_of_student
 from .flags import Parser
@@ -42,6 +42,9 @@ NEEDS_CCACHE_IN_PATH = re.compile(r"[&'*?^`]")
 
 # With ccache, the compiler knows the sources by their paths from build/PRESET.
 FROM_BUILD_FOLDER = re.compile(r"(?<![\w./-])\.\./\.\./(?=\w)")
+
+# CMakeCache.txt has such a line for each program and library.
+FOUND_PATH = re.compile(r"^[^=\n]+:(?:FILE)?PATH=(/.*)$", re.MULTILINE)
 
 # If a build fails, show only the first lines of its output, because the first error matters most.
 DETAILS_LINES_MAX = 150
@@ -171,17 +174,25 @@ def configure(workspace: Workspace, preset: str) -> None:
     command = ["cmake", "--fresh", "--preset", preset]
     if preset.startswith("fuzz") and not shutil.which("clang++-16"):
         command.append("-DCMAKE_CXX_COMPILER=clang++")
+    if unwanted := [str(prefix) for prefix in prefixes.unwanted()]:
+        command.append(f"-DCMAKE_IGNORE_PREFIX_PATH={';'.join(unwanted)}")
     with Step(f"configuring {preset}"):
-        status, output = capture(command, cwd=workspace.root)
+        status, output = capture(command, cwd=workspace.root, env={"PATH": prefixes.search_path()})
         if status != 0:
             remedy = "see above. If a library is missing, run ./tinykv setup"
+            if unwanted:
+                remedy += (
+                    f". The libraries of conda or Homebrew in {' and '.join(unwanted)} are not "
+                    'used; see "Without root or apt" in docs/book/setup.md'
+                )
             raise Failure(f"cmake could not configure the preset {preset}; {remedy}", output)
     stamp(workspace, preset).touch()
 
 
 def update_plan(workspace: Workspace, preset: str) -> None:
     """Lets ninja run cmake again if a CMakeLists.txt has changed, so that ctest knows all tests."""
-    status, output = capture(["ninja", "-C", workspace.build(preset), "build.ninja"])
+    command = ["ninja", "-C", workspace.build(preset), "build.ninja"]
+    status, output = capture(command, env={"PATH": prefixes.search_path()})
     if status != 0:
         raise Failure(f"cmake could not configure the preset {preset}; see above", output)
 
@@ -194,7 +205,12 @@ def is_configured(workspace: Workspace, preset: str) -> bool:
         return False
     if done.stat().st_mtime < (workspace.root / "CMakePresets.json").stat().st_mtime:
         return False
-    return f"CMAKE_HOME_DIRECTORY:INTERNAL={workspace.root}\n" in cache.read_text()
+    text = cache.read_text()
+    # Version 1.0.0 used any conda environment in PATH, and CMake remembers what it has found.
+    if "CMAKE_IGNORE_PREFIX_PATH" not in text and (unwanted := prefixes.unwanted()):
+        if any(prefixes.is_in(path, unwanted) for path in FOUND_PATH.findall(text)):
+            return False
+    return f"CMAKE_HOME_DIRECTORY:INTERNAL={workspace.root}\n" in text
 
 
 def stamp(workspace: Workspace, preset: str) -> Path:
@@ -255,6 +271,7 @@ def compile_targets(
                 said.append(relative(line, workspace.root))
 
         environment = {"NINJA_STATUS": "[%f/%t] ", **cache_settings(workspace)}
+        environment["PATH"] = prefixes.search_path()
         status = follow(command, on_line, cwd=workspace.root, env=environment)
         if status != 0:
             where = shown(folder)

@@ -24,10 +24,14 @@ def cores() -> int:
         if not re.fullmatch(r"[1-9][0-9]{0,3}", chosen):
             raise Failure(f"TINYKV_JOBS must be a number from 1 to 9999, and not '{chosen}'")
         return int(chosen)
-    limits = cgroup.limits()
-    usable = min(len(os.sched_getaffinity(0)), limits.cores)
-    memory = min(os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"), limits.memory_bytes)
-    return max(1, min(math.ceil(usable), round(memory / (2 << 30))))
+    usable = min(len(os.sched_getaffinity(0)), cgroup.limits().cores)
+    return max(1, min(math.ceil(usable), round(machine_memory_bytes() / (2 << 30))))
+
+
+def machine_memory_bytes() -> float:
+    """Returns the memory of this machine, or of this container if that has less."""
+    whole = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
+    return min(whole, cgroup.limits().memory_bytes)
 
 
 @contextlib.contextmanager
@@ -73,10 +77,12 @@ def follow(
             raise
 
 
-def capture(command: Sequence[str | Path], *, cwd: Path | None = None) -> tuple[int, str]:
+def capture(
+    command: Sequence[str | Path], *, cwd: Path | None = None, env: Mapping[str, str] | None = None
+) -> tuple[int, str]:
     """Runs a command. Returns its exit status and its output."""
     lines: list[str] = []
-    status = follow(command, lines.append, cwd=cwd)
+    status = follow(command, lines.append, cwd=cwd, env=env)
     return status, "\n".join(lines)
 
 

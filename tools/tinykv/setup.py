@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import os
+import platform
 import shutil
 import subprocess
 from collections.abc import Iterable, Sequence
 
-from . import packages
+from . import packages, prefixes
 from .console import Failure, Step, say
 from .flags import Parser
 from .process import capture, follow
@@ -15,6 +16,9 @@ from .workspace import Workspace
 
 # Wait while another apt runs, such as the update at the first boot.
 APT = ["apt-get", "-q", "-o", "DPkg::Lock::Timeout=300"]
+
+# These are Debian 10 and 11, and Ubuntu 18.04 to 22.04. Their compilers and libraries are too old.
+OLD_SYSTEMS = ("buster", "bullseye", "bionic", "focal", "jammy")
 
 
 def command(_workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -71,8 +75,25 @@ def is_offered(name: str) -> bool:
 
 def has_own_libraries() -> bool:
     """Returns whether the libraries come from conda-forge or another place than the system."""
-    plugin = shutil.which("grpc_cpp_plugin")
-    return plugin is not None and os.path.dirname(plugin) not in ("/usr/bin", "/bin")
+    plugin = shutil.which("grpc_cpp_plugin", path=prefixes.search_path())
+    if plugin is None or prefixes.is_in(plugin, prefixes.unwanted()):
+        return False
+    return os.path.dirname(plugin) not in ("/usr/bin", "/bin")
+
+
+def check_system() -> None:
+    """Raises a Failure if the packages of this system cannot build the project."""
+    try:
+        system = platform.freedesktop_os_release()
+    except OSError:
+        return
+    # Linux Mint and others name the Ubuntu that they are made from.
+    if (system.get("UBUNTU_CODENAME") or system.get("VERSION_CODENAME")) in OLD_SYSTEMS:
+        raise Failure(
+            f"the compiler and the libraries of {system['PRETTY_NAME']} are too old. Install "
+            "micromamba, run 'micromamba create -y -f environment.yml' and 'micromamba activate "
+            'tinykv\', and repeat your command; see "Without root or apt" in docs/book/setup.md'
+        )
 
 
 def ensure(wanted: dict[str, str]) -> None:
@@ -87,6 +108,8 @@ def ensure(wanted: dict[str, str]) -> None:
     absent = [name for name in missing(wanted) if name not in provided]
     if not absent or (set(absent) <= packages.OPTIONAL and root_prefix() is None):
         return
+    if any(name.startswith("lib") and name in packages.BUILD for name in absent):
+        check_system()
     say(f"missing packages ({len(absent)}):")
     for name in absent:
         say(f"  {name:<24} {wanted[name]}")
