@@ -18,6 +18,8 @@ import tempfile
 from pathlib import Path
 
 from tinykv.classroom.autograde import ASSEMBLE
+from tinykv.handout.tree import ENGINE_OF_STAGES, GIVEN, TRACK
+from tinykv.workspace import EDITABLE
 
 from ..dead_client import DeadClient, field
 from ..grade_class.test_command import HALF, RELEASE, RIGHT
@@ -272,6 +274,21 @@ def record_course(checkout: Path, folder: Path) -> None:
         shutil.rmtree(folder / name)
 
 
+def record_solution(checkout: Path, folder: Path) -> None:
+    """Writes the files that students edit, at both levels and in the track, with their solutions.
+
+    The walk through the course grades them, where they differ from today's solution.
+    """
+    guided, whole, solved = (folder.with_suffix(f".{name}") for name in ("guided", "open", "all"))
+    assert tinykv(checkout, "handout", guided) == 0
+    assert tinykv(checkout, "handout", whole, "--level", "open", "--track", "engine") == 0
+    assert tinykv(checkout, "handout", solved, "--solved", "1,2,3,4") == 0
+    listed = "".join((hand_out / EDITABLE).read_text() for hand_out in (guided, whole))
+    for name in {name.removeprefix(TRACK) for name in listed.split() if name != ENGINE_OF_STAGES}:
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text((solved / name).read_text().removeprefix(GIVEN))
+
+
 def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:
     """Removes the recording user from an entry of the archive."""
     entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
@@ -279,15 +296,16 @@ def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:
 
 
 def main(checkout: Path, archive: Path) -> None:
-    """Writes a folder for each stage whose server is built, and one for the course."""
+    """Writes a folder for each stage whose server is built, the course, and its solution."""
     programs = checkout / "build/release/bin"
     with tempfile.TemporaryDirectory() as root, tarfile.open(archive, "w:xz") as tar:
         for stage in (1, 2, 3, 4):
             if (programs / f"stage{stage}-server").exists():
                 record_stage(programs, stage, Path(root, f"stage{stage}"))
                 tar.add(Path(root, f"stage{stage}"), f"stage{stage}", filter=without_owner)
-        record_course(checkout, Path(root, "course"))
-        tar.add(Path(root, "course"), "course", filter=without_owner)
+        for name, record in (("course", record_course), ("solved", record_solution)):
+            record(checkout, Path(root, name))
+            tar.add(Path(root, name), name, filter=without_owner)
 
 
 if __name__ == "__main__":

@@ -77,8 +77,12 @@ class ReleasedDataTest(ReleaseTest):
             self.assertEqual(servers.ctl("dump"), (0, dump))
 
 
-class NewestDataTest(ReleasedDataTest):
+class LaterDataTest(ReleasedDataTest):
     release = "ea0b741b"
+
+
+class NewestDataTest(ReleasedDataTest):
+    release = "71fa1504"
 
 
 @needs(NAMES[3:])
@@ -182,6 +186,10 @@ class LevelFourDataTest(LevelThreeDataTest):
             self.check_async_commits(servers)
 
 
+class NewestLevelFourDataTest(LevelFourDataTest):
+    release = "71fa1504"
+
+
 class ReleasedCourseTest(ReleaseTest):
     def test_the_settings_are_valid_and_are_written_again(self):
         file = self.root / "course/course.toml"
@@ -202,8 +210,12 @@ class ReleasedCourseTest(ReleaseTest):
         self.assertEqual(gradebook(folder / "marks/grades.csv"), old)
 
 
-class NewestCourseTest(ReleasedCourseTest):
+class LaterCourseTest(ReleasedCourseTest):
     release = "ea0b741b"
+
+
+class NewestCourseTest(ReleasedCourseTest):
+    release = "71fa1504"
 
 
 def gradebook(file):
