@@ -56,7 +56,7 @@ jobs:
         with:
           name: logs-${{ matrix.name }}
           path: |
-            build/*/Testing/Temporary/LastTest.log
+            build/*/test-results/*/*.log
             build/mutants/logs
             .tinykv/clients/*/*.log
           include-hidden-files: true

@@ -22,6 +22,9 @@ jobs:
         include:
           - {name: simulations, command: grade --seeds 10000 --seed-base "$SEED" --json report.json}
           - {name: simulations with asan, command: grade --preset asan --seed-base "$SEED" --json report.json}
+          - {name: walk by chapters, command: handout --walk --chapters --seed-base "$SEED"}
+          - {name: walk at the open level, command: handout --walk --level open --seed-base "$SEED"}
+          - {name: walk through the track, command: handout --walk --track engine --seed-base "$SEED"}
           - {name: properties, command: test --all}
           - {name: engine with asan, command: test --preset asan --label lsm, scale: 2}
           - {name: fuzzers, command: fuzz --seconds 60}
@@ -65,7 +68,7 @@ jobs:
           name: report-${{ matrix.name }}
           path: |
             report.json
-            build/*/Testing/Temporary/LastTest.log
+            build/*/test-results/*/*.log
             build/traces
             build/cluster-check/.tinykv/stage4/*.log
             .tinykv/clients/*/*.log
@@ -90,6 +93,16 @@ jobs:
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 2000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 2000 + 2000))
           build/release/bin/simulation_test
 
+  graders-on-second-solutions:
+    name: graders on second solutions
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+      - run: |
+          git apply graders/self/V05.patch graders/self/V06.patch
+          ./tinykv grade --seeds 5000 --seed-base $((GITHUB_RUN_NUMBER * 1000000 + 1))
+
   product-on-second-solutions:
     name: simulation of the product on second solutions
     runs-on: ubuntu-24.04
@@ -111,6 +124,17 @@ jobs:
           ./tinykv setup
           cmake --preset release && cmake --build build/release --target tinykv-dev tinykv-ctl
       - run: TINYKV_EACH_GRPCIO=1 python3 -m unittest tests.python_client.test_package -k with_older_libraries
+        working-directory: tools
+
+  bench:
+    name: tests of the benchmarks
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v5
+      - run: ./tinykv build
+      - run: ./tinykv test --label bench
+      - run: python3 -m unittest discover --start-directory tests/bench --top-level-directory .
         working-directory: tools
 
   bad-day:

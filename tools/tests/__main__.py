@@ -6,7 +6,8 @@ from pathlib import Path
 TOOLS = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(TOOLS))
 
-from tinykv.test import run_own_tests, show
+from tinykv.gtest_report import show
+from tinykv.test import run_own_tests
 from tinykv.workspace import Workspace
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Tests how ./tinykv test counts test cases in the reports of GoogleTest and ctest."""
+"""Tests how ./tinykv test counts test cases in the reports of GoogleTest."""
 
 from __future__ import annotations
 
@@ -9,7 +9,8 @@ import subprocess
 from pathlib import Path
 from unittest import mock
 
-from tinykv import gtest_report, test
+from tinykv import check_runner, gtest_report, test
+from tinykv.check_runner import Check
 from tinykv.console import Failure
 from tinykv.flags import Parser
 from tinykv.grade.result import Report, TaskResult
@@ -92,11 +93,18 @@ enable_testing()
 GOOD = f"""#!/bin/sh
 printf '%s' '{PASSING}' > "${{GTEST_OUTPUT#xml:}}good.xml"
 """
+MODULE = """
+import unittest
+class Test(unittest.TestCase):
+    def test_passes(self): pass
+    def test_fails(self): self.fail("on purpose")
+    def test_skips(self): self.skipTest("no reason")
+"""
 
 
 class CtestTest(ScratchTest):
-    def run_ctest(self, *tests: str, labels: tuple[str, ...] = ()) -> Tally:
-        """Configures a project with these tests and runs the real ctest.
+    def run_programs(self, *tests: str, labels: tuple[str, ...] = ()) -> Tally:
+        """Configures a project with these tests and runs them.
 
         The label of each test is its first letter.
         """
@@ -110,13 +118,13 @@ class CtestTest(ScratchTest):
         command = ["cmake", "-G", "Ninja", "-S", self.root, "-B", folder]
         subprocess.run(command, check=True, capture_output=True)
         with contextlib.redirect_stdout(io.StringIO()):
-            return test.run_ctest(self.workspace, "release", labels)
+            return test.run_programs(self.workspace, "release", labels)
 
     def test_cases_and_programs_are_counted_together(self) -> None:
         self.program("good", GOOD)
         self.program("plain", "#!/bin/sh\n")
         self.program("crash", "#!/bin/sh\necho going down\nkill -SEGV $$\n")
-        counted = self.run_ctest("good", "plain", "crash", "absent")
+        counted = self.run_programs("good", "plain", "crash", "absent")
         self.assertEqual(str(counted), "2 passed, 2 failed")
         messages = {case.name: case.message for case in counted.failed}
         self.assertEqual(set(messages), {"crash", "absent"})
@@ -124,16 +132,16 @@ class CtestTest(ScratchTest):
 
     def test_reports_of_an_earlier_run_do_not_count(self) -> None:
         self.program("good", GOOD)
-        self.run_ctest("good")
+        self.run_programs("good")
         self.program("good", "#!/bin/sh\nexit 3\n")
-        self.assertEqual(str(self.run_ctest("good")), "0 passed, 1 failed")
+        self.assertEqual(str(self.run_programs("good")), "0 passed, 1 failed")
 
     def test_labels_select_programs(self) -> None:
         self.program("good", GOOD)
         self.program("great", "#!/bin/sh\n")
         self.program("plain", "#!/bin/sh\n")
         self.program("crash", "#!/bin/sh\nexit 3\n")
-        counted = self.run_ctest("good", "great", "plain", "crash", labels=("g", "p"))
+        counted = self.run_programs("good", "great", "plain", "crash", labels=("g", "p"))
         self.assertEqual(str(counted), "3 passed, 0 failed")
         with mock.patch("tinykv.build.configure"):
             programs = test.programs_with(self.workspace, "release", ["p", "g"])
@@ -142,15 +150,46 @@ class CtestTest(ScratchTest):
                 test.programs_with(self.workspace, "release", ["x"])
 
     def test_a_new_test_is_known_before_the_next_build(self) -> None:
-        self.run_ctest("good")
+        self.run_programs("good")
         added = "add_test(NAME new COMMAND new)\nset_tests_properties(new PROPERTIES LABELS n)\n"
         self.file("CMakeLists.txt", CMAKE + added)
         os.utime(self.workspace.build("release") / "build.ninja", (1, 1))
         with mock.patch("tinykv.build.configure"):
             self.assertEqual(test.programs_with(self.workspace, "release", ["n"]), ["new"])
 
-    def test_no_tests_are_a_failure(self) -> None:
-        self.assertEqual(str(self.run_ctest()), "0 passed, 1 failed")
+
+class RunnerTest(ScratchTest):
+    def run_checks(self, *checks: Check, in_background: bool = False) -> Tally:
+        with contextlib.redirect_stdout(io.StringIO()):
+            with check_runner.started(checks, in_background=in_background) as wait:
+                return wait()
+
+    def shell(self, name: str, script: str, limit_seconds: float = 600) -> Check:
+        return Check(name, ["sh", "-c", script], self.root, self.root, limit_seconds)
+
+    def test_a_program_that_does_not_end_is_a_failed_case(self) -> None:
+        counted = self.run_checks(self.shell("endless", "exec sleep 1000", limit_seconds=0))
+        self.assertIn("it did not end within", counted.failed[0].message)
+
+    def test_a_check_in_the_background_has_the_lowest_priority(self) -> None:
+        counted = self.run_checks(self.shell("nice", 'test "$(nice)" = 19'), in_background=True)
+        self.assertEqual(str(counted), "1 passed, 0 failed")
+
+    def test_each_check_records_its_times(self) -> None:
+        with mock.patch("tinykv.timing.FILE", str(self.root / "times")):
+            self.run_checks(self.shell("quick one", "true"))
+        self.assertRegex((self.root / "times").read_text(), r"^check\t\d+\t0\tquick one\n$")
+
+    def test_the_cases_of_python_modules_are_counted(self) -> None:
+        (self.root / "tinykv").symlink_to(Path(test.__file__).parent)
+        self.file("mixed.py", MODULE)
+        self.file("dies.py", "import os\nos._exit(3)\n")
+        self.file("broken.py", "import missing\n")
+        names = ("mixed", "dies", "broken")
+        counted = self.run_checks(*(check_runner.module_check(n, self.root, self.root) for n in names))
+        self.assertEqual((counted.passed, len(counted.skipped)), (1, 1))
+        for case, text in zip(counted.failed, ("on purpose", "status 3", "missing"), strict=True):
+            self.assertIn(text, case.message)
 
 
 class RunTest(ScratchTest):
@@ -159,7 +198,7 @@ class RunTest(ScratchTest):
         with contextlib.ExitStack() as patches:
             patches.enter_context(mock.patch("tinykv.setup.ensure"))
             patches.enter_context(mock.patch("tinykv.build.build"))
-            patches.enter_context(mock.patch("tinykv.test.run_ctest", return_value=tally))
+            patches.enter_context(mock.patch("tinykv.test.run_programs", return_value=tally))
             text = patches.enter_context(contextlib.redirect_stdout(io.StringIO()))
             return test.run(self.workspace, "debug"), text.getvalue()
 
@@ -190,9 +229,10 @@ class RunTest(ScratchTest):
 
         labels = {"quick": ["unit_test"], "slow": ["server_test"]}
         with contextlib.ExitStack() as patches:
-            for name in ("run_ctest", "run_graders", "run_soak", "run_lint", "run_own_tests"):
+            for name in ("run_programs", "run_graders", "run_soak", "run_lint", "run_slow_tests"):
                 patches.enter_context(mock.patch(f"tinykv.test.{name}", check(name)))
             patches.enter_context(mock.patch("tinykv.build.build", check("build")))
+            patches.enter_context(mock.patch("tinykv.handout.walk.run", check("walk")))
             patches.enter_context(mock.patch("tinykv.product.build_budget.check", check("budget")))
             patches.enter_context(mock.patch("tinykv.test.programs_by_label", return_value=labels))
             patches.enter_context(mock.patch("tinykv.grade.points.load"))
@@ -203,16 +243,17 @@ class RunTest(ScratchTest):
 
     def test_the_quick_and_the_slow_checks_are_all_checks_and_share_none(self) -> None:
         quick, slow = self.checks_of(), self.checks_of("--slow")
-        self.assertEqual(quick + slow, self.checks_of("--all"))
+        but_first_seeds = [one for one in quick if "first_seeds" not in one]
+        self.assertEqual(len(but_first_seeds), len(quick) - 1)
+        self.assertEqual(but_first_seeds + slow, self.checks_of("--all"))
         self.assertEqual(set(quick) & set(slow), set())
         self.assertIn("unit_test", quick[0])
         self.assertNotIn("server_test", " ".join(quick))
 
-    def test_the_quick_and_the_slow_seeds_are_all_seeds(self) -> None:
+    def test_the_quick_checks_run_a_tenth_of_the_seeds(self) -> None:
         for count, quick in ((1, 1), (9, 1), (25, 2), (2000, 200)):
             seeds = range(1, count + 1)
             self.assertEqual(len(test.first_seeds(seeds)), quick)
-            self.assertEqual([*test.first_seeds(seeds), *test.other_seeds(seeds)], [*seeds])
 
     def test_graded_tasks_are_cases_too(self) -> None:
         tasks = [

@@ -1,4 +1,4 @@
-"""Counts test cases, from ctest's report of programs and GoogleTest's reports of cases."""
+"""Counts test cases, from the exit status of programs and GoogleTest's reports of cases."""
 
 from __future__ import annotations
 
@@ -7,6 +7,8 @@ import xml.etree.ElementTree as ElementTree
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
+
+from .console import GREEN, RED, colour, say
 
 # The beginning of a sanitizer's report in the output of a program.
 MARKS = re.compile(r"WARNING: ThreadSanitizer|ERROR: \w+Sanitizer|runtime error:")
@@ -39,30 +41,26 @@ class Tally:
         return f"{self.passed} passed, {len(self.failed)} failed"
 
 
+def show(total: Tally) -> None:
+    """Prints the skipped and the failed cases, and the closing line."""
+    for name in total.skipped:
+        say(f"skipped: {name}")
+    for case in total.failed:
+        say(f"{colour('FAILED', RED)} {case.name}")
+        for line in case.message.splitlines():
+            say(f"    {line}")
+    say(colour(str(total), RED if total.failed else GREEN))
+
+
 @dataclass(frozen=True)
 class Program:
-    """A ctest case, which is one run of a test program."""
+    """One run of a test program."""
 
     name: str
     binary: str  # The name of its executable, and so of GoogleTest's report.
     passed: bool
-    reason: str  # ctest's word for the failure: Failed, Timeout, SEGFAULT …
+    reason: str  # How it has failed, such as by a signal.
     output: str
-
-
-def programs(junit: Path, binaries: dict[str, str]) -> list[Program]:
-    """Parses ctest's report. `binaries` maps ctest cases to their executables."""
-    found = []
-    for case in ElementTree.parse(junit).getroot().iter("testcase"):
-        name = case.get("name", "")
-        trouble = case.find("failure")
-        if trouble is None:
-            trouble = case.find("skipped")
-        passed = case.get("status") == "run"
-        reason = "" if trouble is None else trouble.get("message", "")
-        output = case.findtext("system-out") or ""
-        found.append(Program(name, binaries.get(name, name), passed, reason, output))
-    return found
 
 
 def tally(ran: Iterable[Program], results: Path) -> Tally:

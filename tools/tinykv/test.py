@@ -1,46 +1,50 @@
 """./tinykv test: builds a preset and runs its tests.
 
 The preset release has two sets of checks. The quick ones are the unit tests, the first seeds of all
-tasks, a real cluster under a few faults, and the quick checks of lint. The slow ones are the other
-seeds, the programs with the label "slow", the tests of ./tinykv, all faults, and the build's budget.
+tasks, a real cluster under a few faults, and the quick checks of lint. The slow ones are the walk
+through the course, the programs with the label "slow", the tests of ./tinykv, all faults, and the
+build's budget.
 """
 
 from __future__ import annotations
 
 import json
+import math
 import os
 import platform
-import re
 import shutil
 import subprocess
-import unittest
 from collections.abc import Collection, Sequence
-from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from . import build, gtest_report, sanitizers, setup
-from .console import GREEN, RED, Failure, Step, colour, report, say
+from . import build, check_runner, sanitizers, setup
+from .check_runner import Check
+from .console import Failure, report, say
+from .course import Course
 from .flags import Parser
 from .grade import points
 from .grade.grader import Options, grade
 from .grade.report import details
 from .grade.verdicts import PASSED
-from .gtest_report import FailedCase, Tally
-from .process import cores, follow
-from .workspace import Workspace, shown
-
-# Matches the result lines of ctest: " 3/20 Test  #3: lsm_test ....   Passed    0.12 sec".
-CTEST_RESULT = re.compile(r"^\s*\d+/\d+ Test\s+#\d+: ")
+from .gtest_report import FailedCase, Tally, show
+from .timing import STAGE, timed
+from .workspace import Workspace
 
 QUICK = "quick"
 SLOW = "slow"  # This is also the label of the slow test programs; see tinykv_test().
+
+# Programs with these labels use neither real time nor servers, so they can run at a low priority.
+SIMULATED = {"simulation", "sim", "check", "fuzz"}
+# Only the nightly run tests the benchmarks: the programs with this label, and this Python package.
+BENCH = "bench"
 
 HELP = """\
 By default, this runs the unit tests, the graders of all stages, a real cluster under a few faults,
 and the house rules. The slow checks are the tests of servers, of simulated clusters, of the graders
 and of this script, a cluster under all faults, and the budget of the build. Except in a hand-out,
-all but the first tenth of each task's seeds are slow checks, too.
+the quick checks run only the first tenth of each task's seeds. The slow ones run all seeds, in a
+walk through the course (./tinykv handout --walk).
 
 Other presets than release run all their test programs, and nothing else."""
 
@@ -85,11 +89,13 @@ def run(
         setup.ensure(build.packages_for(preset))
         if labels or preset != "release":
             programs = programs_with(workspace, preset, labels) if labels else ()
-            build.build(workspace, preset, programs, preset)
-            total.add(run_ctest(workspace, preset, labels))
+            with timed(STAGE, f"building {preset}"):
+                build.build(workspace, preset, programs, preset)
+            with timed(STAGE, f"the tests of {preset}"):
+                total.add(run_programs(workspace, preset, labels))
         else:
             if QUICK in sets:
-                run_quick_checks(workspace, total)
+                run_quick_checks(workspace, total, before_slow=SLOW in sets)
             if SLOW in sets:
                 run_slow_checks(workspace, total)
     except Failure as failure:
@@ -108,42 +114,71 @@ def quick_targets(workspace: Workspace) -> list[str]:
     return [*programs_with(workspace, "release", [QUICK]), *graders, *load]
 
 
-def run_quick_checks(workspace: Workspace, total: Tally) -> None:
+def run_quick_checks(workspace: Workspace, total: Tally, *, before_slow: bool) -> None:
     """Builds only what the quick checks need, runs them, and adds them to `total`."""
-    build.build(workspace, "release", quick_targets(workspace), "the unit tests and the graders")
-    total.add(run_ctest(workspace, "release", [QUICK]))
-    options = Options() if workspace.is_handout else Options(select=first_seeds)
-    total.add(run_graders(workspace, options))
-    if not workspace.is_handout:
-        total.add(run_soak(workspace, is_short=True))
-    total.add(run_lint(workspace))
+    with timed(STAGE, "building the unit tests and the graders"):
+        targets = quick_targets(workspace)
+        build.build(workspace, "release", targets, "the unit tests and the graders")
+    with timed(STAGE, "the unit tests"):
+        total.add(run_programs(workspace, "release", [QUICK]))
+    if workspace.is_handout:
+        total.add(run_graders(workspace))
+    else:
+        if not before_slow:  # The slow checks run all seeds.
+            total.add(run_graders(workspace, Options(select=first_seeds)))
+        with timed(STAGE, "a cluster under a few faults"):
+            total.add(run_soak(workspace, is_short=True))
+    with timed(STAGE, "the house rules"):
+        total.add(run_lint(workspace))
 
 
 def run_slow_checks(workspace: Workspace, total: Tally) -> None:
     """Builds everything, runs the slow checks, and adds them to `total`."""
-    build.build(workspace, "release")
-    if SLOW in programs_by_label(workspace, "release"):
-        total.add(run_ctest(workspace, "release", [SLOW]))
-    if not workspace.is_handout:
-        from .product import build_budget  # Hand-outs lack this module.
+    with timed(STAGE, "building the rest"):
+        build.build(workspace, "release")
+    if workspace.is_handout:
+        if SLOW in programs_by_label(workspace, "release"):
+            total.add(run_programs(workspace, "release", [SLOW]))
+        return
+    from .handout import walk  # Hand-outs lack these modules.
+    from .product import build_budget
 
-        total.add(run_graders(workspace, Options(select=other_seeds)))
-        # Several modules of tests need this program, and two builds in one folder would collide.
-        build.build(workspace, "release", ["raft-play"])
-        total.add(run_own_tests(workspace))
+    with timed(STAGE, "the walk through the course"):
+        total.add(walk.run(workspace, Course()))
+    with timed(STAGE, "the tasks that the walk does not cover"):
+        total.add(run_graders(workspace, Options(only=tasks_beside_the_walk(workspace))))
+    # Several modules of tests need this program, and two builds in one folder would collide.
+    build.build(workspace, "release", ["raft-play"])
+    with timed(STAGE, "the slow programs, the Python tests, and a cluster under all faults"):
+        total.add(run_slow_tests(workspace))
+    total.add(build_budget.check(workspace, quick_targets(workspace)))
+
+
+def tasks_beside_the_walk(workspace: Workspace) -> list[str]:
+    """Returns the tasks of the track, and those whose real servers have the product only here."""
+    tasks = points.load(workspace).tasks
+    return [one.id for one in tasks if one.part[0] == "e" or points.runs_real_servers(one.id)]
+
+
+def run_slow_tests(workspace: Workspace) -> Tally:
+    """Runs the slow programs, the tests of ./tinykv, and a cluster under all faults.
+
+    Tests of real servers mostly wait, so the simulations use the idle processors meanwhile.
+    """
+    results = new_results_folder(workspace, "release", SLOW)
+    labelled = programs_by_label(workspace, "release")
+    checks = program_checks(workspace, "release", [SLOW], results)
+    checks += module_checks(workspace, results)
+    checks = [one for one in checks if one.name not in labelled.get(BENCH, ())]
+    checks = [one for one in checks if not one.name.startswith(f"tests.{BENCH}.")]
+    simulated = {name for label in SIMULATED for name in labelled.get(label, ())}
+    say("running the slow tests …")
+    background = [one for one in checks if one.name in simulated]
+    with check_runner.started(background, in_background=True) as wait:
+        total = check_runner.run([one for one in checks if one.name not in simulated])
         total.add(run_soak(workspace, is_short=False))
-        total.add(build_budget.check(workspace, quick_targets(workspace)))
-
-
-def show(total: Tally) -> None:
-    """Prints the skipped and the failed cases, and the closing line."""
-    for name in total.skipped:
-        say(f"skipped: {name}")
-    for case in total.failed:
-        say(f"{colour('FAILED', RED)} {case.name}")
-        for line in case.message.splitlines():
-            say(f"    {line}")
-    say(colour(str(total), RED if total.failed else GREEN))
+        total.add(wait())
+    return total
 
 
 def programs_by_label(workspace: Workspace, preset: str) -> dict[str, list[str]]:
@@ -152,9 +187,8 @@ def programs_by_label(workspace: Workspace, preset: str) -> dict[str, list[str]]
     build.update_plan(workspace, preset)
     programs: dict[str, list[str]] = {}
     for case in cases(workspace.build(preset)):
-        for item in case["properties"]:
-            for label in item["value"] if item["name"] == "LABELS" else ():
-                programs.setdefault(label, []).append(case["name"])
+        for label in case["properties"].get("LABELS", ()):
+            programs.setdefault(label, []).append(case["name"])
     return programs
 
 
@@ -166,45 +200,45 @@ def programs_with(workspace: Workspace, preset: str, labels: Sequence[str]) -> l
     return [name for label in labels for name in programs[label]]
 
 
-def run_ctest(workspace: Workspace, preset: str, labels: Sequence[str] = ()) -> Tally:
+def run_programs(workspace: Workspace, preset: str, labels: Sequence[str] = ()) -> Tally:
     """Runs the test programs of a preset with one of `labels`, by default all.
 
     Returns the counts of their cases.
     """
-    folder = workspace.build(preset)
-    results = folder / "test-results"
-    shutil.rmtree(results, ignore_errors=True)
-    results.mkdir()
-    junit = folder / "ctest.xml"
-    junit.unlink(missing_ok=True)
-    command = [
-        *steady_addresses(preset),
-        "ctest",
-        *("--test-dir", folder),
-        *("--parallel", str(cores())),
-        *("--output-junit", junit),
-        "--no-tests=error",
-    ]
-    if labels:
-        command += ["--label-regex", f"^({'|'.join(map(re.escape, labels))})$"]
-    said: list[str] = []
-
-    def on_line(line: str) -> None:
-        said.append(line)
-        if CTEST_RESULT.match(line):
-            say(line)
-
     say(f"running the tests of {preset} …")
-    status = follow(command, on_line, cwd=workspace.root, env=test_environment(results))
-    if not junit.exists():
-        raise Failure(f"ctest ended with status {status} and no report", "\n".join(said[-40:]))
-    counted = gtest_report.tally(gtest_report.programs(junit, binaries(folder)), results)
-    if status != 0 and not counted.failed:
-        message = "\n".join(said[-40:])
-        counted.failed.append(FailedCase(f"ctest (status {status})", message))
-    if counted.failed:
-        say(f"output of the programs: {shown(folder)}/Testing/Temporary/LastTest.log")
-    return counted
+    results = new_results_folder(workspace, preset, "programs")
+    return check_runner.run(program_checks(workspace, preset, labels, results))
+
+
+def new_results_folder(workspace: Workspace, preset: str, name: str) -> Path:
+    """Returns an empty folder for the reports and the logs of tests."""
+    results = workspace.build(preset) / "test-results" / name
+    shutil.rmtree(results, ignore_errors=True)
+    results.mkdir(parents=True)
+    return results
+
+
+def program_checks(
+    workspace: Workspace, preset: str, labels: Sequence[str], results: Path
+) -> list[Check]:
+    """Returns a check for each test program with one of `labels`, by default for all."""
+    prefix, checks = steady_addresses(preset), []
+    for case in cases(workspace.build(preset)):
+        name, settings = case["name"], case["properties"]
+        if labels and set(labels).isdisjoint(settings.get("LABELS", ())):
+            continue
+        # ctest lists no command if the program is missing.
+        command = [*prefix, *case.get("command", [str(workspace.program(preset, name))])]
+        folder, limit = Path(settings["WORKING_DIRECTORY"]), settings.get("TIMEOUT", math.inf)
+        checks.append(Check(name, command, folder, results, limit, test_environment(results)))
+    return checks
+
+
+def module_checks(workspace: Workspace, results: Path) -> list[Check]:
+    """Returns a check for each module of tests in tools/tests."""
+    files = sorted((workspace.tools / "tests").rglob("test_*.py"))
+    names = [".".join(file.relative_to(workspace.tools).with_suffix("").parts) for file in files]
+    return [check_runner.module_check(name, workspace.tools, results) for name in names]
 
 
 def test_environment(results: Path) -> dict[str, str]:
@@ -222,11 +256,6 @@ def test_environment(results: Path) -> dict[str, str]:
 def first_seeds(seeds: range) -> range:
     """Returns the first tenth of a task's seeds, and at least one."""
     return seeds[: max(1, len(seeds) // 10)]
-
-
-def other_seeds(seeds: range) -> range:
-    """Returns the seeds that first_seeds() leaves out."""
-    return seeds[len(first_seeds(seeds)) :]
 
 
 def run_graders(workspace: Workspace, options: Options | None = None) -> Tally:
@@ -260,43 +289,20 @@ def steady_addresses(preset: str) -> list[str]:
     return prefix if allowed else []
 
 
-def binaries(folder: Path) -> dict[str, str]:
-    """Returns the name of the executable for each ctest case."""
-    return {
-        case["name"]: Path(case["command"][0]).name for case in cases(folder) if "command" in case
-    }
-
-
 def cases(folder: Path) -> list[dict[str, Any]]:
-    """Returns ctest's description of each case."""
+    """Returns ctest's description of each test program, with its properties as a dictionary."""
     command = ["ctest", "--test-dir", folder, "--show-only=json-v1"]
     answer = subprocess.run(command, capture_output=True, text=True, check=True).stdout
     found: list[dict[str, Any]] = json.loads(answer)["tests"]
+    for case in found:
+        case["properties"] = {one["name"]: one["value"] for one in case.get("properties", ())}
     return found
 
 
 def run_own_tests(workspace: Workspace) -> Tally:
-    """Runs the tests of ./tinykv itself, in tools/tests. Each core runs one module at a time."""
-    files = sorted((workspace.tools / "tests").rglob("test_*.py"))
-    names = [".".join(file.relative_to(workspace.tools).with_suffix("").parts) for file in files]
-    total = Tally()
-    with Step("testing the script itself") as step, ProcessPoolExecutor(cores()) as pool:
-        for tally in pool.map(run_module, names):
-            total.add(tally)
-        step.result(str(total))
-    return total
-
-
-def run_module(name: str) -> Tally:
-    """Runs the tests of one Python module, which is relative to tools."""
-    result = unittest.TestResult()
-    result.buffer = True
-    unittest.defaultTestLoader.loadTestsFromName(name).run(result)
-    failed = [
-        FailedCase(str(case), text) for case, text in [*result.failures, *result.errors]
-    ]
-    skipped = [f"{case}: {why}" for case, why in result.skipped]
-    return Tally(result.testsRun - len(failed) - len(skipped), failed, skipped)
+    """Runs all tests of ./tinykv itself, in tools/tests."""
+    results = new_results_folder(workspace, "release", "python")
+    return check_runner.run(module_checks(workspace, results))
 
 
 def run_lint(workspace: Workspace) -> Tally:

@@ -22,7 +22,7 @@ tinykv_library(bench_parts
 tinykv_test(bench_parts_test
   SOURCES bars_test.cc load_test.cc pgbench_test.cc process_usage_test.cc report_test.cc servers_test.cc
   DEPENDS bench_parts
-  LABELS graders)
+  LABELS graders bench)
 
 # bench_client is the load generator's gRPC client.
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
@@ -33,7 +33,7 @@ tinykv_library(bench_client
 tinykv_test(bench_client_test
   SOURCES unary_client_test.cc
   DEPENDS bench_client bench_proto
-  LABELS graders)
+  LABELS graders bench)
 
 add_subdirectory(lsm)  # compares storage engines
 

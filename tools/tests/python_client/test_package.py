@@ -81,16 +81,16 @@ class PackageTest(unittest.TestCase):
     def test_with_the_newest_libraries(self):
         self.run_pytest(self.python)
 
+    @unittest.skipUnless(os.environ.get("TINYKV_EACH_GRPCIO"), "needs TINYKV_EACH_GRPCIO=1")
     def test_with_older_libraries(self):
-        """Tries the oldest ones, and with $TINYKV_EACH_GRPCIO each minor version of grpcio."""
+        """Tries the oldest ones, and each later minor version of grpcio."""
         base = "python3.10" if version_of("python3.10", "--version") else None
         if base is None and sys.version_info >= (3, 13):
             self.skipTest("the oldest libraries may not support this Python; install python3.10")
         oldest, protobuf = (line.replace(">=", "==") for line in PROJECT["dependencies"])
-        is_nightly = os.environ.get("TINYKV_EACH_GRPCIO")
         name = f"{own_client.NAME}-oldest"
         files = ("data_test.py", "asyncio_test.py", "process_test.py", "interrupt_test.py")
-        for grpcio in [oldest, *(later_minor_versions(self.python, oldest) if is_nightly else [])]:
+        for grpcio in [oldest, *later_minor_versions(self.python, oldest)]:
             with self.subTest(grpcio):
                 python = own_client.installed(here(), name, [grpcio, protobuf, *TEST_TOOLS], base)
                 self.run_pytest(python, *files, "-k", "not manual and not job_queue")

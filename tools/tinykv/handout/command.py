@@ -11,16 +11,18 @@ from pathlib import Path
 from .. import course as courses
 from ..console import Failure, UsageError, say
 from ..course import Course
-from ..flags import Parser, seed_count
+from ..flags import Parser, seed, seed_count
 from ..grade import points
+from ..gtest_report import show
 from ..workspace import EDITABLE, Workspace, shown
-from . import check, repository, tree
+from . import check, repository, tree, walk
 
 USAGE = """\
 ./tinykv handout DIR [COURSE FLAGS] [--release OWNER/REPOSITORY@COMMIT]
        ./tinykv handout --update DIR [COURSE FLAGS]
        ./tinykv handout --check [--only PROOF] [--seeds N] [--json FILE]
-       ./tinykv handout --check-cluster"""
+       ./tinykv handout --check-cluster
+       ./tinykv handout --walk [COURSE FLAGS] [--chapters] [--seeds N] [--seed-base N]"""
 
 ABOUT_THE_COURSE = """\
 --course FILE    reads all these settings, and the weights of the parts; docs/instructor.md has an
@@ -42,7 +44,7 @@ DIR gets the student's tree. It has no solutions and nothing that is only for in
 
 --update merges the current version into a hand-out repository, or into your own tree if you learn
 alone. It keeps all changes there, and all settings that no flag changes. If the workflows name a
-release, they get the new one.
+release, they get the new one. The folder .github/ stays as it is.
 
 --check generates hand-outs in build/handout-check, builds and grades them, and proves
   handout   with all holes open, it builds without warnings, keeps the house rules and
@@ -60,7 +62,12 @@ Exits 0 only if all of this holds.
 "tasks": [{{"task", "verdict", "expected"}}]}}]}}.
 
 --check-cluster proves that the default cluster runs every hole of stages 2 to 4. It builds the
-servers with a marker in each hole, in build/cluster-check, and names each hole that never ran."""
+servers with a marker in each hole, in build/cluster-check, and names each hole that never ran.
+
+--walk takes the course in its order, in a hand-out in build/walk. It writes our solution of one
+part after the other, and grades each part with all its seeds while all later holes are open. With
+--track, it walks through the track. With --chapters, it fills the holes in the order of the book,
+and grades each task as soon as the book says that it can pass."""
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -80,13 +87,19 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     flag(
         "--seeds",
         type=seed_count,
-        default=check.SEEDS,
         metavar="N",
-        help=f"with --check: seeds per task (default: {check.SEEDS})",
+        help=f"seeds per task (default: {check.SEEDS} with --check, and all with --walk)",
     )
     flag("--json", type=Path, metavar="FILE", help="with --check: write the findings as JSON")
     flag("--check-cluster", action="store_true", help="see below")
+    flag("--walk", action="store_true", help="see below")
+    flag("--chapters", action="store_true", help="with --walk: see below")
+    flag("--seed-base", type=seed, metavar="N", help="with --walk: the first seed (default: 1)")
     read = parser.parse(words)
+    if read.walk:
+        return run_walk(workspace, parser, read)
+    if read.chapters or read.seed_base is not None:
+        parser.error("--chapters and --seed-base require --walk")
     if read.check_cluster:
         if len(words) > 1:
             parser.error("--check-cluster takes no other arguments")
@@ -102,18 +115,33 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if read.repository and not read.update:
         parser.error("--repository requires --update")
     if read.check:
-        return check.run(workspace, check.Options(read.only, read.seeds, read.json))
+        return check.run(workspace, check.Options(read.only, read.seeds or check.SEEDS, read.json))
     if not read.update:
         course = chosen_course(workspace, parser, read, Course())
-        return write(workspace, read.folder, read.release, course)
+        write(workspace, read.folder, read.release, course)
+        return 0
     if not Workspace(read.folder).is_handout:
         raise Failure(f"{shown(read.folder)} is no hand-out; ./tinykv start creates one")
     old = repository.course_of(read.folder)
     course = chosen_course(workspace, parser, read, old)
     old.check_update(course, [part.id for part in points.load(Workspace(read.folder)).parts])
-    updated = repository.update(read.folder, tree.released_tree(workspace, course))
-    repository.pin(updated, read.repository)
+    repository.update(read.folder, tree.released_tree(workspace, course), read.repository)
     return 0
+
+
+def run_walk(workspace: Workspace, parser: Parser, read: argparse.Namespace) -> int:
+    """Runs ./tinykv handout --walk."""
+    others = ("folder", "release", "repository", "update", "check", "check_cluster", "only", "json")
+    if any(getattr(read, name) for name in others):
+        parser.error("--walk takes only the flags of a course, --chapters, --seeds and --seed-base")
+    course = chosen_course(workspace, parser, read, Course())
+    if read.chapters and (course.level != courses.GUIDED or course.tracks):
+        parser.error("--chapters needs the level guided, and no track")
+    given = {"--seeds": read.seeds, "--seed-base": read.seed_base}
+    flags = [f"{flag}={value}" for flag, value in given.items() if value is not None]
+    total = walk.run(workspace, course, by_chapters=read.chapters, flags=flags)
+    show(total)
+    return 1 if total.failed else 0
 
 
 def add_course_flags(parser: Parser) -> None:
@@ -169,17 +197,16 @@ def write(
     target: Path,
     release: str | None,
     course: Course | str = courses.GUIDED,
-    is_quiet: bool = False,
-) -> int:
-    """Writes the student's tree to a new or empty folder. `course` may be only a level."""
+) -> tree.Tree:
+    """Writes the student's tree to a new or empty folder. `course` may be only a level.
+
+    Returns the tree with the templates of its workflows, which it writes only for a `release`.
+    """
     if target.exists() and (not target.is_dir() or any(target.iterdir())):
         raise Failure(f"{shown(target)} exists; a hand-out needs a new or empty folder")
-    student = tree.released_tree(workspace, Course(course) if isinstance(course, str) else course)
-    for name in student.keys() & set(tree.WORKFLOWS) if release is not None else ():
-        student[name] = tree.pinned(student[name], release or "")
+    whole = tree.released_tree(workspace, Course(course) if isinstance(course, str) else course)
+    student = tree.with_release(whole, release)
     tree.write_tree(student, target)
     editable = len(student[EDITABLE].content.split())
     say(f"{shown(target)}: {len(student)} files, of which students edit {editable}")
-    if release is None and not is_quiet:
-        say(f"{tree.WORKFLOW} does not name a release yet; see docs/instructor.md")
-    return 0
+    return whole

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from .. import build, packages, setup
 from ..console import say
 from ..flags import Parser
+from ..timing import STAGE, timed
 from ..workspace import Workspace
 from .checks import fix_format, quick_checks, run_checks, slow_checks
 
@@ -32,8 +33,9 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     else:
         say(f"skipped: the history of this checkout lacks commit {new_files.RELEASE}")
         return 0
-    build.prepare_editor(workspace)  # clang-tidy needs the same files as an editor.
-    total = run_checks(checks)
+    with timed(STAGE, "lint"):
+        build.prepare_editor(workspace)  # clang-tidy needs the same files as an editor.
+        total = run_checks(checks)
     for case in total.failed:
         say(case.message)
     for reason in total.skipped:

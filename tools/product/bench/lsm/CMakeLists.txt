@@ -7,7 +7,7 @@ tinykv_library(lsm_bench
 tinykv_test(lsm_bench_test
   SOURCES comparison_test.cc records_test.cc workloads_test.cc
   DEPENDS lsm_bench
-  LABELS graders)
+  LABELS graders bench)
 
 if(NOT TINYKV_SANITIZE)
   # Link this program like a server, although it does not use gRPC: with jemalloc, which the other engines then use,
