@@ -15,11 +15,12 @@
 namespace tinykv::grading {
 namespace {
 
+// SIGXFSZ ends a task that writes a file beyond the limit of ./tinykv grade.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr std::array kSignals = {SIGABRT};
+constexpr std::array kSignals = {SIGABRT, SIGXFSZ};
 constexpr auto kSetDeathCallback = __sanitizer_set_death_callback;
 #else
-constexpr std::array kSignals = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
+constexpr std::array kSignals = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGXFSZ};
 constexpr auto kSetDeathCallback = [](void (*)()) {};
 #endif
 

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "common/base/your_code_here.h"
+#include "graders/task/run_start.h"
 
 namespace tinykv::grading {
 namespace {
@@ -88,6 +89,7 @@ Finding WrongUnlessNotStarted(const absl::Status& status, std::string sentence) 
 }
 
 Result Guarded(absl::FunctionRef<Result()> body) {
+  if (on_run_start != nullptr) on_run_start();
   try {
     return body();
   } catch (const NotStarted& missing) {

@@ -14,6 +14,7 @@
 #include "graders/task/history_request.h"
 #include "graders/task/property.h"
 #include "graders/task/report_key.h"
+#include "graders/task/run_start.h"
 #include "graders/task/task.h"
 #include "graders/task/trace_request.h"
 
@@ -43,6 +44,20 @@ void Emit(int fd, const Json& event) {
     if (written <= 0) return;  // The reader has closed the pipe.
     done += static_cast<size_t>(written);
   }
+}
+
+// Makes the runs of this thread show that the task goes on: they write an empty line between the
+// events. A search starts millions of runs, so there are at most 20 such lines in a second.
+void ReportRunsTo(int result_fd) {
+  static int fd;
+  static std::chrono::steady_clock::time_point next;
+  fd = result_fd;
+  on_run_start = [] {
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next) return;
+    next = now + std::chrono::milliseconds(50);
+    [[maybe_unused]] const ssize_t written = write(fd, "\n", 1);
+  };
 }
 
 // Writes the trace of the last run, or a message if the task has no trace.
@@ -171,8 +186,11 @@ int GraderMain(const std::vector<Task>& tasks, int argc, char** argv) {
   }
   if (!flags.trace_file.empty()) WantTrace();
   if (!flags.history_file.empty()) WantHistory();
-  // Servers that a task starts must not keep the pipe open after the task has ended.
-  if (flags.result_fd > STDERR_FILENO) fcntl(flags.result_fd, F_SETFD, FD_CLOEXEC);
+  if (flags.result_fd > STDERR_FILENO) {
+    // Servers that a task starts must not keep the pipe open after the task has ended.
+    fcntl(flags.result_fd, F_SETFD, FD_CLOEXEC);
+    ReportRunsTo(flags.result_fd);
+  }
   return RunWithFlags(tasks, flags);
 }
 
