@@ -53,6 +53,9 @@ if(TINYKV_SANITIZE STREQUAL "address")
   # pointer-overflow), which AddressSanitizer covers, and vptr, because there are no casts between classes.
   set(TINYKV_SANITIZE_FLAGS -fsanitize=address,undefined -fno-sanitize=null,object-size,pointer-overflow,vptr
       -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  # The kernels of WSL 2 and Ubuntu randomize 32 bits of an address. They often load a position-independent program
+  # where the AddressSanitizer of g++ 12 and clang 16 keeps its heap (google/sanitizers#1614).
+  add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   # g++ may inline Asio's operator new for a coroutine, but not its operator delete. It then takes them for a mismatch.
   # AddressSanitizer finds real ones.
   target_compile_options(tinykv_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)

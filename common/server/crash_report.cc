@@ -4,6 +4,7 @@
 
 #include <dlfcn.h>
 #include <execinfo.h>
+#include <link.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sys/mman.h>
@@ -186,8 +187,10 @@ void InstallCrashReport() {
   // The first call of backtrace() loads a library, which a signal handler must not do.
   std::array<void*, 1> frame = {};
   backtrace(frame.data(), 1);
-  if (Dl_info program = {}; dladdr(&program_base, &program) != 0) {
-    program_base = reinterpret_cast<uintptr_t>(program.dli_fbase);
+  // The base is 0 if the program has fixed addresses, as with the preset asan.
+  void* map = nullptr;
+  if (Dl_info program = {}; dladdr1(&program_base, &program, &map, RTLD_DL_LINKMAP) != 0) {
+    program_base = static_cast<const link_map*>(map)->l_addr;
   }
 #ifndef TINYKV_HAS_SANITIZER
   UseSignalStack(NewSignalStack());
