@@ -29,7 +29,7 @@ PLAIN = re.compile(r"\w[\w.-]*", re.ASCII)
 PIN = re.compile(rb"^  RELEASE_(?:REPOSITORY|COMMIT): .*", re.MULTILINE)
 
 # These folders at the root of a release are not part of it, and are neither copied nor compared.
-IGNORED = {".cache", ".git", ".tinykv", "__pycache__", "build"}
+IGNORED = {".cache", ".git", ".github", ".tinykv", "__pycache__", "build"}
 SOURCES = (".h", ".hpp", ".cc", ".cpp")
 
 

@@ -4,10 +4,9 @@
 # release's own list (graders/handout-files.txt). So edited graders, tests, build files or scripts earn
 # nothing.
 #
-# This file says which release is trusted, so it must be protected from changes. docs/services.md of the
-# course explains three ways: a ruleset that prevents students from pushing to .github/; a copy of this
-# file in a repository of the course, which the student's workflow calls (see workflow_call); or grading
-# that the instructor starts. In an unprotected repository, points are feedback, not marks.
+# This file says which repository is trusted, so it must be protected from changes, for example by a
+# ruleset that prevents students from pushing to .github/. No update changes this folder. In an
+# unprotected repository, points are feedback, not marks.
 name: Autograding Tests
 
 on:
@@ -30,11 +29,10 @@ concurrency:
   cancel-in-progress: true
 
 env:
-  # ./tinykv start --repository … sets these. Students can read the repository, but not write to it. The
-  # full commit id always means the same release, while a tag could be moved.
+  # ./tinykv start --repository … sets this. Students can read the repository, but not write to it.
   RELEASE_REPOSITORY: OWNER/REPOSITORY
+  # If the commit is empty, .autograding.yml of that repository has it, and the parts to grade.
   RELEASE_COMMIT: "0000000000000000000000000000000000000000"
-  # The parts to grade, for example "1 2a". If empty, all released parts are graded.
   PARTS: ""
 
 jobs:
@@ -46,12 +44,24 @@ jobs:
       max_points: ${{ steps.points.outputs.max_points }}
       result: ${{ steps.points.outputs.result }}
     steps:
-      - name: A release is named
+      - name: The settings of the course
+        if: env.RELEASE_COMMIT == ''
+        uses: actions/checkout@v5
+        with:
+          repository: ${{ env.RELEASE_REPOSITORY }}
+          path: course
+          persist-credentials: false
+      - name: The commit that grades
+        if: env.RELEASE_COMMIT == ''
         run: |
-          if [ -z "$(printf %s "$RELEASE_COMMIT" | tr -d 0)" ]; then
-            echo "::error::no trusted release is named here; make the hand-out with --repository"
+          setting() { sed -n "s/^  $1: \([^#]*\).*/\1/p" course/.autograding.yml | tr -d "\"'\r" | xargs; }
+          commit=$(setting RELEASE_COMMIT)
+          if ! printf %s "$commit" | grep -Eqx '[0-9a-f]{40}'; then
+            echo "::error::.autograding.yml of $RELEASE_REPOSITORY names no commit; the instructor must update and push the hand-out"
             exit 1
           fi
+          echo "RELEASE_COMMIT=$commit" >>"$GITHUB_ENV"
+          echo "PARTS=${PARTS:-$(setting PARTS)}" >>"$GITHUB_ENV"
       - name: What grades it
         uses: actions/checkout@v5
         with:

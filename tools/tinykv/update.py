@@ -2,6 +2,9 @@
 
 The tree need not share a history with the hand-out, or be a repository at all. All work is
 committed first, so the commit before the merge has every file as it was.
+
+A course may forbid pushes with a commit that changes .github/. If the hand-out's history would
+bring one, the update becomes a single commit without that history, and without that change.
 """
 
 from __future__ import annotations
@@ -18,12 +21,14 @@ from .grade import points
 from .workspace import EDITABLE, HANDOUT, Workspace, shown
 
 REMOTE = "handout"
+PROTECTED = ".github/"
 HELP = """\
 SOURCE is the hand-out repository of your course: a URL or a folder. It is remembered, so later
 updates need only ./tinykv update.
 
 Your work is committed first. Where you and the update have changed the same lines, your lines stay
-in your own files, and the update wins in all others. The command names each such file."""
+in your own files, and the update wins in all others. The command names each such file.
+The folder .github/ stays as it is."""
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -54,7 +59,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         course.of(tree).check_update(course.parse(repository.text(new, course.FILE)), graded)
     if source:
         repository.run("config", f"remote.{REMOTE}.url", source)
-    repository.merge(base, new)
+    if repository.brings_protected(new):
+        repository.squash(base, new)
+    else:
+        repository.merge(base, new)
     return 0
 
 
@@ -104,23 +112,63 @@ class Repository:
 
     def version_in(self, history: str) -> str:
         """Returns the commit of the hand-out's history from which this tree was made."""
-        if shared := self.ask("merge-base", "HEAD", history):
+        shared = self.ask("merge-base", "HEAD", history)
+        if shared and not self.brings_protected(history):
             return shared
-        commits = self.run("rev-list", "--first-parent", history).split()
+        # After squash(), the tree is newer than the shared commit.
+        commits = self.run("rev-list", "--first-parent", history, *[f"^{shared}"] * bool(shared))
         mine = self._stamp("HEAD")
-        same = [commit for commit in commits if self._stamp(commit) == mine]
+        same = [commit for commit in f"{commits} {shared}".split() if self._stamp(commit) == mine]
+        if not same and shared:
+            return shared
         if not same:
             raise Failure(f"the source never had the hand-out that your file {HANDOUT} names")
         # An instructor may have changed files by hand. The tree differs least from its own version.
         # In doubt, take the older one: merging a change twice does no harm.
-        return min(same[::-1], key=lambda one: len(self.changed(one, "HEAD")))
+        return min(same[::-1], key=lambda one: len(self._unprotected(one, "HEAD")))
+
+    def brings_protected(self, history: str) -> bool:
+        """Returns whether a merge would bring a commit that changes the folder PROTECTED."""
+        return bool(self.run("rev-list", "--full-history", f"HEAD..{history}", "--", PROTECTED))
+
+    def squash(self, base: str, new: str) -> None:
+        """Works like merge(), but adds only one commit, which leaves PROTECTED as it is."""
+        before = self.run("rev-parse", "HEAD")
+        if not self._unprotected(base, new):
+            say("the tree is up to date")
+        else:
+            try:
+                self._combine(base, new, before, kept=PROTECTED)
+                self.run("rm", "-r", "--quiet", "--force", "--ignore-unmatch", "--", PROTECTED)
+                if self.run("ls-tree", before, PROTECTED):
+                    self.run("checkout", before, "--", PROTECTED)
+                self.run("merge", "--quit")
+                self.run("reset", "--soft", before)
+            except BaseException:
+                self.ask("reset", "--hard", before)  # All work is in this commit.
+                raise
+            self._commit_update(before)
+        theirs = self.changed(base, new) & self.changed("HEAD", new)
+        if any(name.startswith(PROTECTED) for name in theirs):
+            command = f"git restore --source {new[:10]} -- {PROTECTED}"
+            say(f"{PROTECTED} stays as it is; only if your instructor says so, run: {command}")
 
     def merge(self, base: str, new: str) -> None:
         """Merges the changes from the commit `base` to the commit `new` into the tree."""
         if base == new:
             say("the tree is up to date")
             return
-        before = self.run("rev-parse", "--short", "HEAD")
+        before = self.run("rev-parse", "HEAD")
+        try:
+            self._combine(base, new, before)
+        except BaseException:
+            self.ask("reset", "--hard", before)  # All work is in this commit.
+            raise
+        self._commit_update(before)
+
+    def _combine(self, base: str, new: str, before: str, kept: str = "") -> None:
+        """Begins the merge, and resolves all conflicts outside of the folder `kept`."""
+        before = self.run("rev-parse", "--short", before)
         if self.ask("merge-base", "HEAD", new) != base:
             link = ["--allow-unrelated-histories", "--message", "Connect to the hand-out", base]
             self.run("merge", "--quiet", "--no-verify", "--strategy", "ours", *link)
@@ -140,14 +188,21 @@ class Repository:
         conflicts = set(self.run("diff", "--name-only", "-z", "--diff-filter=U").split("\0")) - {""}
         # A file that is now given solved must not be a mixture of two solutions.
         given = (was_editable - editable) & self.changed(base, before)
-        try:
-            for name in sorted(conflicts | given):
+        for name in sorted(conflicts | given):
+            if not kept or not name.startswith(kept):
                 self._resolve(name, name in editable, base, new, before)
-        except BaseException:
-            self.ask("reset", "--hard", before)  # All work is in this commit.
-            raise
+
+    def _commit_update(self, before: str) -> None:
+        is_merge = self.ask("rev-parse", "--quiet", "--verify", "MERGE_HEAD")
+        if not is_merge and not self.run("diff", "--cached", "--name-only"):
+            say("the tree is up to date")
+            return
         self.run("commit", "--quiet", "--no-verify", "--message", "Update of the hand-out")
-        say(f"updated {len(self.changed(before, 'HEAD'))} files; before that, it was {before}")
+        short = self.run("rev-parse", "--short", before)
+        say(f"updated {len(self.changed(before, 'HEAD'))} files; before that, it was {short}")
+
+    def _unprotected(self, old: str, new: str) -> set[str]:
+        return {name for name in self.changed(old, new) if not name.startswith(PROTECTED)}
 
     def changed(self, old: str, new: str) -> set[str]:
         """Returns the files in which two commits differ by more than line ends and modes."""
@@ -169,7 +224,7 @@ class Repository:
             seen = f"git diff {base[:10]} {new[:10]} -- {name}"
             say(f"{name}: your lines stay where the update has changed them too; see: {seen}")
             return
-        # A course may have replaced or removed a workflow, and forbid pushes that change it.
+        # A course may have replaced or removed a workflow.
         is_foreign = "RELEASE_COMMIT" in self.text(base, name) and name.endswith(".yml")
         if is_foreign and "RELEASE_COMMIT" not in self.text(before, name):
             self.run("rm", "--quiet", "--force", "--ignore-unmatch", "--", name)

@@ -346,4 +346,5 @@ class WorkflowTest(ClassroomTest):
         for context in ("github.event", "secrets.", "vars.", "inputs."):
             self.assertNotIn("{{ " + context, "\n".join(lines))
         self.assertNotIn("pull_request", "\n".join(lines))
-        self.assertEqual(self.text.count("persist-credentials: false"), 2)
+        checkouts = self.text.count("checkout@")
+        self.assertEqual(self.text.count("persist-credentials: false"), checkouts)

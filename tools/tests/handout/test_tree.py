@@ -103,7 +103,7 @@ class HandoutTest(ScratchTest):
                 *("graders/stage1/points.toml", "graders/handout-files.txt"),
                 "graders/handout-digests.txt",
                 "graders/handout-holes.json",
-                *(".github/workflows/classroom.yml", "stage1-standalone/twice.cc"),
+                "stage1-standalone/twice.cc",
             },
         )
         self.assertIn("For you", self.text("README.md"))
@@ -178,9 +178,7 @@ class HandoutTest(ScratchTest):
 
     def test_a_release_is_written_into_the_workflow(self) -> None:
         commit = "0123456789abcdef0123456789abcdef01234567"
-        self.assertIn("does not name a release", self.make())
-        self.target = self.root / "pinned"
-        self.assertNotIn("does not name a release", self.make(f"course/db@{commit}"))
+        self.make(f"course/db@{commit}")
         self.assertEqual(
             self.text(".github/workflows/classroom.yml"),
             f"repository: course/db\nref: '{commit}'\n",

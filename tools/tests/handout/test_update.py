@@ -4,7 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import io
+import os
+import re
 import shutil
+import subprocess
+import textwrap
 
 from tinykv import cli
 from tinykv.console import Failure
@@ -21,7 +25,7 @@ PART += '[[task]]\nid = "{0}-a"\npart = "{0}"\ntitle = "It works"\npoints = 1\nh
 PART += "limit_seconds = 1\n"
 
 
-class UpdateTest(ScratchTest):
+class HandoutTest(ScratchTest):
     def setUp(self):
         super().setUp()
         self.reference, self.handout = self.root / "reference", self.root / "handout"
@@ -35,6 +39,7 @@ class UpdateTest(ScratchTest):
         }
         for name in (
             ".gitattributes",
+            "graders/handout/autograding.yml",
             "graders/handout/classroom.yml",
             "graders/handout/gitlab-ci.yml",
         ):
@@ -46,7 +51,8 @@ class UpdateTest(ScratchTest):
         )
 
     def run_in(self, root, *words):
-        with contextlib.redirect_stdout(io.StringIO()) as text:
+        text = io.StringIO()
+        with contextlib.redirect_stdout(text), contextlib.redirect_stderr(text):
             self.assertEqual(cli.dispatch(Workspace(root), list(map(str, words))), 0)
         return text.getvalue()
 
@@ -61,6 +67,17 @@ class UpdateTest(ScratchTest):
             file.write("// A correction.\n")
         return self.run_in(self.reference, "handout", "--update", self.handout, *flags)
 
+    def settings_on_github(self):
+        """Runs the step of the workflow that reads the settings. Returns what it has found."""
+        text = (self.handout / tree.WORKFLOW).read_text()
+        self.assertRegex(text, 'RELEASE_REPOSITORY: a/b\n.*\n  RELEASE_COMMIT: ""')
+        step = textwrap.dedent(re.search(r"(?s)run: \|\n(.*?)\n      - name", text)[1])
+        self.file(f"runner/course/{tree.PIN}", (self.handout / tree.PIN).read_text())
+        found = self.file("runner/env", "")
+        variables = {"PATH": os.environ["PATH"], "GITHUB_ENV": str(found)}
+        subprocess.run(["bash", "-ec", step], cwd=found.parent, env=variables, check=True)
+        return found.read_text()
+
     def student(self, how):
         """Returns a tree in which a hole is solved, and saved with CRLF."""
         root = self.root / how
@@ -74,8 +91,10 @@ class UpdateTest(ScratchTest):
                 git(root, *words)
         return root
 
+
+class UpdateTest(HandoutTest):
     def test_the_next_stage_keeps_all_settings_and_is_pinned(self):
-        self.change(self.handout / tree.WORKFLOW, 'PARTS: ""', 'PARTS: "1"')
+        self.change(self.handout / tree.PIN, 'PARTS: ""', 'PARTS: "1"')
         self.change(self.handout / "README.md", "For you", "For my class")
         self.assertFalse((self.handout / SECOND).exists())
         self.release("--through=2")
@@ -84,10 +103,10 @@ class UpdateTest(ScratchTest):
         self.assertIn('level = "open"', (self.handout / "course.toml").read_text())
         self.assertIn("For my class", (self.handout / "README.md").read_text())
         graders = git(self.handout, "rev-parse", "HEAD^").strip()
-        for name in tree.WORKFLOWS:
-            text = (self.handout / name).read_text()
-            self.assertIn(f'RELEASE_REPOSITORY: a/b\n  RELEASE_COMMIT: "{graders}"', text)
-        self.assertIn('PARTS: "1"', (self.handout / tree.WORKFLOW).read_text())
+        text = (self.handout / ".gitlab-ci.yml").read_text()
+        self.assertIn(f'RELEASE_REPOSITORY: a/b\n  RELEASE_COMMIT: "{graders}"', text)
+        self.assertIn('PARTS: ""', text)
+        self.assertEqual(self.settings_on_github(), f"RELEASE_COMMIT={graders}\nPARTS=1\n")
 
     def test_an_update_without_news_changes_nothing(self):
         self.run_in(self.reference, "handout", "--update", self.handout)
@@ -181,3 +200,61 @@ class UpdateTest(ScratchTest):
         with self.assertRaisesRegex(Failure, "never had the hand-out"):
             self.run_in(root, "update", self.root / "other")
         self.assertIn("return 2 * x;", (root / FIRST).read_text())
+
+
+class ProtectedFolderTest(HandoutTest):
+    """A course may forbid pushes with a commit that changes .github/."""
+
+    def assert_pushable(self, root, since):
+        self.assertNotEqual(git(root, "rev-parse", "HEAD").strip(), since)
+        flags = ["--full-history", "--format=%s"]
+        self.assertEqual(git(root, "log", *flags, "--no-merges", f"{since}..", "--", ".github"), "")
+        self.assertEqual(git(root, "diff", since, "--", ".github"), "")
+
+    def head(self, root):
+        return git(root, "rev-parse", "HEAD").strip()
+
+    def test_no_update_of_the_hand_out_changes_it(self):
+        since = self.head(self.handout)
+        self.change(self.reference / "graders/handout/classroom.yml", "90", "80")
+        self.release("--through=2")
+        self.release("--repository=a/b")
+        self.assert_pushable(self.handout, since)
+
+    def test_no_change_of_the_instructor_reaches_a_student(self):
+        students = [self.student(how) for how in ("clone", "init")]
+        for root in students:
+            (root / tree.WORKFLOW).write_text("on: push\n")
+            git(root, "add", "-A")
+            git(root, "commit", "-qm", "The short workflow")
+        starts = list(map(self.head, students))
+        for number in (1, 2):
+            self.file(f"handout/.github/{number}.md", "new\n")
+            self.change(self.handout / tree.WORKFLOW, "timeout-minutes: ", "timeout-minutes: 1")
+            self.release("--through=2")
+            for root, since in zip(students, starts, strict=True):
+                self.assertIn(".github/ stays", self.run_in(root, "update", self.handout))
+                self.assert_pushable(root, since)
+                text = (root / FIRST).read_text()
+                self.assertEqual((text.count("A correction"), text.count("2 * x")), (number, 1))
+                self.assertEqual(self.run_in(root, "update"), "the tree is up to date\n")
+                self.assertEqual(git(root, "status", "--porcelain"), "")
+
+    def test_a_workflow_with_its_own_pin_stays_until_it_is_renewed(self):
+        git(self.handout, "rm", "-q", tree.PIN)  # Version 1.0.0 has written such a hand-out.
+        self.change(self.handout / tree.WORKFLOW, 'COMMIT: ""', f'COMMIT: "{"1" * 40}"')
+        git(self.handout, "commit", "-qa", "--amend", "--no-edit")
+        since = self.head(self.handout)
+        self.assertIn("still grades with commit 1111", self.release("--repository=a/b"))
+        self.assert_pushable(self.handout, since)
+        git(self.handout, "rm", "-q", tree.WORKFLOW)
+        self.assertNotIn("still grades", self.release("--repository=a/b"))
+        self.assertIn(git(self.handout, "rev-parse", "HEAD^"), self.settings_on_github())
+
+    def test_a_hand_out_has_workflows_only_if_it_names_its_repository(self):
+        shutil.rmtree(self.handout)
+        self.run_in(self.reference, "start", self.handout)
+        self.release()
+        self.assertEqual(list(self.handout.rglob("*.yml")), [])
+        self.release("--repository=a/b")
+        self.assertIn(git(self.handout, "rev-parse", "HEAD^"), self.settings_on_github())

@@ -23,8 +23,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     add_course_flags(parser)
     read = parser.parse(words)
     course = chosen_course(workspace, parser, read, Course())
-    write(workspace, read.folder, None, course, is_quiet=True)
-    repository.pin(repository.create(read.folder), read.repository)
+    repository.create(read.folder, write(workspace, read.folder, None, course), read.repository)
     try:
         check_path(read.folder.resolve())
     except Failure as failure:  # An instructor may only want to publish the folder.

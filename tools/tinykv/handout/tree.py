@@ -89,6 +89,7 @@ REFERENCE_ONLY = (
 EXTRAS = "graders/handout/"
 PLACES = {
     "assemble.py": "graders/classroom/assemble.py",
+    "autograding.yml": ".autograding.yml",
     "classroom.yml": ".github/workflows/classroom.yml",
     "faults.toml": "graders/classroom/faults.toml",
     "gitlab-ci.yml": ".gitlab-ci.yml",
@@ -134,6 +135,8 @@ TASK = re.compile(
 # These workflows take the graders from a trusted copy of the hand-out, which --release sets.
 WORKFLOW = PLACES["classroom.yml"]
 WORKFLOWS = (WORKFLOW, PLACES["gitlab-ci.yml"])
+# A hand-out repository has the commit that grades in this file, so that WORKFLOW never changes.
+PIN = PLACES["autograding.yml"]
 NO_RELEASE = "OWNER/REPOSITORY", "0" * 40
 RELEASE = re.compile(r"(?P<repository>[\w.-]+/[\w.-]+)@(?P<commit>[0-9a-f]{40})")
 
@@ -389,6 +392,13 @@ def pinned(workflow: File, release: str) -> File:
             raise Failure(f"{WORKFLOW} must contain {unset} exactly once")
         text = text.replace(unset, value)
     return replace(workflow, content=text.encode())
+
+
+def with_release(tree: Mapping[str, File], release: str | None) -> Tree:
+    """Returns a tree whose workflows grade with a fixed release. Without one, it has none."""
+    names = tree.keys() & set(WORKFLOWS)
+    rest = {name: file for name, file in tree.items() if name not in (*WORKFLOWS, PIN)}
+    return rest if release is None else rest | {one: pinned(tree[one], release) for one in names}
 
 
 def verify(reference: Mapping[str, File], course: Course) -> None:

@@ -72,11 +72,15 @@ def github(check: Check) -> None:
     workflow = read_yaml(release / ".github/workflows/classroom.yml")
     (job,) = workflow["jobs"].values()
     terminal = runner(check, release, f"{WORK}/student")
-    files = {"RUNNER_TEMP": "/srv", "GITHUB_OUTPUT": "/srv/outputs"}
+    files = {"RUNNER_TEMP": "/srv", "GITHUB_OUTPUT": "/srv/outputs", "GITHUB_ENV": "/srv/env"}
     export(terminal, {**workflow["env"], **files, "PARTS": PART})
+    terminal.run('git clone --quiet "/srv/$RELEASE_REPOSITORY.git" course')
+    settings, *steps = (step for step in job["steps"] if "run" in step)
+    terminal.run(settings["run"])
+    export(terminal, dict(line.split("=", 1) for line in terminal.run("cat /srv/env").splitlines()))
     terminal.run('git clone --quiet "/srv/$RELEASE_REPOSITORY.git" release')
     terminal.run('git -C release checkout --quiet "$RELEASE_COMMIT"')
-    for step in (step for step in job["steps"] if "run" in step):
+    for step in steps:
         if "sysctl" not in step["run"]:
             terminal.run(step["run"], REPORTED if step.get("id") == "points" else (0,))
             continue
