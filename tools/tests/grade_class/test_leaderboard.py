@@ -61,6 +61,12 @@ class LeaderboardTest(stand_in.CourseTest):
         self.assertIn(f"you are {rows['dario']['pseudonym']} (toy: not listed)", text)
         self.assertNotIn(rows["alice"]["pseudonym"], text)
 
+    def test_a_withdrawn_flag_keeps_no_student_off_the_page(self):
+        self.hand_in(alice=costing(3, "ptrace"), forger=costing(1, "ptrace"))
+        self.roster("alice,./alice,keep", "forger,./forger,0", titles="name,url,override")
+        self.run_class("--leaderboard")
+        self.assertEqual(self.places(), [("1", "alice", "top"), ("", "ours", "good")])
+
     def test_a_team_has_one_row(self):
         self.hand_in(alice=costing(3))
         self.roster("alice", "bruno,./alice")

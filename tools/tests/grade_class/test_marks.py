@@ -238,8 +238,9 @@ class OutputTest(CourseTest):
         self.roster("ann", "bo", "cy,./cy,red", "di,./cy,red", "x", "y", titles="name,url,team")
         rows = self.run_class()
         flagged = {name: row["notes"] for name, row in rows.items() if row["notes"]}
-        same = "the code is identical to that of"
-        self.assertEqual(flagged, {"ann": f"{same} bo", "bo": f"{same} ann"})
+        same = "the code is identical to that of {}, in the graded parts and without comments"
+        same += " and spaces"
+        self.assertEqual(flagged, {"ann": same.format("bo"), "bo": same.format("ann")})
         self.assertNotIn("identical", (self.out / "feedback/ann.txt").read_text())
         code = self.out / "code"
         found = {str(file.relative_to(code)) for file in code.rglob("*.cc")}

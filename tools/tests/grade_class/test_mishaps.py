@@ -141,7 +141,7 @@ class TermChangesTest(CourseTest):
         chosen = commit(self.repository("ann"), RIGHT, DAY_1)
         self.roster(f"ann,./ann,{chosen}", "bo,./ann", titles="name,url,commit")
         self.run_class(*DUE)
-        self.assertIn("bo is in the team of ann, but has another deadline or commit", self.said)
+        self.assertIn("bo has the repository of ann, but has another deadline or commit", self.said)
 
     def test_a_late_day_ends_at_the_same_local_time_after_the_clocks_change(self):
         self.repository("ann", (RIGHT, "2025-10-26T23:30:00+01:00"))

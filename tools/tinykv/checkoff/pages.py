@@ -143,7 +143,7 @@ def key(name: str, planted: Planted, origin: str) -> str:
     texts = [
         f"The broken promise, in the words of {planted.task} ({planted.title}): {planted.sentence}",
         *([f"The function's contract: {planted.contract[:2000]}"] if planted.contract else []),
-        *([] if origin == OWN else ["This is our solution: the student's code allowed no bug."]),
+        *([] if origin == OWN else ["This is our solution: no bug was planted in the student's."]),
     ]
     title = f"{printable(name)}, sheet {planted.label}: {place}"
     paragraphs = "".join(f"<p>{escape(printable(text))}</p>" for text in texts)

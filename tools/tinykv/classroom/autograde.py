@@ -125,6 +125,9 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
             raise
         if claims:
             certificate.check_code(claims, solution.digest)
+            if not claims.parts:
+                say("the certificate is for this code; only the instructor can confirm its mark")
+                return 0
         with kits.reserved(workspace):
             kit = checked_kit(workspace, read.parts, None if read.no_sandbox else limits)
             if end:

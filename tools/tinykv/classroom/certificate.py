@@ -34,7 +34,10 @@ footer { font-size: 8.5pt; margin-top: 2em } code { font-family: monospace }
 
 @dataclass(frozen=True)
 class Claims:
-    """All that a certificate says. `parts` has the id, title, points and maximum of each part."""
+    """All that a certificate says. `parts` has the id, title, points and maximum of each part.
+
+    There are no parts if the instructor has set the mark, because it does not follow from them.
+    """
 
     name: str
     title: str
@@ -54,6 +57,10 @@ def page_of(claims: Claims) -> str:
         for id_, title, points, most in claims.parts
     ]
     origin = {"Commit": claims.commit, "Files": claims.digest, "Hand-out": claims.release}
+    titles = "<table><tr><th>Part<th>Subject<th>Points from the graders"
+    table = [titles, *rows, "</table><footer><p>"]
+    unexplained = '<p class="center">The instructor has set this mark.</p><footer><p>'
+    checked = "points" if rows else "files"
     lines = [
         '<!doctype html>\n<html lang="en"><meta charset="utf-8">',
         f'<meta name="tinykv-certificate" content="{escape(json.dumps(asdict(claims)))}">',
@@ -61,12 +68,11 @@ def page_of(claims: Claims) -> str:
         f"<h1>Certificate</h1><h2>{escape(claims.name)}</h2>",
         f'<p class="center">has completed <b>{escape(claims.title)}</b><br>',
         f"with a mark of {escape(claims.mark)} points, graded on {escape(claims.date)}.</p>",
-        "<table><tr><th>Part<th>Subject<th>Points from the graders",
-        *rows,
-        "</table><footer><p>",
+        *(table if rows else [unexplained]),
         *(f"{what}: <code>{escape(text)}</code><br>" for what, text in origin.items() if text),
         f"First seed: <code>{claims.seed}</code></p>",
-        "<p>To check the points, run this in the hand-out, with this page and the student's code:",
+        f"<p>To check the {checked}, run this in the hand-out, with this page and the student's "
+        "code:",
         "<br><code>./tinykv autograde CODE --certificate PAGE.html</code></p></footer></html>",
     ]
     return "\n".join(lines) + "\n"
@@ -79,7 +85,7 @@ def read(file: Path) -> Claims:
     try:
         claims = Claims(**json.loads(unescape(CLAIMS.findall(text)[0])))
         is_same = page_of(claims).split() == text.split()
-        is_same &= type(claims.seed) is int and 0 <= claims.seed <= SEED_MAX and bool(claims.parts)
+        is_same &= type(claims.seed) is int and 0 <= claims.seed <= SEED_MAX
     except (IndexError, ValueError, TypeError, AttributeError, RecursionError):
         raise Failure(f"{shown(file)} is no certificate; use the HTML file, not a PDF") from None
     if not is_same:

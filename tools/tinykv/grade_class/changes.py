@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from ..console import say
@@ -11,6 +11,7 @@ from ..grade.report import printable
 from .deadlines import shown_time
 from .gradebook import Row, as_text, csv_text
 from .ledger import Ledger
+from .roster import KEEP
 
 TITLES = ["time", "id", "name", "old", "new", "reason"]
 
@@ -37,6 +38,16 @@ def mark_of(row: Row) -> dict[str, str]:
     return {"name": row.student.name, "points": points, "penalty": str(row.penalty), **about}
 
 
+def reasons_for(old: Mapping[str, str], new: Mapping[str, str]) -> list[str]:
+    """Returns those REASONS that can have changed the points."""
+    keys = {key for key in REASONS if old.get(key) != new.get(key)}
+    if old.get("override", "").startswith(f"override {KEEP}:"):
+        keys.discard("override")
+    if not keys & {"digest", "penalty"}:
+        keys.discard("deadline")
+    return [why for key, why in REASONS.items() if key in keys]
+
+
 def record(rows: Sequence[Row], ledger: Ledger, log: Path) -> None:
     """Prints each mark that has changed, appends it to `log`, and notes the new marks."""
     marks = {row.student.id: mark_of(row) for row in rows}
@@ -47,7 +58,7 @@ def record(rows: Sequence[Row], ledger: Ledger, log: Path) -> None:
             before = old.get("points", "")
             changes.append([id_, new["name"], before, new["points"], new["override"]])
         elif old and old["points"] != new["points"]:
-            reasons = [why for key, why in REASONS.items() if old.get(key) != new.get(key)]
+            reasons = reasons_for(old, new)
             if "absent" in new:
                 reasons = ["not among the submissions; the result is kept"]
             elif "absent" in old:
@@ -62,7 +73,8 @@ def record(rows: Sequence[Row], ledger: Ledger, log: Path) -> None:
         entry.mark = new
     for _, name, before, after, reason in changes:
         how = f"from {before or 'no mark'} to {after or 'no mark'}"
-        say(f"changed: {printable(name)}: {how} ({printable(reason)})")
+        what, how = ("decided", after or "no mark") if before == after else ("changed", how)
+        say(f"{what}: {printable(name)}: {how} ({printable(reason)})")
     if changes:
         table = [[shown_time(time.time()), *map(as_text, change)] for change in changes]
         text = csv_text(table) if log.exists() else "\ufeff" + csv_text([TITLES, *table])

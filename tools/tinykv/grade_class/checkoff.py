@@ -172,7 +172,7 @@ class Maker:
                 sheet = Sheet(self._digest(student), self._choices[student], planted, is_own)
                 write_atomically(self._file(student), json.dumps(asdict(sheet), indent=1))
                 self._sheets[student] = sheet
-                where = "their own code" if is_own else "our solution, because theirs allows none"
+                where = "their own code" if is_own else "our solution"
                 say(f"  {printable(student.name)}: a bug in {where}")
 
     def _in_sandboxes(
@@ -225,5 +225,5 @@ def publish(sheets: Mapping[Student, Sheet], part: str, folder: Path) -> None:
     for file, text in texts.items():
         write_atomically(file, text)
     if others := [one.name for one, sheet in sheets.items() if not sheet.is_own]:
-        warn(f"the sheets of {listing(others)} show our solution, because theirs allows no bug")
+        warn(f"the sheets of {listing(others)} show our solution: no bug was planted in theirs")
     say(f"print {shown(folder / 'sheets.html')}; the answers are in key.html next to it")

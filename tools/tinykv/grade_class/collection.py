@@ -13,7 +13,6 @@ import tempfile
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from datetime import UTC, datetime
 from pathlib import Path
 
 from ..classroom import autograde
@@ -25,20 +24,11 @@ from .deadlines import Policy, shown_time
 from .history import History
 from .ledger import Collection, Entry, Ledger, Version
 from .roster import Student
+from .slots import NO_DEADLINE, Slot, candidates, counting, end_of, is_final, slots_of
 
 UNCHECKED = "the deadline was not checked, because this is no repository"
-NO_DEADLINE = "no deadline"
 HEADS_MAX = 100
 UPLOAD = "upload"  # This stands for the head of a source that is no repository.
-
-
-@dataclass(frozen=True)
-class Slot:
-    """A deadline for which work is kept. `end` is None if any time counts."""
-
-    key: str
-    end: float | None = None
-    late_days: int = 0
 
 
 @dataclass
@@ -50,36 +40,23 @@ class Collected:
     slots: list[Slot]
     trouble: str = ""
     remarks: list[str] = field(default_factory=list)
+    late_upload: str = ""  # The digest of the present upload, if Canvas marks it as late.
 
     def candidates(self) -> list[tuple[int, Version]]:
         """Returns the different versions that may count, each with its number of late days."""
-        kept = self.entry.collections
-        slots = self.slots
-        if self.slots[0].key not in kept and self.slots[0].end:
-            # The source has vanished before an extension. The earlier work was in time, too.
-            earlier = [key for key in kept if key[0].isdigit() and key < self.slots[0].key]
-            slots = [*(Slot(key) for key in sorted(earlier, reverse=True)), *slots]
-        found: list[tuple[int, Version]] = []
-        for slot in (slot for slot in slots if slot.key in kept):
-            for version in kept[slot.key].versions:
-                if not any(v.digest == version.digest or v.is_like(version) for _, v in found):
-                    found.append((slot.late_days, version))
-        return found
+        return candidates(self.entry, self.slots)
 
+    def collections_with(self, version: Version, late_days: int) -> list[Collection]:
+        """Returns the collections by which a candidate counts."""
+        kept = [one for days, one in counting(self.entry, self.slots) if days == late_days]
+        return [one for one in kept if any(map(version.is_like, one.versions))]
 
-def slots_of(student: Student, policy: Policy) -> list[Slot]:
-    """Returns the deadline of a student, followed by the late days."""
-    if student.commit:
-        return [Slot(f"commit {student.commit}")]
-    if not (deadline := student.deadline or policy.deadline):
-        return [Slot(NO_DEADLINE)]
-    ends = [int(end.timestamp()) for end in policy.ends(deadline)]
-    return [Slot(datetime.fromtimestamp(e, UTC).isoformat(), e, day) for day, e in enumerate(ends)]
-
-
-def is_final(slot: Slot, at: float) -> bool:
-    """Returns whether what was collected or graded at this time changes only on request."""
-    return slot.key != NO_DEADLINE and (slot.end is None or at > slot.end)
+    def notes_on(self, version: Version) -> list[str]:
+        """Returns what is true of the source if this version counts."""
+        if version.commit:
+            return self.entry.history_notes.get(f"{self.slots[0].due} {version.commit}", [])
+        is_late = version.upload == self.late_upload != ""
+        return [UNCHECKED] * bool(self.slots[0].end) + ["Canvas marks it as late"] * is_late
 
 
 @dataclass(frozen=True)
@@ -100,11 +77,8 @@ class Collector:
             result.entry.seen[""] = self.ledger.collected_at  # The student was not on the list.
         with tempfile.TemporaryDirectory(prefix="tinykv-class-") as folder:
             try:
-                source = Source(self, student, slots, Path(folder))
-                result.entry.notes, result.entry.last_commit = source.notes, source.last_commit
-                for slot in slots if source.history else slots[:1]:
-                    self._settle(result, source, slot, is_asked)
-                    source.note_doubts(result.entry, slot)
+                source = Source(self, student, slots, Path(folder), began)
+                self._take(result, source, entry, is_asked)
                 head = source.history.head if source.history else UPLOAD
             except (Failure, OSError) as error:
                 result.trouble = printable(str(error))
@@ -112,34 +86,66 @@ class Collector:
                     result.remarks.append(f"the kept work counts, but now {result.trouble}")
         if head in result.entry.seen or len(result.entry.seen) < HEADS_MAX:
             result.entry.seen[head] = began
-        first = result.entry.collections.get(slots[0].key)
-        if first and first.trouble:
-            result.trouble = first.trouble
+        own = [slot.key for slot in slots if not slot.late_days][-1]
+        if (kept := result.entry.collections.get(own)) and kept.trouble:
+            result.trouble = kept.trouble
         return result
 
-    def _settle(self, result: Collected, source: Source, slot: Slot, is_asked: bool) -> None:
-        """Keeps or replaces the collection for one deadline."""
-        collections = result.entry.collections
-        source.complete(result.entry, slot)
+    def _take(self, result: Collected, source: Source, before: Entry, is_asked: bool) -> None:
+        """Collects for each slot. `before` is the entry of the last run. Errors: Failure."""
+        entry, slots = result.entry, result.slots
+        entry.last_commit = source.last_commit
+        refused = []
+        for slot in slots if source.history else slots_of_upload(slots, before, is_asked):
+            refused += self._settle(entry, source, slot, is_asked)
+            source.note_doubts(entry, slot, before)
+        if is_asked and slots[0].end:  # The instructor has rejected all work that was kept.
+            current = {slot.key for slot in slots if source.history or not slot.late_days}
+            kept = entry.collections.items()
+            entry.collections = {k: one for k, one in kept if k in current or not end_of(k)}
+        versions = [version for _, version in result.candidates()]
+        for old, new in refused:
+            if not new.versions or not all(any(map(v.is_like, versions)) for v in new.versions):
+                result.remarks.append(f"{old}. With --collect, it would be {described(new)}")
+                break
+        if source.history and not result.student.commit:
+            due, notes = slots[0].due, source.history.notes
+            entry.history_notes = {f"{due} {v.commit}": notes(v.commit, due) for v in versions}
+        elif result.student.is_marked_late:
+            result.late_upload = source.offer(slots[0]).versions[0].upload
+
+    def _settle(
+        self, entry: Entry, source: Source, slot: Slot, is_asked: bool
+    ) -> list[tuple[str, Collection]]:
+        """Keeps or replaces the collection for one slot. Returns what stays despite an offer."""
+        collections = entry.collections
+        source.complete(entry, slot)
         kept = collections.get(slot.key)
         if kept is None or slot.key == NO_DEADLINE:
             collections[slot.key] = source.offer(slot)
-            return
+            return []
         stays = is_final(slot, kept.at) and not is_asked
         new = source.offer(slot, kept.versions if stays else ())
         is_same = is_like(new, kept)
         if not stays and (is_asked or kept.source != new.source or source.is_newer(new, kept)):
             note = f"this replaces {described(kept)}, collected at {shown_time(kept.at)}"
             collections[slot.key] = replace(new, replaces=kept.replaces if is_same else note)
-            return
+            return []
+        staying = f"what was collected {'at' if stays else 'by'} {shown_time(kept.at)} stays"
         kept.at = kept.at if stays else new.at
         if not stays and new.versions:  # The student may have gone back on purpose.
             kept.versions += [v for v in new.versions if not any(map(v.is_like, kept.versions))]
-        elif not is_same and not result.remarks:
-            result.remarks.append(
-                f"what was collected at {shown_time(kept.at)} stays: {described(kept)}. "
-                f"With --collect, it would be {described(new)}"
-            )
+            return []
+        return [] if is_same else [(f"{staying}: {described(kept)}", new)]
+
+
+def slots_of_upload(slots: Sequence[Slot], entry: Entry, is_asked: bool) -> list[Slot]:
+    """Returns the slots that take an upload. It has no time, and so no late days."""
+    in_time = [slot for slot in slots if not slot.late_days]
+    own = entry.collections.get(in_time[-1].key)
+    # Earlier versions kept only the slot of an extension. The others would take a late upload.
+    is_closed = own and is_final(in_time[-1], own.at) and min(entry.collections) == in_time[-1].key
+    return in_time[-1:] if is_closed and not is_asked else in_time
 
 
 def is_like(new: Collection, kept: Collection) -> bool:
@@ -161,12 +167,12 @@ class Source:
     """A submission as it is now. Errors of all methods: Failure."""
 
     def __init__(
-        self, collector: Collector, student: Student, slots: Sequence[Slot], scratch: Path
+        self, collector: Collector, student: Student, slots: list[Slot], scratch: Path, now: float
     ) -> None:
         if not student.source:
             raise Failure("the roster names no repository")
         self._collector, self._student, self._scratch = collector, student, scratch
-        self._began = time.time()
+        self._began, self._due = now, slots[0].due or 0
         self._versions: dict[str, Version] = {}
         self._checkout: Path | None = None
         self.history: History | None = None
@@ -180,12 +186,8 @@ class Source:
         if self._checkout or is_bare or not os.path.exists(path):
             self.history = History(str(self._checkout or student.source), scratch / "clone")
             self.last_commit = self.history.time_of(self.history.head)
-            self.notes = [] if student.commit else self.history.notes(end)
         elif student.commit:
             raise Failure("the roster names a commit, but this is no repository")
-        else:
-            self.notes = [UNCHECKED] if end else []
-            self.notes += ["Canvas marks it as late"] if student.is_marked_late else []
 
     def offer(self, slot: Slot, kept: Sequence[Version] = ()) -> Collection:
         """Returns the versions that count for a deadline. Commits in `kept` are not read again."""
@@ -215,21 +217,23 @@ class Source:
         is_later = old.time is not None and (one.time or 0) >= old.time
         return is_later or any(self.history.follows(v.commit, old.commit) for v in new.versions)
 
-    def note_doubts(self, entry: Entry, slot: Slot) -> None:
+    def note_doubts(self, entry: Entry, slot: Slot, before: Entry) -> None:
         """Adds to a collection of this run why its commits may be younger than they claim."""
-        kept = entry.collections[slot.key]
-        if not self.history or not slot.end or kept.at != self._began:
+        kept, history = entry.collections[slot.key], self.history
+        if not history or not slot.due or kept.at != self._began:
             return
-        for commit in (one.commit for one in kept.versions if one.commit in self._versions):
-            signs = [self.history.false_date(commit, slot.end)]
+        for version in (one for one in kept.versions if one.commit in self._versions):
+            commit, signs = version.commit, [history.false_date(version.commit, slot.due)]
+            had = [c for c in before.collections.values() if any(map(version.is_like, c.versions))]
+            first = min([self._began, *(one.at for one in had)])
             for head, at in entry.seen.items():
-                is_known = head not in ("", UPLOAD) and self.history.follows(head, commit)
-                if at > slot.end and not is_known:
-                    what = "the default branch lacked it" if head else "nothing could be collected"
-                    collected = f"it was collected at {shown_time(self._began)}"
+                if slot.due < at < first and (what := absence(history, head, commit)):
+                    collected = f"it was collected at {shown_time(first)}"
                     signs.append(f"at {shown_time(at)}, {what}, and {collected}")
             if sign := next(filter(None, signs), ""):
-                kept.doubts[commit] = f"commit {commit[:10]} is dated in time, but {sign}"
+                is_late = slot.late_days and history.time_of(commit) > self._due
+                when = f"within late day {slot.late_days}" if is_late else "in time"
+                kept.doubts[commit] = f"commit {commit[:10]} is dated {when}, but {sign}"
 
     def complete(self, entry: Entry, slot: Slot) -> None:
         """Gets the files of a result that was taken over without them; see earlier.py."""
@@ -271,6 +275,17 @@ class Source:
             is_whole = len(uploads) == 1 and (os.path.isdir(path) or ARCHIVE.search(path))
             files.add_path(Path(path), "" if is_whole else name)
         return files
+
+
+def absence(history: History, head: str, commit: str) -> str:
+    """Returns how a collection that has seen `head` has missed a commit, or returns ""."""
+    if not head:
+        return "nothing could be collected"
+    if head == UPLOAD or history.follows(head, commit):
+        return ""
+    if history.has(head):
+        return "the default branch lacked it"
+    return f"the default branch ended in {head[:10]}, which has been removed since"
 
 
 def differences(committed: Files, checkout: Path) -> list[str]:

@@ -249,13 +249,20 @@ def announce(policy: Policy, students: Sequence[Student]) -> None:
         say(f"the deadline is {shown_time(policy.deadline)}")
     if policy.late_days:
         say(f"each of {policy.late_days} late days costs {policy.percent} % of the earned points")
+    terms = {one: one.commit or policy.deadline_for(one.deadline) for one in students}
     for one in (one for one in students if one.deadline or one.commit):
-        name, terms = printable(one.name), (one.deadline, one.commit)
-        if one.deadline:
+        name = printable(one.name)
+        if one.commit:
+            say(f"commit {one.commit[:10]} counts for {name}, whatever its time is")
+        elif not policy.deadline:
+            warn(f"the deadline of {name} is ignored, because the class has none; see --deadline")
+        elif one.deadline and one.deadline.timestamp() < policy.deadline.timestamp():
+            warn(f"the extension of {name} is ignored, because the class's deadline is later")
+        elif one.deadline:
             say(f"the deadline of {name} is {shown_time(one.deadline)}")
-        for other in (o for o in students if one.is_with(o) and (o.deadline, o.commit) != terms):
-            what = "another deadline or commit"
-            warn(f"{printable(other.name)} is in the team of {name}, but has {what}")
+        for other in (o for o in students if one.is_with(o) and terms[o] != terms[one]):
+            how = "is in the team" if other.team == one.team != "" else "has the repository"
+            warn(f"{printable(other.name)} {how} of {name}, but has another deadline or commit")
 
 
 def collect(
@@ -287,6 +294,7 @@ def grade(grading: Grading, collected: Sequence[Collected], policy: Policy, jobs
     def on_done(one: Collected) -> None:
         row = done[one.student.id] = rows.row_of(one, grading, policy)
         result = f"{row.graded_points} of {total(row.marks)[1]} points"
+        result += "" if row.override is None else " before the override"
         result = result if row.status == gradebook.GRADED else f"{row.status}: {row.notes[0]}"
         say(f"{len(done):>4}/{len(collected)}  {printable(row.student.name)}: {result}")
 
@@ -313,7 +321,7 @@ def certify(table: Sequence[Row], grading: Grading, title: str, percent: int, fo
         return
     folder.mkdir()
     marked = [row for row in table if row.is_exported and row.status == gradebook.GRADED]
-    good = [row for row in marked if row.points * 100 >= percent * row.max_points]
+    good = [row for row in marked if round(row.points * 100 - percent * row.max_points, 6) >= 0]
     for row in (row for row in good if not row.is_undecided):
         page = rows.certificate_of(row, grading, title)
         write_atomically(folder / f"{gradebook.file_name(row.student)}.html", page)
@@ -330,14 +338,21 @@ def publish(
     for row in table:
         for remark in (*row.doubts, *row.remarks) if row.is_undecided else row.remarks:
             warn(f"{printable(row.student.name)}: {remark}")
-    if old := sum(grading.ledger.run(r.run).graders != grading.graders for r in table if r.run):
-        warn(f"{old} results are from an earlier release; --regrade {EVERYONE} would replace them")
+    runs = [grading.ledger.run(row.run) for row in table if row.run]
+    if old := [run.release for run in runs if run.graders != grading.graders]:
+        which = "another" if any(map(grading.is_later, set(old))) else "an earlier"
+        remedy = f"--regrade {EVERYONE} would replace them"
+        warn(f"{len(old)} results are from {which} release; {remedy}")
     changes.record(table, grading.ledger, out / "changes.csv")
     places: dict[str, str] = {}
     if ranked:
         reports = [(r, grading.ledger.run(r.run).graded.report if r.run else "") for r in table]
         places = leaderboard.publish(reports, ranked, title, out)
         say(f"{shown(out / leaderboard.PAGE)} names no student, so you can publish it")
+    known = {gradebook.file_name(Student(id_, "", "")) for id_ in grading.ledger.entries}
+    for file in out.glob("feedback/*.txt"):  # The feedback of a changed id would be out of date.
+        if file.stem not in known and f"feedback/{file.name}" in grading.ledger.written:
+            file.unlink()
     for row in table:
         file = out / "feedback" / f"{gradebook.file_name(row.student)}.txt"
         place = f"\n{places[row.student.id]}\n" if places else ""
@@ -345,7 +360,7 @@ def publish(
     write_atomically(out / "grades.csv", gradebook.as_csv(table))
     write_atomically(out / "canvas.csv", platforms.for_canvas(table, title))
     write_atomically(out / "moodle.csv", platforms.for_moodle(table))
-    write_atomically(out / "index.html", gradebook.as_page(table))
+    write_atomically(out / "index.html", gradebook.as_page(table, title, time.time()))
     certify(table, grading, title, read.certificates or 0, out / "certificates")
     graded = sum(row.status == gradebook.GRADED for row in table)
     say(f"{graded} of {len(table)} were graded; open {shown(out / 'index.html')}")

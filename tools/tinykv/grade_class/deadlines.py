@@ -25,6 +25,12 @@ class Policy:
     late_days: int = 0
     percent: int = 0
 
+    def deadline_for(self, extension: datetime | None) -> datetime | None:
+        """Returns a student's deadline. An extension never shortens the time."""
+        if self.deadline and extension and extension.timestamp() > self.deadline.timestamp():
+            return extension
+        return self.deadline
+
     def ends(self, deadline: datetime) -> list[datetime]:
         """Returns a student's deadline, and then the end of each late day."""
         ends = [deadline + timedelta(days=day) for day in range(self.late_days + 1)]

@@ -64,22 +64,29 @@ def applied(row: Row, columns: Sequence[Column], entry: Entry) -> Row:
     decision, most = [student.override, student.reason], str(row.max_points)
     if not student.override or entry.decided[:2] != decision:
         entry.decided = [*decision, row.digest, most] if student.override else []
+    if len(entry.decided) == 4:  # The decision is new, or from a version that kept no mark.
+        entry.decided.append(f"{row.points} of {most}")
     doubts = [OTHER_FILES] if student.override and entry.decided[2] != row.digest else []
     if row.override is not None:  # A number does not grow with a column that is added later.
-        doubts += [OTHER_MAXIMUM.format(old) for old in entry.decided[3:] if old != most]
+        doubts += [OTHER_MAXIMUM.format(old) for old in entry.decided[3:4] if old != most]
     is_decided = bool(student.override) and not doubts
-    return replace(row, doubts=[*doubts, *row.doubts], is_decided=is_decided)
+    is_confirmed = is_decided and entry.decided[4:] in ([], [f"{row.points} of {most}"])
+    doubts += row.doubts
+    return replace(row, doubts=doubts, is_decided=is_decided, is_confirmed=is_confirmed)
 
 
 def explanation(row: Row) -> list[str]:
     """Returns the lines that tell a student how people have changed the mark."""
     possible = total(row.marks)[1]
-    lines = [f"The graders give {row.graded_points} of {possible}."] if row.extras else []
+    given = f"The graders give {row.graded_points} of {possible}"
+    given += ", after the penalty for late days." if row.penalty else "."
+    lines = [given] if row.extras and row.run else []
     for one in row.extras:
         mark = "not marked yet" if one.mark is None else f"{one.mark:g} of {one.best:g}"
         lines.append(f"{one.title}: {mark}, which counts as {one.points} of {one.max_points:g}.")
     if row.student.override == KEEP:
-        lines.append("Your instructor has confirmed this mark.")
+        what = "this mark" if row.is_confirmed else "an earlier result"
+        lines.append(f"Your instructor has confirmed {what}.")
     elif row.student.override:
         lines.append(f"Your instructor has set the mark to {row.points}.")
         lines += [f"It would otherwise be {row.computed_points}."] if row.run else []
@@ -94,7 +101,9 @@ def report_open(rows: Sequence[Row]) -> None:
         say("these students lack a mark in a column, so the exports leave them out:")
         say(f"  {printable(', '.join(row.student.name for row in waiting))}")
     if flagged := [row for row in rows if row.is_undecided]:
-        say("these rows are flagged and not decided; the exports have their present marks:")
+        is_exported = all(row.is_exported for row in flagged)
+        exports = "have their present marks" if is_exported else "leave out no row for its flag"
+        say(f"these rows are flagged and not decided; the exports {exports}:")
         for row in flagged:
             more = f" (and {len(row.doubts) - 1} more)" if row.doubts[1:] else ""
             say(f"  {printable(row.student.name)}: {row.doubts[0]}{more}")

@@ -19,11 +19,11 @@ from ..files import listed
 from ..grade import points
 from ..workspace import Workspace
 from . import gradebook
-from .collection import slots_of
 from .deadlines import Policy
 from .grading import graders_of
 from .ledger import Collection, Entry, Ledger, Run, Version, damaged
 from .roster import Student
+from .slots import slots_of
 
 
 def take_over(

@@ -30,6 +30,7 @@ td.number { text-align: right; white-space: nowrap }
 .passed { background: #2a9d5c66 } .failed { background: #e0453a99 } .open { background: #8883 }
 th.task { writing-mode: vertical-rl; font-weight: normal; padding: .4em 0 }
 td.cell { padding: 0; min-width: 1.5em; text-align: center; border: 1px solid Canvas }
+@media print { :root { font-size: 8pt } body { margin: 0 } th, td { padding: .1em .4em } }
 """
 SIGNS = {"passed": "✓", "failed": "✗", "open": "·"}
 
@@ -73,6 +74,7 @@ class Row:
     doubts: Sequence[str] = ()
     is_decided: bool = False
     extras: Sequence[Extra] = ()
+    is_confirmed: bool = False  # The mark has not changed since the decision.
 
     @property
     def graded_points(self) -> float:
@@ -121,6 +123,11 @@ class Row:
         return bool(self.doubts) and not self.is_decided
 
     @property
+    def is_cleared(self) -> bool:
+        """Whether the instructor has withdrawn the flags, by a decision that takes no points."""
+        return self.is_decided and self.points >= self.computed_points
+
+    @property
     def all_notes(self) -> str:
         """The text for the instructor."""
         return " | ".join([*self.doubts, *self.remarks, *self.notes])
@@ -136,6 +143,11 @@ def file_name(student: Student) -> str:
 def as_text(cell: str) -> str:
     """Returns a cell that no spreadsheet takes for a formula, whatever separator it expects."""
     return re.sub(r"(^|[;\t\r\n])(\s*[=+@-])", r"\1'\2", cell)
+
+
+def shortened(text: str, length: int) -> str:
+    """Returns a text of at most this length, which shows if it is cut."""
+    return text if len(text) <= length else f"{text[: length - 1]}…"
 
 
 def csv_text(table: Sequence[Sequence[object]]) -> str:
@@ -160,7 +172,7 @@ def as_csv(rows: Sequence[Row]) -> str:
         numbers += by_part if row.status != MISSING else ["" for _ in parts]
         lateness = [row.late_days, total(row.marks)[0]] if row.status != MISSING else ["", ""]
         cells = [as_text(row.student.id), as_text(row.student.name), row.status, *numbers]
-        cells += [row.version, row.processor_seconds, as_text(row.all_notes[:1000])]
+        cells += [row.version, row.processor_seconds, as_text(shortened(row.all_notes, 1000))]
         cells += [shown_time(row.deadline) if row.deadline else "", *lateness, row.hours_late]
         table.append([*cells[: len(titles)], *(cell for _, cell in decided_cells(row, rows))])
     return "\ufeff" + csv_text(table)
@@ -213,16 +225,17 @@ def student_row(row: Row) -> str:
     if row.status != GRADED:
         cells = f'<td colspan="{len(row.marks)}">{row.status}</td>'
     points = row.points if row.has_mark else ""
-    late = f"{row.penalty} % less for late days | " if row.late_days else ""
+    late = f"{row.penalty} % less for late days | "
+    late = late if row.late_days and row.override is None else ""
     late += f"override {row.student.override}: {row.student.reason} | " * bool(row.student.override)
-    notes = escape((late + row.all_notes).removesuffix(" | ")[:200])
+    notes = escape(shortened((late + row.all_notes).removesuffix(" | "), 200))
     return (
         f'<tr><th><a href="{link}">{escape(row.student.name)}</a></th>'
         f'<td class="number">{points}</td>{cells}<td>{notes}</td></tr>'
     )
 
 
-def as_page(rows: Sequence[Row]) -> str:
+def as_page(rows: Sequence[Row], title: str, at: float) -> str:
     """Returns a page that needs no other file and no script."""
     graded = sum(row.status == GRADED for row in rows)
     heads = "".join(f'<th class="task">{escape(mark.task.id)}</th>' for mark in rows[0].marks)
@@ -230,7 +243,7 @@ def as_page(rows: Sequence[Row]) -> str:
         '<!doctype html>\n<html lang="en"><meta charset="utf-8">',
         '<meta name="viewport" content="width=device-width">',
         f"<title>Results of the class</title><style>{STYLE}</style>",
-        "<h1>Results of the class</h1>",
+        f"<h1>Results of the class</h1><p>{escape(title)}, as of {shown_time(at)}</p>",
         f"<p>{graded} of {len(rows)} submissions were graded. "
         f"The maximum is {rows[0].max_points} points.</p>",
         '<h2>Tasks, with the most failures first</h2><table id="tasks">',

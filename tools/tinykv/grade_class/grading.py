@@ -24,8 +24,9 @@ from ..grade import verdicts
 from ..grade.report import printable
 from ..process import thread_pool
 from ..workspace import HANDOUT, Workspace
-from .collection import Collected, is_final
+from .collection import Collected
 from .ledger import Ledger, Run, Version
+from .slots import is_final
 
 # These files and these lines of a manifest change no verdict.
 WITHOUT_EFFECT = re.compile(rf"\..*|docs/.*|.*\.md|LICENSE|{HANDOUT}|{re.escape(course.FILE)}")
@@ -79,6 +80,13 @@ class Grading:
             report = self.ledger.run(run).graded.report if run else ""
             self._marks[run] = marks_of(self.release, self.parts, report.encode())
         return self._marks[run]
+
+    def is_later(self, commit: str) -> bool:
+        """Returns whether the release has this commit, but an earlier one is checked out."""
+        root = self.release.root
+        if not commit or not (root / ".git").exists():
+            return False
+        return bool(git(root, "rev-list", "-1", f"HEAD..{commit}").stdout)
 
     def results(self, one: Collected) -> list[tuple[int, Version, str | None]]:
         """Returns the late days, the version and the run of each candidate that may be the best.

@@ -43,6 +43,10 @@ class History:
         """Returns the time of a commit, in seconds since 1970."""
         return self._times[commit]
 
+    def has(self, commit: str) -> bool:
+        """Returns whether a branch or a request has a commit."""
+        return commit in self._times
+
     def find(self, beginning: str) -> str:
         """Returns the commit whose id begins like this."""
         found = [commit for commit in self._times if commit.startswith(beginning)]
@@ -85,15 +89,16 @@ class History:
                 return f"{which} at {shown_time(latest)}"
         return ""
 
-    def notes(self, deadline: float | None) -> list[str]:
-        """Names the commits and branches that do not count."""
-        commits = self._run("rev-list", self.head).split()
+    def notes(self, counting: str, deadline: float | None) -> list[str]:
+        """Names the commits and branches that do not count if the commit `counting` does."""
+        had = set(self._run("rev-list", counting).split()) if self.has(counting) else set()
+        commits = set(self._run("rev-list", self.head).split()) - had
         late = [one for one in commits if deadline and self._times[one] > deadline]
         notes = [f"commits after the deadline, which do not count: {len(late)}"] if late else []
         for name, tip in self._unmerged.items():
-            if name.startswith("refs/heads/") and tip not in self._rewritten:
+            if name.startswith("refs/heads/") and tip not in had | self._rewritten:
                 branch = printable(name.removeprefix("refs/heads/"))
-                notes.append(f"the branch {branch} is not merged, and does not count")
+                notes.append(f"the end of the branch {branch} is not merged, and does not count")
         return notes
 
     def files(self, commit: str) -> Files:

@@ -63,15 +63,24 @@ def entries_of(students: Sequence[Student], ledger: Ledger) -> dict[Student, Ent
         if mates and not own.collections:
             work = copy.deepcopy(mates[0])
             own = replace(work, mark=own.mark, decided=own.decided, sheet_id=own.sheet_id)
+        if repository_at(own.account) != repository_at(one.account):
+            # The heads of another repository say nothing about this one.
+            own = replace(own, seen={head: at for head, at in own.seen.items() if not head})
         found[one] = replace(own, account=one.account, details=details_of(one))
     return found
 
 
 def repository_of(student: Student) -> str:
     """Returns the same text for the usual ways to name one repository."""
-    if os.path.exists(student.source) and not student.uploads:
-        return os.path.realpath(student.source).removesuffix("/.git")
-    url = re.sub(r"^(?:\w+://)?(?:[^/@]*@)?(?:www\.)?", "", student.account.casefold())
+    is_local = os.path.exists(student.source) and not student.uploads
+    return repository_at(student.source if is_local else student.account)
+
+
+def repository_at(place: str) -> str:
+    """Works like repository_of() for a path or an account."""
+    if os.path.exists(place):
+        return os.path.realpath(place).removesuffix("/.git")
+    url = re.sub(r"^(?:\w+://)?(?:[^/@]*@)?(?:www\.)?", "", place.casefold())
     return re.sub(r":(?:\d+/)?", "/", url)
 
 

@@ -68,14 +68,14 @@ def name_of(digest: bytes) -> str:
 
 
 def values_of(ladder: Ladder, report: str) -> dict[str, float] | None:
-    """Returns the figures in the report of a grading. A flagged report has none."""
+    """Returns the figures in the report of a grading."""
     try:
         figures = json.loads(report)["costs"][ladder.id]["figures"]
         values = {one.id: float(figures[one.id]["value"]) for one in ladder.figures}
     except (ValueError, KeyError, TypeError, OverflowError, RecursionError):
         return None
     is_valid = all(0 <= value < math.inf for value in values.values())
-    return values if is_valid and not flags_of(report.encode()) else None
+    return values if is_valid else None
 
 
 def places_of(ladder: Ladder, reports: Sequence[tuple[str, str]]) -> list[Place]:
@@ -121,7 +121,8 @@ def publish(
     """Writes the page and the list of pseudonyms. Returns a text for each id. Errors: Failure."""
     students = [row.student for row, _ in reports]
     names = pseudonyms(students, out)
-    named = [(names[row.student.id], report) for row, report in reports]
+    fair = [(row, one) for row, one in reports if row.is_cleared or not flags_of(one.encode())]
+    named = [(names[row.student.id], report) for row, report in fair]
     places = {ladder.id: places_of(ladder, named) for ladder in chosen}
     lines = [
         '<!doctype html>\n<html lang="en"><meta charset="utf-8">',

@@ -38,10 +38,16 @@ class Version:
     time: int | None = None  # The time of the commit, in seconds since 1970.
     upload: str = ""  # Without a commit, this is a digest of all files that were handed in.
 
+    @property
+    def origin(self) -> str:
+        """The commit or the upload. It is empty for a result that was taken over without either."""
+        return self.commit or self.upload
+
     def is_like(self, other: Version) -> bool:
         """Returns whether both are the same work. The digest also depends on the release."""
-        origin, others = self.commit or self.upload, other.commit or other.upload
-        return origin == others if origin and others else self.digest == other.digest
+        if self.origin and other.origin:
+            return self.origin == other.origin
+        return self.digest == other.digest
 
 
 @dataclass
@@ -64,13 +70,14 @@ class Entry:
     collections: dict[str, Collection] = field(default_factory=dict)
     runs: dict[str, str] = field(default_factory=dict)  # The run that counts for each digest.
     graded_at: float = 0  # The last time at which a command has confirmed these runs.
-    notes: list[str] = field(default_factory=list)  # These are about the source as a whole.
+    # What the history has besides a commit, by the deadline and that commit.
+    history_notes: dict[str, list[str]] = field(default_factory=dict)
     last_commit: int | None = None
     mark: dict[str, str] = field(default_factory=dict)  # The last gradebook had this mark.
     details: dict[str, str] = field(default_factory=dict)  # See identities.py.
     # The last time at which the default branch had each head. "" stands for a failed attempt.
     seen: dict[str, float] = field(default_factory=dict)
-    # An override and its reason, with the digest and the maximum for which it was decided.
+    # An override and its reason, with the digest, the maximum and the mark at the decision.
     decided: list[str] = field(default_factory=list)
     sheet_id: str = ""  # The id at the first checkoff. It keeps choosing the student's sheets.
 
@@ -123,6 +130,7 @@ class Ledger:
         self.rules, self.written = saved.get("rules", {}), saved.get("written", {})
         self.collected_at = saved.get("collected_at", 0)
         for id_, fields in saved["students"].items():
+            fields.pop("notes", None)  # Earlier versions kept history_notes without their commit.
             entry = self.entries[id_] = Entry(**fields)
             for key, one in fields["collections"].items():
                 versions = [Version(**version) for version in one["versions"]]

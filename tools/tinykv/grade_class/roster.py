@@ -10,39 +10,14 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
 from pathlib import Path
 
-from ..console import Failure
+from ..console import Failure, say, warn
+from ..grade.report import printable
 from ..workspace import shown
 from . import deadlines
+from .titles import TITLES, check, matching, remarks
 
 BYTES_MAX = 4 << 20
 SEPARATORS = ",;\t|"
-
-# The titles of each kind of column, in lower case and without accents or punctuation. If several
-# columns match, the earlier pattern wins.
-TITLES = {
-    "url": (
-        r".*\b(repo|repository|git|github|gitlab|clone) (url|link)",
-        r"url|((git|github|gitlab|student) )?(repo|repository)",
-        r"git|github|gitlab|link",
-    ),
-    "id": (
-        r"(student|user|sis|sis user) ?(id|number|no|nr)|id number|sid|matr\w*",
-        r"id",
-        r"login|user ?name",
-    ),
-    "first": (r"(first|given) ?name|vorname|prenom",),
-    "last": (r"(last|family|sur) ?name|nachname",),
-    "name": (r"((full|student) ?)?name|nom|nombre", r"student"),
-    "email": (r"e ?mail( address)?",),
-    "login": (r"sis login id", r"login|user ?name"),
-    "canvas": (r"canvas( user)? id",),
-    "moodle": (r"identifier",),
-    "team": (r"team( name| id)?",),
-    "deadline": (r"((extended|individual|personal|new) )?deadline",),
-    "commit": (r"commit( id| hash| sha)?",),
-    "override": (r"over ?rr?ides?( mark| points| grade)?",),
-    "reason": (r"override reason|reason for( the)? override", r"reason"),
-}
 NAMING = {"id", "first", "last", "name", "email"}
 NOTHING = re.compile(r"(?i)^(?:[-–—]|n/?a|none|null|no)$")  # People write this for an empty cell.
 KEEP = "keep"  # This override confirms the computed mark.
@@ -56,7 +31,7 @@ class Student:
     id: str
     name: str
     source: str
-    deadline: datetime | None = None  # This replaces the deadline of the class.
+    deadline: datetime | None = None  # An extension. It counts if that of the class is earlier.
     commit: str = ""  # This commit counts, whatever its time is.
     team: str = ""
     email: str = ""
@@ -126,10 +101,18 @@ def students_of(text: str, zone: tzinfo | None = None, has_urls: bool = True) ->
     """Finds the separator and the row with the titles, and reads the rows after it."""
     for separator in SEPARATORS:
         for position, (_, cells) in enumerate(rows_of(text, separator, is_strict=False)):
-            columns = columns_of(cells)
-            if ("url" in columns if has_urls else cells[1:]) and NAMING & columns.keys():
-                rows = rows_of(text, separator, is_strict=True)
-                return with_teams(students_in(rows[position + 1 :], cells, columns, zone))
+            places = matching(cells)
+            if ("url" in places if has_urls else cells[1:]) and NAMING & places.keys():
+                check(cells, places)
+                rows = rows_of(text, separator, is_strict=True)[position + 1 :]
+                unused = () if has_urls else ("url", "team", "deadline", "commit")
+                columns = {kind: found[0] for kind, found in places.items() if kind not in unused}
+                students = with_teams(students_in(rows, cells, columns, zone))
+                own = (enumerate(one.cells) for one in students)
+                filled = {at for row in own for at, (_, cell) in row if NOTHING.sub("", cell)}
+                for remark in remarks(cells, places, filled, has_urls):
+                    warn(printable(remark))
+                return students
     raise ValueError(NO_TITLES if has_urls else "no row has a title for the students (name or id)")
 
 
@@ -145,22 +128,6 @@ def rows_of(text: str, separator: str, is_strict: bool) -> list[tuple[int, list[
     except csv.Error as error:
         raise ValueError(f"line {line}: a quote is not closed, or text follows it") from error
     return [(line, cells) for line, cells in rows if any(cells) and cells[0][:3] != "```"]
-
-
-def columns_of(titles: list[str]) -> dict[str, int]:
-    """Returns the position of each kind of column."""
-    plain = [unicodedata.normalize("NFKD", title.lower()) for title in titles]
-    plain = [" ".join(re.findall(r"[a-z0-9@]+", re.sub(r"[^ -~]", "", one))) for one in plain]
-    columns: dict[str, int] = {}
-    for kind, patterns in TITLES.items():
-        for pattern in patterns:
-            for position in (at for at, title in enumerate(plain) if re.fullmatch(pattern, title)):
-                first = columns.setdefault(kind, position)
-                if kind == "override" and first != position:
-                    raise ValueError("it has several columns for the override; keep one")
-    if plain[:2] == ["student", "id"] and "section" in plain:  # Canvas has exported this.
-        columns.setdefault("canvas", 1)
-    return columns
 
 
 def students_in(
@@ -242,5 +209,7 @@ def with_teams(students: list[Student]) -> list[Student]:
         offered = [] if one.source else list(sources.get(one.team, {}).values())
         if len(offered) > 1:
             raise ValueError(f"the team of {one.name!r} has several repositories; name one there")
+        if offered:
+            say(printable(f"{one.name} has no url, and gets that of the team {one.team}"))
         completed.append(replace(one, source=offered[0]) if offered else one)
     return completed

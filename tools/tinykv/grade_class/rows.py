@@ -5,7 +5,8 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 
-from ..classroom import autograde, certificate
+from ..classroom import certificate
+from ..classroom.autograde import UNSIGNED, Graded
 from ..classroom.marks import flags_of, rounded, total
 from ..grade import points
 from ..grade.report import printable
@@ -21,7 +22,7 @@ DISTURBED = "a grading was killed or has left no report, so the next run repeats
 
 def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
     """Returns the best result after the penalty. REQUIRES: the student is graded."""
-    student, end = one.student, one.slots[0].end
+    student, end = one.student, one.slots[0].due
     last = one.entry.last_commit
     common = Row(
         student,
@@ -29,7 +30,7 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
         grading.marks(""),
         [one.trouble or NOT_KEPT],
         remarks=one.remarks,
-        deadline=student.deadline or policy.deadline,
+        deadline=policy.deadline_for(student.deadline),
         hours_late=rounded(max(0, last - end) / 3600) if end and last else None,
     )
     rows = []
@@ -37,13 +38,12 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
         if not run:
             continue
         graded = grading.ledger.run(run).graded
-        kept = one.entry.collections.values()
-        replaces = [each.replaces for each in kept if version in each.versions and each.replaces]
+        kept = one.collections_with(version, late_days)
+        replaces = [each.replaces for each in kept if each.replaces]
         remarks = [*one.remarks, *([] if grading.ledger.has_files(version.digest) else [NOT_KEPT])]
-        counting = [each for slot in one.slots if (each := one.entry.collections.get(slot.key))]
-        dates = [each.doubts.get(version.commit) for each in counting if version in each.versions]
-        doubts = [*flags_of(graded.report.encode()), *filter(None, dates[:1])]
-        notes = [graded.trouble, *one.entry.notes, *replaces[:1], *version.notes]
+        dates = [each.doubts.get(version.commit, "") for each in kept]
+        doubts = [*flags_in(graded), *(dates[:1] if all(dates) else [])]
+        notes = [trouble_in(graded), *one.notes_on(version), *replaces[:1], *version.notes]
         rows.append(
             replace(
                 common,
@@ -64,7 +64,8 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
         return common
     best = max(rows, key=lambda row: (row.graded_points, row.status == gradebook.GRADED))
     others = [
-        f"commit {row.version[:10]} was graded too, and would give {row.graded_points} points"
+        f"{f'commit {row.version[:10]}' if row.version else 'another upload'} was graded too, "
+        f"and would give {row.graded_points} points for the code"
         for row in rows
         if row is not best
     ]
@@ -72,6 +73,16 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
     if is_disturbed and best.status == gradebook.GRADED:
         best = replace(best, remarks=[*best.remarks, DISTURBED])
     return replace(best, notes=[*best.notes, *others])
+
+
+def flags_in(graded: Graded) -> list[str]:
+    """Returns the signs of a forgery in a grading."""
+    return [UNSIGNED] if graded.trouble == UNSIGNED else flags_of(graded.report.encode())
+
+
+def trouble_in(graded: Graded) -> str:
+    """Returns why a grading has no report, in words that stay true if a flag is withdrawn."""
+    return "the graders have left no valid report" if graded.trouble == UNSIGNED else graded.trouble
 
 
 def feedback(row: Row, grading: Grading) -> str:
@@ -83,9 +94,11 @@ def feedback(row: Row, grading: Grading) -> str:
     graded = grading.ledger.run(row.run).graded
     earned, possible = total(row.marks)
     lines += [f"commit {row.version}"] if row.version else []
-    reported = json.loads(graded.report or "{}").get("max_points", possible)
-    if reported != possible or any(mark.weight != 1 for mark in row.marks):
-        lines += ["", "The report below has no weights. The mark counts these parts and weights:"]
+    report = json.loads(graded.report or "{}")
+    reported = report.get("points", earned), report.get("max_points", possible)
+    if reported != (earned, possible) or any(mark.weight != 1 for mark in row.marks):
+        which = "The mark" if row.override is None else "The computed mark"
+        lines += ["", f"The report below has no weights. {which} counts these parts and weights:"]
         for part in grading.parts:
             marks = [mark for mark in row.marks if mark.task.part == part]
             plain = total([replace(mark, weight=1) for mark in marks])
@@ -95,8 +108,23 @@ def feedback(row: Row, grading: Grading) -> str:
         days = f"{row.late_days} late day{'s' if row.late_days > 1 else ''}"
         lines += ["", f"The deadline was {shown_time(row.deadline)}. This commit uses {days}."]
         lines.append(f"That costs {row.penalty} % of the {earned} points that it has earned.")
-    notes = row.notes[1:] if graded.trouble else row.notes
-    return "\n".join(lines) + f"\n\n{autograde.feedback(notes, graded)}\n"
+    # After a decision, only its reason speaks to the student.
+    notes = [] if row.student.override else flags_in(graded)
+    notes += row.notes[1:] if graded.trouble else row.notes
+    none = "No points from the graders" if row.points else "No points"
+    ending = graded.trouble and f"{none}: {trouble_in(graded)}."
+    sections = ["\n".join(lines), "\n".join(notes), graded.text, ending]
+    return "\n\n".join(filter(None, sections)) + "\n"
+
+
+def summands(row: Row) -> str:
+    """Returns how a computed mark follows from the points of the graders, if it differs."""
+    earned = total(row.marks)[0]
+    lost = rounded(earned - row.graded_points)
+    steps = [f"minus {lost} for late days"] if lost else []
+    steps += [f"plus {one.points} for {one.title}" for one in row.extras]
+    is_needed = steps and row.override is None
+    return f" ({earned} from the graders, {', '.join(steps)})" if is_needed else ""
 
 
 def certificate_of(row: Row, grading: Grading, title: str) -> str:
@@ -111,8 +139,8 @@ def certificate_of(row: Row, grading: Grading, title: str) -> str:
         name=row.student.name,
         title=title,
         date=shown_time(run.at).split()[0],
-        parts=parts,
-        mark=f"{row.points} of {row.max_points}",
+        parts=parts if row.override is None else [],
+        mark=f"{row.points} of {row.max_points}{summands(row)}",
         commit=row.version,
         digest=row.digest,
         seed=run.seed_base,

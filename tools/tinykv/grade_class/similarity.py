@@ -67,7 +67,7 @@ def compare(rows: Sequence[Row], grading: Grading, ours: Workspace, folder: Path
         if files and any(mark.verdict != verdicts.NOT_STARTED for mark in row.marks):
             alike.setdefault(tuple(sorted(code[name] for name in files)), []).append(row)
     twins = {
-        row.student.id: [one.student.name for one in group if not row.student.is_with(one.student)]
+        row.student.id: [one for one in group if not row.student.is_with(one.student)]
         for group in alike.values()
         for row in group
     }
@@ -140,9 +140,11 @@ def write_flat(folder: Path, files: Mapping[str, bytes]) -> None:
         (folder / name.replace("/", "--")[-250:]).write_bytes(content)
 
 
-def flagged(row: Row, twins: Sequence[str]) -> Row:
+def flagged(row: Row, twins: Sequence[Row]) -> Row:
     """Returns a row that names the other students with the same code."""
     if not twins:
         return row
-    sentence = f"the code is identical to that of {listing(twins)}"
+    sentence = f"the code is identical to that of {listing([one.student.name for one in twins])}"
+    if any(one.digest != row.digest for one in twins):
+        sentence += ", in the graded parts and without comments and spaces"
     return replace(row, doubts=[sentence, *row.doubts])

@@ -62,9 +62,10 @@ def with_decisions(students: Sequence[Student], file: Path) -> list[Student]:
     rows: dict[Student, Student] = {}
     unknown: list[str] = []
     for row in roster.read(file, has_urls=False):
-        found = [one for one in students if row.id in (one.id, as_text(one.id), one.canvas_id)]
-        found += [one for one in students if row.canvas_id and one.canvas_id == row.canvas_id]
+        # A student's number at the university may be that of another student in Canvas.
+        found = [one for one in students if row.id in (one.id, as_text(one.id))]
         found += [one for one in students if row.moodle_id and one.moodle_id == row.moodle_id]
+        found += [one for one in students if one.canvas_id == (row.canvas_id or row.id)]
         name = as_text(row.name).casefold()
         found = found[:1] or [one for one in students if as_text(one.name).casefold() == name]
         if len(found) > 1 or (found and found[0] in rows):
