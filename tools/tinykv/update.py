@@ -22,6 +22,8 @@ from .workspace import EDITABLE, HANDOUT, Workspace, shown
 
 REMOTE = "handout"
 PROTECTED = ".github/"
+MESSAGE = "Update of the hand-out"
+SQUASHED = "Commit of the hand-out: "  # This line of a message stands for the missing parent.
 HELP = """\
 SOURCE is the hand-out repository of your course: a URL or a folder. It is remembered, so later
 updates need only ./tinykv update.
@@ -116,9 +118,13 @@ class Repository:
         if shared and not self.brings_protected(history):
             return shared
         # After squash(), the tree is newer than the shared commit.
-        commits = self.run("rev-list", "--first-parent", history, *[f"^{shared}"] * bool(shared))
+        since = f"{shared}..{history}" if shared else history
+        newer = self.run("rev-list", "--first-parent", since)
         mine = self._stamp("HEAD")
-        same = [commit for commit in f"{commits} {shared}".split() if self._stamp(commit) == mine]
+        same = [commit for commit in f"{newer} {shared}".split() if self._stamp(commit) == mine]
+        message = self.run("log", "-1", "--format=%B", f"--grep=^{SQUASHED}")
+        if recorded := [commit for commit in same if SQUASHED + commit in message]:
+            return recorded[0]
         if not same and shared:
             return shared
         if not same:
@@ -147,7 +153,7 @@ class Repository:
             except BaseException:
                 self.ask("reset", "--hard", before)  # All work is in this commit.
                 raise
-            self._commit_update(before)
+            self._commit_update(before, f"{MESSAGE}\n\n{SQUASHED}{new}")
         theirs = self.changed(base, new) & self.changed("HEAD", new)
         if any(name.startswith(PROTECTED) for name in theirs):
             command = f"git restore --source {new[:10]} -- {PROTECTED}"
@@ -164,7 +170,7 @@ class Repository:
         except BaseException:
             self.ask("reset", "--hard", before)  # All work is in this commit.
             raise
-        self._commit_update(before)
+        self._commit_update(before, MESSAGE)
 
     def _combine(self, base: str, new: str, before: str, kept: str = "") -> None:
         """Begins the merge, and resolves all conflicts outside of the folder `kept`."""
@@ -192,12 +198,12 @@ class Repository:
             if not kept or not name.startswith(kept):
                 self._resolve(name, name in editable, base, new, before)
 
-    def _commit_update(self, before: str) -> None:
+    def _commit_update(self, before: str, message: str) -> None:
         is_merge = self.ask("rev-parse", "--quiet", "--verify", "MERGE_HEAD")
         if not is_merge and not self.run("diff", "--cached", "--name-only"):
             say("the tree is up to date")
             return
-        self.run("commit", "--quiet", "--no-verify", "--message", "Update of the hand-out")
+        self.run("commit", "--quiet", "--no-verify", "--message", message)
         short = self.run("rev-parse", "--short", before)
         say(f"updated {len(self.changed(before, 'HEAD'))} files; before that, it was {short}")
 

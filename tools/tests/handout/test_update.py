@@ -240,6 +240,18 @@ class ProtectedFolderTest(HandoutTest):
                 self.assertEqual(self.run_in(root, "update"), "the tree is up to date\n")
                 self.assertEqual(git(root, "status", "--porcelain"), "")
 
+    def test_a_file_that_the_instructor_added_stays_as_the_student_filled_it_in(self):
+        root = self.student("init")
+        self.file("handout/report.md", "Your report\n")
+        git(self.handout, "add", "-A")
+        git(self.handout, "commit", "-qm", "A form")
+        self.run_in(root, "update", self.handout)
+        (root / "report.md").write_text("My report\n")
+        self.release("--through=2")
+        self.run_in(root, "update")
+        self.assertEqual((root / "report.md").read_text(), "My report\n")
+        self.assertTrue((root / SECOND).exists())
+
     def test_a_workflow_with_its_own_pin_stays_until_it_is_renewed(self):
         git(self.handout, "rm", "-q", tree.PIN)  # Version 1.0.0 has written such a hand-out.
         self.change(self.handout / tree.WORKFLOW, 'COMMIT: ""', f'COMMIT: "{"1" * 40}"')
