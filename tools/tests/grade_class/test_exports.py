@@ -55,8 +55,9 @@ EXPORTS = {
         f"Ann Lee,Ann,Lee,ann,9,10,1,2025-03-02T09:00:00Z,yes,{COMMIT},,",
     ),
     "grades.csv": (
-        "id,name,status,points,max_points,part 1,commit,processor_seconds,notes",
-        f"7,Ann,graded,90,100,100,{COMMIT},1,",
+        "id,name,status,points,max_points,part 1,commit,processor_seconds,notes,deadline,"
+        "late_days,points_before_penalty,last_commit_hours_late",
+        f"7,Ann,graded,90,100,100,{COMMIT},1,,2025-03-01 23:59:59 +0100,1,100,9",
     ),
     "a directory": ("Name,Extension,Group,Points,GitHub URL", "Ann,4711,A,9,https://x.org/ann"),
 }
@@ -78,6 +79,24 @@ class ExportsTest(unittest.TestCase):
                 self.assertEqual(self.read(*export, has_urls=False), ("", "", None, "", ""))
                 found = self.read(*export, url="./a", team="x", commit="abcdef0", override="5")
                 self.assertEqual(found, ("./a", "x", None, "abcdef0", "5"))
+
+    def test_an_added_column_may_stand_anywhere(self):
+        for name, title, cell in (
+            ("Classroom 50's download", "override", "5"),
+            ("Classroom 50's site", "commit", "abcdef0"),
+            ("grades.csv", "commit", "abcdef0"),
+        ):
+            titles, row = (line.split(",") for line in EXPORTS[name])
+            # Directly beside the export's column, only the warning can tell which one counts.
+            for at in set(range(len(titles))) - {titles.index(title), titles.index(title) + 1}:
+                with self.subTest(name, at=at):
+                    lines = [*titles[:at], title, *titles[at:]], [*row[:at], cell, *row[at:]]
+                    self.assertIn(cell, self.read(*map(",".join, lines), url="./a"))
+                    self.assertIn(f"{title!r} is ignored, because", self.said)
+
+    def test_a_form_with_a_commit_and_a_time_is_no_export(self):
+        found = self.read("name,url,commit,Submitted at", f"Ann,./a,{COMMIT},2025-03-01")
+        self.assertIn(COMMIT, found)
 
     def test_a_column_that_may_be_misunderstood_is_named(self):
         self.read(*EXPORTS["Canvas"], url="./a")

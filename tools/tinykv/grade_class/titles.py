@@ -38,12 +38,14 @@ TITLES = {
 }
 DECIDING = ("team", "deadline", "commit", "override")  # These kinds and the url can change a mark.
 
-# Each export has a column with the first title, and is recognised by the second one.
+# A system, the title of its column, and the titles by which we recognise its export. The number is
+# the column's distance to the right of the first of these.
 EXPORTS = (
-    ("override grade", "override grade", "Canvas"),  # This is a letter for the whole course.
-    ("override", "submission tag", "Classroom 50"),
-    ("commit", "submitted at", "Classroom 50"),  # This is the last submission, even a late one.
-    ("commit", "processor seconds", "grade-class"),
+    ("Canvas", "override grade", ("override grade",), 0),  # A letter for the whole course.
+    ("Classroom 50", "override", ("submission tag",), 4),
+    ("Classroom 50", "commit", ("submitted at", "max score"), 2),  # The last one, even if late.
+    ("grade-class", "commit", ("processor seconds",), -1),
+    ("grade-class", "deadline", ("points before penalty",), -2),  # It may be that of the class.
 )
 
 
@@ -58,11 +60,12 @@ def foreign(names: Sequence[str]) -> dict[int, str]:
     # Gradescope gives the scores of an assignment its title, which may be anything.
     pairs = enumerate(pairwise(names))
     found = {at: "Gradescope" for at, (one, after) in pairs if after == f"{one} max points"}
-    for title, sign, system in EXPORTS:
-        if title in names and sign in names:
-            # The instructor may have added a column with the same title.
-            same = [(abs(at - names.index(sign)), at) for at, n in enumerate(names) if n == title]
-            found[min(same)[1]] = system
+    for system, title, signs, distance in EXPORTS:
+        if {title, *signs} <= set(names):
+            # The instructor may have added a column with the same title, which moves this one away.
+            usual = names.index(signs[0]) + distance
+            same = [at for at, name in enumerate(names) if name == title]
+            found[min((abs(at - usual), -at * distance, at) for at in same)[-1]] = system
     return found
 
 
@@ -99,16 +102,19 @@ def remarks(
     others = foreign(names)
     kinds = ("url", *DECIDING) if has_urls else ("override",)
     for at in sorted(filled & others.keys()):
-        for kind in (kind for kind in kinds if kind in names[at].split() and kind not in places):
+        for kind in (kind for kind in kinds if kind in names[at].split()):
             why = f"the column {titles[at]!r} is ignored, because {others[at]} writes it"
-            yield f"{why}; for your own, add a column {kind!r}"
+            if kind in places:
+                yield f"{why}; column number {places[kind][0] + 1} counts as {kind!r}"
+            else:
+                yield f"{why}; for your own, add a column {kind!r}"
     for kind in (kind for kind in kinds if kind in places):
         first, *rest = places[kind]
         if first in filled and kind != "url" and names[first] != kind:
             yield f"the column {titles[first]!r} counts as {kind!r}; rename it if it is not for us"
         for at in (at for at in rest if at in filled):
             yield f"the column {titles[at]!r} is ignored, because {titles[first]!r} is the {kind}"
-    if not has_urls and "processor seconds" not in names:  # A copy of grades.csv has both.
+    if not has_urls:
         for at in (places[kind][0] for kind in ("deadline", "commit") if kind in places):
             if at in filled:
                 yield f"the column {titles[at]!r} counts only in the roster with the repositories"
