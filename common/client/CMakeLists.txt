@@ -31,7 +31,7 @@ if(TINYKV_PRODUCT)
   add_subdirectory(product)
 endif()
 
-set(txn_product product/async_commit.cc product/early_start.cc product/locking.cc product/pessimistic_locks.cc
+set(txn_product product/async_commit.cc product/locking.cc product/pessimistic_locks.cc
   product/range_calls.cc product/range_set.cc product/reservation.cc product/serializable_commit.cc)
 list(TRANSFORM txn_product PREPEND ../)
 add_subdirectory(txn)  # transactions

@@ -49,10 +49,8 @@ void InstallTinyKvCalls(Server& server, const CallTargets& to) {
   auto prewrite = Bound(txn, &TxnHandlers::KvPrewrite);
   auto changes = Bound(txn, &TxnHandlers::KvChanges);
   auto roll_back = Bound(txn, &TxnHandlers::KvBatchRollback);
-  auto batch_get = GuardedRead(to, Bound(txn, &TxnHandlers::KvBatchGet));
   auto scan = GuardedRead(to, Bound(txn, &TxnHandlers::KvScan));
 #ifdef TINYKV_PRODUCT
-  batch_get = to.serializable->WithCheckForChanges(std::move(batch_get));
   scan = WithPackedPairs(std::move(scan));
   roll_back = Bound(*to.async, &AsyncCommits::KvBatchRollback);
   prewrite = to.large->WithThreadsForLoads(std::move(prewrite));
@@ -74,7 +72,7 @@ void InstallTinyKvCalls(Server& server, const CallTargets& to) {
 #endif
   TinyKvHandlers& table = server.handlers();
   SetOnce(table.kv_get, GuardedRead(to, Bound(txn, &TxnHandlers::KvGet)));
-  SetOnce(table.kv_batch_get, std::move(batch_get));
+  SetOnce(table.kv_batch_get, GuardedRead(to, Bound(txn, &TxnHandlers::KvBatchGet)));
   SetOnce(table.kv_scan, std::move(scan));
   SetOnce(table.kv_changes, GuardedRead(to, std::move(changes)));
   SetOnce(table.coprocessor, GuardedRead(to, Bound(to.coprocessor, &sql::Coprocessor::Handle)));

@@ -77,8 +77,7 @@ class TxnParts {
                   {.new_timestamp = parts.new_timestamp,
                    .safe_point = [this] { return database_.OldestTimestamp(); },
                    .clock = &SystemClock(),
-                   .commit_timestamp = parts.commit_timestamp,
-                   .has_spare_timestamps = parts.commit_timestamp != nullptr},
+                   .commit_timestamp = parts.commit_timestamp},
                   LocksOfProduct()),
         verified_(parts.storage, handlers_, *cluster_, CollectorOfProduct()),
         raw_(RawAccess::Make(raw)),
@@ -208,7 +207,6 @@ class ClusterStore final : public RegionServer {
     };
     TKV_ASSIGN_OR_RETURN(timestamps_, connect(kTimestampTimeout));
     TKV_ASSIGN_OR_RETURN(commit_timestamps_, connect(kCommitTimestampTimeout));
-    commit_timestamps_->TakeSpares();
     const txn::StoreParts parts = {
         .config = config,
         .server = server,

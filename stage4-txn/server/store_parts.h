@@ -29,7 +29,7 @@ struct StoreParts {
   std::function<uint32_t()> format_level = nullptr;
   std::function<void(TikvService&)> add_store_calls = nullptr;
   StoreCare* care = nullptr;
-  TimestampSource commit_timestamp = nullptr;  // with spare timestamps; see SchedulerAnswers
+  TimestampSource commit_timestamp = nullptr;  // see SchedulerAnswers
   std::function<void(std::string_view key)> note_contention = nullptr;
 };
 

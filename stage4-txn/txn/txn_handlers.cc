@@ -133,9 +133,6 @@ asio::awaitable<absl::StatusOr<kvrpcpb::PrewriteResponse>> TxnHandlers::KvPrewri
   }
   kvrpcpb::PrewriteResponse response;
   response.set_commit_version(result.commit_timestamp);
-  if (result.is_new_commit && has_spare_timestamps_) {
-    response.set_spare_timestamp(result.commit_timestamp + 1);
-  }
   response.set_min_commit_ts(result.min_commit_ts);
   for (KeyRefusal& refusal : result.refusals) {
     // With these rules, all other refusals are conflicts.
@@ -220,8 +217,7 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
                                    result.refusals[0].reason == KeyRefusal::Reason::kConflict)) {
     CountConflictAt(result.refusals[0].key);
   }
-  result.is_new_commit = storage.has_committed();
-  if (result.is_new_commit) ++committed_transactions_;
+  if (storage.has_committed()) ++committed_transactions_;
   if (async && result.refusals.empty()) {
     TKV_CO_ASSIGN_OR_RETURN(result.min_commit_ts, async->MinCommitTimestamp());
   }

@@ -62,8 +62,6 @@ struct SchedulerAnswers {
   // If this is set, one-phase commits use it instead of `new_timestamp`. It should give up soon,
   // because readers wait meanwhile.
   TimestampSource commit_timestamp = nullptr;
-  // If this is true, a call of `commit_timestamp` that returns t also reserves t + 1.
-  bool has_spare_timestamps = false;
 };
 
 class TxnHandlers final {
@@ -87,7 +85,6 @@ class TxnHandlers final {
         limits_(limits),
         new_timestamp_(std::move(scheduler.new_timestamp)),
         commit_timestamp_(scheduler.commit_timestamp ? scheduler.commit_timestamp : new_timestamp_),
-        has_spare_timestamps_(scheduler.has_spare_timestamps),
         future_(new_timestamp_, scheduler.clock),
         locks_(make_locks ? make_locks({*this, executor_, latches_, new_timestamp_}) : nullptr) {}
 
@@ -216,7 +213,6 @@ class TxnHandlers final {
   const TxnLimits limits_;
   const TimestampSource new_timestamp_;
   const TimestampSource commit_timestamp_;
-  const bool has_spare_timestamps_;
   TimestampLimit future_;
   PendingCommits commits_{executor_};
   Latches latches_{executor_};

@@ -56,9 +56,8 @@ absl::StatusOr<std::unique_ptr<BankLoad>> BankLoad::Make(const SoakLoadOptions& 
       *load->database_, Bank::Options{.accounts = options.keys, .clerks = options.workers},
       [&base = *load](const std::string& what) { base.Report(what); });
   if (options.history != nullptr) {
-    TKV_ASSIGN_OR_RETURN(load->recorded_database_, Database::Open(client, transactions));
-    load->recorded_ = std::make_unique<RecordedTxns>(*load->recorded_database_, *options.history,
-                                                     options.keys, &load->counters());
+    load->recorded_ =
+        std::make_unique<RecordedTxns>(*load->database_, *options.history, options.keys);
   }
   TKV_RETURN_IF_ERROR(load->AddTimestampProbes(options.schedulers));
   return load;

@@ -44,8 +44,6 @@ class BankLoad final : public ClusterLoad {
   const SoakLoadOptions options_;
   std::unique_ptr<Database> database_;
   std::unique_ptr<Bank> bank_;
-  // In a shared database, the many transfers would use up the timestamps for early starts.
-  std::unique_ptr<Database> recorded_database_;
   std::unique_ptr<RecordedTxns> recorded_;  // null if no history is wanted
   // This is destroyed first, because its tasks use the other members.
   std::unique_ptr<Executor> threads_;

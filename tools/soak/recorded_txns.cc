@@ -86,13 +86,8 @@ void RunSteps(Transaction& txn, const Texts& texts, check::JepsenWriter::Call& c
 
 }  // namespace
 
-RecordedTxns::RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts,
-                           Counters* counters)
-    : database_(database),
-      history_(history),
-      accounts_(accounts),
-      counters_(counters),
-      slots_(kLists + kRegisters) {}
+RecordedTxns::RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts)
+    : database_(database), history_(history), accounts_(accounts), slots_(kLists + kRegisters) {}
 
 absl::Status RecordedTxns::UseLists(Random& random, TxnMode mode) {
   std::vector<size_t> lists(kLists);
@@ -134,14 +129,11 @@ absl::Status RecordedTxns::Run(check::JepsenWriter::Call call, TxnMode mode, boo
   const auto body = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
     // A repetition would write the same values, and so hide the effects of a failed attempt.
     if (++attempts > 1) co_return MakeStatus(absl::StatusCode::kAborted, "the attempt has failed");
-    if (counters_ != nullptr && txn.has_early_start()) {
-      counters_->Call("early start", false, absl::OkStatus());
-    }
     TKV_CO_ASSIGN_OR_RETURN(const Texts texts, co_await ReadTexts(txn, mode, at_once, keys));
     RunSteps(txn, texts, answered);
     co_return absl::OkStatus();
   };
-  // Only Run() starts early, and Begin() does not.
+  // Unlike Begin(), Run() lets all locks begin in the memory of a leader.
   absl::Status status = WaitFor(InlineExecutor(), database_.Run(body)).status();
   if (status.ok()) {
     history_.End(answered, Outcome::kOk);

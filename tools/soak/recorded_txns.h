@@ -24,16 +24,13 @@
 #include "common/client/txn/database.h"
 #include "graders/check/jepsen_writer.h"
 #include "tools/soak/bank.h"
-#include "tools/soak/counters.h"
 
 namespace tinykv::soak {
 
 class RecordedTxns {
  public:
-  // The arguments must outlive this object. `accounts` is the size of the bank. `counters` counts
-  // the early starts, and may be null.
-  RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts,
-               Counters* counters = nullptr);
+  // `database` and `history` must outlive this object. `accounts` is the size of the bank.
+  RecordedTxns(Database& database, check::JepsenWriter& history, uint32_t accounts);
 
   // Run one random transaction of each kind. Errors: those of Database::Commit().
   absl::Status UseLists(Random& random, TxnMode mode = TxnMode::kOptimistic);
@@ -57,7 +54,6 @@ class RecordedTxns {
   Database& database_;
   check::JepsenWriter& history_;
   const uint32_t accounts_;
-  Counters* const counters_;
   Mutex mutex_;
   std::vector<Slot> slots_ ABSL_GUARDED_BY(mutex_);  // first the lists, then the registers
   uint64_t keys_ ABSL_GUARDED_BY(mutex_) = 0;        // the number of keys so far

@@ -1,40 +1,23 @@
-// EarlyStarts keeps the spare timestamps of a Database, and decides which attempts start with one.
+// EarlyStarts does nothing. It exists only because version 1.0.0 has installed this header.
 //
-// Thread-safety: safe. A std::shared_ptr must own the object.
+// Thread-safety: safe.
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <memory>
 
-#include "common/base/mutex.h"
 #include "common/client/txn/services.h"
 
 namespace tinykv {
 
 class EarlyStarts : public std::enable_shared_from_this<EarlyStarts> {
  public:
-  explicit EarlyStarts(Services& services) : services_(services) {}
+  explicit EarlyStarts(Services& /*services*/) {}
 
-  // These methods implement those of ClientLocking.
-  void AddSpare(SpareTimestamp spare);
-  std::shared_ptr<EarlyStart> StartEarly();
-  std::shared_ptr<EarlyStart> FindRevealed(uint64_t timestamp);
-  void Stop();
-
- private:
-  class Attempt;
-
-  // Notes an early start that has saved nothing.
-  void NoteMiss();
-
-  Services& services_;
-  Mutex mutex_;
-  std::deque<SpareTimestamp> spares_ ABSL_GUARDED_BY(mutex_);
-  std::map<uint64_t, std::weak_ptr<EarlyStart>> running_ ABSL_GUARDED_BY(mutex_);  // by spare
-  int credit_ ABSL_GUARDED_BY(mutex_) = 0;  // Each commit raises it, and each miss lowers it.
-  bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
+  void AddSpare(SpareTimestamp /*spare*/) {}
+  std::shared_ptr<EarlyStart> StartEarly() { return nullptr; }
+  std::shared_ptr<EarlyStart> FindRevealed(uint64_t /*timestamp*/) { return nullptr; }
+  void Stop() {}
 };
 
 }  // namespace tinykv

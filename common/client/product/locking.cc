@@ -10,7 +10,6 @@
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/client/product/async_commit.h"
-#include "common/client/product/early_start.h"
 #include "common/client/product/pessimistic_locks.h"
 #include "common/client/product/reservation.h"
 #include "common/client/product/serializable_commit.h"
@@ -32,13 +31,6 @@ class ProductLocking final : public ClientLocking {
   std::unique_ptr<RangeReservation> NewReservation() override {
     return NewRangeReservation(services_);
   }
-
-  void AddSpare(SpareTimestamp spare) override { early_->AddSpare(spare); }
-  std::shared_ptr<EarlyStart> StartEarly() override { return early_->StartEarly(); }
-  std::shared_ptr<EarlyStart> FindRevealed(uint64_t timestamp) override {
-    return early_->FindRevealed(timestamp);
-  }
-  void StopEarlyStarts() override { early_->Stop(); }
 
   std::shared_ptr<TimedCommit> NewCommit(const Transaction& txn, Duration end) override {
     // An async commit is complete with its last lock, which is too early for a check of the reads.
@@ -100,7 +92,6 @@ class ProductLocking final : public ClientLocking {
   }
 
   Services& services_;
-  const std::shared_ptr<EarlyStarts> early_ = std::make_shared<EarlyStarts>(services_);
   Mutex mutex_;
   // The transactions with these start timestamps can only commit after these timestamps.
   std::map<uint64_t, uint64_t> pushes_ ABSL_GUARDED_BY(mutex_);

@@ -5,7 +5,6 @@
 
 #include "common/base/mutex.h"
 #include "common/base/status.h"
-#include "common/client/txn/timed_operation.h"
 #include "common/env/burst.h"
 #include "common/env/coroutine.h"
 #include "common/env/executor.h"
@@ -72,13 +71,6 @@ absl::StatusOr<uint64_t> RunOnThisThread(Database& database, std::optional<Isola
 }
 
 }  // namespace
-
-uint64_t Snapshot::timestamp() const {
-  if (snapshot_.early_ == nullptr) return snapshot_.timestamp_;
-  TimedOperation operation(snapshot_.services());
-  const auto timestamp = WaitFor(InlineExecutor(), snapshot_.early_->CatchUp(operation.services()));
-  return timestamp.ok() ? *timestamp : snapshot_.early_->Reveal();
-}
 
 absl::Status Snapshot::ScanEach(std::string start, std::string end,
                                 const tinykv::Snapshot::Visitor& visitor, size_t limit) const {

@@ -32,7 +32,7 @@ class Snapshot {
  public:
   explicit Snapshot(tinykv::Snapshot snapshot) : snapshot_(std::move(snapshot)) {}
 
-  uint64_t timestamp() const;
+  uint64_t timestamp() const { return snapshot_.timestamp(); }
   absl::StatusOr<std::optional<std::string>> Get(std::string key) const {
     return WaitFor(InlineExecutor(), snapshot_.Get(std::move(key)));
   }

@@ -63,13 +63,7 @@ Database::~Database() = default;
 asio::awaitable<absl::StatusOr<Snapshot>> Database::Read() {
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t timestamp,
                           co_await services_.cluster.TimestampUntil(services_.EndFromNow()));
-  co_return Snapshot(services_, timestamp);
-}
-
-Snapshot Database::ReadAt(uint64_t timestamp) {
-  Snapshot snapshot(services_, timestamp);
-  if (services_.locking != nullptr) snapshot.early_ = services_.locking->FindRevealed(timestamp);
-  return snapshot;
+  co_return ReadAt(timestamp);
 }
 
 asio::awaitable<absl::Status> Database::Keep(uint64_t timestamp) {
@@ -102,18 +96,8 @@ asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginWit
 
 asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> Database::BeginAttemptOf(
     Retries& retries) {
-  const IsolationLevel level = services_.options.isolation;
-  const bool may_start_early = services_.locking != nullptr && retries.is_first_attempt();
-  std::shared_ptr<EarlyStart> early = may_start_early ? services_.locking->StartEarly() : nullptr;
-  std::unique_ptr<Transaction> txn;
-  if (early == nullptr) {
-    TKV_CO_ASSIGN_OR_RETURN(txn, co_await BeginReserved(level, retries.reservation()));
-  } else {
-    txn = std::make_unique<Transaction>(services_, early->start(), early->began());
-    txn->early_ = std::move(early);
-    TKV_CO_RETURN_IF_ERROR(txn->SetIsolation(level));
-    retries.NoteEarlyStart();
-  }
+  TKV_CO_ASSIGN_OR_RETURN(
+      auto txn, co_await BeginReserved(services_.options.isolation, retries.reservation()));
   txn->is_repeatable_ = true;
   co_return txn;
 }
@@ -135,16 +119,11 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
   absl::Status turn = retries.CheckTurn(*txn.writes());
   // The transaction that has the turn may be waiting for the locks of this one.
   if (!turn.ok() && txn.locks() == nullptr) co_return turn;
-  if (txn.has_early_start()) {
-    const auto prepared = co_await txn.early_->Prepare(!txn.writes()->empty());
-    TKV_CO_RETURN_IF_ERROR(prepared.status());
-  }
   const Duration began = services_.clock.Now();
   auto commit = txn.writes()->empty() || txn.locks() != nullptr
                     ? Commit(txn)
                     : CommitUntil(services_, txn, retries.EndOfCommit());
   absl::StatusOr<uint64_t> result = co_await std::move(commit);
-  if (!result.ok() && txn.has_early_start()) result = txn.early_->Explain(result.status());
   const bool has_failed_early =
       txn.locks() != nullptr && txn.locks()->is_aborted() && !IsDeadlock(result.status());
   const bool may_starve =
@@ -154,7 +133,6 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
 }
 
 absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
-  if (txn.has_early_start() && txn.early_->must_repeat()) return absl::OkStatus();
 #ifdef TINYKV_PRODUCT
   // A serializable body that has seen both its snapshot and a newer value may have failed because
   // of data that never existed together. So it runs again.
@@ -169,11 +147,7 @@ absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
 }
 
 asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& txn) {
-  uint64_t snapshot = txn.start_timestamp();
-  if (txn.has_early_start()) {
-    TKV_CO_ASSIGN_OR_RETURN(snapshot, co_await txn.early_->Prepare(!txn.writes()->empty()));
-  }
-  if (txn.writes()->empty()) co_return snapshot;
+  if (txn.writes()->empty()) co_return txn.timestamp();
   if (txn.locks() != nullptr) co_return co_await txn.locks()->Commit();
   // The stores would take these writes for a repetition of the committed ones.
   if (txn.has_late_writes_)

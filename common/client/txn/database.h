@@ -83,7 +83,7 @@ class Database {
   asio::awaitable<absl::StatusOr<Snapshot>> Read();
 
   // Returns a snapshot of past data. `timestamp` is that of an earlier snapshot or commit.
-  Snapshot ReadAt(uint64_t timestamp);
+  Snapshot ReadAt(uint64_t timestamp) { return Snapshot(services_, timestamp); }
 
   // Returns a stream of the changes that are committed after the timestamp `after`, to the keys
   // from `start` on and before `end`. An empty `end` means that the range has no end.
@@ -129,8 +129,8 @@ class Database {
   // Does the same for a transaction that may be repeated. It lets others go first that have already
   // failed because of a conflict at the same key.
   asio::awaitable<absl::StatusOr<uint64_t>> Commit(const Transaction& txn, Retries& retries);
-  // Does what Begin() does, but may start early, and keeps the transaction from starving. The
-  // course has neither, so the exercise does not need this.
+  // Does what Begin() does, but keeps the transaction from starving. The course has no
+  // reservations, so the exercise does not need this.
   asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginAttemptOf(Retries& retries);
   // Implements the methods that begin a transaction. `reservation` may be null.
   asio::awaitable<absl::StatusOr<std::unique_ptr<Transaction>>> BeginReserved(

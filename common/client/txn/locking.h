@@ -1,6 +1,5 @@
 // ClientLocking is what the product adds to the transactions of the course: pessimistic locks,
-// async commit, serializable transactions, early starts, and reads that pass the locks of running
-// transactions.
+// async commit, serializable transactions, and reads that pass the locks of running transactions.
 //
 // common/client/product/ implements these interfaces. Hand-outs lack that folder, and no exercise
 // needs them.
@@ -80,37 +79,25 @@ class RangeReservation {
   virtual asio::awaitable<absl::StatusOr<uint64_t>> Renew() = 0;
 };
 
-// A store sends a SpareTimestamp with the answer to a one-phase commit.
+// The library does not use the next two types. They keep programs for version 1.0.0 compiling.
 struct SpareTimestamp {
   uint64_t timestamp = 0;
-  Duration requested = {};  // on the client's clock, before the scheduler has issued it
+  Duration requested = {};
 };
 
-// An EarlyStart lets an attempt of Database::Run() begin with a spare timestamp, instead of waiting
-// for a new one. Where this could show old data, the attempt first catches up with the present.
-//
 // Thread-safety: safe.
 class EarlyStart {
  public:
   virtual ~EarlyStart() = default;
 
-  // Return the arguments of Transaction's constructor. CatchUp() may change the start.
   virtual uint64_t start() const = 0;
   virtual Duration began() const = 0;
-  // Returns whether the body must run again, whatever its result is.
   virtual bool must_repeat() const = 0;
-
-  // Reads sorted keys. Returns nullopt unless their values are current. The caller then catches up.
   virtual asio::awaitable<std::optional<kvrpcpb::BatchGetResponse>> TryRead(
       std::vector<std::string> keys) = 0;
-  // Returns the timestamp of all further reads. `services` are those of a TimedOperation.
   virtual asio::awaitable<absl::StatusOr<uint64_t>> CatchUp(Services& services) = 0;
-  // Returns the snapshot's timestamp at once. If that is the spare one, the body must run again.
   virtual uint64_t Reveal() = 0;
-  // Returns the timestamp of a transaction whose body has ended. Errors: kAborted if the body must
-  // run again; those of reads.
   virtual asio::awaitable<absl::StatusOr<uint64_t>> Prepare(bool has_writes) = 0;
-  // Turns the error of a commit into a conflict, if the spare timestamp may have caused it.
   virtual absl::Status Explain(absl::Status error) = 0;
 };
 
@@ -129,10 +116,9 @@ class ClientLocking {
   virtual std::shared_ptr<RecordedReads> NewReads() { return nullptr; }
   virtual std::unique_ptr<RangeReservation> NewReservation() { return nullptr; }
 
+  // The library never calls these four methods. They remain from version 1.0.0.
   virtual void AddSpare(SpareTimestamp /*spare*/) {}
-  // Returns null if the next attempt should get a new timestamp.
   virtual std::shared_ptr<EarlyStart> StartEarly() { return nullptr; }
-  // Returns the running attempt that has revealed this spare timestamp, or null.
   virtual std::shared_ptr<EarlyStart> FindRevealed(uint64_t /*timestamp*/) { return nullptr; }
   virtual void StopEarlyStarts() {}
 

@@ -21,7 +21,6 @@ constexpr Duration kPauseMax = std::chrono::milliseconds(10);
 }  // namespace
 
 asio::awaitable<bool> Retries::Wait(absl::Status conflict) {
-  if (std::exchange(has_early_start_, false)) schedule_ = services_.NewSchedule();
   const std::optional<Duration> pause = schedule_.NextPause(services_.clock.Now());
   if (!pause) co_return false;
   if (reservation() != nullptr) {

@@ -35,15 +35,16 @@ class Retries {
   // least a quarter of the usual time. After a body that has used up all time, it is the usual one.
   Duration EndOfCommit() const;
 
-  // Only the product needs the last four methods; see EarlyStart and RangeReservation.
-  bool is_first_attempt() const { return schedule_.attempts() == 0; }
-  // Gives the other attempts their whole time, because the first may fail only for starting early.
-  void NoteEarlyStart() { has_early_start_ = true; }
+  // Only the product needs the next two methods; see RangeReservation.
   void NoteConflict(const Transaction& txn, Duration commit_began);
   // Returns null unless the next attempt needs the reservation.
   RangeReservation* reservation() const {
     return reservation_ != nullptr && reservation_->is_needed() ? reservation_.get() : nullptr;
   }
+
+  // The library never calls these two methods. They remain from version 1.0.0.
+  bool is_first_attempt() const { return schedule_.attempts() == 0; }
+  void NoteEarlyStart() {}
 
  private:
   // Returns whether this transaction has its turn for a key, or for any key if `key` is empty.
@@ -51,7 +52,6 @@ class Retries {
 
   Services& services_;
   RetrySchedule schedule_;
-  bool has_early_start_ = false;
   Keys keys_;                                      // of the last attempt
   std::optional<Turns::Turn> turn_;                // for the keys of an earlier attempt
   std::unique_ptr<RangeReservation> reservation_;  // null before NoteConflict()

@@ -39,15 +39,6 @@ absl::Status Unpack(const kvrpcpb::ScanResponse& response,
 
 }  // namespace
 
-uint64_t Snapshot::timestamp() const {
-  if (writes_ != nullptr && services_->locking != nullptr) services_->locking->StopEarlyStarts();
-  return early_ != nullptr ? early_->Reveal() : timestamp_;
-}
-
-uint64_t Snapshot::start_timestamp() const {
-  return early_ != nullptr ? early_->start() : timestamp_;
-}
-
 asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::string key) const {
   if (writes_ != nullptr) {
     const auto own = writes_->find(key);
@@ -57,24 +48,16 @@ asio::awaitable<absl::StatusOr<std::optional<std::string>>> Snapshot::Get(std::s
   if (reads_ != nullptr) reads_->Add(key, After(key));
   TimedOperation operation(*services_);
   Services& services = operation.services();
-  uint64_t timestamp = timestamp_;
-  if (early_ != nullptr) {
-    Keys keys(1, key);
-    auto current = co_await early_->TryRead(std::move(keys));
-    if (current && current->pairs().empty()) co_return std::nullopt;
-    if (current) co_return std::move(*current->mutable_pairs(0)->mutable_value());
-    TKV_CO_ASSIGN_OR_RETURN(timestamp, co_await early_->CatchUp(services));
-  }
   kvrpcpb::GetRequest request;
   request.set_key(key);
-  request.set_version(timestamp);
+  request.set_version(timestamp_);
   RetrySchedule schedule = services.NewSchedule();
   while (true) {
     auto response = co_await services.cluster.Call(KeySpan(key), request);
     absl::Status result = response.status();
     if (response.ok()) {
       if (response->has_error()) {
-        result = co_await services.SettleOrPass(std::move(*response->mutable_error()), timestamp,
+        result = co_await services.SettleOrPass(std::move(*response->mutable_error()), timestamp_,
                                                 schedule, *request.mutable_context());
       } else if (response->not_found()) {
         co_return std::nullopt;
@@ -113,17 +96,6 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
   kvrpcpb::Context context;
   TimedOperation operation(*services_);
   Services& services = operation.services();
-  uint64_t timestamp = timestamp_;
-  if (early_ != nullptr && !keys.empty()) {
-    auto current = co_await early_->TryRead(keys);
-    if (current) {
-      for (kvrpcpb::KvPair& pair : *current->mutable_pairs()) {
-        found.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
-      }
-      co_return found;
-    }
-    TKV_CO_ASSIGN_OR_RETURN(timestamp, co_await early_->CatchUp(services));
-  }
   RetrySchedule schedule = services.NewSchedule();
   while (!keys.empty()) {
     std::vector<Keys> groups = services.cluster.GroupByRegion(keys);
@@ -138,7 +110,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
     }
     kvrpcpb::BatchGetRequest request;
     if (!context.passed_locks().empty()) *request.mutable_context() = context;
-    request.set_version(timestamp);
+    request.set_version(timestamp_);
     for (const std::string& key : keys) request.add_keys(key);
     auto response = co_await services.cluster.Call(KeySpan(keys), std::move(request));
     absl::Status result = response.status();
@@ -149,7 +121,7 @@ asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(
         if (pair.has_error()) {
           keys.push_back(pair.error().locked().key());  // Read it again.
           if (!quota.Admits(pair.error())) continue;
-          result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp,
+          result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp_,
                                                        schedule, context));
         } else {
           found.push_back({std::move(*pair.mutable_key()), std::move(*pair.mutable_value())});
@@ -209,14 +181,10 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> Snapshot::ReadPage(
   request.set_end_key(range.end);
   request.set_reverse(range.is_reverse);
   request.set_limit(pairs_max);
+  request.set_version(timestamp_);
   request.set_accepts_packed(true);
   TimedOperation operation(*services_);
   Services& services = operation.services();
-  uint64_t timestamp = timestamp_;
-  if (early_ != nullptr) {
-    TKV_CO_ASSIGN_OR_RETURN(timestamp, co_await early_->CatchUp(services));
-  }
-  request.set_version(timestamp);
   RetrySchedule schedule = services.NewSchedule();
   while (true) {
     auto response = co_await services.cluster.Call(
@@ -230,7 +198,7 @@ asio::awaitable<absl::StatusOr<kvrpcpb::ScanResponse>> Snapshot::ReadPage(
       LockQuota quota;
       for (kvrpcpb::KvPair& pair : *response->mutable_pairs()) {
         if (!pair.has_error() || !quota.Admits(pair.error())) continue;
-        result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp,
+        result.Update(co_await services.SettleOrPass(std::move(*pair.mutable_error()), timestamp_,
                                                      schedule, *request.mutable_context()));
       }
     }

@@ -47,9 +47,7 @@ class Snapshot {
   // The arguments of a Visitor are valid only during the call.
   using Visitor = std::function<void(std::string_view key, std::string_view value)>;
 
-  // Asking a Transaction for its timestamp turns TransactionOptions::early_start off. If it has
-  // already started early, the result may be too old, and Database::Run() then repeats the body.
-  uint64_t timestamp() const;
+  uint64_t timestamp() const { return timestamp_; }
 
   // Returns the value, or nullopt if the key does not exist.
   asio::awaitable<absl::StatusOr<std::optional<std::string>>> Get(std::string key) const;
@@ -83,10 +81,10 @@ class Snapshot {
   // Returns null unless the snapshot belongs to a serializable transaction.
   RecordedReads* reads() const { return reads_.get(); }
   void set_reads(std::shared_ptr<RecordedReads> reads) { reads_ = std::move(reads); }
-  // Returns null unless the snapshot has begun with a spare timestamp.
-  EarlyStart* early_start() const { return early_.get(); }
+  // Returns null. This method remains from version 1.0.0.
+  EarlyStart* early_start() const { return nullptr; }
   // Returns the timestamp that names the transaction in the stores.
-  uint64_t start_timestamp() const;
+  uint64_t start_timestamp() const { return timestamp_; }
 
  private:
   friend class Database;
@@ -127,7 +125,6 @@ class Snapshot {
   // Reads see these writes. Null if the snapshot does not belong to a transaction.
   std::shared_ptr<const WriteBuffer> writes_ = nullptr;
   std::shared_ptr<RecordedReads> reads_ = nullptr;
-  std::shared_ptr<EarlyStart> early_ = nullptr;
 };
 
 }  // namespace tinykv

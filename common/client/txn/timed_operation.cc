@@ -104,15 +104,11 @@ asio::awaitable<absl::StatusOr<TxnResponse>> TimedCommit::Forward(KeySpan keys, 
     ++traces_;
     MarkLockedKeys(*prewrite);
   }
-  const Duration sent = services().clock.Now();
   absl::StatusOr<TxnResponse> response =
       co_await TimedOperation::Send(std::move(keys), std::move(request));
   if (response.ok()) {
     if (IsProgress(*response)) Renew();
     if (IsRefusedPrewrite(*response)) --traces_;
-    const auto* const prewritten = std::get_if<kvrpcpb::PrewriteResponse>(&*response);
-    const uint64_t spare = prewritten != nullptr ? prewritten->spare_timestamp() : 0;
-    if (spare != 0 && services().locking != nullptr) services().locking->AddSpare({spare, sent});
     co_return response;
   }
   absl::Status error = response.status();

@@ -36,6 +36,7 @@ class TimestampClient {
   asio::awaitable<absl::StatusOr<uint64_t>> Get(std::optional<Duration> until = std::nullopt);
 
   // Lets each caller of Get() also own the timestamp after its result. REQUIRES: no call has begun.
+  // TinyKV never calls this method, which remains from version 1.0.0.
   void TakeSpares() { stride_ = 2; }
 
   // Other requests may use the same connection to the scheduler.

@@ -5,14 +5,13 @@
 
 #include "common/base/status.h"
 #include "common/client/txn/services.h"
-#include "common/client/txn/timed_operation.h"
 
 namespace tinykv {
 
 asio::awaitable<absl::StatusOr<std::optional<std::string>>> Transaction::GetForUpdate(
     std::string key) {
   if (key.empty()) co_return absl::InvalidArgumentError("the key is empty");
-  if (locks_ == nullptr) TKV_CO_RETURN_IF_ERROR(co_await BeginLocking());
+  if (locks_ == nullptr) TKV_CO_RETURN_IF_ERROR(BeginLocking());
   co_return co_await locks_->GetForUpdate(std::move(key));
 }
 
@@ -20,22 +19,16 @@ asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> Transaction:
     std::vector<std::string> keys) {
   if (keys.empty()) co_return std::map<std::string, std::string>();
   if (std::ranges::count(keys, "") > 0) co_return absl::InvalidArgumentError("a key is empty");
-  if (locks_ == nullptr) TKV_CO_RETURN_IF_ERROR(co_await BeginLocking());
+  if (locks_ == nullptr) TKV_CO_RETURN_IF_ERROR(BeginLocking());
   co_return co_await locks_->GetManyForUpdate(std::move(keys));
 }
 
-asio::awaitable<absl::Status> Transaction::BeginLocking() {
+absl::Status Transaction::BeginLocking() {
   if (services().locking == nullptr) {
-    co_return absl::UnimplementedError("this client has no pessimistic locks");
-  }
-  // Locks name the start timestamp, so it cannot change later.
-  if (has_early_start()) {
-    TimedOperation operation(services());
-    const absl::StatusOr<uint64_t> snapshot = co_await early_start()->CatchUp(operation.services());
-    TKV_CO_RETURN_IF_ERROR(snapshot.status());
+    return absl::UnimplementedError("this client has no pessimistic locks");
   }
   locks_ = services().locking->NewLocks(*this);
-  co_return absl::OkStatus();
+  return absl::OkStatus();
 }
 
 asio::awaitable<absl::Status> Transaction::DeleteRange(std::string start, std::string end) {

@@ -75,7 +75,8 @@ class Transaction : public Snapshot {
 
   using Snapshot::reads;
   using Snapshot::start_timestamp;
-  bool has_early_start() const { return early_start() != nullptr; }
+  // Returns false. This method remains from version 1.0.0.
+  bool has_early_start() const { return false; }
   const std::shared_ptr<WriteBuffer>& writes() const { return own_; }
   // Returns whether Database::Run() begins again after a conflict.
   bool is_repeatable() const { return is_repeatable_; }
@@ -91,7 +92,7 @@ class Transaction : public Snapshot {
       : Snapshot(services, start, writes), began_(began), own_(std::move(writes)) {}
 
   // Makes `locks_` ready to lock the first key.
-  asio::awaitable<absl::Status> BeginLocking();
+  absl::Status BeginLocking();
   // REQUIRES: nothing was read yet. Errors: kUnimplemented if the client lacks the level.
   absl::Status SetIsolation(IsolationLevel level);
 

@@ -53,8 +53,7 @@ struct TransactionOptions {
   // Database::Run() and Database::Begin() use this level.
   IsolationLevel isolation = IsolationLevel::kSnapshot;
 
-  // Database::Run() may begin with a timestamp that an earlier commit has brought along, and then
-  // checks that its reads are current. This saves a round trip, and keeps all guarantees.
+  // This option of version 1.0.0 has no effect: a transaction gets its timestamp before its body.
   bool early_start = true;
 };
 

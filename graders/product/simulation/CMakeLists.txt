@@ -27,6 +27,7 @@ tinykv_test(simulation_test
     clients/shared_keys.cc
     clients/shift.cc
     clients/tables.cc
+    clients/tickets.cc
     clients/tikv_client.cc
     clients/tikv_reader.cc
     clients/tikv_regions.cc

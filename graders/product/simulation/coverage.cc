@@ -23,7 +23,6 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "leader transfer",
                                                                    "async commit",
                                                                    "abandoned commit",
-                                                                   "early start",
                                                                    "deadlock",
                                                                    "lock handover",
                                                                    "ingestion",
@@ -51,6 +50,16 @@ constexpr std::array<std::string_view, kLastingFaults> kLastingFaultNames = {
     "hung disk",    "full disk",     "read-only disk", "no descriptors",
     "pause",        "pause of many", "new address",    "long absence"};
 
+constexpr std::array<std::string_view, kRaces> kRaceNames = {"Put",
+                                                             "Lock",
+                                                             "Lock, GetForUpdate",
+                                                             "GetForUpdate, Lock",
+                                                             "GetForUpdate",
+                                                             "Add",
+                                                             "by one-phase commit",
+                                                             "by async commit",
+                                                             "by two-phase commit"};
+
 std::string Column(const std::string& text, size_t width) {
   return std::string(width - std::min(width - 1, text.size()), ' ') + text;
 }
@@ -62,6 +71,8 @@ std::string_view NameOf(Feature feature) { return kFeatureNames[static_cast<size
 std::string_view NameOf(LastingFault fault) {
   return kLastingFaultNames[static_cast<size_t>(fault)];
 }
+
+std::string_view NameOf(Race race) { return kRaceNames[static_cast<size_t>(race)]; }
 
 void Coverage::Note(Feature feature, Duration from, Duration until) {
   const auto last = std::min<size_t>(until / std::chrono::seconds(1), kSecondsMax - 1);
@@ -90,6 +101,7 @@ void Coverage::Add(const Coverage& run) {
   }
   for (size_t one = 0; one < kLastingFaults; ++one)
     longest_waits_[one] = std::max(longest_waits_[one], run.longest_waits_[one]);
+  for (size_t one = 0; one < kRaces; ++one) races_[one] += run.races_[one];
   for (const uint64_t noted : run.noted_) {
     for (size_t one = 0; one < kFeatures && noted != 0; ++one) {
       for (size_t other = 0; other <= one; ++other) {
@@ -106,6 +118,9 @@ std::vector<std::string> Coverage::MissingFeatures() const {
   }
   for (size_t one = 0; one < kLastingFaults; ++one) {
     if (!longest_waits_[one]) missing.push_back(Concat("lasting: ", kLastingFaultNames[one]));
+  }
+  for (size_t one = 0; one < kRaces; ++one) {
+    if (races_[one] == 0) missing.push_back(Concat("overtaken: ", kRaceNames[one]));
   }
   return missing;
 }
@@ -147,6 +162,11 @@ std::string Coverage::Table() const {
     const std::optional<Duration> wait = longest_waits_[one];
     text += Column(std::string(kLastingFaultNames[one]), kNameWidth);
     text += Column(wait ? Concat(*wait / std::chrono::milliseconds(1)) : "-", kCountWidth) + '\n';
+  }
+  text += "\nBodies that were overtaken by a commit of their guard key.\n";
+  for (size_t one = 0; one < kRaces; ++one) {
+    text += Column(std::string(kRaceNames[one]), kNameWidth);
+    text += Column(Concat(races_[one]), kCountWidth) + '\n';
   }
   return text;
 }

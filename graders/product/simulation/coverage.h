@@ -31,7 +31,6 @@ enum class Feature {
   kLeaderTransfer,
   kAsyncCommit,
   kAbandonedCommit,  // Its client has reported an async commit, and then left all locks behind.
-  kEarlyStart,       // A transaction has begun with the spare timestamp of an earlier commit.
   // Servers do these.
   kDeadlock,
   kHandover,  // A transaction has got a lock that another one had.
@@ -76,8 +75,25 @@ enum class LastingFault {
 };
 inline constexpr size_t kLastingFaults = static_cast<size_t>(LastingFault::kAbsence) + 1;
 
+// In a Race, another client commits a key while a body relies on it (clients/tickets.cc).
+enum class Race {
+  // The body uses the key in one of these ways.
+  kPut,
+  kLock,
+  kLockFirst,     // Lock(), and then GetForUpdate()
+  kLockLast,      // GetForUpdate(), and then Lock()
+  kGetForUpdate,  // The race needs a lost lock, as does the next one.
+  kAdd,
+  // The other client commits in one of these ways.
+  kOnePhaseCommit,
+  kAsyncCommit,
+  kTwoPhaseCommit,
+};
+inline constexpr size_t kRaces = static_cast<size_t>(Race::kTwoPhaseCommit) + 1;
+
 std::string_view NameOf(Feature feature);
 std::string_view NameOf(LastingFault fault);
+std::string_view NameOf(Race race);
 
 // A Coverage has no pointers, so processes can share it. Thread-safety: none.
 class Coverage {
@@ -86,6 +102,7 @@ class Coverage {
   void Note(Feature feature, Duration from, Duration until);
   // Notes for how long a client has waited during a lasting fault, or after it.
   void NoteWait(LastingFault fault, Duration wait);
+  void NoteRace(Race race) { ++races_[static_cast<size_t>(race)]; }
   // Returns the number of successful calls of a method, for the caller to raise. Adds the method.
   uint64_t& CallsOf(std::string_view path);
   // Adds what `run` has noted to the counts of this object.
@@ -114,6 +131,7 @@ class Coverage {
   // The number of seconds with both features. The diagonal has those with one.
   std::array<std::array<uint64_t, kFeatures>, kFeatures> seconds_ = {};
   std::array<std::optional<Duration>, kLastingFaults> longest_waits_ = {};
+  std::array<uint64_t, kRaces> races_ = {};
 };
 
 }  // namespace tinykv::simulation

@@ -33,6 +33,26 @@ TEST_F(ClientLocksTest, AWriteWithoutAnEarlierLockStillConflicts) {
   EXPECT_LT(clock_.Now() - began_, milliseconds(200));  // No lock had to expire.
 }
 
+TEST_F(ClientLocksTest, RunRepeatsABodyWithoutReadsIfItsKeyIsCommittedMeanwhile) {
+  for (const bool writes : {true, false}) {
+    for (int i = 0; i < 40; ++i) Put("a", "old");  // Version 1.0.0 missed the conflict after these.
+    const auto use_key = [writes](Transaction& txn) { writes ? txn.Put("a", "") : txn.Lock("a"); };
+    bodies_ = 0;
+    const auto body = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
+      ++bodies_;
+      use_key(txn);
+      co_await SleepFor(executor_, milliseconds(100));
+      co_return absl::OkStatus();
+    };
+    const auto run = Start(database_.Run(body));
+    const auto other = Begin();
+    use_key(*other);
+    ASSERT_EQ(Commit(*other), absl::OkStatus());
+    EXPECT_EQ(Await(run).status(), absl::OkStatus());
+    EXPECT_EQ(bodies_, 2);
+  }
+}
+
 TEST_F(ClientLocksTest, AnOptimisticWriterIsToldAboutTheLock) {
   const auto owner = Begin({"k"});
   const auto writer = Begin();

@@ -16,7 +16,6 @@
 #include "common/server/error_response.h"
 #include "graders/stage1/model_storage.h"
 #include "graders/stage4/clients/sim_txn_server.h"
-#include "stage3-multiraft/product/ranges/deleted_ranges.h"
 #include "stage4-txn/product/locks/pessimistic_locks.h"
 #include "stage4-txn/product/scale/packed_pairs.h"
 #include "stage4-txn/product/serializable/serializable_calls.h"
@@ -71,35 +70,20 @@ class OneStore final : public Cluster {
     co_return co_await Send(std::move(keys), std::move(request));
   }
 
-  void BreakHistory() {
-    rangepb::DeletedRanges breaks;
-    (*breaks.add_ranges() = ranges::RangeOf("a", "z")).set_timestamp(++last_);
-    history_.Learn(breaks);
-  }
-
   bool is_old = false;
   bool loses_heartbeats = false;
   bool loses_commit_answers = false;
   bool ignores_more_keys = false;
-  uint64_t oldest_start = 0;  // of a prewrite that is not refused
   int lock_requests = 0;
   int packed_pages = 0;
   int lost_heartbeats = 0;
   Duration commit_delay = {};
-  Duration one_phase_delay = {};  // after the commit has got its timestamp
-  Duration prewrite_time = {};    // If it is set, all but reads wait behind earlier prewrites.
+  Duration prewrite_time = {};  // If it is set, all but reads wait behind earlier prewrites.
   // If it is set, requests for this key fail. Rollbacks take 200 ms, and fail if they are late.
   std::string silent_key;
   std::optional<kvextpb::LockRequest> first_lock;
 
  private:
-  asio::awaitable<absl::StatusOr<uint64_t>> TimestampWithSpare() {
-    const uint64_t commit = TimestampAfter(last_, clock_);
-    last_ = commit + 1;
-    if (one_phase_delay != Duration()) co_await SleepFor(executor_, one_phase_delay);
-    co_return commit;
-  }
-
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan, TxnRequest request) override {
     if (prewrite_time != Duration() && !std::holds_alternative<kvrpcpb::GetRequest>(request)) {
       const bool is_prewrite = std::holds_alternative<kvrpcpb::PrewriteRequest>(request);
@@ -119,22 +103,11 @@ class OneStore final : public Cluster {
         co_return DeadlineExceeded("no answer");
       }
     }
-    if (const auto* get = std::get_if<kvrpcpb::BatchGetRequest>(&request);
-        get != nullptr && !is_old) {
-      TKV_CO_ASSIGN_OR_RETURN(const auto found, co_await batch_get_(*get));
-      co_return TxnResponse(found);
-    }
     if (const auto* scan = std::get_if<kvrpcpb::ScanRequest>(&request);
         scan != nullptr && !is_old) {
       TKV_CO_ASSIGN_OR_RETURN(const auto page, co_await scan_(*scan));
       if (!page.packed_pairs().empty()) ++packed_pages;
       co_return TxnResponse(page);
-    }
-    if (const auto* prewrite = std::get_if<kvrpcpb::PrewriteRequest>(&request);
-        prewrite != nullptr && prewrite->start_version() < oldest_start) {
-      kvrpcpb::PrewriteResponse refusal;
-      SetError(refusal, FailedPrecondition("the transaction is too old"));
-      co_return TxnResponse(refusal);
     }
     txn::TxnHandlers& handlers = is_old ? old_handlers_ : handlers_;
     co_return co_await HandleWith(handlers, std::move(request));
@@ -154,14 +127,9 @@ class OneStore final : public Cluster {
       storage_,
       executor_,
       {},
-      {.new_timestamp = [this] { return Timestamp(); },
-       .commit_timestamp = [this] { return TimestampWithSpare(); },
-       .has_spare_timestamps = true},
+      {.new_timestamp = [this] { return Timestamp(); }},
       txn::PessimisticLocks::With({.clock = clock_, .ask_primary = ask_primary_})};
-  txn::HistoryGuard history_{storage_, nullptr};
-  txn::SerializableCalls checks_{{handlers_, clock_, executor_, &history_}};
-  const txn::SerializableCalls::BatchGet batch_get_ =
-      checks_.WithCheckForChanges(std::bind_front(&txn::TxnHandlers::KvBatchGet, &handlers_));
+  txn::SerializableCalls checks_{{handlers_, clock_, executor_}};
   const txn::ScanHandler scan_ =
       txn::WithPackedPairs(std::bind_front(&txn::TxnHandlers::KvScan, &handlers_));
 };

@@ -33,12 +33,10 @@ class ChangeSearch {
  private:
   absl::Status SearchKey(const std::string& key) {
     VersionCursor at(reader_, key, request_.commit_version());
-    uint64_t first_change = 0;  // A client that has started early moves its snapshot before it.
     for (; at.Valid() && at.timestamp() > request_.start_version(); at.Next()) {
-      if (IsChange(at.record())) first_change = at.timestamp();
+      if (IsChange(at.record())) return SetConflict({key, at.timestamp()});
     }
     TKV_RETURN_IF_ERROR(at.status());
-    if (first_change != 0) return SetConflict({key, first_change});
     TKV_ASSIGN_OR_RETURN(const auto lock, MvccReader(reader_).GetLock(key));
     if (lock && MayChange({key, *lock})) *response_.mutable_error() = LockedError({key, *lock});
     return absl::OkStatus();

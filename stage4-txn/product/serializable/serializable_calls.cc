@@ -8,7 +8,6 @@
 #include "common/storage/region_error.h"
 #include "stage3-multiraft/product/ranges/deleted_ranges.h"
 #include "stage4-txn/product/serializable/changed_reads.h"
-#include "stage4-txn/txn/extras/committed.h"
 #include "stage4-txn/txn/extras/read_view.h"
 #include "stage4-txn/txn/key_errors.h"
 
@@ -84,32 +83,6 @@ asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::KeyError>>> SerializableCa
   if (found.error().has_conflict()) co_return found.error();
   if (!found.has_error() && found.resume_key().empty()) co_return std::nullopt;
   co_return Unavailable("the client must finish the check");
-}
-
-SerializableCalls::BatchGet SerializableCalls::WithCheckForChanges(BatchGet read) {
-  return [this, read = std::move(read)](const kvrpcpb::BatchGetRequest& request) {
-    return request.checks_current() ? ReadAndCheck(read, request) : read(request);
-  };
-}
-
-asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> SerializableCalls::ReadAndCheck(
-    const BatchGet& read, const kvrpcpb::BatchGetRequest& request) {
-  TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::BatchGetResponse response, co_await read(request));
-  for (const kvrpcpb::KvPair& pair : response.pairs()) {
-    if (pair.has_error()) co_return response;
-  }
-  kvextpb::RangesRequest check;
-  *check.mutable_context() = request.context();
-  check.set_start_version(request.version());
-  check.set_commit_version(kAfterAllCommits - 1);  // The largest timestamp passes primary locks.
-  for (const std::string& key : request.keys()) {
-    kvrpcpb::Range& range = *check.add_ranges();
-    range.set_start_key(key);
-    range.set_end_key(key + '\0');
-  }
-  TKV_CO_ASSIGN_OR_RETURN(const auto found, co_await Check(std::move(check)));
-  response.set_is_current(!found.has_error() && found.resume_key().empty());
-  co_return response;
 }
 
 SerializableCalls::Answer SerializableCalls::Check(kvextpb::RangesRequest request) {

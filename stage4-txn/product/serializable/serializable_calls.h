@@ -37,10 +37,6 @@ class SerializableCalls final : public SerializableExtension {
   Answer KvCheckReads(const kvextpb::RangesRequest& request);
   Answer KvReserve(const kvextpb::RangesRequest& request);
 
-  // Returns a handler that also answers checks_current, with a check that reaches to the present.
-  using BatchGet = Handler<kvrpcpb::BatchGetRequest, kvrpcpb::BatchGetResponse>;
-  BatchGet WithCheckForChanges(BatchGet read);
-
   asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::KeyError>>> CheckInCommit(
       const kvrpcpb::Context& context, const kvrpcpb::PrewriteRequest& request,
       uint64_t commit) override;
@@ -54,8 +50,6 @@ class SerializableCalls final : public SerializableExtension {
   using Ranges = google::protobuf::RepeatedPtrField<kvrpcpb::Range>;
 
   Answer Check(kvextpb::RangesRequest request);
-  asio::awaitable<absl::StatusOr<kvrpcpb::BatchGetResponse>> ReadAndCheck(
-      const BatchGet& read, const kvrpcpb::BatchGetRequest& request);
   // Removes the keys that lie beyond the region of `reader`. If there were any, returns its end.
   absl::StatusOr<std::string> CutAtRegionEnd(const StorageReader& reader, Ranges& ranges) const;
   // Errors: those of HistoryGuard::View::CheckRead().

@@ -64,7 +64,6 @@ struct DetailedPrewrite {
   std::vector<KeyRefusal> refusals = {};
   uint64_t commit_timestamp = 0;  // after a one-phase commit
   uint64_t min_commit_ts = 0;     // if all keys have async locks
-  bool is_new_commit = false;     // This copy of the request has taken the commit timestamp.
 };
 
 }  // namespace tinykv::txn

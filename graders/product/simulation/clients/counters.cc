@@ -1,5 +1,5 @@
-// These clients increment a few counters with Database::Run(), which may start a transaction with
-// an old timestamp (an early start). No body may notice this.
+// These clients increment a few counters with Database::Run(). Each attempt must see one snapshot,
+// with all that has ended before Run() began.
 //
 // Each value has the counts of all counters as far as its writer knew them. They were committed no
 // later than the value, so a snapshot with the value has at least these counts. A write counts only
@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstdlib>
 #include <map>
-#include <optional>
 
 #include "absl/strings/str_join.h"
 #include "graders/product/simulation/clients/shift.h"
@@ -22,10 +21,11 @@ class Counters final : public Workload {
  public:
   explicit Counters(Shift& shift) : cluster_(shift.cluster()), prefix_(shift.prefix()) {
     for (const int number : {1, 2, 3}) {
-      shift.AddClient(Concat("counter-", number), [this, number]() -> Shift::Step {
-        const auto client = std::make_shared<Client>();
-        client->starts_early = number != 3;
-        return [this, client] { Step(*client); };
+      shift.AddClient(Concat("counter-", number), [this]() -> Shift::Step {
+        TransactionOptions options;
+        if (plan_.Has(Feature::kSerializable) && random_.OneIn(3))
+          options.isolation = IsolationLevel::kSerializable;
+        return [this, database = OpenDatabase(cluster_, options)] { Step(*database); };
       });
     }
   }
@@ -44,98 +44,48 @@ class Counters final : public Workload {
   static constexpr Duration kInterval = std::chrono::milliseconds(300);
   using Counts = std::array<uint64_t, kCounters>;
 
-  struct Client {
-    bool starts_early = false;
-    std::shared_ptr<Database> database;  // null before a step that opens a new one
-    std::shared_ptr<Executor> bodies = MakeThreadExecutor({.threads = 1, .name = "body"});
-  };
   // An Attempt is one call of a body.
   struct Attempt {
     std::string name = {};
     Counts least = {};  // Its snapshot must have these counts.
     Pairs seen = {};    // in its snapshot; a missing key has the empty value
     Pairs written = {};
-    uint64_t start = 0;                           // at the end of the body
-    std::optional<uint64_t> told = std::nullopt;  // the result of timestamp()
   };
 
-  void Step(Client& client) {
-    if (client.database == nullptr) {
-      TransactionOptions options;
-      options.early_start = client.starts_early;
-      if (plan_.Has(Feature::kSerializable) && random_.OneIn(3))
-        options.isolation = IsolationLevel::kSerializable;
-      client.database = OpenDatabase(cluster_, options);
-    }
+  void Step(Database& database) {
     // The clients begin almost together, so that reads meet each phase of a commit.
     Thread::Sleep(kInterval - cluster_.Now() % kInterval);
     Rest(cluster_, 6 * plan_.network_delay + 2 * plan_.sync_time);
     const Counts known = known_;
     const uint64_t newest = cluster_.newest_timestamp();
     Attempt attempt;
-    bool is_early = false;
-    bool has_asked = false;
-    const auto result = Run(client, [&](Transaction& txn) {
-      is_early = txn.has_early_start();
-      attempt = {.name = Concat(is_early ? "early " : "", "attempt ", ++attempts_, " of ",
-                                Process::Current().name()),
+    const auto result = blocking::Run(database, [&](blocking::Transaction& txn) {
+      attempt = {.name = Concat("attempt ", ++attempts_, " of ", Process::Current().name()),
                  .least = known};
-      ClaimStart(attempt, txn.start_timestamp());
-      // Commits in one region earn the next early start.
-      absl::Status status = client.starts_early && !is_early
-                                ? Increment(attempt, txn, AnyKeys(1), /*locks=*/false)
-                                : DoAnything(attempt, txn, *client.database);
-      attempt.start = txn.start_timestamp();
-      has_asked |= attempt.told.has_value();
-      return status;
+      ClaimStart(attempt, txn.timestamp(), newest);
+      return DoAnything(attempt, txn, database);
     });
-    if (result.ok() || result.status() == own_error_) {
-      const uint64_t told = std::min(attempt.told.value_or(newest), result.value_or(newest));
-      if (told < newest) Found(attempt.name, " tells the timestamp ", told, " after ", newest);
-    }
-    if (result.ok()) NoteSuccess(attempt, client.database->ReadAt(*result));
-    if (result.ok() && is_early) cluster_.Note(Feature::kEarlyStart);
-    if (has_asked && client.starts_early) client.database.reset();  // It may not start early again.
-  }
-
-  // Does what blocking::Run() does, but the body can also use the interface for coroutines.
-  static absl::StatusOr<uint64_t> Run(Client& client,
-                                      absl::FunctionRef<absl::Status(Transaction&)> body) {
-    const auto on_thread = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
-      co_return co_await AwaitCallback<absl::Status>([&](auto done) {
-        client.bodies->Post([&body, &txn, done = std::move(done)]() mutable { done(body(txn)); });
-      });
-    };
-    return WaitFor(InlineExecutor(), client.database->Run(on_thread));
-  }
-
-  void NoteSuccess(Attempt& attempt, Snapshot at_result) {
+    if (!result.ok()) return;
     for (const auto& [key, value] : attempt.written) Learn(key, value);
-    if (!attempt.written.empty()) return ClaimStart(attempt, attempt.start);
+    if (!attempt.written.empty()) return;
     // Without writes, the result is the timestamp of the snapshot. A fault may fail this read.
-    GetMany(attempt, blocking::Snapshot(std::move(at_result)), keys_).IgnoreError();
+    GetMany(attempt, blocking::Snapshot(database.ReadAt(*result)), keys_).IgnoreError();
   }
 
-  absl::Status DoAnything(Attempt& attempt, Transaction& txn, Database& database) {
-    blocking::Transaction calls(txn);
-    if (random_.OneIn(16)) {
-      calls.Put(prefix_ + "order", "written without a read");
-      return absl::OkStatus();
-    }
+  absl::Status DoAnything(Attempt& attempt, blocking::Transaction& txn, Database& database) {
     for (uint64_t reads = random_.Uniform(4); reads > 0; --reads) {
       if (random_.OneIn(8)) {
-        attempt.told = random_.OneIn(2) ? calls.timestamp() : txn.timestamp();
-        TKV_RETURN_IF_ERROR(Read(attempt, blocking::Snapshot(database.ReadAt(*attempt.told))));
+        TKV_RETURN_IF_ERROR(Read(attempt, blocking::Snapshot(database.ReadAt(txn.timestamp()))));
       } else {
-        TKV_RETURN_IF_ERROR(Read(attempt, calls));
+        TKV_RETURN_IF_ERROR(Read(attempt, txn));
       }
       if (random_.OneIn(3)) Rest(cluster_, 8 * (plan_.network_delay + plan_.sync_time));
     }
-    if (!txn.has_early_start() || random_.OneIn(2)) {
+    if (!random_.OneIn(4)) {
       const bool locks = plan_.Has(Feature::kPessimistic) && random_.OneIn(4);
       TKV_RETURN_IF_ERROR(Increment(attempt, txn, AnyKeys(random_.Between(1, 3)), locks));
     }
-    return random_.OneIn(5) ? own_error_ : absl::OkStatus();
+    return random_.OneIn(8) ? absl::NotFoundError("the body gives up") : absl::OkStatus();
   }
 
   absl::Status Read(Attempt& attempt, const blocking::Snapshot& snapshot) {
@@ -168,11 +118,10 @@ class Counters final : public Workload {
     return absl::OkStatus();
   }
 
-  absl::Status Increment(Attempt& attempt, Transaction& txn, const Keys& keys, bool locks) {
-    blocking::Transaction calls(txn);
+  absl::Status Increment(Attempt& attempt, blocking::Transaction& txn, const Keys& keys,
+                         bool locks) {
     if (locks) {
-      TKV_ASSIGN_OR_RETURN(Pairs found, calls.GetManyForUpdate(keys));
-      ClaimStart(attempt, txn.start_timestamp());
+      TKV_ASSIGN_OR_RETURN(Pairs found, txn.GetManyForUpdate(keys));
       // These values are no snapshot: they are newer, and a new leader may have lost a lock.
       for (const std::string& key : keys) {
         Learn(key, found[key]);
@@ -180,13 +129,13 @@ class Counters final : public Workload {
         attempt.least[IndexOf(key)] = CountsIn(found[key])[IndexOf(key)];
       }
     } else {
-      TKV_RETURN_IF_ERROR(GetMany(attempt, calls, keys));
+      TKV_RETURN_IF_ERROR(GetMany(attempt, txn, keys));
     }
     Counts counts = attempt.least;
     for (const std::string& key : keys) ++counts[IndexOf(key)];
     for (const std::string& key : keys) {
       attempt.written[key] = Concat(absl::StrJoin(counts, " "), " by ", attempt.name);
-      calls.Put(key, attempt.written[key]);
+      txn.Put(key, attempt.written[key]);
     }
     return absl::OkStatus();
   }
@@ -217,7 +166,9 @@ class Counters final : public Workload {
     Raise(known_, counts);
   }
 
-  void ClaimStart(const Attempt& attempt, uint64_t start) {
+  // `newest` is the highest timestamp from before Run().
+  void ClaimStart(const Attempt& attempt, uint64_t start, uint64_t newest) {
+    if (start <= newest) Found(attempt.name, " has the timestamp ", start, " after ", newest);
     const std::string& first = starts_.try_emplace(start, attempt.name).first->second;
     if (first != attempt.name) Found(first, " and ", attempt.name, " share the start ", start);
   }
@@ -249,7 +200,6 @@ class Counters final : public Workload {
   const std::string prefix_;
   // The tables lie before the last key, so it is often in another region.
   const Keys keys_ = {prefix_ + "order/0", prefix_ + "order/1", prefix_ + "order/2", prefix_ + "z"};
-  const absl::Status own_error_ = absl::NotFoundError("the body gives up");
   Random random_ = cluster_.random().Fork();
   uint64_t attempts_ = 0;
   Counts known_ = {};  // the highest counts that were acknowledged or seen

@@ -22,11 +22,16 @@ class Placement {
     const uint64_t choice = random_.Uniform(8);
     if (choice == 0) return SplitAtScheduler();
     if (choice == 1) return SplitAtStore();
+    ChangeRegionOf(AnyKey(), /*changes_peers=*/choice <= 3);
+  }
+
+  // Changes the peers, or else the leader.
+  void ChangeRegionOf(const std::string& key, bool changes_peers) {
     const auto change = [&](const Leader& leader) {
-      choice <= 3 ? ChangePeers(leader) : TransferLeader(leader);
+      changes_peers ? ChangePeers(leader) : TransferLeader(leader);
       return absl::OkStatus();
     };
-    caller_.AtLeaderOf(EncodeBytes(AnyKey()), change).IgnoreError();
+    caller_.AtLeaderOf(EncodeBytes(key), change).IgnoreError();
   }
 
  private:
@@ -161,6 +166,12 @@ void StartPlacement(Shift& shift) {
   shift.AddClient("placement", [&]() -> Shift::Step {
     return [placement = std::make_shared<Placement>(shift)] { placement->Step(); };
   });
+}
+
+MoveLeader NewLeaderMover(Shift& shift) {
+  return [placement = std::make_shared<Placement>(shift)](const std::string& key) {
+    placement->ChangeRegionOf(key, /*changes_peers=*/false);
+  };
 }
 
 }  // namespace tinykv::simulation

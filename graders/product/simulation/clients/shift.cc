@@ -23,6 +23,7 @@ Shift::Shift(Cluster& cluster, Faults& faults, std::string prefix, bool follows_
   workloads_.push_back(StartSharedKeys(*this));
   workloads_.push_back(StartTables(*this));
   workloads_.push_back(StartCounters(*this));
+  workloads_.push_back(StartTickets(*this));
   if (cluster.plan().Has(Feature::kRawKeys)) {
     workloads_.push_back(StartRawKeys(*this));
     workloads_.push_back(StartRawModel(*this));

@@ -63,8 +63,10 @@ class Shift {
 std::unique_ptr<Workload> StartSharedKeys(Shift& shift);
 // Large transactions write and delete whole tables, of which readers must never see a part.
 std::unique_ptr<Workload> StartTables(Shift& shift);
-// Transactions with an early start must see all that has ended before they began.
+// Transactions must see all that has ended before they began.
 std::unique_ptr<Workload> StartCounters(Shift& shift);
+// A written or locked key must also protect what a body reads through a snapshot of its own.
+std::unique_ptr<Workload> StartTickets(Shift& shift);
 // Raw keys must be linearizable.
 std::unique_ptr<Workload> StartRawKeys(Shift& shift);
 // One client sends all raw calls of both protocols, and compares each answer with a model.
@@ -82,6 +84,10 @@ void StartHolds(Shift& shift);
 
 // Returns a client of the library, with options that the seed has drawn.
 std::shared_ptr<Database> OpenDatabase(Cluster& cluster, TransactionOptions options = {});
+
+// Returns a function for the calling client. It tries once to move the leader of a key's region.
+using MoveLeader = std::function<void(const std::string& key)>;
+MoveLeader NewLeaderMover(Shift& shift);
 
 // Blocks the calling thread for a random time up to `longest`.
 void Rest(Cluster& cluster, Duration longest);

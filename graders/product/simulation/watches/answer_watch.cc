@@ -117,8 +117,10 @@ void AnswerWatch::SeeStore(const Exchange& exchange, std::string_view name) {
   } else if (name == "KvPrewrite") {
     const uint64_t commit = is_tikv ? Parsed<lockpb::PrewriteResponse>(bytes).one_pc_commit_ts()
                                     : Parsed<kvrpcpb::PrewriteResponse>(bytes).commit_version();
+    if (!is_tikv && Parsed<kvrpcpb::PrewriteResponse>(bytes).spare_timestamp() != 0) {
+      Found(AnswerName(exchange), " has a spare timestamp");
+    }
     if (commit == 0) return;
-    if (!is_tikv) SeeSpareTimestamp(exchange);
     // Both protocols have the start timestamp in the same field.
     NoteEnd(exchange, Parsed<tikvpb::PrewriteRequest>(exchange.request).start_version(), commit);
   } else if (name == "KvCleanup") {
@@ -131,18 +133,6 @@ void AnswerWatch::SeeStore(const Exchange& exchange, std::string_view name) {
     if (response.has_error() || !response.locks().empty()) return;
     NoteEnd(exchange, request.start_version(), response.commit_ts());
   }
-}
-
-void AnswerWatch::SeeSpareTimestamp(const Exchange& exchange) {
-  const auto response = Parsed<kvrpcpb::PrewriteResponse>(exchange.response);
-  const uint64_t spare = response.spare_timestamp();
-  if (spare == 0) return;
-  const auto given = lowest_timestamps_.lower_bound(spare);
-  const bool is_real = given != lowest_timestamps_.end() && given->second <= spare;
-  if (is_real && spare > response.commit_version() && spare_timestamps_.insert(spare).second)
-    return;
-  Found(AnswerName(exchange), " has the spare timestamp ", spare, ", which is no new one after ",
-        response.commit_version());
 }
 
 // An answer about a pessimistic lock is not final.

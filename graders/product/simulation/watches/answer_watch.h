@@ -5,7 +5,7 @@
 //   2. A safe point is not below one that was told before its request.
 //   3. While a scheduler leads, the epoch that it tells for a region does not go back.
 //   4. All answers about the end of a transaction agree, until the safe point passes its start.
-//   5. A spare timestamp comes from a scheduler, follows its commit, and is given out once.
+//   5. No answer has a spare timestamp, with which the library of version 1.0.0 would start early.
 //
 // Thread-safety: none.
 #pragma once
@@ -53,13 +53,11 @@ class AnswerWatch {
   void SeeRegion(const Exchange& exchange);
   void NoteId(const Exchange& exchange, uint64_t id);
   void SeeStore(const Exchange& exchange, std::string_view name);
-  void SeeSpareTimestamp(const Exchange& exchange);
   void SeeStatus(const Exchange& exchange, bool is_tikv);
   void NoteEnd(const Exchange& exchange, uint64_t start, uint64_t commit);
 
   Rising timestamps_;
   std::map<uint64_t, uint64_t> lowest_timestamps_;  // of each answer, by its highest one
-  std::set<uint64_t> spare_timestamps_;
   Rising safe_points_;
   std::set<uint64_t> ids_;
   // This map has the versions and the versions of the members, by scheduler and region.
