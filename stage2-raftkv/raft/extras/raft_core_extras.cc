@@ -18,6 +18,18 @@ bool HasChange(const RaftLog& log, Index last) {
   return false;
 }
 
+// Returns whether `message` comes from a candidate that would get the vote of `core`, if `core` had
+// not voted for itself, and that `core` does not know as a member yet.
+//
+// Two candidates usually hear each other's requests. Then the later one follows, and the one that
+// can win soon gets its turn. But `core` never asks this candidate. If its clock is a little
+// faster, it is the first to enter every term, and neither wins. So it must restart its timeout.
+bool IsUnknownRival(const RaftCore& core, const Message& message) {
+  const auto* request = std::get_if<RequestVote>(&message.body);
+  return request != nullptr && core.hard_state().vote == core.id() &&
+         !core.members().contains(message.from) && core.log().IsUpToDate(request->last);
+}
+
 }  // namespace
 
 // ---- Refusals of appends (end of 5.3; conflict_hint.h) ----
@@ -100,6 +112,7 @@ void RaftCore::OnPreVoteResponse(const Message& message) {
 // Remembers that the sender of `message` is alive. REQUIRES: AdmitTerm(message) has returned true.
 void RaftCore::NoteContact(const Message& message) {
   if (IsFromLeader(message)) ticks_since_leader_ = 0;
+  if (IsUnknownRival(*this, message)) ResetElectionTimer();
   if (!IsResponse(message) || ProgressOf(message.from) == nullptr) return;
   LeaderExtras& extras = std::get<Leader>(role_).extras;
   extras.heard.insert(message.from);
