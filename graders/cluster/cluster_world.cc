@@ -117,8 +117,12 @@ StoreSetup ClusterWorld::SetupOf() {
   setup.options.random_seed = plan_.seed * 31;
   setup.options.tick_interval = kTick;
   if (plan_.lease) setup.options.raft.lease = {.tick_interval = kTick};
-  if (plan_.log_entries_max > 0) setup.options.log.entries_max = plan_.log_entries_max;
-  setup.extensions.handlers[raft_cmdpb::CompactLog] = WatchedCompactLog();
+  // The plans of part 2b must reach no hole of part 2c. Without the command CompactLog, a store
+  // neither shortens its log nor builds a snapshot.
+  if (plan_.log_entries_max > 0) {
+    setup.options.log.entries_max = plan_.log_entries_max;
+    setup.extensions.handlers[raft_cmdpb::CompactLog] = WatchedCompactLog();
+  }
   setup.extensions.handlers[kBump] = BumpHandler();
   for (uint64_t store = 1; store <= plan_.stores; ++store) setup.stores.push_back(store);
   // Compute the size of the largest command, which writes one pair to two column families.

@@ -198,8 +198,15 @@ class Choices {
   std::vector<Action> actions_;
 };
 
-// Returns whether `message` is lost because of SearchCase::only_votes.
+// Returns whether `message` answers a heartbeat that a case of part 2a has not asked for. A new
+// leader may send one, but the book teaches how to handle the answer only after the search.
+bool IsUnaskedAnswer(const SearchCase& search, const raft::Message& message) {
+  return !search.features && search.budget.beats == 0 && raft::Is<raft::HeartbeatResponse>(message);
+}
+
+// Returns whether `message` is lost, such as because of SearchCase::only_votes.
 bool IsLost(const SearchCase& search, const raft::Message& message) {
+  if (IsUnaskedAnswer(search, message)) return true;
   return search.only_votes && !raft::Is<raft::RequestVote>(message) &&
          !raft::Is<raft::Vote>(message);
 }
@@ -218,7 +225,13 @@ State FirstState(const SearchCase& search) {
   if (search.start) group = *search.start;
   if (search.begins_with_leader) {
     DoTo(group, {.kind = Action::Kind::kTimeout, .peer = 1});
-    for (int i = 0; i < kFirstDeliveriesMax && !group.flight().empty(); ++i) group.Deliver(0);
+    for (int i = 0; i < kFirstDeliveriesMax && !group.flight().empty(); ++i) {
+      if (IsUnaskedAnswer(search, *group.flight()[0].message)) {
+        group.Drop(0);
+      } else {
+        group.Deliver(0);
+      }
+    }
   }
   group.KeepMessages();
   return state;

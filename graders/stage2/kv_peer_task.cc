@@ -78,7 +78,6 @@ class Session {
   }
 
   void DrawOptions() {
-    options_.idle_ticks = 1 << 30;  // An idle leader would compact its log.
     options_.request_timeout_ticks = steps_.Draw({.low = 1, .high = 50, .usual = 6});
     options_.raft.pre_vote = steps_.OneIn(2);
     options_.raft.check_quorum = steps_.OneIn(3);

@@ -73,7 +73,6 @@ class Scene {
     StoreSetup setup{.options = {.cluster_id = 9}, .stores = {1, 2, 3}};
     setup.options.random_seed = steps_.Below(1000);
     setup.options.request_timeout_ticks = 5;
-    setup.options.idle_ticks = 1 << 30;  // An idle leader would compact its log.
     setup.options.command_bytes_max = kCommandBytesMax;
     setup.options.raft.waiting_reads_max = 1;
     if (steps_.OneIn(2)) setup.options.raft.lease = {.tick_interval = kTick};

@@ -408,6 +408,8 @@ void Peer::ProposeChange(Command command) {
 
 void Peer::MaybeCompactLog(uint64_t log_bytes) {
   if (!IsLeader() || compaction_proposed_) return;
+  // A store without this command keeps its whole log. So part 2b needs no code of part 2c.
+  if (!services_.handlers.contains(raft_cmdpb::CompactLog)) return;
   LogLimits limits = ShareOf(services_.options.log, services_.map.size());
   const bool is_unwritten = IsIdle() || log_bytes_.IsStale(3 * services_.options.idle_ticks);
   if (is_unwritten && AllHaveTheLog(/*except_silent=*/false)) {

@@ -15,7 +15,8 @@ void Peer::SwitchMembers(const metapb::Region& region) {
   });
   const metapb::Peer* self = FindPeer(region, self_.id());
   is_learner_ = self != nullptr && self->is_learner();
-  node_.SwitchMembership(std::move(members));
+  // At the open level, students write this function in part 3a. Stage 2 must not need it.
+  if (members != core().members()) node_.SwitchMembership(std::move(members));
   node_.HoldElections(is_learner_ || applied_.index < membership_change_);
 }
 

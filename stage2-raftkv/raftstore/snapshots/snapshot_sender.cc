@@ -25,6 +25,12 @@ constexpr Monitor::Job kSendJob = {.name = "send_snapshot",
 }  // namespace
 
 void SnapshotSender::Provide() {
+  if (!services_.handlers.contains(raft_cmdpb::CompactLog)) {
+    // Such stores never shorten their logs, so only a late refusal can have asked for a snapshot.
+    // Send() reports that this empty one has failed, and Raft goes on with the log's first entry.
+    const raft::RaftCore& core = node_.core();
+    return node_.ProvideSnapshot({.last = core.log().last_included(), .members = core.members()});
+  }
   if (const raft::Snapshot* snapshot = Get()) node_.ProvideSnapshot(*snapshot);
 }
 

@@ -30,6 +30,19 @@ TEST_F(StoreSnapshot, IsSentFromMemoryWhileTheDiskIsFull) {
   EXPECT_EQ(network_.transfers(), 1);
 }
 
+// Part 2b has such stores, and must not need the code of part 2c, whatever a member answers.
+TEST_F(StoreSnapshot, IsNeverBuiltByAStoreThatCannotCompactItsLog) {
+  WholeStoreTest::Start({1, 2, 3}, network_, {});
+  actor_.RunFor(seconds(5));
+  ASSERT_EQ(core().role(), raft::Role::kLeader);
+  const raft::Index begin = core().log().last_included().index;
+  for (int i = 0; i < 40; ++i) Put(Concat("key ", i));
+  actor_.RunFor(seconds(20));
+  EXPECT_EQ(core().log().last_included().index, begin);
+  EXPECT_EQ(core().progress().at(2).next(), begin + 1);
+  EXPECT_EQ(network_.transfers(), 0);
+}
+
 TEST_F(StoreSnapshot, AnotherIsBuiltWhenTheLogBeginsAfterTheLastOne) {
   Start({1, 2, 3});
   actor_.RunFor(seconds(5));
