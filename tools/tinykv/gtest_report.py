@@ -59,7 +59,7 @@ class Program:
     name: str
     binary: str  # The name of its executable, and so of GoogleTest's report.
     passed: bool
-    reason: str  # How it has failed, such as by a signal.
+    reason: str  # This says how it has failed, such as by a signal.
     output: str
 
 

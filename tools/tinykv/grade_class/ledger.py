@@ -70,7 +70,7 @@ class Entry:
     collections: dict[str, Collection] = field(default_factory=dict)
     runs: dict[str, str] = field(default_factory=dict)  # The run that counts for each digest.
     graded_at: float = 0  # The last time at which a command has confirmed these runs.
-    # What the history has besides a commit, by the deadline and that commit.
+    # This says what the history has besides a commit. The key is the deadline and that commit.
     history_notes: dict[str, list[str]] = field(default_factory=dict)
     last_commit: int | None = None
     mark: dict[str, str] = field(default_factory=dict)  # The last gradebook had this mark.

@@ -64,6 +64,8 @@ REFERENCE_ONLY = (
     "CONTRIBUTING.md",
     "README.md",  # Students get graders/handout/README.md instead.
     "docs/README.md",
+    "docs/checkoff.md",
+    "docs/course-checks.md",
     "docs/development.md",
     "docs/instructor.md",
     "docs/marks.md",
