@@ -9,10 +9,12 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 import time
 
 # A stack as graders/task/crash_stack.h prints it, for a program that does not exist.
 STACK = "*** SIGABRT: stack:\n/usr/bin/nothing(+0x10)[0x1010]\n"
+SERVER_STACK = '*** crashed with SIGABRT in the thread "a"; stack:\n    #0 0x7f ?\n    #1 +0x20 f\n'
 
 
 class Run:
@@ -185,7 +187,92 @@ def leaves_a_server(run):
     run.passed()
 
 
+def for_ever(step, where="task"):
+    """Returns a task that repeats `step` in its second seed, in its own process or in a server."""
+
+    def body(run):
+        run.begin(1)
+        run.begin(2)
+        if where == "server" and os.fork() != 0:
+            time.sleep(600)
+        if where == "server":
+            os.dup2(os.open(f"{os.environ['TMPDIR']}/log", os.O_WRONLY | os.O_CREAT), 2)
+
+        def last_words(_number, _frame):
+            os.write(2, (SERVER_STACK if where == "server" else STACK).encode())
+            os._exit(9)
+
+        signal.signal(signal.SIGABRT, last_words)
+        signal.signal(signal.SIGXFSZ, signal.SIG_DFL)
+        kept = []
+        while len(kept) < 20_000:  # If the limits fail, this must not take the machine down.
+            kept.append(step(len(kept)))
+            time.sleep(0.001)
+        os._exit(3)
+
+    return body
+
+
+def spin(seconds):
+    end = time.process_time() + seconds
+    while time.process_time() < end:
+        pass
+
+
+def write_file(name, size):
+    with open(name, "ab") as file:
+        file.write(b"x" * size)
+
+
+def in_scratch(number):
+    return f"{os.environ['TMPDIR']}/{number}"
+
+
+def start_thread(number):
+    if number < 100:
+        threading.Thread(target=time.sleep, args=[600]).start()
+
+
+def shrinks(run):
+    run.begin(1)
+    for _ in range(50):
+        run.say("")
+        spin(0.02)
+    run.finish("wrong", seeds=1, seed=1)
+
+
+def searches(run):
+    run.begin_all()
+    kept = []
+    for _ in range(25):
+        run.say("")
+        kept.append(b"x" * (6 << 20))
+        time.sleep(0.04)
+    run.finish("passed", seeds=len(run.seeds))
+
+
+def eat(number):
+    return b"x" * (1 << 20) if number < 600 else None
+
+
+ENDLESS = {
+    "eats": for_ever(eat),
+    "spins": for_ever(lambda _: spin(60)),
+    "shouts": for_ever(lambda _: os.write(2, b"x" * 10_000)),
+    "fills": for_ever(lambda number: write_file(in_scratch(number % 40), 20_000)),
+    "appends": for_ever(lambda _: write_file("debug.log", 20_000)),
+    "creates": for_ever(lambda number: write_file(in_scratch(number), 0)),
+    "litters": for_ever(lambda number: (write_file(f"file-{number}", 0), spin(0.002))),
+    "opens": for_ever(lambda number: number < 300 and os.dup(0)),
+    "starts": for_ever(start_thread),
+    "server-eats": for_ever(eat, "server"),
+    "server-spins": for_ever(lambda _: spin(60), "server"),
+}
+
 TASKS = {
+    **ENDLESS,
+    "shrinks": shrinks,
+    "searches": searches,
     "passes": passes,
     "not-started": fail_with("not started", at=1),
     "wrong": fail_with("wrong"),

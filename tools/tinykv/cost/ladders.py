@@ -45,7 +45,8 @@ class Ladder:
     def task(self) -> Task:
         """The task that measures."""
         name = COST_PREFIX + self.id
-        return Task(name, self.part, self.title, 0, (), self.limit_seconds, self.seeds)
+        seconds = self.limit_seconds  # A workload has a few long runs.
+        return Task(name, self.part, self.title, 0, (), seconds, self.seeds, run_seconds=seconds)
 
     def needs(self, manifest: Manifest) -> list[Task]:
         """Returns the tasks that must pass. Parts that students get solved have none."""

@@ -102,7 +102,7 @@ class Adviser:
         """Returns a line with the command that shows a failure best."""
         first = group[0]
         for one in group:
-            if one.task in playable and one.verdict in WITH_STEPS:
+            if one.task in playable and one.verdict in WITH_STEPS and not one.exceeded:
                 seed = f" --seed {one.seed}" if playable[one.task] and one.seed is not None else ""
                 return f"See it step by step: ./tinykv play {one.task}{seed}{self._preset}"
         if causes.is_unexplained_crash(first) and self._report.preset in ("release", "debug"):

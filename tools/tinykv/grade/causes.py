@@ -37,12 +37,13 @@ def message_of(task: TaskResult) -> str:
     """Returns what must be equal for two failures to count as the same."""
     if task.verdict in (verdicts.WRONG, verdicts.STUCK):
         return NUMBER.sub("N", ADDITION.sub("", task.sentence))
-    if task.verdict == verdicts.TOO_SLOW or is_unexplained_crash(task):
+    if task.verdict == verdicts.TOO_SLOW or task.exceeded or is_unexplained_crash(task):
         # "It died of SIGSEGV" says nothing about the place. Without a stack, it stands alone.
         return task.stack[0] if task.stack else task.task
     return task.sentence
 
 
 def is_unexplained_crash(task: TaskResult) -> bool:
-    """Returns whether a task has crashed, and not in a check or with an exception."""
-    return task.verdict == verdicts.CRASHED and not task.sentence.startswith(EXPLAINED_CRASHES)
+    """Returns whether a task has crashed, and not in a check, with an exception or at a limit."""
+    is_explained = task.exceeded or task.sentence.startswith(EXPLAINED_CRASHES)
+    return task.verdict == verdicts.CRASHED and not is_explained

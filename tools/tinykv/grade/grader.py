@@ -18,11 +18,12 @@ from .. import build
 from ..build import relative
 from ..console import Failure, Step, UsageError, did_you_mean, say
 from ..gtest_report import MARKS, excerpt
-from ..process import cores, thread_pool
+from ..process import thread_pool
 from ..workspace import Workspace, shown
 from . import advice, points, progress, stack, task_process, traps, verdicts
 from .causes import is_unexplained_crash
 from .guard import Guard
+from .limits import Limits, tasks_at_once
 from .points import Manifest, Part, Task
 from .report import first_error, first_errors, wrapped
 from .result import Report, TaskResult
@@ -66,6 +67,17 @@ class Options:
         """Returns the time limit of a task."""
         more = len(self.seeds_of(task)) / (task.seeds or 1)
         return task.limit_seconds * max(1.0, more) * SLOWNESS[self.preset]
+
+    def limits(self, task: Task | None = None) -> Limits:
+        """Returns the other limits of a task, or those that are the same for all tasks."""
+        # AddressSanitizer surrounds each object with unused bytes, and keeps freed memory.
+        limits = Limits(memory_bytes=Limits.memory_bytes * (2 if self.preset == "asan" else 1))
+        seconds = (task or Task).run_seconds * SLOWNESS[self.preset]
+        if task and points.runs_real_servers(task.id):  # Its clients work as long as it waits.
+            return replace(limits, busy_seconds=seconds)
+        # A search keeps many copies of the student's objects, which may be larger than ours.
+        is_search = task is not None and task.id.endswith("-search")
+        return replace(limits, run_seconds=seconds, keeps_runs=is_search)
 
 
 def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Report:
@@ -159,7 +171,8 @@ class Grader:
         """Runs several tasks in parallel."""
         total = len(tasks)
         title = title or f"grading {total} task{'s' if total != 1 else ''}"
-        with Step(title) as step, thread_pool(cores(), self._stop) as pool:
+        threads = tasks_at_once(self._options.limits())
+        with Step(title) as step, thread_pool(threads, self._stop) as pool:
             futures = [pool.submit(self._result, task) for task in tasks]
             results = []
             for number, (task, future) in enumerate(zip(tasks, futures)):
@@ -223,11 +236,13 @@ class Grader:
                 limit_seconds=limit,
                 stop=self._stop,
                 result_flag=None,
+                limits=self._options.limits(),
             )
         except OSError as error:
             raise Failure(f"{program} cannot be started: {error.strerror or error}.") from error
         if ended.over_limit or ended.status != 0:
             why = "does not end" if ended.over_limit else verdicts.crash(ended)
+            why = verdicts.excess(ended) if ended.excess else why
             last = ended.stderr.strip().splitlines()[-1:]
             raise Failure(" ".join([f"{program} --list fails: {why}", *last]))
         return ended.stdout.split()
@@ -261,6 +276,7 @@ class Grader:
                 stop=self._stop,
                 key_for=key.message_for if key else None,
                 all_prints=self._options.prints,
+                limits=self._options.limits(task),
             )
         except OSError as error:
             sentence = f"{program} cannot be started: {error.strerror or error}."
@@ -284,7 +300,7 @@ class Grader:
             result = replace(result, advice=hints)
         return replace(
             result,
-            stack=stack.readable(ended.stderr, root) if judgement.verdict in WITH_STACK else [],
+            stack=stack_of(ended, root) if judgement.verdict in WITH_STACK else [],
             printed=relative(printed(ended, root), root),
         )
 
@@ -308,6 +324,7 @@ class Grader:
             note=judgement.note,
             remark=judgement.remark,
             progress=judgement.progress,
+            exceeded=judgement.exceeded,
         )
 
     def _trace_file(self, task: Task) -> Path | None:
@@ -343,6 +360,13 @@ def check_writable(workspace: Workspace, preset: str) -> None:
                 f"cannot build, because you may not write to {shown(folder)}. If sudo or a "
                 f"container has created it, take it back: sudo chown -R {os.getuid()} {top}"
             )
+
+
+def stack_of(ended: task_process.Ended, root: Path) -> list[str]:
+    """Returns the stack of the grader, or of the server that has exceeded a limit."""
+    if ended.server:
+        return stack.of_server(ended.server.log, ended.server.program, root)
+    return stack.readable(ended.stderr, root)
 
 
 def all_prints(ended: task_process.Ended) -> str:

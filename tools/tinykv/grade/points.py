@@ -43,6 +43,7 @@ class Task:
     # A pass needs at least these counts of work, such as ("acknowledged writes", 500).
     least: tuple[tuple[str, int], ...] = ()
     usual_seconds: float = 0  # The reference takes about this long. Quick tasks have 0.
+    run_seconds: float = 10  # The limit on the processor time of one run; see limits.py.
 
     def least_in(self, seeds: range) -> list[tuple[str, int]]:
         """Returns the least work for a run of these seeds. A few seeds may happen to see none."""
@@ -148,8 +149,9 @@ TASK_KEYS = {
     "limit_seconds": (int, float),
     "least": (dict,),
     "usual_seconds": (int, float),
+    "run_seconds": (int, float),
 }
-OPTIONAL = {"seeds", "after", "least", "usual_seconds"}
+OPTIONAL = {"seeds", "after", "least", "usual_seconds", "run_seconds"}
 KINDS = {
     str: "a text",
     int: "a whole number",
@@ -249,7 +251,7 @@ def task_of(table: dict) -> Task:
         raise ValueError(f"{name}: 'holes' must be {KINDS[list]}")
     if table["points"] < 0:
         raise ValueError(f"{name}: 'points' is negative")
-    for key in ("seeds", "limit_seconds"):
+    for key in ("seeds", "limit_seconds", "run_seconds"):
         if table.get(key, 1) <= 0:
             raise ValueError(f"{name}: '{key}' must be positive")
     least = tuple(table.get("least", {}).items())

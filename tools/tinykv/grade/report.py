@@ -21,6 +21,7 @@ PROGRAM_LINES_MAX = 60
 EVENTS_MAX = 30
 PRINTED_LINES_MAX = 40
 COMPILER_LINES_MAX = 25
+PRINTED_LINE_LENGTH_MAX = 1000
 
 COMPILER_ERROR = re.compile(r"\b(?:fatal )?error: |^CMake Error|undefined reference to")
 ERROR_PLACE = re.compile(r"(?P<place>.+?:\d+(?::\d+)?): (?:fatal )?error: ")
@@ -169,7 +170,7 @@ def details(task: TaskResult) -> list[str]:
     lines += section(f"the program, {size}:", program, width)
     lines += section("the last events:", last(task.events, EVENTS_MAX), width)
     lines += section("the stack, innermost call first:", task.stack, width)
-    printed = task.printed.rstrip().splitlines()
+    printed = [end_of(line) for line in task.printed.rstrip().splitlines()]
     if MARKS.search(task.printed):
         lines += section("the sanitizer's report:", first(printed, PRINTED_LINES_MAX), width)
     elif task.prints is None:
@@ -182,6 +183,11 @@ def details(task: TaskResult) -> list[str]:
     if task.draws and not task.trace:
         lines.append(f"drawn: {task.replay} --trace")
     return [*lines, f"again: {task.replay}"]
+
+
+def end_of(line: str) -> str:
+    """Returns a printed line without its beginning if it is very long."""
+    return line if len(line) <= PRINTED_LINE_LENGTH_MAX else f"…{line[-PRINTED_LINE_LENGTH_MAX:]}"
 
 
 def section(title: str, content: Sequence[str], width: int) -> list[str]:

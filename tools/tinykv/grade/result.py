@@ -38,6 +38,7 @@ class TaskResult:
     trace: str | None = None  # The page with the drawing.
     progress: str = ""  # A task that is not started says here what passes already.
     prints: str | None = None  # With --prints: all that the code has printed.
+    exceeded: bool = False  # Whether one of the limits in limits.py has ended the task.
 
 
 @dataclass(frozen=True)

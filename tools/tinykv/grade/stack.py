@@ -12,10 +12,16 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-HEADER = re.compile(r"^\*\*\* SIG\w+: stack:$", re.MULTILINE)
-PROGRAM = re.compile(r"^\*\*\* the program:\n(.*?)(?=^\*\*\* SIG|\Z)", re.MULTILINE | re.DOTALL)
+# The student's last print may lack the end of its line, so these two may begin within a line.
+HEADER = re.compile(r"\*\*\* SIG\w+: stack:$", re.MULTILINE)
+PROGRAM = re.compile(r"\*\*\* the program:\n(.*?)(?=^\*\*\* SIG|\Z)", re.MULTILINE | re.DOTALL)
+# common/server/crash_report.cc prints these lines. A frame with "+" is in the server's program.
+SERVER_HEADER = re.compile(r"\*\*\* crashed with SIG\w+ in the thread .*; stack:$", re.MULTILINE)
+SERVER_FRAME = re.compile(r"^ +#\d+ \+0x([0-9a-f]+) ", re.MULTILINE)
+# A program with fixed addresses, as with the preset asan, may lack the part in round brackets.
 RAW_FRAME = re.compile(
-    r"^(?P<file>.+)\((?P<symbol>[^()+]*)\+0x(?P<offset>[0-9a-f]+)\)\[0x(?P<address>[0-9a-f]+)\]$"
+    r"^(?P<file>.+?)(?:\((?P<symbol>[^()+]*)\+0x(?P<offset>[0-9a-f]+)\))?"
+    r"\[0x(?P<address>[0-9a-f]+)\]$"
 )
 SANITIZER_FRAME = re.compile(r"^ +#\d+ 0x[0-9a-f]+ +(?:in )?(?P<function>.*?) *(?P<place>\S+)$")
 RESOLVED = re.compile(
@@ -28,6 +34,7 @@ COMPILED_IN = "build/preset"
 
 # The functions in these files occur in every trace and explain nothing.
 MACHINERY = (
+    "common/server/crash_report.cc",
     "graders/task/crash_stack.cc",
     "graders/task/finding.cc",
     "graders/task/grader_main.cc",
@@ -64,6 +71,18 @@ def readable(text: str, root: Path) -> list[str]:
     found: list[str] = []
     for program, offsets in by_program(frames, root):
         found += resolved(program, offsets, root)
+    return shortened(found)
+
+
+def of_server(log: str, program: Path, root: Path) -> list[str]:
+    """Works like readable(), but for the log of a server."""
+    match = SERVER_HEADER.search(log)
+    offsets = [int(one, 16) for one in SERVER_FRAME.findall(log, match.end())] if match else []
+    return shortened(resolved(program, offsets, root)) if offsets else []
+
+
+def shortened(found: list[str]) -> list[str]:
+    """Returns the innermost frames, and the number of those left out."""
     if len(found) > FRAMES_MAX:
         found[FRAMES_MAX:] = [f"… and {len(found) - FRAMES_MAX} frames more"]
     return found
@@ -99,7 +118,7 @@ def raw_frames(lines: Sequence[str]) -> list[RawFrame]:
         if match is None and not line.endswith("]"):
             break
         if match:
-            offset = None if match["symbol"] else int(match["offset"], 16)
+            offset = None if match["symbol"] else int(match["offset"] or match["address"], 16)
             found.append(RawFrame(number, match["file"], offset, int(match["address"], 16)))
     return found
 

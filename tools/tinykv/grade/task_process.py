@@ -20,6 +20,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from .. import sanitizers
+from ..process import stat_fields
+from .limits import MIB, Excess, Limits, Meter, members_of, memory_of, restrict, running_threads
 
 # Only the end of a task's output is kept. All events are kept, up to a limit that no correct task
 # reaches.
@@ -27,8 +29,12 @@ PRINTED_BYTES_MAX = 64 << 10
 ALL_PRINTS_BYTES_MAX = 8 << 20  # This replaces the first limit if the caller wants all prints.
 EVENTS_BYTES_MAX = 32 << 20
 
-# After a task has exceeded its time limit, it has this much time to print its stack.
+# After a task has exceeded a limit, it has this much time and more memory to print its stack.
 LAST_WORDS_SECONDS = 5.0
+LAST_WORDS_BYTES = 256 * MIB
+
+# If the output was cut within a longer line, the rest of this line is kept.
+PARTIAL_LINE_BYTES_MAX = 1000
 
 POLL_SECONDS = 0.01
 
@@ -37,18 +43,28 @@ class Interrupted(Exception):
     """The run was cancelled."""
 
 
+@dataclass(frozen=True)
+class Server:
+    """A server of a task that has exceeded a limit, with the end of its log."""
+
+    program: Path
+    log: str
+
+
 @dataclass
 class Ended:
     """The exit status, the resource usage and the output of a process that has ended."""
 
     status: int  # Its exit status, or minus the signal that killed it.
-    over_limit: bool  # Whether it was ended because it exceeded its limit.
+    over_limit: bool  # Whether it was ended because it exceeded a limit.
     seconds: float
     peak_memory_mb: float
     events: bytes
     stdout: str
     stderr: str
     is_cut: bool = False  # Whether the beginning of its output is missing.
+    excess: Excess | None = None  # The limit, unless it was the time limit of the whole task.
+    server: Server | None = None  # Set if the excess is not that of the grader itself.
 
 
 @dataclass
@@ -60,6 +76,7 @@ class Stream:
     keeps_end: bool
     data: bytearray = field(default_factory=bytearray)
     cut: bool = False
+    total_bytes: int = 0
 
     def read(self) -> bool:
         """Reads the available data. Returns False at the end of the pipe."""
@@ -68,6 +85,7 @@ class Stream:
         except BlockingIOError:
             return True
         self.data += piece
+        self.total_bytes += len(piece)
         if len(self.data) > self.bytes_max:
             self.cut = True
             if self.keeps_end:
@@ -80,7 +98,7 @@ class Stream:
         """Returns the data as text. If the beginning was cut off, drops the first partial line."""
         data = bytes(self.data)
         if self.cut and self.keeps_end:
-            data = data[data.find(b"\n") + 1 :]
+            data = data[data.find(b"\n", 0, PARTIAL_LINE_BYTES_MAX) + 1 :]
         return data.decode("utf-8", errors="replace")
 
 
@@ -129,8 +147,9 @@ def run(
     result_flag: str | None = "--result-fd",
     key_for: Callable[[int], bytes] | None = None,
     all_prints: bool = False,
+    limits: Limits | None = None,
 ) -> Ended:
-    """Runs a process until it ends or exceeds its limit.
+    """Runs a process until it ends, or exceeds its time limit or one of `limits`.
 
     The process gets the result pipe as the value of `result_flag`, and a socket with what `key_for`
     returns for its id. With `all_prints`, its stdout goes to stderr, so that the order is kept.
@@ -139,7 +158,16 @@ def run(
     with tempfile.TemporaryDirectory(prefix="tinykv-grade-", ignore_cleanup_errors=True) as scratch:
         begin = time.monotonic()
         with started(command, cwd, scratch, result_flag, key_for, all_prints) as (pid, pipes):
-            over_limit = follow(pid, pipes, begin + limit_seconds, stop)
+            if limits:
+                restrict(pid, limits)
+            meter = Meter(pid, limits, Path(scratch), cwd) if limits else None
+            excess = follow(pid, pipes, begin + limit_seconds, stop, meter)
+            over_limit = excess is not None or not has_ended(pid)
+            server = None
+            if excess and excess.pid != pid:
+                server = abort_server(pid, excess, pipes, stop)
+            elif over_limit:
+                abort(pid, excess.thread if excess else None, pipes, stop)
             # The process is still a zombie, so no other process can have its id or its group.
             kill_group(pid)
             pipes.drain()
@@ -153,6 +181,8 @@ def run(
             stdout=pipes.stdout.text(),
             stderr=pipes.stderr.text(),
             is_cut=pipes.stdout.cut or pipes.stderr.cut,
+            excess=excess,
+            server=server,
         )
 
 
@@ -205,27 +235,62 @@ def started(
         pipes.close()
 
 
-def follow(pid: int, pipes: Pipes, deadline: float, stop: threading.Event) -> bool:
-    """Reads the output until the process has ended. Returns whether it exceeded its limit."""
-    warned = False
+def follow(
+    pid: int, pipes: Pipes, deadline: float, stop: threading.Event, meter: Meter | None
+) -> Excess | None:
+    """Reads the output until the process ends, the deadline passes, or a limit is exceeded."""
     waited = 0.0
     while True:
         pipes.read(POLL_SECONDS)
         if has_ended(pid):
-            return warned
+            return None
         if stop.is_set():
             raise Interrupted
+        printed = pipes.stdout.total_bytes + pipes.stderr.total_bytes
+        if meter and (excess := meter.excess(pipes.result.total_bytes, printed)):
+            return excess
         if time.monotonic() >= deadline + waited:
             waited = max(waited, seconds_in_queue(pid))
-        if time.monotonic() < deadline + waited:
-            continue
-        if warned:
-            kill_group(pid)
-            deadline += LAST_WORDS_SECONDS
-            continue
-        warned = True
-        os.kill(pid, signal.SIGABRT)
-        deadline = time.monotonic() + LAST_WORDS_SECONDS - waited
+        if time.monotonic() >= deadline + waited:
+            return None
+
+
+def abort(pid: int, thread: int | None, pipes: Pipes, stop: threading.Event) -> None:
+    """Lets a process print the stack of a thread, by default of its busiest one, and end."""
+    running = running_threads(pid)
+    thread = thread or max(running, key=running.__getitem__, default=pid)
+    memory_max = memory_of(pid) + LAST_WORDS_BYTES
+    deadline = time.monotonic() + LAST_WORDS_SECONDS
+    with suppress(ProcessLookupError, FileNotFoundError):  # A server has ended, and is gone.
+        try:
+            os.kill(thread, signal.SIGABRT)  # Linux prefers the thread that has this id.
+        except ProcessLookupError:
+            os.kill(pid, signal.SIGABRT)
+        while stat_fields(pid)[0] != "Z":
+            if stop.is_set():
+                raise Interrupted
+            if time.monotonic() > deadline or memory_of(pid) > memory_max:
+                return
+            pipes.read(POLL_SECONDS)
+
+
+def abort_server(group: int, excess: Excess, pipes: Pipes, stop: threading.Event) -> Server:
+    """Kills a task's other processes, which may grow too, and lets a server print its stack."""
+    try:
+        program = Path(f"/proc/{excess.pid}/exe").readlink()
+        log = Path(f"/proc/{excess.pid}/fd/2").readlink()
+    except OSError:  # It has just ended.
+        return Server(Path("?"), "")
+    for pid in members_of(group):
+        if pid != excess.pid:
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+    abort(excess.pid, excess.thread, pipes, stop)
+    if not log.is_absolute() or not log.is_file():  # It is a pipe.
+        return Server(program, "")
+    with log.open("rb") as file:
+        file.seek(max(0, log.stat().st_size - PRINTED_BYTES_MAX))
+        return Server(program, file.read(PRINTED_BYTES_MAX).decode("utf-8", errors="replace"))
 
 
 def seconds_in_queue(group: int, proc: Path = Path("/proc")) -> float:

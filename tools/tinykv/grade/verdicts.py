@@ -41,6 +41,7 @@ SIGNALS = {
     signal.SIGABRT: "abort(), a failed check, or an uncaught exception",
     signal.SIGKILL: "another process killed it, for example the kernel because memory ran out",
     signal.SIGPIPE: "a write to a closed pipe or socket",
+    signal.SIGXFSZ: "a file grew beyond its limit, probably because a loop writes to it",
 }
 
 SANITIZER_ERROR = re.compile(r"(?:ERROR|WARNING): (\w+Sanitizer: .*)|(\S+: runtime error: .*)")
@@ -64,6 +65,7 @@ class Judgement:
     remark: str = ""  # A broken promise that costs no points.
     key: str = ""  # See guard.py.
     progress: str = ""  # A task that is not started says here what passes already.
+    exceeded: bool = False  # Whether one of the limits in limits.py has ended the task.
 
 
 @dataclass(frozen=True)
@@ -223,6 +225,9 @@ def verdict_of(ended: Ended, told: Told, seeds: range, limit_seconds: float) -> 
             draws=found.draws,
             progress=found.progress,
         )
+    if ended.excess and ended.status != 0:
+        verdict = TOO_SLOW if ended.excess.is_time else CRASHED
+        return Judgement(verdict, excess(ended), exceeded=True)
     if ended.over_limit and ended.status != 0:
         return Judgement(TOO_SLOW, slowness(bool(found), told, seeds, limit_seconds))
     if found and ended.status == 0:
@@ -231,7 +236,14 @@ def verdict_of(ended: Ended, told: Told, seeds: range, limit_seconds: float) -> 
         return Judgement(NOT_RUN, f"It had to run {count(seeds)}, but reports others.")
     if found and ended.status > 0 and not MARKS.search(ended.stderr):
         return Judgement(NOT_RUN, f"It reports a pass, but ended with status {ended.status}.")
-    return Judgement(CRASHED, crash(ended))
+    return Judgement(CRASHED, crash(ended), exceeded=ended.status == -signal.SIGXFSZ)
+
+
+def excess(ended: Ended) -> str:
+    """Explains which limit of limits.py a process has exceeded."""
+    assert ended.excess
+    who = f"The server {ended.server.program.name}" if ended.server else "It"
+    return f"{who} was stopped, because it {ended.excess.what}. The usual cause is an endless loop."
 
 
 def slowness(has_passed: bool, told: Told, seeds: range, limit_seconds: float) -> str:
