@@ -94,7 +94,7 @@ void StepWatch::Tick(raft::RaftNode& node) {
     const bool is_visible = is_eligible && want_.role != raft::Role::kPreCandidate;
     ticks_at_least_ = is_visible ? ticks_at_least_ + 1 : 0;
     effects.may_elect = ++ticks_at_most_ >= shortest && is_eligible;
-    effects.must_elect = ticks_at_least_ >= 2 * shortest - 1;
+    effects.must_elect = ticks_at_least_ >= (yields_ ? 3 : 2) * shortest - 1;
   }
   const uint64_t ticks = ticks_at_most_;
   node.Tick();

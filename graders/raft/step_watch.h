@@ -82,7 +82,10 @@ class StepWatch {
   Effects ExpectHandling(const raft::RaftCore& core, const raft::Message& message);
   void ExpectAppend(const raft::RaftCore& core, const raft::Message& message);
   void ExpectMessage(const raft::RaftCore& core, raft::PeerId to, raft::MessageBody body);
-  void RestartTimer() { ticks_at_least_ = ticks_at_most_ = 0; }
+  void RestartTimer() {
+    ticks_at_least_ = ticks_at_most_ = 0;
+    yields_ = false;
+  }
   Result CheckElection(const raft::RaftCore& core, const Effects& effects);
   Result CheckVictory(const raft::RaftCore& core, bool counts_votes);
   Result CheckState(const raft::RaftCore& core, const Effects& effects);
@@ -95,6 +98,8 @@ class StepWatch {
   // The election timer has counted between these numbers of ticks.
   uint64_t ticks_at_least_ = 0;
   uint64_t ticks_at_most_ = 0;
+  // Given code waits longer if a candidate should go first; see IsUnknownRival().
+  bool yields_ = false;
   // These are the answers in the present election. A peer's first answer is sure to count.
   raft::Membership granted_;
   raft::Membership granted_first_;

@@ -138,8 +138,10 @@ StepWatch::Effects StepWatch::ExpectHandling(const raft::RaftCore& core,
     const bool is_behind =
         !core.log().IsUpToDate(request->last) && !raft::AskRemovedMember(core, message);
     ExpectMessage(core, from, raft::Vote{.is_granted = !is_taken && !is_behind});
-    // Given code may restart the timer for a candidate that is not known as a member.
-    if (!core.members().contains(from) && !is_behind) ticks_at_least_ = 0;
+    if (want_.hard.vote == core.id() && !is_behind && !core.members().contains(from)) {
+      ticks_at_least_ = 0;
+      yields_ = true;
+    }
     if (is_taken || is_behind) return effects;
     want_.hard.vote = from;
     RestartTimer();

@@ -23,7 +23,7 @@ bool HasChange(const RaftLog& log, Index last) {
 //
 // Two candidates usually hear each other's requests. Then the later one follows, and the one that
 // can win soon gets its turn. But `core` never asks this candidate. If its clock is a little
-// faster, it is the first to enter every term, and neither wins. So it must restart its timeout.
+// faster, it is the first to enter every term, and neither wins. So it must let the other go first.
 bool IsUnknownRival(const RaftCore& core, const Message& message) {
   const auto* request = std::get_if<RequestVote>(&message.body);
   return request != nullptr && core.hard_state().vote == core.id() &&
@@ -112,7 +112,10 @@ void RaftCore::OnPreVoteResponse(const Message& message) {
 // Remembers that the sender of `message` is alive. REQUIRES: AdmitTerm(message) has returned true.
 void RaftCore::NoteContact(const Message& message) {
   if (IsFromLeader(message)) ticks_since_leader_ = 0;
-  if (IsUnknownRival(*this, message)) ResetElectionTimer();
+  if (IsUnknownRival(*this, message)) {
+    election_elapsed_ = 0;
+    election_timeout_ = 3 * options_.election_ticks - 1;  // Even a slower clock is then first.
+  }
   if (!IsResponse(message) || ProgressOf(message.from) == nullptr) return;
   LeaderExtras& extras = std::get<Leader>(role_).extras;
   extras.heard.insert(message.from);

@@ -29,10 +29,10 @@ Message VoteRequest(const RaftCore& from, PeerId to, Term term, bool by_leader =
 // Member 2 has not learned that 1 has joined the group, and that 3 has left it. So 2 asks only 3,
 // which does not answer, and 1 needs the vote of 2. The clock of 2 is a fifth faster.
 TEST(Election, IsWonAgainstAFasterCandidateThatDoesNotKnowTheWinner) {
-  for (uint64_t seed = 1; seed <= 200; ++seed) {
+  for (uint64_t seed = 1; seed <= 2000; ++seed) {
     RaftCore winner({.id = 1, .random_seed = seed}, {.members = {1, 2}});
-    RaftCore rival({.id = 2, .random_seed = seed + 1000}, {.members = {2, 3}});
-    for (int tick = 1; tick <= 600 && winner.role() != Role::kLeader; ++tick) {
+    RaftCore rival({.id = 2, .random_seed = seed + 2000}, {.members = {2, 3}});
+    for (int tick = 1; tick <= 300 && winner.role() != Role::kLeader; ++tick) {
       rival.Tick();
       if (tick % 6 != 0) winner.Tick();
       for (const Message& message : Flush(winner).messages) rival.Step(message);

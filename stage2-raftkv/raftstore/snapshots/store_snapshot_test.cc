@@ -39,8 +39,11 @@ TEST_F(StoreSnapshot, IsNeverBuiltByAStoreThatCannotCompactItsLog) {
   for (int i = 0; i < 40; ++i) Put(Concat("key ", i));
   actor_.RunFor(seconds(20));
   EXPECT_EQ(core().log().last_included().index, begin);
-  EXPECT_EQ(core().progress().at(2).next(), begin + 1);
   EXPECT_EQ(network_.transfers(), 0);
+  // Instead, the leader asks member 2 again whether it has the beginning of the log.
+  const auto next = [this] { return core().progress().at(2).next(); };
+  for (int i = 0; i < 1000 && next() != begin + 1; ++i) actor_.RunOne();
+  EXPECT_EQ(next(), begin + 1);
 }
 
 TEST_F(StoreSnapshot, AnotherIsBuiltWhenTheLogBeginsAfterTheLastOne) {
