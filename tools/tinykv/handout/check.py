@@ -84,9 +84,6 @@ INSPECT = (
 )
 SEEDS = 8  # The number of seeds for each task.
 
-# With constant bodies, a task may allocate forever. A shorter time limit could hide a slow pass.
-LIMITS = ["prlimit", f"--data={3 << 30}", "--core=0"]
-
 SIGNS = "+ passed, o not started, . not in its program, ! neither, ? not as expected"
 PASSED, NOT_STARTED = "passed", "not started"
 FAILED = "failed"  # Stands for each of verdicts.FAILURES.
@@ -372,8 +369,7 @@ class Bench:
         if spared:
             for task in tasks:
                 words += [] if task.id in spared else ["--only", task.id]
-        command = [*(LIMITS if variant.constant else ()), "./tinykv", *words]
-        status = self._logged(tree, name, command, variant.environment)
+        status = self._tinykv(tree, name, words, variant.environment)
         try:
             found = json_library.loads(report.read_text(encoding="utf-8"))
             judged = {task["task"]: task["verdict"] for task in found["tasks"]}
