@@ -62,6 +62,7 @@ def grade_in_time(
         results |= {result.task: result for result in reports[-1].tasks}
         given |= options.given
         slow = [id_ for id_ in tasks if results[id_].verdict == verdicts.TOO_SLOW]
+        slow = [id_ for id_ in slow if not results[id_].exceeded]  # More time would not help.
         cut = [id_ for id_ in slow if given[id_] < tasks[id_].limit_seconds]
         waiting = [id_ for id_ in cut if given[id_] < share_of(end, len(cut))]
     for id_ in cut:
