@@ -1,9 +1,12 @@
 """Tests that each kind of endless loop gets a verdict with its cause, and with small limits."""
 
+import math
+import os
 import resource
+import threading
 from unittest import mock
 
-from tinykv.grade import causes, limits, points, report, stack
+from tinykv.grade import causes, limits, points, report, stack, task_process
 from tinykv.grade.grader import Options
 from tinykv.grade.limits import MIB, Limits
 
@@ -63,6 +66,23 @@ class LimitsTest(GradeTest):
         small = {"memory_bytes": 100 * MIB}
         self.assertEqual(self.limited("searches", **small, keeps_runs=True).verdict, "passed")
         self.assertIn("100 MiB", self.limited("eats", **small, keeps_runs=True).sentence)
+
+    def test_the_runs_that_began_while_grade_was_suspended_have_their_own_time(self):
+        pipes = mock.Mock()
+        pipes.result.total_bytes = pipes.stdout.total_bytes = pipes.stderr.total_bytes = 0
+
+        def read(seconds):  # A wait whose time is over after Ctrl-Z does not look at the pipes.
+            pipes.result.total_bytes += seconds == 0
+
+        pipes.read = read
+        with (
+            mock.patch.object(limits, "POLL_SECONDS", 0),
+            mock.patch.object(limits, "numbers_in", return_value={}),
+            mock.patch("tinykv.process.processor_seconds", side_effect=[0, 30, 30]),
+            mock.patch.object(task_process, "has_ended", side_effect=[False, False, True]),
+        ):
+            meter = limits.Meter(os.getpid(), Limits(run_seconds=10), self.root, self.root)
+            self.assertIsNone(task_process.follow(0, pipes, math.inf, threading.Event(), meter))
 
     def test_a_task_dumps_no_core(self):
         seen = []

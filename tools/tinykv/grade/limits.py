@@ -110,6 +110,8 @@ class Meter:
             self._members = members_of(self._pid)
             found = self._of_scratch() or self._of_threads()
             self._next_slow_poll = time.monotonic() + SLOW_POLL_SECONDS
+        if found:  # The caller may ask again at once.
+            self._next_poll = self._next_slow_poll = 0.0
         return found
 
     def _of_processes(self) -> Excess | None:

@@ -246,13 +246,20 @@ def follow(
             return None
         if stop.is_set():
             raise Interrupted
-        printed = pipes.stdout.total_bytes + pipes.stderr.total_bytes
-        if meter and (excess := meter.excess(pipes.result.total_bytes, printed)):
-            return excess
+        if meter and measure(meter, pipes):
+            pipes.read(0)  # Other runs may have begun while this process was suspended.
+            if excess := measure(meter, pipes):
+                return excess
         if time.monotonic() >= deadline + waited:
             waited = max(waited, seconds_in_queue(pid))
         if time.monotonic() >= deadline + waited:
             return None
+
+
+def measure(meter: Meter, pipes: Pipes) -> Excess | None:
+    """Returns a limit that is exceeded, given what has been read from the pipes."""
+    printed = pipes.stdout.total_bytes + pipes.stderr.total_bytes
+    return meter.excess(pipes.result.total_bytes, printed)
 
 
 def abort(pid: int, thread: int | None, pipes: Pipes, stop: threading.Event) -> None:
