@@ -1,5 +1,6 @@
 """Starts ./tinykv. Checks the version of Python before importing the modules that need it."""
 
+import contextlib
 import os
 import subprocess
 import sys
@@ -17,8 +18,9 @@ if sys.version_info < (3, 11):
     for folder in os.get_exec_path():
         python = os.path.join(folder, "python3")
         is_new = [python, "-c", "import sys; sys.exit(sys.version_info < (3, 11))"]
-        if os.access(python, os.X_OK) and subprocess.call(is_new, stderr=subprocess.DEVNULL) == 0:
-            os.execv(python, [python] + sys.argv)
+        with contextlib.suppress(OSError):  # The program is missing, or cannot run.
+            if subprocess.call(is_new, stderr=subprocess.DEVNULL) == 0:
+                os.execv(python, [python] + sys.argv)
     sys.exit(TOO_OLD.format(sys.version.split()[0]))
 
 from tinykv import prefixes  # noqa: E402 (the version must be checked first)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import os
 import pickle
 import signal
@@ -22,6 +23,8 @@ from .process import cores, thread_pool
 from .workspace import shown
 
 POLL_SECONDS = 0.05
+# After an interrupt, a check gets this time to end the servers that it has started.
+CLEAN_UP_SECONDS = 10
 
 # A check in the background gets only the processor time that the others leave, so it may take
 # several times as long.
@@ -104,12 +107,16 @@ def wait_for(
 ) -> tuple[str, float]:
     """Waits for the end of a process. Returns why it has failed, or "", and its processor time."""
     deadline = time.monotonic() + limit_seconds
-    is_late = False
+    is_late, kill_at = False, math.inf
     # Unlike child.poll(), wait4() reports the processor time.
     while not (ended := os.wait4(child.pid, os.WNOHANG))[0]:
-        is_late = time.monotonic() > deadline
-        if stop.is_set() or is_late:
+        now = time.monotonic()
+        if now > kill_at:
             os.kill(child.pid, signal.SIGKILL)
+        elif kill_at == math.inf and (now > deadline or stop.is_set()):
+            is_late, kill_at = now > deadline, now + CLEAN_UP_SECONDS
+            if is_late:  # Ctrl-C has already reached the check, as it is in our process group.
+                os.kill(child.pid, signal.SIGINT)
         time.sleep(POLL_SECONDS)
     status = child.returncode = os.waitstatus_to_exitcode(ended[1])
     if is_late:

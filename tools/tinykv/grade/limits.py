@@ -35,7 +35,7 @@ class Limits:
     busy_seconds: float = math.inf  # The processor time of a further thread that never waits.
     memory_bytes: int = 1024 * MIB  # For each process.
     keeps_runs: bool = False  # If set, `memory_bytes` limits only what one run adds.
-    run_output_bytes: int = 256 * MIB  # What one run prints or writes to files.
+    run_output_bytes: int = 256 * MIB  # The prints of one run, and its writes to files.
     disk_bytes: int = 1024 * MIB  # For the temporary folder, and for each file anywhere.
     files: int = 10_000
     descriptors: int = 4096  # For each process. This must be a power of two.
@@ -137,7 +137,10 @@ class Meter:
         pid, limits = self._pid, self._limits
         # The kernel's count includes files, but a grader with a key hides it.
         output = max(printed, numbers_in(f"{pid}/task/{pid}/io").get("wchar", 0))
-        now = (process.processor_seconds(pid), output)
+        try:
+            now = (process.processor_seconds(pid), output)
+        except OSError:  # If /proc is mounted with hidepid, it hides a grader with a key.
+            return None
         if reported != self._reported:
             self._reported, self._run_began = reported, now
             self._kept_bytes = memory_of(pid) if limits.keeps_runs else 0
