@@ -36,7 +36,7 @@ MODULE_SECONDS_MAX = 3600
 
 @dataclass(frozen=True)
 class Check:
-    """A program to run. It writes its reports into the folder `results`, which also gets its log."""
+    """A program to run. The folder `results` gets its reports and its log."""
 
     name: str
     command: Sequence[str]
@@ -53,7 +53,9 @@ def module_check(name: str, tools: Path, results: Path) -> Check:
 
 
 @contextlib.contextmanager
-def started(checks: Sequence[Check], *, in_background: bool = False) -> Iterator[Callable[[], Tally]]:
+def started(
+    checks: Sequence[Check], *, in_background: bool = False
+) -> Iterator[Callable[[], Tally]]:
     """Begins to run checks, one on each core. Provides a function that waits for their counts.
 
     Only checks that do not depend on real time may run `in_background`.

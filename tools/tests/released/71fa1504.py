@@ -26,8 +26,8 @@ def use_tuple_keys(db):
     parts = (None, True, -7, 1.5, b"\x00", "杭州", UUID(int=1))
     assert unpack(pack(*parts)) == parts
     # Applications have stored such keys, so their bytes must stay.
-    stored = "010201037ef804bff80000000000000500ff000106e69dade5b79e00010700000000000000000000000000000001"
-    assert pack(*parts).hex() == stored
+    stored = "010201037ef804bff80000000000000500ff000106e69dade5b79e000107"
+    assert pack(*parts).hex() == stored + UUID(int=1).hex
     for floor in (10, 9, -1):
         db.put(pack("room", floor), "free")
     assert [unpack(key)[1] for key, _ in db.snapshot().scan(prefix=pack("room"))] == [-1, 9, 10]
