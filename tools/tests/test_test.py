@@ -39,7 +39,7 @@ PASSING = """<testsuites><testsuite>
 
 
 def ran(name: str = "log_test", passed: bool = True, reason: str = "", output: str = "") -> Program:
-    return Program(name, name, passed, reason, output)
+    return Program(name, passed, reason, output)
 
 
 class TallyTest(ScratchTest):

@@ -137,7 +137,7 @@ def count(check: Check, failure: str, log: Path) -> Tally:
         counted: Tally = pickle.loads(report.read_bytes())
         return counted
     output = log.read_text(encoding="utf-8", errors="replace") if log.exists() else ""
-    program = Program(check.name, check.name, not failure, failure, output)
+    program = Program(check.name, not failure, failure, output)
     return gtest_report.tally([program], check.results)
 
 

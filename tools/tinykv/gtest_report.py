@@ -54,10 +54,9 @@ def show(total: Tally) -> None:
 
 @dataclass(frozen=True)
 class Program:
-    """One run of a test program."""
+    """One run of a test program. GoogleTest names its report after the program."""
 
     name: str
-    binary: str  # The name of its executable, and so of GoogleTest's report.
     passed: bool
     reason: str  # This says how it has failed, such as by a signal.
     output: str
@@ -67,7 +66,7 @@ def tally(ran: Iterable[Program], results: Path) -> Tally:
     """Counts the cases of all programs. `results` contains only the reports of this run."""
     total = Tally()
     for program in ran:
-        reports = reports_of(results, program.binary)
+        reports = reports_of(results, program.name)
         cases = Tally()
         for report in reports:
             cases.add(cases_of(report, program.name))

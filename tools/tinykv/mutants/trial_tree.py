@@ -260,7 +260,7 @@ def found_of_test(
         given_up = f"It exceeded its time limit of {duration(limit)}."
         return found(running, verdicts.TOO_SLOW, given_up)
     reports = gtest_report.reports_of(results, program)
-    ran = gtest_report.Program(program, program, ended.status == 0, "", ended.stderr)
+    ran = gtest_report.Program(program, ended.status == 0, "", ended.stderr)
     counted = gtest_report.tally([ran], results)
     if reports and counted.failed and counted.failed[0].name != program:
         case = counted.failed[0]
