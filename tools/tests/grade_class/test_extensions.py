@@ -57,7 +57,7 @@ class Line:
         return WORKS[int(commit[-1])]
 
     def false_date(self, *_):
-        return ""
+        return []
 
     def notes(self, *_):
         return []
@@ -158,3 +158,20 @@ class ExtensionTest(CourseTest):
         self.repository("ann", (HALF, IN_TIME))
         self.assertEqual(self.points("--deadline", "2025-03-05"), {"ann": "100"})
         self.assertEqual(self.points("--collect", "ann"), {"ann": "60"})
+
+    def test_an_extension_covers_the_kept_work_of_a_deleted_repository(self):
+        ann = self.repository("ann", (HALF, IN_TIME), (RIGHT, DAY_1))
+        self.roster("ann,./ann,", titles=EXTENDED)
+        self.assertEqual(self.points(*DUE, "--late-days", 2, "--late-penalty", 10), {"ann": "90"})
+        shutil.rmtree(ann)
+        for extension, points in (("2025-03-02 08:00", "90"), ("2025-03-02 10:00", "100")):
+            self.roster(f"ann,./ann,{extension}", titles=EXTENDED)
+            self.assertEqual(self.points(), {"ann": points})
+
+    def test_an_extension_withdraws_the_flag_for_a_date_within_it(self):
+        self.repository("ann", (HALF, DAY_1), (RIGHT, IN_TIME), (BROKEN, DAY_2))
+        flags = {"": True, "2025-03-02 08:00": True, "2025-03-04": False}
+        for extension, is_flagged in flags.items():
+            self.roster(f"ann,./ann,{extension}", titles=EXTENDED)
+            row = self.run_class(*DUE)["ann"]
+            self.assertEqual((row["points"], "dated" in row["notes"]), ("100", is_flagged))

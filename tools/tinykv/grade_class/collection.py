@@ -223,14 +223,15 @@ class Source:
         if not history or not slot.due or kept.at != self._began:
             return
         for version in (one for one in kept.versions if one.commit in self._versions):
-            commit, signs = version.commit, [history.false_date(version.commit, slot.due)]
+            commit, signs = version.commit, history.false_date(version.commit, slot.due)
             had = [c for c in before.collections.values() if any(map(version.is_like, c.versions))]
             first = min([self._began, *(one.at for one in had)])
             for head, at in entry.seen.items():
                 if slot.due < at < first and (what := absence(history, head, commit)):
                     collected = f"it was collected at {shown_time(first)}"
-                    signs.append(f"at {shown_time(at)}, {what}, and {collected}")
-            if sign := next(filter(None, signs), ""):
+                    signs.append((at, f"at {shown_time(at)}, {what}, and {collected}"))
+            if signs:
+                kept.made_after[commit], sign = max(signs)
                 is_late = slot.late_days and history.time_of(commit) > self._due
                 when = f"within late day {slot.late_days}" if is_late else "in time"
                 kept.doubts[commit] = f"commit {commit[:10]} is dated {when}, but {sign}"

@@ -80,14 +80,15 @@ class History:
         tips = self._run("merge-base", "--independent", *found).split() if found else []
         return sorted(tips, key=lambda commit: (-self._times[commit], commit))[:TIPS_MAX]
 
-    def false_date(self, commit: str, deadline: float) -> str:
-        """Returns why the history contradicts that a commit was made in time, or returns ""."""
+    def false_date(self, commit: str, deadline: float) -> list[tuple[float, str]]:
+        """Returns the signs that a commit was made after a deadline, each with its time."""
+        signs: list[tuple[float, str]] = []
         for line in self._run("log", "--format=%H %ct %at", commit).splitlines():
             other, *times = line.split()
             if (latest := max(map(int, times or ["0"]))) > deadline:
                 which = "it was written" if other == commit else f"it builds on {other[:10]}, made"
-                return f"{which} at {shown_time(latest)}"
-        return ""
+                signs.append((latest, f"{which} at {shown_time(latest)}"))
+        return signs
 
     def notes(self, counting: str, deadline: float | None) -> list[str]:
         """Names the commits and branches that do not count if the commit `counting` does."""

@@ -10,6 +10,7 @@ Files and runs are never changed or deleted, so each mark that was ever given ca
 from __future__ import annotations
 
 import json
+import math
 import os
 import shutil
 import tempfile
@@ -60,6 +61,12 @@ class Collection:
     trouble: str = ""
     replaces: str = ""  # This note names the earlier collection.
     doubts: dict[str, str] = field(default_factory=dict)  # The signs of a false date, by commit.
+    made_after: dict[str, float] = field(default_factory=dict)  # The time that each sign proves.
+
+    def doubt(self, commit: str, due: float | None) -> str:
+        """Returns the sign that a commit was made after `due`, or returns ""."""
+        is_excused = due is not None and self.made_after.get(commit, math.inf) <= due
+        return "" if is_excused else self.doubts.get(commit, "")
 
 
 @dataclass

@@ -41,7 +41,8 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
         kept = one.collections_with(version, late_days)
         replaces = [each.replaces for each in kept if each.replaces]
         remarks = [*one.remarks, *([] if grading.ledger.has_files(version.digest) else [NOT_KEPT])]
-        dates = [each.doubts.get(version.commit, "") for each in kept]
+        due = next(slot.due for slot in one.slots if slot.late_days == late_days)
+        dates = [each.doubt(version.commit, due) for each in kept]
         doubts = [*flags_in(graded), *(dates[:1] if all(dates) else [])]
         notes = [trouble_in(graded), *one.notes_on(version), *replaces[:1], *version.notes]
         rows.append(

@@ -6,6 +6,7 @@ without it, and none of these has more late days.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -58,7 +59,8 @@ def counting(entry: Entry, slots: Sequence[Slot]) -> list[tuple[int, Collection]
     """Returns the collections that count with their late days: the fewest, then the latest first.
 
     The final work for a deadline that has moved since counts too, if it is from the same source.
-    If the source has vanished before the move, all earlier work counts.
+    If the source has vanished before the move, all earlier work counts. If it has vanished
+    before an extension, the dates of the kept commits tell which of them are in time.
     """
     kept = entry.collections
     first = kept.get(slots[0].key)
@@ -68,7 +70,11 @@ def counting(entry: Entry, slots: Sequence[Slot]) -> list[tuple[int, Collection]
         days = [slot.late_days for slot in slots if slot.key == key]
         if not days and end and (not first or (one.source == first.source and one.at > end)):
             days = [slot.late_days for slot in slots if slot.end and end < slot.end]
-        found += [(days[0], one)] if days else []
+        if days:
+            times = [version.time or math.inf for version in one.versions]
+            missed = [slot for slot in slots if slot.key not in kept]
+            days += [s.late_days for s in missed if s.end and max(times, default=math.inf) <= s.end]
+            found.append((min(days), one))
     return sorted(found, key=lambda pair: pair[0])
 
 
