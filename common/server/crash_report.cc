@@ -29,6 +29,7 @@
 #include "common/base/check.h"
 #include "common/server/output_queue.h"
 #include "common/server/process_output.h"
+#include "common/server/signal_stack.h"
 #include "common/server/signals.h"
 
 #if defined(ABSL_HAVE_ADDRESS_SANITIZER) || defined(ABSL_HAVE_THREAD_SANITIZER)
@@ -117,7 +118,7 @@ void PrintFrame(int number, void* frame) {
   line.Text(" ").Text(has_name ? name.data() : "?").Print();
 }
 
-void OnFatalSignal(int number) {
+void OnFatalSignal(int number, siginfo_t*, void* context) {
   // A second thread that crashes waits until the first has ended the process.
   static std::atomic<bool> is_reporting = false;
   while (is_reporting.exchange(true)) pause();
@@ -129,7 +130,7 @@ void OnFatalSignal(int number) {
   title.Text("*** crashed with SIG").Text(sigabbrev_np(number));
   title.Text(" in the thread \"").Text(thread.data()).Text("\"; stack:").Print();
   std::array<void*, kCrashFramesMax> frames = {};
-  const int count = backtrace(frames.data(), kCrashFramesMax);
+  const int count = BacktraceInHandler(number, context, frames);
   // The first frame is this function.
   for (int i = 1; i < count && !is_log_blocked; ++i) PrintFrame(i - 1, frames[i]);
   EndBySignal(number);
@@ -197,8 +198,8 @@ void InstallCrashReport() {
   threads_get_signal_stacks = true;
 #endif
   struct sigaction action = {};
-  action.sa_handler = OnFatalSignal;
-  action.sa_flags = SA_ONSTACK;
+  action.sa_sigaction = OnFatalSignal;
+  action.sa_flags = SA_ONSTACK | SA_SIGINFO;
   for (const int number : kFatalSignals) sigaction(number, &action, nullptr);
   next_check_handler = SetCheckHandler([](const char* file, int line, const char* condition) {
     BeforeLastWords();

@@ -1,13 +1,14 @@
 #include "graders/task/crash_stack.h"
 
 #include <execinfo.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #include <array>
 #include <csignal>
 #include <cstring>
 #include <utility>
+
+#include "common/server/signal_stack.h"
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #include <sanitizer/common_interface_defs.h>
@@ -44,37 +45,15 @@ void PrintProgram() {
   Print(NotedProgram().c_str());
 }
 
-void PrintStack(int signal);
-
-void Handle(int signal) {
-  struct sigaction action = {};
-  action.sa_handler = PrintStack;
-  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_ONSTACK);
-  sigaction(signal, &action, nullptr);
-}
-
-// ./tinykv grade may stop a loop in the linker's stub for a library function, where backtrace()
-// finds no caller. Returns true if the loop may go on for a moment, until another signal comes.
-bool TriesAgain(int signal, int frames) {
-  constexpr int kFramesWithoutCallerMax = 4;
-  static int tries_left = 20;
-  const bool is_from_outside = signal == SIGABRT || signal == SIGPROF;
-  if (!is_from_outside || frames > kFramesWithoutCallerMax || tries_left-- == 0) return false;
-  Handle(SIGPROF);
-  const itimerval once = {.it_interval = {}, .it_value = {.tv_sec = 0, .tv_usec = 1000}};
-  return setitimer(ITIMER_PROF, &once, nullptr) == 0;
-}
-
 // Calls only functions that a signal handler may call. SA_RESETHAND has restored the default
 // action, so that raise() ends the process.
-void PrintStack(int signal) {
-  if (signal != SIGPROF) PrintProgram();  // With a damaged stack, backtrace() may crash.
-  std::array<void*, 64> frames;
-  const int count = backtrace(frames.data(), static_cast<int>(frames.size()));
-  if (TriesAgain(signal, count)) return;
+void PrintStack(int signal, siginfo_t*, void* context) {
+  PrintProgram();
   Print("*** SIG");
   Print(sigabbrev_np(signal));
   Print(": stack:\n");
+  std::array<void*, 64> frames;
+  const int count = BacktraceInHandler(signal, context, frames);
   backtrace_symbols_fd(frames.data(), count, STDERR_FILENO);
   raise(signal);
 }
@@ -90,7 +69,10 @@ void InstallCrashStack() {
   const stack_t stack = {
       .ss_sp = handler_stack.data(), .ss_flags = 0, .ss_size = handler_stack.size()};
   sigaltstack(&stack, nullptr);
-  for (const int signal : kSignals) Handle(signal);
+  struct sigaction action = {};
+  action.sa_sigaction = PrintStack;
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_ONSTACK | SA_SIGINFO);
+  for (const int signal : kSignals) sigaction(signal, &action, nullptr);
   kSetDeathCallback(PrintProgram);
 }
 
