@@ -110,15 +110,6 @@ class BuildTest(ScratchTest):
         (self.root / "built").unlink()
         self.assertNotIn("1/1", self.build()[0])
 
-    def test_the_time_left_follows_the_pace_of_the_compiler(self) -> None:
-        left = build.TimeLeft()
-        for done in range(1, 21):
-            self.assertEqual(left.text("Generating a.pb.cc", done, 101, done / 10), "")
-        self.assertEqual(left.text("Building CXX object a.o", 21, 101, 20), "")
-        self.assertEqual(left.text("Linking a", 22, 101, 60), "")
-        self.assertEqual(left.text("Linking b", 41, 101, 220), " (about 10 min left)")
-        self.assertEqual(left.text("Linking c", 100, 101, 800), " (less than a minute left)")
-
     def test_only_the_targets_wanted_are_built(self) -> None:
         self.assertRegex(self.build("a", "b")[1][-1], "--target a b$")
 

@@ -6,7 +6,6 @@ import contextlib
 import os
 import re
 import shutil
-import time
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -218,31 +217,6 @@ def stamp(workspace: Workspace, preset: str) -> Path:
     return workspace.build(preset) / ".configured"
 
 
-class TimeLeft:
-    """Estimates the rest of a build from the pace of its steps since the first compiled file.
-
-    The steps before that only generate sources, and take no time.
-    """
-
-    # Earlier, an estimate would jump up and down.
-    SECONDS_MIN = 30
-    STEPS_MIN = 6
-
-    def __init__(self) -> None:
-        self._first: tuple[int, float] | None = None
-
-    def text(self, line: str, done: int, total: int, now: float) -> str:
-        """Returns the estimate after a line of ninja, or "" if there is none yet."""
-        if self._first is None:
-            self._first = (done, now) if "Building CXX" in line else None
-            return ""
-        steps, seconds = done - self._first[0], now - self._first[1]
-        if steps < self.STEPS_MIN or seconds < self.SECONDS_MIN:
-            return ""
-        minutes = round(seconds / steps * (total - done) / 60)
-        return f" (about {minutes} min left)" if minutes else " (less than a minute left)"
-
-
 def relative(text: str, root: Path) -> str:
     """Returns `text` with paths relative to the root."""
     return FROM_BUILD_FOLDER.sub("", text.replace(f"{root}/", ""))
@@ -258,15 +232,14 @@ def compile_targets(
         command += ["--target", *targets]
     said: list[str] = []
     steps = 0
-    left = TimeLeft()
     with Step(f"building {name or ' and '.join(targets) or preset}") as step:
 
         def on_line(line: str) -> None:
             nonlocal steps
             if match := PROGRESS.match(line):
                 steps += 1
-                estimate = left.text(line, int(match[1]), int(match[2]), time.monotonic())
-                step.progress(f"{match[1]}/{match[2]}{estimate}")
+                # Steps take from milliseconds to a minute, so they give no estimate of the rest.
+                step.progress(f"{match[1]}/{match[2]}")
             elif line != "ninja: no work to do.":
                 said.append(relative(line, workspace.root))
 
