@@ -24,6 +24,19 @@ set(absl_libraries absl::status absl::statusor absl::strings absl::any_invocable
     absl::flat_hash_map absl::btree)
 target_link_libraries(tinykv_absl INTERFACE "$<${no_archives}:${absl_libraries}>")
 
+# Since version 18, clang gives some templates other names than g++ does. Then it does not find them in a library that
+# g++ has compiled, unless it uses the old names.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 18)
+  include(CheckCXXSourceCompiles)
+  set(CMAKE_REQUIRED_LIBRARIES absl::cord)
+  check_cxx_source_compiles("#include <absl/strings/cord.h>\nint main() { absl::Cord cord(std::string(1, 'a')); }"
+    TINYKV_CORD_LINKS)
+  unset(CMAKE_REQUIRED_LIBRARIES)
+  if(NOT TINYKV_CORD_LINKS)
+    add_compile_options(-fclang-abi-compat=17)
+  endif()
+endif()
+
 # tinykv_protobuf is all that the messages of Raft need. So part 2a also builds without gRPC.
 add_library(tinykv_protobuf INTERFACE)
 if(TINYKV_WITH_GRPC)

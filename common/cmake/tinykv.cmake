@@ -47,6 +47,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Debian's Asio does not detect that clang supports coroutines. It also expects the
   # coroutines of clang's own standard library, but those of libstdc++ work too.
   target_compile_definitions(tinykv_flags INTERFACE ASIO_HAS_CO_AWAIT=1 ASIO_HAS_STD_COROUTINE=1)
+  # clang 19 warns about a deprecated function that std::stable_sort of libstdc++ 12 calls.
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 19)
+    target_compile_options(tinykv_flags INTERFACE -Wno-deprecated-declarations)
+  endif()
 endif()
 if(TINYKV_SANITIZE STREQUAL "address")
   # Omit the checks that take a third of the compile time: those of pointers (null, object-size,
