@@ -36,6 +36,8 @@ SLOW = "slow"  # This is also the label of the slow test programs; see tinykv_te
 
 # Programs with these labels use neither real time nor servers, so they can run at a low priority.
 SIMULATED = {"simulation", "sim", "check", "fuzz"}
+# These Python tests mostly wait for real clusters, so they run beside the others.
+WAITING = ("tests.bad_day.", "tests.released.")
 # Only the nightly run tests the benchmarks: the programs with this label, and this Python package.
 BENCH = "bench"
 
@@ -174,8 +176,11 @@ def run_slow_tests(workspace: Workspace) -> Tally:
     simulated = {name for label in SIMULATED for name in labelled.get(label, ())}
     say("running the slow tests …")
     background = [one for one in checks if one.name in simulated]
+    waiting = [one for one in checks if one.name.startswith(WAITING)]
     with check_runner.started(background, in_background=True) as wait:
-        total = check_runner.run([one for one in checks if one.name not in simulated])
+        with check_runner.started(waiting) as wait_for_clusters:
+            total = check_runner.run([one for one in checks if one not in background + waiting])
+            total.add(wait_for_clusters())
         total.add(run_soak(workspace, is_short=False))
         total.add(wait())
     return total
