@@ -122,6 +122,5 @@ endif()
 target_link_options(tinykv_proto INTERFACE -Wl,--undefined=descriptor_table_tinykvpb_2eproto)
 
 if(PROJECT_IS_TOP_LEVEL)
-  tinykv_test(wire_test SOURCES wire_test.cc DEPENDS cluster_proto LABELS common
-    DEFINITIONS TINYKV_WIRE_TABLE="${CMAKE_CURRENT_SOURCE_DIR}/wire.tsv")
+  tinykv_test(wire_test SOURCES wire_test.cc DEPENDS cluster_proto LABELS common)
 endif()

@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/env/source_path_test_util.h"
 #include "google/protobuf/descriptor.h"
 #include "gtest/gtest.h"
 
@@ -39,7 +40,7 @@ constexpr size_t kRowsInTheTable = 607;
 using Row = std::vector<std::string>;
 
 std::vector<Row> ReadTable() {
-  std::ifstream file(TINYKV_WIRE_TABLE);
+  std::ifstream file(SourcePath("proto/wire.tsv"));
   std::vector<Row> rows;
   std::string line;
   while (std::getline(file, line)) {
@@ -146,9 +147,7 @@ std::set<std::pair<std::string, std::string>> NumbersIn(const std::vector<Row>& 
   return numbers;
 }
 
-TEST(Wire, TableIsWhole) {
-  EXPECT_EQ(ReadTable().size(), kRowsInTheTable) << "in " << TINYKV_WIRE_TABLE;
-}
+TEST(Wire, TableIsWhole) { EXPECT_EQ(ReadTable().size(), kRowsInTheTable) << "in proto/wire.tsv"; }
 
 TEST(Wire, HoldsEveryRowOfTheTable) {
   for (const Row& row : ReadTable()) {

@@ -152,6 +152,5 @@ tinykv_test(stage2_program_test
     server/wrong_input_test.cc
   DEPENDS child_process stage2_program common_client PkgConfig::HTTPLIB
   LABELS server)
-target_compile_definitions(stage2_program_test
-  PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:stage2-server>")
+target_compile_definitions(stage2_program_test PRIVATE TINYKV_STORE_SERVER="stage2-server")
 add_dependencies(stage2_program_test stage2-server)

@@ -170,8 +170,7 @@ tinykv_test(stage3_program_test
   SOURCES server/stage3_program_test.cc
   DEPENDS stage3_program common_client common_toy_store child_process PkgConfig::HTTPLIB
   LABELS server)
-target_compile_definitions(stage3_program_test
-  PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:stage3-server>")
+target_compile_definitions(stage3_program_test PRIVATE TINYKV_STORE_SERVER="stage3-server")
 add_dependencies(stage3_program_test stage3-server tinyscheduler-server)
 
 tinykv_test(scheduler_program_test
@@ -179,16 +178,12 @@ tinykv_test(scheduler_program_test
   DEPENDS child_process stage3_scheduler_program common_client PkgConfig::HTTPLIB
   WITH_PRODUCT
   LABELS server)
-target_compile_definitions(scheduler_program_test
-  PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:tinyscheduler-server>")
+target_compile_definitions(scheduler_program_test PRIVATE TINYKV_STORE_SERVER="tinyscheduler-server")
 add_dependencies(scheduler_program_test tinyscheduler-server)
 
 tinykv_test(scheduler_ctl_test
   SOURCES server/scheduler_ctl_test.cc
   DEPENDS child_process common_client common_toy_store PkgConfig::HTTPLIB
   LABELS server)
-target_compile_definitions(scheduler_ctl_test
-  PRIVATE
-    TINYKV_CTL="$<TARGET_FILE:tinykv-ctl>"
-    TINYKV_STORE_SERVER="$<TARGET_FILE:tinyscheduler-server>")
+target_compile_definitions(scheduler_ctl_test PRIVATE TINYKV_STORE_SERVER="tinyscheduler-server")
 add_dependencies(scheduler_ctl_test tinykv-ctl tinyscheduler-server)

@@ -108,10 +108,7 @@ tinykv_test(txn_ctl_test
   DEPENDS child_process common_client common_server common_toy_store PkgConfig::HTTPLIB
   WITH_PRODUCT
   LABELS server)
-target_compile_definitions(txn_ctl_test
-  PRIVATE
-    TINYKV_CTL="$<TARGET_FILE:tinykv-ctl>"
-    TINYKV_STORE_SERVER="$<TARGET_FILE:stage4-server>")
+target_compile_definitions(txn_ctl_test PRIVATE TINYKV_STORE_SERVER="stage4-server")
 add_dependencies(txn_ctl_test tinykv-ctl stage4-server)
 
 # tinykv-dev is a whole cluster in one process and in memory, for the tests of applications.

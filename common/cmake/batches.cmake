@@ -30,7 +30,6 @@ tinykv_large_batch(stage4_warm_batch stage4_verified stage4_program stage4_locki
 tinykv_large_batch(ctl_warm_batch ctl_records ctl_files ctl_backup ctl_sorted_load)
 tinykv_large_batch(ctl_cold_batch common_ctl ctl_cluster ctl_product ctl_lock_waits)
 tinykv_large_batch(raft_tasks_batch raft_world stage2a_tasks)
-tinykv_large_batch(store_tasks_batch stage2bc_tasks stage3b_tasks)
 tinykv_large_batch(store_process_batch store_process leader_faults)
 tinykv_large_batch(scheduler_tasks_batch scheduler_world stage3c_tasks)
 

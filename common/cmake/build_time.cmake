@@ -17,6 +17,8 @@ if(PROJECT_IS_TOP_LEVEL)
     add_link_options(-fuse-ld=mold)
   endif()
   add_compile_options(-pipe)
+  # The compiler cache gives an object to other checkouts, so its debug information names files from the root.
+  add_compile_options("-fdebug-prefix-map=${PROJECT_SOURCE_DIR}=.")
 endif()
 # clang-tidy and clangd do not know this flag of g++. They read the commands of a build without batches.
 if(PROJECT_IS_TOP_LEVEL AND TINYKV_UNITY)

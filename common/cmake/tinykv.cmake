@@ -93,6 +93,9 @@ foreach(move ${moves})
 endforeach()
 target_include_directories(tinykv_flags INTERFACE ${PROJECT_BINARY_DIR}/moved)
 
+# Tests find their data through this file; see common/env/source_path_test_util.h.
+file(WRITE ${PROJECT_BINARY_DIR}/source-root.txt "${PROJECT_SOURCE_DIR}\n")
+
 # This target generates all headers and compiles nothing. clang-tidy and clangd need the headers.
 add_custom_target(generated_headers)
 

@@ -9,6 +9,7 @@
 #include "common/base/text_test_util.h"
 #include "common/config/config_file.h"
 #include "common/env/file_system.h"
+#include "common/env/source_path_test_util.h"
 
 namespace tinykv {
 namespace {
@@ -17,11 +18,12 @@ TEST(ExampleConfig, HasEveryKeyWithItsDefault) {
   ServerConfig server;
   Config config;
   AddServerKeys(config, &server);
-  const absl::Status status = LoadConfigFile(PosixFileSystem(), TINYKV_EXAMPLE_CONFIG, config);
+  const std::string path = SourcePath("docs/example-config.toml");
+  const absl::Status status = LoadConfigFile(PosixFileSystem(), path, config);
   ASSERT_TRUE(status.ok()) << status;
   EXPECT_EQ(server, ServerConfig());
 
-  const std::string text = *ReadFile(PosixFileSystem(), TINYKV_EXAMPLE_CONFIG);
+  const std::string text = *ReadFile(PosixFileSystem(), path);
   for (const Config::Key& key : config.keys()) {
     const std::string name = key.name.substr(key.name.rfind('.') + 1);
     EXPECT_TRUE(Contains(text, Concat("\n", name, " = "))) << "no line for " << key.name;

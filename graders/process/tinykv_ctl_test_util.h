@@ -43,7 +43,7 @@ class TinyKvCtl : public testing::Test {
   Result Run(std::vector<std::string> arguments, std::string_view in = "") {
     WriteFile(Path("in"), in);
     WriteFile(Path("err"), "");
-    arguments.insert(arguments.begin(), TINYKV_CTL);
+    arguments.insert(arguments.begin(), ProgramPath("tinykv-ctl"));
     std::vector<std::string> environment;
     if (folder_.empty()) environment.push_back(Concat("TINYKV_ADDRESS=", store_.address()));
     const auto child = ChildProcess::StartWith({.input_file = Path("in"),

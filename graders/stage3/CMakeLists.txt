@@ -28,7 +28,7 @@ tinykv_library(stage3b_tasks
     region_sim_tasks.cc
     region_split_task.cc
     region_state_cases.cc
-  DEPENDS cluster_world drawn_program stage3_raftstore)
+  DEPENDS drawn_program regions_world stage3_raftstore)
 tinykv_program(grade-3b SOURCES main_3b.cc DEPENDS stage3b_tasks)
 
 # stage3c_tasks contains the tasks of part 3c.
@@ -47,7 +47,7 @@ tinykv_library(stage3c_tasks
   DEPENDS drawn_program grader_task scheduler_world stage3_fake_cluster)
 tinykv_program(grade-3c SOURCES main_3c.cc DEPENDS stage3c_tasks)
 
-tinykv_program(grade-3d SOURCES main_3d.cc DEPENDS cluster_world real_cluster)
+tinykv_program(grade-3d SOURCES main_3d.cc DEPENDS real_cluster regions_world)
 add_dependencies(grade-3d stage3-server tinyscheduler-server)
 
 tinykv_only_on_request(

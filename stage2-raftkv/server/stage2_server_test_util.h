@@ -40,7 +40,7 @@ class StoreProcess {
   StoreProcess(const std::vector<std::string>& flags, std::string errors)
       : errors_(std::move(errors)) {
     std::filesystem::remove(errors_);
-    std::vector<std::string> words = {TINYKV_STORE_SERVER};
+    std::vector<std::string> words = {ProgramPath(TINYKV_STORE_SERVER)};
     words.insert(words.end(), flags.begin(), flags.end());
     process_ =
         ChildProcess::StartWith({.output_file = "/dev/null", .error_file = errors_}, words).value();

@@ -43,8 +43,8 @@ class TxnCtl : public TinyKvCtl {
                                          .error_file = Concat(folder.path(), "/err")};
     EXPECT_EQ(mkfifo(files.input_file.c_str(), 0600), 0);
     std::fstream typed(files.input_file);  // This also opens it for reading, so it does not block.
-    std::vector<std::string> words = {TINYKV_CTL,   "--address", address_,
-                                      "--deadline", "60s",       "txn"};
+    std::vector<std::string> words = {
+        ProgramPath("tinykv-ctl"), "--address", address_, "--deadline", "60s", "txn"};
     if (!isolation.empty()) words.push_back("--isolation=" + isolation);
     const auto session = ChildProcess::StartWith(files, words).value();
     typed << begin << "\nhelp" << std::endl;  // There is output even if the first line fails.

@@ -72,5 +72,4 @@ tinykv_test(tinykv_ctl_test
     tinykv_ctl_test.cc
   DEPENDS child_process common_ctl common_toy_store
   LABELS common)
-target_compile_definitions(tinykv_ctl_test PRIVATE TINYKV_CTL="$<TARGET_FILE:tinykv-ctl>")
 add_dependencies(tinykv_ctl_test tinykv-ctl)

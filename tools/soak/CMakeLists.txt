@@ -33,7 +33,7 @@ tinykv_test(bank_test
   DEPENDS soak_parts child_process PkgConfig::HTTPLIB
   WITH_PRODUCT
   LABELS server)
-target_compile_definitions(bank_test PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:stage4-server>")
+target_compile_definitions(bank_test PRIVATE TINYKV_STORE_SERVER="stage4-server")
 add_dependencies(bank_test stage4-server tinyscheduler-server)
 
 tinykv_program(tinykv-soak-load SOURCES main.cc DEPENDS soak_parts)

@@ -51,3 +51,22 @@ class BudgetTest(ScratchTest):
     def test_another_compiler_is_reported_as_skipped(self):
         counted = self.check("14.1.0", server=3)
         self.assertEqual((counted.passed, counted.failed, len(counted.skipped)), (0, [], 1))
+
+    def waste(self, grader_object, content=""):
+        rule = "rule cxx\n  command = c++ -o $out -c a.cc\n"
+        plan = f"build {grader_object}: cxx\nbuild all grade-2b: phony {grader_object}\n"
+        self.file("build/release/build.ninja", rule + plan)
+        self.file(f"build/release/{grader_object}", content)
+        with mock.patch("shutil.which", return_value="ccache"):
+            failed = build_budget.check_waste(self.workspace, ["grade-2b"]).failed
+        return [case.name for case in failed]
+
+    def test_a_grader_may_need_only_its_own_and_earlier_stages(self):
+        self.assertEqual(self.waste("stage1-standalone/a.o"), [])
+        self.assertEqual(self.waste("graders/stage2/a.o"), [])
+        for name in ("stage3-multiraft/a.o", "graders/stage3/a.o"):
+            self.assertEqual(self.waste(name), ["grade-2b compiles a later stage"])
+
+    def test_no_object_may_contain_the_path_of_the_checkout(self):
+        failed = self.waste("a.o", f"{self.root}/docs")
+        self.assertEqual(failed, ["objects contain the checkout's path"])

@@ -233,7 +233,9 @@ class RunTest(ScratchTest):
                 patches.enter_context(mock.patch(f"tinykv.test.{name}", check(name)))
             patches.enter_context(mock.patch("tinykv.build.build", check("build")))
             patches.enter_context(mock.patch("tinykv.handout.walk.run", check("walk")))
-            patches.enter_context(mock.patch("tinykv.product.build_budget.check", check("budget")))
+            for name in ("check", "check_waste"):
+                target = f"tinykv.product.build_budget.{name}"
+                patches.enter_context(mock.patch(target, check(name)))
             patches.enter_context(mock.patch("tinykv.test.programs_by_label", return_value=labels))
             patches.enter_context(mock.patch("tinykv.grade.points.load"))
             patches.enter_context(mock.patch("tinykv.setup.ensure"))

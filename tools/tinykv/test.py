@@ -154,6 +154,8 @@ def run_slow_checks(workspace: Workspace, total: Tally) -> None:
     with timed(STAGE, "the slow programs, the Python tests, and a cluster under all faults"):
         total.add(run_slow_tests(workspace))
     total.add(build_budget.check(workspace, quick_targets(workspace)))
+    graders = [part.program for part in points.load(workspace).parts]
+    total.add(build_budget.check_waste(workspace, graders))
 
 
 def tasks_beside_the_walk(workspace: Workspace) -> list[str]:

@@ -19,7 +19,7 @@ tinykv_library(txn_clients
 # txn_cluster runs them on simulated clusters of whole stores.
 tinykv_library(txn_cluster
   SOURCES txn_cluster_clients.cc txn_cluster_stores.cc
-  DEPENDS txn_clients cluster_world)
+  DEPENDS txn_clients regions_world)
 tinykv_test(txn_cluster_test SOURCES txn_cluster_test.cc DEPENDS txn_cluster LABELS simulation)
 
 tinykv_test(txn_clients_test
@@ -57,8 +57,7 @@ tinykv_test(database_server_test
   SOURCES database_server_test.cc
   DEPENDS child_process common_txn
   LABELS stage4)
-target_compile_definitions(database_server_test
-  PRIVATE TINYKV_STORE_SERVER="$<TARGET_FILE:stage4-server>")
+target_compile_definitions(database_server_test PRIVATE TINYKV_STORE_SERVER="stage4-server")
 add_dependencies(database_server_test stage4-server)
 
 tinykv_test(lock_resolver_test

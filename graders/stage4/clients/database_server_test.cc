@@ -22,7 +22,7 @@ class DatabaseServerTest : public testing::Test {
     // A standalone server is the only member of its cluster.
     const std::string listen = Local(FreePort());
     auto server = ChildProcess::Start(
-        {TINYKV_STORE_SERVER, "--listen=" + listen, "--status-listen=127.0.0.1:0",
+        {ProgramPath(TINYKV_STORE_SERVER), "--listen=" + listen, "--status-listen=127.0.0.1:0",
          "--data=" + directory_.path() + "/data", "--cluster.store-id=1",
          "--cluster.stores=1=" + listen, "--cluster.new=true"},
         directory_.path() + "/log");

@@ -25,7 +25,6 @@ tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_reques
 set(libraries fuzz_batches fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_scheduler fuzz_store)
 
 tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS ${libraries} LABELS fuzz)
-target_compile_definitions(fuzz_corpus_test PRIVATE TINYKV_FUZZ_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/corpus")
 tinykv_test(fuzz_requests_test SOURCES requests_test.cc DEPENDS fuzz_requests LABELS fuzz)
 
 tinykv_library(fuzz_mutator SOURCES mutator.cc DEPENDS common_base tinykv_proto)

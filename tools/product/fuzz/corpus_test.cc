@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/env/file_system.h"
+#include "common/env/source_path_test_util.h"
 #include "tools/product/fuzz/fuzzer.h"
 
 namespace tinykv::fuzz {
@@ -14,7 +15,7 @@ namespace {
 
 void Replay(const std::string& name, const Fuzzer& fuzzer) {
   log::SetLevel(log::Level::kOff);
-  const std::string folder = JoinPath(TINYKV_FUZZ_CORPUS, name);
+  const std::string folder = JoinPath(SourcePath("tools/product/fuzz/corpus"), name);
   const auto files = PosixFileSystem().List(folder);
   ASSERT_TRUE(files.ok()) << files.status();
   int accepted = 0;

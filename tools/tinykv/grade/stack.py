@@ -102,12 +102,22 @@ def with_own_frames(report: str, root: Path) -> str:
             break
         match = SANITIZER_FRAME.match(line)
         place = match["place"].split(":") if match else []
-        file = own_source(str(root / COMPILED_IN / place[0]), root) if match else None
+        file = own_source(found_from(root, place[0]), root) if match else None
         if match is None:
             lines.append(line)
         elif file and len(place) > 1:
             lines.append(f"    {file}:{place[1]}  {short_name(match['function'])}")
     return "\n".join(lines)
+
+
+def found_from(root: Path, file: str) -> str:
+    """Returns the full path of a file in a sanitizer's report.
+
+    It is relative to the root, or to the folder of the compiler if ccache has run that.
+    """
+    in_root = Path(os.path.normpath(root / file))
+    is_in_root = not file.startswith("..") and in_root.is_file()
+    return str(in_root if is_in_root else root / COMPILED_IN / file)
 
 
 def raw_frames(lines: Sequence[str]) -> list[RawFrame]:

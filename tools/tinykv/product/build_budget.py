@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import platform
 import re
+import shutil
 from collections.abc import Mapping, Sequence
 
 from ..build import BIN
@@ -24,6 +25,7 @@ BUDGETS = {
 
 OBJECT = re.compile(r" -o (\S+\.o) ")
 NAMED_OBJECTS = 3
+STAGE_OF_OBJECT = re.compile(r"(?:graders/)?stage(\d)")
 
 
 def check(workspace: Workspace, test_targets: Sequence[str]) -> Tally:
@@ -39,6 +41,26 @@ def check(workspace: Workspace, test_targets: Sequence[str]) -> Tally:
     for command, budget in BUDGETS[compiler].items():
         total.add(compared(command, builds[command], budget))
     return total
+
+
+def check_waste(workspace: Workspace, graders: Sequence[str]) -> Tally:
+    """Looks for objects that are compiled without need. REQUIRES: the release build is complete.
+
+    The grader of a stage needs nothing of a later stage. And an object with the path of this
+    checkout is of no use to another one, which shares the compiler cache.
+    """
+    found: dict[str, list[str]] = {}
+    for grader in graders:
+        stage = grader.removeprefix("grade-")[0]
+        matches = filter(None, map(STAGE_OF_OBJECT.match, objects_of(workspace, [grader])))
+        found[f"{grader} compiles a later stage"] = [m.string for m in matches if m[1] > stage]
+    if shutil.which("ccache"):  # It gives the compiler relative paths.
+        folder, path = workspace.build("release"), bytes(workspace.root) + b"/"
+        found["objects contain the checkout's path"] = [
+            name for name in objects_of(workspace, ["all"]) if path in (folder / name).read_bytes()
+        ]
+    failed = [FailedCase(what, "\n".join(names)) for what, names in found.items() if names]
+    return Tally(len(found) - len(failed), failed)
 
 
 def compared(command: str, objects: Mapping[str, int], budget: int) -> Tally:
