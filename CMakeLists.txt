@@ -1,5 +1,5 @@
 # Each folder below is a layer. A folder may use only the folders that are listed before it, but all
-# tests may also use graders. docs/architecture.md describes the layers.
+# tests may also use graders. docs/internals/architecture.md describes the layers.
 cmake_minimum_required(VERSION 3.22)
 project(tinykv LANGUAGES CXX)
 

@@ -122,7 +122,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has not repaired {{ $value }} damaged tables."
-          description: Run `tinykv-ctl check`, and read "Damaged data" in recovery.md.
+          description: Run `tinykv-ctl check`, and read "Corrupted data" in operate/recovery.md.
 
       - alert: TinyKVRepeatedRepairs
         expr: increase(tinykv_store_repaired_tables_total[1d]) > 2.5
@@ -146,7 +146,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The file security.{{ $labels.file }} of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          description: Renew it as security.md says. No restart is needed.
+          description: Renew it as operate/security.md says. No restart is needed.
 
       - alert: TinyKVCertificateExpiresToday
         expr: tinykv_certificate_expiry_seconds < 86400

@@ -1,4 +1,4 @@
-# A cluster for development, with a scheduler and three stores. docs/install.md explains how to use it.
+# A cluster for development, with a scheduler and three stores. docs/operate/install.md explains how to use it.
 #
 # A store tells clients and other stores one address. So all containers share the network of the service `ports`, and the
 # same addresses, 127.0.0.1:PORT, work between the containers and on the host.

@@ -194,15 +194,16 @@ class DocumentsTest(ScratchTest):
             self.assertNotIn("/usr/", file.read_text())
             wanted += [self.root / to for to in re.findall(r"/opt/tinykv/(\S+)", file.read_text())]
         readme = (self.root / "README.md").read_text()
-        for pattern in re.findall(r"(?:docs|examples)/[\w.*]+", readme):
+        for pattern in re.findall(r"(?:docs|examples)/[\w.*/]+", readme):
             wanted += list(self.root.glob(pattern)) or [self.root / pattern]
+        wanted += [self.root / "docs" / name for name in archive.DOCS if "*" not in name]
         self.assertIn(self.root / "bin/tinykv-server", wanted)
         self.assertEqual([path for path in wanted if not path.exists()], [])
 
     def test_commands_need_no_checkout(self):
         archive.add_documents(here(), self.root)
-        (self.root / "docs/early-stages.md").unlink()
-        text = "".join(page.read_text() for page in self.root.glob("docs/*.md"))
+        (self.root / "docs/book/early-stages.md").unlink()
+        text = "".join(page.read_text() for page in self.root.glob("docs/**/*.md"))
         of_checkout = r"(?m)\./tinykv (?:up|down|status|dev)|build/release/bin/|^stage[34]-server"
         self.assertEqual(re.findall(of_checkout, text), [])
         self.assertIn("\ntinykv-scheduler --data", text)

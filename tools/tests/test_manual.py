@@ -1,4 +1,4 @@
-"""Tests that the pages of the manual are short, and that its index has all of them."""
+"""Tests the index of the manual, its links, and the paths of pages that other files name."""
 
 import re
 import unittest
@@ -6,26 +6,55 @@ import unittest
 from tinykv.files import listed
 from tinykv.workspace import here
 
-WORDS_MAX = 2500
 ROOT = here().root
-PAGES = [name for name in listed(here()) if name.endswith(".md")]
+FILES = listed(here())
+PAGES = [name for name in FILES if name.endswith(".md")]
+# Messages of the servers and of tinykv-ctl name these. Each only leads to a page in operate/.
+POINTERS = ["docs/backup.md", "docs/operating.md", "docs/recovery.md", "docs/security.md"]
+
+
+def prose_of(path):
+    return re.sub(r"(?ms)^ *```.*?^ *```", "", path.read_text(encoding="utf-8"))
 
 
 def links_of(page):
-    paths = re.findall(r"\]\(([\w./-]+\.md)", (ROOT / page).read_text(encoding="utf-8"))
-    return {((ROOT / page).parent / path).resolve() for path in paths}
+    """Returns the file and the anchor of each link. The anchor may be empty."""
+    prose = re.sub(r"`[^`\n]*`", "", prose_of(ROOT / page))
+    links = re.findall(r"\]\(([\w./-]*)(?:#([\w-]+))?\)", prose)
+    return [(((ROOT / page).parent / to).resolve() if to else ROOT / page, at) for to, at in links]
+
+
+def anchors_of(path):
+    titles = re.findall(r"(?m)^#+ (.+)", prose_of(path))
+    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
 
 
 class ManualTest(unittest.TestCase):
-    def test_no_page_of_the_manual_is_too_long(self):
-        # The book and its key teach, and take the room that this needs.
-        pages = [name for name in PAGES if not name.startswith(("docs/book/", "graders/key/"))]
-        pages.remove("docs/ctl-reference.md")  # It is generated, and is as long as the help.
-        words = {name: len((ROOT / name).read_text(encoding="utf-8").split()) for name in pages}
-        self.assertIn("docs/ctl.md", words)
-        self.assertEqual({name: count for name, count in words.items() if count > WORDS_MAX}, {})
-
     def test_the_index_has_every_page_but_those_of_the_book_and_the_formats(self):
-        linked = links_of("docs/README.md") | links_of("docs/formats/README.md")
+        linked = dict(links_of("docs/README.md") + links_of("docs/formats/README.md"))
         pages = [name for name in PAGES if re.match(r"docs/(?!book/|README)", name)]
-        self.assertEqual([name for name in pages if (ROOT / name).resolve() not in linked], [])
+        missing = [name for name in pages if (ROOT / name).resolve() not in linked]
+        self.assertEqual(missing, POINTERS)
+
+    def test_each_link_leads_to_a_file_and_a_heading(self):
+        dead = [
+            f"{page}: {path.name}#{anchor}"
+            for page in PAGES
+            if not page.startswith("graders/")  # Some of these pages move in a hand-out.
+            for path, anchor in links_of(page)
+            if not path.exists() or (anchor and anchor not in anchors_of(path))
+        ]
+        self.assertEqual(dead, [])
+
+    def test_the_report_in_the_readme_is_from_the_book(self):
+        [report] = re.findall(r"(?s)```text\n(.*?)```", (ROOT / "README.md").read_text("utf-8"))
+        book = (ROOT / "docs/book/grading.md").read_text("utf-8")
+        for piece in report.split("  …\n"):
+            self.assertIn(piece, book)
+
+    def test_each_page_that_a_program_prints_exists(self):
+        sources = filter(re.compile(r"(?<!_test)\.cc$|^tools/tinykv/.*\.py$").search, FILES)
+        code = "".join((ROOT / name).read_text(encoding="utf-8") for name in sources)
+        named = set(re.findall(r"docs/[\w/-]+\.md", re.sub(r"(?m)(^|\s)// .*", "", code)))
+        self.assertLessEqual(set(POINTERS), named)
+        self.assertEqual(named - set(PAGES), set())

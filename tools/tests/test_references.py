@@ -45,7 +45,7 @@ class ReferencesTest(unittest.TestCase):
         self.assertEqual(page, current, f"run: {ctl_reference.UPDATE}")
 
     def test_the_library_lists_each_option_with_its_default(self) -> None:
-        page = (ROOT / "docs/library.md").read_text(encoding="utf-8").replace("`", "")
+        page = (ROOT / "docs/use/cpp.md").read_text(encoding="utf-8").replace("`", "")
         for struct, header in (
             ("ClientOptions", "client_options.h"),
             ("TransactionOptions", "txn/transaction_options.h"),

@@ -49,7 +49,7 @@ they began. Porcupine checks that their reads and writes of single keys are line
 
 The first use downloads and builds a checker in build/checkers. adya needs cargo, and Porcupine
 needs go. Exits 0 only if all answers are yes; ??? means that a checker could not decide.
-docs/histories.md describes the file.
+docs/reference/histories.md describes the file.
 """
 
 
@@ -140,7 +140,7 @@ def read(file: Path) -> Content:
             except (ValueError, LookupError, TypeError):
                 raise UsageError(
                     f"{file}:{number}: this is not an event of a history; "
-                    "docs/histories.md describes the format"
+                    "docs/reference/histories.md describes the format"
                 ) from None
     if not content.transactions and not content.registers:
         raise UsageError(f"{file} is empty; ./tinykv check-history -h says how to write a history")

@@ -1,4 +1,4 @@
-# This script installs the client library, and builds the program in docs/library.md with it. It also checks FetchContent.
+# This script installs the client library, and builds the program in docs/use/cpp.md with it. It also checks FetchContent.
 # Usage: cmake -DSOURCE=… -DBUILD=… -P install_test.cmake
 set(folder ${BUILD}/install-test)
 file(REMOVE_RECURSE ${folder})
@@ -13,10 +13,10 @@ endfunction()
 
 # Writes the first code block in `language` to a file.
 function(extract language file)
-  file(READ ${SOURCE}/docs/library.md text)
+  file(READ ${SOURCE}/docs/use/cpp.md text)
   string(FIND "${text}" "```${language}\n" begin)
   if(begin EQUAL -1)
-    message(FATAL_ERROR "docs/library.md has no block in ${language}")
+    message(FATAL_ERROR "docs/use/cpp.md has no block in ${language}")
   endif()
   string(SUBSTRING "${text}" ${begin} -1 text)
   string(FIND "${text}" "\n" begin)

@@ -3,7 +3,8 @@
 //
 //	porcupine HISTORY SECONDS DRAWING
 //
-// docs/histories.md describes the history. Each key is a register, which is null at first.
+// docs/reference/histories.md describes the history. Each key is a register, which is null at
+// first.
 // The program checks one key after the other, for at most SECONDS in total. If a key is wrong, it
 // draws the operations of this key in the web page DRAWING.
 //

@@ -1,4 +1,4 @@
-# This test runs the servers' own code on simulated machines; see docs/simulation.md.
+# This test runs the servers' own code on simulated machines; see docs/internals/simulation.md.
 
 # It replaces private classes of gRPC, which differ between versions. The answer is cached, because pkg-config is slow.
 if(NOT TINYKV_GRPC_VERSION)

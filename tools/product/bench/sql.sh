@@ -1,5 +1,5 @@
 #!/bin/sh
-# Loads the tables of the SQL benchmark in docs/sql.md into a running TinySQL, and runs one of its loads.
+# Loads the tables of the SQL benchmark in docs/use/sql.md into a running TinySQL, and runs one of its loads.
 set -e
 mysql -h 127.0.0.1 -P 4000 -u root test <<END
 CREATE TABLE big (id BIGINT, g INT, v BIGINT, note VARCHAR(40));

@@ -97,3 +97,5 @@ nav:
       - The open level: open.md
       - The cost ladder: cost.md
       - A term of 14 weeks: term.md
+      - Running the servers of early stages: early-stages.md
+      - Reading list: reading-list.md

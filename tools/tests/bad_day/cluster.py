@@ -182,7 +182,7 @@ class ClusterTest(ScratchTest):
 
     def follow(self, title, page="recovery.md", **values):
         """Runs the commands in a section of the manual, and says yes. Returns their output."""
-        section = (ROOT / "docs" / page).read_text().split(f"## {title}\n")[1]
+        section = (ROOT / "docs/operate" / page).read_text().split(f"## {title}\n")[1]
         script = section.split("```")[1].removeprefix("sh").replace("\\\n", "").strip()
         output = ""
         for line in re.sub(r"\b[A-Z]+\b", lambda name: str(values[name[0]]), script).splitlines():

@@ -1,4 +1,4 @@
-"""Follows docs/backup.md."""
+"""Follows docs/operate/backup.md."""
 
 import itertools
 import json
@@ -45,7 +45,7 @@ class BackupTest(ClusterTest):
 
     def run_manual(self, title, block=0):
         """Runs a block of commands in a section of the manual. Returns their output."""
-        section = (ROOT / "docs/backup.md").read_text().split(f"# {title}\n")[1]
+        section = (ROOT / "docs/operate/backup.md").read_text().split(f"# {title}\n")[1]
         script = re.findall(r"```sh\n(.*?)```", section, re.DOTALL)[block].replace("\\\n", "")
         alone = self.cluster.add_server("restored", "stage4-server")
         places = {"NEW": self.scheduler.address}

@@ -94,6 +94,6 @@ class FullDiskTest(ClusterTest):
         self.ctl("load", "--no-check", "-", typed="".join(lines))
         self.assertIn("the disk is full", self.last.stderr)
         self.assertEqual(self.insist("get", "a"), "1\n")
-        self.follow("When a disk fills up", "disks.md", PREFIX="log/")
+        self.follow("When a disk fills up", "troubleshooting.md", PREFIX="log/")
         self.wait_until(lambda: not is_full(small))
         self.insist("put", "b", "2")

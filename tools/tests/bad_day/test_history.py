@@ -1,4 +1,4 @@
-"""Tests each cell of the table "Breaks in the history" in docs/old-versions.md."""
+"""Tests each cell of the table "Breaks in the history" in docs/operate/old-versions.md."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""Follows docs/recovery.md."""
+"""Follows docs/operate/recovery.md."""
 
 import json
 import re

@@ -1,4 +1,7 @@
-"""Follows docs/upgrading.md. $TINYKV_OLD_PROGRAMS may name a folder with programs of 30b629e."""
+"""Follows docs/operate/upgrading.md.
+
+$TINYKV_OLD_PROGRAMS may name a folder with programs of release 0.2 (30b629e).
+"""
 
 import itertools
 import os

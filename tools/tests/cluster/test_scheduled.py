@@ -239,7 +239,7 @@ class ScheduledTest(RunningTest):
         with self.assertRaisesRegex(Failure, "up with --schedulers 1, not 3"):
             self.up(schedulers=3)
         self.down()
-        self.assert_up_fails(r"has 1 scheduler\(s\), not 3; docs/operating.md", schedulers=3)
+        self.assert_up_fails(r"has 1 scheduler\(s\), not 3; docs/operate/running.md", schedulers=3)
         self.assert_up_fails("there are 3 stores in", UsageError, stores=2)
         self.assert_up_fails(
             "remove --schedulers 0", UsageError, schedulers=0, scheduler_listen=None

@@ -1,4 +1,4 @@
-"""Goes through a term with 20 submissions, as docs/marks.md describes it.
+"""Goes through a term with 20 submissions, as docs/teach/marks.md describes it.
 
 The graders are a stand-in. This command uses those of stage 1 instead, and compiles them:
     cd tools && TINYKV_REAL_TERM=1 python3 -m unittest tests.grade_class.test_term

@@ -37,7 +37,7 @@ REFERENCE = {
     "README.md": "# For us\n",
     "stage1-standalone/twice.cc": SOLVED,
     "lsm/db.cc": "int Identity(int x) { return x; }\n",
-    "docs/instructor.md": "Secrets.\n",
+    "docs/teach/course.md": "Secrets.\n",
     "docs/book/index.md": "# The book\n",
     "graders/stage1/points.toml": "",
     "graders/handout/README.md": "# For you: [the book](docs/book/index.md)\n",
@@ -166,9 +166,9 @@ class HandoutTest(ScratchTest):
         )
 
     def test_a_link_to_a_missing_file_is_found(self) -> None:
-        self.reference("docs/book/index.md", "See [this](../instructor.md#x), [that](index.md).\n")
+        self.reference("docs/book/index.md", "See [a](../teach/course.md#x), [b](index.md).\n")
         self.assert_refused(
-            "docs/book/index.md:1: links to docs/instructor.md, which the hand-out lacks"
+            "docs/book/index.md:1: links to docs/teach/course.md, which the hand-out lacks"
         )
 
     def test_a_symbolic_link_is_refused(self) -> None:
@@ -189,11 +189,11 @@ class HandoutTest(ScratchTest):
         self.reference("lsm/CMakeLists.txt", cmake)
         self.reference("lsm/product/sweep/sweep.cc", "")
         self.reference("lsm/extras/product.cc", "")
-        self.reference("docs/benchmarks.md", "")
-        self.reference("docs/engine.md", "[a](../lsm/product) [b](benchmarks.md) [c](../lsm)\n")
+        self.reference("docs/tutorial.md", "")
+        self.reference("docs/engine.md", "[a](../lsm/product) [b](tutorial.md) [c](../lsm)\n")
         self.make()
         self.assertFalse((self.target / "lsm/product").exists())
-        self.assertFalse((self.target / "docs/benchmarks.md").exists())
+        self.assertFalse((self.target / "docs/tutorial.md").exists())
         self.assertTrue((self.target / "lsm/extras/product.cc").exists())
         self.assertEqual(self.text("lsm/CMakeLists.txt"), cmake)
         self.assertEqual(self.text("docs/engine.md"), "a b [c](../lsm)\n")
@@ -271,8 +271,8 @@ class ThisCourseTest(ScratchTest):
             rf"|\S*tinykv-ctl (?:--\S+ (?:[A-Z]+ )?)*(?:{'|'.join(ctl)}|backup --to))(?!\S)",
             re.MULTILINE,
         )
-        self.assertTrue(missing.search((here().root / "docs/recovery.md").read_text()))
+        self.assertTrue(missing.search((here().root / "docs/operate/recovery.md").read_text()))
         pages = set(made.glob("docs/**/*.md")) - set(made.glob("docs/book/**/*.md"))
-        self.assertIn(made / "docs/ctl.md", pages)
+        self.assertIn(made / "docs/use/ctl.md", pages)
         for page in pages:
             self.assertEqual(missing.findall(page.read_text(encoding="utf-8")), [], page.name)

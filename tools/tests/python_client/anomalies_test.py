@@ -1,4 +1,4 @@
-"""Tries to cause each anomaly, and compares the results with the table in docs/transactions.md.
+"""Tries to cause each anomaly, and compares the results with the table in docs/use/transactions.md.
 
 The list is that of Martin Kleppmann's Hermitage (https://github.com/ept/hermitage). Each scenario
 begins with a = z = 0 and two open transactions, and returns whether its anomaly has happened.
@@ -122,5 +122,5 @@ def test_the_table_of_anomalies_is_true(connect, address, bounds):
     split(address, *bounds)
     levels = [connect(isolation="snapshot"), connect(isolation="serializable")]
     found = [(name, *(verdict(db, one) for db in levels)) for name, one in SCENARIOS.items()]
-    page = (ROOT / "docs/transactions.md").read_text()
+    page = (ROOT / "docs/use/transactions.md").read_text()
     assert found == re.findall(r"^\| (\S+) \|.*\| (p\w+) \| (p\w+) \|$", page, re.MULTILINE)

@@ -1,4 +1,4 @@
-"""Runs the code of docs/transactions.md with concurrent clients, while stores are killed."""
+"""Runs the code of docs/use/transactions.md with concurrent clients, while stores are killed."""
 
 import contextlib
 import itertools
@@ -17,7 +17,7 @@ CLIENTS = 5
 CITIES = ("Suzhou", "Bern")
 
 page = SimpleNamespace()
-exec("".join(python_blocks(ROOT / "docs/transactions.md")), vars(page))
+exec("".join(python_blocks(ROOT / "docs/use/transactions.md")), vars(page))
 
 
 def test_the_room_is_overbooked_exactly_where_the_page_says_so(db):

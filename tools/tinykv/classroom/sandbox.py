@@ -71,8 +71,8 @@ def check() -> None:
     status, output = (1, "") if shutil.which("bwrap") is None else capture([*isolated(), "true"])
     if status != 0:
         raise Failure(
-            "bubblewrap cannot create a sandbox here; docs/marks.md of the course says what it "
-            "needs",
+            "bubblewrap cannot create a sandbox here; docs/teach/marks.md of the course says what "
+            "it needs",
             output,
         )
 

@@ -54,12 +54,13 @@ def plans(
     if stores.known() and not known:
         raise Failure(
             f"the cluster in {stores.data} has no scheduler; start it with --schedulers 0, or "
-            f"create another one with --data. If it had one, see {installed.document('recovery.md')}"
+            f"create another one with --data. If it had one, see "
+            f"{installed.document('operate/recovery.md')}"
         )
     if known and schedulers not in (None, len(known)):
         raise Failure(
             f"the cluster in {stores.data} has {len(known)} scheduler(s), not {schedulers}; "
-            f"{installed.document('operating.md')} explains how to add one"
+            f"{installed.document('operate/running.md')} explains how to add one"
         )
     numbers = known or list(range(1, (schedulers or 1) + 1))
     where = ",".join(str(group.address(number).reachable) for number in numbers)

@@ -108,13 +108,14 @@ def add_flags(workspace: Workspace, parser: Parser) -> None:
     flag(
         "--tls",
         action="store_true",
-        help="use mutual TLS and three users, with a temporary authority (see docs/security.md)",
+        help="use mutual TLS and three users, with a temporary authority "
+        "(see docs/operate/security.md)",
     )
     flag("--insecure", action="store_true", help="allow addresses beyond loopback without TLS")
     flag(
         "--sql",
         metavar="PROGRAM",
-        help="also start this TinySQL server, for MySQL clients (see docs/sql.md)",
+        help="also start this TinySQL server, for MySQL clients (see docs/use/sql.md)",
     )
 
 

@@ -16,8 +16,8 @@ from .grader import SLOWNESS, Options, grade
 from .watch import watch
 
 HELP = """\
-Exits 0 only if all selected tasks have passed. docs/grading.md documents the files, and the
-book (docs/book/grading.md) explains how to read a failure.
+Exits 0 only if all selected tasks have passed. docs/reference/graders-output.md documents the
+files, and the book (docs/book/grading.md) explains how to read a failure.
 """
 
 WITH_HISTORY = (

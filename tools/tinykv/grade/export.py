@@ -1,6 +1,7 @@
 """Writes the report of ./tinykv grade as JSON, as JUnit XML, and as a summary for GitHub.
 
-docs/grading.md documents the formats. Other tools depend on them, so the names must not change.
+docs/reference/graders-output.md documents the formats. Other tools depend on them, so the names
+must not change.
 """
 
 from __future__ import annotations

@@ -40,7 +40,7 @@ example: ./tinykv checkoff 2a --release ../handout --out ../marks-2a
 
 Run ./tinykv grade-class first. For each student, this plants one bug in the code that was graded,
 and writes checkoff/PART/sheets.html and key.html into the folder of --out. Each student gets the
-same bug again, unless other code counts. docs/checkoff.md explains how to hold the checkoff."""
+same bug again, unless other code counts. docs/teach/marks.md explains how to hold the checkoff."""
 
 
 @dataclass(frozen=True)

@@ -58,7 +58,8 @@ deadline, commit, override and reason.
 The folder of --out gets grades.csv, canvas.csv, moodle.csv, index.html, feedback/ID.txt, the code
 of each student, and the secret first seed in seed-base.txt. Run the command again to continue
 after an interruption. What was collected and graded after its deadline stays, unless --collect or
---regrade names the student. The command prints each mark that changes; docs/marks.md has the rules.
+--regrade names the student. The command prints each mark that changes; docs/teach/marks.md has
+the rules.
 The folder remembers the parts and the flags that decide marks; the value none takes back
 --deadline, --column and --roster. Exits 0 if each student has a report, whatever the points."""
 

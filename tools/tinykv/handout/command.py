@@ -25,7 +25,7 @@ USAGE = """\
        ./tinykv handout --walk [COURSE FLAGS] [--chapters] [--seeds N] [--seed-base N]"""
 
 ABOUT_THE_COURSE = """\
---course FILE    reads all these settings, and the weights of the parts; docs/instructor.md has an
+--course FILE    reads all these settings, and the weights of the parts; docs/teach/course.md has an
                  example. The other flags override it. The hand-out keeps them in course.toml
 --level guided   students write functions that have a contract (default)
 --level open     in stages 2 to 4, students write whole classes, and choose their state, private

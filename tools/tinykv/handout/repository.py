@@ -103,11 +103,11 @@ def update(root: Path, tree: Mapping[str, File], name: str | None) -> None:
     if name and (not (root / WORKFLOW).exists() or names_another(root / WORKFLOW, name)):
         write_workflow(root, tree, name)
         repository.commit_work(f"Let GitHub grade with {name}")
-        warn(f"{WORKFLOW} is new; docs/services.md says how it reaches the students")
+        warn(f"{WORKFLOW} is new; docs/teach/services.md says how it reaches the students")
     pin(repository, name)
     if fixed := settings_in(root / WORKFLOW).get("RELEASE_COMMIT", "").strip('"'):
         what = f"still grades with commit {fixed[:10]}" if fixed.strip("0") else "always fails"
-        remedy = "'Renew the workflow' in docs/services.md"
+        remedy = "'Renew the workflow' in docs/teach/services.md"
         warn(f"{WORKFLOW} {what}, because an update never changes {PROTECTED}; see {remedy}")
 
 

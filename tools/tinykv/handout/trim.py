@@ -163,7 +163,7 @@ def needed_documents(texts: Mapping[str, str], stage: str) -> set[str]:
         for link in LINK.finditer(texts[name])
     }
     others = {path for path in named | linked if re.match(r"docs/(?!book/)", path)}
-    return book | others | {"docs/handout.md"}  # The README links to it.
+    return book | others | {"docs/reference/hand-out.md"}  # The README links to it.
 
 
 def is_always_needed(name: str) -> bool:

@@ -36,10 +36,14 @@ STATIC = (
 # up --tls makes its certificates with this program.
 OPENSSL = Path("/usr/bin/openssl")
 
-# The archive has these files of docs/, and those that the Debian package of the store has.
-MORE_DOCS = (
-    *("clients.md", "early-stages.md", "sql.md", "dashboard.png", "example-config.toml"),
-    *("python.md", "transactions.md"),
+# The archive has the files of docs/ that match these patterns.
+DOCS = (
+    *("operate/*", "limits.md", "changelog.md", "book/early-stages.md", "internals/untested.md"),
+    *("use/ctl.md", "use/python.md", "use/transactions.md", "use/tikv-clients.md", "use/sql.md"),
+    *("use/raw-keys.md", "use/change-streams.md", "reference/tikv-compatibility.md"),
+    *("reference/commands.md", "reference/metrics.md", "reference/settings.md"),
+    *("backup.md", "operating.md", "recovery.md", "security.md"),  # The programs print these paths.
+    *("dashboard.png", "example-config.toml"),
     *("grafana-dashboard.json", "prometheus.yml", "prometheus-alerts.yml"),
 )
 
@@ -106,13 +110,13 @@ def add_libraries(copies: Mapping[Path, Path], root: Path) -> None:
 def add_documents(workspace: Workspace, root: Path) -> None:
     """Adds the README, the manual for operators, the examples and the units."""
     packaging = workspace.tools / "packaging"
-    listed = (packaging / "debian/tinykv-server.docs").read_text(encoding="utf-8").split()
     files = {
         ".": [workspace.root / "LICENSE", packaging / "archive/README.md"],
-        "docs": [workspace.root / "docs" / Path(name).name for name in (*listed, *MORE_DOCS)],
         "examples": [*packaging.glob("*.toml"), packaging / "archive/up.toml"],
         "systemd": [*packaging.glob("debian/*.service")],
     }
+    for page in (page for pattern in DOCS for page in workspace.root.glob(f"docs/{pattern}")):
+        files.setdefault(str(page.parent.relative_to(workspace.root)), []).append(page)
     for folder, sources in files.items():
         (root / folder).mkdir(parents=True, exist_ok=True)
         for source in sources:
@@ -120,7 +124,7 @@ def add_documents(workspace: Workspace, root: Path) -> None:
     for file in (*root.glob("examples/*"), *root.glob("systemd/*")):
         file.write_text(replaced(file.read_text(encoding="utf-8"), PATHS), encoding="utf-8")
     shutil.copy(workspace.tools / "product/python/examples/job_queue.py", root / "examples")
-    for page in root.glob("docs/*.md"):
+    for page in root.glob("docs/**/*.md"):
         commands = {} if page.name == "early-stages.md" else COMMANDS  # These need a checkout.
         page.write_text(replaced(without_dead_links(page), commands), encoding="utf-8")
 

@@ -1,4 +1,4 @@
-"""Writes docs/ctl-reference.md from the help of tinykv-ctl.
+"""Writes docs/reference/commands.md from the help of tinykv-ctl.
 
 Usage, in the folder tools: python3 -m tinykv.product.ctl_reference [PROGRAM]
 """
@@ -13,7 +13,7 @@ from pathlib import Path
 from ..process import output_of
 from ..workspace import here
 
-PAGE = here().root / "docs/ctl-reference.md"
+PAGE = here().root / "docs/reference/commands.md"
 PROGRAM = here().program("release", "tinykv-ctl")
 UPDATE = "cd tools && python3 -m tinykv.product.ctl_reference"
 
@@ -23,8 +23,8 @@ INTRODUCTION = f"""\
 <!-- This page is generated. To update it, build tinykv-ctl, and run: {UPDATE} -->
 
 This page has the text of `tinykv-ctl COMMAND --help` for every command. If you are new to TinyKV,
-begin with [the tutorial](tutorial.md). [The guide](ctl.md) explains deadlines, the commands inside
-a transaction, and the files that `load` reads.
+begin with [the tutorial](../tutorial.md). [The guide](../use/ctl.md) explains deadlines, the
+commands inside a transaction, and the files that `load` reads.
 
 | command | what it does |
 | --- | --- |

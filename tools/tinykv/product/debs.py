@@ -24,7 +24,10 @@ PROGRAMS = {
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv package with the flags in `words`."""
-    parser.epilog = "The packages and the archive are in build/packages. docs/install.md explains how to use them."
+    parser.epilog = (
+        "The packages and the archive are in build/packages. docs/operate/install.md explains how "
+        "to use them."
+    )
     parser.add_argument(
         "--check", action="store_true", help="also check them with lintian and systemd-analyze"
     )

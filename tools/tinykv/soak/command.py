@@ -40,7 +40,7 @@ Meanwhile, regions split and move, and faults are injected and repaired:
 
 Each fault lasts until it has taken effect. Afterwards, all servers must work again, and all
 keys are read. Without --minutes, each fault occurs once. With it, faults continue in an order
-that the seed determines. docs/soak.md lists the conditions.
+that the seed determines. docs/internals/testing.md lists the conditions.
 As root, it tests four stores and three schedulers of stage 4, each in its own network
 namespace; otherwise three stores of stage 2, whose single region never changes. Exits 0 only if
 all conditions hold.

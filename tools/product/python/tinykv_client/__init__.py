@@ -1,4 +1,4 @@
-"""A client for TinyKV, for threads and for asyncio. TinyKV's docs/python.md is its guide.
+"""A client for TinyKV, for threads and for asyncio. TinyKV's docs/use/python.md is its guide.
 
     with Database("127.0.0.1:2379", isolation="serializable") as db:
         with db.transaction() as txn:

@@ -229,7 +229,8 @@ def test_client(workspace: Workspace, programs: Path, name: str) -> list[str]:
     client = CLIENTS[name]
     tests = list(client.tests)
     if workspace.is_handout:  # Only the product runs the examples, and has a raw port.
-        tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != "docs/clients.md"]
+        page = "docs/use/tikv-clients.md"
+        tests = [test for test in tests if examples.DOCUMENTS.get(test.name) != page]
     elif client.needs_raw_port:
         tests += [at_raw_port(test) for test in tests if test.mode == "raw"]
     try:

@@ -18,7 +18,7 @@ from .arena import Arena
 
 # The document of each program. If the program is not next to it, the document contains it.
 DOCUMENTS = {
-    "hello.go": "docs/clients.md",
+    "hello.go": "docs/use/tikv-clients.md",
     "benchmark.py": "docs/examples/README.md",
 }
 

@@ -38,7 +38,7 @@ Each host gets a store, and the first three also get a scheduler. All connection
   DIR/ca.key         signs all certificates; keep it secret
 
 Run the command again with the same DIR to add hosts or users, or to renew the certificates.
-It keeps the authority, the cluster's id and all settings. See docs/install.md.
+It keeps the authority, the cluster's id and all settings. See docs/operate/install.md.
 """
 
 

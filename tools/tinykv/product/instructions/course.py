@@ -14,7 +14,7 @@ UPDATE = Block(STUDENTS, "git pull")
 GRADE = Block(STUDENTS, "./tinykv grade 1")
 DEBUG = Block(STUDENTS, "gdb --args")
 
-INSTRUCTORS = "docs/instructor.md"
+INSTRUCTORS = "docs/teach/course.md"
 HAND_OUT = Block(INSTRUCTORS, "--course ../course.toml")
 RELEASE = Block(INSTRUCTORS, "--through 2")
 HELP_ONE = Block(INSTRUCTORS, "../handout-2")

@@ -13,9 +13,10 @@ from ...console import Failure
 from . import host
 from .check import Check, Scenario
 from .pages import Block, Command, inline, matches
-from .roots import WAIT_SECONDS_MAX, Terminal, newcomer
+from .roots import CHECKOUT, WAIT_SECONDS_MAX, Terminal, newcomer
 
 README = "README.md"
+COURSE = Block(README, "./tinykv start")
 BEGIN = Block(README, "./tinykv test")
 COINS = Block(README, "$ tinykv-ctl put")
 PYTHON = Block(README, "import Database")
@@ -88,9 +89,14 @@ def look(terminal: Terminal, command: Command) -> str:
 def readme(check: Check) -> None:
     """Follows the README. Its tests come last, because they take longest."""
     terminal = newcomer(check)
-    *first, test = BEGIN.commands()
-    for command in first:
+    *start, grade = COURSE.commands()
+    for command in start:
         terminal.type(command)
+    output = terminal.type(grade, statuses=[1])
+    check.expect("Next task: " in output, "the grading names the next step", output)
+    terminal.run(f"cd '{CHECKOUT}'")
+    up, test = BEGIN.commands()
+    terminal.type(up)
     terminal.run(inline(README, 'export PATH="$PWD/build/release/bin:$PATH"'))
     converse(terminal, COINS)
     terminal.run("sudo apt-get install -y python3-venv")
@@ -109,5 +115,5 @@ def tutorial(check: Check) -> None:
 
 SCENARIOS = [
     Scenario("tutorial", "the tutorial (compiles)", tutorial, [TUTORIAL], (12, 13)),
-    Scenario("readme", "the README (compiles)", readme, [BEGIN, COINS, PYTHON], (12, 13)),
+    Scenario("readme", "the README (compiles)", readme, [COURSE, BEGIN, COINS, PYTHON], (12, 13)),
 ]

@@ -6,7 +6,7 @@ from .check import Check, Scenario
 from .pages import Block
 from .roots import PACKAGE, USER, Root, Terminal, newcomer, packages_of
 
-INSTALL = "docs/install.md"
+INSTALL = "docs/operate/install.md"
 ONE_MACHINE = Block(INSTALL, "replicas 1")
 ARCHIVE_UP = Block("tools/packaging/archive/README.md", "tinykv up")
 ARCHIVE_UNITS = Block("tools/packaging/archive/README.md", "useradd")

@@ -27,7 +27,7 @@ COMMAND_SECONDS_MAX = 4 * 3600
 WAIT_SECONDS_MAX = 180
 IDLE = ("bash", "-c", "while :; do sleep infinity; done")  # A shell collects ended orphans.
 SYSTEMD = ("setpriv", "--bounding-set=-sys_module,-sys_time,-audit_control,-audit_read,-syslog")
-PACKAGE = pages.Block("docs/install.md", "./tinykv package")
+PACKAGE = pages.Block("docs/operate/install.md", "./tinykv package")
 
 
 class Root:

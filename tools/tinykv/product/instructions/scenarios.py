@@ -11,9 +11,9 @@ PAGES = (
     "README.md",
     "docs/tutorial.md",
     "docs/book/setup.md",
-    "docs/install.md",
-    "docs/instructor.md",
-    "docs/upgrading.md",
+    "docs/operate/install.md",
+    "docs/teach/course.md",
+    "docs/operate/upgrading.md",
     "tools/packaging/archive/README.md",
 )
 

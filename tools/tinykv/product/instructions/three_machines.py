@@ -15,7 +15,7 @@ CONFIGURE = Block(INSTALL, "my-cluster db1 db2 db3")
 START = Block(INSTALL, "scp build/packages")
 EXAMINE = Block(INSTALL, "until tinykv-ctl doctor")
 RENEW = Block(INSTALL, "--renew")
-CAN_STOP = Block("docs/upgrading.md", "can-stop")
+CAN_STOP = Block("docs/operate/upgrading.md", "can-stop")
 # These addresses exist only on a bridge between the roots.
 ADDRESSES = {"db1": "10.0.0.1", "db2": "10.0.0.2", "db3": "10.0.0.3"}
 WRITER = """cd; touch acknowledged failed
