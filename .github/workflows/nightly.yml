@@ -50,11 +50,12 @@ jobs:
         uses: actions/setup-python@v6
         with:
           python-version: "3.11"  # PyPI's tikv-client has no wheel for later versions.
-      - uses: actions/cache@v5
+      # A repository has 10 GB for caches. So these jobs only read those of ci.yml, and evict none.
+      - uses: actions/cache/restore@v5
         with:
           path: /tmp/ccache
-          key: ccache-nightly-${{ matrix.name }}-${{ github.sha }}
-          restore-keys: ccache-nightly-${{ matrix.name }}-
+          key: ccache-${{ contains(matrix.name, 'asan') && 'asan' || 'release' }}-${{ github.sha }}
+          restore-keys: ccache-${{ contains(matrix.name, 'asan') && 'asan' || 'release' }}-
       - name: Allow the sandbox, without which the tests of grade-class are skipped
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: |
