@@ -159,7 +159,8 @@ class SiteTest(ScratchTest):
 
     def test_it_has_no_source_and_no_key(self) -> None:
         files = [path for path in self.site.rglob("*") if path.is_file()]
-        self.assertEqual({path.suffix for path in files} & {".cc", ".h", ".md", ".patch"}, set())
+        sources = {".cc", ".h", ".md", ".patch", ".bugs"}
+        self.assertEqual({path.suffix for path in files} & sources, set())
         for path in files:
             self.assertNotRegex(path.read_bytes(), rb"SOLUTION \w+-|Key: stage", path)
 

@@ -62,6 +62,18 @@ class ChoiceTest(MutantsTest):
         self.mutant("S31", "Tasks: 1-thrice", TWICE)
         self.assert_affected("S31", "is new")
 
+    def test_a_bug_of_a_file_is_new_only_if_its_own_change_is(self) -> None:
+        (self.root / "graders/mutants/S31.patch").unlink()
+        bug = "Bug S31: sums are off\nTasks: 1-thrice\nFile: lsm/sums.cc\n"
+        bug += "-  return Twice(x) + x;\n+  return Twice(x);\n"
+        self.file("graders/mutants/1.bugs", bug)
+        self.assertEqual(self.choose()[0], ["S15", "S25"])
+        self.commit()
+        self.file("graders/mutants/1.bugs", f"# Sums.\n{bug} }}\n")
+        self.assertEqual(self.choose()[0], ["S15", "S25"])
+        self.file("graders/mutants/1.bugs", bug.replace("Twice(x);", "x;"))
+        self.assert_affected("S31", "is new")
+
     def test_a_file_that_was_only_renamed_selects_nothing(self) -> None:
         git(self.root, "mv", "lsm/sums.cc", "lsm/moved.cc")
         self.assertEqual(self.choose()[0], ["S15", "S25"])

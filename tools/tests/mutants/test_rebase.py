@@ -108,3 +108,36 @@ class RebaseTest(ScratchTest):
             self.rebase("nowhere")
         with self.assertRaisesRegex(UsageError, "no mutant 'S03'"):
             self.rebase("HEAD", "S03")
+
+    def plant_in_file(self) -> str:
+        """Writes a file of bugs, and returns its text."""
+        bugs = [
+            f"Bug S{n}: a line is wrong\nTests: line_test\nFile: lsm/lines.cc\n"
+            f"-{LINES[n]}\n+int bug;\n {LINES[n + 1]}\n {LINES[n + 2]}\n"
+            for n in (10, 15, 25)
+        ]
+        return self.file("graders/mutants/1.bugs", "\n".join(["# Lines.\n", *bugs])).read_text()
+
+    def test_bugs_of_a_file_follow_their_code(self) -> None:
+        self.plant_in_file()
+        self.move()
+        code, text = self.rebase("HEAD", "S10", "S15", "S25")
+        self.assertEqual(code, 0, text)
+        self.assertIn("graders/mutants/1.bugs: S15: renewed\n", text)
+        patches = Patches(self.workspace)
+        moved = (self.root / "lsm/log/lines.cc").read_text()
+        for n in (10, 15, 25):
+            texts = patches.load(f"S{n}").changed_texts(patches.read)
+            self.assertEqual(texts, {"lsm/log/lines.cc": moved.replace(LINES[n], "int bug;")})
+
+    def test_only_the_bugs_of_a_file_that_need_it_are_rewritten(self) -> None:
+        before = self.plant_in_file()
+        self.write("lsm/lines.cc", [*LINES[:12], *LINES[13:25], "int other;", *LINES[26:]])
+        code, text = self.rebase("HEAD", "S10", "S15", "S25")
+        self.assertEqual(code, 1)
+        self.assertIn("graders/mutants/1.bugs: S25: CONFLICT", text)
+        self.assertIn("1 renewed, 1 unchanged, 1 to be renewed by hand", text)
+        old = f"-{LINES[10]}\n+int bug;\n {LINES[11]}\n {LINES[12]}\n"
+        new = f" {LINES[9]}\n-{LINES[10]}\n+int bug;\n"
+        after = (self.root / "graders/mutants/1.bugs").read_text()
+        self.assertEqual(after, before.replace(old, new))

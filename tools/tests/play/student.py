@@ -25,8 +25,7 @@ def write_student(root: Path, *bugs: str) -> None:
     solved = {name: reference[name] for name in handout if name.startswith(CORE)}
     tree.write_tree({**handout, **solved}, root)
     for bug in bugs:
-        patch = reference[f"graders/mutants/{bug}.patch"].content.decode()
-        assert patches.apply(root, patch) is None, bug
+        assert patches.Patches(here()).load(bug).apply(root) is None, bug
 
 
 @contextlib.contextmanager

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from pathlib import PurePosixPath
 
-from ..console import say
+from ..console import Failure, say
 from ..git import git
 from ..workspace import Workspace
+from . import bug_file
 from .form import test_programs
 from .patches import Mutant, Patches, diff_begin
 
@@ -69,30 +71,41 @@ def changed_files(workspace: Workspace, rev: str) -> set[str] | None:
 def new_patches(
     workspace: Workspace, patches: Patches, ids: Collection[str], rev: str, changed: Collection[str]
 ) -> list[str]:
-    """Returns the mutants whose patches are new since `rev`, or contain another bug than in `rev`.
+    """Returns the mutants that are new since `rev`, or contain another bug than in `rev`.
 
-    A patch whose context was renewed still contains the same bug.
+    A bug whose context was renewed, or that has moved to another file, is still the same bug.
     """
-    found = []
-    for id_ in ids:
-        for single in id_.split("+"):
-            file = patches.files[single]
-            name = patches.name(file)
-            if name in changed:
-                old = git(workspace.root, "show", f"{rev}:{name}").stdout
-                if essence(old) != essence(file.read_text(encoding="utf-8")):
-                    found.append(id_)
+    old: dict[str, list[str]] = {}
+    new: dict[str, list[str]] = {}
+    folders = {PurePosixPath(patches.name(folder)) for folder in patches.folders}
+    for name in changed:
+        if PurePosixPath(name).parent in folders:
+            old |= essences(name, git(workspace.root, "show", f"{rev}:{name}").stdout)
+            new |= essences(name, patches.read(name) or "")
+    different = {id_ for id_ in new if new[id_] != old.get(id_)}
+    return [id_ for id_ in ids if different.intersection(id_.split("+"))]
+
+
+def essences(name: str, text: str) -> dict[str, list[str]]:
+    """Returns the head and the changed lines of each bug in a file. An invalid file has none."""
+    path, found = PurePosixPath(name), {}
+    try:
+        if path.suffix == bug_file.SUFFIX:
+            for bug in bug_file.parse(name, text):
+                lines = [line for one in bug.replacements for line in one.lines]
+                found[bug.id] = essence(bug.head, lines)
+        elif path.suffix == ".patch":
+            begin = diff_begin(text)
+            found[path.stem] = essence(text[:begin], text[begin:].splitlines())
+    except (Failure, ValueError):
+        return {}
     return found
 
 
-def essence(patch: str) -> list[str]:
-    """Returns the head and the changed lines of a patch, without their context."""
-    if not patch:
-        return []
-    begin = diff_begin(patch)
-    lines = patch[begin:].splitlines()
+def essence(head: str, lines: Sequence[str]) -> list[str]:
+    """Returns a head and the changed lines of a diff, without their context."""
     changes = [line for line in lines if line[:1] in ("+", "-") and line[:3] not in ("+++", "---")]
-    return [patch[:begin], *changes]
+    return [head, *changes]
 
 
 def commit_number(workspace: Workspace) -> int:

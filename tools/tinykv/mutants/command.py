@@ -22,12 +22,13 @@ from .report import Outcome
 from .trials import Trials
 
 HELP = """\
-ID is a patch in graders/mutants; A+B applies two of them at once. By default, the command runs
-all patches and the pairs in graders/mutants/pairs.txt. It applies each one to a copy of the tree
-in build/mutants, builds it, and runs the tasks or test programs that the patch names. If all of
-them pass, it runs the other tasks of the part, and then the unit tests next to the changed files.
-The tree without bugs must pass first. Patches in graders/self are correct solutions in other
-styles, which must pass. Ten or more bugs that change only bodies of functions share one build.
+ID is a planted bug in graders/mutants: an entry of a file *.bugs, or a loose patch ID.patch. A+B
+applies two of them at once. By default, the command runs all bugs and the pairs in
+graders/mutants/pairs.txt. It applies each one to a copy of the tree in build/mutants, builds it,
+and runs the tasks or test programs that the bug names. If all of them pass, it runs the other tasks
+of the part, and then the unit tests next to the changed files. The tree without bugs must pass
+first. Patches in graders/self are correct solutions in other styles, which must pass. Ten or more
+bugs that change only bodies of functions share one build.
 
 Exits 0 only if all bugs are killed and all correct solutions are accepted. If only unit tests kill
 a bug, the table says so, and the command fails unless the patch names one of them. During the run,
@@ -81,7 +82,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         metavar="ID",
         help="such as S03, or S03+S07 for both at once (default: all)",
     )
-    flag("--from", dest="folder", type=Path, metavar="DIR", help="use the patches in this folder")
+    flag("--from", dest="folder", type=Path, metavar="DIR", help="use the bugs in this folder")
     flag("--changed", metavar="REV", help="run only what changes since REV affect, and a sample")
     flag(
         "--rotation",
@@ -100,6 +101,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     flag("--seeds", type=seed_count, metavar="N", help="seeds per task (default: see the manifest)")
     flag("--json", type=Path, metavar="FILE", help="write the results as JSON, see below")
     flag("--list", action="store_true", help="only list the mutants")
+    flag("--patch", metavar="ID", help="only print this bug as a patch for git apply")
     flag("--rebase", metavar="REV", help="renew the patches; REV is a commit to which they apply")
     flag("--generate", action="store_true", help="generate mutants of the exercises, see below")
     flag("--own-part", action="store_true", help="with --generate: run no tasks of other parts")
@@ -109,6 +111,9 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help="with --generate: check that no task kills a mutant that is listed as equivalent",
     )
     read = parser.parse(words)
+    if read.patch is not None:
+        if read.ids or read.list or read.changed or read.rebase or read.generate:
+            parser.error("--patch excludes other IDs, --list, --changed, --rebase and --generate")
     if read.generate:
         if read.folder or read.changed or read.rebase or read.rotation is not None:
             parser.error("--generate excludes --from, --changed, --rotation and --rebase")
@@ -125,6 +130,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         parser.error(f"--from {read.folder}: no such folder")
     if read.rotation is not None and read.changed is None:
         parser.error("--rotation requires --changed")
+    if read.patch is not None:
+        return print_patch(Patches(workspace, read.folder).select([read.patch])[0])
     if read.rebase:
         return rebase.run(workspace, Patches(workspace, read.folder), read.rebase, read.ids)
     options = Options(
@@ -186,6 +193,14 @@ def print_list(mutants: Sequence[Mutant]) -> int:
         say(f"{mutant.id:<{width}}  {mutant.bug}")
         by = "must pass" if mutant.is_right else "must fail"
         say(f"{'':<{width}}  {by}: {', '.join([*mutant.tasks, *mutant.tests])}")
+    return 0
+
+
+def print_patch(mutant: Mutant) -> int:
+    """Prints a mutant in the format of a loose patch. Errors: Failure."""
+    if mutant.misfit:
+        raise Failure(f"{mutant.id} does not apply: {mutant.misfit}")
+    say(mutant.patch.removesuffix("\n"))
     return 0
 
 

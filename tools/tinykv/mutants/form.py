@@ -11,7 +11,7 @@ from ..console import Failure, did_you_mean
 from ..files import listed
 from ..grade import points
 from ..workspace import Workspace
-from .patches import MUTANTS, PAIRS, Mutant, Patches, apply
+from .patches import MUTANTS, PAIRS, Mutant, Patches
 
 ID = re.compile(r"[A-Z]\d\d[a-z]?")
 
@@ -58,10 +58,13 @@ def findings(workspace: Workspace) -> list[str]:
     """Returns everything that is wrong with the patches of a checkout."""
     tasks = [task.id for task in points.load(workspace).tasks]
     tests = test_programs(workspace)
-    patches = Patches(workspace)
+    try:
+        patches = Patches(workspace)
+    except Failure as failure:
+        return [str(failure)]
     found = []
-    for id_, file in patches.files.items():
-        name = patches.name(file)
+    for id_ in patches.files:
+        name = patches.place(id_)
         if not ID.fullmatch(id_):
             found.append(f"{name}: its name is not an ID like S03 or S03b")
             continue
@@ -82,8 +85,8 @@ def check_patch(root: Path, mutant: Mutant) -> Iterator[str]:
     for name in mutant.files:
         if UNTOUCHABLE.match(name):
             yield f"changes {name}; a mutant must not change the graders"
-    if complaint := apply(root, mutant.patch, check=True):
-        yield f"does not apply: {complaint.splitlines()[0]}"
+    if complaint := mutant.apply(root, check=True):
+        yield f"{mutant.id} does not apply: {complaint.splitlines()[0]}"
 
 
 def check_pair(workspace: Workspace, id_: str, patches: Patches) -> Iterator[str]:
@@ -99,5 +102,5 @@ def check_pair(workspace: Workspace, id_: str, patches: Patches) -> Iterator[str
             mutant = patches.load(id_)
         except Failure:
             return  # findings() has reported the patch itself.
-        if complaint := apply(workspace.root, mutant.patch, check=True):
+        if complaint := mutant.apply(workspace.root, check=True):
             yield f"{id_} does not apply: {complaint.splitlines()[0]}"

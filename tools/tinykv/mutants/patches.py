@@ -1,18 +1,20 @@
-"""Reads planted bugs and correct solutions in other styles. Each is a patch with a head.
+"""Reads planted bugs and correct solutions in other styles, each as a patch with a head.
 
-graders/mutants/README.md explains the format.
+They come from files of many bugs and from loose patches. graders/mutants/README.md explains both.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
-from dataclasses import dataclass
+import tempfile
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from ..console import Failure, UsageError, did_you_mean
 from ..git import git
 from ..workspace import Workspace
+from . import bug_file
 
 # The folders of the planted bugs and of the correct solutions.
 MUTANTS, SOLUTIONS = FOLDERS = ("graders/mutants", "graders/self")
@@ -32,23 +34,66 @@ class Mutant:
     tasks: tuple[str, ...]
     tests: tuple[str, ...]
     patch: str
+    files: tuple[str, ...]  # The files that it changes.
     is_right: bool = False
+    # If a bug of a file of bugs does not apply, this says why, and `patch` is only its head.
+    misfit: str = ""
 
-    @property
-    def files(self) -> list[str]:
-        """The files that the patch changes."""
-        return sorted({name for match in DIFF.finditer(self.patch) for name in match.groups()})
+    def apply(self, root: Path, *, check: bool = False) -> str | None:
+        """Applies the patch like the function apply(). Returns the error, or None."""
+        return self.misfit or apply(root, self.patch, check=check)
+
+    def changed_texts(self, read: bug_file.Reader) -> dict[str, str]:
+        """Returns the new texts of the files that the patch changes or adds. Errors: Failure."""
+        with tempfile.TemporaryDirectory(prefix="tinykv-bug-") as folder:
+            paths = {name: Path(folder, name) for name in self.files}
+            for name, path in paths.items():
+                if (text := read(name)) is not None:
+                    path.parent.mkdir(parents=True, exist_ok=True)
+                    path.write_text(text, "utf-8", "surrogateescape")
+            if error := self.apply(Path(folder)):
+                raise Failure(
+                    f"the bug {self.id} does not apply; run ./tinykv mutants --rebase", error
+                )
+            texts = {name: text_in(Path(folder), name) for name in paths}
+        return {name: text for name, text in texts.items() if text is not None}
+
+
+def text_in(root: Path, name: str) -> str | None:
+    """Returns the text of a file below `root`, or None if there is no such file."""
+    path = root / name
+    return path.read_bytes().decode(errors="surrogateescape") if path.is_file() else None
 
 
 class Patches:
-    """The patches of a checkout, or those of another folder."""
+    """The planted bugs and correct solutions of a checkout, or those of another folder.
+
+    Errors: the constructor raises a Failure for an invalid file of bugs.
+    """
 
     def __init__(self, workspace: Workspace, folder: Path | None = None) -> None:
         self._root = workspace.root
         own = [workspace.root / name for name in FOLDERS]
         self.folders = [folder.resolve()] if folder else own
-        files = [file for folder in self.folders for file in folder.glob("*.patch")]
-        self.files = {file.stem: file for file in sorted(files, key=lambda file: file.stem)}
+        self.files = {file.stem: file for file in self._files_with(".patch")}  # By id.
+        self.bugs: dict[str, bug_file.Bug] = {}  # All but the loose patches.
+        for file in self._files_with(bug_file.SUFFIX):
+            for bug in bug_file.parse(self.name(file), file.read_text("utf-8-sig", "replace")):
+                if bug.id in self.files:
+                    raise Failure(f"{bug.place}: {self.place(bug.id)} has the ID {bug.id}, too")
+                self.files[bug.id], self.bugs[bug.id] = file, bug
+        self.files = dict(sorted(self.files.items()))
+
+    def _files_with(self, suffix: str) -> list[Path]:
+        return [file for folder in self.folders for file in sorted(folder.glob(f"*{suffix}"))]
+
+    def read(self, name: str) -> str | None:
+        """Returns the text of a file of the checkout, or None if there is no such file."""
+        return text_in(self._root, name)
+
+    def place(self, id_: str) -> str:
+        """Returns where a bug is written, to begin a message about it."""
+        return self.bugs[id_].place if id_ in self.bugs else self.name(self.files[id_])
 
     def name(self, file: Path) -> str:
         """Returns the path of a file to print: relative to the root if the file is below it."""
@@ -87,12 +132,21 @@ class Patches:
         for single in id_.split("+"):
             if single not in self.files:
                 raise Failure(f"{self.name(self.folders[0] / PAIRS)}: {id_}: no mutant {single}")
-            file = self.files[single]
             try:
-                several.append(parse(single, file.read_text(encoding="utf-8")))
+                several.append(self._load_single(single))
             except ValueError as error:
-                raise Failure(f"{self.name(file)}: {error}") from error
+                raise Failure(f"{self.place(single)}: {error}") from error
         return several[0] if len(several) == 1 else combined(several)
+
+    def _load_single(self, id_: str) -> Mutant:
+        if id_ not in self.bugs:
+            return parse(id_, self.files[id_].read_text(encoding="utf-8"))
+        bug = self.bugs[id_]
+        mutant = from_head(id_, bug.head, {one.file for one in bug.replacements})
+        try:
+            return replace(mutant, patch=bug.head + bug.diff(self.read))
+        except Failure as failure:
+            return replace(mutant, misfit=str(failure))
 
 
 def combined(several: Sequence[Mutant]) -> Mutant:
@@ -103,14 +157,23 @@ def combined(several: Sequence[Mutant]) -> Mutant:
         tuple(dict.fromkeys(task for mutant in several for task in mutant.tasks)),
         tuple(dict.fromkeys(test for mutant in several for test in mutant.tests)),
         "".join(mutant.patch for mutant in several),
+        tuple(sorted({name for mutant in several for name in mutant.files})),
         is_right=all(mutant.is_right for mutant in several),
+        misfit="; ".join(mutant.misfit for mutant in several if mutant.misfit),
     )
 
 
 def parse(id_: str, text: str) -> Mutant:
     """Parses a patch. Errors: ValueError."""
+    files = {name for pair in DIFF.findall(text) for name in pair}
+    mutant = from_head(id_, text[: diff_begin(text)], files)
+    return replace(mutant, patch=text.rstrip("\n") + "\n")
+
+
+def from_head(id_: str, text: str, files: Iterable[str]) -> Mutant:
+    """Returns a mutant whose patch is only this head. Errors: ValueError."""
     head: dict[str, str] = {}
-    for match in HEAD_LINE.finditer(text[: diff_begin(text)]):
+    for match in HEAD_LINE.finditer(text):
         if match[1] in head:
             raise ValueError(f"has two lines '{match[1]}:'")
         head[match[1]] = match[2].strip()
@@ -120,8 +183,8 @@ def parse(id_: str, text: str) -> Mutant:
     tasks, tests = head.get("Tasks", "").split(), head.get("Tests", "").split()
     if not tasks and not tests:
         raise ValueError("has neither a line 'Tasks: …' nor a line 'Tests: …'")
-    patch = text.rstrip("\n") + "\n"
-    return Mutant(id_, head[kind], tuple(tasks), tuple(tests), patch, is_right=kind == "Right")
+    names = tuple(sorted(files))
+    return Mutant(id_, head[kind], tuple(tasks), tuple(tests), text, names, kind == "Right")
 
 
 def diff_begin(text: str) -> int:

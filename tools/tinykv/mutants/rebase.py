@@ -9,12 +9,13 @@ from __future__ import annotations
 import subprocess
 import tempfile
 from collections.abc import Sequence
-from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 from ..console import Failure, UsageError, say
 from ..git import git
 from ..workspace import Workspace
+from . import bug_file
 from .patches import Patches, diff_begin
 
 # Git compares at most this many renamed files; its default is too low for a large move.
@@ -25,32 +26,32 @@ IDENTITY = {
 }
 
 
-@dataclass(frozen=True)
-class Renewed:
-    """The result for one patch: its new text, or the reason why there is none."""
-
-    text: str | None = None
-    trouble: str = ""
+class Trouble(Exception):
+    """A bug must be renewed by hand. The message says why."""
 
 
 def run(workspace: Workspace, patches: Patches, rev: str, ids: Sequence[str]) -> int:
-    """Renews these patches, or all of them. Returns the exit status of the command."""
+    """Renews these bugs, or all of them. Returns the exit status of the command."""
     patches.check(ids)
-    files = [patches.files[id_] for id_ in ("+".join(ids).split("+") if ids else patches.files)]
+    wanted = list(dict.fromkeys("+".join(ids).split("+") if ids else patches.files))
     changed, troubles = 0, 0
     with tempfile.TemporaryDirectory(prefix="tinykv-rebase-") as folder:
         rebase = Rebase(workspace.root, rev, Path(folder))
-        for file in files:
-            old = file.read_text(encoding="utf-8")
-            renewed = rebase.renew(old)
-            if renewed.text is None:
+        for id_ in wanted:
+            file = patches.files[id_]
+            name = patches.name(file) + (f": {id_}" if id_ in patches.bugs else "")
+            old = file.read_text(encoding="utf-8-sig")
+            try:
+                new = rebase.renew_bug(old, id_) if id_ in patches.bugs else rebase.renew_patch(old)
+            except Trouble as trouble:
                 troubles += 1
-                say(f"{patches.name(file)}: {renewed.trouble}")
-            elif renewed.text != old:
+                say(f"{name}: {trouble}")
+                continue
+            if new != old:
                 changed += 1
-                file.write_text(renewed.text, encoding="utf-8")
-                say(f"{patches.name(file)}: renewed")
-    left = len(files) - changed - troubles
+                file.write_text(new, encoding="utf-8")
+                say(f"{name}: renewed")
+    left = len(wanted) - changed - troubles
     say(f"{changed} renewed, {left} unchanged, {troubles} to be renewed by hand")
     return 1 if troubles else 0
 
@@ -79,27 +80,64 @@ class Rebase:
         self._git("add", "--all")
         self._current = self._commit(self._git("write-tree"))
 
-    def renew(self, old: str) -> Renewed:
+    def renew_patch(self, old: str) -> str:
         """Returns a patch with its old head and a diff that fits the current tree.
 
-        If the old diff still makes the same change, it is kept.
+        If the old diff still makes the same change, it is kept. Errors: Trouble.
         """
-        head = old[: diff_begin(old)]
-        here = self._patched(self._current, old)
-        there = self._patched(self._base, old)
+        tree = self._merged(self._patched(self._current, old), self._patched(self._base, old))
+        if tree is None:
+            return old
+        return f"{old[: diff_begin(old)]}{self._git('diff-tree', '-p', self._current, tree)}\n"
+
+    def renew_bug(self, text: str, id_: str) -> str:
+        """Returns the text of a file of bugs in which the bug `id_` fits the current tree.
+
+        If its replacements still make the same change, they are kept. Errors: Trouble.
+        """
+        bug = next(one for one in bug_file.parse("", text) if one.id == id_)
+        tree = self._merged(self._with_bug(self._current, bug), self._with_bug(self._base, bug))
+        if tree is None:
+            return text
+        lines = []
+        names = self._git("diff-tree", "-r", "-z", "--name-only", self._current, tree)
+        for name in filter(None, names.split("\0")):
+            before, after = (self._read(one, name) or "" for one in (self._current, tree))
+            lines += bug_file.written(name, before, after)
+        return bug_file.with_replacements(text, bug, lines)
+
+    def _merged(self, here: str | None, there: str | None) -> str | None:
+        """Returns the current tree with a bug, or None if the bug needs no change.
+
+        `here` and `there` are the current tree and that of REV with the bug, if it applies to them.
+        """
         if there is None:
-            return Renewed(old) if here else Renewed(trouble="applies neither to REV nor here")
+            if here is None:
+                raise Trouble("applies neither to REV nor here")
+            return None
         merged = self._run("merge-tree", "--write-tree", self._current, self._commit(there))
         tree = merged.stdout.partition("\n")[0]
         if here and (merged.returncode != 0 or tree == here):
-            return Renewed(old)
+            return None
         if merged.returncode != 0:
             conflicts = [line for line in merged.stdout.splitlines() if "CONFLICT" in line]
-            return Renewed(trouble="; ".join(conflicts) or merged.stderr.strip())
-        diff = self._git("diff-tree", "-p", self._current, tree)
-        if not diff:
-            return Renewed(trouble="the tree already contains this change")
-        return Renewed(f"{head}{diff}\n")
+            raise Trouble("; ".join(conflicts) or merged.stderr.strip())
+        if not self._git("diff-tree", self._current, tree):
+            raise Trouble("the tree already contains this change")
+        return tree
+
+    def _with_bug(self, commit: str, bug: bug_file.Bug) -> str | None:
+        """Returns the tree of a commit with a bug, or None if it does not apply."""
+        try:
+            diff = bug.diff(partial(self._read, commit))
+        except Failure:
+            return None
+        return self._patched(commit, diff)
+
+    def _read(self, tree: str, name: str) -> str | None:
+        """Returns the text of a file in a tree or a commit, or None if there is no such file."""
+        answer = self._run("cat-file", "blob", f"{tree}:{name}")
+        return answer.stdout if answer.returncode == 0 else None
 
     def _patched(self, commit: str, patch: str) -> str | None:
         """Returns the tree of a commit with a patch applied, or None if it does not apply."""

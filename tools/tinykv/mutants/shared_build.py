@@ -7,15 +7,16 @@ one branch for each of its bugs, and one with its right body.
 from __future__ import annotations
 
 import re
-import tempfile
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from pathlib import Path
+from functools import lru_cache
 
 from .. import cpp_text
-from ..handout.tree import File, Tree, write_tree
+from ..console import Failure
+from ..handout.tree import File, Tree
+from .bug_file import Reader
 from .generated import SWITCH, SWITCH_IN_TREE, including_switch
-from .patches import Mutant, apply
+from .patches import Mutant
 
 SUSPENDS = re.compile(r"\bco_(?:await|return|yield)\b")
 
@@ -24,47 +25,53 @@ def with_bugs(
     reference: Mapping[str, File], mutants: Sequence[Mutant]
 ) -> tuple[Tree, dict[Mutant, int]]:
     """Returns the files that must change, and the bugs that they hold, each with its number."""
+
+    def read(name: str) -> str | None:
+        return reference[name].text if name in reference else None
+
     numbers: dict[Mutant, int] = {}
     branches: dict[str, dict[int, str]] = defaultdict(lambda: defaultdict(str))
     for number, mutant in enumerate(mutants):
-        if bodies := wrong_bodies(reference, mutant):
+        try:
+            texts = {} if mutant.is_right else mutant.changed_texts(read)
+        except Failure:
+            continue  # Its own build reports that it does not apply.
+        if len(texts) == len(mutant.files) and (bodies := wrong_bodies(read, texts)):
             numbers[mutant] = number
             for (name, at), body in bodies.items():
                 branches[name][at] += f"if (::tinykv::mutant::IsOn({number})) {{{body}}} else "
     tree = {SWITCH_IN_TREE: reference[SWITCH]} if SWITCH in reference else {}
     for name, there in branches.items():
-        pieces = pieces_of(reference[name].content.decode())
+        pieces = list(pieces_of(reference[name].content.decode()))
         for at, wrong in there.items():
             pieces[at] = f"{wrong}{{{pieces[at]}}}"
         tree[name] = File(including_switch("".join(pieces)).encode(), reference[name].mode)
     return tree, numbers
 
 
-def wrong_bodies(reference: Mapping[str, File], mutant: Mutant) -> dict[tuple[str, int], str]:
-    """Returns the bodies that a bug changes, by file and piece. Empty if it changes more."""
-    names = mutant.files
-    if mutant.is_right or not all(name.endswith(".cc") and name in reference for name in names):
-        return {}
+def wrong_bodies(read: Reader, texts: Mapping[str, str]) -> dict[tuple[str, int], str]:
+    """Takes the files of a bug. Returns the bodies that it changes, by file and piece.
+
+    The result is empty if the bug changes more than bodies.
+    """
     found = {}
-    with tempfile.TemporaryDirectory(prefix="tinykv-bug-") as folder:
-        write_tree({name: reference[name] for name in names}, Path(folder))
-        if apply(Path(folder), mutant.patch) or not all(Path(folder, n).exists() for n in names):
+    for name, text in texts.items():
+        if not name.endswith(".cc") or (original := read(name)) is None:
             return {}
-        for name in names:
-            right = pieces_of(reference[name].content.decode())
-            wrong = pieces_of(Path(folder, name).read_text(encoding="utf-8"))
-            if right[::2] != wrong[::2]:
-                return {}
-            for at in range(1, len(right), 2):
+        right, wrong = pieces_of(original), pieces_of(text)
+        if right[::2] != wrong[::2]:
+            return {}
+        for at in range(1, len(right), 2):
+            if right[at] != wrong[at]:
                 # All branches of a function must be part of a coroutine, or none.
                 if bool(SUSPENDS.search(right[at])) != bool(SUSPENDS.search(wrong[at])):
                     return {}
-                if right[at] != wrong[at]:
-                    found[name, at] = wrong[at]
+                found[name, at] = wrong[at]
     return found
 
 
-def pieces_of(text: str) -> list[str]:
+@lru_cache  # Many bugs change the same file.
+def pieces_of(text: str) -> Sequence[str]:
     """Splits a file. The pieces with odd numbers are the bodies of functions, without braces."""
     code = cpp_text.code_of(text).splitlines(keepends=True)
     cuts = [0]

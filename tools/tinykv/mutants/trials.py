@@ -21,7 +21,7 @@ from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .form import test_programs, tests_next_to, unit_tests
 from .generated import quick_runs_first
-from .patches import Mutant, apply
+from .patches import Mutant
 from .report import DOES_NOT_APPLY, SURVIVED, Outcome, outcome_of, outcome_of_right
 from .shared_build import with_bugs
 from .trial_tree import Broken, Found, TrialTree
@@ -164,7 +164,7 @@ class Trials:
         """Applies a mutant, grades it, and restores the tree."""
         tree.restore()
         try:
-            complaint = apply(tree.root, mutant.patch)
+            complaint = mutant.apply(tree.root)
             if complaint:
                 return Outcome(mutant, DOES_NOT_APPLY, complaint)
             return self._grade(tree, mutant)

@@ -7,7 +7,6 @@ the work that a change requires.
 from __future__ import annotations
 
 import shutil
-import tempfile
 import tomllib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -67,7 +66,7 @@ rule prove
 
 @dataclass(frozen=True)
 class Puzzle:
-    """An entry of puzzles.toml. `bug` is the ID of a patch in graders/mutants."""
+    """An entry of puzzles.toml. `bug` is the ID of a planted bug in graders/mutants."""
 
     name: str
     title: str
@@ -146,11 +145,7 @@ def includes(names: Iterable[str]) -> str:
 
 def patched(workspace: Workspace, bug: str) -> Mapping[str, str]:
     """Returns the texts of the files that a planted bug changes. Errors: Failure."""
-    patch = (workspace.root / "graders/mutants" / f"{bug}.patch").read_text(encoding="utf-8")
-    names = [line[len("+++ b/") :] for line in patch.splitlines() if line.startswith("+++ b/")]
-    with tempfile.TemporaryDirectory(prefix="tinykv-puzzle-") as copy:
-        originals = {name: File((workspace.root / name).read_bytes(), 0o644) for name in names}
-        write_tree(originals, Path(copy))
-        if error := patches.apply(Path(copy), patch):
-            raise Failure(f"the bug {bug} does not apply; run ./tinykv mutants --rebase", error)
-        return {name: (Path(copy) / name).read_text(encoding="utf-8") for name in names}
+    planted = patches.Patches(workspace)
+    if bug not in planted.files:
+        raise Failure(f"{FOLDER}/puzzles.toml: there is no planted bug {bug}")
+    return planted.load(bug).changed_texts(planted.read)
