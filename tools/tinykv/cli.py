@@ -27,8 +27,8 @@ INTERRUPTED = 130  # Shells report this status for a program that Ctrl-C has end
 class Command:
     """One command of ./tinykv.
 
-    `module` is relative to this package. It defines `command(workspace, parser, words)`, which adds
-    its flags to the parser, parses the words, runs the command, and returns the exit status.
+    `module` is the full name of a module. It defines `command(workspace, parser, words)`, which
+    adds its flags to the parser, parses the words, runs the command, and returns the exit status.
     """
 
     module: str
@@ -38,53 +38,53 @@ class Command:
 # The commands by group, in the order of the help.
 COMMANDS = {
     "Run a server": {
-        "up": Command("cluster.up", "build and start a server or a cluster; print its addresses"),
-        "status": Command("cluster.status", "show which servers run and whether they are healthy"),
-        "down": Command("cluster.down", "stop the servers; their data is kept"),
-        "package": Command("product.debs", "make Debian packages and an archive of the programs"),
-        "configure": Command("product.configure.command", "write the files for several machines"),
-        "dev": Command("cluster.dev", "run a whole cluster in one process and in memory, for tests"),
+        "up": Command("tinykv.cluster.up", "build and start a server or a cluster; print its addresses"),
+        "status": Command("tinykv.cluster.status", "show which servers run and whether they are healthy"),
+        "down": Command("tinykv.cluster.down", "stop the servers; their data is kept"),
+        "package": Command("tinykv.product.debs", "make Debian packages and an archive of the programs"),
+        "configure": Command("tinykv.product.configure.command", "write the files for several machines"),
+        "dev": Command("tinykv.cluster.dev", "run a whole cluster in one process and in memory, for tests"),
     },
     "Work on the project": {
-        "build": Command("build", "compile a preset: release (default), debug, asan or tsan"),
+        "build": Command("tinykv.build", "compile a preset: release (default), debug, asan or tsan"),
         "grade": Command(
-            "grade.command", "grade the tasks of the course, and explain each failure"
+            "tinykv.grade.command", "grade the tasks of the course, and explain each failure"
         ),
-        "play": Command("play.command", "steer your Raft code in a browser, message by message"),
-        "debug": Command("grade.debug", "start gdb on the last failure of a grading"),
-        "restore": Command("restore", "open one hole again, and keep a copy of your code"),
-        "checkoff": Command("checkoff.command", "plant a bug in a solution, to find on paper"),
-        "cost": Command("cost.command", "measure what a correct solution costs, and show its rung"),
-        "update": Command("update", "merge a newer hand-out into your tree, and keep your work"),
-        "submit": Command("classroom.submit", "pack your files into a zip file to hand in"),
-        "test": Command("test", "build, run the tests and graders; ends with 'N passed, N failed'"),
-        "lint": Command("lint.command", "check the formatting, the house rules and clang-tidy"),
-        "bench": Command("product.bench.command", "measure TinyKV next to a baseline"),
+        "play": Command("tinykv.play.command", "steer your Raft code in a browser, message by message"),
+        "debug": Command("tinykv.grade.debug", "start gdb on the last failure of a grading"),
+        "restore": Command("tinykv.restore", "open one hole again, and keep a copy of your code"),
+        "checkoff": Command("tinykv.checkoff.command", "plant a bug in a solution, to find on paper"),
+        "cost": Command("tinykv.cost.command", "measure what a correct solution costs, and show its rung"),
+        "update": Command("tinykv.update", "merge a newer hand-out into your tree, and keep your work"),
+        "submit": Command("tinykv.classroom.submit", "pack your files into a zip file to hand in"),
+        "test": Command("tinykv.test", "build, run the tests and graders; ends with 'N passed, N failed'"),
+        "lint": Command("tinykv.lint.command", "check the formatting, the house rules and clang-tidy"),
+        "bench": Command("tinykv.product.bench.command", "measure TinyKV next to a baseline"),
         "soak": Command(
-            "soak.command", "inject faults into a loaded cluster, and check every answer"
+            "tinykv.soak.command", "inject faults into a loaded cluster, and check every answer"
         ),
         "clients": Command(
-            "product.clients.command", "test a cluster with client libraries, under faults"
+            "tinykv.product.clients.command", "test a cluster with client libraries, under faults"
         ),
-        "check-history": Command("history", "check what clients have seen with adya and Porcupine"),
-        "fuzz": Command("product.fuzz", "search for invalid inputs that crash TinyKV"),
+        "check-history": Command("tinykv.history", "check what clients have seen with adya and Porcupine"),
+        "fuzz": Command("tinykv.product.fuzz", "search for invalid inputs that crash TinyKV"),
         "check-manual": Command(
-            "product.instructions.command", "run the commands of the manual on clean systems"
+            "tinykv.product.instructions.command", "run the commands of the manual on clean systems"
         ),
     },
     "Prepare the machine": {
-        "setup": Command("setup", "install missing packages (the other commands do this too)"),
+        "setup": Command("tinykv.setup", "install missing packages (the other commands do this too)"),
     },
     "Take or teach the course": {
-        "start": Command("handout.start", "create a folder with the exercises, ready to work in"),
-        "handout": Command("handout.command", "generate the tree that students get, or check it"),
-        "grade-class": Command("grade_class.command", "grade all submissions of a class"),
-        "book": Command("product.book.command", "build the book as a site that needs no network"),
-        "mutants": Command("mutants.command", "test the graders with planted bugs"),
+        "start": Command("tinykv.handout.start", "create a folder with the exercises, ready to work in"),
+        "handout": Command("tinykv.handout.command", "generate the tree that students get, or check it"),
+        "grade-class": Command("tinykv.grade_class.command", "grade all submissions of a class"),
+        "book": Command("tinykv.product.book.command", "build the book as a site that needs no network"),
+        "mutants": Command("tinykv.mutants.command", "test the graders with planted bugs"),
     },
     "Grade in CI": {
-        "kit": Command("classroom.kit", "compile the given code once, for autograde"),
-        "autograde": Command("classroom.autograde", "grade a student's tree with these graders"),
+        "kit": Command("tinykv.classroom.kit", "compile the given code once, for autograde"),
+        "autograde": Command("tinykv.classroom.autograde", "grade a student's tree with these graders"),
     },
 }
 
@@ -149,7 +149,7 @@ def run(workspace: Workspace, script: str, known: Mapping[str, Command], words: 
         raise UsageError(f"unknown command '{name}'{guess} ({script} -h lists all commands)")
     summary = known[name].summary
     parser = Parser(prog=f"{script} {name}", description=f"{summary[0].upper()}{summary[1:]}.")
-    module = importlib.import_module(f".{known[name].module}", __package__)
+    module = importlib.import_module(known[name].module)
     return module.command(workspace, parser, rest)
 
 
@@ -171,7 +171,7 @@ def commands(workspace: Workspace) -> dict[str, dict[str, Command]]:
     hidden = set(REFERENCE_ONLY if workspace.is_handout else HANDOUT_ONLY)
     for group in COMMANDS.values():
         files = {name: f"{one.module.replace('.', '/')}.py" for name, one in group.items()}
-        hidden |= {name for name in group if not (Path(__file__).parent / files[name]).exists()}
+        hidden |= {name for name in group if not (Path(__file__).parents[1] / files[name]).exists()}
     shown = {
         title: {name: command for name, command in group.items() if name not in hidden}
         for title, group in COMMANDS.items()

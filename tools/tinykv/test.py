@@ -242,8 +242,8 @@ def program_checks(
 
 
 def module_checks(workspace: Workspace, results: Path) -> list[Check]:
-    """Returns a check for each module of tests in tools/tests."""
-    files = sorted((workspace.tools / "tests").rglob("test_*.py"))
+    """Returns a check for each module of tests below tools/."""
+    files = sorted(workspace.tools.rglob("test_*.py"))
     names = [".".join(file.relative_to(workspace.tools).with_suffix("").parts) for file in files]
     return [check_runner.module_check(name, workspace.tools, results) for name in names]
 
@@ -307,7 +307,7 @@ def cases(folder: Path) -> list[dict[str, Any]]:
 
 
 def run_own_tests(workspace: Workspace) -> Tally:
-    """Runs all tests of ./tinykv itself, in tools/tests."""
+    """Runs all tests in Python."""
     results = new_results_folder(workspace, "release", "python")
     return check_runner.run(module_checks(workspace, results))
 

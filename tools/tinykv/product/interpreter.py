@@ -22,7 +22,7 @@ UNUSED = (
 )
 
 # Prints the files of os, and of the modules that the launcher loads. The arguments are the folder
-# of the package tinykv, and the modules to import.
+# of our packages, and the modules to import.
 LIST_MODULES = """
 import importlib, json, os, sys
 sys.path.insert(0, sys.argv[1])
@@ -43,7 +43,7 @@ for file in sys.argv[1:]:
 
 def add(tools: Path, root: Path) -> dict[Path, Path]:
     """Copies the files into the archive at `root`. Maps each copy of machine code to its source."""
-    commands = [f"tinykv.{command.module}" for command in launcher.COMMANDS.values()]
+    commands = [command.module for command in launcher.COMMANDS.values()]
     # Each connection needs the codec idna.
     modules = [launcher.__name__, *commands, "encodings.idna"]
     python: list[str | Path] = [PYTHON, "-I", "-S", "-B", "-c"]

@@ -17,7 +17,7 @@ from ..process import output_of
 from ..workspace import Workspace, shown
 
 COMMANDS = {
-    "up": cli.Command("cluster.up", "start a cluster, or restart its dead servers"),
+    "up": cli.Command("tinykv.cluster.up", "start a cluster, or restart its dead servers"),
     **{name: cli.COMMANDS["Run a server"][name] for name in ("status", "down", "configure")},
 }
 

@@ -6,6 +6,7 @@ also after a move.
 
 from __future__ import annotations
 
+import re
 import sys
 from pathlib import Path
 
@@ -27,6 +28,12 @@ PYTHON_TOOLS = (
     # mypy needs the types of what our client for Python imports.
     *("types-grpcio==1.85.0.20261028", "types-protobuf==7.37.0.20261227", own_client.PYTEST),
 )
+
+# Tests are in folders such as tests/ and cluster_tests/.
+TESTS = re.compile(r"[/_]tests/")
+
+# The full names of modules begin in these folders. Users install the second one by itself.
+MYPYPATH = "tools:tools/product/python"
 
 
 def added_since(workspace: Workspace, release: str) -> list[str] | None:
@@ -56,14 +63,15 @@ def checks_of(workspace: Workspace, files: list[str]) -> list[Check]:
     """Returns the checks of these files."""
     cpp = [name for name in files if name.endswith((".h", ".cc"))]
     python = [name for name in files if name.endswith(".py")]
-    typed = [name for name in python if not name.startswith("tools/tests/")]
+    typed = [name for name in python if not TESTS.search(name)]
     cache = cache_folder()
     ruff = ["ruff", "check", "--config=tools/ruff.toml", f"--cache-dir={cache / 'ruff'}"]
     mypy = ["mypy", "--strict", "--follow-imports=silent", f"--cache-dir={cache / 'mypy'}"]
+    mypy += ["--explicit-package-bases", "--allow-untyped-calls"]
     return [
         Check("clang-tidy", lambda: analyse(workspace, cpp, only_these=True), CLANG_TIDY),
         Check("ruff", lambda: run_python_tool(workspace, ruff, python)),
-        Check("mypy", lambda: run_python_tool(workspace, [*mypy, "--allow-untyped-calls"], typed)),
+        Check("mypy", lambda: run_python_tool(workspace, mypy, typed)),
     ]
 
 
@@ -71,7 +79,8 @@ def run_python_tool(workspace: Workspace, command: list[str], files: list[str]) 
     """Runs one of PYTHON_TOOLS. Returns its output if it has findings."""
     if not files:
         return []
-    status, output = capture([python_with_tools(), "-m", *command, *files], cwd=workspace.root)
+    words: install.Command = [python_with_tools(), "-m", *command, *files]
+    status, output = capture(words, cwd=workspace.root, env={"MYPYPATH": MYPYPATH})
     return [output] if status != 0 else []
 
 
