@@ -8,8 +8,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from product.install import Unavailable
 from tinykv.product.book import command, links, pages
-from tinykv.product.install import Unavailable
 from tinykv.workspace import here
 
 from .browser import needs_browser, visit

@@ -234,7 +234,7 @@ class RunTest(ScratchTest):
             patches.enter_context(mock.patch("tinykv.build.build", check("build")))
             patches.enter_context(mock.patch("tinykv.handout.walk.run", check("walk")))
             for name in ("check", "check_waste"):
-                target = f"tinykv.product.build_budget.{name}"
+                target = f"product.build_budget.{name}"
                 patches.enter_context(mock.patch(target, check(name)))
             patches.enter_context(mock.patch("tinykv.test.programs_by_label", return_value=labels))
             patches.enter_context(mock.patch("tinykv.grade.points.load"))

@@ -94,7 +94,7 @@ def prepared(workspace: Workspace, solution: str | None, stage: int = LAST_STAGE
     """
     if not solution:
         return workspace
-    from .product import solution_tree  # Hand-outs lack this module.
+    from product import solution_tree  # Hand-outs lack this module.
 
     tree = tree_of(workspace, solution)
     solution_tree.write(workspace, solution, stage, tree)

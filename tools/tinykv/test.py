@@ -142,8 +142,9 @@ def run_slow_checks(workspace: Workspace, total: Tally) -> None:
         if SLOW in programs_by_label(workspace, "release"):
             total.add(run_programs(workspace, "release", [SLOW]))
         return
+    from product import build_budget
+
     from .handout import walk  # Hand-outs lack these modules.
-    from .product import build_budget
 
     with timed(STAGE, "the walk through the course"):
         total.add(walk.run(workspace, Course()))

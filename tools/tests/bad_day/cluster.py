@@ -10,7 +10,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from tinykv.product import harness
+from product import harness
 
 from ..dead_client import DeadClient
 from ..helpers import ScratchTest

@@ -5,7 +5,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from tinykv.product.harness import free_addresses
+from product.harness import free_addresses
 
 from .cluster import SECONDS_MAX, ClusterTest
 

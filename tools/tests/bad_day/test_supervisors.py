@@ -12,7 +12,7 @@ import threading
 import time
 import urllib.error
 
-from tinykv.product import harness
+from product import harness
 
 from .cluster import SECONDS_MAX, ClusterTest
 

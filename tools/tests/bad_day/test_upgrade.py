@@ -10,7 +10,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from tinykv.product.harness import CTL, Ctl
+from product.harness import CTL, Ctl
 
 from .cluster import BIN, ClusterTest
 

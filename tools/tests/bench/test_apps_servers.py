@@ -6,12 +6,12 @@ import json
 import shutil
 import unittest
 
+from product.harness import CTL, Ctl
 from tinykv.console import Failure
 from tinykv.product.bench import transactions
 from tinykv.product.bench.apps import command, delay, peers
 from tinykv.product.bench.apps.job import GENERATOR, ROWS, Job
 from tinykv.product.bench.apps.subjects import AtSnapshotLevel, Generated
-from tinykv.product.harness import CTL, Ctl
 
 from ..bad_day.cluster import BIN
 from ..helpers import ScratchTest

@@ -11,12 +11,12 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from tinykv.product.bench import cluster, etcd, regions, scheduler
-from tinykv.product.bench.cluster import Programs
-from tinykv.product.harness import free_addresses
+from product.harness import free_addresses
 from tinykv.cluster.address import Address
 from tinykv.cluster.state import birth
 from tinykv.console import Failure
+from tinykv.product.bench import cluster, etcd, regions, scheduler
+from tinykv.product.bench.cluster import Programs
 
 from ..helpers import FAKE_SERVER, ScratchTest, python_program
 

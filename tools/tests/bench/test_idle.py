@@ -7,9 +7,9 @@ import io
 from pathlib import Path
 from unittest import mock
 
-from tinykv.product.bench import idle
-from tinykv.product.harness import Server
+from product.harness import Server
 from tinykv.console import Failure
+from tinykv.product.bench import idle
 
 from ..helpers import ScratchTest
 

@@ -5,10 +5,10 @@ import io
 import unittest
 from unittest import mock
 
+from product import install
 from tinykv import cli
-from tinykv.product import install
-from tinykv.product.clients import arena, command, examples
 from tinykv.console import UsageError
+from tinykv.product.clients import arena, command, examples
 from tinykv.workspace import here
 
 from ..helpers import ScratchTest

@@ -31,7 +31,7 @@ class SolutionTest(RunningTest):
         self.built = []
         self.file(plans.SOURCES[4])
         self.enterContext(contextlib.chdir(self.root))
-        self.enterContext(mock.patch("tinykv.product.solution_tree.write"))
+        self.enterContext(mock.patch("product.solution_tree.write"))
         self.enterContext(mock.patch("tinykv.build.build", self.build))
         self.warnings = self.enterContext(contextlib.redirect_stderr(io.StringIO()))
 

@@ -7,9 +7,10 @@ import io
 import subprocess
 from unittest import mock
 
+from product import solution_tree
 from tinykv.console import Failure
 from tinykv.handout import open_classes, tree
-from tinykv.product import hole_check, solution_tree
+from tinykv.product import hole_check
 from tinykv.workspace import here
 
 from ..helpers import ScratchTest

@@ -9,9 +9,9 @@ import unittest
 import zipfile
 from pathlib import Path
 
+from product import install
 from tinykv.files import is_of_product
 from tinykv.process import version_of
-from tinykv.product import install
 from tinykv.product.clients import own_client
 from tinykv.workspace import here
 

@@ -24,7 +24,9 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from .. import copies, packages, setup
+from product import copies
+
+from .. import packages, setup
 from ..console import GREEN, RED, Failure, Step, colour, say
 from ..course import OPEN, Course
 from ..files import listed

@@ -76,7 +76,6 @@ REFERENCE_ONLY = (
     "stage2-raftkv/raftstore/extras/region_sleep_test.cc",
     "stage2-raftkv/raftstore/extras/repairs_test.cc",
     "stage2-raftkv/raftstore/region_life_test",
-    "tools/tinykv/copies.py",
     "tools/tinykv/grade_class/",
     "tools/tinykv/handout/",
     "tools/tinykv/mutants/",

@@ -56,7 +56,7 @@ def quick_checks(workspace: Workspace) -> list[Check]:
 
     house = [Check(rule.name, findings_of(rule)) for rule in rules.RULES]
     if not workspace.is_handout:
-        from ..product.import_cycles import cycles  # Hand-outs lack this module.
+        from product.import_cycles import cycles  # Hand-outs lack this module.
 
         house.append(Check("Python's imports have no cycle", lambda: cycles(workspace.root)))
     return [

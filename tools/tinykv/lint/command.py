@@ -17,7 +17,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     parser.add_argument("--fix", action="store_true", help="run clang-format on all files first")
     parser.set_defaults(new=False)
     if not workspace.is_handout:
-        from ..product import new_files  # Hand-outs lack this module.
+        from product import new_files  # Hand-outs lack this module.
 
         about = f"run only clang-tidy, ruff and mypy, on the files added after {new_files.RELEASE}"
         parser.add_argument("--new", action="store_true", help=about)

@@ -19,7 +19,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from .. import copies, gtest_report
+from product import copies
+
+from .. import gtest_report
 from ..console import duration
 from ..files import listed
 from ..grade import task_process, verdicts

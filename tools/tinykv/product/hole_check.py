@@ -15,6 +15,9 @@ import time
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
+from product.harness import POLL_SECONDS
+from product.solution_tree import read_project
+
 from .. import holes, setup
 from ..cluster import down, plans, state, up
 from ..cluster.address import Address
@@ -23,9 +26,7 @@ from ..handout import open_classes, tree
 from ..handout.check import lay_out
 from ..ports import HOST, free_ports
 from ..workspace import Workspace, shown
-from .harness import POLL_SECONDS
 from .hole_workload import Workload
-from .solution_tree import read_project
 
 STAGES = ("2", "3", "4")
 

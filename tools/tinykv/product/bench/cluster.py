@@ -8,10 +8,11 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from product.harness import Cluster, pids_of, temporary_folder
+
 from ...cluster import group, plans, security
 from ...cluster.address import Address
 from ...console import Failure, Step
-from ..harness import Cluster, pids_of, temporary_folder
 from . import etcd
 
 # With these settings, the stores of stage 3 do not split their regions. Each result is for a certain

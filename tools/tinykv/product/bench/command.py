@@ -7,13 +7,14 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
+from product.harness import CTL
+
 from ... import build
-from ..clients import contention, python_bench, ycsb
 from ...cluster import plans, scheduled
 from ...console import Failure, UsageError, say
 from ...flags import Parser
 from ...workspace import Workspace
-from ..harness import CTL
+from ..clients import contention, python_bench, ycsb
 from . import cluster, headline, idle, lsm, regions, restore, scale, scheduler, transactions
 from .apps import command as apps
 

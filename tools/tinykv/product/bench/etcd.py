@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
 
+from product.harness import NODES, Cluster, Server, free_addresses, wait_for
+from product.install import GO_SETTINGS, Unavailable, go_toolchain, run
+
 from ... import workspace
-from ..harness import NODES, Cluster, Server, free_addresses, wait_for
-from ..install import GO_SETTINGS, Unavailable, go_toolchain, run
 from ...cluster import server
 from ...cluster.address import Address
 from ...console import Failure, Step

@@ -8,11 +8,12 @@ import json
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+from product.harness import temporary_folder
+
 from ...cluster import plans
 from ...console import UsageError
 from ...files import write_atomically
 from ...flags import Parser, whole_number
-from ..harness import temporary_folder
 from . import cluster, etcd, transactions
 
 

@@ -10,11 +10,12 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+from product.harness import Cluster, pids_of, temporary_folder, wait_for
+
 from ...console import Failure, Step, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
 from ...process import capture, memory_bytes, processor_seconds
-from ..harness import Cluster, pids_of, temporary_folder, wait_for
 from .cluster import Programs
 
 # Each request for /status takes time from the store that it measures, so do not ask too often.

@@ -14,8 +14,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from product.harness import NODES, Cluster, Ctl, pids_of
+
 from ...console import Failure, Step
-from ..harness import NODES, Cluster, Ctl, pids_of
 
 KEY_BYTES = 16
 TEXT_BYTES = 100  # A value has this text twice.

@@ -10,10 +10,11 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
+from product.harness import temporary_folder
+
 from ... import setup
 from ...console import say
 from ...packages import LEVELDB
-from ..harness import temporary_folder
 from . import rocksdb
 from .cluster import peers_of, values_of
 

@@ -6,9 +6,10 @@ import contextlib
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+from product.harness import CLUSTER_ID, NODES, Cluster, member_flags, temporary_folder
+
 from ...cluster import group
 from ...console import Step
-from ..harness import CLUSTER_ID, NODES, Cluster, member_flags, temporary_folder
 from .cluster import FIXED_REGIONS, Programs
 
 

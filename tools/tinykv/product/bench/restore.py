@@ -9,10 +9,11 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from pathlib import Path
 
+from product.harness import temporary_folder
+
 from ...console import Failure, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
-from ..harness import temporary_folder
 from .loading import Row, new_cluster, write_records
 
 TARGET_RATIO = 10

@@ -13,11 +13,12 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+from product.harness import temporary_folder
+
 from ...console import Failure, Step, UsageError, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
 from ...soak.servers import disk_bytes
-from ..harness import temporary_folder
 from . import usage
 from .loading import KEY_BYTES, TEXT_BYTES, Client, new_cluster, write_records
 

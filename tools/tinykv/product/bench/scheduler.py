@@ -6,7 +6,8 @@ import contextlib
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from ..harness import temporary_folder
+from product.harness import temporary_folder
+
 from .cluster import Programs, start_tinykv
 
 # The scheduler of these benchmarks has three members. The data and the logs are in a temporary

@@ -6,9 +6,10 @@ import contextlib
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+from product.harness import NODES, Cluster, pids_of, temporary_folder
+
 from ...cluster import group, plans
 from ...console import Step
-from ..harness import NODES, Cluster, pids_of, temporary_folder
 from . import postgres
 from .cluster import (
     FIXED_REGIONS,

@@ -11,6 +11,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from product import install
+
 from ... import packages
 from ...console import Failure, Step, say
 from ...course import Course
@@ -20,7 +22,6 @@ from ...handout import tree
 from ...process import version_of
 from ...workspace import Workspace, shown
 from .. import playground
-from .. import install
 from . import links, pages
 
 HELP = """\

@@ -10,12 +10,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from product import install
+from product.harness import temporary_folder
+
 from ...console import Failure, Step, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
 from ...workspace import Workspace
-from .. import install
-from ..harness import temporary_folder
 from .arena import Arena, add_programs_flag, find_programs
 
 KINDS = ("optimistic", "pessimistic", "fair")

@@ -7,9 +7,10 @@ from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
 
+from product import install
+
 from ...process import version_of
 from ...workspace import Workspace
-from .. import install
 
 NAME = "tinykv-client"
 

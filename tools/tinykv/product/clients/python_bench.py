@@ -10,13 +10,14 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from product import install
+from product.harness import temporary_folder
+
 from ...console import Failure, Step, say
 from ...files import write_atomically
 from ...flags import Parser, whole_number
 from ...process import output_of
 from ...workspace import Workspace
-from .. import install
-from ..harness import temporary_folder
 from . import own_client
 from .arena import Arena, add_programs_flag, find_programs
 

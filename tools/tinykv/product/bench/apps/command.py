@@ -10,6 +10,9 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from product import install
+from product.harness import CTL
+
 from .... import build
 from ....cluster import plans, scheduled
 from ....console import Failure, Step, UsageError, did_you_mean, say
@@ -17,8 +20,6 @@ from ....files import write_atomically
 from ....flags import Parser, whole_number
 from ....process import capture
 from ....workspace import Workspace
-from ... import install
-from ...harness import CTL
 from . import delay, peers, report, syncs
 from .job import (
     CLIENT_ROWS,

@@ -18,13 +18,14 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
+from product.harness import temporary_folder
+
 from .... import cli
 from ....console import Failure, say
 from ....ports import HOST
 from ....process import capture
 from ....workspace import here
 from ...clients.driver import Driver
-from ...harness import temporary_folder
 from .job import Job, Result
 from .rounds import Rounds
 

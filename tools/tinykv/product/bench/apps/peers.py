@@ -8,9 +8,10 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
+from product.harness import NODES, Cluster, Server, free_addresses, pids_of
+
 from ....console import Failure
 from ....process import output_of, version_of
-from ...harness import NODES, Cluster, Server, free_addresses, pids_of
 from .. import etcd, postgres
 from .job import ETCD, MONGODB, POSTGRES
 

@@ -8,10 +8,11 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from product.harness import pids_of, temporary_folder
+
 from ....cluster import plans
 from ....console import Step, say
 from ...clients.arena import Arena
-from ...harness import pids_of, temporary_folder
 from .. import scale, transactions
 from . import peers, syncs
 from .job import (

@@ -12,10 +12,11 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from product.harness import CTL, WAIT_SECONDS_MAX, pids_of
+
 from ....console import Failure
 from ...clients.arena import Arena
 from ...clients.driver import CallFailed, Driver
-from ...harness import CTL, WAIT_SECONDS_MAX, pids_of
 from ..usage import family_seconds
 from .job import Job, Row, Sample
 from .peers import Servers

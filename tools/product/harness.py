@@ -22,10 +22,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, TypeVar
 
-from ..cluster import leader, plans, scheduled, server
-from ..cluster.address import Address
-from ..console import Failure
-from ..ports import HOST, free_ports
+from tinykv.cluster import leader, plans, scheduled, server
+from tinykv.cluster.address import Address
+from tinykv.console import Failure
+from tinykv.ports import HOST, free_ports
 
 CTL = "tinykv-ctl"
 NODES = 3

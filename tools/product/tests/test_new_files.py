@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
+from product import new_files
+from tests.helpers import ScratchTest, git
 from tinykv.lint import clang_tidy
-from tinykv.product import new_files
-
-from ..helpers import ScratchTest, git
 
 
 class AddedTest(ScratchTest):

@@ -15,16 +15,16 @@ from functools import cache
 from pathlib import Path
 from types import ModuleType
 
-from .. import cpp_text
-from ..console import Failure, say, warn
-from ..course import OPEN, Course
-from ..files import listed
-from ..handout import open_classes, repository, tree
-from ..handout.check import lay_out
-from ..handout.tree import File, Tree
-from ..mutants import patches
-from ..solution import SECOND_SOLUTIONS, text_of
-from ..workspace import EDITABLE, HANDOUT, Workspace, here, shown
+from tinykv import cpp_text
+from tinykv.console import Failure, say, warn
+from tinykv.course import OPEN, Course
+from tinykv.files import listed
+from tinykv.handout import open_classes, repository, tree
+from tinykv.handout.check import lay_out
+from tinykv.handout.tree import File, Tree
+from tinykv.mutants import patches
+from tinykv.solution import SECOND_SOLUTIONS, text_of
+from tinykv.workspace import EDITABLE, HANDOUT, Workspace, here, shown
 
 # The copy has only these files. Users leave others in a checkout, such as backups and hand-outs.
 OF_PROJECT = re.compile(r"(?:common|docs|graders|lsm|proto|stage\d-\w+|tools)/|CMake|README")

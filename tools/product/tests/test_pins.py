@@ -5,12 +5,10 @@ A developer's Python is often newer than the system's, and hides a package that 
 
 import sys
 
-from tinykv.product import new_files
-from tinykv.product import install
+from product import install, new_files
+from tests.helpers import ScratchTest
 from tinykv.product.clients import own_client
 from tinykv.workspace import here
-
-from .helpers import ScratchTest
 
 PINS = [
     *("--requirement", here().tools / "product/book/requirements.txt"),

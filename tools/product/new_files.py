@@ -10,15 +10,16 @@ import re
 import sys
 from pathlib import Path
 
-from ..console import Failure
-from ..files import cache_folder, listed
-from ..git import git
-from ..lint.checks import Check, analyse
-from ..lint.clang_tidy import CLANG_TIDY
-from ..process import capture, version_of
-from ..workspace import Workspace
+from tinykv.console import Failure
+from tinykv.files import cache_folder, listed
+from tinykv.git import git
+from tinykv.lint.checks import Check, analyse
+from tinykv.lint.clang_tidy import CLANG_TIDY
+from tinykv.process import capture, version_of
+from tinykv.product.clients import own_client
+from tinykv.workspace import Workspace
+
 from . import install
-from .clients import own_client
 
 # This does not move with later releases, so that a file that has passed the checks keeps them.
 RELEASE = "30b629e"

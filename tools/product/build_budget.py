@@ -11,11 +11,11 @@ import re
 import shutil
 from collections.abc import Mapping, Sequence
 
-from ..build import BIN
-from ..console import Failure, say
-from ..gtest_report import FailedCase, Tally
-from ..process import capture
-from ..workspace import Workspace
+from tinykv.build import BIN
+from tinykv.console import Failure, say
+from tinykv.gtest_report import FailedCase, Tally
+from tinykv.process import capture
+from tinykv.workspace import Workspace
 
 # The budgets are in MiB, and a tenth above the sizes at which they were set. A feature that needs
 # more must first save it elsewhere.

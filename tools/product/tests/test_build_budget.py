@@ -5,10 +5,9 @@ import io
 import platform
 from unittest import mock
 
+from product import build_budget
+from tests.helpers import ScratchTest
 from tinykv.build import BIN
-from tinykv.product import build_budget
-
-from .helpers import ScratchTest
 
 NINJA = f"""
 rule cxx

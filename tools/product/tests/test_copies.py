@@ -9,10 +9,9 @@ import subprocess
 import unittest
 from unittest import mock
 
-from tinykv import copies
+from product import copies
+from tests.helpers import ScratchTest
 from tinykv.console import Failure
-
-from .helpers import ScratchTest
 
 
 class CopiesTest(ScratchTest):

@@ -1,8 +1,7 @@
 """Tests the house rule on import cycles."""
 
-from tinykv.product.import_cycles import cycles
-
-from ..helpers import ScratchTest
+from product.import_cycles import cycles
+from tests.helpers import ScratchTest
 
 
 class ImportCyclesTest(ScratchTest):

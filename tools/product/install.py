@@ -10,10 +10,10 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 from pathlib import Path
 
-from .. import packages, setup
-from ..console import Failure
-from ..process import capture, follow, version_of
-from ..workspace import Workspace
+from tinykv import packages, setup
+from tinykv.console import Failure
+from tinykv.process import capture, follow, version_of
+from tinykv.workspace import Workspace
 
 # The go.mod files need this version of Go. An older one downloads GO_TOOLCHAIN.
 GO_VERSION_MIN = (1, 25, 12)

@@ -12,10 +12,10 @@ import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
-from .console import Failure, Step
-from .files import listed
-from .process import can_mount
-from .workspace import Workspace, shown
+from tinykv.console import Failure, Step
+from tinykv.files import listed
+from tinykv.process import can_mount
+from tinykv.workspace import Workspace, shown
 
 PRESET = "release"
 
