@@ -135,7 +135,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: ./tinykv build
       - run: ./tinykv test --label bench
-      - run: python3 -m unittest discover --start-directory tests/bench --top-level-directory .
+      - run: python3 -m unittest discover --start-directory product/bench --top-level-directory .
         working-directory: tools
 
   bad-day:

@@ -59,7 +59,7 @@ COMMANDS = {
         "submit": Command("tinykv.classroom.submit", "pack your files into a zip file to hand in"),
         "test": Command("tinykv.test", "build, run the tests and graders; ends with 'N passed, N failed'"),
         "lint": Command("tinykv.lint.command", "check the formatting, the house rules and clang-tidy"),
-        "bench": Command("tinykv.product.bench.command", "measure TinyKV next to a baseline"),
+        "bench": Command("product.bench.command", "measure TinyKV next to a baseline"),
         "soak": Command(
             "tinykv.soak.command", "inject faults into a loaded cluster, and check every answer"
         ),

@@ -175,7 +175,7 @@ def run_slow_tests(workspace: Workspace) -> Tally:
     checks = program_checks(workspace, "release", [SLOW], results)
     checks += module_checks(workspace, results)
     checks = [one for one in checks if one.name not in labelled.get(BENCH, ())]
-    checks = [one for one in checks if not one.name.startswith(f"tests.{BENCH}.")]
+    checks = [one for one in checks if not one.name.startswith(f"product.{BENCH}.")]
     simulated = {name for label in SIMULATED for name in labelled.get(label, ())}
     say("running the slow tests …")
     background = [one for one in checks if one.name in simulated]

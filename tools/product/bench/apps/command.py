@@ -1,0 +1,210 @@
+"""Parses the flags of ./tinykv bench apps, finds the programs, and runs each network."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import resource
+import shutil
+from collections.abc import Callable, Collection, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from tinykv import build
+from tinykv.cluster import plans, scheduled
+from tinykv.console import Failure, Step, UsageError, did_you_mean, say
+from tinykv.files import write_atomically
+from tinykv.flags import Parser, whole_number
+from tinykv.process import capture
+from tinykv.workspace import Workspace
+
+from ... import install
+from ...harness import CTL
+from . import delay, peers, report, syncs
+from .job import (
+    CLIENT_ROWS,
+    GENERATOR,
+    MONGODB,
+    OLDER,
+    PEERS,
+    REGION_ROWS,
+    ROWS,
+    SLOW_SYNC_ROWS,
+    Job,
+    Result,
+)
+
+SERVERS = (plans.SERVERS[4], scheduled.PROGRAM, CTL)
+
+# The name, the default, the limits and the meaning of each flag with a number.
+NUMBERS = (
+    ("--seconds", 1, 1, 30, "duration of a round"),
+    ("--rounds", 3, 1, 100, "number of rounds"),
+    ("--clients-max", 2048, 1, 8192, "the highest concurrency"),
+    ("--keys", 100_000, 1000, 10_000_000, "size of the table of row, rows and scan"),
+    ("--warehouses", 16, 1, 1000, "warehouses of orders"),
+    ("--records", 1_000_000, 1000, 100_000_000, "records of each of the loads"),
+)
+
+
+def names(flag: str, known: Collection[str]) -> Callable[[str], list[str]]:
+    """Returns a function that parses some of these names, with commas between them."""
+
+    def parse_names(text: str) -> list[str]:
+        for name in text.split(","):
+            if name not in known:
+                guess = did_you_mean(name, known)
+                raise UsageError(f"{flag}: '{name}' is none of {', '.join(known)}{guess}")
+        return text.split(",")
+
+    return parse_names
+
+
+def delays(text: str) -> list[int]:
+    """Parses the value of --delays."""
+    return list(dict.fromkeys(map(whole_number("--delays", 0, 20), text.split(","))))
+
+
+def parse(words: Sequence[str]) -> argparse.Namespace:
+    """Parses the flags."""
+    rows = "\n".join(f"  {name:26} {row.text}" for name, row in ROWS.items())
+    parser = Parser(
+        prog="./tinykv bench apps",
+        description="Measures what applications do, next to other databases and an older TinyKV.",
+        epilog=f"rows:\n{rows}\n\nThe loads run only with the first delay. The peers' programs are "
+        "postgres, mongod and etcd\nin PATH. conda-forge has the packages postgresql and mongodb; "
+        "etcd is built if it is missing.",
+    )
+    add = parser.add_argument
+    add("--only", type=names("--only", ROWS), default=list(ROWS), metavar="ROWS", help="see below")
+    text = f"peers, which must exist, or none (default: those of {','.join(PEERS)} that do)"
+    add("--against", type=names("--against", [*PEERS, "none"]), metavar="NAMES", help=text)
+    text = f"the older {', '.join(SERVERS)} for transfer and accounts; the targets are for 7bcb23e7"
+    add("--older", type=Path, metavar="DIR", help=text)
+    text = "milliseconds between all processes, in each direction (default: 0,1)"
+    add("--delays", type=delays, metavar="LIST", help=text)
+    for flag, default, low, high, text in NUMBERS:
+        number = whole_number(flag, low, high)
+        add(flag, type=number, default=default, metavar="N", help=f"{text} (default: {default})")
+    text = "use N clients instead of searching for the best concurrency"
+    add("--concurrency", type=whole_number("--concurrency", 1, 8192), metavar="N", help=text)
+    text = f"use the servers, {CTL} and {GENERATOR} in DIR instead of building them"
+    add("--programs", type=Path, metavar="DIR", help=text)
+    add("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
+    return parser.parse(words)
+
+
+def bench(workspace: Workspace, words: Sequence[str]) -> int:
+    """Runs the benchmark. A missed target does not fail it, but inconsistent data does."""
+    options = parse(words)
+    if options.json and not options.json.absolute().parent.is_dir():
+        raise UsageError(f"--json {options.json}: its folder does not exist")
+    if (options.concurrency or 0) > options.clients_max:
+        raise UsageError(f"--concurrency must not exceed --clients-max {options.clients_max}")
+    notes: list[str] = []
+    wanted = options.delays or [0, 1]
+    if any(wanted) and (obstacle := delay.obstacle()):
+        if options.delays:
+            raise Failure(f"--delays: {obstacle}")
+        wanted = [0]
+        note(notes, f"skipped the delay: {obstacle}")
+    job = plan(workspace, options, notes)
+    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)  # Each client needs a socket.
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    runs: dict[int, tuple[float, list[Result]]] = {}
+    try:
+        for delay_ms in wanted:
+            if job.rows:
+                runs[delay_ms] = delay.measure(job, workspace.state, delay_ms)
+            job = replace(job, rows=[name for name in job.rows if name != "loads"])
+    finally:
+        if runs:
+            publish(runs, notes, options.json)
+    return 0
+
+
+def note(notes: list[str], text: str) -> None:
+    """Prints a line now, and keeps it for the report."""
+    say(text)
+    notes.append(text)
+
+
+def checked_folder(flag: str, folder: Path, programs: Sequence[str]) -> Path:
+    """Returns the absolute path of a folder. Errors: UsageError if it lacks one of `programs`."""
+    if missing := [name for name in programs if not (folder / name).is_file()]:
+        raise UsageError(f"{flag} {folder}: the folder lacks {', '.join(missing)}")
+    return folder.absolute()
+
+
+def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) -> Job:
+    """Finds or builds all programs, and notes their versions."""
+    compared = {other for name in options.only for other in ROWS[name].targets}
+    others = {}
+    if options.older:
+        others[OLDER] = checked_folder("--older", options.older, SERVERS)
+        note(notes, f"{OLDER}: {version(others[OLDER] / CTL)}")
+    elif OLDER in compared:
+        note(notes, f"skipped {OLDER}: name its programs with --older")
+    if options.programs:
+        programs = checked_folder("--programs", options.programs, [*SERVERS, GENERATOR])
+    for peer in (peer for peer in PEERS if peer in compared and peer in (options.against or PEERS)):
+        try:
+            others[peer] = peers.find(peer)
+            note(notes, f"{peer}: {version(others[peer])}")
+        except Failure as failure:
+            if options.against:
+                raise
+            note(notes, f"skipped {peer}: {failure}")
+    if MONGODB in others and not peers.allows_processor_caches():
+        note(notes, f"{MONGODB} may be slower than usual: it has no per-CPU caches on this kernel")
+    if not options.programs:
+        build.build(workspace, "release", [*SERVERS, GENERATOR])
+        programs = workspace.program("release", GENERATOR).parent
+    note(notes, f"tinykv: {version(programs / CTL)}")
+    rows, client_go = possible_rows(options.only, programs / GENERATOR, notes), []
+    if "accounts" in rows:
+        try:
+            with Step("installing client-go"):
+                client_go = install.go(workspace, "go")
+        except install.Unavailable as reason:
+            note(notes, f"skipped accounts: client-go cannot be installed: {reason}")
+            rows = [name for name in rows if name != "accounts"]
+    if not rows:
+        raise Failure("no row can be measured")
+    sizes = {flag[2:].replace("-", "_") for flag, *_ in NUMBERS}
+    numbers = {name: getattr(options, name) for name in (*sizes, "concurrency")}
+    return Job(rows, programs / GENERATOR, programs, others, client_go, **numbers)
+
+
+def possible_rows(rows: list[str], generator: Path, notes: list[str]) -> list[str]:
+    """Leaves out the rows that need a newer generator or a missing compiler, and notes them."""
+    is_old = "--seed" not in capture([generator, "generate", "--help"])[1]
+    newer = [*CLIENT_ROWS, *REGION_ROWS, *(name for name in ROWS if ROWS[name].locks)]
+    for applies, affected, reason in (
+        (is_old, newer, f"this {GENERATOR} is too old"),
+        (not shutil.which(syncs.COMPILER), list(SLOW_SYNC_ROWS), f"PATH has no {syncs.COMPILER}"),
+    ):
+        if applies and (skipped := [name for name in rows if name in affected]):
+            note(notes, f"skipped {', '.join(skipped)}: {reason}")
+            rows = [name for name in rows if name not in skipped]
+    return rows
+
+
+def version(program: Path) -> str:
+    """Returns the line in which a program names its version."""
+    return capture([program, "--version"])[1].partition("\n")[0]
+
+
+def publish(
+    runs: dict[int, tuple[float, list[Result]]], notes: list[str], file: Path | None
+) -> None:
+    """Prints the results of each delay, and writes them to `file`."""
+    lines = []
+    for delay_ms, (round_trip, results) in runs.items():
+        say(f"\n{delay_ms} ms of delay; the measured round trip is {round_trip:.3f} ms")
+        say("\n".join([report.table(results), *report.sync_times(results)]))
+        for result in results:
+            lines += [{**line, "round_trip_ms": round_trip} for line in report.lines_of(result)]
+    say("\n".join(["", report.LEGEND, *notes]))
+    if file:
+        write_atomically(file, json.dumps({"rows": lines, "notes": notes}, indent=2) + "\n")

@@ -1,0 +1,248 @@
+"""Puts a load on one running system, and measures its speed and its processor time."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+import json
+import statistics
+import subprocess
+import time
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from tinykv.console import Failure
+from tinykv.product.clients.arena import Arena
+from tinykv.product.clients.driver import CallFailed, Driver
+
+from ...harness import CTL, WAIT_SECONDS_MAX, pids_of
+from ..usage import family_seconds
+from .job import Job, Row, Sample
+from .peers import Servers
+
+# With many clients, the first operations take long to end.
+WARM_UP_MS = 200
+CLIENTS_PER_WARM_UP_MS = 2
+
+PREPARE_POLL_SECONDS = 0.25
+LOAD_SECONDS_MAX = 1200.0
+
+
+class Subject:
+    """A system with its load generator."""
+
+    def __init__(self, generator: int, servers: Sequence[int]) -> None:
+        """Takes the ids of the processes."""
+        self._generators = [generator]
+        self._servers = servers
+
+    def measure(self, workload: str, clients: int, seconds: float, relay: Sequence[int]) -> Sample:
+        """Runs a workload. `relay` has the process that delays the packets, if there is one."""
+        self._connect(clients)
+        groups = (self._generators, self._servers, relay)
+        before = [family_seconds(pids) for pids in groups]
+        begin = time.monotonic()
+        sample = self._run(workload, clients, seconds)
+        elapsed = time.monotonic() - begin
+        generator, servers, delay = (
+            (family_seconds(pids) - used) / elapsed
+            for pids, used in zip(groups, before, strict=True)
+        )
+        return replace(sample, generator_cores=generator, server_cores=servers, delay_cores=delay)
+
+    def load(self, workload: str) -> None:
+        """Writes the data that a workload needs."""
+
+    def choose(self, row: Row) -> None:
+        """Makes the clients of the next measurements behave as `row` says."""
+
+    def check(self, workload: str) -> None:
+        """Errors: Failure if the data is not what the commits of a workload must have left."""
+
+    def _connect(self, clients: int) -> None:
+        pass
+
+    def _run(self, workload: str, clients: int, seconds: float) -> Sample:
+        raise NotImplementedError
+
+
+class Generated(Subject):
+    """A system under the load of app-bench."""
+
+    def __init__(
+        self, job: Job, system: str, servers: Servers, folder: Path, stack: contextlib.ExitStack
+    ) -> None:
+        """Starts the generator, and returns when the servers are ready."""
+        sizes = [f"--rows={job.keys}", f"--warehouses={job.warehouses}"]
+        self._command = [str(job.generator), "generate", system, *servers.addresses, *sizes]
+        self._system = system
+        self._log = folder / f"generator-{system}.log"
+        self._stack = stack
+        self._drivers = [self._start()]  # The first one also loads and checks the data.
+        self._processes = 1
+        self._locks = False
+        super().__init__(self._drivers[0].pid, servers.pids)
+        deadline = time.monotonic() + WAIT_SECONDS_MAX
+        while (answer := self._ask("prepare")) != ["ready"]:
+            if time.monotonic() > deadline:
+                raise Failure(f"{system} is not ready: {' '.join(answer)}")
+            time.sleep(PREPARE_POLL_SECONDS)
+
+    def load(self, workload: str) -> None:
+        self._ask("load", workload, seconds=LOAD_SECONDS_MAX)
+
+    def choose(self, row: Row) -> None:
+        while len(self._drivers) < row.processes:
+            self._drivers.append(self._start(f"--seed={len(self._drivers) + 1}"))
+            self._generators.append(self._drivers[-1].pid)
+        if row.locks or self._locks:  # Older generators do not know this command.
+            self._ask_all(self._drivers, ("locking", int(row.locks)))
+        self._processes, self._locks = row.processes, row.locks
+
+    def check(self, workload: str) -> None:
+        others = self._ask_all(self._drivers[1:], ("commits", workload))
+        commits = sum(int(count) for [count] in others)
+        self._ask("check", workload, commits, seconds=LOAD_SECONDS_MAX)
+
+    def set_serializable(self, is_serializable: bool) -> None:
+        """Chooses the level of the next measurements."""
+        self._ask("serializable", int(is_serializable))
+
+    def _start(self, *flags: str) -> Driver:
+        driver = Driver([*self._command, *flags], self._log)
+        self._stack.callback(driver.kill)
+        driver.receive()
+        return driver
+
+    def _connect(self, clients: int) -> None:
+        # Unused generators close their sessions, because PostgreSQL limits the connections.
+        self._ask_all(self._drivers[self._processes :], ("clients", 0))
+        for number, driver in enumerate(self._drivers[: self._processes]):
+            self._ask_all([driver], ("clients", len(range(number, clients, self._processes))))
+
+    def _run(self, workload: str, clients: int, seconds: float) -> Sample:
+        warm_up_ms = WARM_UP_MS + clients // CLIENTS_PER_WARM_UP_MS
+        words = ("run", workload, warm_up_ms, round(1000 * seconds))
+        drivers = self._drivers[: min(self._processes, clients)]
+        answers = self._ask_all(drivers, words, seconds + WAIT_SECONDS_MAX)
+        if len(answers) > 1:  # The percentiles of several processes cannot be combined.
+            return Sample(clients, sum(float(answer[0]) for answer in answers))
+        return Sample(clients, *map(float, answers[0]))
+
+    def _ask(self, *words: object, seconds: float = WAIT_SECONDS_MAX) -> list[str]:
+        return self._ask_all(self._drivers[:1], words, seconds)[0]
+
+    def _ask_all(
+        self, drivers: Sequence[Driver], words: Sequence[object], seconds: float = WAIT_SECONDS_MAX
+    ) -> list[list[str]]:
+        """Runs a command in several generators at the same time."""
+        for driver in drivers:
+            driver.send(*words)
+        try:
+            return [driver.receive(seconds) for driver in drivers]
+        except CallFailed as failure:
+            raise Failure(f"{self._system}: {failure}") from None
+
+
+class AtSnapshotLevel(Subject):
+    """The servers and the data of a serializable subject, under snapshot isolation."""
+
+    def __init__(self, subject: Generated) -> None:
+        """`subject` loads the data, and its check covers the commits of both levels."""
+        super().__init__(subject._generators[0], subject._servers)
+        self._subject = subject
+
+    def measure(self, workload: str, clients: int, seconds: float, relay: Sequence[int]) -> Sample:
+        self._subject.set_serializable(False)
+        sample = self._subject.measure(workload, clients, seconds, relay)
+        self._subject.set_serializable(True)
+        return sample
+
+
+class Accounts(Subject):
+    """A cluster under the load of ./tinykv bench contention, which also checks the sum."""
+
+    ACCOUNTS = 8
+
+    def __init__(self, job: Job, arena: Arena) -> None:
+        self._driver = arena.connect(job.client_go)
+        super().__init__(self._driver.pid, pids_of(arena.servers))
+
+    def load(self, workload: str) -> None:
+        self._run(workload, 1, 1)  # This also opens the connections.
+
+    def _run(self, workload: str, clients: int, seconds: float) -> Sample:
+        [text] = self._driver("contend", "pessimistic", clients, self.ACCOUNTS, round(seconds))
+        answer = json.loads(text)
+        return Sample(clients, answer["ops_per_second"], answer["p50_ms"])
+
+
+class Transfers(Subject):
+    """Moves money from one region to another, in a session of tinykv-ctl.
+
+    The library decides how to commit, so an older TinyKV must be measured with its own. Each build
+    has it in tinykv-ctl, which leaves its options at their defaults.
+    """
+
+    ACCOUNTS = 50  # in each region
+    BOUNDARY = "b"
+
+    def __init__(self, arena: Arena, stack: contextlib.ExitStack) -> None:
+        self._arena = arena
+        self._pairs = [(f"a/{n:04}", f"{self.BOUNDARY}/{n:04}") for n in range(self.ACCOUNTS)]
+        self._next = itertools.cycle(self._pairs)
+        self._commits = 0
+        self._child = arena.ctl.spawn("txn", text=False, stderr=subprocess.STDOUT)
+        stack.enter_context(self._child)
+        stack.callback(self._child.kill)
+        super().__init__(self._child.pid, pids_of(arena.servers))
+
+    def load(self, workload: str) -> None:
+        self._arena.split(self.BOUNDARY)
+        self._send(["begin"], "began")
+        puts = [f"put {key} 0" for pair in self._pairs for key in pair]
+        self._send([*puts, "commit"], "committed")
+        self._balances([key for pair in self._pairs for key in pair])  # This waits for the locks.
+        self._send(["rollback"], "rolled")
+
+    def check(self, workload: str) -> None:
+        if self.BOUNDARY not in [region["start"] for region in self._arena.ctl.regions()]:
+            raise Failure("the regions of the transfers have merged; use fewer --seconds")
+        balances = self._balances([key for pair in self._pairs for key in pair])
+        self._send(["rollback"], "rolled")
+        paid, received = -sum(balances[::2]), sum(balances[1::2])
+        if not paid == received == self._commits:
+            raise Failure(f"{self._commits} transfers have paid {paid}, and {received} has arrived")
+
+    def _run(self, workload: str, clients: int, seconds: float) -> Sample:
+        begin = time.monotonic() + WARM_UP_MS / 1000
+        latencies: list[float] = []
+        while (began := time.monotonic()) < begin + seconds or len(latencies) < 2:
+            source, target = next(self._next)
+            first, second = self._balances([source, target])
+            puts = [f"put {source} {first - 1}", f"put {target} {second + 1}"]
+            self._send([*puts, "commit"], "committed")
+            self._commits += 1
+            if began >= begin:
+                latencies.append(1000 * (time.monotonic() - began))
+        percentiles = statistics.quantiles(latencies, n=100, method="inclusive")
+        return Sample(1, 1000 / statistics.mean(latencies), percentiles[49], percentiles[98])
+
+    def _balances(self, keys: Sequence[str]) -> list[int]:
+        """Begins a transaction, and reads one key after the other."""
+        self._send(["begin", *(f"get {key}" for key in keys)], "began")
+        return [int(self._answer(tuple("-0123456789"))) for _ in keys]
+
+    def _send(self, lines: Sequence[str], expected: str) -> None:
+        assert self._child.stdin is not None
+        self._child.stdin.write("".join(f"{line}\n" for line in lines).encode())
+        self._child.stdin.flush()
+        self._answer(expected)
+
+    def _answer(self, beginning: str | tuple[str, ...]) -> str:
+        assert self._child.stdout is not None
+        line: str = self._child.stdout.readline().decode(errors="replace")
+        if not line.startswith(beginning):
+            raise Failure(f"a transfer has failed: {line.strip() or f'{CTL} has ended'}")
+        return line

@@ -1,0 +1,101 @@
+"""Measures the time of a sync, and makes the syncs of servers as slow as those of a cloud disk."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+import statistics
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from tinykv.console import Failure
+from tinykv.process import output_of
+
+COMPILER = "cc"
+SYNCS = 25
+BLOCK = bytes(4096)
+
+# This library replaces two functions of the C library, so it has no effect on programs in Go.
+SOURCE = """
+#include <fcntl.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+static uint64_t* count = MAP_FAILED;
+
+__attribute__((constructor)) static void map_count(void) {
+  const char* path = getenv("SLOW_SYNC_COUNT");
+  if (path == NULL) return;
+  int file = open(path, O_RDWR);
+  count = mmap(NULL, sizeof *count, PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  close(file);
+}
+
+static int slowly(long call, int file) {
+  struct timespec left = {0, 1000000};
+  while (nanosleep(&left, &left) != 0) continue;
+  if (count != MAP_FAILED) __atomic_fetch_add(count, 1, __ATOMIC_RELAXED);
+  return syscall(call, file);
+}
+
+int fsync(int file) { return slowly(SYS_fsync, file); }
+int fdatasync(int file) { return slowly(SYS_fdatasync, file); }
+"""
+
+
+def sync_ms(folder: Path, library: Path | None = None) -> float:
+    """Returns the median time to overwrite a block and sync it, with the function of `library`."""
+    sync = ctypes.CDLL(str(library)).fdatasync if library else os.fdatasync
+    times = []
+    with tempfile.TemporaryFile(dir=folder) as file:
+        for _ in range(SYNCS):
+            begin = time.monotonic()
+            os.pwrite(file.fileno(), BLOCK, 0)
+            sync(file.fileno())
+            times.append(1000 * (time.monotonic() - begin))
+    return statistics.median(times)
+
+
+class SlowSyncs:
+    """A library that adds 1 ms to each sync, and counts the syncs of each system."""
+
+    def __init__(self, folder: Path) -> None:
+        """Compiles the library in `folder`."""
+        self.library = folder / "slow_syncs.so"
+        source = self.library.with_suffix(".c")
+        source.write_text(SOURCE)
+        output_of([COMPILER, "-O1", "-shared", "-fPIC", source, "-o", self.library])
+        self.library.chmod(0o755)  # PostgreSQL may run as another user.
+
+    @contextmanager
+    def preloaded(self, system: str) -> Iterator[None]:
+        """Gives the library to the processes that start meanwhile."""
+        file = self._count_file(system)
+        file.write_bytes(bytes(8))
+        file.chmod(0o666)
+        before = dict(os.environ)
+        libraries = f"{self.library} {before.get('LD_PRELOAD', '')}"
+        os.environ.update(LD_PRELOAD=libraries, SLOW_SYNC_COUNT=str(file))
+        try:
+            yield
+        finally:
+            os.environ.clear()
+            os.environ.update(before)
+
+    def check(self, system: str, least: int) -> int:
+        """Returns the number of a system's slow syncs. Errors: Failure if it is below `least`."""
+        count = int.from_bytes(self._count_file(system).read_bytes(), sys.byteorder)
+        if count < least:
+            raise Failure(f"{system} has needed at least {least} syncs, but {count} were slow")
+        return count
+
+    def _count_file(self, system: str) -> Path:
+        return self.library.with_name(f"{system}.syncs")

@@ -1,0 +1,1 @@
+"""./tinykv bench lsm: compares the storage engine with RocksDB and LevelDB."""

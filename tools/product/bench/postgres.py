@@ -1,0 +1,124 @@
+"""Starts a PostgreSQL server, as Debian packages it, for comparison."""
+
+from __future__ import annotations
+
+import os
+import pwd
+import shutil
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Mapping
+from pathlib import Path
+
+from tinykv import setup
+from tinykv.cluster import server
+from tinykv.console import Failure
+from tinykv.packages import POSTGRES
+
+# Debian does not add the programs of the server to $PATH.
+PROGRAMS = Path("/usr/lib/postgresql")
+
+START_SECONDS_MAX = 60.0
+
+# These are the only settings that differ from the defaults. fsync and synchronous_commit stay on.
+SETTINGS = {"listen_addresses": "", "max_connections": "300"}
+
+
+def find(folder: Path = PROGRAMS) -> Path:
+    """Returns the folder with the programs of the newest version, after installing it if necessary."""
+    if not installed(folder):
+        setup.ensure(POSTGRES)
+    found = installed(folder)
+    if not found:
+        raise Failure(f"--against postgres: the package is installed, but not in {folder}")
+    return found[-1]
+
+
+def installed(folder: Path) -> list[Path]:
+    """Returns the folders that contain a server, sorted by their version."""
+    found = [path.parent for path in folder.glob("*/bin/postgres")]
+    return sorted(found, key=lambda path: float(path.parent.name))
+
+
+def other_user() -> Mapping[str, object]:
+    """Returns the arguments for subprocess.Popen. PostgreSQL refuses to run as root."""
+    if os.geteuid() != 0:
+        return {}
+    try:
+        account = pwd.getpwnam("postgres")
+    except KeyError:  # Only the system's package creates this user.
+        account = pwd.getpwnam("nobody")
+    return {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": []}
+
+
+def start(
+    programs: Path, folder: Path, watch: Callable[[subprocess.Popen], object]
+) -> subprocess.Popen:
+    """Starts a server with a new database and its socket in `folder`, and waits until it serves.
+
+    Passes the child process to `watch` at once.
+    """
+    create(programs, folder)
+    return serve(programs, folder, SETTINGS, watch)
+
+
+def create(programs: Path, folder: Path) -> None:
+    """Creates `folder` with a new database."""
+    folder.mkdir()
+    user = other_user()
+    if user:
+        os.chown(folder, user["user"], user["group"])
+        folder.parent.chmod(0o711)  # The server must be able to reach its folder.
+    data = folder / "data"
+    words = ["--pgdata", data, "--username=postgres", "--auth=trust", "--encoding=UTF8"]
+    run([programs / "initdb", *words, "--no-locale", "--no-sync"], folder, user)
+
+
+def serve(
+    programs: Path,
+    folder: Path,
+    settings: Mapping[str, str],
+    watch: Callable[[subprocess.Popen], object],
+) -> subprocess.Popen:
+    """Like start(), for the database that is in `folder`. With a port, it uses TCP."""
+    words = [word for pair in settings.items() for word in ("-c", "=".join(pair))]
+    log = folder / "postgres.log"
+    with log.open("ab") as output:
+        child = subprocess.Popen(
+            [programs / "postgres", "-D", folder / "data", "-k", folder, *words],
+            cwd=folder,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=output,
+            start_new_session=True,
+            **other_user(),
+        )
+    watch(child)
+    where = [settings["listen_addresses"], "-p", settings["port"]] if "port" in settings else [folder]
+    wait(child, [programs / "pg_isready", "-q", "-h", *where], log)
+    return child
+
+
+def run(command: list, folder: Path, user: Mapping[str, object]) -> None:
+    """Runs a program in `folder`. Errors: Failure with its output."""
+    result = subprocess.run(
+        command, cwd=folder, capture_output=True, text=True, check=False, **user
+    )
+    if result.returncode != 0:
+        raise Failure(f"{Path(command[0]).name} has failed", result.stdout + result.stderr)
+
+
+def wait(child: subprocess.Popen, is_ready: list, log: Path) -> None:
+    """Waits until the server accepts connections."""
+    deadline = time.monotonic() + START_SECONDS_MAX
+    while subprocess.run(is_ready, check=False).returncode:
+        if child.poll() is not None or time.monotonic() > deadline:
+            raise Failure("PostgreSQL has not started", server.tail(log))
+        time.sleep(server.POLL_SECONDS)
+
+
+def end(child: subprocess.Popen) -> None:
+    """Ends the server at once. Unlike SIGKILL, SIGQUIT also ends the processes of its sessions."""
+    child.send_signal(signal.SIGQUIT)
+    child.wait()

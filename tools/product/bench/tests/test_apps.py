@@ -1,0 +1,140 @@
+"""Tests the flags, the search and the report of ./tinykv bench apps, without servers."""
+
+import contextlib
+import io
+import os
+import unittest
+from unittest import mock
+
+from product.bench.apps import chart, command, delay, report, rounds, syncs
+from product.bench.apps.job import GENERATOR, ROWS, Result, Sample
+from tests.helpers import ScratchTest
+from tinykv.console import Failure, UsageError
+from tinykv.process import output_of
+
+
+class SearchTest(unittest.TestCase):
+    def test_a_peak_between_two_steps_is_found(self):
+        rates = {16: 5, 32: 6, 64: 8, 128: 9, 256: 7}
+        self.assertEqual(rounds.best_clients((16, 64, 256), 1024, rates.__getitem__), 128)
+
+    def test_the_search_goes_past_the_last_step_but_not_past_the_limit(self):
+        self.assertEqual(rounds.best_clients((4, 16), 1024, float), 32)
+        self.assertEqual(rounds.best_clients((4, 16, 64), 20, float), 20)
+
+    def test_one_at_a_time_needs_no_search(self):
+        self.assertEqual(rounds.best_clients((1,), 1024, self.fail), 1)
+
+
+class ReportTest(unittest.TestCase):
+    def test_won_lost_and_skipped_peers_all_have_a_line(self):
+        rates = {"tinykv": (400, 800, 900), "postgres": (100, 100, 300), "etcd": (800, 800, 1800)}
+        samples = {name: [Sample(64, rate) for rate in own] for name, own in rates.items()}
+        table = report.table([Result("rows", 0, samples, 1)])
+        ours, postgres, mongodb, etcd = table.split("\n")[2:]
+        self.assertEqual(ours.split(), ["tinykv", "64", "800"])
+        self.assertRegex(postgres, r"postgres +64 +100 +4\.00  at least 4: met$")
+        self.assertRegex(mongodb, r"mongodb +at least 1: not measured$")
+        self.assertRegex(etcd, r"etcd +64 +800 +0\.50  at least 3: MISSED$")
+
+    def test_the_serializable_level_has_a_target_only_against_our_other_level(self):
+        rates = {"tinykv": 70, "snapshot": 100, "postgres": 35}
+        samples = {name: [Sample(4, rate)] for name, rate in rates.items()}
+        table = report.table([Result("orders-serializable", 0, samples, 1)])
+        self.assertRegex(table, r"snapshot +4 +100 +0\.70  at least 0.8: MISSED\n")
+        self.assertRegex(table, r"postgres +4 +35 +2\.00  no target$")
+
+    def test_a_lower_latency_is_better(self):
+        for p50_ms, verdict in ((6, "met"), (7, "MISSED")):
+            samples = {"tinykv": [Sample(1, 1, p50_ms)], "older": [Sample(1, 1, 10)]}
+            _, older = report.lines_of(Result("transfer", 1, samples, 2))
+            self.assertEqual((older["ratio"], older["verdict"]), (p50_ms / 10, verdict))
+
+    def test_a_peer_that_has_finished_nothing_is_not_beaten(self):
+        samples = {"tinykv": [Sample(1, 5)], "postgres": [Sample(1, 0)]}
+        _, postgres = report.lines_of(Result("scan", 0, samples, 1))
+        self.assertEqual(postgres["verdict"], "not measured")
+
+    def test_slow_syncs_have_their_own_time(self):
+        results = [Result("row", 0, {}, 1, 0.1), Result("row-slow-sync", 0, {}, 1, 1.2)]
+        expected = ["a sync takes 0.100 ms", "a slow sync takes 1.200 ms"]
+        self.assertEqual(report.sync_times(results), expected)
+
+    def test_the_chart_has_the_ratios_to_postgres_without_delay(self):
+        lines = []
+        for row, delay_ms, rate in (("row", 0, 1), ("counter", 0, 5), ("row", 1, 9)):
+            samples = {"tinykv": [Sample(1, rate)], "postgres": [Sample(1, 2)]}
+            lines += report.lines_of(Result(row, delay_ms, samples, 1))
+        self.assertRegex(chart.chart(lines), r'counter: 2.50", .*\n.* 3\n  bar \[2.5, 0.5\]$')
+        self.assertLessEqual(set(chart.LABELS), set(ROWS))
+
+
+class SetUpTest(ScratchTest):
+    def test_regions_get_equal_numbers_of_warehouses(self):
+        self.assertEqual(rounds.warehouse_boundaries(16), [f"400{digit}" for digit in "3579bdf"])
+        self.assertEqual(rounds.warehouse_boundaries(2), ["4002"])
+
+    def test_only_processes_with_the_library_have_slow_syncs(self):
+        slow = syncs.SlowSyncs(self.root)
+        self.assertGreaterEqual(syncs.sync_ms(self.root, slow.library), 1)
+        with slow.preloaded("system"):
+            output_of(["sync", slow.library])
+            output_of(["sync", "--data", slow.library])
+        output_of(["sync", slow.library])
+        self.assertEqual(slow.check("system", 2), 2)
+        with self.assertRaisesRegex(Failure, "at least 3 syncs, but 2 were slow"):
+            slow.check("system", 3)
+
+
+class FlagsTest(ScratchTest):
+    def setUp(self):
+        super().setUp()
+        for name in (*command.SERVERS, GENERATOR):
+            folder = self.program(name, "#!/bin/sh\necho version 1.0\n").parent
+        self.enterContext(mock.patch.dict(os.environ, PATH=str(folder)))
+        self.enterContext(mock.patch("product.bench.postgres.PROGRAMS", self.root))
+        self.enterContext(mock.patch("resource.setrlimit"))
+        self.measure = self.enterContext(mock.patch.object(delay, "measure", return_value=(0, [])))
+        self.programs = f"--programs={folder}"
+
+    def bench(self, *words):
+        with contextlib.redirect_stdout(io.StringIO()) as output:
+            self.assertEqual(command.bench(self.workspace, [self.programs, *words]), 0)
+        return output.getvalue()
+
+    def test_bad_flags_are_refused_before_anything_starts(self):
+        for word, message in (
+            ("--only=order", "did you mean 'orders'"),
+            ("--against=mysql", "'mysql' is none of"),
+            ("--delays=0,-1", "whole number"),
+            ("--concurrency=4096", "must not exceed --clients-max"),
+            (f"--older={self.root}", "lacks stage4-server"),
+            (f"--json={self.root}/missing/rows.json", "does not exist"),
+        ):
+            with self.subTest(word), self.assertRaisesRegex(UsageError, message):
+                self.bench(word)
+        self.measure.assert_not_called()
+
+    def test_what_is_missing_is_skipped_visibly(self):
+        output = self.bench("--only=scan,transfer")
+        for skipped in ("postgres: PATH has no postgres", "older: ", "the delay: unshare"):
+            self.assertEqual(output.count(f"skipped {skipped}"), 2)  # at once, and in the report
+
+    def test_rows_without_their_programs_are_skipped_visibly(self):
+        output = self.bench("--only=scan,counter,row-slow-sync")
+        self.assertIn("skipped counter: this app-bench is too old", output)
+        self.assertIn("skipped row-slow-sync: PATH has no cc", output)
+        self.assertEqual(self.measure.call_args.args[0].rows, ["scan"])
+
+    def test_what_is_named_must_exist(self):
+        self.program("mongod", "#!/bin/sh\necho db version v6.0.1\n")
+        with self.assertRaisesRegex(Failure, "no mongod of version 7"):
+            self.bench("--only=row", "--against=mongodb")
+        with self.assertRaisesRegex(Failure, "--delays: unshare is missing"):
+            self.bench("--delays=1")
+
+    def test_the_loads_run_once(self):
+        with mock.patch.object(delay, "obstacle", return_value=""):
+            self.bench("--only=row,loads", "--against=none")
+        runs = [(call.args[0].rows, call.args[2]) for call in self.measure.call_args_list]
+        self.assertEqual(runs, [(["row", "loads"], 0), (["row"], 1)])

@@ -1,0 +1,47 @@
+"""Reads from /proc what a process has used."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections import defaultdict
+from collections.abc import Iterable
+from pathlib import Path
+
+from tinykv.process import stat_fields
+
+
+def field(pid: int, file: str, name: str) -> int:
+    """Returns the number after `name` in a file that has lines such as "name: 12"."""
+    return int(Path(f"/proc/{pid}/{file}").read_text().split(f"\n{name}:")[1].split()[0])
+
+
+def bytes_written(pid: int) -> int:
+    """Returns the bytes that the process has written to files, even if it has deleted them."""
+    return field(pid, "io", "write_bytes")
+
+
+def peak_memory_bytes(pid: int) -> int:
+    """Returns the largest resident size so far."""
+    return field(pid, "status", "VmHWM") * 1024
+
+
+def family_seconds(pids: Iterable[int]) -> float:
+    """Returns the processor time of some processes and their children, also of those that ended."""
+    parents, ticks = set(pids), 0
+    for pid in (int(name) for name in os.listdir("/proc") if name.isdigit()):
+        with contextlib.suppress(OSError):
+            fields = stat_fields(pid)
+            if pid in parents or int(fields[1]) in parents:
+                ticks += sum(map(int, fields[11:15]))
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+def thread_seconds(pids: Iterable[int]) -> dict[str, float]:
+    """Returns the processor time of the running threads of some processes, by their names."""
+    seconds: dict[str, float] = defaultdict(float)
+    for stat in (path for pid in pids for path in Path(f"/proc/{pid}/task").glob("*/stat")):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            name, _, numbers = stat.read_text().partition("(")[2].rpartition(")")
+            seconds[name] += sum(map(int, numbers.split()[11:13])) / os.sysconf("SC_CLK_TCK")
+    return seconds
