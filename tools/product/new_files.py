@@ -16,10 +16,10 @@ from tinykv.git import git
 from tinykv.lint.checks import Check, analyse
 from tinykv.lint.clang_tidy import CLANG_TIDY
 from tinykv.process import capture, version_of
-from tinykv.product.clients import own_client
 from tinykv.workspace import Workspace
 
 from . import install
+from .clients import own_client
 
 # This does not move with later releases, so that a file that has passed the checks keeps them.
 RELEASE = "30b629e"

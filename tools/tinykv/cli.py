@@ -64,7 +64,7 @@ COMMANDS = {
             "tinykv.soak.command", "inject faults into a loaded cluster, and check every answer"
         ),
         "clients": Command(
-            "tinykv.product.clients.command", "test a cluster with client libraries, under faults"
+            "product.clients.command", "test a cluster with client libraries, under faults"
         ),
         "check-history": Command("tinykv.history", "check what clients have seen with adya and Porcupine"),
         "fuzz": Command("tinykv.product.fuzz", "search for invalid inputs that crash TinyKV"),

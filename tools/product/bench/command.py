@@ -11,9 +11,9 @@ from tinykv import build
 from tinykv.cluster import plans, scheduled
 from tinykv.console import Failure, UsageError, say
 from tinykv.flags import Parser
-from tinykv.product.clients import ycsb
 from tinykv.workspace import Workspace
 
+from ..clients import ycsb
 from ..harness import CTL
 from . import (
     cluster,

@@ -13,10 +13,10 @@ from typing import Any
 from tinykv.console import Failure, Step, say
 from tinykv.files import write_atomically
 from tinykv.flags import Parser, whole_number
-from tinykv.product.clients.arena import Arena, add_programs_flag, find_programs
 from tinykv.workspace import Workspace
 
 from .. import install
+from ..clients.arena import Arena, add_programs_flag, find_programs
 from ..harness import temporary_folder
 
 KINDS = ("optimistic", "pessimistic", "fair")

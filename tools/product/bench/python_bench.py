@@ -14,11 +14,11 @@ from tinykv.console import Failure, Step, say
 from tinykv.files import write_atomically
 from tinykv.flags import Parser, whole_number
 from tinykv.process import output_of
-from tinykv.product.clients import own_client
-from tinykv.product.clients.arena import Arena, add_programs_flag, find_programs
 from tinykv.workspace import Workspace
 
 from .. import install
+from ..clients import own_client
+from ..clients.arena import Arena, add_programs_flag, find_programs
 from ..harness import temporary_folder
 
 PEER = "tikv-client"

@@ -6,8 +6,8 @@ A developer's Python is often newer than the system's, and hides a package that 
 import sys
 
 from product import install, new_files
+from product.clients import own_client
 from tests.helpers import ScratchTest
-from tinykv.product.clients import own_client
 from tinykv.workspace import here
 
 PINS = [

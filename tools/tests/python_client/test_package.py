@@ -10,9 +10,9 @@ import zipfile
 from pathlib import Path
 
 from product import install
+from product.clients import own_client
 from tinykv.files import is_of_product
 from tinykv.process import version_of
-from tinykv.product.clients import own_client
 from tinykv.workspace import here
 
 SOURCE = own_client.source(here())

@@ -10,12 +10,12 @@ from collections import OrderedDict
 from pathlib import Path
 
 from product import install
+from product.clients import own_client
 from tinykv import cli, course
 from tinykv.classroom import sandbox
 from tinykv.console import Failure
 from tinykv.grade import points
 from tinykv.ports import free_ports
-from tinykv.product.clients import own_client
 from tinykv.workspace import here
 
 from ..helpers import ScratchTest

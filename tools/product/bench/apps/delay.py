@@ -22,9 +22,9 @@ from tinykv import cli
 from tinykv.console import Failure, say
 from tinykv.ports import HOST
 from tinykv.process import capture
-from tinykv.product.clients.driver import Driver
 from tinykv.workspace import here
 
+from ...clients.driver import Driver
 from ...harness import temporary_folder
 from .job import Job, Result
 from .rounds import Rounds

@@ -10,8 +10,8 @@ from pathlib import Path
 
 from tinykv.cluster import plans
 from tinykv.console import Step, say
-from tinykv.product.clients.arena import Arena
 
+from ...clients.arena import Arena
 from ...harness import pids_of, temporary_folder
 from .. import scale, transactions
 from . import peers, syncs

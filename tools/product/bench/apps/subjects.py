@@ -13,9 +13,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from tinykv.console import Failure
-from tinykv.product.clients.arena import Arena
-from tinykv.product.clients.driver import CallFailed, Driver
 
+from ...clients.arena import Arena
+from ...clients.driver import CallFailed, Driver
 from ...harness import CTL, WAIT_SECONDS_MAX, pids_of
 from ..usage import family_seconds
 from .job import Job, Row, Sample

@@ -12,8 +12,8 @@ import threading
 from collections.abc import Sequence
 from pathlib import Path
 
-from ...cluster.server import tail
-from ...console import Failure
+from tinykv.cluster.server import tail
+from tinykv.console import Failure
 
 NONE = "-"  # Stands for a missing value or for the open end of a range.
 

@@ -7,13 +7,13 @@ import json
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from product import install
-from product.harness import temporary_folder
+from tinykv.console import Failure, Step, say
+from tinykv.files import write_atomically
+from tinykv.flags import Parser, whole_number
+from tinykv.workspace import Workspace
 
-from ...console import Failure, Step, say
-from ...files import write_atomically
-from ...flags import Parser, whole_number
-from ...workspace import Workspace
+from .. import install
+from ..harness import temporary_folder
 from . import loads
 from .arena import STAGES, Arena, add_programs_flag, find_programs
 from .driver import ANSWER_SECONDS_MAX, CallFailed, Driver

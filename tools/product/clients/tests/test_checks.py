@@ -4,11 +4,10 @@ import sys
 import threading
 import unittest
 
-from tinykv.product.clients import calls, loads
-from tinykv.product.clients.driver import NONE, CallFailed, Driver, flat, paired
+from product.clients import calls, loads
+from product.clients.driver import NONE, CallFailed, Driver, flat, paired
+from tests.helpers import ScratchTest
 from tinykv.console import Failure
-
-from ..helpers import ScratchTest
 
 
 class Memory:

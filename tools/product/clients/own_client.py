@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from functools import cache
 from pathlib import Path
 
-from product import install
+from tinykv.process import version_of
+from tinykv.workspace import Workspace
 
-from ...process import version_of
-from ...workspace import Workspace
+from .. import install
 
 NAME = "tinykv-client"
 

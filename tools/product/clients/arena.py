@@ -6,13 +6,13 @@ import contextlib
 from collections.abc import Sequence
 from pathlib import Path
 
-from product.harness import CTL, NODES, Cluster, leader_address
+from tinykv import build
+from tinykv.cluster import group, plans, scheduled, security
+from tinykv.console import UsageError
+from tinykv.flags import Parser
+from tinykv.workspace import Workspace
 
-from ... import build
-from ...cluster import group, plans, scheduled, security
-from ...console import UsageError
-from ...flags import Parser
-from ...workspace import Workspace
+from ..harness import CTL, NODES, Cluster, leader_address
 from .driver import Driver
 
 # The first stage that serves each mode.

@@ -8,9 +8,9 @@ import threading
 from collections.abc import Sequence
 from typing import Protocol
 
-from product.harness import wait_for
+from tinykv.console import Failure
 
-from ...console import Failure
+from ..harness import wait_for
 from .arena import Arena
 from .calls import abandon, retry, write
 from .driver import NONE, CallFailed, Driver, paired, short

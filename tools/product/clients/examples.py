@@ -10,11 +10,11 @@ import os
 import re
 from dataclasses import dataclass
 
-from product import install
+from tinykv.cluster.scheduled import LISTEN_DEFAULT
+from tinykv.console import Failure
+from tinykv.workspace import Workspace
 
-from ...cluster.scheduled import LISTEN_DEFAULT
-from ...console import Failure
-from ...workspace import Workspace
+from .. import install
 from .arena import Arena
 
 # The document of each program. If the program is not next to it, the document contains it.

@@ -12,13 +12,23 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from product import install
-from product.install import Command, Unavailable
+from tinykv import solution
+from tinykv.console import (
+    GREEN,
+    RED,
+    Failure,
+    Step,
+    UsageError,
+    colour,
+    did_you_mean,
+    duration,
+    say,
+)
+from tinykv.flags import Parser
+from tinykv.workspace import Workspace, shown
 
-from ... import solution
-from ...console import GREEN, RED, Failure, Step, UsageError, colour, did_you_mean, duration, say
-from ...flags import Parser
-from ...workspace import Workspace, shown
+from .. import install
+from ..install import Command, Unavailable
 from . import calls, examples, loads, own_client, ycsb
 from .arena import Arena, add_programs_flag, find_programs
 

@@ -7,9 +7,9 @@ import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from product.harness import wait_for
+from tinykv.console import Failure
 
-from ...console import Failure
+from ..harness import wait_for
 from .driver import NONE, CallFailed, Driver, flat, paired, short
 
 # Each check begins with these pairs. Transactions encode keys in groups of 8 bytes, and store long

@@ -6,12 +6,11 @@ import unittest
 from unittest import mock
 
 from product import install
+from product.clients import arena, command, examples
+from tests.helpers import ScratchTest
 from tinykv import cli
 from tinykv.console import UsageError
-from tinykv.product.clients import arena, command, examples
 from tinykv.workspace import here
-
-from ..helpers import ScratchTest
 
 
 class Verdicts(ScratchTest):
