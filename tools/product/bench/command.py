@@ -13,7 +13,6 @@ from tinykv.console import Failure, UsageError, say
 from tinykv.flags import Parser
 from tinykv.workspace import Workspace
 
-from ..clients import ycsb
 from ..harness import CTL
 from . import (
     cluster,
@@ -26,6 +25,7 @@ from . import (
     scale,
     scheduler,
     transactions,
+    ycsb,
 )
 from .apps import command as apps
 from .lsm import command as lsm
