@@ -67,7 +67,7 @@ COMMANDS = {
             "product.clients.command", "test a cluster with client libraries, under faults"
         ),
         "check-history": Command("tinykv.history", "check what clients have seen with adya and Porcupine"),
-        "fuzz": Command("tinykv.product.fuzz", "search for invalid inputs that crash TinyKV"),
+        "fuzz": Command("product.fuzz.command", "search for invalid inputs that crash TinyKV"),
         "check-manual": Command(
             "tinykv.product.instructions.command", "run the commands of the manual on clean systems"
         ),

@@ -8,11 +8,11 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from .. import build, packages, setup
-from ..console import GREEN, RED, UsageError, colour, did_you_mean, duration, say
-from ..flags import Parser, whole_number
-from ..process import follow
-from ..workspace import Workspace, shown
+from tinykv import build, packages, setup
+from tinykv.console import GREEN, RED, UsageError, colour, did_you_mean, duration, say
+from tinykv.flags import Parser, whole_number
+from tinykv.process import follow
+from tinykv.workspace import Workspace, shown
 
 PRESET = "fuzz"
 FAST_PRESET = "fuzz-fast"

@@ -7,13 +7,12 @@ import io
 import re
 from unittest import mock
 
+from product.fuzz import command as fuzz
+from tests.helpers import ScratchTest
 from tinykv import packages
-from tinykv.product import fuzz
 from tinykv.console import UsageError
 from tinykv.flags import Parser
 from tinykv.workspace import here
-
-from .helpers import ScratchTest
 
 # Both fakes print the same lines as libFuzzer. The first one also prints its arguments.
 PASSES = """#!/bin/sh

@@ -1,0 +1,1 @@
+"""./tinykv fuzz: searches for invalid inputs that crash TinyKV."""
