@@ -79,7 +79,7 @@ COMMANDS = {
         "start": Command("tinykv.handout.start", "create a folder with the exercises, ready to work in"),
         "handout": Command("tinykv.handout.command", "generate the tree that students get, or check it"),
         "grade-class": Command("tinykv.grade_class.command", "grade all submissions of a class"),
-        "book": Command("tinykv.product.book.command", "build the book as a site that needs no network"),
+        "book": Command("product.book.command", "build the book as a site that needs no network"),
         "mutants": Command("tinykv.mutants.command", "test the graders with planted bugs"),
     },
     "Grade in CI": {

@@ -7,6 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from product.book.tests.test_book import rows
 from tinykv.course import OPEN, Course
 from tinykv.grade import points
 from tinykv.handout import tree, walk
@@ -14,7 +15,6 @@ from tinykv.holes import part_of
 from tinykv.workspace import Workspace, here
 
 from ..helpers import ScratchTest
-from ..test_book import rows
 
 
 class WalkTest(unittest.TestCase):

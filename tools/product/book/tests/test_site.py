@@ -8,12 +8,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from product.book import command, links, pages
 from product.install import Unavailable
-from tinykv.product.book import command, links, pages
+from tests.browser import needs_browser, visit
+from tests.helpers import ScratchTest
 from tinykv.workspace import here
-
-from .browser import needs_browser, visit
-from .helpers import ScratchTest
 
 BOOK = here().root / "docs/book"
 DRAWING = re.compile(r"^ *```mermaid$", re.MULTILINE)

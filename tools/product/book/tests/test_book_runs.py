@@ -4,12 +4,11 @@ import re
 import subprocess
 import unittest
 
+from product.book import pictures
+from tests.helpers import ScratchTest
 from tinykv import build
 from tinykv.play.core import TARGET, Core
-from tinykv.product.book import pictures
 from tinykv.workspace import here
-
-from .helpers import ScratchTest
 
 BOOK = here().root / "docs/book"
 CHAPTERS = [page for page in sorted(BOOK.glob("*/*.md")) if page.stem not in ("open", "scripts")]

@@ -11,17 +11,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from product import install
+from tinykv import packages
+from tinykv.console import Failure, Step, say
+from tinykv.course import Course
+from tinykv.files import cache_folder
+from tinykv.flags import Parser
+from tinykv.handout import tree
+from tinykv.process import version_of
+from tinykv.product import playground
+from tinykv.workspace import Workspace, shown
 
-from ... import packages
-from ...console import Failure, Step, say
-from ...course import Course
-from ...files import cache_folder
-from ...flags import Parser
-from ...handout import tree
-from ...process import version_of
-from ...workspace import Workspace, shown
-from .. import playground
+from .. import install
 from . import links, pages
 
 HELP = """\

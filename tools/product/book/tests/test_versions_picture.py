@@ -4,10 +4,9 @@ import re
 import shutil
 import unittest
 
+from tests.bad_day.cluster import ClusterTest
+from tests.dead_client import DeadClient, field
 from tinykv.workspace import here
-
-from .bad_day.cluster import ClusterTest
-from .dead_client import DeadClient, field
 
 PICTURE = here().root / "tools/product/book/pictures/stage4/versions.txt"
 RECORD = re.compile(r'(dot|box) (\d+)[ \d]* "(?:lock: )?(\w+) ?(\d*)\\nby (\d+)"')

@@ -12,8 +12,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from ...play.core import Core
-from ...workspace import Workspace, here
+from tinykv.play.core import Core
+from tinykv.workspace import Workspace, here
+
 from .drawing import BOX_HEIGHT, COLOURS, LINE_HEIGHT, ROW_HEIGHT, Drawing, Row, Shape, as_svg
 
 DESCRIPTIONS = "tools/product/book/pictures"

@@ -1,0 +1,1 @@
+"""Tests the book: its site, its pictures, and its claims about the code."""
