@@ -18,10 +18,10 @@ from tinykv.files import cache_folder
 from tinykv.flags import Parser
 from tinykv.handout import tree
 from tinykv.process import version_of
-from tinykv.product import playground
 from tinykv.workspace import Workspace, shown
 
 from .. import install
+from ..play_site import playground
 from . import links, pages
 
 HELP = """\

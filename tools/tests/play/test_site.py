@@ -10,11 +10,11 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from product.play_site import browser_cores, playground
 from tinykv import holes
 from tinykv.console import Failure
 from tinykv.play import command, shelf, tour
 from tinykv.play.core import Core
-from tinykv.product import browser_cores, playground
 from tinykv.workspace import here
 
 from ..browser import needs_browser

@@ -91,7 +91,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
 
 def write_site(workspace: Workspace, site: Path) -> int:
     """Writes the page that needs no server."""
-    from ..product import playground  # Hand-outs lack this module.
+    from product.play_site import playground  # Hand-outs lack this module.
 
     playground.add_to_site(workspace, site)
     say(f"open {site / playground.PAGE}")

@@ -8,11 +8,12 @@ import re
 from collections.abc import Collection
 from pathlib import Path
 
-from ..console import Failure
-from ..handout.tree import File, write_tree
-from ..play import tour
-from ..play.shelf import page_files
-from ..workspace import Workspace
+from tinykv.console import Failure
+from tinykv.handout.tree import File, write_tree
+from tinykv.play import tour
+from tinykv.play.shelf import page_files
+from tinykv.workspace import Workspace
+
 from . import browser_cores
 
 PAGE = "play/index.html"

@@ -12,13 +12,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from .. import packages, setup
-from ..console import Failure, Step
-from ..handout.tree import File, write_tree
-from ..lint.names import targets_in
-from ..mutants import patches
-from ..process import cores, follow
-from ..workspace import Workspace
+from tinykv import packages, setup
+from tinykv.console import Failure, Step
+from tinykv.handout.tree import File, write_tree
+from tinykv.lint.names import targets_in
+from tinykv.mutants import patches
+from tinykv.process import cores, follow
+from tinykv.workspace import Workspace
 
 FOLDER = "graders/raft/play/product"
 REFERENCE = "reference"
