@@ -13,6 +13,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+from product.check_manual.tests.test_links import LINK
 from tinykv.cluster import installed, last_flags, plans, server, state
 from tinykv.cluster.plans import Options
 from tinykv.console import Failure
@@ -21,7 +22,6 @@ from tinykv.product import archive, debs, launcher
 from tinykv.workspace import Workspace, here
 
 from .helpers import ScratchTest
-from .test_links import LINK
 
 PROGRAMS = {name: here().program("release", target) for name, target in debs.PROGRAMS.items()}
 SECONDS_MAX = 300

@@ -69,7 +69,7 @@ COMMANDS = {
         "check-history": Command("tinykv.history", "check what clients have seen with adya and Porcupine"),
         "fuzz": Command("product.fuzz.command", "search for invalid inputs that crash TinyKV"),
         "check-manual": Command(
-            "tinykv.product.instructions.command", "run the commands of the manual on clean systems"
+            "product.check_manual.command", "run the commands of the manual on clean systems"
         ),
     },
     "Prepare the machine": {

@@ -8,12 +8,12 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
+from product.check_manual import command, host, pages
+from product.check_manual.check import Check, Scenario, Skipped
+from product.check_manual.pages import Block, Command
+from product.check_manual.scenarios import LEFT_OUT, PAGES, SCENARIOS
 from tinykv.console import Failure, UsageError
 from tinykv.flags import Parser
-from tinykv.product.instructions import command, host, pages
-from tinykv.product.instructions.check import Check, Scenario, Skipped
-from tinykv.product.instructions.pages import Block, Command
-from tinykv.product.instructions.scenarios import LEFT_OUT, PAGES, SCENARIOS
 from tinykv.workspace import here
 
 
@@ -27,7 +27,7 @@ class CoverageTest(unittest.TestCase):
     def test_each_block_is_run_or_left_out_with_a_reason(self):
         for page in PAGES:
             self.assertTrue(Block(page).commands(), page)
-            self.assertEqual(forgotten(page), [], f"{page}: see instructions/scenarios.py")
+            self.assertEqual(forgotten(page), [], f"{page}: see check_manual/scenarios.py")
         self.assertTrue(all(LEFT_OUT.values()))
 
     def test_a_new_block_is_noticed(self):

@@ -9,8 +9,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TextIO
 
-from ...console import Failure, say
-from ...workspace import Workspace
+from tinykv.console import Failure, say
+from tinykv.workspace import Workspace
+
 from .pages import Block, Command
 
 OLD_RELEASE = "ea0b741b"  # The upgrade begins with the packages of this commit.

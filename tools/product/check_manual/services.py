@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
 
-from ... import setup
-from ...process import output_of
+from tinykv import setup
+from tinykv.process import output_of
+
 from .check import Check, Scenario, Skipped
 from .laptop import micromamba, new_handout
 from .roots import USER, Root, Terminal

@@ -13,8 +13,9 @@ import uuid
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from ...console import Failure
-from ...process import follow, output_of
+from tinykv.console import Failure
+from tinykv.process import follow, output_of
+
 from . import debian, host, pages
 from .check import Check, Skipped
 

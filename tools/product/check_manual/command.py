@@ -9,11 +9,12 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from ... import packages, setup
-from ...console import Failure, UsageError, did_you_mean, duration, say
-from ...flags import Parser
-from ...process import can_mount
-from ...workspace import Workspace, shown
+from tinykv import packages, setup
+from tinykv.console import Failure, UsageError, did_you_mean, duration, say
+from tinykv.flags import Parser
+from tinykv.process import can_mount
+from tinykv.workspace import Workspace, shown
+
 from . import host
 from .check import OLD_RELEASE, Check, Scenario, Skipped
 from .scenarios import SCENARIOS

@@ -7,8 +7,8 @@ import subprocess
 import textwrap
 from dataclasses import dataclass
 
-from ...console import Failure
-from ...workspace import here
+from tinykv.console import Failure
+from tinykv.workspace import here
 
 FENCE = re.compile(r"^ *(```+|~~~+) *(\w*)[^\n]*\n(.*?)^ *\1", re.MULTILINE | re.DOTALL)
 PROMPT = re.compile(r"^(?:\$ |(?=txn> ))(.*)\n", re.MULTILINE)

@@ -4,7 +4,7 @@ import re
 import unittest
 from pathlib import Path
 
-from tinykv.product import ctl_reference
+from product.check_manual import ctl_reference
 from tinykv.workspace import here
 
 ROOT = here().root

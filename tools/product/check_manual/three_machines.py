@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from ...process import output_of
+from tinykv.process import output_of
+
 from .check import OLD_RELEASE, Check, Scenario
 from .one_machine import INSTALL, STEP_SECONDS_MAX, UNITS, machine
 from .pages import Block

@@ -9,7 +9,8 @@ import shlex
 import subprocess
 import time
 
-from ...console import Failure
+from tinykv.console import Failure
+
 from . import host
 from .check import Check, Scenario
 from .pages import Block, Command, inline, matches

@@ -1,6 +1,6 @@
 """Writes docs/reference/commands.md from the help of tinykv-ctl.
 
-Usage, in the folder tools: python3 -m tinykv.product.ctl_reference [PROGRAM]
+Usage, in the folder tools: python3 -m product.check_manual.ctl_reference [PROGRAM]
 """
 
 from __future__ import annotations
@@ -10,12 +10,12 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from ..process import output_of
-from ..workspace import here
+from tinykv.process import output_of
+from tinykv.workspace import here
 
 PAGE = here().root / "docs/reference/commands.md"
 PROGRAM = here().program("release", "tinykv-ctl")
-UPDATE = "cd tools && python3 -m tinykv.product.ctl_reference"
+UPDATE = "cd tools && python3 -m product.check_manual.ctl_reference"
 
 INTRODUCTION = f"""\
 # Reference of tinykv-ctl

@@ -53,7 +53,8 @@ class ManualTest(unittest.TestCase):
             self.assertIn(piece, book)
 
     def test_each_page_that_a_program_prints_exists(self):
-        sources = filter(re.compile(r"(?<!_test)\.cc$|^tools/tinykv/.*\.py$").search, FILES)
+        programs = re.compile(r"(?<!_test)\.cc$|^tools/(?!.*tests/).*\.py$")
+        sources = filter(programs.search, FILES)
         code = "".join((ROOT / name).read_text(encoding="utf-8") for name in sources)
         named = set(re.findall(r"docs/[\w/-]+\.md", re.sub(r"(?m)(^|\s)// .*", "", code)))
         self.assertLessEqual(set(POINTERS), named)

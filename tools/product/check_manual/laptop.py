@@ -10,8 +10,9 @@ import shutil
 import time
 from pathlib import Path
 
-from ...console import duration
-from ...process import output_of
+from tinykv.console import duration
+from tinykv.process import output_of
+
 from . import docker, host, pages
 from .check import Check, Scenario, Skipped
 from .pages import Block

@@ -18,8 +18,9 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from ...console import Failure
-from ...process import output_of
+from tinykv.console import Failure
+from tinykv.process import output_of
+
 from .check import Skipped
 
 PREFIX = "tinykv-instructions-"

@@ -10,8 +10,9 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
-from ...console import Failure
-from ...process import output_of
+from tinykv.console import Failure
+from tinykv.process import output_of
+
 from . import host
 from .check import Check
 

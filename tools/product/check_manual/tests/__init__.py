@@ -1,0 +1,1 @@
+"""Tests ./tinykv check-manual, and compares the manual with the code."""
