@@ -42,7 +42,7 @@ COMMANDS = {
         "status": Command("tinykv.cluster.status", "show which servers run and whether they are healthy"),
         "down": Command("tinykv.cluster.down", "stop the servers; their data is kept"),
         "package": Command("tinykv.product.debs", "make Debian packages and an archive of the programs"),
-        "configure": Command("tinykv.product.configure.command", "write the files for several machines"),
+        "configure": Command("product.configure.command", "write the files for several machines"),
         "dev": Command("tinykv.cluster.dev", "run a whole cluster in one process and in memory, for tests"),
     },
     "Work on the project": {

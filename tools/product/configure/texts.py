@@ -5,7 +5,8 @@ from __future__ import annotations
 import shlex
 from pathlib import Path
 
-from ...cluster import security
+from tinykv.cluster import security
+
 from .layout import DATA_DEFAULT, Layout
 
 # Maps each role to its port for clients, and to that of its status page.

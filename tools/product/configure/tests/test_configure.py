@@ -8,13 +8,12 @@ import shutil
 import tomllib
 from functools import partial
 
+from product.configure.command import command
+from tests.test_deployment import PACKAGING, PROGRAMS, ServersTest, needs_build
 from tinykv.console import Failure
 from tinykv.flags import Parser
 from tinykv.ports import free_ports
 from tinykv.process import capture
-from tinykv.product.configure.command import command
-
-from .test_deployment import PACKAGING, PROGRAMS, ServersTest, needs_build
 
 
 class ConfigureTest(ServersTest):

@@ -9,8 +9,8 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...cluster import security
-from ...console import Failure, UsageError
+from tinykv.cluster import security
+from tinykv.console import Failure, UsageError
 
 FILE = "cluster.json"
 SCHEDULERS = 3

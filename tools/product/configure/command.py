@@ -19,10 +19,11 @@ import tempfile
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from ...cluster import installed, security
-from ...console import Failure, UsageError, say
-from ...flags import Parser
-from ...workspace import Workspace, shown
+from tinykv.cluster import installed, security
+from tinykv.console import Failure, UsageError, say
+from tinykv.flags import Parser
+from tinykv.workspace import Workspace, shown
+
 from . import layout as layouts
 from . import texts
 from .layout import SCHEDULERS, Layout
