@@ -41,7 +41,7 @@ COMMANDS = {
         "up": Command("tinykv.cluster.up", "build and start a server or a cluster; print its addresses"),
         "status": Command("tinykv.cluster.status", "show which servers run and whether they are healthy"),
         "down": Command("tinykv.cluster.down", "stop the servers; their data is kept"),
-        "package": Command("tinykv.product.debs", "make Debian packages and an archive of the programs"),
+        "package": Command("product.package.debs", "make Debian packages and an archive of the programs"),
         "configure": Command("product.configure.command", "write the files for several machines"),
         "dev": Command("tinykv.cluster.dev", "run a whole cluster in one process and in memory, for tests"),
     },

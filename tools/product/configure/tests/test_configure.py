@@ -9,7 +9,7 @@ import tomllib
 from functools import partial
 
 from product.configure.command import command
-from tests.test_deployment import PACKAGING, PROGRAMS, ServersTest, needs_build
+from product.package.tests.test_deployment import PACKAGING, PROGRAMS, ServersTest, needs_build
 from tinykv.console import Failure
 from tinykv.flags import Parser
 from tinykv.ports import free_ports

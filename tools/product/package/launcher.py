@@ -10,11 +10,11 @@ import os
 import sys
 from pathlib import Path
 
-from .. import cli
-from ..cluster import installed, last_flags, state
-from ..console import Failure, say, warn
-from ..process import output_of
-from ..workspace import Workspace, shown
+from tinykv import cli
+from tinykv.cluster import installed, last_flags, state
+from tinykv.console import Failure, say, warn
+from tinykv.process import output_of
+from tinykv.workspace import Workspace, shown
 
 COMMANDS = {
     "up": cli.Command("tinykv.cluster.up", "start a cluster, or restart its dead servers"),

@@ -7,12 +7,13 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from .. import build, packages, setup
-from ..cluster import installed
-from ..console import Failure, Step, say
-from ..flags import Parser
-from ..process import output_of
-from ..workspace import Workspace, shown
+from tinykv import build, packages, setup
+from tinykv.cluster import installed
+from tinykv.console import Failure, Step, say
+from tinykv.flags import Parser
+from tinykv.process import output_of
+from tinykv.workspace import Workspace, shown
+
 from . import archive
 
 # Maps the installed name of each program to its target.

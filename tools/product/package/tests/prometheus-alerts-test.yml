@@ -1,4 +1,4 @@
-# Tests the alert rules: promtool test rules tools/tests/prometheus-alerts-test.yml
+# Tests the alert rules: promtool test rules tools/product/package/tests/prometheus-alerts-test.yml
 #
 # Each case has a value for each minute. It checks that exactly one alert fires, and not too early. The instance b is healthy.
 rule_files: [../../docs/prometheus-alerts.yml]

@@ -14,10 +14,11 @@ import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 
-from ..cluster import installed
-from ..handout.trim import LINK
-from ..process import output_of
-from ..workspace import Workspace
+from tinykv.cluster import installed
+from tinykv.handout.trim import LINK
+from tinykv.process import output_of
+from tinykv.workspace import Workspace
+
 from . import interpreter
 
 # A library of glibc works only with the system's own loader.

@@ -17,14 +17,14 @@ import zlib
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from tinykv.product import debs
+from product.package import debs
+from tests.helpers import ScratchTest
 from tinykv.console import Failure
 from tinykv.ports import free_ports
 from tinykv.process import capture
 from tinykv.workspace import here
 
 from . import prometheus
-from .helpers import ScratchTest
 
 DOCS = here().root / "docs"
 PACKAGING = here().tools / "packaging"

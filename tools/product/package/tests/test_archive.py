@@ -14,14 +14,13 @@ from pathlib import Path
 from unittest import mock
 
 from product.check_manual.tests.test_links import LINK
+from product.package import archive, debs, launcher
+from tests.helpers import ScratchTest
 from tinykv.cluster import installed, last_flags, plans, server, state
 from tinykv.cluster.plans import Options
 from tinykv.console import Failure
 from tinykv.ports import HOST, free_ports
-from tinykv.product import archive, debs, launcher
 from tinykv.workspace import Workspace, here
-
-from .helpers import ScratchTest
 
 PROGRAMS = {name: here().program("release", target) for name, target in debs.PROGRAMS.items()}
 SECONDS_MAX = 300

@@ -6,8 +6,9 @@ import json
 import shutil
 from pathlib import Path
 
-from ..cluster.installed import INTERPRETER
-from ..process import output_of
+from tinykv.cluster.installed import INTERPRETER
+from tinykv.process import output_of
+
 from . import launcher
 
 # The Python that runs this code may be another one, whose license dpkg does not know.

@@ -1,0 +1,1 @@
+"""./tinykv package: makes Debian packages and an archive. tools/packaging has their files."""

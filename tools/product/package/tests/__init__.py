@@ -1,0 +1,1 @@
+"""Tests the archive, and the files with which operators run and monitor a cluster."""
