@@ -18,8 +18,8 @@ from . import ctl
 from .faults import FAULTS
 from .load import PROGRAM
 from .namespaces import Namespaces
-from .proxies import Proxies
 from .plans import STORES
+from .proxies import Proxies
 from .run import Options, Outcome, best_network, run, show, write_json
 
 MINUTES_MAX = 60 * 24
@@ -106,7 +106,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     )
     if workspace.is_handout:
         return run_with_faults(workspace, parser.parse(words))
-    from ..product.large_soak import command as large  # Hand-outs lack this package.
+    from product.large_soak import command as large  # Hand-outs lack this package.
 
     large.add_flags(parser)
     read = parser.parse(words)

@@ -8,7 +8,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...console import Failure
+from tinykv.console import Failure
+
 from .clients import Clients, bounds_of
 from .commands import PATIENT, CommandFailed
 from .model import Batch, Method, Scan

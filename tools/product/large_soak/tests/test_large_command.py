@@ -6,14 +6,13 @@ import json
 import os
 from unittest import mock
 
+from product.large_soak.command import PROGRAMS
+from product.large_soak.commands import ATTEMPTS_MAX, Commands
+from product.large_soak.tasks import Tasks
+from tests.helpers import ScratchTest
 from tinykv import cli
 from tinykv.console import Failure, UsageError
-from tinykv.product.large_soak.command import PROGRAMS
-from tinykv.product.large_soak.commands import ATTEMPTS_MAX, Commands
-from tinykv.product.large_soak.tasks import Tasks
 from tinykv.workspace import HANDOUT
-
-from ..helpers import ScratchTest
 
 
 class LargeCommandTest(ScratchTest):
@@ -66,7 +65,7 @@ class LargeCommandTest(ScratchTest):
                 raise KeyboardInterrupt
             return "the scheduler does not serve"
 
-        with mock.patch("tinykv.product.large_soak.cluster.Cluster.silent_server", interrupt):
+        with mock.patch("product.large_soak.cluster.Cluster.silent_server", interrupt):
             with self.assertRaises(KeyboardInterrupt):
                 self.soak(script=f"echo $$ > {pid}; exec sleep 100")
         self.assertEqual(self.kept(), [])
@@ -75,7 +74,7 @@ class LargeCommandTest(ScratchTest):
     def test_only_excused_errors_leave_the_verdict_positive(self):
         error = json.dumps({"records": 0, "error": "no answer", "code": "UNAVAILABLE"})
         ctl = self.program("ctl", f"#!/bin/sh\necho '{error}'; exit 2\n")
-        self.enterContext(mock.patch("tinykv.product.large_soak.commands.RETRY_PAUSE_SECONDS", 0))
+        self.enterContext(mock.patch("product.large_soak.commands.RETRY_PAUSE_SECONDS", 0))
         for excused in ("UNAVAILABLE", "ABORTED"):
             commands = Commands(ctl, self.root / "commands.log", Tasks())
             with self.assertRaisesRegex(Failure, "load ended with status 2: no answer"):

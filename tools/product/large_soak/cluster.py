@@ -9,10 +9,10 @@ from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from pathlib import Path
 
-from product import harness
+from tinykv.cluster import plans
+from tinykv.soak.health import what_is_missing
 
-from ...cluster import plans
-from ...soak.health import what_is_missing
+from .. import harness
 from .commands import PATIENT, CommandFailed, Commands, Json
 from .tasks import goal
 

@@ -13,7 +13,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 
-from ...soak.load import Violation
+from tinykv.soak.load import Violation
+
 from .shapes import Shape, escape
 
 ABSENT = 0  # The version of a key that does not exist.

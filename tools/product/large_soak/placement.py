@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from ...console import Failure
-from ...soak.verdicts import MIB, Verdict
+from tinykv.console import Failure
+from tinykv.soak.verdicts import MIB, Verdict
+
 from .commands import Json
 from .model import Model
 from .shapes import unescape

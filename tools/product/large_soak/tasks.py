@@ -7,8 +7,8 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from ...console import Failure
-from ...soak.arena import POLL_SECONDS, STEP_SECONDS_MAX
+from tinykv.console import Failure
+from tinykv.soak.arena import POLL_SECONDS, STEP_SECONDS_MAX
 
 
 class Missed(Failure):

@@ -8,7 +8,7 @@ import random
 from dataclasses import dataclass
 from enum import Enum
 
-from ...soak.verdicts import MIB
+from tinykv.soak.verdicts import MIB
 
 # One change stream reads all keys that begin with DATA. Ranges are destroyed only below SCRATCH.
 DATA = b"data/"

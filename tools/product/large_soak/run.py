@@ -12,14 +12,15 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ...console import Failure, say
-from ...workspace import Workspace, shown
-from ...soak import ctl, leftovers
-from ...soak.leftovers import Record
-from ...soak.load import Violation
-from ...soak.run import tell_failure
-from ...soak.servers import disk_bytes
-from ...soak.verdicts import MIB, Verdict
+from tinykv.console import Failure, say
+from tinykv.soak import ctl, leftovers
+from tinykv.soak.leftovers import Record
+from tinykv.soak.load import Violation
+from tinykv.soak.run import tell_failure
+from tinykv.soak.servers import disk_bytes
+from tinykv.soak.verdicts import MIB, Verdict
+from tinykv.workspace import Workspace, shown
+
 from . import placement, schedule
 from .backups import DATA_AGREES, READERS_FAIL, RESTORES, Backup, Backups
 from .clients import Clients, timestamps_in

@@ -7,7 +7,8 @@ import json
 import re
 import threading
 
-from ...console import Failure
+from tinykv.console import Failure
+
 from .changes import ChangeChecker
 from .clients import Clients
 from .commands import OUTAGES, PATIENT, CommandFailed

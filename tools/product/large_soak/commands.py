@@ -12,8 +12,9 @@ from collections.abc import Callable, Generator, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
-from ...console import Failure, say
-from ...soak.verdicts import Verdict
+from tinykv.console import Failure, say
+from tinykv.soak.verdicts import Verdict
+
 from .tasks import Cancelled, Missed, Tasks
 
 Json = dict[str, Any]

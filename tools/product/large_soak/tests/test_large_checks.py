@@ -3,12 +3,12 @@
 import unittest
 import zlib
 
+from product.large_soak import placement, schedule
+from product.large_soak.changes import ChangeChecker
+from product.large_soak.model import Method, Model, Scan, check_scan
+from product.large_soak.placement import Region
+from product.large_soak.shapes import DATA, end_of, escape, make_shapes, unescape
 from tinykv.console import Failure
-from tinykv.product.large_soak import placement, schedule
-from tinykv.product.large_soak.changes import ChangeChecker
-from tinykv.product.large_soak.model import Method, Model, Scan, check_scan
-from tinykv.product.large_soak.placement import Region
-from tinykv.product.large_soak.shapes import DATA, end_of, escape, make_shapes, unescape
 from tinykv.soak.load import Violation
 from tinykv.soak.verdicts import MIB
 

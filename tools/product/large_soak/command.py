@@ -6,14 +6,15 @@ import argparse
 import os
 from pathlib import Path
 
-from ... import build
-from ...cluster import scheduled
-from ...console import GREEN, RED, UsageError, colour, duration, say
-from ...flags import Parser, whole_number
-from ...workspace import Workspace
-from ...soak import ctl
-from ...soak.run import show_verdicts, write_json
-from ...soak.verdicts import MIB
+from tinykv import build
+from tinykv.cluster import scheduled
+from tinykv.console import GREEN, RED, UsageError, colour, duration, say
+from tinykv.flags import Parser, whole_number
+from tinykv.soak import ctl
+from tinykv.soak.run import show_verdicts, write_json
+from tinykv.soak.verdicts import MIB
+from tinykv.workspace import Workspace
+
 from .cluster import STORE_PROGRAM
 from .run import Options, run
 

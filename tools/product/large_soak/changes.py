@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, field
 
-from ...soak.load import Violation
+from tinykv.soak.load import Violation
+
 from .model import ABSENT, Method, Model, Step, describe
 
 

@@ -8,7 +8,8 @@ import threading
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ...soak.verdicts import LOGICAL_BITS, MIB
+from tinykv.soak.verdicts import LOGICAL_BITS, MIB
+
 from .cluster import Cluster
 from .commands import OUTAGES, PATIENT, CommandFailed, Commands
 from .model import ABSENT, FOREVER, Batch, Method, Model, Scan, Step, check_scan

@@ -1,0 +1,1 @@
+"""Tests ./tinykv soak --large."""
