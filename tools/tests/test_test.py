@@ -232,7 +232,7 @@ class RunTest(ScratchTest):
             for name in ("run_programs", "run_graders", "run_soak", "run_lint", "run_slow_tests"):
                 patches.enter_context(mock.patch(f"tinykv.test.{name}", check(name)))
             patches.enter_context(mock.patch("tinykv.build.build", check("build")))
-            patches.enter_context(mock.patch("tinykv.handout.walk.run", check("walk")))
+            patches.enter_context(mock.patch("product.handout.walk.run", check("walk")))
             for name in ("check", "check_waste"):
                 target = f"product.build_budget.{name}"
                 patches.enter_context(mock.patch(target, check(name)))

@@ -76,8 +76,8 @@ COMMANDS = {
         "setup": Command("tinykv.setup", "install missing packages (the other commands do this too)"),
     },
     "Take or teach the course": {
-        "start": Command("tinykv.handout.start", "create a folder with the exercises, ready to work in"),
-        "handout": Command("tinykv.handout.command", "generate the tree that students get, or check it"),
+        "start": Command("product.handout.start", "create a folder with the exercises, ready to work in"),
+        "handout": Command("product.handout.command", "generate the tree that students get, or check it"),
         "grade-class": Command("tinykv.grade_class.command", "grade all submissions of a class"),
         "book": Command("product.book.command", "build the book as a site that needs no network"),
         "mutants": Command("tinykv.mutants.command", "test the graders with planted bugs"),

@@ -143,8 +143,7 @@ def run_slow_checks(workspace: Workspace, total: Tally) -> None:
             total.add(run_programs(workspace, "release", [SLOW]))
         return
     from product import build_budget
-
-    from .handout import walk  # Hand-outs lack these modules.
+    from product.handout import walk  # Hand-outs lack these modules.
 
     with timed(STAGE, "the walk through the course"):
         total.add(walk.run(workspace, Course()))

@@ -16,11 +16,11 @@ from tinykv.console import Failure, Step, say
 from tinykv.course import Course
 from tinykv.files import cache_folder
 from tinykv.flags import Parser
-from tinykv.handout import tree
 from tinykv.process import version_of
 from tinykv.workspace import Workspace, shown
 
 from .. import install
+from ..handout import tree
 from ..play_site import playground
 from . import links, pages
 

@@ -9,8 +9,8 @@ import posixpath
 import re
 from collections.abc import Collection, Mapping
 
-from tinykv.handout.examples import BLOCK
-from tinykv.handout.trim import joined
+from ..handout.examples import BLOCK
+from ..handout.trim import joined
 
 BOOK = "docs/book/"
 PICTURES = (".png", ".svg")

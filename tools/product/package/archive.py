@@ -15,10 +15,10 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from tinykv.cluster import installed
-from tinykv.handout.trim import LINK
 from tinykv.process import output_of
 from tinykv.workspace import Workspace
 
+from ..handout.trim import LINK
 from . import interpreter
 
 # A library of glibc works only with the system's own loader.

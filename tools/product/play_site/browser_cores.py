@@ -14,11 +14,12 @@ from pathlib import Path
 
 from tinykv import packages, setup
 from tinykv.console import Failure, Step
-from tinykv.handout.tree import File, write_tree
 from tinykv.lint.names import targets_in
 from tinykv.mutants import patches
 from tinykv.process import cores, follow
 from tinykv.workspace import Workspace
+
+from ..handout.tree import File, write_tree
 
 FOLDER = "graders/raft/play/product"
 REFERENCE = "reference"

@@ -9,11 +9,11 @@ from collections.abc import Collection
 from pathlib import Path
 
 from tinykv.console import Failure
-from tinykv.handout.tree import File, write_tree
 from tinykv.play import tour
 from tinykv.play.shelf import page_files
 from tinykv.workspace import Workspace
 
+from ..handout.tree import File, write_tree
 from . import browser_cores
 
 PAGE = "play/index.html"

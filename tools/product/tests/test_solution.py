@@ -9,11 +9,11 @@ import shutil
 import subprocess
 from unittest import mock
 
+from product.handout import tree
 from tests.helpers import ScratchTest
 from tinykv import cli, solution
 from tinykv.console import Failure, UsageError
 from tinykv.course import OPEN, Course
-from tinykv.handout import tree
 from tinykv.workspace import EDITABLE, Workspace, here
 
 LOG, GET, TOP = "stage2-raftkv/log.cc", "stage4-txn/get.cc", "stage4-txn/sql/top.cc"

@@ -9,12 +9,12 @@ import unittest
 from dataclasses import replace
 from unittest import mock
 
+from product.handout import open_classes, tree
 from tinykv import cli, holes
 from tinykv.checkoff import bugs, pages, plant
 from tinykv.classroom import faults, sandbox
 from tinykv.console import Failure, UsageError
 from tinykv.grade import points
-from tinykv.handout import open_classes, tree
 from tinykv.workspace import Workspace, here
 
 from . import tiny_course

@@ -6,9 +6,9 @@ import os
 import subprocess
 import unittest
 
+from product.handout.open_classes import OpenClass
+from product.handout.tree import read_reference
 from tinykv.console import Failure, UsageError
-from tinykv.handout.open_classes import OpenClass
-from tinykv.handout.tree import read_reference
 from tinykv.mutants import score
 from tinykv.mutants.exercises import bodies_in
 from tinykv.mutants.generated import SWITCH, Fate, Generated, generate, select

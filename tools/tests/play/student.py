@@ -7,8 +7,8 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
+from product.handout import tree
 from tinykv.course import Course
-from tinykv.handout import tree
 from tinykv.mutants import patches
 from tinykv.workspace import here
 

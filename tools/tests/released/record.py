@@ -17,8 +17,8 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from product.handout.tree import ENGINE_OF_STAGES, GIVEN, TRACK
 from tinykv.classroom.autograde import ASSEMBLE
-from tinykv.handout.tree import ENGINE_OF_STAGES, GIVEN, TRACK
 from tinykv.workspace import EDITABLE
 
 from ..dead_client import DeadClient, field

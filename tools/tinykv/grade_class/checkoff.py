@@ -14,6 +14,8 @@ from concurrent.futures import as_completed
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
+from product.handout.tree import TRACK
+
 from ..checkoff import bugs, pages, plant
 from ..checkoff.command import ensure_formatter, planted_in_copy, sources_of
 from ..checkoff.pages import Planted
@@ -25,7 +27,6 @@ from ..console import Failure, say, warn
 from ..files import write_atomically
 from ..flags import Parser, seed, whole_number
 from ..grade.report import printable
-from ..handout.tree import TRACK
 from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .command import first_seed, reserved

@@ -9,13 +9,14 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path, PurePosixPath
 
+from product.handout.tree import TRACK
+
 from .. import cpp_text
 from ..classroom import layout
 from ..classroom.autograde import write_files
 from ..console import warn
 from ..files import SOURCES
 from ..grade import verdicts
-from ..handout.tree import TRACK
 from ..mutants.patches import SOLUTIONS, Patches, apply
 from ..workspace import Workspace
 from . import gradebook

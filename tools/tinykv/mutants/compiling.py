@@ -17,11 +17,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from product.handout.tree import File, write_tree
+
 from .. import build, cpp_text
 from ..console import Failure
 from ..files import SOURCES
 from ..grade.report import first_error
-from ..handout.tree import File, write_tree
 from ..lint.clang_tidy import compile_commands
 from ..process import capture
 from ..workspace import Workspace

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
+from product.handout import open_classes
+from product.handout.tree import TRACK_MANIFEST, File, exercises_of, holes_of, texts_of
+
 from .. import cpp_text, holes
-from ..handout import open_classes
-from ..handout.tree import TRACK_MANIFEST, File, exercises_of, holes_of, texts_of
 from ..mutations import Body
 
 

@@ -9,11 +9,12 @@ from concurrent.futures import as_completed
 from dataclasses import dataclass
 from pathlib import Path
 
+from product.handout.tree import File, Tree, texts_of
+
 from .. import holes
 from ..console import Failure, Step, UsageError, did_you_mean
 from ..grade import grader, verdicts
 from ..grade.points import Manifest, Task
-from ..handout.tree import File, Tree, texts_of
 from ..mutations import Mutation, mutate
 from ..process import thread_pool
 from ..workspace import Workspace, shown

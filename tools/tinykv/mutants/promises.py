@@ -7,10 +7,11 @@ import tomllib
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
+from product.handout.tree import read_reference, texts_of
+
 from .. import cpp_text
 from ..console import Failure, did_you_mean
 from ..grade import points
-from ..handout.tree import read_reference, texts_of
 from ..workspace import Workspace
 from . import exercises
 from .patches import MUTANTS, Patches

@@ -8,10 +8,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from product.handout.tree import read_reference
+
 from ..console import Failure, Step, say
 from ..files import write_atomically
 from ..grade import points
-from ..handout.tree import read_reference
 from ..workspace import Workspace
 from .generated import Fate, Generated, GeneratedTrials, generate, select
 

@@ -20,6 +20,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from product import copies
+from product.handout.tree import Tree, write_tree
 
 from .. import gtest_report
 from ..console import duration
@@ -28,7 +29,6 @@ from ..grade import task_process, verdicts
 from ..grade.points import Task
 from ..grade.report import first_error, first_errors
 from ..grade.task_process import Interrupted
-from ..handout.tree import Tree, write_tree
 from ..workspace import Workspace, shown
 from .patches import FOLDERS
 

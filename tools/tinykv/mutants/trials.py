@@ -11,12 +11,13 @@ from concurrent.futures import as_completed
 from dataclasses import replace
 from pathlib import Path
 
+from product.handout.tree import read_reference, write_tree
+
 from ..console import Failure, Step, say
 from ..files import write_atomically
 from ..grade.grader import Options
 from ..grade.points import Manifest, Task, runs_real_servers
 from ..grade.verdicts import NOT_BUILT, NOT_RUN, PASSED, TOO_SLOW
-from ..handout.tree import read_reference, write_tree
 from ..process import thread_pool
 from ..workspace import Workspace, shown
 from .form import test_programs, tests_next_to, unit_tests

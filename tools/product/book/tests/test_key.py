@@ -6,8 +6,8 @@ import re
 import unittest
 from pathlib import Path
 
+from product.handout import tree
 from tinykv.course import OPEN, Course
-from tinykv.handout import tree
 from tinykv.workspace import here
 
 BOOK = here().root / "docs/book"

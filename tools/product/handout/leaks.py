@@ -8,8 +8,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from .. import holes
-from ..cpp_text import line_of
+from tinykv import holes
+from tinykv.cpp_text import line_of
 
 # Shorter lines, such as "co_return response;", may occur anywhere, so they reveal no solution.
 DISTINCTIVE_LENGTH = 30

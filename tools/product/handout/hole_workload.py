@@ -14,11 +14,11 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from product.harness import CTL, Ctl, leader_address
+from tinykv.cluster import server, state, up
+from tinykv.console import Failure, Step
+from tinykv.workspace import Workspace, here
 
-from ..cluster import server, state, up
-from ..console import Failure, Step
-from ..workspace import Workspace, here
+from ..harness import CTL, Ctl, leader_address
 
 # A leader ends a transfer after one second. This only decides when the next attempt begins.
 TRANSFER_SECONDS = 4.0

@@ -12,7 +12,7 @@ import tomllib
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from ..course import Course
+from tinykv.course import Course
 
 PAGE = re.compile(r"README\.md|docs/book/.*\.md")
 GENERAL_PAGE = re.compile(r"README\.md|docs/book/[^/]*\.md")

@@ -6,11 +6,11 @@ import runpy
 import sys
 from unittest import mock
 
+from tests.helpers import ScratchTest
 from tinykv import restore
 from tinykv.console import Failure
 from tinykv.workspace import here
 
-from ..helpers import ScratchTest
 from .test_classroom import POINTS, SOLVED
 
 OPEN = 'int Answer() {\n  // HOLE 1-answer: think\n  YourCodeHere("1-answer");\n}\n'

@@ -8,13 +8,14 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from .. import course as courses
-from ..console import Failure, UsageError, say
-from ..course import Course
-from ..flags import Parser, seed, seed_count
-from ..grade import points
-from ..gtest_report import show
-from ..workspace import EDITABLE, Workspace, shown
+from tinykv import course as courses
+from tinykv.console import Failure, UsageError, say
+from tinykv.course import Course
+from tinykv.flags import Parser, seed, seed_count
+from tinykv.grade import points
+from tinykv.gtest_report import show
+from tinykv.workspace import EDITABLE, Workspace, shown
+
 from . import check, repository, tree, walk
 
 USAGE = """\
@@ -103,7 +104,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if read.check_cluster:
         if len(words) > 1:
             parser.error("--check-cluster takes no other arguments")
-        from ..product import hole_check  # That module imports this package.
+        from . import hole_check  # That module imports this package.
 
         return hole_check.run(workspace)
     if read.check == (read.folder is not None):

@@ -8,12 +8,10 @@ import subprocess
 from unittest import mock
 
 from product import solution_tree
+from product.handout import hole_check, open_classes, tree
+from tests.helpers import ScratchTest
 from tinykv.console import Failure
-from tinykv.handout import open_classes, tree
-from tinykv.product import hole_check
 from tinykv.workspace import here
-
-from ..helpers import ScratchTest
 
 SOURCE = """\
 #include <csignal>

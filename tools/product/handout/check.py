@@ -24,19 +24,19 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from product import copies
+from tinykv import packages, setup
+from tinykv.console import GREEN, RED, Failure, Step, colour, say
+from tinykv.course import OPEN, Course
+from tinykv.files import listed
+from tinykv.grade import points, verdicts
+from tinykv.grade.points import Task
+from tinykv.gtest_report import Tally
+from tinykv.holes import part_of
+from tinykv.lint.checks import quick_checks, run_checks
+from tinykv.process import follow
+from tinykv.workspace import Workspace, shown
 
-from .. import packages, setup
-from ..console import GREEN, RED, Failure, Step, colour, say
-from ..course import OPEN, Course
-from ..files import listed
-from ..grade import points, verdicts
-from ..grade.points import Task
-from ..gtest_report import Tally
-from ..holes import part_of
-from ..lint.checks import quick_checks, run_checks
-from ..process import follow
-from ..workspace import Workspace, shown
+from .. import copies
 from . import open_classes
 from .constants import CONSTANT, CONSTANT_HOLES, CONSTANTS, with_constants
 from .tree import (

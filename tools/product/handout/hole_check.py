@@ -15,17 +15,17 @@ import time
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
-from product.harness import POLL_SECONDS
-from product.solution_tree import read_project
+from tinykv import holes, setup
+from tinykv.cluster import down, plans, state, up
+from tinykv.cluster.address import Address
+from tinykv.console import GREEN, RED, Failure, Step, colour, say
+from tinykv.ports import HOST, free_ports
+from tinykv.workspace import Workspace, shown
 
-from .. import holes, setup
-from ..cluster import down, plans, state, up
-from ..cluster.address import Address
-from ..console import GREEN, RED, Failure, Step, colour, say
-from ..handout import open_classes, tree
-from ..handout.check import lay_out
-from ..ports import HOST, free_ports
-from ..workspace import Workspace, shown
+from ..harness import POLL_SECONDS
+from ..solution_tree import read_project
+from . import open_classes, tree
+from .check import lay_out
 from .hole_workload import Workload
 
 STAGES = ("2", "3", "4")

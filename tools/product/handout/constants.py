@@ -8,7 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
-from .. import cpp_text
+from tinykv import cpp_text
+
 from .tree import CONSTANT_BODIES, SWITCH, File, Tree, texts_of, with_texts
 
 CONSTANTS = ("empty", "one", "unavailable", "damaged")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import unittest
 
+from product.handout import open_classes
+from product.handout.open_classes import OpenClass
 from tinykv.console import Failure
-from tinykv.handout import open_classes
-from tinykv.handout.open_classes import OpenClass
 
 HEADER = """\
 // Counter counts.

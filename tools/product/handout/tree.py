@@ -12,14 +12,15 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
-from .. import holes, restore
-from ..console import Failure, UsageError
-from ..course import FILE as COURSE
-from ..course import OPEN, Course
-from ..files import is_of_product, listed
-from ..git import git
-from ..grade import ignored
-from ..workspace import EDITABLE, HANDOUT, Workspace
+from tinykv import holes, restore
+from tinykv.console import Failure, UsageError
+from tinykv.course import FILE as COURSE
+from tinykv.course import OPEN, Course
+from tinykv.files import is_of_product, listed
+from tinykv.git import git
+from tinykv.grade import ignored
+from tinykv.workspace import EDITABLE, HANDOUT, Workspace
+
 from . import examples, leaks, open_classes, trim
 from .open_classes import OpenClass
 
@@ -77,7 +78,6 @@ REFERENCE_ONLY = (
     "stage2-raftkv/raftstore/extras/repairs_test.cc",
     "stage2-raftkv/raftstore/region_life_test",
     "tools/tinykv/grade_class/",
-    "tools/tinykv/handout/",
     "tools/tinykv/mutants/",
     "tools/tests/",
 )

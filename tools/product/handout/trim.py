@@ -11,8 +11,9 @@ import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 
-from .. import cpp_text
-from ..course import Course
+from tinykv import cpp_text
+from tinykv.course import Course
+
 from .leaks import with_folders
 
 # These come with the last stage.

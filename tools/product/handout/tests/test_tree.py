@@ -8,12 +8,11 @@ import re
 import subprocess
 from pathlib import Path
 
+from product.handout import command, tree
+from tests.helpers import ScratchTest
 from tinykv import cli, course, holes
 from tinykv.console import Failure, UsageError
-from tinykv.handout import command, tree
 from tinykv.workspace import Workspace, here
-
-from ..helpers import ScratchTest
 
 SOLVED = """\
 #include "common/base/your_code_here.h"
@@ -46,7 +45,7 @@ REFERENCE = {
     "graders/handout/open.toml": "class = []\n",
     "graders/handout/open.md": "\n## Whole classes\n",
     "graders/mutants/twice.patch": "-  return x + x;\n",
-    "tools/tinykv/handout/tree.py": "",
+    "tools/product/handout/tree.py": "",
     ".github/workflows/ci.yml": "",
 }
 

@@ -6,12 +6,13 @@ import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
-from ..build import check_path
-from ..cli import first_command
-from ..console import Failure, say, warn
-from ..course import Course
-from ..flags import Parser
-from ..workspace import Workspace, shown
+from tinykv.build import check_path
+from tinykv.cli import first_command
+from tinykv.console import Failure, say, warn
+from tinykv.course import Course
+from tinykv.flags import Parser
+from tinykv.workspace import Workspace, shown
+
 from . import repository
 from .command import ABOUT_THE_COURSE, add_course_flags, chosen_course, write
 

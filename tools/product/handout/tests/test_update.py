@@ -10,12 +10,12 @@ import shutil
 import subprocess
 import textwrap
 
+from product.handout import tree
+from tests.helpers import ScratchTest, git
 from tinykv import cli
 from tinykv.console import Failure
-from tinykv.handout import tree
 from tinykv.workspace import Workspace, here
 
-from ..helpers import ScratchTest, git
 from .test_tree import REFERENCE, SOLVED
 
 FIRST, SECOND = "stage1-standalone/twice.cc", "stage2-raftkv/twice.cc"

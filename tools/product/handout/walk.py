@@ -15,14 +15,15 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from .. import holes, timing
-from ..console import Step
-from ..course import OPEN, Course
-from ..grade import points, verdicts
-from ..grade.book import Order
-from ..gtest_report import FailedCase, Tally, excerpt
-from ..process import capture
-from ..workspace import Workspace, shown
+from tinykv import holes, timing
+from tinykv.console import Step
+from tinykv.course import OPEN, Course
+from tinykv.grade import points, verdicts
+from tinykv.grade.book import Order
+from tinykv.gtest_report import FailedCase, Tally, excerpt
+from tinykv.process import capture
+from tinykv.workspace import Workspace, shown
+
 from . import open_classes, tree
 from .check import REPORT, lay_out
 from .tree import File, Tree

@@ -5,15 +5,14 @@ from __future__ import annotations
 import subprocess
 import sys
 
+from product.handout import tree, trim
+from tests.helpers import ScratchTest
 from tinykv import course
 from tinykv.console import Failure
 from tinykv.course import Course
 from tinykv.grade import points
-from tinykv.handout import tree, trim
 from tinykv.lint import names
 from tinykv.workspace import EDITABLE, here
-
-from ..helpers import ScratchTest
 
 PARTS = ["1", "2a", "2b", "3a", "e1"]
 

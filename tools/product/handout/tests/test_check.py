@@ -8,11 +8,10 @@ import json
 import sys
 from unittest import mock
 
+from product.handout import check
+from product.handout.check import Options
+from tests.helpers import ScratchTest
 from tinykv.console import Failure
-from tinykv.handout import check
-from tinykv.handout.check import Options
-
-from ..helpers import ScratchTest
 
 SOURCE = """\
 #include "common/base/your_code_here.h"

@@ -11,9 +11,8 @@ import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
+from tests.helpers import ScratchTest
 from tinykv.workspace import here
-
-from ..helpers import ScratchTest
 
 SOURCE = here().root / "graders" / "handout"
 

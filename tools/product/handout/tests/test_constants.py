@@ -2,7 +2,7 @@
 
 import unittest
 
-from tinykv.handout.constants import switched
+from product.handout.constants import switched
 
 
 class ConstantsTest(unittest.TestCase):

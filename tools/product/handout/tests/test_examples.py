@@ -5,13 +5,12 @@ import shlex
 import tomllib
 from unittest import mock
 
+from product.handout import examples, tree
+from tests.helpers import ScratchTest
 from tinykv import cli
 from tinykv.course import Course
 from tinykv.grade import command, points
-from tinykv.handout import examples, tree
 from tinykv.workspace import Workspace, here
-
-from ..helpers import ScratchTest
 
 COURSES = (
     Course(),

@@ -8,13 +8,12 @@ import unittest
 from pathlib import Path
 
 from product.book.tests.test_book import rows
+from product.handout import tree, walk
+from tests.helpers import ScratchTest
 from tinykv.course import OPEN, Course
 from tinykv.grade import points
-from tinykv.handout import tree, walk
 from tinykv.holes import part_of
 from tinykv.workspace import Workspace, here
-
-from ..helpers import ScratchTest
 
 
 class WalkTest(unittest.TestCase):

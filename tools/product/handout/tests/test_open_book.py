@@ -7,13 +7,12 @@ import unittest
 from collections.abc import Collection, Mapping
 from functools import cache
 
+from product.handout import open_classes, tree
+from tests.helpers import ScratchTest
 from tinykv import cpp_text
 from tinykv.course import FILE, OPEN, Course
 from tinykv.grade import points
-from tinykv.handout import open_classes, tree
 from tinykv.workspace import EDITABLE, HANDOUT, here
-
-from ..helpers import ScratchTest
 
 BOOK = "docs/book/"
 STAGES = "234"

@@ -13,8 +13,8 @@ import tomllib
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
-from .. import cpp_text, holes
-from ..console import Failure
+from tinykv import cpp_text, holes
+from tinykv.console import Failure
 
 MANIFEST = "graders/handout/open.toml"
 HINT = "choose the state and the private functions"

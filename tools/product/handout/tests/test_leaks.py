@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import unittest
 
-from tinykv.handout import leaks
-from tinykv.handout.leaks import Solution
+from product.handout import leaks
+from product.handout.leaks import Solution
 
 TWO = Solution(
     "1-two",
