@@ -19,13 +19,13 @@ from tinykv import cpp_text
 from tinykv.console import Failure, say, warn
 from tinykv.course import OPEN, Course
 from tinykv.files import listed
-from tinykv.mutants import patches
 from tinykv.solution import SECOND_SOLUTIONS, text_of
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace, here, shown
 
 from .handout import open_classes, repository, tree
 from .handout.check import lay_out
 from .handout.tree import File, Tree
+from .mutants import patches
 
 # The copy has only these files. Users leave others in a checkout, such as backups and hand-outs.
 OF_PROJECT = re.compile(r"(?:common|docs|graders|lsm|proto|stage\d-\w+|tools)/|CMake|README")

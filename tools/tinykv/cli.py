@@ -80,7 +80,7 @@ COMMANDS = {
         "handout": Command("product.handout.command", "generate the tree that students get, or check it"),
         "grade-class": Command("tinykv.grade_class.command", "grade all submissions of a class"),
         "book": Command("product.book.command", "build the book as a site that needs no network"),
-        "mutants": Command("tinykv.mutants.command", "test the graders with planted bugs"),
+        "mutants": Command("product.mutants.command", "test the graders with planted bugs"),
     },
     "Grade in CI": {
         "kit": Command("tinykv.classroom.kit", "compile the given code once, for autograde"),

@@ -15,11 +15,11 @@ from pathlib import Path
 from tinykv import packages, setup
 from tinykv.console import Failure, Step
 from tinykv.lint.names import targets_in
-from tinykv.mutants import patches
 from tinykv.process import cores, follow
 from tinykv.workspace import Workspace
 
 from ..handout.tree import File, write_tree
+from ..mutants import patches
 
 FOLDER = "graders/raft/play/product"
 REFERENCE = "reference"

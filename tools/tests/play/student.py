@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from product.handout import tree
+from product.mutants import patches
 from tinykv.course import Course
-from tinykv.mutants import patches
 from tinykv.workspace import here
 
 from .reader import Reader

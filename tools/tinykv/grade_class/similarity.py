@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path, PurePosixPath
 
 from product.handout.tree import TRACK
+from product.mutants.patches import SOLUTIONS, Patches, apply
 
 from .. import cpp_text
 from ..classroom import layout
@@ -17,7 +18,6 @@ from ..classroom.autograde import write_files
 from ..console import warn
 from ..files import SOURCES
 from ..grade import verdicts
-from ..mutants.patches import SOLUTIONS, Patches, apply
 from ..workspace import Workspace
 from . import gradebook
 from .gradebook import Row

@@ -11,10 +11,10 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 
-from product.handout.tree import File, Tree
+from tinykv import cpp_text
+from tinykv.console import Failure
 
-from .. import cpp_text
-from ..console import Failure
+from ..handout.tree import File, Tree
 from .bug_file import Reader
 from .generated import SWITCH, SWITCH_IN_TREE, including_switch
 from .patches import Mutant

@@ -11,10 +11,9 @@ import sys
 from pathlib import Path
 from unittest import mock
 
-from tinykv.mutants import command
-from tinykv.mutants.command import Options
-
-from ..helpers import ScratchTest
+from product.mutants import command
+from product.mutants.command import Options
+from tests.helpers import ScratchTest
 
 SOURCE = """\
 int Twice(int x) {

@@ -17,15 +17,15 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from product.handout.tree import File, write_tree
+from tinykv import build, cpp_text
+from tinykv.console import Failure
+from tinykv.files import SOURCES
+from tinykv.grade.report import first_error
+from tinykv.lint.clang_tidy import compile_commands
+from tinykv.process import capture
+from tinykv.workspace import Workspace
 
-from .. import build, cpp_text
-from ..console import Failure
-from ..files import SOURCES
-from ..grade.report import first_error
-from ..lint.clang_tidy import compile_commands
-from ..process import capture
-from ..workspace import Workspace
+from ..handout.tree import File, write_tree
 from .patches import Mutant, Patches
 from .shared_build import pieces_of, wrong_bodies
 

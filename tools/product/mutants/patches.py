@@ -11,9 +11,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ..console import Failure, UsageError, did_you_mean
-from ..git import git
-from ..workspace import Workspace
+from tinykv.console import Failure, UsageError, did_you_mean
+from tinykv.git import git
+from tinykv.workspace import Workspace
+
 from . import bug_file
 
 # The folders of the planted bugs and of the correct solutions.

@@ -5,10 +5,10 @@ from __future__ import annotations
 import contextlib
 import io
 
-from tinykv.mutants import choice
-from tinykv.mutants.patches import Patches
+from product.mutants import choice
+from product.mutants.patches import Patches
+from tests.helpers import git
 
-from ..helpers import git
 from .course import SOURCE, THRICE, TWICE, MutantsTest, patch
 
 

@@ -7,10 +7,10 @@ import io
 import random
 import unittest
 
+from product.mutants import bug_file, command, form
+from product.mutants.patches import Patches, apply, parse
 from tinykv.console import Failure, UsageError
 from tinykv.flags import Parser
-from tinykv.mutants import bug_file, command, form
-from tinykv.mutants.patches import Patches, apply, parse
 
 from .course import SOURCE, THRICE, TWICE, MutantsTest
 

@@ -11,12 +11,12 @@ import threading
 from pathlib import Path
 from unittest import mock
 
+from product.mutants import command, trial_tree
+from product.mutants.command import Options
+from product.mutants.patches import apply
 from tinykv.console import Failure, UsageError
 from tinykv.grade import verdicts
 from tinykv.grade.task_process import Ended, Interrupted
-from tinykv.mutants import command, trial_tree
-from tinykv.mutants.command import Options
-from tinykv.mutants.patches import apply
 
 from .course import SOURCE, TEST, THRICE, TWICE, MutantsTest, patch
 

@@ -6,8 +6,8 @@ import contextlib
 import io
 from unittest import mock
 
-from tinykv.mutants import command, score, trials
-from tinykv.mutants.generated import SWITCH
+from product.mutants import command, score, trials
+from product.mutants.generated import SWITCH
 from tinykv.workspace import here
 
 from .course import SCRIPT, SOURCE, MutantsTest, patch

@@ -9,11 +9,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..console import Failure, say
-from ..files import write_atomically
-from ..flags import Parser, seed_count, whole_number
-from ..grade import points
-from ..workspace import Workspace, shown
+from tinykv.console import Failure, say
+from tinykv.files import write_atomically
+from tinykv.flags import Parser, seed_count, whole_number
+from tinykv.grade import points
+from tinykv.workspace import Workspace, shown
+
 from . import rebase, report, score
 from .choice import choose
 from .form import test_programs, unknown_names

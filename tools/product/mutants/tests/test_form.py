@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import unittest
 
+from product.mutants import form
 from tinykv.console import Failure
-from tinykv.mutants import form
 from tinykv.workspace import here
 
 from .course import SOURCE, THRICE, TWICE, MutantsTest

@@ -7,10 +7,11 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 
-from ..console import Failure, did_you_mean
-from ..files import listed
-from ..grade import points
-from ..workspace import Workspace
+from tinykv.console import Failure, did_you_mean
+from tinykv.files import listed
+from tinykv.grade import points
+from tinykv.workspace import Workspace
+
 from .patches import MUTANTS, PAIRS, Mutant, Patches
 
 ID = re.compile(r"[A-Z]\d\d[a-z]?")

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from product.handout import open_classes
-from product.handout.tree import TRACK_MANIFEST, File, exercises_of, holes_of, texts_of
+from tinykv import cpp_text, holes
+from tinykv.mutations import Body
 
-from .. import cpp_text, holes
-from ..mutations import Body
+from ..handout import open_classes
+from ..handout.tree import TRACK_MANIFEST, File, exercises_of, holes_of, texts_of
 
 
 def classes_of(reference: Mapping[str, File]) -> list[open_classes.OpenClass]:

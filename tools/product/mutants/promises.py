@@ -7,12 +7,12 @@ import tomllib
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
-from product.handout.tree import read_reference, texts_of
+from tinykv import cpp_text
+from tinykv.console import Failure, did_you_mean
+from tinykv.grade import points
+from tinykv.workspace import Workspace
 
-from .. import cpp_text
-from ..console import Failure, did_you_mean
-from ..grade import points
-from ..workspace import Workspace
+from ..handout.tree import read_reference, texts_of
 from . import exercises
 from .patches import MUTANTS, Patches
 

@@ -9,15 +9,15 @@ from concurrent.futures import as_completed
 from dataclasses import dataclass
 from pathlib import Path
 
-from product.handout.tree import File, Tree, texts_of
+from tinykv import holes
+from tinykv.console import Failure, Step, UsageError, did_you_mean
+from tinykv.grade import grader, verdicts
+from tinykv.grade.points import Manifest, Task
+from tinykv.mutations import Mutation, mutate
+from tinykv.process import thread_pool
+from tinykv.workspace import Workspace, shown
 
-from .. import holes
-from ..console import Failure, Step, UsageError, did_you_mean
-from ..grade import grader, verdicts
-from ..grade.points import Manifest, Task
-from ..mutations import Mutation, mutate
-from ..process import thread_pool
-from ..workspace import Workspace, shown
+from ..handout.tree import File, Tree, texts_of
 from .exercises import bodies_of
 from .trial_tree import Broken, Found, TrialTree
 

@@ -8,12 +8,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from product.handout.tree import read_reference
+from tinykv.console import Failure, Step, say
+from tinykv.files import write_atomically
+from tinykv.grade import points
+from tinykv.workspace import Workspace
 
-from ..console import Failure, Step, say
-from ..files import write_atomically
-from ..grade import points
-from ..workspace import Workspace
+from ..handout.tree import read_reference
 from .generated import Fate, Generated, GeneratedTrials, generate, select
 
 EQUIVALENT = "graders/mutants/equivalent"

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from ..console import Failure
+from tinykv.console import Failure
 
 SUFFIX = ".bugs"
 

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import PurePosixPath
 
-from ..console import Failure, say
-from ..git import git
-from ..workspace import Workspace
+from tinykv.console import Failure, say
+from tinykv.git import git
+from tinykv.workspace import Workspace
+
 from . import bug_file
 from .form import test_programs
 from .patches import Mutant, Patches, diff_begin

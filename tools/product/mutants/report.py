@@ -7,8 +7,9 @@ import textwrap
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from ..console import GREEN, RED, colour, say
-from ..grade.verdicts import PASSED
+from tinykv.console import GREEN, RED, colour, say
+from tinykv.grade.verdicts import PASSED
+
 from .patches import Mutant
 from .trial_tree import Found
 

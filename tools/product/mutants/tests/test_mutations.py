@@ -8,15 +8,14 @@ import unittest
 
 from product.handout.open_classes import OpenClass
 from product.handout.tree import read_reference
+from product.mutants import score
+from product.mutants.exercises import bodies_in
+from product.mutants.generated import SWITCH, Fate, Generated, generate, select
+from product.mutants.trial_tree import Found
+from tests.helpers import ScratchTest
 from tinykv.console import Failure, UsageError
-from tinykv.mutants import score
-from tinykv.mutants.exercises import bodies_in
-from tinykv.mutants.generated import SWITCH, Fate, Generated, generate, select
-from tinykv.mutants.trial_tree import Found
 from tinykv.mutations import Mutation, mutate
 from tinykv.workspace import here
-
-from ..helpers import ScratchTest
 
 SOURCE = """\
 #include <algorithm>

@@ -5,11 +5,10 @@ from __future__ import annotations
 import contextlib
 import io
 
+from product.mutants import rebase
+from product.mutants.patches import Patches, apply
+from tests.helpers import ScratchTest, git
 from tinykv.console import UsageError
-from tinykv.mutants import rebase
-from tinykv.mutants.patches import Patches, apply
-
-from ..helpers import ScratchTest, git
 
 LINES = [f"int line_{number};" for number in range(30)]
 HEAD = "Bug: a line is wrong\nTests: line_test\n\n"

@@ -2,8 +2,8 @@
 
 import unittest
 
+from product.mutants import promises
 from tinykv.grade import points
-from tinykv.mutants import promises
 from tinykv.workspace import here
 
 from .course import TWICE, MutantsTest

@@ -19,17 +19,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from product import copies
-from product.handout.tree import Tree, write_tree
+from tinykv import gtest_report
+from tinykv.console import duration
+from tinykv.files import listed
+from tinykv.grade import task_process, verdicts
+from tinykv.grade.points import Task
+from tinykv.grade.report import first_error, first_errors
+from tinykv.grade.task_process import Interrupted
+from tinykv.workspace import Workspace, shown
 
-from .. import gtest_report
-from ..console import duration
-from ..files import listed
-from ..grade import task_process, verdicts
-from ..grade.points import Task
-from ..grade.report import first_error, first_errors
-from ..grade.task_process import Interrupted
-from ..workspace import Workspace, shown
+from .. import copies
+from ..handout.tree import Tree, write_tree
 from .patches import FOLDERS
 
 PRESET = "release"

@@ -12,9 +12,10 @@ from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 
-from ..console import Failure, UsageError, say
-from ..git import git
-from ..workspace import Workspace
+from tinykv.console import Failure, UsageError, say
+from tinykv.git import git
+from tinykv.workspace import Workspace
+
 from . import bug_file
 from .patches import Patches, diff_begin
 

@@ -7,8 +7,8 @@ import os
 import unittest
 from unittest import mock
 
+from product.mutants import compiling
 from tinykv.build import BIN
-from tinykv.mutants import compiling
 from tinykv.workspace import here
 
 from .course import SOURCE, MutantsTest, patch

@@ -11,15 +11,15 @@ from concurrent.futures import as_completed
 from dataclasses import replace
 from pathlib import Path
 
-from product.handout.tree import read_reference, write_tree
+from tinykv.console import Failure, Step, say
+from tinykv.files import write_atomically
+from tinykv.grade.grader import Options
+from tinykv.grade.points import Manifest, Task, runs_real_servers
+from tinykv.grade.verdicts import NOT_BUILT, NOT_RUN, PASSED, TOO_SLOW
+from tinykv.process import thread_pool
+from tinykv.workspace import Workspace, shown
 
-from ..console import Failure, Step, say
-from ..files import write_atomically
-from ..grade.grader import Options
-from ..grade.points import Manifest, Task, runs_real_servers
-from ..grade.verdicts import NOT_BUILT, NOT_RUN, PASSED, TOO_SLOW
-from ..process import thread_pool
-from ..workspace import Workspace, shown
+from ..handout.tree import read_reference, write_tree
 from .form import test_programs, tests_next_to, unit_tests
 from .generated import quick_runs_first
 from .patches import Mutant
