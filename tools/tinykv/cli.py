@@ -78,7 +78,7 @@ COMMANDS = {
     "Take or teach the course": {
         "start": Command("product.handout.start", "create a folder with the exercises, ready to work in"),
         "handout": Command("product.handout.command", "generate the tree that students get, or check it"),
-        "grade-class": Command("tinykv.grade_class.command", "grade all submissions of a class"),
+        "grade-class": Command("product.grade_class.command", "grade all submissions of a class"),
         "book": Command("product.book.command", "build the book as a site that needs no network"),
         "mutants": Command("product.mutants.command", "test the graders with planted bugs"),
     },

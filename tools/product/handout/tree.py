@@ -77,7 +77,6 @@ REFERENCE_ONLY = (
     "stage2-raftkv/raftstore/extras/region_sleep_test.cc",
     "stage2-raftkv/raftstore/extras/repairs_test.cc",
     "stage2-raftkv/raftstore/region_life_test",
-    "tools/tinykv/grade_class/",
     "tools/tests/",
 )
 

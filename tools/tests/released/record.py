@@ -17,12 +17,12 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from product.grade_class.tests.test_command import HALF, RELEASE, RIGHT
 from product.handout.tree import ENGINE_OF_STAGES, GIVEN, TRACK
 from tinykv.classroom.autograde import ASSEMBLE
 from tinykv.workspace import EDITABLE
 
 from ..dead_client import DeadClient, field
-from ..grade_class.test_command import HALF, RELEASE, RIGHT
 from .servers import SECONDS_MAX, Servers
 
 Commands = list[list[str]]

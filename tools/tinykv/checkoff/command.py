@@ -32,7 +32,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv checkoff with the flags in `words`."""
     parser.add_argument("part", metavar="PART", help="a part that has exercises, such as 2a")
     if not workspace.is_handout:
-        from ..grade_class import checkoff  # Hand-outs lack this module.
+        from product.grade_class import checkoff  # Hand-outs lack this module.
 
         return checkoff.command(workspace, parser, words)
     parser.epilog = HELP
