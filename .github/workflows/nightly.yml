@@ -153,7 +153,7 @@ jobs:
           git worktree add "$RUNNER_TEMP/old" 30b629e
           (cd "$RUNNER_TEMP/old" && cmake --preset release && cmake --build build/release --target $PROGRAMS)
           cmake --preset release && cmake --build build/release --target $PROGRAMS mistakes_test
-      - run: TINYKV_OLD_PROGRAMS="$RUNNER_TEMP/old/build/release/bin" python3 -m unittest tests.bad_day.test_upgrade
+      - run: TINYKV_OLD_PROGRAMS="$RUNNER_TEMP/old/build/release/bin" python3 -m unittest product.cluster_tests.test_upgrade
         working-directory: tools
       - run: |
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 1000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 1000 + 1000))

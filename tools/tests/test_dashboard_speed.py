@@ -1,6 +1,6 @@
 """Tests what the dashboard says about speed, in a real browser with chosen answers.
 
-bad_day/test_slowness.py does the same with a real cluster.
+tools/product/cluster_tests/test_slowness.py does the same with a real cluster.
 """
 
 import json

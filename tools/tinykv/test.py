@@ -37,7 +37,7 @@ SLOW = "slow"  # This is also the label of the slow test programs; see tinykv_te
 # Programs with these labels use neither real time nor servers, so they can run at a low priority.
 SIMULATED = {"simulation", "sim", "check", "fuzz"}
 # These Python tests mostly wait for real clusters, so they run beside the others.
-WAITING = ("tests.bad_day.", "tests.released.")
+WAITING = ("product.cluster_tests.", "product.release_tests.")
 # Only the nightly run tests the benchmarks: the programs with this label, and this Python package.
 BENCH = "bench"
 

@@ -29,7 +29,7 @@ from .check import REPORT, lay_out
 from .tree import File, Tree
 
 # The archive of a release has the students' files of a solved hand-out in the folder SOLVED.
-RELEASES, SOLVED = "tools/tests/released", "solved/"
+RELEASES, SOLVED = "tools/product/release_tests", "solved/"
 
 
 @dataclass(frozen=True)

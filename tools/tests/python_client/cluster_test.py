@@ -12,11 +12,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 import tinykv_client as tkv
+
+from product.cluster_tests.cluster import ClusterTest
 from tinykv import history
 from tinykv.cluster import security
 from tinykv.workspace import here
 
-from ..bad_day.cluster import ClusterTest
 from .tools import Network, lose_answer, lose_request, wait_until
 
 GROUPS = "aimz"  # Regions will begin at these keys.

@@ -10,7 +10,8 @@ from types import SimpleNamespace
 import tinykv_client as tkv
 from tinykv_client import pack, unpack
 
-from ..bad_day.cluster import ClusterTest
+from product.cluster_tests.cluster import ClusterTest
+
 from .tools import ROOT, Network, commits, lose_answer, lose_request, python_blocks, wait_until
 
 CLIENTS = 5

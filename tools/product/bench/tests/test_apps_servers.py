@@ -10,8 +10,8 @@ from product.bench import transactions
 from product.bench.apps import command, delay, peers
 from product.bench.apps.job import GENERATOR, ROWS, Job
 from product.bench.apps.subjects import AtSnapshotLevel, Generated
+from product.cluster_tests.cluster import BIN
 from product.harness import CTL, Ctl
-from tests.bad_day.cluster import BIN
 from tests.helpers import ScratchTest
 from tinykv.console import Failure
 

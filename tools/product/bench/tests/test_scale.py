@@ -6,7 +6,7 @@ import json
 import unittest
 
 from product.bench import scale
-from tests.bad_day.cluster import BIN
+from product.cluster_tests.cluster import BIN
 from tests.helpers import ScratchTest
 
 

@@ -4,8 +4,8 @@ import re
 import shutil
 import unittest
 
-from tests.bad_day.cluster import ClusterTest
-from tests.dead_client import DeadClient, field
+from product.cluster_tests.cluster import ClusterTest
+from product.cluster_tests.dead_client import DeadClient, field
 from tinykv.workspace import here
 
 PICTURE = here().root / "tools/product/book/pictures/stage4/versions.txt"

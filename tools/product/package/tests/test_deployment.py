@@ -187,7 +187,7 @@ class ComposeTest(ServersTest):
         self.wait_until_none(self.problems_of_health_check)
         wanted = {*panel_queries(), *selectors(panel_queries() + alert_queries())}
         wanted.remove("tinykv_certificate_expiry_seconds")  # Only servers with TLS have it.
-        # Only a sick cluster has findings. The tests in bad_day check this metric.
+        # Only a sick cluster has findings. The tests in cluster_tests check this metric.
         wanted = {query for query in wanted if "tinykv_scheduler_finding" not in query}
         self.assertGreater(len(wanted), 80)
         self.wait_until_none(lambda: self.problems_of_queries(wanted))

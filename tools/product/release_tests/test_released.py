@@ -11,6 +11,7 @@ from pathlib import Path
 
 from product import install
 from product.clients import own_client
+from tests.helpers import ScratchTest
 from tinykv import cli, course
 from tinykv.classroom import sandbox
 from tinykv.console import Failure
@@ -18,7 +19,6 @@ from tinykv.grade import points
 from tinykv.ports import free_ports
 from tinykv.workspace import here
 
-from ..helpers import ScratchTest
 from .record import ASYNC_KEYS, RESERVED, grade_class
 from .servers import Servers
 

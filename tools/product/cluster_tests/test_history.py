@@ -8,8 +8,8 @@ import subprocess
 import threading
 import time
 
-from ..dead_client import field
 from .cluster import SECONDS_MAX, ClusterTest
+from .dead_client import field
 from .test_backup import random_pairs
 
 DELETED = "was deleted with its history"

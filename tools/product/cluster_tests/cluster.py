@@ -11,9 +11,9 @@ import urllib.request
 from pathlib import Path
 
 from product import harness
+from tests.helpers import ScratchTest
 
-from ..dead_client import DeadClient
-from ..helpers import ScratchTest
+from .dead_client import DeadClient
 
 ROOT = Path(__file__).resolve().parents[3]
 BIN = ROOT / "build/release/bin"

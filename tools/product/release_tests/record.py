@@ -1,7 +1,7 @@
 """Records the data and the output of a release, for test_released.py. It needs curl and bubblewrap.
 
 Build a checkout of the release. Then run this in the folder tools:
-    python3 -m tests.released.record CHECKOUT tests/released/COMMIT.tar.xz
+    python3 -m product.release_tests.record CHECKOUT product/release_tests/COMMIT.tar.xz
 
 Stage 4 needs format level 4, so earlier versions of this file wrote the archives before ea0b741b.
 """
@@ -17,12 +17,12 @@ import tarfile
 import tempfile
 from pathlib import Path
 
+from product.cluster_tests.dead_client import DeadClient, field
 from product.grade_class.tests.test_command import HALF, RELEASE, RIGHT
 from product.handout.tree import ENGINE_OF_STAGES, GIVEN, TRACK
 from tinykv.classroom.autograde import ASSEMBLE
 from tinykv.workspace import EDITABLE
 
-from ..dead_client import DeadClient, field
 from .servers import SECONDS_MAX, Servers
 
 Commands = list[list[str]]

@@ -6,7 +6,8 @@ import re
 import threading
 import time
 
-from ..browser import document_at, needs_browser
+from tests.browser import document_at, needs_browser
+
 from .cluster import ClusterTest
 from .test_lock_waits import Session
 
