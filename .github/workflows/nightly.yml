@@ -124,7 +124,7 @@ jobs:
       - run: |
           ./tinykv setup
           cmake --preset release && cmake --build build/release --target tinykv-dev tinykv-ctl
-      - run: TINYKV_EACH_GRPCIO=1 python3 -m unittest tests.python_client.test_package -k with_older_libraries
+      - run: TINYKV_EACH_GRPCIO=1 python3 -m unittest product.python.tests.test_package -k with_older_libraries
         working-directory: tools
 
   bench:

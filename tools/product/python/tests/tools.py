@@ -10,7 +10,7 @@ from pathlib import Path
 from tinykv_client import ConflictError
 from tinykv_client._channels import Code, Failure
 
-ROOT = Path(__file__).resolve().parents[3]
+ROOT = Path(__file__).resolve().parents[4]
 SOURCE = ROOT / "tools/product/python"
 BIN = Path(os.environ.get("TINYKV_DEV", ROOT / "build/release/bin/tinykv-dev")).parent
 
