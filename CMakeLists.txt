@@ -39,7 +39,7 @@ if(TINYKV_WITH_GRPC)
 endif()
 add_subdirectory(graders)             # simulation, checkers, tasks
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)
-  add_subdirectory(tools/soak)        # the load of ./tinykv soak, which checks all answers
+  add_subdirectory(tools/tinykv/soak/load_generator)
 endif()
 if(TINYKV_PRODUCT AND TINYKV_WITH_GRPC)
   add_subdirectory(tools/product)     # benchmarks and fuzzers

@@ -39,6 +39,7 @@ WITHDRAWN = (
     "graders/bench/",
     "graders/clients/",
     "graders/soak/",
+    "tools/soak/",
     "tools/tests/",
     "tools/tinykv/archive.py",
     "tools/tinykv/bench/",

@@ -35,7 +35,7 @@ def test_programs(workspace: Workspace) -> dict[str, list[str]]:
 
 def unit_tests(tests: Mapping[str, Sequence[str]]) -> set[str]:
     """Returns the test programs that belong neither to the graders nor to the tools above them."""
-    others = ("graders/", "tools/soak/", "tools/product/")
+    others = ("graders/", "tools/tinykv/soak/", "tools/product/")
     return {name for name, sources in tests.items() if not sources[0].startswith(others)}
 
 

@@ -148,10 +148,10 @@ const char* where = "// Nobody";
         self.assertEqual(len(self.layers("graders/sim/world.h", lsm__a_test_h="")), 1)
 
     def test_the_soak_test_and_the_tools_of_the_product_are_above_the_graders(self) -> None:
-        self.assertEqual(self.layers("graders/sim/world.h", tools__soak__a_cc=""), [])
+        self.assertEqual(self.layers("graders/sim/world.h", tools__tinykv__soak__a_cc=""), [])
         self.assertEqual(self.layers("lsm/a_test_util.h", tools__product__fuzz__a_cc=""), [])
         self.assertEqual(len(self.layers("graders/sim/world.h", tools__ctl__a_cc="")), 1)
-        self.assertEqual(len(self.layers("tools/soak/bank.h", tools__ctl__a_cc="")), 1)
+        self.assertEqual(len(self.layers("tools/tinykv/soak/bank.h", tools__ctl__a_cc="")), 1)
 
     def test_only_tests_and_graders_include_what_tests_share(self) -> None:
         self.assertEqual(self.layers("lsm/a_test_util.h", lsm__a_test_cc=""), [])

@@ -31,7 +31,7 @@ LAYERS = [
     "stage4-txn",
     "tools",
     "graders",
-    "tools/soak",
+    "tools/tinykv",
     "tools/product",
 ]
 

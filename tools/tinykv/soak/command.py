@@ -198,7 +198,7 @@ def run_short(workspace: Workspace) -> Outcome:
 def run_once(workspace: Workspace) -> Outcome:
     """Injects each fault once, for ./tinykv test --all. The load is low, for busy machines."""
     network = best_network()
-    # A test of its own runs transactions on real servers (tools/soak/bank_test.cc).
+    # A test of its own runs transactions on real servers (load_generator/bank_test.cc).
     stage = min(newest(workspace, network), plans.TRANSACTIONS - 1)
     # From stage 3 on, some faults repeat others, and are left out to save time. Each store leads
     # some regions and follows in others, so the faults of a follower are like those of a leader. An

@@ -127,10 +127,10 @@ class Load:
 
 
 def key_text(number: int) -> str:
-    """Returns a key as the program writes it (tools/soak/soak_values.cc)."""
+    """Returns a key as the program writes it (load_generator/soak_values.cc)."""
     return f"soak-{number:08}"
 
 
 def account_text(number: int) -> str:
-    """Returns the key of an account (tools/soak/bank.cc)."""
+    """Returns the key of an account (load_generator/bank.cc)."""
     return f"account-{number:08}"

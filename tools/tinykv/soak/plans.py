@@ -19,7 +19,7 @@ SCHEDULERS = {2: (), 3: (1, 2, 3), 4: (1, 2, 3)}
 MEMTABLE_BYTES = 4 << 20
 BLOCK_CACHE_BYTES = 16 << 20
 LOG_ENTRIES_MAX = 2000
-# The load reads snapshots that are up to half as old (tools/soak/bank.cc).
+# The load reads snapshots that are up to half as old (load_generator/bank.cc).
 KEEP_VERSIONS_SECONDS = 60
 
 # The scheduler replaces the peers of a store that has been silent for this time. The servers accept
@@ -76,7 +76,7 @@ class Plans:
         host = members[number]
         places = [f"{n}={self.network.seen_from(host, other)}" for n, other in members.items()]
         return {
-            "--cluster.id": "1",  # tools/soak/timestamp_probe.h has the same number.
+            "--cluster.id": "1",  # load_generator/timestamp_probe.h has the same number.
             "--cluster.store-id": str(number),
             "--cluster.stores": ",".join(places),
         }

@@ -34,7 +34,7 @@ from .servers import Server
 from .verdicts import MIB, Bounds, Verdict
 
 VALUE_BYTES_MAX = 4096
-VALUE_BYTES = VALUE_BYTES_MAX // 3  # The mean (tools/soak/soak_values.cc).
+VALUE_BYTES = VALUE_BYTES_MAX // 3  # The mean (load_generator/soak_values.cc).
 WORKERS = 16
 
 # The deadline of a call. The client's default of 5 s is too short for a busy machine.

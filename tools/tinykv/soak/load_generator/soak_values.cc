@@ -1,4 +1,4 @@
-#include "tools/soak/soak_values.h"
+#include "tools/tinykv/soak/load_generator/soak_values.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "tools/soak/timestamp_checker.h"
+#include "tools/tinykv/soak/load_generator/timestamp_checker.h"
 
 #include "common/base/strings.h"
 

@@ -20,8 +20,8 @@
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "common/base/version.h"
-#include "tools/soak/bank_load.h"
-#include "tools/soak/soak_load.h"
+#include "tools/tinykv/soak/load_generator/bank_load.h"
+#include "tools/tinykv/soak/load_generator/soak_load.h"
 
 namespace tinykv::soak {
 namespace {

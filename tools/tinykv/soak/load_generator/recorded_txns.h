@@ -23,7 +23,7 @@
 #include "common/base/random.h"
 #include "common/client/txn/database.h"
 #include "graders/check/jepsen_writer.h"
-#include "tools/soak/bank.h"
+#include "tools/tinykv/soak/load_generator/bank.h"
 
 namespace tinykv::soak {
 

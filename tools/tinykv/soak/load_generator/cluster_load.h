@@ -18,9 +18,9 @@
 #include "common/env/clock.h"
 #include "common/env/executor.h"
 #include "graders/check/jepsen_writer.h"
-#include "tools/soak/counters.h"
-#include "tools/soak/timestamp_checker.h"
-#include "tools/soak/timestamp_probe.h"
+#include "tools/tinykv/soak/load_generator/counters.h"
+#include "tools/tinykv/soak/load_generator/timestamp_checker.h"
+#include "tools/tinykv/soak/load_generator/timestamp_probe.h"
 
 namespace tinykv::soak {
 

@@ -18,7 +18,7 @@
 #include "common/base/mutex.h"
 #include "common/env/executor.h"
 #include "proto/schedulerpb.grpc.pb.h"
-#include "tools/soak/timestamp_checker.h"
+#include "tools/tinykv/soak/load_generator/timestamp_checker.h"
 
 namespace tinykv::soak {
 

@@ -1,4 +1,4 @@
-#include "tools/soak/register_checker.h"
+#include "tools/tinykv/soak/load_generator/register_checker.h"
 
 #include <algorithm>
 

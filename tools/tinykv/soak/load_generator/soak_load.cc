@@ -1,4 +1,4 @@
-#include "tools/soak/soak_load.h"
+#include "tools/tinykv/soak/load_generator/soak_load.h"
 
 #include <algorithm>
 #include <optional>
@@ -8,7 +8,7 @@
 #include "common/base/status.h"
 #include "common/client/raw_client.h"
 #include "common/client/store_routes.h"
-#include "tools/soak/soak_values.h"
+#include "tools/tinykv/soak/load_generator/soak_values.h"
 
 namespace tinykv::soak {
 namespace {

@@ -1,6 +1,6 @@
 // These tests run the load against a store in memory. The load must report all wrong answers, and
 // no correct ones.
-#include "tools/soak/soak_load.h"
+#include "tools/tinykv/soak/load_generator/soak_load.h"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 #include "common/base/mutex.h"
 #include "common/base/status.h"
 #include "graders/fakes/toy_store.h"
-#include "tools/soak/soak_values.h"
+#include "tools/tinykv/soak/load_generator/soak_values.h"
 
 namespace tinykv::soak {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/soak/cluster_load.h"
+#include "tools/tinykv/soak/load_generator/cluster_load.h"
 
 #include <optional>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "tools/soak/bank.h"
+#include "tools/tinykv/soak/load_generator/bank.h"
 
 #include <charconv>
 #include <chrono>

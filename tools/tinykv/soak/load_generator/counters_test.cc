@@ -1,4 +1,4 @@
-#include "tools/soak/counters.h"
+#include "tools/tinykv/soak/load_generator/counters.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // This test runs a whole cluster of stage4-server processes with a scheduler.
-#include "tools/soak/bank_load.h"
+#include "tools/tinykv/soak/load_generator/bank_load.h"
 
 #include <gtest/gtest.h>
 

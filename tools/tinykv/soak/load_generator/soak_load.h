@@ -27,9 +27,9 @@
 #include "absl/status/statusor.h"
 #include "common/env/clock.h"
 #include "common/env/executor.h"
-#include "tools/soak/cluster_load.h"
-#include "tools/soak/register_checker.h"
-#include "tools/soak/store_probe.h"
+#include "tools/tinykv/soak/load_generator/cluster_load.h"
+#include "tools/tinykv/soak/load_generator/register_checker.h"
+#include "tools/tinykv/soak/load_generator/store_probe.h"
 
 namespace tinykv::soak {
 

@@ -24,7 +24,7 @@
 #include "common/client/region_routes.h"
 #include "common/env/executor.h"
 #include "proto/tinykvpb.grpc.pb.h"
-#include "tools/soak/register_checker.h"
+#include "tools/tinykv/soak/load_generator/register_checker.h"
 
 namespace tinykv::soak {
 

@@ -1,4 +1,4 @@
-#include "tools/soak/recorded_txns.h"
+#include "tools/tinykv/soak/load_generator/recorded_txns.h"
 
 #include <map>
 #include <numeric>

@@ -15,9 +15,9 @@
 #include "common/base/random.h"
 #include "common/client/txn/database.h"
 #include "common/env/executor.h"
-#include "tools/soak/bank.h"
-#include "tools/soak/cluster_load.h"
-#include "tools/soak/recorded_txns.h"
+#include "tools/tinykv/soak/load_generator/bank.h"
+#include "tools/tinykv/soak/load_generator/cluster_load.h"
+#include "tools/tinykv/soak/load_generator/recorded_txns.h"
 
 namespace tinykv::soak {
 

@@ -1,4 +1,4 @@
-#include "tools/soak/timestamp_probe.h"
+#include "tools/tinykv/soak/load_generator/timestamp_probe.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "tools/soak/bank_load.h"
+#include "tools/tinykv/soak/load_generator/bank_load.h"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "tools/soak/store_probe.h"
+#include "tools/tinykv/soak/load_generator/store_probe.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include "common/client/raw_client.h"
 #include "graders/fakes/toy_regions.h"
 #include "graders/fakes/toy_store.h"
-#include "tools/soak/soak_values.h"
+#include "tools/tinykv/soak/load_generator/soak_values.h"
 
 namespace tinykv::soak {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/soak/store_probe.h"
+#include "tools/tinykv/soak/load_generator/store_probe.h"
 
 #include <chrono>
 #include <utility>
@@ -9,7 +9,7 @@
 #include <grpcpp/security/credentials.h>
 
 #include "common/client/attempt.h"
-#include "tools/soak/soak_values.h"
+#include "tools/tinykv/soak/load_generator/soak_values.h"
 
 namespace tinykv::soak {
 namespace {
