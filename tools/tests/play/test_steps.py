@@ -12,7 +12,7 @@ from unittest import mock
 
 from tinykv import build
 from tinykv.console import Failure
-from tinykv.grade import points
+from tinykv.grade import playable, points
 from tinykv.grade.grader import Options, grade
 from tinykv.play import opening, steps
 from tinykv.play.core import TARGET, Core
@@ -54,7 +54,7 @@ def state_of(frame: dict[str, Any]) -> list[object]:
 class TasksTest(unittest.TestCase):
     def test_each_task_of_part_2a_opens(self) -> None:
         listed = [task.id for task in points.load(here()).chosen(["2a"], [])]
-        self.assertCountEqual(opening.TASKS, listed)
+        self.assertCountEqual(playable.TASKS, listed)
 
 
 class StepsTest(unittest.TestCase):
@@ -83,7 +83,7 @@ class StepsTest(unittest.TestCase):
         return recording
 
     def test_a_recording_has_the_failure_and_the_steps_of_the_report(self) -> None:
-        for result in grade(self.core.workspace, Options(only=steps.TASKS)).tasks:
+        for result in grade(self.core.workspace, Options(only=playable.SCENE_TASKS)).tasks:
             with self.subTest(result.task):
                 recording = self.recorded(result.task)
                 found = [recording[key] for key in ("seed", "verdict", "sentence")]

@@ -12,6 +12,7 @@ from dataclasses import replace
 from ..workspace import Workspace
 from . import causes, points, progress, verdicts
 from .book import Order
+from .playable import SEED_TASKS, TASKS
 from .points import Manifest, Task
 from .report import error_place
 from .result import NextStep, Report, TaskResult
@@ -23,10 +24,8 @@ FILES_SHOWN_MAX = 3
 
 def playground_tasks(workspace: Workspace) -> dict[str, bool]:
     """Returns the tasks that ./tinykv play can open, each with whether it takes --seed."""
-    from ..play import opening  # That module imports the grader.
-
     has_playground = (workspace.root / "graders/raft/play").is_dir()
-    return {task: task in opening.SEED_TASKS for task in opening.TASKS if has_playground}
+    return {task: task in SEED_TASKS for task in TASKS if has_playground}
 
 
 def advised(

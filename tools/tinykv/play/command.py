@@ -10,6 +10,7 @@ from pathlib import Path
 from .. import build
 from ..console import Failure, say
 from ..flags import Parser, seed, whole_number
+from ..grade.playable import SEED_TASKS, TASKS
 from ..workspace import Workspace
 from . import opening, tour
 from .core import TARGET, Core, reason_of
@@ -56,11 +57,11 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         if options.what or options.check or (options.seed, options.port) != (None, None):
             parser.error("--site takes no other arguments")
         return write_site(workspace, site)
-    is_task = options.what in opening.TASKS
+    is_task = options.what in TASKS
     if options.check and (options.what is None or is_task):
         parser.error("--check needs a file or the name of a script")
-    if options.seed is not None and options.what not in opening.SEED_TASKS:
-        parser.error(f"--seed works only with {', '.join(opening.SEED_TASKS)}")
+    if options.seed is not None and options.what not in SEED_TASKS:
+        parser.error(f"--seed works only with {', '.join(SEED_TASKS)}")
     if not (workspace.root / "graders/raft/play").is_dir():
         raise Failure("the playground comes with stage 2, which this tree does not have yet")
     name = Path(options.what or "").stem

@@ -7,20 +7,15 @@ from pathlib import Path
 
 from ..console import Failure, Step, UsageError, did_you_mean
 from ..grade.grader import Options, grade
+from ..grade.playable import SCENE_TASKS, SEARCH_TASK, TASKS, TRACE_TASKS
 from ..grade.verdicts import PASSED
 from ..workspace import Workspace
 from . import steps, tour
 from .core import Core, reason_of
 from .server import SCRIPT_BYTES_MAX
-from .shelf import SCRIPT_TASKS, scripts_of
+from .shelf import scripts_of
 
-SEARCH_TASK = "2a-search"
 SEARCH_SECONDS_MAX = 600
-# The runs of these tasks have clocks and slow disks. No script has these, so the page shows traces.
-TRACE_TASKS = ("2a-network", "2a-crash")
-SEED_TASKS = (*steps.TASKS, *TRACE_TASKS)
-TASKS = (*SCRIPT_TASKS, SEARCH_TASK, *SEED_TASKS)
-
 TRACE_BYTES_MAX = 64 << 20
 
 
@@ -53,7 +48,7 @@ def failure_of(core: Core, task: str, seed: int | None) -> tuple[str, str]:
     if task in TRACE_TASKS:
         return task, failed_trace(core, task, seed)
     with Step(f"running {task}"):
-        if task in steps.TASKS:
+        if task in SCENE_TASKS:
             return task, failed_steps(core, task, seed)
         return (task, failed_search(core)) if task == SEARCH_TASK else failed_script(core, task)
 

@@ -6,18 +6,11 @@ import json
 from collections.abc import Mapping
 from pathlib import Path
 
+from ..grade.playable import SCRIPT_TASKS
 from ..workspace import Workspace
 from .tour import tour_of
 
 PAGE = Path(__file__).parent / "page"
-
-# The scripts of these tasks are in these folders. Those of stage 3 need features of the members.
-SCRIPT_TASKS = {
-    "2a-start": "graders/raft/scripts/start",
-    "2a-leader": "graders/raft/scripts/leader",
-    "2a-election": "graders/raft/scripts/election",
-    "2a-replication": "graders/raft/scripts/replication",
-}
 
 # This task skips the open holes of replication. The mark says so (graders/raft/play/session.h).
 MARKS = {"2a-leader": " (No replication.)"}

@@ -12,8 +12,6 @@ from ..grade.grader import Options
 from ..grade.verdicts import CRASHED, PASSED
 from .core import MARK, PRINTED_SHOWN, Core, Run, reason_of
 
-TASKS = ("2a-log", "2a-ready", "2a-vote", "2a-follower", "2a-timeout", "2a-budget")
-
 
 def recorded(core: Core, task: str, seed: int | None) -> dict[str, Any] | None:
     """Returns the first failure of a task for page/recording.js, or None if the task passes.
