@@ -18,17 +18,13 @@ from types import ModuleType
 from tinykv import cpp_text
 from tinykv.console import Failure, say, warn
 from tinykv.course import OPEN, Course
-from tinykv.files import listed
 from tinykv.solution import SECOND_SOLUTIONS, text_of
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace, here, shown
 
 from .handout import open_classes, repository, tree
 from .handout.check import lay_out
-from .handout.tree import File, Tree
+from .handout.tree import File, Tree, read_project
 from .mutants import patches
-
-# The copy has only these files. Users leave others in a checkout, such as backups and hand-outs.
-OF_PROJECT = re.compile(r"(?:common|docs|graders|lsm|proto|stage\d-\w+|tools)/|CMake|README")
 
 # No other part needs these, so a course may leave them out.
 OPTIONAL_PARTS = ("4e",)
@@ -55,16 +51,6 @@ def write(checkout: Workspace, solution: str, stage: int, copy: Workspace) -> No
     lay_out(files, copy)
     if EDITABLE in files:
         say(f"the student's files are listed in {shown(copy.root / EDITABLE)}")
-
-
-def read_project(checkout: Workspace) -> Tree:
-    """Reads the files of the project, with their uncommitted changes."""
-    paths = {name: checkout.root / name for name in listed(checkout) if OF_PROJECT.match(name)}
-    return {
-        name: File(path.read_bytes(), path.stat().st_mode & 0o777)
-        for name, path in paths.items()
-        if path.is_file()
-    }
 
 
 def patched(reference: Tree, files: Sequence[Path]) -> Tree:

@@ -16,7 +16,7 @@ from tinykv.grade import points
 from tinykv.gtest_report import show
 from tinykv.workspace import EDITABLE, Workspace, shown
 
-from . import check, repository, tree, walk
+from . import check, hole_check, repository, tree, walk
 
 USAGE = """\
 ./tinykv handout DIR [COURSE FLAGS] [--release OWNER/REPOSITORY@COMMIT]
@@ -104,8 +104,6 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if read.check_cluster:
         if len(words) > 1:
             parser.error("--check-cluster takes no other arguments")
-        from . import hole_check  # That module imports this package.
-
         return hole_check.run(workspace)
     if read.check == (read.folder is not None):
         parser.error("either DIR or --check is required")

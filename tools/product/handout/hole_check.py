@@ -23,10 +23,10 @@ from tinykv.ports import HOST, free_ports
 from tinykv.workspace import Workspace, shown
 
 from ..harness import POLL_SECONDS
-from ..solution_tree import read_project
 from . import open_classes, tree
 from .check import lay_out
 from .hole_workload import Workload
+from .tree import read_project
 
 STAGES = ("2", "3", "4")
 

@@ -135,6 +135,9 @@ PIN = PLACES["autograding.yml"]
 NO_RELEASE = "OWNER/REPOSITORY", "0" * 40
 RELEASE = re.compile(r"(?P<repository>[\w.-]+/[\w.-]+)@(?P<commit>[0-9a-f]{40})")
 
+# read_project() reads only these. Users leave other files in a checkout, such as backups.
+OF_PROJECT = re.compile(r"(?:common|docs|graders|lsm|proto|stage\d-\w+|tools)/|CMake|README")
+
 
 @dataclass(frozen=True)
 class File:
@@ -164,6 +167,16 @@ def read_reference(workspace: Workspace) -> Tree:
             raise Failure(f"{name} is not a plain file; a hand-out cannot contain it")
         tree[name] = File(path.read_bytes(), path.stat().st_mode & 0o777)
     return tree
+
+
+def read_project(checkout: Workspace) -> Tree:
+    """Reads the files of the project, with their uncommitted changes."""
+    paths = {name: checkout.root / name for name in listed(checkout) if OF_PROJECT.match(name)}
+    return {
+        name: File(path.read_bytes(), path.stat().st_mode & 0o777)
+        for name, path in paths.items()
+        if path.is_file()
+    }
 
 
 def released_tree(workspace: Workspace, course: Course) -> Tree:

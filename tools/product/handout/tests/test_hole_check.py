@@ -7,8 +7,8 @@ import io
 import subprocess
 from unittest import mock
 
-from product import solution_tree
 from product.handout import hole_check, open_classes, tree
+from product.handout.tree import read_project
 from tests.helpers import ScratchTest
 from tinykv.console import Failure
 from tinykv.workspace import here
@@ -78,7 +78,7 @@ class HoleCheckTest(ScratchTest):
         self.down.assert_called_once()
 
     def test_each_hole_and_exercise_of_the_course_gets_a_marker(self) -> None:
-        reference = solution_tree.read_project(here())
+        reference = read_project(here())
         _, places = hole_check.marked(tree.texts_of(reference), self.records)
         ids = {hole.id for found in tree.holes_of(reference).values() for hole in found}
         ids |= {one.id for one in tree.exercises_of(reference, open_classes.MANIFEST)}
