@@ -8,11 +8,14 @@ from __future__ import annotations
 
 import re
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 
-from tinykv.console import Failure
+from tinykv.console import Failure, say
 from tinykv.files import cache_folder, listed
+from tinykv.flags import Parser
 from tinykv.git import git
+from tinykv.lint import command as lint
 from tinykv.lint.checks import Check, analyse
 from tinykv.lint.clang_tidy import CLANG_TIDY
 from tinykv.process import capture, version_of
@@ -35,6 +38,21 @@ TESTS = re.compile(r"[/_]tests/")
 
 # The full names of modules begin in these folders. Users install the second one by itself.
 MYPYPATH = "tools:tools/product/python"
+
+
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv lint in a checkout, where it also has --new."""
+    lint.add_flags(parser)
+    about = f"run only clang-tidy, ruff and mypy, on the files added after {RELEASE}"
+    parser.add_argument("--new", action="store_true", help=about)
+    options = parser.parse(words)
+    lint.prepare(workspace, options)
+    if not options.new:
+        return lint.run(workspace, lint.all_checks(workspace))
+    if (added := added_since(workspace, RELEASE)) is None:
+        say(f"skipped: the history of this checkout lacks commit {RELEASE}")
+        return 0
+    return lint.run(workspace, checks_of(workspace, added))
 
 
 def added_since(workspace: Workspace, release: str) -> list[str] | None:

@@ -29,62 +29,106 @@ class Command:
 
     `module` is the full name of a module. It defines `command(workspace, parser, words)`, which
     adds its flags to the parser, parses the words, runs the command, and returns the exit status.
+
+    Some commands can do more in a checkout than in a hand-out. There, the module `in_checkout` runs
+    instead, and builds on `module`.
     """
 
     module: str
     summary: str
+    in_checkout: str = ""
 
 
 # The commands by group, in the order of the help.
 COMMANDS = {
     "Run a server": {
-        "up": Command("tinykv.cluster.up", "build and start a server or a cluster; print its addresses"),
-        "status": Command("tinykv.cluster.status", "show which servers run and whether they are healthy"),
+        "up": Command(
+            "tinykv.cluster.up", "build and start a server or a cluster; print its addresses"
+        ),
+        "status": Command(
+            "tinykv.cluster.status", "show which servers run and whether they are healthy"
+        ),
         "down": Command("tinykv.cluster.down", "stop the servers; their data is kept"),
-        "package": Command("product.package.debs", "make Debian packages and an archive of the programs"),
+        "package": Command(
+            "product.package.debs", "make Debian packages and an archive of the programs"
+        ),
         "configure": Command("product.configure.command", "write the files for several machines"),
-        "dev": Command("tinykv.cluster.dev", "run a whole cluster in one process and in memory, for tests"),
+        "dev": Command(
+            "tinykv.cluster.dev", "run a whole cluster in one process and in memory, for tests"
+        ),
     },
     "Work on the project": {
-        "build": Command("tinykv.build", "compile a preset: release (default), debug, asan or tsan"),
+        "build": Command(
+            "tinykv.build", "compile a preset: release (default), debug, asan or tsan"
+        ),
         "grade": Command(
             "tinykv.grade.command", "grade the tasks of the course, and explain each failure"
         ),
-        "play": Command("tinykv.play.command", "steer your Raft code in a browser, message by message"),
+        "play": Command(
+            "tinykv.play.command",
+            "steer your Raft code in a browser, message by message",
+            in_checkout="product.play_site.playground",
+        ),
         "debug": Command("tinykv.grade.debug", "start gdb on the last failure of a grading"),
         "restore": Command("tinykv.restore", "open one hole again, and keep a copy of your code"),
-        "checkoff": Command("tinykv.checkoff.command", "plant a bug in a solution, to find on paper"),
-        "cost": Command("tinykv.cost.command", "measure what a correct solution costs, and show its rung"),
-        "update": Command("tinykv.update", "merge a newer hand-out into your tree, and keep your work"),
+        "checkoff": Command(
+            "tinykv.checkoff.command",
+            "plant a bug in a solution, to find on paper",
+            in_checkout="product.grade_class.checkoff",
+        ),
+        "cost": Command(
+            "tinykv.cost.command", "measure what a correct solution costs, and show its rung"
+        ),
+        "update": Command(
+            "tinykv.update", "merge a newer hand-out into your tree, and keep your work"
+        ),
         "submit": Command("tinykv.classroom.submit", "pack your files into a zip file to hand in"),
-        "test": Command("tinykv.test", "build, run the tests and graders; ends with 'N passed, N failed'"),
-        "lint": Command("tinykv.lint.command", "check the formatting, the house rules and clang-tidy"),
+        "test": Command(
+            "tinykv.test", "build, run the tests and graders; ends with 'N passed, N failed'"
+        ),
+        "lint": Command(
+            "tinykv.lint.command",
+            "check the formatting, the house rules and clang-tidy",
+            in_checkout="product.new_files",
+        ),
         "bench": Command("product.bench.command", "measure TinyKV next to a baseline"),
         "soak": Command(
-            "tinykv.soak.command", "inject faults into a loaded cluster, and check every answer"
+            "tinykv.soak.command",
+            "inject faults into a loaded cluster, and check every answer",
+            in_checkout="product.large_soak.command",
         ),
         "clients": Command(
             "product.clients.command", "test a cluster with client libraries, under faults"
         ),
-        "check-history": Command("tinykv.history", "check what clients have seen with adya and Porcupine"),
+        "check-history": Command(
+            "tinykv.history", "check what clients have seen with adya and Porcupine"
+        ),
         "fuzz": Command("product.fuzz.command", "search for invalid inputs that crash TinyKV"),
         "check-manual": Command(
             "product.check_manual.command", "run the commands of the manual on clean systems"
         ),
     },
     "Prepare the machine": {
-        "setup": Command("tinykv.setup", "install missing packages (the other commands do this too)"),
+        "setup": Command(
+            "tinykv.setup", "install missing packages (the other commands do this too)"
+        ),
     },
     "Take or teach the course": {
-        "start": Command("product.handout.start", "create a folder with the exercises, ready to work in"),
-        "handout": Command("product.handout.command", "generate the tree that students get, or check it"),
+        "start": Command(
+            "product.handout.start", "create a folder with the exercises, ready to work in"
+        ),
+        "handout": Command(
+            "product.handout.command", "generate the tree that students get, or check it"
+        ),
         "grade-class": Command("product.grade_class.command", "grade all submissions of a class"),
         "book": Command("product.book.command", "build the book as a site that needs no network"),
         "mutants": Command("product.mutants.command", "test the graders with planted bugs"),
     },
     "Grade in CI": {
         "kit": Command("tinykv.classroom.kit", "compile the given code once, for autograde"),
-        "autograde": Command("tinykv.classroom.autograde", "grade a student's tree with these graders"),
+        "autograde": Command(
+            "tinykv.classroom.autograde", "grade a student's tree with these graders"
+        ),
     },
 }
 
@@ -147,10 +191,11 @@ def run(workspace: Workspace, script: str, known: Mapping[str, Command], words: 
     if name not in known:
         guess = did_you_mean(name, list(known))
         raise UsageError(f"unknown command '{name}'{guess} ({script} -h lists all commands)")
-    summary = known[name].summary
+    command = known[name]
+    summary = command.summary
     parser = Parser(prog=f"{script} {name}", description=f"{summary[0].upper()}{summary[1:]}.")
-    module = importlib.import_module(known[name].module)
-    return module.command(workspace, parser, rest)
+    module = command.module if workspace.is_handout else command.in_checkout or command.module
+    return importlib.import_module(module).command(workspace, parser, rest)
 
 
 def version(workspace: Workspace) -> str:

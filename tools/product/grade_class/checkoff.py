@@ -15,7 +15,7 @@ from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 from tinykv.checkoff import bugs, pages, plant
-from tinykv.checkoff.command import ensure_formatter, planted_in_copy, sources_of
+from tinykv.checkoff.command import add_part, ensure_formatter, planted_in_copy, sources_of
 from tinykv.checkoff.pages import Planted
 from tinykv.checkoff.plant import Request
 from tinykv.classroom import autograde, layout, sandbox
@@ -61,6 +61,7 @@ class Sheet:
 
 def command(ours: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv checkoff for a class."""
+    add_part(parser)
     parser.epilog = HELP
     flag = parser.add_argument
     flag("--release", type=Path, required=True, metavar="DIR", help="your hand-out repository")

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import argparse
 import os
+from collections.abc import Sequence
 from pathlib import Path
 
 from tinykv import build
 from tinykv.cluster import scheduled
 from tinykv.console import GREEN, RED, UsageError, colour, duration, say
 from tinykv.flags import Parser, whole_number
+from tinykv.soak import command as soak
 from tinykv.soak import ctl
 from tinykv.soak.run import show_verdicts, write_json
 from tinykv.soak.verdicts import MIB
@@ -29,6 +31,15 @@ Loads gigabytes in several shapes into a cluster with the default settings. Scan
 backups and range deletions run beside the loads, while stores are killed and one is added. All
 results are compared with a model. It needs no root, and of the flags above only --seed and --json.
 """
+
+
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv soak in a checkout, where it also has --large."""
+    soak.add_flags(parser)
+    add_flags(parser)
+    read = parser.parse(words)
+    check_flags(parser, read)
+    return run_large(workspace, read) if read.large else soak.run_with_faults(workspace, read)
 
 
 def add_flags(parser: Parser) -> None:
@@ -65,7 +76,7 @@ def check_flags(parser: Parser, read: argparse.Namespace) -> None:
             raise UsageError(f"--{name.replace('_', '-')} {problem} --large")
 
 
-def command(workspace: Workspace, read: argparse.Namespace) -> int:
+def run_large(workspace: Workspace, read: argparse.Namespace) -> int:
     """Runs ./tinykv soak --large."""
     if read.programs is None:
         build.build(workspace, "release", PROGRAMS)

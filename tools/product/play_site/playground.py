@@ -5,11 +5,13 @@ from __future__ import annotations
 import json
 import posixpath
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from pathlib import Path
 
-from tinykv.console import Failure
+from tinykv.console import Failure, say
+from tinykv.flags import Parser
 from tinykv.play import tour
+from tinykv.play.command import add_flags, play
 from tinykv.play.shelf import page_files
 from tinykv.workspace import Workspace
 
@@ -34,6 +36,25 @@ GROUP_FRAME = (
     " [data-md-color-scheme=default] .running-group {{ color-scheme: light; }}</style>"
     '<iframe class="running-group" title="A running Raft group" src="{}"></iframe>'
 )
+
+
+def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
+    """Runs ./tinykv play in a checkout, where it also has --site."""
+    add_flags(parser)
+    parser.add_argument(
+        "--site",
+        type=Path,
+        metavar="FOLDER",
+        help="add the page and the puzzles to the book's site, with the core as WebAssembly",
+    )
+    options = parser.parse(words)
+    if not options.site:
+        return play(workspace, parser, options)
+    if options.what or options.check or (options.seed, options.port) != (None, None):
+        parser.error("--site takes no other arguments")
+    add_to_site(workspace, options.site)
+    say(f"open {options.site / PAGE}")
+    return 0
 
 
 def add_to_site(workspace: Workspace, site: Path) -> None:

@@ -1,4 +1,4 @@
-"""./tinykv checkoff: in a hand-out, writes a sheet for practice. Otherwise, those of a class."""
+"""./tinykv checkoff in a hand-out: writes a sheet for practice."""
 
 from __future__ import annotations
 
@@ -30,11 +30,7 @@ Find the bug without running anything. Your files stay as they are."""
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv checkoff with the flags in `words`."""
-    parser.add_argument("part", metavar="PART", help="a part that has exercises, such as 2a")
-    if not workspace.is_handout:
-        from product.grade_class import checkoff  # Hand-outs lack this module.
-
-        return checkoff.command(workspace, parser, words)
+    add_part(parser)
     parser.epilog = HELP
     parser.add_argument("--seed", type=seed, metavar="N", help="choose the bug (default: random)")
     parser.add_argument("--answer", action="store_true", help="show the bug of the last sheet")
@@ -59,6 +55,11 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     say(f"\nto print this, open {shown(sheet)}")
     say(f"to compare your answer: ./tinykv checkoff {read.part} --answer")
     return 0
+
+
+def add_part(parser: Parser) -> None:
+    """Adds the argument PART."""
+    parser.add_argument("part", metavar="PART", help="a part that has exercises, such as 2a")
 
 
 def last_bug(file: Path, part: str) -> Planted:

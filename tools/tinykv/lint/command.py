@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 from collections.abc import Sequence
 
 from .. import build, packages, setup
@@ -9,30 +10,36 @@ from ..console import say
 from ..flags import Parser
 from ..timing import STAGE, timed
 from ..workspace import Workspace
-from .checks import fix_format, quick_checks, run_checks, slow_checks
+from .checks import Check, fix_format, quick_checks, run_checks, slow_checks
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv lint with the flags in `words`."""
-    parser.add_argument("--fix", action="store_true", help="run clang-format on all files first")
-    parser.set_defaults(new=False)
-    if not workspace.is_handout:
-        from product import new_files  # Hand-outs lack this module.
+    add_flags(parser)
+    prepare(workspace, parser.parse(words))
+    return run(workspace, all_checks(workspace))
 
-        about = f"run only clang-tidy, ruff and mypy, on the files added after {new_files.RELEASE}"
-        parser.add_argument("--new", action="store_true", help=about)
-    options = parser.parse(words)
+
+def add_flags(parser: Parser) -> None:
+    """Adds the flags that a hand-out has."""
+    parser.add_argument("--fix", action="store_true", help="run clang-format on all files first")
+
+
+def prepare(workspace: Workspace, options: argparse.Namespace) -> None:
+    """Installs the linters. With --fix, formats all files."""
     setup.ensure(packages.BUILD)
     setup.ensure_linters()
     if options.fix:
         fix_format(workspace)
-    if not options.new:
-        checks = [*quick_checks(workspace), *slow_checks(workspace)]
-    elif (added := new_files.added_since(workspace, new_files.RELEASE)) is not None:
-        checks = new_files.checks_of(workspace, added)
-    else:
-        say(f"skipped: the history of this checkout lacks commit {new_files.RELEASE}")
-        return 0
+
+
+def all_checks(workspace: Workspace) -> list[Check]:
+    """Returns the checks of the whole tree."""
+    return [*quick_checks(workspace), *slow_checks(workspace)]
+
+
+def run(workspace: Workspace, checks: list[Check]) -> int:
+    """Runs the checks, and prints their findings. Returns the exit status."""
     with timed(STAGE, "lint"):
         build.prepare_editor(workspace)  # clang-tidy needs the same files as an editor.
         total = run_checks(checks)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 import contextlib
 import errno
 from collections.abc import Mapping, Sequence
@@ -33,6 +34,12 @@ docs/book/stage2/playground.md explains the page."""
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv play with the flags in `words`."""
+    add_flags(parser)
+    return play(workspace, parser, parser.parse(words))
+
+
+def add_flags(parser: Parser) -> None:
+    """Adds the flags that a hand-out has."""
     parser.epilog = HELP
     flag = parser.add_argument
     flag("what", nargs="?", metavar="WHAT", help="tour, a file, the name of a script, or a task")
@@ -45,18 +52,10 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help=f"the port on 127.0.0.1 (default: {PORT}, or another one if that is taken)",
     )
     flag("--preset", default="release", choices=PRESETS, help="the build (default: release)")
-    if not workspace.is_handout:
-        flag(
-            "--site",
-            type=Path,
-            metavar="FOLDER",
-            help="add the page and the puzzles to the book's site, with the core as WebAssembly",
-        )
-    options = parser.parse(words)
-    if site := getattr(options, "site", None):
-        if options.what or options.check or (options.seed, options.port) != (None, None):
-            parser.error("--site takes no other arguments")
-        return write_site(workspace, site)
+
+
+def play(workspace: Workspace, parser: Parser, options: argparse.Namespace) -> int:
+    """Serves the page, or checks a script."""
     is_task = options.what in TASKS
     if options.check and (options.what is None or is_task):
         parser.error("--check needs a file or the name of a script")
@@ -88,15 +87,6 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         return {"text": text}
 
     return serve(core, files, {"again": run_again} if is_task else {}, options.port)
-
-
-def write_site(workspace: Workspace, site: Path) -> int:
-    """Writes the page that needs no server."""
-    from product.play_site import playground  # Hand-outs lack this module.
-
-    playground.add_to_site(workspace, site)
-    say(f"open {site / playground.PAGE}")
-    return 0
 
 
 def compile_core(core: Core) -> None:

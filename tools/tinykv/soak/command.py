@@ -49,6 +49,12 @@ all conditions hold.
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv soak with the flags in `words`."""
+    add_flags(parser)
+    return run_with_faults(workspace, parser.parse(words))
+
+
+def add_flags(parser: Parser) -> None:
+    """Adds the flags that a hand-out has."""
     parser.epilog = HELP
     flag = parser.add_argument
     flag(
@@ -104,14 +110,6 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         metavar="FILE",
         help="write what the clients have seen, for ./tinykv check-history",
     )
-    if workspace.is_handout:
-        return run_with_faults(workspace, parser.parse(words))
-    from product.large_soak import command as large  # Hand-outs lack this package.
-
-    large.add_flags(parser)
-    read = parser.parse(words)
-    large.check_flags(parser, read)
-    return large.command(workspace, read) if read.large else run_with_faults(workspace, read)
 
 
 def run_with_faults(workspace: Workspace, read: argparse.Namespace) -> int:
