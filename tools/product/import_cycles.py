@@ -1,7 +1,7 @@
 """The house rule that the packages and modules of ./tinykv do not import each other in a cycle.
 
-The rule compares the entries of one folder, and a package stands for all its modules. Only imports
-at the top level of a file count, because a command may load the code of a flag when it needs it.
+The rule compares the entries of one folder, and a package stands for all its modules. The entries
+of tools/tinykv and tools/product count as those of one folder. Imports inside functions count, too.
 """
 
 from __future__ import annotations
@@ -9,25 +9,36 @@ from __future__ import annotations
 import ast
 import graphlib
 import itertools
+import re
 from collections.abc import Iterator
 from importlib.util import resolve_name
 from pathlib import Path
+
+# Tests may import anything. The client for Python is no part of ./tinykv.
+EXEMPT = re.compile(r"[/_]tests/|^tools/product/python/")
+
+# This import closes a cycle on purpose. build has the flag --solution, and the tree of a solution
+# is written by the generator of hand-outs, which builds, too.
+ALLOWED = ("tinykv.solution", "product.solution_tree")
 
 
 def cycles(root: Path) -> list[str]:
     """Returns a finding for each import of the first cycle in a checkout."""
     places: dict[str, dict[str, str]] = {}  # The keys are the importer, and then what it imports.
-    for file in sorted((root / "tools/tinykv").rglob("*.py")):
+    for file in sorted([*root.glob("tools/tinykv/**/*.py"), *root.glob("tools/product/**/*.py")]):
         own, shown = file.relative_to(root / "tools").with_suffix("").parts, file.relative_to(root)
+        if EXEMPT.search(str(shown)):
+            continue
         try:
             imports = list(imports_of(file, ".".join(own[:-1])))
         except (SyntaxError, ImportError, ValueError) as error:
             return [f"{shown}: cannot read its imports: {error}"]
         for line, name in imports:
             other = tuple(name.split("."))
-            depth = next((n for n in range(len(own)) if own[:n] != other[:n]), len(own))
+            depth = next((n for n in range(2, len(own)) if own[:n] != other[:n]), len(own))
             importer, imported = ".".join(own[:depth]), ".".join(other[:depth])
-            places.setdefault(importer, {}).setdefault(imported, f"{shown}:{line}")
+            if (importer, imported) != ALLOWED:
+                places.setdefault(importer, {}).setdefault(imported, f"{shown}:{line}")
     try:
         graphlib.TopologicalSorter(places).prepare()
     except graphlib.CycleError as error:
@@ -40,8 +51,8 @@ def cycles(root: Path) -> list[str]:
 
 
 def imports_of(file: Path, package: str) -> Iterator[tuple[int, str]]:
-    """Yields the line and the full name of each import at the top level of a file."""
-    for node in ast.parse(file.read_bytes()).body:
+    """Yields the line and the full name of each import of a file."""
+    for node in ast.walk(ast.parse(file.read_bytes())):
         if isinstance(node, ast.Import):
             yield from ((node.lineno, alias.name) for alias in node.names)
         elif isinstance(node, ast.ImportFrom):

@@ -13,6 +13,7 @@ from ..gtest_report import FailedCase, Tally
 from ..process import capture
 from ..workspace import Workspace
 from . import clang_tidy, rules
+from .source import Source
 
 CLANG_FORMAT = "clang-format-16"
 
@@ -47,7 +48,7 @@ def quick_checks(workspace: Workspace) -> list[Check]:
     """Returns the house rules and the formatting, which take seconds. ./tinykv test runs them."""
     files = sources(workspace)
     read = [
-        rules.Source(PurePosixPath(file), (workspace.root / file).read_text(encoding="utf-8"))
+        Source(PurePosixPath(file), (workspace.root / file).read_text(encoding="utf-8"))
         for file in files
     ]
 

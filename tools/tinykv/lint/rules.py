@@ -8,32 +8,17 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
-from functools import cached_property
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 
 from .. import cpp_text, holes
 from .comments import plain_comments
 from .names import separate_names
+from .source import LAYERS, TEST_HELPERS, Source, layer_of
 from .switch import switched_product
 
 FUNCTION_LINES_MAX = 70
 FILE_LINES_MAX = 600
 COLUMNS_MAX = 100
-
-# The layers from the lowest to the highest. A folder may include only itself and those before it.
-LAYERS = [
-    "proto",
-    "common",
-    "lsm",
-    "stage1-standalone",
-    "stage2-raftkv",
-    "stage3-multiraft",
-    "stage4-txn",
-    "tools",
-    "graders",
-    "tools/tinykv",
-    "tools/product",
-]
 
 # A folder must not include these folders either, although they are lower layers.
 FOREIGN = {
@@ -41,9 +26,6 @@ FOREIGN = {
     "stage4-txn/mvcc/": ("stage2-raftkv/", "stage3-multiraft/"),
     "stage4-txn/txn/": ("stage2-raftkv/", "stage3-multiraft/"),
 }
-
-# Only tests may include these helpers.
-TEST_HELPERS = ("_test_util.h", "_test_util.cc")
 
 # The behaviour of these folders may depend only on their inputs. Their tests may use threads.
 DETERMINISTIC = re.compile(r"(lsm|stage4-txn)/|stage\d-\w+/(raft|raftstore|scheduler)/")
@@ -69,50 +51,11 @@ SLEEP = r"\b(sleep_for|sleep_until|usleep|nanosleep|absl::SleepFor|(?<![\w.>])sl
 
 
 @dataclass(frozen=True)
-class Source:
-    """A source file. `path` is relative to the root of the project."""
-
-    path: PurePosixPath
-    text: str
-
-    @cached_property
-    def code(self) -> str:
-        """The text without comments and literals."""
-        return cpp_text.code_of(self.text)
-
-    @cached_property
-    def lines(self) -> list[str]:
-        """The lines of the text."""
-        return self.text.splitlines()
-
-    @property
-    def layer(self) -> str:
-        """The layer of the file. The student's engine belongs to the layer of the given one."""
-        return "lsm" if self.path.parts[0] == "engine-track" else layer_of(str(self.path))
-
-    @property
-    def is_grader(self) -> bool:
-        """Whether the file belongs to the graders, or to the tools that may use them."""
-        return self.layer in LAYERS[LAYERS.index("graders") :]
-
-    @property
-    def is_test(self) -> bool:
-        """Whether the file is a test or a helper of tests."""
-        return self.path.name.endswith(("_test.cc", *TEST_HELPERS))
-
-
-@dataclass(frozen=True)
 class Rule:
     """A rule. Its name is a statement that holds if there is no finding."""
 
     name: str
     check: Callable[[Path, Iterable[Source]], Iterator[str]]
-
-
-def layer_of(path: str) -> str:
-    """Returns the innermost layer that contains a file, or else its top-level folder."""
-    folders = path.split("/")
-    return inner if (inner := "/".join(folders[:2])) in LAYERS else folders[0]
 
 
 def short_functions(_root: Path, sources: Iterable[Source]) -> Iterator[str]:

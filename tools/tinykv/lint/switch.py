@@ -9,14 +9,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from .. import cpp_text
 from ..files import is_of_product
 from .names import targets_in
-
-if TYPE_CHECKING:
-    from .rules import Source
+from .source import Source
 
 MACRO = "TINYKV_PRODUCT"
 KEYWORD = "WITH_PRODUCT"  # It gives the macro to a target of CMake.
