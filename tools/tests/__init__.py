@@ -1,4 +1,5 @@
-"""Contains the tests of ./tinykv itself.
+"""Tests tools/tinykv and the dashboard, and has the helpers that all Python tests share.
 
-./tinykv test runs them. To run only them: python3 tools/tests
+./tinykv test --all runs these tests and those in tools/product. To run only the Python tests:
+python3 tools/tests
 """

@@ -1,4 +1,4 @@
-"""Runs the tests of ./tinykv itself: python3 tools/tests."""
+"""Runs all Python tests, also those in tools/product: python3 tools/tests."""
 
 import sys
 from pathlib import Path

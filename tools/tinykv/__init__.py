@@ -1,11 +1,12 @@
-"""Contains the code of ./tinykv. cli.py finds the module or the package of a command.
+"""Contains the code of ./tinykv that hand-outs have. The other commands are in tools/product.
 
-build, setup, test, update                   modules of the same name
-grade, handout, lint, mutants, play, soak    packages of the same name; command.py has the flags
-grade-class; kit, autograde                  grade_class/; classroom/
-bench, book, clients, fuzz, package          product/, which hand-outs lack
-start                                        handout/start.py
-up, status, down                             cluster/up.py, cluster/status.py, cluster/down.py
+cli.py names the module of each command. Most commands have a module or a package of their own
+name, in which command.py has the flags. These are the exceptions:
+
+up, status, down, dev        cluster/
+kit, autograde, submit       classroom/
+debug                        grade/debug.py
+check-history                history.py
 
 Several commands share the other modules here: console.py (output), process.py (other programs),
 workspace.py (paths), files.py (the files of the project), flags.py, cpp_text.py (a reader of C++),

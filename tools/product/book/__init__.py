@@ -1,1 +1,1 @@
-"""Builds the course book as a site: ./tinykv book. tools/product/book/ has its settings."""
+"""Builds the course book as a site: ./tinykv book."""

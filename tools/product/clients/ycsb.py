@@ -12,7 +12,7 @@ from .arena import Arena
 from .driver import ANSWER_SECONDS_MAX, CallFailed, Driver
 
 # These are the workloads of the YCSB paper. D and E come last, because they add rows.
-WORKLOADS = {
+WORKLOADS: dict[str, dict[str, float]] = {
     "A": {"read": 0.5, "update": 0.5},
     "B": {"read": 0.95, "update": 0.05},
     "C": {"read": 1},

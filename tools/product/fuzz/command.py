@@ -1,4 +1,4 @@
-"""./tinykv fuzz: builds the fuzzers of tools/product/fuzz, and runs them one after the other."""
+"""./tinykv fuzz: builds the fuzzers of this folder, and runs them one after the other."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""Tests of tinykv/product/bench."""
+"""Tests ./tinykv bench."""

@@ -1,1 +1,1 @@
-"""Tests of tinykv/product/clients."""
+"""Tests ./tinykv clients."""

@@ -1,1 +1,1 @@
-"""Tests of tinykv/handout."""
+"""Tests ./tinykv handout."""

@@ -1,1 +1,1 @@
-"""Tests of tinykv/mutants."""
+"""Tests ./tinykv mutants."""
