@@ -194,7 +194,8 @@ def run(workspace: Workspace, script: str, known: Mapping[str, Command], words: 
     command = known[name]
     summary = command.summary
     parser = Parser(prog=f"{script} {name}", description=f"{summary[0].upper()}{summary[1:]}.")
-    module = command.module if workspace.is_handout else command.in_checkout or command.module
+    can_do_more = command.in_checkout and not workspace.is_handout
+    module = command.in_checkout if can_do_more else command.module
     return importlib.import_module(module).command(workspace, parser, rest)
 
 
