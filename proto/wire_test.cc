@@ -18,8 +18,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "common/env/source_path_test_util.h"
 #include "google/protobuf/descriptor.h"
+#include "graders/process/source_path_test_util.h"
 #include "gtest/gtest.h"
 
 namespace tinykv {

@@ -93,7 +93,7 @@ foreach(move ${moves})
 endforeach()
 target_include_directories(tinykv_flags INTERFACE ${PROJECT_BINARY_DIR}/moved)
 
-# Tests find their data through this file; see common/env/source_path_test_util.h.
+# Tests find their data through this file; see graders/process/source_path_test_util.h.
 file(WRITE ${PROJECT_BINARY_DIR}/source-root.txt "${PROJECT_SOURCE_DIR}\n")
 
 # This target generates all headers and compiles nothing. clang-tidy and clangd need the headers.

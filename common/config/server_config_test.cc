@@ -9,7 +9,7 @@
 #include "common/base/text_test_util.h"
 #include "common/config/config_file.h"
 #include "common/env/file_system.h"
-#include "common/env/source_path_test_util.h"
+#include "graders/process/source_path_test_util.h"
 
 namespace tinykv {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/env/file_system.h"
-#include "common/env/source_path_test_util.h"
+#include "graders/process/source_path_test_util.h"
 #include "tools/product/fuzz/fuzzer.h"
 
 namespace tinykv::fuzz {
