@@ -71,6 +71,12 @@ TEST_F(KvWorldTest, AStoreThatLostItsDiskRecoversItsData) {
   }
 }
 
+// Each compaction is an entry, too, so it can cause the next one.
+TEST_F(KvWorldTest, TheCompactionOfTheShortestLogEnds) {
+  const Result result = ClusterWorld({.seed = 6, .log_entries_max = 1}, false).Run();
+  ASSERT_FALSE(result.has_value()) << Say(result);
+}
+
 TEST_F(KvWorldTest, TheTraceShowsTheStoresAndTheViolation) {
   ClusterWorld world({.seed = 1}, true);
   const Result result = world.Run();

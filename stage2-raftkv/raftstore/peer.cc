@@ -40,6 +40,21 @@ std::optional<Rejoin> RejoinOf(const StoreOptions& options, const LoadedPeer& lo
                 Random(options.random_seed).Next());
 }
 
+// Returns whether an entry after `applied` compacts the log.
+bool HasPendingCompaction(const raft::RaftLog& log, raft::Index applied) {
+  constexpr size_t kCompactionBytesMax = 64;  // Larger entries need not be parsed.
+  for (raft::Index index = log.last_index(); index > applied; --index) {
+    const raft::Entry& entry = log.At(index);
+    if (entry.type != raft::EntryType::kNormal || entry.data.size() > kCompactionBytesMax) continue;
+    raft_cmdpb::RaftCmdRequest command;
+    if (command.ParseFromString(std::string(entry.data.view())) &&
+        command.admin_request().cmd_type() == raft_cmdpb::CompactLog) {
+      return true;
+    }
+  }
+  return false;
+}
+
 // Returns whether the receiver may be a new peer, which has received no earlier message.
 bool MayBeFirst(const raft::Message& message, const raft::RaftCore& core) {
   if (raft::Is<raft::RequestVote>(message) || raft::Is<raft::PreVote>(message)) return true;
@@ -412,7 +427,7 @@ void Peer::MaybeCompactLog(uint64_t log_bytes) {
   if (!services_.handlers.contains(raft_cmdpb::CompactLog)) return;
   LogLimits limits = ShareOf(services_.options.log, services_.map.size());
   const bool is_unwritten = IsIdle() || log_bytes_.IsStale(3 * services_.options.idle_ticks);
-  if (is_unwritten && AllHaveTheLog(/*except_silent=*/false)) {
+  if (limits.entries_max < 2 || (is_unwritten && AllHaveTheLog(/*except_silent=*/false))) {
     limits.entries_max = 2;  // Keep only the entry that compacts the log.
   }
   // Raft does not know the learners. Keep as much for them as for a member that lags.
@@ -428,6 +443,8 @@ void Peer::MaybeCompactLog(uint64_t log_bytes) {
     if (middle < wanted->index) wanted = {.index = middle, .term = *core().log().TermAt(middle)};
   }
   compaction_proposed_ = true;
+  // Compactions are entries, too. Several at once could fill a short log again, without end.
+  if (HasPendingCompaction(core().log(), applied_.index)) return;
   Command command;
   *command.request.mutable_admin_request() = CompactLogRequest(*wanted);
   command.data = command.request.SerializeAsString();

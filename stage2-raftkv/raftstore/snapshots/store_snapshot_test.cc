@@ -46,6 +46,25 @@ TEST_F(StoreSnapshot, IsNeverBuiltByAStoreThatCannotCompactItsLog) {
   EXPECT_EQ(next(), begin + 1);
 }
 
+// Otherwise, compactions could fill a short log again and again, and each time cause snapshots.
+TEST_F(StoreSnapshot, NoCompactionIsProposedWhileAnotherWaitsForTheApplier) {
+  apply_ = &own_apply_;
+  Start({1});
+  actor_.RunFor(seconds(5));
+  ASSERT_EQ(core().role(), raft::Role::kLeader);
+  for (int i = 0; i < 12; ++i) Put(Concat("key ", i));
+  actor_.RunFor(seconds(1));
+  const raft::Index puts_end = core().log().last_index();
+  own_apply_.RunFor(seconds(1));
+  actor_.RunFor(seconds(5));
+  EXPECT_EQ(core().log().last_index(), puts_end + 1);
+  for (int i = 0; i < 3; ++i) {
+    own_apply_.RunFor(seconds(1));
+    actor_.RunFor(seconds(1));
+  }
+  EXPECT_GE(core().log().last_included().index, puts_end);
+}
+
 TEST_F(StoreSnapshot, AnotherIsBuiltWhenTheLogBeginsAfterTheLastOne) {
   Start({1, 2, 3});
   actor_.RunFor(seconds(5));
