@@ -93,6 +93,12 @@ function(tinykv_precompile name speed)
   list(TRANSFORM ARG_HEADERS REPLACE "(.+)" "<\\1>")
   target_precompile_headers(${name} PRIVATE ${ARG_HEADERS})
   set_target_properties(${name} PROPERTIES EXPORT_COMPILE_COMMANDS OFF)
+  # ccache takes the old precompiled header for an input of the new one. A new checkout has none, so it would miss this
+  # result in the cache, and with it all objects that use the header. So delete the old one first.
+  if(CCACHE_PROGRAM AND PROJECT_IS_TOP_LEVEL)
+    set(launcher sh ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/without_old_header.sh ${CMAKE_CXX_COMPILER_LAUNCHER})
+    set_target_properties(${name} PROPERTIES CXX_COMPILER_LAUNCHER "${launcher}")
+  endif()
 endfunction()
 
 # Creates the precompiled headers. They have only generated files and those of other projects, so they rarely change.
