@@ -1,7 +1,7 @@
 # Tests the alert rules: promtool test rules tools/product/package/tests/prometheus-alerts-test.yml
 #
 # Each case has a value for each minute. It checks that exactly one alert fires, and not too early. The instance b is healthy.
-rule_files: [../../docs/prometheus-alerts.yml]
+rule_files: [../../../../docs/prometheus-alerts.yml]
 evaluation_interval: 1m
 
 tests:
