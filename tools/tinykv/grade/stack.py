@@ -35,6 +35,7 @@ COMPILED_IN = "build/preset"
 # The functions in these files occur in every trace and explain nothing.
 MACHINERY = (
     "common/server/crash_report.cc",
+    "common/server/signal_stack.h",
     "graders/task/crash_stack.cc",
     "graders/task/finding.cc",
     "graders/task/grader_main.cc",
