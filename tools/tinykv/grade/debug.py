@@ -24,8 +24,8 @@ LAST_FAILURE = "build/last-failure.json"
 PROGRAM = "build/debug/last-failure"
 WRAPPER = "build/debug/last-failure.sh"
 
-# The compiler cache may have an object from another copy of the tree, with that copy's folder in
-# it. The first command makes gdb look for the sources in this tree.
+# Debug information names the sources by relative paths. The first command tells gdb where they
+# begin.
 GDB_COMMANDS = ("directory build/debug", f"set exec-wrapper sh {WRAPPER}")
 
 HELP = """\
