@@ -11,6 +11,7 @@
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage2-raftkv/raftstore/region.h"
+#include "stage2-raftkv/raftstore/write_command.h"
 
 namespace tinykv::raftstore {
 namespace {
@@ -46,11 +47,8 @@ bool HasPendingCompaction(const raft::RaftLog& log, raft::Index applied) {
   for (raft::Index index = log.last_index(); index > applied; --index) {
     const raft::Entry& entry = log.At(index);
     if (entry.type != raft::EntryType::kNormal || entry.data.size() > kCompactionBytesMax) continue;
-    raft_cmdpb::RaftCmdRequest command;
-    if (command.ParseFromString(std::string(entry.data.view())) &&
-        command.admin_request().cmd_type() == raft_cmdpb::CompactLog) {
-      return true;
-    }
+    const auto command = ParseCommand(entry.data.view(), entry.type);
+    if (command.ok() && command->admin_request().cmd_type() == raft_cmdpb::CompactLog) return true;
   }
   return false;
 }
