@@ -1,6 +1,6 @@
 // A Limit is the size of a batch, a page or a cache, which only large data reaches. It reads like a
 // constant, and in all programs it is one. The simulation of the product has little data, so it
-// draws a smaller value for each seed (docs/simulation.md).
+// draws a smaller value for each seed (docs/internals/simulation.md).
 #pragma once
 
 #include <cstdint>

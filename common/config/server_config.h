@@ -33,7 +33,8 @@ struct ServerConfig {
   bool insecure = false;      // allows to listen beyond loopback without any protection
   bool tikv_protocol = true;  // serves TiKV's clients, too, from stage 3 on
 
-  // Security says who may use the server. docs/security.md explains it. Empty paths are not used.
+  // Security says who may use the server. docs/operate/security.md explains it. Empty paths are not
+  // used.
   struct Security {
     std::string ca;  // With these three files, all connections use TLS.
     std::string certificate;

@@ -1,4 +1,5 @@
-// AccessPolicy decides which role a caller has. docs/security.md explains the rules to operators.
+// AccessPolicy decides which role a caller has. docs/operate/security.md explains the rules to
+// operators.
 //
 // Thread-safety: compatible.
 #pragma once

@@ -1,7 +1,7 @@
 // JepsenWriter writes a history in Jepsen's format, so that checkers of other projects can read it.
 //
 // Each line is one event: the call of an operation, or its outcome. The order of the lines is the
-// order in time. docs/histories.md describes the fields.
+// order in time. docs/reference/histories.md describes the fields.
 // Invariant: a process runs one operation at a time, and none after an unknown outcome.
 //
 // Thread-safety: safe.

@@ -1,4 +1,5 @@
-// ToJepsen() converts a recorded history into lines of Jepsen's format (docs/histories.md).
+// ToJepsen() converts a recorded history into lines of Jepsen's format
+// (docs/reference/histories.md).
 #pragma once
 
 #include <string>

@@ -53,7 +53,7 @@ RegionCounts CountRegions(const std::vector<RegionReport>& reports);
 void CollectRegionMetrics(const std::vector<RegionReport>& reports, MetricSink& sink);
 
 // Returns a list of JSON objects with the fields of the first kRegionsListedMax reports.
-// docs/monitoring.md explains them.
+// docs/reference/metrics.md explains them.
 nlohmann::json RegionStatus(const std::vector<RegionReport>& reports);
 
 // RegionReportHandler answers the rpc StoreStatus, with which tinykv-ctl inspects a cluster.

@@ -1,4 +1,4 @@
-// This is one run of the simulation of the whole product. docs/simulation.md describes it.
+// This is one run of the simulation of the whole product (docs/internals/simulation.md).
 #pragma once
 
 #include <cstdint>

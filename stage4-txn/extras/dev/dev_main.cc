@@ -1,4 +1,5 @@
-// tinykv-dev runs a whole cluster in memory, for the tests of applications (docs/operating.md).
+// tinykv-dev runs a whole cluster in memory, for the tests of applications
+// (docs/operate/running.md).
 #include <chrono>
 #include <cstdlib>
 #include <string>

@@ -1,6 +1,6 @@
 // These tables have the answer to each kind of request of transaction 10, for each state of the key
 // "a". The answers are those in TiKV's src/storage/txn/actions at commit 8e96471. An exclamation
-// mark means that TiKV answers otherwise; docs/clients.md has the reasons.
+// mark means that TiKV answers otherwise; docs/reference/tikv-compatibility.md has the reasons.
 #include <set>
 #include <utility>
 #include <vector>

@@ -1,4 +1,4 @@
-// PairFile reads the keys and values in a file for `load`. docs/ctl.md describes the formats.
+// PairFile reads the keys and values in a file for `load`. docs/use/ctl.md describes the formats.
 //
 // What `dump` can have written is always read as a dump. If a file may mean something else, a note
 // names the line, and the option that decides.

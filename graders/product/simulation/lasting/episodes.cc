@@ -138,7 +138,7 @@ class Episodes {
       ReplaceStoresExcept(victim);
   }
 
-  // Moves the cluster to new machines, as docs/operating.md says.
+  // Moves the cluster to new machines, as docs/operate/running.md says.
   void ReplaceStoresExcept(Host& victim) {
     std::vector<Host*> old = cluster_.stores();
     std::erase(old, &victim);

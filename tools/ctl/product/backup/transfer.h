@@ -1,4 +1,4 @@
-// These functions make a backup and restore it. docs/backup.md describes what they promise.
+// These functions make a backup and restore it. docs/operate/backup.md describes what they promise.
 #pragma once
 
 #include <cstdint>
