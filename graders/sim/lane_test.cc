@@ -66,6 +66,15 @@ TEST_F(LaneTest, TheChargeOfATaskDelaysOnlyItsLane) {
   EXPECT_EQ(seen_, (Names{"write@0", "other@2", "next@5", "timer@5"}));
 }
 
+TEST_F(LaneTest, ManySlowSyncsOfOneTaskDoNotOutlastTheirFaultByMinutes) {
+  lane_.Post([&] {
+    for (int sync = 0; sync < 50; ++sync) timeline_.Charge(milliseconds(4000));
+  });
+  lane_.Post(Note("next"));
+  RunAll();
+  EXPECT_EQ(seen_, (Names{"next@12000"}));
+}
+
 TEST_F(LaneTest, AChargedTaskPostsLater) {
   lane_.Post([&] {
     timeline_.Charge(milliseconds(5));

@@ -46,7 +46,11 @@ class Timeline::Turn {
 
 void Timeline::Charge(Duration delay) {
   TKV_CHECK(running_ != nullptr);
-  charged_ += delay;
+  // A task runs at one point of the world's time, so it does not notice when a slow disk is
+  // repaired. Without this bound, a task with many syncs would suffer from a short fault for
+  // minutes.
+  constexpr Duration kChargedMax = std::chrono::seconds(10);
+  if (charged_ < kChargedMax) charged_ += delay;
 }
 
 uint64_t Timeline::RunFirst() {
