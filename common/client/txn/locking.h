@@ -77,6 +77,9 @@ class RangeReservation {
   virtual bool is_needed() const = 0;
   // Reserves the keys for the next attempt, and returns its start timestamp.
   virtual asio::awaitable<absl::StatusOr<uint64_t>> Renew() = 0;
+  // Learns that the attempt after Renew() has had a conflict at `key`, which is empty if it is
+  // unknown. Call this before NoteConflict().
+  virtual void NoteFailure(const std::string& /*key*/) {}
 };
 
 // The library does not use the next two types. They keep programs for version 1.0.0 compiling.
