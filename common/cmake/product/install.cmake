@@ -24,13 +24,22 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 install(TARGETS tinykv ARCHIVE DESTINATION lib)
-install(FILES common/client/tinykv.h DESTINATION include/tinykv)
-install(FILES common/security/credentials.h common/security/key_files.h DESTINATION include/tinykv/common/security)
-install(DIRECTORY common/base common/client common/env common/storage DESTINATION include/tinykv/common
-  FILES_MATCHING PATTERN "*.h"
-  PATTERN "*_test_util.h" EXCLUDE)
-install(DIRECTORY ${PROJECT_BINARY_DIR}/moved/common/client DESTINATION include/tinykv/common)  # see moved_headers.txt
-install(DIRECTORY ${PROJECT_BINARY_DIR}/proto/gen/proto DESTINATION include/tinykv FILES_MATCHING PATTERN "*.h")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt)
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/installed_headers.txt headers REGEX "^(interface|internal) ")
+list(TRANSFORM headers REPLACE "^[a-z]+ " "")
+foreach(header ${headers})
+  if(header STREQUAL "tinykv.h")
+    set(root ${PROJECT_SOURCE_DIR}/common/client)
+  elseif(header MATCHES "^proto/")
+    set(root ${PROJECT_BINARY_DIR}/proto/gen)
+  elseif(EXISTS ${PROJECT_SOURCE_DIR}/${header})
+    set(root ${PROJECT_SOURCE_DIR})
+  else()
+    set(root ${PROJECT_BINARY_DIR}/moved)  # see moved_headers.txt
+  endif()
+  cmake_path(GET header PARENT_PATH folder)
+  install(FILES ${root}/${header} DESTINATION include/tinykv/${folder})
+endforeach()
 
 # The package has the version of the programs. Later versions keep all released interfaces, so it satisfies a request for
 # any earlier version, also one with a lower major number.
