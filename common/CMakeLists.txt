@@ -137,7 +137,7 @@ if(TINYKV_WITH_GRPC AND PROJECT_IS_TOP_LEVEL)
       transport/grpc_transport_transfer_test.cc
       security/access_policy_test.cc
       security/key_files_test.cc
-    DEPENDS common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)
+    DEPENDS child_process common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)
   # This test needs its own program, because fork() is safe only in a program without threads.
   tinykv_test(server_main_test SOURCES server/server_main_test.cc
     DEPENDS common_server store_stub_proto PkgConfig::HTTPLIB LABELS common)

@@ -122,5 +122,5 @@ endif()
 target_link_options(tinykv_proto INTERFACE -Wl,--undefined=descriptor_table_tinykvpb_2eproto)
 
 if(PROJECT_IS_TOP_LEVEL)
-  tinykv_test(wire_test SOURCES wire_test.cc DEPENDS cluster_proto LABELS common)
+  tinykv_test(wire_test SOURCES wire_test.cc DEPENDS child_process cluster_proto LABELS common)
 endif()

@@ -1,18 +1,18 @@
 // This file lets a test find data in the source tree. The tree's path is not compiled in, so that
-// all checkouts can share the test's object in a compiler cache.
+// all checkouts can share the test's object in a compiler cache. The test must link child_process.
 #pragma once
 
 #include <filesystem>
 #include <fstream>
 #include <string>
 
+#include "graders/process/child_process.h"
+
 namespace tinykv {
 
 // Returns the full path of `name`, which is relative to the root of the source tree.
 inline std::string SourcePath(const std::string& name) {
-  const std::filesystem::path programs =
-      std::filesystem::read_symlink("/proc/self/exe").parent_path();
-  std::ifstream file(programs.parent_path() / "source-root.txt");
+  std::ifstream file(ProgramPath("../source-root.txt"));
   std::string root;
   std::getline(file, root);
   return std::filesystem::path(root) / name;

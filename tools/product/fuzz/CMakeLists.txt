@@ -24,7 +24,7 @@ tinykv_library(fuzz_scheduler SOURCES scheduler_fuzzer.cc DEPENDS fuzz_inputs mo
 tinykv_library(fuzz_store SOURCES store_fuzzer.cc DEPENDS fuzz_files fuzz_requests stage2_program stage3_region_changes SPEED cold)
 set(libraries fuzz_batches fuzz_config fuzz_engine fuzz_raft fuzz_requests fuzz_scheduler fuzz_store)
 
-tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS ${libraries} LABELS fuzz)
+tinykv_test(fuzz_corpus_test SOURCES corpus_test.cc DEPENDS child_process ${libraries} LABELS fuzz)
 tinykv_test(fuzz_requests_test SOURCES requests_test.cc DEPENDS fuzz_requests LABELS fuzz)
 
 tinykv_library(fuzz_mutator SOURCES mutator.cc DEPENDS common_base tinykv_proto)
