@@ -70,7 +70,7 @@ Committer::Committer(Services& services, const Transaction& txn)
       primary_(held_ != nullptr ? held_->primary() : keys_.front()) {}
 
 asio::awaitable<absl::Status> Committer::Prewrite() {
-  if (is_prewritten_) co_return absl::OkStatus();
+  if (phase_ == Phase::kLocked) co_return absl::OkStatus();
   prewrite_began_ = services_.clock.Now();
   StartTimer();
   co_return co_await ForBatches(keys_,
@@ -207,7 +207,7 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
   request.set_start_version(start_);
   request.set_primary_lock(primary_);
   if (is_passable_) request.set_min_commit_ts(start_ + 1);
-  if (is_at_once_) request.set_key_count(static_cast<uint32_t>(keys_.size()));
+  if (phase_ == Phase::kLockingAtOnce) request.set_key_count(static_cast<uint32_t>(keys_.size()));
   for (std::string& key : keys) {
     const BufferedWrite& write = writes_->at(key);
     kvrpcpb::Mutation& mutation = *request.add_mutations();
@@ -215,7 +215,7 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
     mutation.set_key(std::move(key));
     mutation.set_value(write.value);
   }
-  while (!has_failed_) {
+  while (phase_ != Phase::kFailed && phase_ != Phase::kConflict) {
     request.set_lock_ttl(LockTtl());
     TKV_CO_ASSIGN_OR_RETURN(kvrpcpb::PrewriteResponse response,
                             co_await services_.cluster.Call(span, request));
@@ -224,7 +224,7 @@ asio::awaitable<absl::Status> Committer::PrewriteBatch(Keys keys) {
     const absl::Status result = co_await SettleAll(std::move(*response.mutable_errors()));
     if (result.ok()) continue;
     if (absl::IsUnavailable(result) || absl::IsDeadlineExceeded(result)) co_return result;
-    has_failed_ = true;
+    if (phase_ != Phase::kConflict) phase_ = Phase::kFailed;
     MutexLock lock(mutex_);
     for (const kvrpcpb::Mutation& mutation : request.mutations()) unlocked_.insert(mutation.key());
     co_return result;
@@ -236,7 +236,7 @@ asio::awaitable<absl::Status> Committer::SettleAll(Errors errors) {
   // If there is a conflict, it is useless to wait for locks.
   for (const kvrpcpb::KeyError& error : errors) {
     if (error.has_locked()) continue;
-    if (error.has_conflict()) has_conflict_ = true;
+    if (error.has_conflict()) phase_ = Phase::kConflict;
     co_return StatusOf(error);
   }
   LockQuota quota;
@@ -268,7 +268,8 @@ void Committer::StartTimer() {
   services_.executor.PostAfter(interval, [weak = weak_from_this()] {
     const auto self = weak.lock();
     if (self == nullptr) return;
-    // If only `self` and the heartbeats own the Committer, all its work has ended.
+    // If only `self` and the heartbeats own the Committer, all its work has ended. The phase cannot
+    // say this, because Commit() may return after an unknown outcome without calling another step.
     const bool is_running = self.use_count() > 1 + self->open_beats_;
     if (is_running && self->open_beats_ < kUnansweredBeatsMax) {
       ++self->open_beats_;

@@ -65,6 +65,15 @@ class Committer : public std::enable_shared_from_this<Committer> {
  private:
   using SendKeys = std::function<asio::awaitable<absl::Status>(Keys keys)>;
 
+  // Phase says how far the locking of the keys has come. The last three phases are final.
+  enum class Phase : uint8_t {
+    kLocking,        // Prewrites only lock their keys.
+    kLockingAtOnce,  // A store that gets all keys in one prewrite may also commit them.
+    kLocked,         // CommitAtOnce() has locked all keys, so Commit() need not do it again.
+    kFailed,         // A key can't be locked, so no more prewrites are sent.
+    kConflict,       // Like kFailed, and stores will also refuse a prewrite that arrives late.
+  };
+
   // Locks all keys. Waits for the locks of other transactions.
   // Errors: kAborted after a conflict; others if the cluster is not available. Some keys may be
   // locked then.
@@ -123,11 +132,8 @@ class Committer : public std::enable_shared_from_this<Committer> {
   const std::string primary_;
   const LockResolver::Live live_{services_.resolver, start_};
   Duration prewrite_began_ = {};
-  std::atomic<bool> has_failed_ = false;    // whether a key can't be locked
-  bool is_at_once_ = false;                 // whether stores may commit in one phase
-  bool is_passable_ = false;                // whether readers may pass the locks
-  bool is_prewritten_ = false;              // whether Prewrite() has succeeded
-  std::atomic<bool> has_conflict_ = false;  // Stores will refuse all prewrites from now on.
+  std::atomic<Phase> phase_ = Phase::kLocking;
+  bool is_passable_ = false;  // whether readers may pass the locks
   // The commit timestamp if the store or CommitPrimary() has chosen it, or else 0.
   std::atomic<uint64_t> committed_at_ = 0;
   std::atomic<int> open_beats_ = 0;  // the number of unanswered heartbeats

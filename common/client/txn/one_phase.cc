@@ -11,13 +11,13 @@ namespace tinykv {
 
 asio::awaitable<absl::StatusOr<uint64_t>> Committer::CommitAtOnce() {
   is_passable_ = services_.locking != nullptr;
-  is_at_once_ = Batches(keys_).size() == 1;
-  if (is_at_once_) {
+  if (Batches(keys_).size() == 1) {
+    phase_ = Phase::kLockingAtOnce;
     absl::Status status = co_await Prewrite();
     if (committed_at_ != 0) co_return committed_at_.load();
     if (!status.ok()) co_return co_await GiveUp(std::move(status));
     // The store has only locked the keys.
-    is_prewritten_ = true;
+    phase_ = Phase::kLocked;
   }
   TKV_CO_ASSIGN_OR_RETURN(const uint64_t commit, co_await Commit());
   co_return std::max(commit, committed_at_.load());
@@ -31,7 +31,7 @@ asio::awaitable<absl::StatusOr<uint64_t>> Committer::GiveUp(absl::Status reason)
   request.set_lock_ts(start_);
   request.set_current_ts(std::numeric_limits<uint64_t>::max());  // All locks have expired then.
   RetrySchedule schedule = services_.NewSchedule();
-  while (!has_conflict_) {
+  while (phase_ != Phase::kConflict) {
     const auto answer = co_await services_.cluster.Call(KeySpan(primary_), request);
     if (answer.ok() && answer->has_error()) co_return OutcomeUnknown(StatusOf(answer->error()));
     if (answer.ok() && answer->commit_version() != 0) co_return answer->commit_version();
