@@ -9,9 +9,6 @@ function(tinykv_only_on_request)
 endfunction()
 
 add_subdirectory(sim)       # simulated disk, clock, executor
-if(NOT TINYKV_SANITIZE AND TINYKV_ENGINE STREQUAL "given")
-  add_subdirectory(threads) # real threads in an order that a seed determines
-endif()
 if(TINYKV_SANITIZE STREQUAL "thread")
   return()                  # the folders below have one thread or need gRPC
 endif()
@@ -33,8 +30,9 @@ if(TINYKV_WITH_PROTOBUF)
 endif()
 if(TINYKV_WITH_GRPC)
   add_subdirectory(stage3)
-  add_subdirectory(stage4)  # the tasks of parts 4a to 4d, and 4f
-  add_subdirectory(sql)     # the tasks of part 4e, and tests of SQL
+  add_subdirectory(txn)     # simulated clients of transactions
+  add_subdirectory(sql)     # a model of SQL queries, and tests of SQL
+  add_subdirectory(stage4)  # the tasks of parts 4a to 4f
 endif()
 if(TINYKV_PRODUCT)
   add_subdirectory(product) # tests of what only the product has

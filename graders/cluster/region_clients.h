@@ -15,12 +15,12 @@
 #include <vector>
 
 #include "common/client/region_routes.h"
+#include "graders/check/check_history.h"
 #include "graders/check/recorder.h"
 #include "graders/check/to_jepsen.h"
 #include "graders/cluster/client_data.h"
 #include "graders/cluster/regions_plan.h"
 #include "graders/cluster/world_clients.h"
-#include "graders/stage1/check_history.h"
 
 namespace tinykv::grading {
 

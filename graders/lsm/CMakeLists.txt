@@ -12,6 +12,10 @@ tinykv_library(lsm_grading
   DEPENDS ${TINYKV_TRACK}lsm sim)
 tinykv_library(lsm_programs SOURCES program_generator.cc DEPENDS lsm_grading grader_task SPEED cold)
 
+if(NOT TINYKV_SANITIZE AND TINYKV_ENGINE STREQUAL "given")
+  add_subdirectory(threads) # real threads in an order that a seed determines
+endif()
+
 if(EXISTS ${PROJECT_SOURCE_DIR}/engine-track)
   return()  # The libraries above use the student's engine, which the tasks of the track check.
 endif()

@@ -26,6 +26,18 @@ endif()
 tinykv_library(trace_page SOURCES trace_page.cc DEPENDS sim nlohmann_json::nlohmann_json SPEED cold)
 tinykv_embed(trace_page FUNCTION TracePageFiles FILES trace_page.html)
 
+# The tasks of stages 1 and 4 use these storages. They are not part of sim, which needs no gRPC.
+if(TINYKV_WITH_GRPC)
+  # model_storage consists of a map.
+  tinykv_library(model_storage
+    SOURCES model_storage.cc planned_write.cc
+    DEPENDS grader_task sim tinykv_proto common_storage)
+
+  # sim_store is the storage of stage 1, with a simulated disk and simulated threads.
+  tinykv_library(sim_store SOURCES sim_store.cc DEPENDS rapidcheck sim stage1_storage)
+  tinykv_only_on_request(model_storage sim_store)
+endif()
+
 tinykv_test(sim_test
   SOURCES
     drifting_clock_test.cc

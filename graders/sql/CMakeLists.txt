@@ -23,12 +23,6 @@ tinykv_test(sql_test
   DEPENDS sim_store sql_model stage4_coprocessor
   LABELS stage4)
 
-# grade-4e runs the tasks of part 4e.
-tinykv_program(grade-4e
-  SOURCES tasks/main_4e.cc tasks/memory_task.cc tasks/query_tasks.cc tasks/shop_query.cc
-  DEPENDS grader_task sql_model stage4_coprocessor)
-tinykv_only_on_request(grade-4e)
-
 # These tests use real servers as a SQL server does.
 tinykv_test(sql_driver_test
   SOURCES driver/sql_driver.cc driver/sql_driver_test.cc driver/sql_link.cc driver/sql_txn.cc

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <string>
 
+#include "graders/sim/sim_store.h"
 #include "graders/sql/simple_query.h"
 #include "graders/sql/sql_table.h"
-#include "graders/stage1/sim_store.h"
 #include "proto/coprocessor.pb.h"
 #include "stage4-txn/coprocessor/coprocessor.h"
 #include "stage4-txn/mvcc/mvcc_writer.h"

@@ -8,14 +8,6 @@ tinykv_library(running_server
 tinykv_test(stage1_server_test SOURCES server_test.cc DEPENDS running_server LABELS stage1)
 add_dependencies(stage1_server_test stage1-server)
 
-# A storage that consists of a map. The tasks of stage 4 use it, too.
-tinykv_library(model_storage
-  SOURCES model_storage.cc planned_write.cc
-  DEPENDS grader_task sim tinykv_proto common_storage)
-
-# A storage with a simulated disk and simulated threads. The clients of stage 4 use it, too.
-tinykv_library(sim_store SOURCES sim_store.cc DEPENDS rapidcheck sim stage1_storage)
-
 tinykv_library(stage1_grading
   SOURCES
     checked_iterator.cc
@@ -34,4 +26,4 @@ tinykv_library(stage1_grading
 
 tinykv_program(grade-1 SOURCES main.cc DEPENDS stage1_grading)
 add_dependencies(grade-1 stage1-server)
-tinykv_only_on_request(grade-1 stage1_grading model_storage sim_store)
+tinykv_only_on_request(grade-1 stage1_grading)

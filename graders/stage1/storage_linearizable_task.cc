@@ -9,10 +9,10 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "graders/check/check_history.h"
 #include "graders/check/recorder.h"
 #include "graders/check/to_jepsen.h"
-#include "graders/stage1/check_history.h"
-#include "graders/stage1/sim_store.h"
+#include "graders/sim/sim_store.h"
 #include "graders/stage1/tasks.h"
 #include "graders/task/fields.h"
 #include "graders/task/history_request.h"

@@ -8,8 +8,8 @@
 
 #include "common/base/status.h"
 #include "common/base/strings.h"
+#include "graders/sim/sim_store.h"
 #include "graders/stage1/checked_iterator.h"
-#include "graders/stage1/sim_store.h"
 #include "graders/stage1/tasks.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"

@@ -33,4 +33,5 @@ tinykv_program(grade-4c SOURCES main_4c.cc DEPENDS stage4bc_tasks)
 
 tinykv_only_on_request(grade-4a grade-4b grade-4c stage4a_tasks stage4bc_tasks)
 
-add_subdirectory(clients)  # parts 4d and 4f, and random transactions of simulated clients
+add_subdirectory(clients)  # the tasks of parts 4d and 4f
+add_subdirectory(sql)      # the tasks of part 4e

@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "common/storage/storage.h"
-#include "graders/stage1/planned_write.h"
+#include "graders/sim/planned_write.h"
 #include "graders/task/values.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
 

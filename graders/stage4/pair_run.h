@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "graders/stage1/model_storage.h"
+#include "graders/sim/model_storage.h"
 #include "graders/stage4/txn_request.h"
 
 namespace tinykv::grading {

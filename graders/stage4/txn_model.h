@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "common/storage/timestamp.h"
 #include "common/storage/txn_records.h"
-#include "graders/stage1/planned_write.h"
+#include "graders/sim/planned_write.h"
 
 namespace tinykv::grading {
 

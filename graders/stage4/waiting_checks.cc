@@ -12,7 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/strings.h"
 #include "common/storage/region_error.h"
-#include "graders/stage1/model_storage.h"
+#include "graders/sim/model_storage.h"
 #include "graders/stage4/latch_checks.h"
 #include "graders/stage4/planned_run.h"
 #include "graders/stage4/txn_session.h"

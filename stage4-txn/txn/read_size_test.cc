@@ -4,8 +4,8 @@
 #include <string>
 
 #include "common/base/status.h"
+#include "graders/sim/model_storage.h"
 #include "graders/sim/sim_clock.h"
-#include "graders/stage1/model_storage.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 namespace tinykv::txn {

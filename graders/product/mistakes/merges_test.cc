@@ -6,8 +6,8 @@
 #include "common/base/log.h"
 #include "graders/cluster/test_seeds.h"
 #include "graders/product/mistakes/merges_world.h"
-#include "graders/stage4/clients/txn_cluster_clients.h"
 #include "graders/task/property.h"
+#include "graders/txn/txn_cluster_clients.h"
 
 namespace tinykv::grading {
 namespace {

@@ -1,43 +1,10 @@
-# client_watch checks the requests of transaction clients in any world.
-tinykv_library(client_watch SOURCES client_watch.cc DEPENDS grader_task tinykv_proto)
-tinykv_test(client_watch_test SOURCES client_watch_test.cc DEPENDS client_watch LABELS stage4)
-
-# txn_clients runs random transactions through the client library, on one simulated store.
-tinykv_library(txn_clients
-  SOURCES
-    read_versions.cc
-    region_storage.cc
-    sim_regions.cc
-    sim_txn_link.cc
-    sim_txn_server.cc
-    txn_history.cc
-    txn_recorder.cc
-    txn_workload.cc
-    txn_world.cc
-  DEPENDS client_watch common_txn grader_task history_check jepsen_writer sim_store stage4_txn)
-
-# txn_cluster runs them on simulated clusters of whole stores.
-tinykv_library(txn_cluster
-  SOURCES txn_cluster_clients.cc txn_cluster_stores.cc
-  DEPENDS txn_clients regions_world)
-tinykv_test(txn_cluster_test SOURCES txn_cluster_test.cc DEPENDS txn_cluster LABELS simulation)
-
-tinykv_test(txn_clients_test
-  SOURCES change_stream_test.cc txn_world_test.cc
-  DEPENDS model_storage txn_clients
-  LABELS stage4)
-
 # grade-4d runs the tasks of part 4d.
 tinykv_library(stage4d_tasks
   SOURCES
-    client_plan.cc
     clients_task.cc
-    cluster_call.cc
     commit_requests.cc
     commit_results.cc
     committer_checks.cc
-    fake_stores.cc
-    faulty_cluster.cc
     locks_task.cc
     run_task.cc
     txn_cost_task.cc
@@ -46,21 +13,8 @@ tinykv_program(grade-4d SOURCES main_4d.cc DEPENDS stage4d_tasks)
 
 # grade-4f runs the finale: transactions on the whole system, simulated and real.
 tinykv_program(grade-4f
-  SOURCES bank_server_task.cc main_4f.cc watched_cluster.cc
+  SOURCES bank_server_task.cc main_4f.cc
   DEPENDS real_cluster txn_cluster)
 add_dependencies(grade-4f stage4-server tinyscheduler-server)
 
 tinykv_only_on_request(grade-4d grade-4f stage4d_tasks)
-
-# This test uses a real server.
-tinykv_test(database_server_test
-  SOURCES database_server_test.cc
-  DEPENDS child_process common_txn
-  LABELS stage4)
-target_compile_definitions(database_server_test PRIVATE TINYKV_STORE_SERVER="stage4-server")
-add_dependencies(database_server_test stage4-server)
-
-tinykv_test(lock_resolver_test
-  SOURCES committer_test.cc lock_resolver_test.cc scripted_cluster.cc
-  DEPENDS txn_clients
-  LABELS stage4)

@@ -9,9 +9,9 @@
 #include "common/base/status.h"
 #include "common/client/txn/blocking.h"
 #include "graders/process/real_cluster.h"
-#include "graders/stage4/clients/sim_txn_link.h"
 #include "graders/stage4/clients/tasks.h"
-#include "graders/stage4/clients/watched_cluster.h"
+#include "graders/txn/sim_txn_link.h"
+#include "graders/txn/watched_cluster.h"
 
 namespace tinykv::grading {
 namespace bank_server {

@@ -3,7 +3,7 @@
 // meet the locks of others.
 #include "graders/stage4/clients/committer_checks.h"
 #include "graders/stage4/clients/tasks.h"
-#include "graders/stage4/clients/txn_world.h"
+#include "graders/txn/txn_world.h"
 
 namespace tinykv::grading {
 

@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "common/client/txn/write_buffer.h"
-#include "graders/stage4/clients/faulty_cluster.h"
 #include "graders/task/finding.h"
+#include "graders/txn/faulty_cluster.h"
 
 namespace tinykv::grading {
 

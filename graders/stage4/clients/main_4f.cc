@@ -8,8 +8,8 @@
 #include "common/base/log.h"
 #include "graders/cluster/regions_world.h"
 #include "graders/stage4/clients/tasks.h"
-#include "graders/stage4/clients/txn_cluster_clients.h"
 #include "graders/task/property.h"
+#include "graders/txn/txn_cluster_clients.h"
 
 namespace tinykv::grading {
 namespace {

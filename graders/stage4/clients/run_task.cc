@@ -8,8 +8,8 @@
 #include "common/client/txn/database.h"
 #include "common/env/coroutine.h"
 #include "graders/sim/coroutines.h"
-#include "graders/stage4/clients/faulty_cluster.h"
 #include "graders/stage4/clients/tasks.h"
+#include "graders/txn/faulty_cluster.h"
 
 namespace tinykv::grading {
 namespace txn_run {

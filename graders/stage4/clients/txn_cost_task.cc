@@ -11,13 +11,13 @@
 #include "common/base/key_codec.h"
 #include "common/base/status.h"
 #include "common/client/txn/database.h"
-#include "graders/stage1/model_storage.h"
-#include "graders/stage4/clients/sim_txn_link.h"
-#include "graders/stage4/clients/sim_txn_server.h"
+#include "graders/sim/model_storage.h"
 #include "graders/stage4/clients/tasks.h"
-#include "graders/stage4/clients/txn_history.h"
-#include "graders/stage4/clients/txn_recorder.h"
 #include "graders/task/cost.h"
+#include "graders/txn/sim_txn_link.h"
+#include "graders/txn/sim_txn_server.h"
+#include "graders/txn/txn_history.h"
+#include "graders/txn/txn_recorder.h"
 
 namespace tinykv::grading {
 namespace txn_cost {

@@ -13,8 +13,8 @@
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
 #include "graders/sim/coroutines.h"
+#include "graders/sim/model_storage.h"
 #include "graders/sim/sim_file_system.h"
-#include "graders/stage1/model_storage.h"
 #include "stage3-multiraft/extras/raw/expiry_sweeper.h"
 #include "stage3-multiraft/extras/raw/stored_value.h"
 

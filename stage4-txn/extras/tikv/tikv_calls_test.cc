@@ -9,7 +9,7 @@
 #include "common/base/text_test_util.h"
 #include "common/storage/timestamp.h"
 #include "graders/sim/coroutines.h"
-#include "graders/stage1/model_storage.h"
+#include "graders/sim/model_storage.h"
 #include "stage4-txn/extras/tikv/tikv_locks.h"
 #include "stage4-txn/extras/tikv/tikv_reads.h"
 #include "stage4-txn/extras/tikv/tikv_txn_calls.h"

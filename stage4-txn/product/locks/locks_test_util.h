@@ -15,7 +15,7 @@
 #include "common/storage/region_error.h"
 #include "common/storage/timestamp.h"
 #include "graders/sim/coroutines.h"
-#include "graders/stage1/model_storage.h"
+#include "graders/sim/model_storage.h"
 #include "stage3-multiraft/product/deadlocks/wait_graph.h"
 #include "stage4-txn/extras/tikv/tikv_locks.h"
 #include "stage4-txn/extras/tikv/tikv_reads.h"

@@ -8,7 +8,7 @@
 #include "common/base/status.h"
 #include "common/env/wait_for.h"
 #include "common/storage/timestamp.h"
-#include "graders/stage1/model_storage.h"
+#include "graders/sim/model_storage.h"
 #include "stage4-txn/txn/extras/garbage.h"
 
 namespace tinykv::txn {

@@ -7,7 +7,7 @@
 
 #include "common/base/status.h"
 #include "common/env/coroutine.h"
-#include "graders/stage1/sim_store.h"
+#include "graders/sim/sim_store.h"
 #include "stage4-txn/txn/txn_handlers.h"
 
 namespace tinykv::txn {

@@ -10,7 +10,7 @@
 
 #include "common/base/random.h"
 #include "common/base/status.h"
-#include "graders/stage1/sim_store.h"
+#include "graders/sim/sim_store.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
 #include "stage4-txn/mvcc/mvcc_writer.h"
 

@@ -4,7 +4,7 @@
 #include <iostream>
 
 #include "common/storage/txn_records.h"
-#include "graders/stage1/model_storage.h"
+#include "graders/sim/model_storage.h"
 #include "tools/product/fuzz/client_handlers.h"
 #include "tools/product/fuzz/fuzzer.h"
 #include "tools/product/fuzz/txn_oracle.h"

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "graders/stage1/model_storage.h"
+#include "graders/sim/model_storage.h"
 #include "proto/fuzz_inputs.pb.h"
 #include "stage3-multiraft/scheduler/service/cluster_calls.h"
 #include "stage3-multiraft/scheduler/service/etcd_calls.h"

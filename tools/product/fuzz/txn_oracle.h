@@ -24,7 +24,7 @@
 
 #include "absl/status/status.h"
 #include "common/storage/txn_records.h"
-#include "graders/stage1/planned_write.h"
+#include "graders/sim/planned_write.h"
 
 namespace tinykv::fuzz {
 

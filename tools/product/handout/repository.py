@@ -31,6 +31,15 @@ PINNED = "Pin the graders"
 SETTINGS = ("RELEASE_REPOSITORY", "RELEASE_COMMIT", "PARTS")
 PINNING = (PIN, *(name for name in WORKFLOWS if name != WORKFLOW))  # These name the commit.
 
+# The files of graders/txn/ were in graders/stage4/clients/. Their names begin like this.
+MOVED_TO_TXN = (
+    *("change_stream_test", "client_plan", "client_watch", "cluster_call", "committer_test"),
+    *("database_server_test", "fake_stores", "faulty_cluster", "lock_resolver_test"),
+    *("read_versions", "region_storage", "scripted_cluster", "sim_regions", "sim_txn_"),
+    *("txn_cluster_", "txn_history", "txn_recorder", "txn_stores", "txn_work", "txn_world"),
+    "watched_cluster",
+)
+
 # Earlier hand-outs had files whose path begins like this. An update removes them.
 WITHDRAWN = (
     *MANUAL_OF_PRODUCT,
@@ -39,6 +48,11 @@ WITHDRAWN = (
     "graders/bench/",
     "graders/clients/",
     "graders/soak/",
+    "graders/sql/tasks/",
+    *(f"graders/stage1/{name}." for name in ("check_history", "model_storage")),
+    *(f"graders/stage1/{name}." for name in ("planned_write", "sim_store")),
+    *(f"graders/stage4/clients/{start}" for start in MOVED_TO_TXN),
+    "graders/threads/",
     "tools/soak/",
     "tools/tests/",
     "tools/tinykv/archive.py",

@@ -25,6 +25,11 @@ FOREIGN = {
     "lsm/": ("proto/", "common/server/", "common/storage/", "common/client/"),
     "stage4-txn/mvcc/": ("stage2-raftkv/", "stage3-multiraft/"),
     "stage4-txn/txn/": ("stage2-raftkv/", "stage3-multiraft/"),
+    # Worlds and shared libraries must not include the tasks that use them.
+    **{
+        f"graders/{folder}/": ("graders/stage", "graders/track-engine/")
+        for folder in ("check", "cluster", "fakes", "lsm", "process", "sim", "sql", "task", "txn")
+    },
 }
 
 # The behaviour of these folders may depend only on their inputs. Their tests may use threads.

@@ -14,7 +14,7 @@
 #include "graders/cluster/store_watch.h"
 #include "graders/product/simulation/watches/running_stores.h"
 #include "graders/product/simulation/watches/traffic.h"
-#include "graders/stage4/clients/client_watch.h"
+#include "graders/txn/client_watch.h"
 
 namespace tinykv::simulation {
 
