@@ -11,7 +11,7 @@
 namespace tinykv {
 
 // ThreadSchedule decides which thread continues at a sync point. Only one of its threads runs at a
-// time. It is implemented in graders/threads/seeded_schedule.h.
+// time. It is implemented in graders/lsm/threads/seeded_schedule.h.
 //
 // Thread-safety: safe.
 class ThreadSchedule {
