@@ -140,6 +140,10 @@ const char* where = "// Nobody";
         self.assertEqual(self.layers("stage2-raftkv/raft/raft.h", stage40txn__server__a_cc=""), [])
         self.assertEqual(self.layers("stage1-standalone/storage.h", stage40txn__a_cc=""), [])
 
+    def test_worlds_do_not_include_tasks(self) -> None:
+        self.assertEqual(len(self.layers("graders/stage1/tasks.h", graders__cluster__a_cc="")), 1)
+        self.assertEqual(self.layers("graders/txn/txn_world.h", graders__stage4__a_cc=""), [])
+
     def test_only_tests_include_graders(self) -> None:
         self.assertEqual(self.layers("graders/sim/world.h", lsm__a_test_cc=""), [])
         self.assertEqual(self.layers("graders/sim/world.h", graders__raft__a_cc=""), [])
