@@ -32,6 +32,7 @@ def anchors_of(path):
 class ManualTest(unittest.TestCase):
     def test_the_index_has_every_page_but_those_of_the_book_and_the_formats(self):
         linked = dict(links_of("docs/README.md") + links_of("docs/formats/README.md"))
+        linked |= dict(links_of("docs/teach/slides/README.md"))
         pages = [name for name in PAGES if re.match(r"docs/(?!book/|README)", name)]
         missing = [name for name in pages if (ROOT / name).resolve() not in linked]
         self.assertEqual(missing, POINTERS)
