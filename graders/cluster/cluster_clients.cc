@@ -8,6 +8,7 @@
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
 #include "graders/cluster/client_data.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 namespace {
@@ -101,10 +102,13 @@ void ClusterClients::ScheduleNext(size_t number) {
   world_.After(pause, [this, number] {
     Client& next = clients_[number];
     if (stopped_ || next.busy || next.ends) return;
-    const uint64_t drawn = next.only_store != 0 ? 0 : next.random.Uniform(10);
-    Request request{.key = KeyName(next.random.Between(1, plan_.keys))};
-    if (drawn < 5) {
-      request.type = Type::kGet;
+    const Type type =
+        next.only_store != 0
+            ? Type::kGet
+            : DrawWeighted<Type>(next.random,
+                                 {{Type::kGet, 5}, {Type::kPut, 4}, {Type::kDelete, 1}});
+    Request request{.type = type, .key = KeyName(next.random.Between(1, plan_.keys))};
+    if (type == Type::kGet) {
       if (const uint64_t read_ms = plan_.situations.read_ms; read_ms > 0) {
         request.open_for = milliseconds(next.random.Uniform(read_ms));
       }
@@ -112,13 +116,10 @@ void ClusterClients::ScheduleNext(size_t number) {
       if (next.random.Percent(plan_.stray_percent))
         next.target = next.random.Between(1, plan_.stores);
       if (next.only_store != 0) next.target = next.only_store;
-    } else if (drawn < 9) {
-      request.type = Type::kPut;
+    } else if (type == Type::kPut) {
       request.value = Concat("v", ++values_);
       if (request.value.size() < plan_.value_bytes) request.value.resize(plan_.value_bytes, '.');
       if (values_ * 37 % 100 < plan_.situations.large_percent) request.value += kLargeMark;
-    } else {
-      request.type = Type::kDelete;
     }
     Begin(number, std::move(request));
   });

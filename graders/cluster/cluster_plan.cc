@@ -53,10 +53,13 @@ rc::Gen<std::vector<WorldFault>> AnyLoss() {
     const uint64_t right = left % 3 + 1;
     std::vector<WorldFault> faults = {
         {.kind = Kind::kWipe, .peer = peer, .at_ms = at_ms + before_ms, .for_ms = for_ms}};
-    if (others == 1) {
+    enum Trouble { kNoTrouble, kOneIsIsolated, kLinkIsCut };
+    const Trouble trouble =
+        DecodeWeighted<Trouble>(others, {{kNoTrouble, 1}, {kOneIsIsolated, 1}, {kLinkIsCut, 2}});
+    if (trouble == kOneIsIsolated) {
       faults.push_back(
           {.kind = Kind::kIsolate, .peer = left, .at_ms = at_ms, .for_ms = before_ms + for_ms / 2});
-    } else if (others > 1) {
+    } else if (trouble == kLinkIsCut) {
       const uint32_t long_ms = before_ms + for_ms + 2500;
       for (const auto& [from, to] : {std::pair(left, right), std::pair(right, left)}) {
         faults.push_back(

@@ -7,6 +7,7 @@
 #include "common/base/strings.h"
 #include "common/env/coroutine.h"
 #include "common/storage/region_error.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv::grading {
@@ -77,12 +78,10 @@ void RegionClients::ScheduleNext(size_t number) {
   world_.After(pause, [this, number] {
     Client& next = clients_[number];
     if (is_stopped_ || next.is_busy) return;
-    const uint64_t drawn = next.random.Uniform(10);
-    ClientRequest request{.key = KeyOf(next.random.Between(1, plan_.keys))};
-    if (drawn >= 5) {
-      request.type = drawn < 9 ? Type::kPut : Type::kDelete;
-      if (request.type == Type::kPut) request.value = Concat("v", ++values_);
-    }
+    const Type type =
+        DrawWeighted<Type>(next.random, {{Type::kGet, 5}, {Type::kPut, 4}, {Type::kDelete, 1}});
+    ClientRequest request{.type = type, .key = KeyOf(next.random.Between(1, plan_.keys))};
+    if (type == Type::kPut) request.value = Concat("v", ++values_);
     Begin(number, std::move(request));
   });
 }

@@ -17,6 +17,7 @@
 #include "graders/sim/sim_executor.h"
 #include "graders/task/history_request.h"
 #include "graders/task/trace_request.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -315,8 +316,10 @@ void RegionsWorld::ScheduleScript() {
 
 void RegionsWorld::Change(const Led& led) {
   const metapb::Region region = led.peer->region();
-  const uint64_t drawn = random_.Uniform(10);
-  if (drawn < 2) {
+  enum AdminAction { kSplit, kTransfer, kMove };
+  const AdminAction action =
+      DrawWeighted<AdminAction>(random_, {{kSplit, 2}, {kTransfer, 3}, {kMove, 5}});
+  if (action == kSplit) {
     Ask(led, SplitOf(region, clients_->AnyBound(random_)));
     if (plan_.hold_ms > 0 && random_.OneIn(2)) {
       const Duration now = world_.clock().Now();
@@ -325,7 +328,7 @@ void RegionsWorld::Change(const Led& led) {
       led.store->Hold(StoreActor::kApply,
                       std::min<Duration>(milliseconds(plan_.hold_ms), repaired - now));
     }
-  } else if (drawn < 5) {
+  } else if (action == kTransfer) {
     Ask(led, TransferOf(region));
     // The second request replaces the first one.
     if (random_.OneIn(2)) Ask(led, TransferOf(region));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "graders/task/property.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 namespace drawn_steps {
@@ -69,9 +70,10 @@ Program Shrunk(Program program, Verdict verdict, const SessionFactory& factory) 
 // Returns `number`, or a smaller or a larger one.
 uint64_t Around(Random& random, uint64_t number) {
   const uint64_t distance = DrawDistance(random);
-  const uint64_t side = random.Uniform(3);
-  if (side == 0) return number;
-  return side == 1 ? number + distance : number - std::min(number, distance);
+  enum Side { kEqual, kLarger, kSmaller };
+  const Side side = DrawWeighted<Side>(random, {{kEqual, 1}, {kLarger, 1}, {kSmaller, 1}});
+  if (side == kEqual) return number;
+  return side == kLarger ? number + distance : number - std::min(number, distance);
 }
 
 }  // namespace drawn_steps

@@ -12,6 +12,7 @@
 #include "graders/raft/scene.h"
 #include "graders/raft/step_watch.h"
 #include "graders/sim/sim_clock.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 namespace lone_member {
@@ -178,10 +179,12 @@ class Session final : public DrawnSession {
   }
 
   void DoCommon(Random& random) {
-    const uint64_t choice = random.Uniform(10);
-    if (choice < 4) return Give(others_.DrawRequestVote(random, core()));
-    if (choice < 7) return Give(others_.DrawOddMessage(random, core()));
-    if (choice == 7) {
+    enum CommonAction { kRequestVote, kOddMessage, kCrash, kCompact };
+    const CommonAction action = DrawWeighted<CommonAction>(
+        random, {{kRequestVote, 4}, {kOddMessage, 3}, {kCrash, 1}, {kCompact, 2}});
+    if (action == kRequestVote) return Give(others_.DrawRequestVote(random, core()));
+    if (action == kOddMessage) return Give(others_.DrawOddMessage(random, core()));
+    if (action == kCrash) {
       const bool writes = ready_ && random.OneIn(2);
       Note(writes ? "write, and crash before Advance; start again" : "crash; start again");
       if (writes) disk_.Write(*ready_);

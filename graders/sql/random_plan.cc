@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "graders/sql/random_expression.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 namespace {
@@ -159,18 +160,21 @@ coprocessor::Request RandomQuery(const SqlTable& table, uint64_t timestamp, Rand
     }
   }
   size_t width = columns.size();
-  const uint64_t last = random.Uniform(6);
-  if (last == 0) {
+  enum Last { kLimit, kTopN, kUnshuffledAggregation, kAggregation, kNothing };
+  const Last last = DrawWeighted<Last>(
+      random,
+      {{kLimit, 1}, {kTopN, 1}, {kUnshuffledAggregation, 1}, {kAggregation, 1}, {kNothing, 2}});
+  if (last == kLimit) {
     plan.add_executors()->set_tp(tipb::TypeLimit);
     plan.mutable_executors()->rbegin()->mutable_limit()->set_limit(random.Uniform(12));
-  } else if (last == 1) {
+  } else if (last == kTopN) {
     AddTopN(columns, random, plan);
-  } else if (last <= 3) {
+  } else if (last == kUnshuffledAggregation || last == kAggregation) {
     width = AddAggregation(columns, random, plan);
   }
   std::vector<uint32_t> offsets(width);
   for (size_t i = 0; i < width; ++i) offsets[i] = static_cast<uint32_t>(i);
-  if (last != 2) random.Shuffle(offsets);
+  if (last != kUnshuffledAggregation) random.Shuffle(offsets);
   if (random.OneIn(2)) offsets.resize(random.Between(1, width));
   plan.mutable_output_offsets()->Assign(offsets.begin(), offsets.end());
   constexpr uint64_t kFlags[] = {226, 226, 8, 16, 16 + 256};

@@ -64,22 +64,41 @@ absl::Status FailureOf(int number) {
     return MakeStatus(static_cast<absl::StatusCode>(number), "the storage has failed");
   }
   errorpb::Error error;
-  const int type = number - kStatusCodes;
-  if (type == 1) error.mutable_server_is_busy();
-  if (type == 2) error.mutable_stale_command();
-  if (type == 3) error.mutable_not_leader();
-  if (type == 4) error.mutable_epoch_not_match();
-  if (type == 5) error.mutable_key_not_in_region();
-  constexpr std::array<const char*, kRegionErrors> kMessages = {
-      "server is busy", "stale command", "not leader", "epoch not match", "key not in region"};
-  error.set_message(kMessages.at(type - 1));
+  enum Type { kBusy, kStale, kNotLeader, kOldEpoch, kOutside };
+  switch (DecodeWeighted<Type>(
+      number - kStatusCodes - 1,
+      {{kBusy, 1}, {kStale, 1}, {kNotLeader, 1}, {kOldEpoch, 1}, {kOutside, 1}})) {
+    case kBusy:
+      error.mutable_server_is_busy();
+      error.set_message("server is busy");
+      break;
+    case kStale:
+      error.mutable_stale_command();
+      error.set_message("stale command");
+      break;
+    case kNotLeader:
+      error.mutable_not_leader();
+      error.set_message("not leader");
+      break;
+    case kOldEpoch:
+      error.mutable_epoch_not_match();
+      error.set_message("epoch not match");
+      break;
+    case kOutside:
+      error.mutable_key_not_in_region();
+      error.set_message("key not in region");
+      break;
+  }
   return RegionErrorStatus(error);
 }
 
 Call FailingCall(RawMethod method, int number) {
-  if (method == RawMethod::kGet) return number % 2 == 0 ? Call::kGet : Call::kReader;
+  if (method == RawMethod::kGet) {
+    return DecodeWeighted<Call>(number, {{Call::kGet, 1}, {Call::kReader, 1}});
+  }
   if (method != RawMethod::kScan) return Call::kWrite;
-  return number < 2 ? Call::kIterator : number == 2 ? Call::kCovers : Call::kReader;
+  return DecodeWeighted<Call>(number,
+                              {{Call::kIterator, 2}, {Call::kCovers, 1}, {Call::kReader, 1}});
 }
 
 kvrpcpb::Context DrawContext(Random& random) {

@@ -13,6 +13,7 @@
 #include "common/env/temporary_directory.h"
 #include "graders/stage1/running_server.h"
 #include "graders/stage1/tasks.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 namespace server_budget {
@@ -56,28 +57,30 @@ absl::Status Request(RawStub& stub, int number) {
   // Each key gets all five requests, so that there is something to read and to delete.
   const std::string key = Concat("key-", number / 5 % 1000);
   std::string error;
-  switch (number % 5) {
-    case 0: {
+  enum Call { kPut, kGet, kGetElsewhere, kScan, kDelete };
+  switch (DecodeWeighted<Call>(
+      number, {{kPut, 1}, {kGet, 1}, {kGetElsewhere, 1}, {kScan, 1}, {kDelete, 1}})) {
+    case kPut: {
       TKV_ASSIGN_OR_RETURN(const auto response, stub.Put("", key, std::string(200, 'v')));
       error = response.error();
       break;
     }
-    case 1: {
+    case kGet: {
       TKV_ASSIGN_OR_RETURN(const auto response, stub.Get("", key));
       error = response.error();
       break;
     }
-    case 2: {
+    case kGetElsewhere: {
       TKV_ASSIGN_OR_RETURN(const auto response, stub.Get("lock", key));
       error = response.error();
       break;
     }
-    case 3: {
+    case kScan: {
       TKV_ASSIGN_OR_RETURN(const auto response, stub.Scan("", key, 5));
       error = response.error();
       break;
     }
-    default: {
+    case kDelete: {
       TKV_ASSIGN_OR_RETURN(const auto response, stub.Delete("", key));
       error = response.error();
     }

@@ -8,6 +8,7 @@
 #include "common/base/status.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raftstore/proposals.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/raftstore/waiting_reads.h"
@@ -114,13 +115,17 @@ class Proposals : Session {
   Result Run() {
     while (steps_.Next()) {
       tick_ += steps_.Jump(0, 1);
-      const uint64_t choice = steps_.Below(10);
-      if (choice < 4) {
-        Propose();
-      } else if (choice < 9) {
-        Commit();
-      } else {
-        GiveUp(DrawDeadline());
+      enum Action { kPropose, kCommit, kGiveUp };
+      switch (steps_.DrawWeighted<Action>({{kPropose, 4}, {kCommit, 5}, {kGiveUp, 1}})) {
+        case kPropose:
+          Propose();
+          break;
+        case kCommit:
+          Commit();
+          break;
+        case kGiveUp:
+          GiveUp(DrawDeadline());
+          break;
       }
       if (Result found = ledger_.EndCall(queue_.size())) return found;
     }
@@ -168,11 +173,13 @@ class Proposals : Session {
     if (!ledger_.waiting.empty() && !steps_.OneIn(4)) {
       id = (steps_.OneIn(4) ? DrawWaiting() : *ledger_.waiting.begin()).second.id;
     }
-    const uint64_t change = steps_.Below(8);
-    if (change == 0) id.index += steps_.Jump(1, 2);  // A snapshot skips entries.
-    if (change == 1) id.index = committed_.index + 1;
-    if (change == 1 || change == 2) id.term += steps_.Jump(1, 2);
-    if (change == 3) id.term = committed_.term;
+    enum Variation { kSkipEntries, kNextInNewTerm, kNewTerm, kOldTerm, kUnchanged };
+    const Variation change = steps_.DrawWeighted<Variation>(
+        {{kSkipEntries, 1}, {kNextInNewTerm, 1}, {kNewTerm, 1}, {kOldTerm, 1}, {kUnchanged, 4}});
+    if (change == kSkipEntries) id.index += steps_.Jump(1, 2);  // A snapshot does this.
+    if (change == kNextInNewTerm) id.index = committed_.index + 1;
+    if (change == kNextInNewTerm || change == kNewTerm) id.term += steps_.Jump(1, 2);
+    if (change == kOldTerm) id.term = committed_.term;
     return {.index = std::max(id.index, committed_.index + 1),
             .term = std::max(id.term, committed_.term)};
   }
@@ -232,26 +239,37 @@ class Reads : Session {
 
  private:
   void Step() {
-    const uint64_t choice = steps_.Below(20);
-    if (choice < 6) {
-      const uint64_t count = DrawCount();
-      Call(Concat("Add() of ", Counted(count, "read"), " from read ", ledger_.added + 1,
-                  " on, at tick ", tick_),
-           false);
-      for (uint64_t i = 0; i < count; ++i) Add();
-    } else if (choice < 11) {
-      Confirm();
-    } else if (choice < 15) {
-      Serve();
-    } else if (choice < 16) {
-      RefuseOne();
-    } else if (choice < 17) {
-      PassMany();
-    } else if (choice < 19) {
-      GiveUp();
-    } else {
-      RefuseAll();
+    enum Action { kAdd, kConfirm, kServe, kRefuseOne, kPassMany, kGiveUp, kRefuseAll };
+    switch (steps_.DrawWeighted<Action>({{kAdd, 6},
+                                         {kConfirm, 5},
+                                         {kServe, 4},
+                                         {kRefuseOne, 1},
+                                         {kPassMany, 1},
+                                         {kGiveUp, 2},
+                                         {kRefuseAll, 1}})) {
+      case kAdd:
+        return AddSome();
+      case kConfirm:
+        return Confirm();
+      case kServe:
+        return Serve();
+      case kRefuseOne:
+        return RefuseOne();
+      case kPassMany:
+        return PassMany();
+      case kGiveUp:
+        return GiveUp();
+      case kRefuseAll:
+        return RefuseAll();
     }
+  }
+
+  void AddSome() {
+    const uint64_t count = DrawCount();
+    Call(Concat("Add() of ", Counted(count, "read"), " from read ", ledger_.added + 1,
+                " on, at tick ", tick_),
+         false);
+    for (uint64_t i = 0; i < count; ++i) Add();
   }
 
   static std::string TextOf(const absl::StatusOr<metapb::Region>& answer) {

@@ -9,6 +9,7 @@
 #include "common/base/status.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -139,13 +140,15 @@ class Session {
       const uint64_t distance = steps_.Jump(1, 1);
       return distance <= number && !steps_.OneIn(3) ? number - distance : number + distance;
     };
-    const uint64_t choice = steps_.Below(8);
-    if (choice > 1) return "";
-    if (choice == 0) epoch.set_version(other(epoch.version()));
-    if (choice == 1) epoch.set_conf_ver(other(epoch.conf_ver()));
+    enum Flaw { kOtherVersion, kOtherConfVer, kNoFlaw };
+    const Flaw flaw =
+        steps_.DrawWeighted<Flaw>({{kOtherVersion, 1}, {kOtherConfVer, 1}, {kNoFlaw, 6}});
+    if (flaw == kNoFlaw) return "";
+    if (flaw == kOtherVersion) epoch.set_version(other(epoch.version()));
+    if (flaw == kOtherConfVer) epoch.set_conf_ver(other(epoch.conf_ver()));
     const bool matters = next.command.has_admin_request()
                              ? next.command.admin_request().cmd_type() != raft_cmdpb::CompactLog
-                             : choice == 0;
+                             : flaw == kOtherVersion;
     if (matters) next.errors.insert("epoch not match");
     return Concat(" with version ", epoch.version(), " and conf_ver ", epoch.conf_ver());
   }
@@ -159,8 +162,12 @@ class Session {
     for (uint64_t i = 0; i < count && bytes_ < kStepBytesMax; ++i) {
       const std::string& key = keys_[i == odd ? steps_.Below(7) : 1 + steps_.Below(2)];
       const uint64_t family = steps_.Below(kColumnFamilyNames.size());
-      const uint64_t flaw = i == odd ? steps_.Below(8) : 2;
-      const std::string name(flaw == 0 ? "other" : kColumnFamilyNames[family]);
+      enum Flaw { kUnknownFamily, kUnknownType, kNoFlaw };
+      const Flaw flaw =
+          i == odd
+              ? steps_.DrawWeighted<Flaw>({{kUnknownFamily, 1}, {kUnknownType, 1}, {kNoFlaw, 6}})
+              : kNoFlaw;
+      const std::string name(flaw == kUnknownFamily ? "other" : kColumnFamilyNames[family]);
       raft_cmdpb::Request& request = *next.writes.add_requests();
       if (steps_.OneIn(4)) {
         request.set_cmd_type(raft_cmdpb::Delete);
@@ -174,12 +181,14 @@ class Session {
         request.mutable_put()->set_value(steps_.Bytes({.high = 70'000, .rare = 64}));
         next.after.content[PlaceOf(family, key)] = request.put().value();
       }
-      if (flaw == 1) request.set_cmd_type(raft_cmdpb::Invalid);
-      if (flaw < 2) next.errors.insert("INVALID_ARGUMENT");
+      if (flaw == kUnknownType) request.set_cmd_type(raft_cmdpb::Invalid);
+      if (flaw != kNoFlaw) next.errors.insert("INVALID_ARGUMENT");
       if (!raftstore::Contains(region, key)) next.errors.insert("key not in region");
       bytes_ += request.ByteSizeLong();
       if (i >= 4 && i != odd) continue;
-      const char* verb = flaw == 1 ? "no write of" : request.has_put() ? "put" : "delete";
+      const char* verb = flaw == kUnknownType ? "no write of"
+                         : request.has_put()  ? "put"
+                                              : "delete";
       text += Concat(' ', verb, ' ', name, ' ', Quote(key, 16), ';');
     }
     if (!is_admin) next.command = next.writes;

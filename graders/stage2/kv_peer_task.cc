@@ -10,6 +10,7 @@
 #include "graders/cluster/store_process.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/peer.h"
@@ -53,18 +54,32 @@ class Session {
   Result Run() {
     Start();
     while (!found_ && steps_.Next()) {
-      const uint64_t choice = steps_.Below(16);
-      if (choice < 5) {
-        Accept();
-      } else if (choice < 8) {
-        steps_.Say("the peer takes a turn");
-        Turn();
-      } else if (choice < 10) {
-        Tick();
-      } else if (choice < 13) {
-        Campaign(choice == 10 ? steps_.Below(others_.size() + 1) : 0);
-      } else {
-        Exchange();
+      enum Action { kAccept, kTurn, kTick, kCampaignAny, kCampaign, kExchange };
+      switch (steps_.DrawWeighted<Action>({{kAccept, 5},
+                                           {kTurn, 3},
+                                           {kTick, 2},
+                                           {kCampaignAny, 1},
+                                           {kCampaign, 2},
+                                           {kExchange, 3}})) {
+        case kAccept:
+          Accept();
+          break;
+        case kTurn:
+          steps_.Say("the peer takes a turn");
+          Turn();
+          break;
+        case kTick:
+          Tick();
+          break;
+        case kCampaignAny:
+          Campaign(steps_.Below(others_.size() + 1));
+          break;
+        case kCampaign:
+          Campaign(0);
+          break;
+        case kExchange:
+          Exchange();
+          break;
       }
     }
     return found_;
@@ -166,20 +181,67 @@ class Session {
     raft_cmdpb::PutRequest& put = *request.add_requests()->mutable_put();
     put.set_key(Concat("key ", proposals_.size()));
     put.set_value(steps_.Bytes({.high = may_be_wrong ? 70'000U : 8U, .rare = 32}));
-    const uint64_t choice = may_be_wrong ? steps_.Below(20) : 20;
-    if (choice < 5) request.mutable_admin_request()->set_cmd_type(kMovingCommand);
-    if (choice == 0) request.mutable_admin_request()->set_cmd_type(kRefusedCommand);
-    if (choice == 1) request.mutable_admin_request()->set_cmd_type(raft_cmdpb::Split);
-    if (choice == 2) header.mutable_region_epoch()->set_conf_ver(1);
-    if (choice == 5) header.mutable_region_epoch()->set_version(1);
-    if (choice == 6) request.add_requests()->mutable_delete_()->set_key("m");
-    if (choice == 7) header.set_term(core().term() - 2);
-    if (choice == 8) header.mutable_peer()->set_id(core().id() + 99);
-    if (choice == 9) header.set_term(core().term() - 1);
-    constexpr const char* kErrors[] = {
-        "FAILED_PRECONDITION", "UNIMPLEMENTED",     "epoch not match", "",          "",
-        "epoch not match",     "key not in region", "stale command",   "not leader"};
-    return !leads() ? "not leader" : choice < std::size(kErrors) ? kErrors[choice] : "";
+    const char* error = may_be_wrong ? Vary(request) : "";
+    return leads() ? error : "not leader";
+  }
+
+  // Changes half of the requests. Returns the kind of error that a leader must answer with, or "".
+  const char* Vary(raft_cmdpb::RaftCmdRequest& request) {
+    raft_cmdpb::RaftRequestHeader& header = *request.mutable_header();
+    enum Variation {
+      kRefusedAdmin,
+      kUnknownAdmin,
+      kAdminWithOldConfVer,
+      kValidAdmin,
+      kOldVersion,
+      kKeyOutside,
+      kStaleTerm,
+      kOtherPeer,
+      kPreviousTerm,
+      kUnchanged
+    };
+    switch (steps_.DrawWeighted<Variation>({{kRefusedAdmin, 1},
+                                            {kUnknownAdmin, 1},
+                                            {kAdminWithOldConfVer, 1},
+                                            {kValidAdmin, 2},
+                                            {kOldVersion, 1},
+                                            {kKeyOutside, 1},
+                                            {kStaleTerm, 1},
+                                            {kOtherPeer, 1},
+                                            {kPreviousTerm, 1},
+                                            {kUnchanged, 10}})) {
+      case kRefusedAdmin:
+        request.mutable_admin_request()->set_cmd_type(kRefusedCommand);
+        return "FAILED_PRECONDITION";
+      case kUnknownAdmin:
+        request.mutable_admin_request()->set_cmd_type(raft_cmdpb::Split);
+        return "UNIMPLEMENTED";
+      case kAdminWithOldConfVer:
+        request.mutable_admin_request()->set_cmd_type(kMovingCommand);
+        header.mutable_region_epoch()->set_conf_ver(1);
+        return "epoch not match";
+      case kValidAdmin:
+        request.mutable_admin_request()->set_cmd_type(kMovingCommand);
+        break;
+      case kOldVersion:
+        header.mutable_region_epoch()->set_version(1);
+        return "epoch not match";
+      case kKeyOutside:
+        request.add_requests()->mutable_delete_()->set_key("m");
+        return "key not in region";
+      case kStaleTerm:
+        header.set_term(core().term() - 2);
+        return "stale command";
+      case kOtherPeer:
+        header.mutable_peer()->set_id(core().id() + 99);
+        return "not leader";
+      case kPreviousTerm:
+        header.set_term(core().term() - 1);
+        break;
+      case kUnchanged:
+        break;
+    }
+    return "";
   }
 
   void Accept() {

@@ -15,6 +15,7 @@
 #include "graders/sim/world.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 
 namespace tinykv::grading {
@@ -44,22 +45,35 @@ class Scene {
     if (absl::Status status = StartStores(); !status.ok()) return Wrong(status.ToString());
     Result found = Elect(1);
     while (!found && steps_.Next()) {
-      const uint64_t choice = steps_.Below(13);
+      enum Action { kValid, kWrongContext, kWrongSize, kNewVersion, kDeafLeader, kFailingDisk };
+      const Action action = steps_.DrawWeighted<Action>({{kValid, 3},
+                                                         {kWrongContext, 4},
+                                                         {kWrongSize, 2},
+                                                         {kNewVersion, 1},
+                                                         {kDeafLeader, 2},
+                                                         {kFailingDisk, 1}});
       Prepare();
-      if (choice < 3) {
-        found = Write(1, "OK");
-        if (!found) found = Read(1, "OK");
-      } else if (choice < 7) {
-        found = WithWrongContext();
-      } else if (choice < 9) {
-        found = WithWrongSize();
-      } else if (choice < 10) {
-        found = WithNewVersion();
-      } else if (choice < 12) {
-        const bool has_lease = peer().core().options().lease.has_value();
-        found = has_lease || steps_.OneIn(2) ? WithDeafLeader() : WithUnconfirmedReads();
-      } else {
-        return WithFailingDisk();
+      switch (action) {
+        case kValid:
+          found = Write(1, "OK");
+          if (!found) found = Read(1, "OK");
+          break;
+        case kWrongContext:
+          found = WithWrongContext();
+          break;
+        case kWrongSize:
+          found = WithWrongSize();
+          break;
+        case kNewVersion:
+          found = WithNewVersion();
+          break;
+        case kDeafLeader: {
+          const bool has_lease = peer().core().options().lease.has_value();
+          found = has_lease || steps_.OneIn(2) ? WithDeafLeader() : WithUnconfirmedReads();
+          break;
+        }
+        case kFailingDisk:
+          return WithFailingDisk();
       }
     }
     return found;
@@ -149,31 +163,55 @@ class Scene {
   }
 
   Result WithWrongContext() {
-    constexpr const char* kErrors[] = {"store not match", "region not found", "epoch not match",
-                                       "not leader",      "stale command",    "not leader"};
-    const uint64_t choice = steps_.Below(std::size(kErrors));
-    context_ = choice == 5 ? kvrpcpb::Context() : FullContext();
+    enum Flaw { kOtherStore, kOtherRegion, kOtherVersion, kOtherPeer, kStaleTerm, kToFollower };
+    const Flaw flaw = steps_.DrawWeighted<Flaw>({{kOtherStore, 1},
+                                                 {kOtherRegion, 1},
+                                                 {kOtherVersion, 1},
+                                                 {kOtherPeer, 1},
+                                                 {kStaleTerm, 1},
+                                                 {kToFollower, 1}});
+    context_ = flaw == kToFollower ? kvrpcpb::Context() : FullContext();
     const uint64_t other = 1 + steps_.Jump(1, 1);
-    if (choice == 0) context_.mutable_peer()->set_store_id(other);
-    if (choice == 1) context_.set_region_id(other);
-    if (choice == 2) {
-      context_.mutable_region_epoch()->set_version(context_.region_epoch().version() + other - 1);
+    uint64_t store = 1;
+    const char* error = "not leader";
+    switch (flaw) {
+      case kOtherStore:
+        context_.mutable_peer()->set_store_id(other);
+        error = "store not match";
+        break;
+      case kOtherRegion:
+        context_.set_region_id(other);
+        error = "region not found";
+        break;
+      case kOtherVersion:
+        context_.mutable_region_epoch()->set_version(context_.region_epoch().version() + other - 1);
+        error = "epoch not match";
+        break;
+      case kOtherPeer:
+        context_.mutable_peer()->set_id(other);
+        break;
+      case kStaleTerm:
+        context_.set_term(context_.term() - 2);
+        error = "stale command";
+        break;
+      case kToFollower:
+        store = 2;
+        break;
     }
-    if (choice == 3) context_.mutable_peer()->set_id(other);
-    if (choice == 4) context_.set_term(context_.term() - 2);
-    const uint64_t store = choice == 5 ? 2 : 1;
-    const Result found = Write(store, kErrors[choice]);
-    return found ? found : Read(store, kErrors[choice]);
+    const Result found = Write(store, error);
+    return found ? found : Read(store, error);
   }
 
   Result WithWrongSize() {
     const auto family = static_cast<ColumnFamily>(steps_.Below(kColumnFamilyNames.size()));
     const std::string key(lsm::kKeyBytesMax + 1, 'k');
-    const uint64_t choice = steps_.Below(3);
-    steps_.Say(choice < 2 ? "one key is too long" : "the write set exceeds command_bytes_max");
-    if (choice == 0) writes_.Put(family, key, "");
-    if (choice == 1) writes_.Delete(family, key);
-    for (int i = 0; choice == 2 && i < 4; ++i) {
+    enum Flaw { kLongPut, kLongDelete, kLargeSet };
+    const Flaw flaw = steps_.DrawWeighted<Flaw>({{kLongPut, 1}, {kLongDelete, 1}, {kLargeSet, 1}});
+    steps_.Say(flaw == kLargeSet ? "the write set exceeds command_bytes_max"
+                                 : "one key is too long");
+    if (flaw == kLongPut) writes_.Put(family, key, "");
+    if (flaw == kLongDelete) writes_.Delete(family, key);
+    for (int i = 0; flaw == kLargeSet && i < 4; ++i) {
       writes_.Put(family, keys_[i], std::string(kCommandBytesMax / 4, 'v'));
     }
     if (steps_.OneIn(2)) writes_.Put(family, "last", "");

@@ -15,6 +15,7 @@
 #include "graders/sim/sim_file_system.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/peer_storage.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -79,11 +80,13 @@ class Session {
 
  private:
   Result Step() {
-    const uint64_t choice = steps_.Below(20);
-    if (choice < 10) return Save(DrawReady());
-    if (choice < 14) return Apply();
-    if (choice < 16) return Install();
-    return choice < 19 ? Restart() : CheckDamage();
+    enum Action { kSave, kApply, kInstall, kRestart, kDamage };
+    const Action action = steps_.DrawWeighted<Action>(
+        {{kSave, 10}, {kApply, 4}, {kInstall, 2}, {kRestart, 3}, {kDamage, 1}});
+    if (action == kSave) return Save(DrawReady());
+    if (action == kApply) return Apply();
+    if (action == kInstall) return Install();
+    return action == kRestart ? Restart() : CheckDamage();
   }
 
   uint64_t id() const { return peer_.region.id(); }
@@ -395,39 +398,58 @@ class Session {
 
   // Damages one record, checks that Load() refuses to start, and restores the record.
   Result CheckDamage() {
-    const uint64_t choice = log().entries.empty() ? steps_.Below(5) : steps_.Below(8);
+    enum Damage {
+      kApplyState,
+      kRegionState,
+      kAppliedTooHigh,
+      kAppliedTooLow,
+      kRaftState,
+      kLastEntry,
+      kAnyEntry
+    };
+    const bool has_entries = !log().entries.empty();
+    const Damage damage = steps_.DrawWeighted<Damage>({{kApplyState, 1},
+                                                       {kRegionState, 1},
+                                                       {kAppliedTooHigh, 1},
+                                                       {kAppliedTooLow, 1},
+                                                       {kRaftState, 1},
+                                                       {kLastEntry, has_entries ? 1 : 0},
+                                                       {kAnyEntry, has_entries ? 2 : 0}});
     std::optional<std::string> damaged;
     if (steps_.OneIn(4)) damaged = "\xff";
     std::string key = raftstore::ApplyStateKey(id());
     std::string what = "the apply state";
-    if (choice == 1) {
+    if (damage == kRegionState) {
       key = raftstore::RegionStateKey(id());
       what = "the region state";
-    } else if (choice == 4) {
+    } else if (damage == kRaftState) {
       key = raftstore::RaftStateKey(id());
       what = "the raft state";
-    } else if (choice > 4) {
-      const raft::Index index = last() - (choice > 5 ? steps_.Below(log().entries.size()) : 0);
+    } else if (damage == kLastEntry || damage == kAnyEntry) {
+      const raft::Index index =
+          last() - (damage == kAnyEntry ? steps_.Below(log().entries.size()) : 0);
       key = LogKey(id(), index);
       what = Concat("entry ", index);
     }
     what += damaged ? " cannot be parsed" : " is missing";
-    if (choice == 2 || choice == 3) {
+    if (damage == kAppliedTooHigh || damage == kAppliedTooLow) {
       raft_serverpb::RaftApplyState state = peer_.apply_state;
-      state.set_applied_index(choice == 2 ? last() + steps_.Jump(1, 2) : first() - 1);
+      state.set_applied_index(damage == kAppliedTooHigh ? last() + steps_.Jump(1, 2) : first() - 1);
       damaged = state.SerializeAsString();
       what = Concat("entry ", state.applied_index(), " is applied, but the log goes from ", first(),
                     " to ", last());
     }
     steps_.Say("Load() while " + what);
-    lsm::DB& engine = choice < 4 ? *kv_ : *raft_;
-    const lsm::ColumnFamilyId family = choice < 4 ? kMetaFamily : kLogFamily;
+    const bool is_in_log = damage == kRaftState || damage == kLastEntry || damage == kAnyEntry;
+    lsm::DB& engine = is_in_log ? *raft_ : *kv_;
+    const lsm::ColumnFamilyId family = is_in_log ? kLogFamily : kMetaFamily;
     const auto intact = engine.Get({}, family, key).value();
     Put(engine, family, key, damaged);
     const absl::Status status = raftstore::PeerStorage::Load({*raft_, *kv_}, id()).status();
     Put(engine, family, key, intact);
     CountWork("damaged stores");
-    const bool may_be_any_error = choice < 2 || damaged == "\xff";
+    const bool may_be_any_error =
+        damage == kApplyState || damage == kRegionState || damaged == "\xff";
     if (may_be_any_error ? !status.ok() : absl::IsDataLoss(status)) return std::nullopt;
     return Wrong(Concat(what, ", so Load() must return kDataLoss, not ", status.ToString()));
   }

@@ -7,6 +7,7 @@
 #include "graders/cluster/store_process.h"
 #include "graders/stage2/kv_steps.h"
 #include "graders/stage2/kv_tasks.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/wire.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/region.h"
@@ -51,13 +52,18 @@ class Session {
         .region = region, .state = raftstore::ApplyStateBehind(begin), .applied_term = begin.term};
     old_.region.state.set_applied_index(begin.index + steps_.Below(3));
     // The region may have lost keys on either side, and may have got other peers.
-    const uint64_t start = steps_.Below(4);
-    const uint64_t end = steps_.Below(4);
-    if (start > 0) region.set_start_key(keys_[2]);
-    if (start > 1) old_.region.region.set_start_key(keys_[start - 1]);
-    if (end > 0) region.set_end_key(keys_[5]);
-    if (end > 1) old_.region.region.set_end_key(keys_[end + 3]);
-    if (start == 1 || start == 2 || end == 1 || end == 3) {
+    enum Bound { kOpen, kWasOpen, kMoved, kSame };
+    const Bound start =
+        steps_.DrawWeighted<Bound>({{kOpen, 1}, {kWasOpen, 1}, {kMoved, 1}, {kSame, 1}});
+    const Bound end =
+        steps_.DrawWeighted<Bound>({{kOpen, 1}, {kWasOpen, 1}, {kSame, 1}, {kMoved, 1}});
+    if (start != kOpen) region.set_start_key(keys_[2]);
+    if (start == kMoved) old_.region.region.set_start_key(keys_[1]);
+    if (start == kSame) old_.region.region.set_start_key(keys_[2]);
+    if (end != kOpen) region.set_end_key(keys_[5]);
+    if (end == kSame) old_.region.region.set_end_key(keys_[5]);
+    if (end == kMoved) old_.region.region.set_end_key(keys_[6]);
+    if (start == kWasOpen || start == kMoved || end == kWasOpen || end == kMoved) {
       region.mutable_region_epoch()->set_version(region.region_epoch().version() + 1);
     }
     if (steps_.OneIn(2)) {
@@ -84,18 +90,24 @@ class Session {
     steps_.Say(Concat("during the first Build(), ", hits_read ? "read " : "change ", at,
                       " of the sender's disk fails"));
     const uint64_t change = 1 + steps_.Below(60);
-    const uint64_t choice = steps_.Below(4);
-    if (choice == 0) return;
-    if (choice == 1) install_faults_.failed_change = Failure{.at = change};
-    if (choice > 1) install_faults_.halt_at_change = change;
+    enum Fault { kNoFault, kDiskFails, kPowerFails };
+    const Fault fault =
+        steps_.DrawWeighted<Fault>({{kNoFault, 1}, {kDiskFails, 1}, {kPowerFails, 2}});
+    if (fault == kNoFault) return;
+    if (fault == kDiskFails) install_faults_.failed_change = Failure{.at = change};
+    if (fault == kPowerFails) install_faults_.halt_at_change = change;
     steps_.Say(Concat("at change ", change, " of the installation, the receiver's ",
-                      choice == 1 ? "disk" : "power", " fails"));
+                      fault == kDiskFails ? "disk" : "power", " fails"));
   }
 
   // Adds a pair, or many pairs whose keys begin in the same way.
   void DrawPairs() {
-    const uint64_t owner = steps_.Below(5);
-    KvContent& content = owner < 2 ? sent_.content : owner < 4 ? old_.content : later_;
+    enum Owner { kSender, kReceiver, kSenderLater };
+    const Owner owner =
+        steps_.DrawWeighted<Owner>({{kSender, 2}, {kReceiver, 2}, {kSenderLater, 1}});
+    KvContent& content = owner == kSender     ? sent_.content
+                         : owner == kReceiver ? old_.content
+                                              : later_;
     const uint64_t family = steps_.Below(kColumnFamilyNames.size());
     const std::string& key = keys_[steps_.Below(keys_.size())];
     const std::string value = steps_.Bytes({.high = 1100'000, .rare = 64});
@@ -103,9 +115,9 @@ class Session {
     const uint64_t more = std::min(drawn, 500'000 / (key.size() + value.size() + 1));
     content[PlaceOf(family, key)] = value;
     for (uint64_t i = 0; i < more; ++i) content[PlaceOf(family, Concat(key, i))] = value;
-    steps_.Say(Concat(owner < 2   ? "the sender has "
-                      : owner < 4 ? "the receiver has "
-                                  : "after the snapshot was taken, the sender has only ",
+    steps_.Say(Concat(owner == kSender     ? "the sender has "
+                      : owner == kReceiver ? "the receiver has "
+                                           : "after the snapshot was taken, the sender has only ",
                       Quote(PlaceOf(family, key), 24), " = ", Quote(value, 16),
                       more > 0 ? Concat(", and ", more, " keys with this prefix") : ""));
   }

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,10 @@ class RandomSteps {
   bool OneIn(uint64_t n) { return random_.OneIn(n); }
   uint64_t Below(uint64_t bound) { return random_.Uniform(bound); }
   uint64_t Draw(const Values& values);
+  template <typename Action>
+  Action DrawWeighted(std::initializer_list<Weighted<Action>> table) {
+    return grading::DrawWeighted(random_, table);
+  }
   // Draws the number after which indexes, terms, ticks or ids count. It is at most `high`.
   uint64_t Origin(uint64_t high = uint64_t{1} << 61);
   // Draws by how much such a number grows. This is usually at most `usual`, but may be 2^32.

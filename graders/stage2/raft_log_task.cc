@@ -11,6 +11,7 @@
 #include "graders/raft/other_logs.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/raft_log.h"
 
 namespace tinykv::grading {
@@ -133,32 +134,72 @@ class Session final : public DrawnSession {
   }
 
   Result Call(Random& random) {
-    const uint64_t choice = random.Uniform(40);
-    if (choice < 6) return Append(random);
-    if (choice < 15) return TryAppend(random);
-    if (choice < 18) return TryAppendElsewhere(random);
-    if (choice < 23) return Stable(random);
-    if (choice < 28) return Apply(random);
-    if (choice < 31) return Read(random);
-    if (choice < 36) {
-      const Index index = DrawIndex(random, 0, model_.last());
-      Note(Concat("CommitTo(", index, ")"));
-      model_.committed = std::max(model_.committed, index);
-      log_->CommitTo(index);
-    } else if (choice < 39) {
-      const Index index = DrawIndex(random, 0, model_.applied);
-      Note(Concat("CompactTo(", index, ")"));
-      model_.last_included = std::max(model_.last_included, index);
-      log_ = std::make_unique<RaftLog>(*log_);  // A core is a value, and so is its log.
-      log_->CompactTo(index);
-    } else {
-      term_ += random.Uniform(2);
-      const Index index = model_.committed + DrawDistance(random);
-      Note(Concat("Restore(", Describe({index, term_}), ")"));
-      model_ = {{index, term_}, {}, index, index, index, index};
-      log_->Restore(model_.base);
+    enum Action {
+      kAppend,
+      kTryAppend,
+      kTryAppendElsewhere,
+      kStable,
+      kApply,
+      kRead,
+      kCommit,
+      kCompact,
+      kRestore
+    };
+    switch (DrawWeighted<Action>(random, {{kAppend, 6},
+                                          {kTryAppend, 9},
+                                          {kTryAppendElsewhere, 3},
+                                          {kStable, 5},
+                                          {kApply, 5},
+                                          {kRead, 3},
+                                          {kCommit, 5},
+                                          {kCompact, 3},
+                                          {kRestore, 1}})) {
+      case kAppend:
+        return Append(random);
+      case kTryAppend:
+        return TryAppend(random);
+      case kTryAppendElsewhere:
+        return TryAppendElsewhere(random);
+      case kStable:
+        return Stable(random);
+      case kApply:
+        return Apply(random);
+      case kRead:
+        return Read(random);
+      case kCommit:
+        Commit(random);
+        break;
+      case kCompact:
+        Compact(random);
+        break;
+      case kRestore:
+        Restore(random);
+        break;
     }
     return std::nullopt;
+  }
+
+  void Commit(Random& random) {
+    const Index index = DrawIndex(random, 0, model_.last());
+    Note(Concat("CommitTo(", index, ")"));
+    model_.committed = std::max(model_.committed, index);
+    log_->CommitTo(index);
+  }
+
+  void Compact(Random& random) {
+    const Index index = DrawIndex(random, 0, model_.applied);
+    Note(Concat("CompactTo(", index, ")"));
+    model_.last_included = std::max(model_.last_included, index);
+    log_ = std::make_unique<RaftLog>(*log_);  // A core is a value, and so is its log.
+    log_->CompactTo(index);
+  }
+
+  void Restore(Random& random) {
+    term_ += random.Uniform(2);
+    const Index index = model_.committed + DrawDistance(random);
+    Note(Concat("Restore(", Describe({index, term_}), ")"));
+    model_ = {{index, term_}, {}, index, index, index, index};
+    log_->Restore(model_.base);
   }
 
   Result Append(Random& random) {

@@ -11,6 +11,7 @@
 #include "graders/raft/drawn_steps.h"
 #include "graders/raft/scene.h"
 #include "graders/stage2/tasks.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raft/progress.h"
 
 namespace tinykv::grading {
@@ -107,12 +108,18 @@ class Session final : public DrawnSession {
   Result Do(Random& random) override {
     if (is_over_) return std::nullopt;
     if (Result finding = Check()) return finding;
-    const uint64_t choice = random.Uniform(20);
-    if (choice < 8) return want_.state == State::kSnapshot ? Wait(random) : Send(random);
-    if (choice < 13) return Acknowledge(random);
-    if (choice < 16) return BackOff(random);
-    if (choice < 18) return Nudge();
-    if (choice == 18 || !want_.may_send) return Wait(random);
+    enum Action { kSend, kAcknowledge, kBackOff, kNudge, kWait, kNeedSnapshot };
+    const Action action = DrawWeighted<Action>(random, {{kSend, 8},
+                                                        {kAcknowledge, 5},
+                                                        {kBackOff, 3},
+                                                        {kNudge, 2},
+                                                        {kWait, 1},
+                                                        {kNeedSnapshot, 1}});
+    if (action == kSend) return want_.state == State::kSnapshot ? Wait(random) : Send(random);
+    if (action == kAcknowledge) return Acknowledge(random);
+    if (action == kBackOff) return BackOff(random);
+    if (action == kNudge) return Nudge();
+    if (action == kWait || !want_.may_send) return Wait(random);
     Note("NeedSnapshot()");
     progress_.NeedSnapshot();
     needed_ = want_.next - 1;
@@ -249,16 +256,18 @@ class Session final : public DrawnSession {
 
   // Calls one of the functions that follow a snapshot. They may be called in any state.
   Result Wait(Random& random) {
-    const uint64_t choice = random.Uniform(8);
-    bool has_failed = choice == 0;
+    enum Event { kFailed, kAlive, kSent, kTicks };
+    const Event event =
+        DrawWeighted<Event>(random, {{kFailed, 1}, {kAlive, 1}, {kSent, 4}, {kTicks, 2}});
+    bool has_failed = event == kFailed;
     if (has_failed) {
       Note("SnapshotFailed()");
       progress_.SnapshotFailed();
-    } else if (choice == 1) {
+    } else if (event == kAlive) {
       Note("NoteSnapshotAlive()");
       progress_.NoteSnapshotAlive();
       ticks_ = 0;
-    } else if (want_.wants_snapshot && choice < 6) {
+    } else if (event == kSent && want_.wants_snapshot) {
       snapshot_ = highest_ += DrawDistance(random);
       Note(Concat("SnapshotSent(", snapshot_, ")"));
       raft::Progress copy = progress_;

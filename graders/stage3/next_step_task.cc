@@ -69,18 +69,25 @@ class Session {
 
   Result Do(Random& random) {
     if (has_ended_) return std::nullopt;
-    const uint64_t kind = random.Uniform(28);
-    if (kind < 14) return Report(/*loses_order=*/kind < 3);
+    enum Event { kReportLosingOrder, kReport, kCatchUp, kElect, kSplit, kInterfere };
+    const Event event = DrawWeighted<Event>(random, {{kReportLosingOrder, 3},
+                                                     {kReport, 11},
+                                                     {kCatchUp, 7},
+                                                     {kElect, 3},
+                                                     {kSplit, 2},
+                                                     {kInterfere, 2}});
+    if (event == kReportLosingOrder) return Report(/*loses_order=*/true);
+    if (event == kReport) return Report(/*loses_order=*/false);
     const metapb::Peer member = AnyMember(random);
-    if (kind < 21) {
+    if (event == kCatchUp) {
       if (!IsPending(region_, plan_.add.id())) return std::nullopt;
       Erase(plan_.add, *region_.mutable_pending_peers());
       done_.push_back("the new peer gets its data");
-    } else if (kind < 24) {
+    } else if (event == kElect) {
       if (IsPending(region_, member.id())) return std::nullopt;
       Lead(member);
       done_.push_back(Concat("the region elects store ", member.store_id()));
-    } else if (kind < 26) {
+    } else if (event == kSplit) {
       metapb::RegionEpoch& epoch = *region_.mutable_region()->mutable_region_epoch();
       epoch.set_version(epoch.version() + 1);
       done_.push_back("the region splits");
@@ -128,13 +135,15 @@ class Session {
 
   // An administrator changes the peers. The store may be one of the plan, but the change is not.
   void Interfere(Random& random, const metapb::Peer& member) {
-    const uint64_t kind = random.Uniform(6);
-    if (kind < 2) {
+    enum Action { kRemove, kAddOnSource, kAddOnTarget, kAddAndRemove };
+    const Action action = DrawWeighted<Action>(
+        random, {{kRemove, 2}, {kAddOnSource, 1}, {kAddOnTarget, 2}, {kAddAndRemove, 1}});
+    if (action == kRemove) {
       if (member.id() == region_.leader().id() || member.id() == plan_.remove.id()) return;
       Change(RemovePeer(region_, member));
       done_.push_back(Concat("an administrator removes the peer on store ", member.store_id()));
-    } else if (kind < 5) {
-      StoreId store = (kind == 2 ? plan_.remove : plan_.add).store_id();
+    } else if (action == kAddOnSource || action == kAddOnTarget) {
+      StoreId store = (action == kAddOnSource ? plan_.remove : plan_.add).store_id();
       if (store == 0 || scheduler::FindPeerOn(region_, store) != nullptr) store = ++last_id_;
       Change(AddPeer(region_, NewPeerOn(store)));
       done_.push_back(Concat("an administrator adds a peer on store ", store));

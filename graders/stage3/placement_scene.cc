@@ -34,14 +34,17 @@ uint64_t DrawNear(Random& random, uint64_t level, uint64_t high) {
 }
 
 void DrawState(Random& random, const scheduler::StoreLimits& limits, PlacedStore& store) {
-  const uint64_t trouble = random.Uniform(24);
+  enum Trouble { kSilent, kDown, kStopping, kLost, kTombstone, kNoTrouble };
+  const Trouble trouble = DrawWeighted<Trouble>(
+      random,
+      {{kSilent, 2}, {kDown, 3}, {kStopping, 1}, {kLost, 1}, {kTombstone, 1}, {kNoTrouble, 16}});
   const Duration beyond = milliseconds(random.Uniform(2));
-  if (trouble < 2) store.silence = limits.silence_max + beyond;
-  if (trouble >= 2 && trouble < 5) store.silence = limits.down_time_max + beyond;
-  if (trouble == 5) store.is_stopping = true;
-  if (trouble == 6) store.is_lost = true;
+  if (trouble == kSilent) store.silence = limits.silence_max + beyond;
+  if (trouble == kDown) store.silence = limits.down_time_max + beyond;
+  if (trouble == kStopping) store.is_stopping = true;
+  if (trouble == kLost) store.is_lost = true;
   if (random.OneIn(6)) store.state = metapb::Offline;
-  if (trouble == 7) store.state = metapb::Tombstone;
+  if (trouble == kTombstone) store.state = metapb::Tombstone;
   store.is_busy = random.OneIn(6);
 }
 

@@ -12,6 +12,7 @@
 #include "graders/sim/sim_clock.h"
 #include "graders/stage3/region_cases.h"
 #include "graders/stage3/region_draws.h"
+#include "graders/task/weighted.h"
 #include "stage2-raftkv/raftstore/bootstrap.h"
 #include "stage2-raftkv/raftstore/compact_log.h"
 #include "stage3-multiraft/raftstore/change_peer.h"
@@ -86,15 +87,17 @@ Result CheckFeatures(const raftstore::Extensions& extensions) {
 
 DrawnCommand DrawCommand(Random& random, RegionDraws& draws, const metapb::Region& region,
                          const raft::RaftCore& core) {
-  const uint64_t type = random.Uniform(6);
-  if (type < 2) return draws.Split(random, region);
+  enum Type { kSplit, kTransfer, kCompact, kChangePeer };
+  const Type type =
+      DrawWeighted<Type>(random, {{kSplit, 2}, {kTransfer, 1}, {kCompact, 1}, {kChangePeer, 2}});
+  if (type == kSplit) return draws.Split(random, region);
   DrawnCommand command = draws.Change(random, region);
-  if (type == 2) {
+  if (type == kTransfer) {
     const metapb::Peer peer = command.request.change_peer().peer();
     command = {.text = Concat("transfer the leadership to peer ", peer.id())};
     command.request.set_cmd_type(raft_cmdpb::TransferLeader);
     *command.request.mutable_transfer_leader()->mutable_peer() = peer;
-  } else if (type == 3) {
+  } else if (type == kCompact) {
     const raft::EntryId last = {.index = random.OneIn(2) ? 1 : random.Between(4, 12),
                                 .term = core.term()};
     command = {.request = raftstore::CompactLogRequest(last),

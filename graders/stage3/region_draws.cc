@@ -53,14 +53,18 @@ DrawnCommand RegionDraws::Split(Random& random, const metapb::Region& region) {
 
   split.set_new_region_id(NewId(random));
   std::vector<uint64_t> ids(region.peers_size());
-  const uint64_t flaw = random.Uniform(16);
-  if (flaw == 0) ids.resize(ids.size() + Draw(random, {.low = 1, .high = 256, .usual = 1}));
-  if (flaw == 1) ids.resize(random.OneIn(2) ? ids.size() - 1 : random.Uniform(ids.size()));
-  if (flaw <= 1) command.flaw = "each peer needs one new id";
+  enum Flaw { kTooManyIds, kTooFewIds, kNoPeerId, kNoRegionId, kNoFlaw };
+  const Flaw flaw = DrawWeighted<Flaw>(
+      random, {{kTooManyIds, 1}, {kTooFewIds, 1}, {kNoPeerId, 1}, {kNoRegionId, 1}, {kNoFlaw, 12}});
+  if (flaw == kTooManyIds) {
+    ids.resize(ids.size() + Draw(random, {.low = 1, .high = 256, .usual = 1}));
+  }
+  if (flaw == kTooFewIds) ids.resize(random.OneIn(2) ? ids.size() - 1 : random.Uniform(ids.size()));
+  if (flaw == kTooManyIds || flaw == kTooFewIds) command.flaw = "each peer needs one new id";
   for (uint64_t& id : ids) id = NewId(random);
-  if (flaw == 2) ids[0] = 0;
-  if (flaw == 3) split.set_new_region_id(0);
-  if (flaw == 2 || flaw == 3) command.flaw = "0 is no id";
+  if (flaw == kNoPeerId) ids[0] = 0;
+  if (flaw == kNoRegionId) split.set_new_region_id(0);
+  if (flaw == kNoPeerId || flaw == kNoRegionId) command.flaw = "0 is no id";
   random.Shuffle(ids);
   for (const uint64_t id : ids) split.add_new_peer_ids(id);
   command.text = Concat("split at ", Quote(keys_[at], 16), ", with the new region ",
@@ -73,20 +77,30 @@ DrawnCommand RegionDraws::Change(Random& random, const metapb::Region& region) {
   const bool adds = random.OneIn(2);
   const metapb::Peer& member = DrawMember(random, region);
   metapb::Peer peer = member;
-  const uint64_t flaw = random.Uniform(16);
   if (adds) {
-    if (flaw > 1) peer.set_id(flaw == 2 ? 0 : NewId(random));
-    if (flaw != 0 && flaw != 3) peer.set_store_id(flaw == 4 ? 0 : NewId(random));
-    if (flaw <= 1) command.flaw = "the peer already is a member";
-    if (flaw == 2) command.flaw = "the peer has no id";
-    if (flaw == 3) command.flaw = "the store already has a peer of the region";
-    if (flaw == 4) command.flaw = "the peer has no store";
-    command.is_obsolete = flaw == 0;
-  } else if (flaw <= 3) {
-    peer.set_id(flaw == 0 ? 0 : NewId(random));
-    if (flaw == 1) peer.set_store_id(NewId(random));
-    command.flaw = "there is no such peer";
-    command.is_obsolete = true;
+    enum Flaw { kIsMember, kUsedId, kNoId, kUsedStore, kNoStore, kNoFlaw };
+    const Flaw flaw = DrawWeighted<Flaw>(
+        random,
+        {{kIsMember, 1}, {kUsedId, 1}, {kNoId, 1}, {kUsedStore, 1}, {kNoStore, 1}, {kNoFlaw, 11}});
+    const bool keeps_id = flaw == kIsMember || flaw == kUsedId;
+    const bool keeps_store = flaw == kIsMember || flaw == kUsedStore;
+    if (!keeps_id) peer.set_id(flaw == kNoId ? 0 : NewId(random));
+    if (!keeps_store) peer.set_store_id(flaw == kNoStore ? 0 : NewId(random));
+    if (keeps_id) command.flaw = "the peer already is a member";
+    if (flaw == kNoId) command.flaw = "the peer has no id";
+    if (flaw == kUsedStore) command.flaw = "the store already has a peer of the region";
+    if (flaw == kNoStore) command.flaw = "the peer has no store";
+    command.is_obsolete = flaw == kIsMember;
+  } else {
+    enum Flaw { kNoId, kOtherIdAndStore, kOtherId, kNoFlaw };
+    const Flaw flaw = DrawWeighted<Flaw>(
+        random, {{kNoId, 1}, {kOtherIdAndStore, 1}, {kOtherId, 2}, {kNoFlaw, 12}});
+    if (flaw != kNoFlaw) {
+      peer.set_id(flaw == kNoId ? 0 : NewId(random));
+      if (flaw == kOtherIdAndStore) peer.set_store_id(NewId(random));
+      command.flaw = "there is no such peer";
+      command.is_obsolete = true;
+    }
   }
   command.request.set_cmd_type(raft_cmdpb::ChangePeer);
   raft_cmdpb::ChangePeerRequest& change = *command.request.mutable_change_peer();

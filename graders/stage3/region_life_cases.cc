@@ -30,6 +30,52 @@ using raftstore::Peer;
 constexpr int kTicksMax = 50;
 constexpr int kTurnsMax = 1000;
 
+enum class Action {
+  // These actions send a message.
+  kAppend,
+  kHeartbeat,
+  kRequestVote,
+  kPreVote,
+  kAnswer,
+  kTombstone,
+  kAskAboutPeer,
+  // These do not.
+  kSnapshot,
+  kTicks,
+  kRestart,
+  kBreakDisk,
+};
+
+// Pace says how far the store gets with a message before the next step begins. With kSettles,
+// it does all its work.
+enum class Pace { kTurnGoesOn, kApplierWaits, kReportWaits, kApplierRunsFirst, kSettles };
+
+Pace DrawPace(Random& random, int weight_of_settling) {
+  using enum Pace;
+  return DrawWeighted<Pace>(random, {{kTurnGoesOn, 1},
+                                     {kApplierWaits, 2},
+                                     {kReportWaits, 1},
+                                     {kApplierRunsFirst, 1},
+                                     {kSettles, weight_of_settling}});
+}
+
+// Returns the words that follow the description of a message.
+const char* SuffixOf(Pace pace) {
+  switch (pace) {
+    case Pace::kTurnGoesOn:
+      return "; the store's turn does not end yet";
+    case Pace::kApplierWaits:
+      return "; the applier waits";
+    case Pace::kReportWaits:
+      return "; the report of the applier waits";
+    case Pace::kApplierRunsFirst:
+      return "; the applier runs before the store's turn";
+    case Pace::kSettles:
+      break;
+  }
+  return "";
+}
+
 class Session {
  public:
   Session(ClusterHistory history, uint64_t seed, bool with_faults, std::vector<std::string>& done)
@@ -60,7 +106,7 @@ class Session {
     for (size_t i = 0; !found && i < std::min(story.size(), program.steps.size()); ++i) {
       Random random(program.steps[i]);
       if (with_faults_ && random.OneIn(16)) BreakDisk(random);
-      found = Send(story[i], random.Uniform(7));
+      found = Send(story[i], DrawPace(random, /*weight_of_settling=*/2));
       if (found || !with_faults_ || !random.OneIn(story[i].is_tombstone() ? 2 : 4)) continue;
       found = Restart();
       if (!found) found = Settle();
@@ -81,36 +127,57 @@ class Session {
   Result Do(Random& random) {
     const auto& [id, region] = *std::next(
         history_.regions.begin(), random.OneIn(4) ? 0 : random.Uniform(history_.regions.size()));
-    const uint64_t kind = random.Uniform(with_faults_ ? 28 : 24);
-    if (kind < 20) {
-      const RaftMessage message = DrawMessage(random, kind, region);
-      return Send(message, random.Uniform(11));
+    using enum Action;
+    const Action action = DrawWeighted<Action>(random, {{kAppend, 7},
+                                                        {kHeartbeat, 2},
+                                                        {kRequestVote, 3},
+                                                        {kPreVote, 1},
+                                                        {kAnswer, 1},
+                                                        {kTombstone, 4},
+                                                        {kAskAboutPeer, 2},
+                                                        {kSnapshot, 3},
+                                                        {kTicks, 1},
+                                                        {kRestart, with_faults_ ? 1 : 0},
+                                                        {kBreakDisk, with_faults_ ? 3 : 0}});
+    switch (action) {
+      case kSnapshot:
+        return InstallSnapshot(random, region);
+      case kTicks:
+        return TickSome(random);
+      case kRestart:
+        return Restart();
+      case kBreakDisk:
+        BreakDisk(random);
+        return std::nullopt;
+      default:
+        const RaftMessage message = DrawMessage(random, action, region);
+        return Send(message, DrawPace(random, /*weight_of_settling=*/6));
     }
-    if (kind < 23) return InstallSnapshot(random, region);
-    if (kind < 24) {
-      const uint64_t ticks = Draw(random, {.low = 1, .high = 250, .usual = 3, .rare = 8});
-      done_.push_back(Counted(ticks, "tick"));
-      Result found;
-      for (uint64_t i = 0; !found && i < ticks; ++i) found = Tick();
-      is_at_rest_ = false;
-      return found;
-    }
-    if (kind == 24) return Restart();
-    BreakDisk(random);
-    return std::nullopt;
   }
 
-  RaftMessage DrawMessage(Random& random, uint64_t kind, const RegionHistory& region) {
+  Result TickSome(Random& random) {
+    const uint64_t ticks = Draw(random, {.low = 1, .high = 250, .usual = 3, .rare = 8});
+    done_.push_back(Counted(ticks, "tick"));
+    Result found;
+    for (uint64_t i = 0; !found && i < ticks; ++i) found = Tick();
+    is_at_rest_ = false;
+    return found;
+  }
+
+  // Draws the message that `action` names. If no peer could send it, the result is an answer, or a
+  // heartbeat in place of an append.
+  RaftMessage DrawMessage(Random& random, Action action, const RegionHistory& region) {
+    using enum Action;
     const auto any_moment = [&] { return &region.moments[random.Uniform(region.moments.size())]; };
     const metapb::Region* known = &any_moment()->region;
     const Peer* peer = lone_.store().peer(known->id());
     metapb::Peer to = MemberOn(any_moment()->region, history_.store);
-    if (peer != nullptr && (kind < 7 || !random.OneIn(4))) to = peer->self();
+    if (peer != nullptr && (action == kAppend || !random.OneIn(4))) to = peer->self();
     raft::Term& term = terms_.try_emplace(known->id(), kHistoryTerm).first->second;
     term += random.Uniform(2);
     RaftMessage message = EnvelopeOf(*known, MemberOn(*known, history_.store + 1), to);
     const bool is_member = raftstore::FindPeer(*known, to.id()) != nullptr;
-    if (kind >= 18) {
+    if (action == kAskAboutPeer) {
       message.mutable_asking_peer()->set_id(history_.store);
       message.mutable_asking_peer()->set_store_id(history_.store + 4);
       *message.mutable_from_peer() = message.asking_peer();
@@ -119,28 +186,33 @@ class Session {
     // No leader says that a member was removed. But only a newer sender would be believed.
     const bool is_harmless = is_at_rest_ && peer != nullptr && peer->self().id() == to.id() &&
                              known->region_epoch().conf_ver() <= ConfVerOf(*peer);
-    if (kind >= 14 && to.id() != 0 && (!is_member || is_harmless)) {
+    if (action == kTombstone && to.id() != 0 && (!is_member || is_harmless)) {
       message.set_is_tombstone(true);
       return message;
     }
     // Leaders and candidates write only to members. Answers may be for any peer.
-    for (int i = 0; i < 4 && kind < 7 && MemberOn(*known, history_.store).id() != to.id(); ++i) {
+    for (int i = 0; i < 4 && action == kAppend && MemberOn(*known, history_.store).id() != to.id();
+         ++i) {
       known = &any_moment()->region;
     }
     const metapb::Peer member = MemberOn(*known, history_.store);
-    if (kind >= 13 || member.id() == 0) {
+    if (action == kAnswer || action == kTombstone || member.id() == 0) {
       const std::vector<raft::MessageBody> answers = {raft::Vote{}, raft::PreVoteResponse{},
                                                       raft::AppendAck{}, raft::AppendRefusal{},
                                                       raft::HeartbeatResponse{}};
       return With(message, term, answers[random.Uniform(answers.size())]);
     }
-    message = EnvelopeOf(*known, MemberOn(*known, history_.store + (kind < 9 ? 1 : 2)), member);
+    const bool is_from_leader = action == kAppend || action == kHeartbeat;
+    message =
+        EnvelopeOf(*known, MemberOn(*known, history_.store + (is_from_leader ? 1 : 2)), member);
     message.set_start_key(known->start_key());
     message.set_end_key(known->end_key());
     const raft::EntryId last = {.index = 100, .term = kHistoryTerm};
-    if (kind == 12) return With(message, term, raft::PreVote{.last = last});
-    if (kind >= 9) return With(message, term, raft::RequestVote{.last = last, .by_leader = true});
-    if (kind >= 7 || peer == nullptr) return With(message, term, raft::Heartbeat{});
+    if (action == kPreVote) return With(message, term, raft::PreVote{.last = last});
+    if (action == kRequestVote) {
+      return With(message, term, raft::RequestVote{.last = last, .by_leader = true});
+    }
+    if (action == kHeartbeat || peer == nullptr) return With(message, term, raft::Heartbeat{});
     return With(message, term, DrawAppend(random, region, peer->core().log().committed()));
   }
 
@@ -156,13 +228,9 @@ class Session {
     return append;
   }
 
-  // If `pace` is no index of kPaces, the store does all its work before the next step.
-  Result Send(const RaftMessage& message, uint64_t pace) {
-    static constexpr const char* kPaces[] = {
-        "; the store's turn does not end yet", "; the applier waits", "; the applier waits",
-        "; the report of the applier waits", "; the applier runs before the store's turn"};
-    const bool is_calm = std::exchange(is_at_rest_, false) && pace >= std::size(kPaces);
-    done_.push_back(Describe(message) + (pace < std::size(kPaces) ? kPaces[pace] : ""));
+  Result Send(const RaftMessage& message, Pace pace) {
+    const bool is_calm = std::exchange(is_at_rest_, false) && pace == Pace::kSettles;
+    done_.push_back(Describe(message) + SuffixOf(pace));
     const Peer* peer = lone_.store().peer(message.region_id());
     const LifeWatch::Life& life = watch_.life(message.region_id());
     const bool ends = watch_.OnMessage(message);
@@ -173,11 +241,11 @@ class Session {
     is_rare_ |= IsForMember(message) && life.dormant != 0 && life.dormant != message.to_peer().id();
     if (is_calm) return CheckEffect(message, ends);
     lone_.Deliver(message);
-    if (pace == 4) lone_.RunApplier();
-    if (pace == 0 || pace == 4) return std::nullopt;
-    if (pace >= std::size(kPaces)) return Settle();
+    if (pace == Pace::kApplierRunsFirst) lone_.RunApplier();
+    if (pace == Pace::kTurnGoesOn || pace == Pace::kApplierRunsFirst) return std::nullopt;
+    if (pace == Pace::kSettles) return Settle();
     Result found = Work(/*with_applier=*/false);
-    if (!found && pace == 3) lone_.RunApplier();
+    if (!found && pace == Pace::kReportWaits) lone_.RunApplier();
     return found;
   }
 

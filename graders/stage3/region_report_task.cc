@@ -64,28 +64,55 @@ class Session {
     const size_t at = random.Uniform(regions_.size());
     State& state = regions_[at];
     ++event_;
-    const uint64_t kind = random.Uniform(28);
-    if (kind < 4) {
-      Split(at, random.Next());
-    } else if (kind < 6) {
-      Merge(at, random.OneIn(2));
-    } else if (kind < 8) {
-      ChangePeer(state, Draw(random, kGrowth));
-      Begin(state, "has other peers now");
-    } else if (kind < 10) {
-      const auto& peers = state.report.region().peers();
-      *state.report.mutable_leader() = peers[static_cast<int>(random.Uniform(peers.size()))];
-      state.report.set_term(state.report.term() + Draw(random, kGrowth));
-      Begin(state, Concat("elects peer ", state.report.leader().id()));
-    } else if (kind < 12) {
-      state.report.set_approximate_size(Draw(random, {.high = uint64_t{1} << 40}));
-      past_.push_back(state);
-    } else if (kind < 24) {
-      return Report(past_[past_.size() - 1 - random.Uniform(12) % past_.size()]);
-    } else if (kind < 26) {
-      return known_.empty() ? Result() : ReportMixed(known_[at % known_.size()], random);
-    } else {
-      return kind == 26 ? ReportDamaged(state.report, random) : ReportOverMany(state, random);
+    enum Action {
+      kSplit,
+      kMerge,
+      kChangePeer,
+      kElect,
+      kResize,
+      kReport,
+      kReportMixed,
+      kReportDamaged,
+      kReportOverMany
+    };
+    switch (DrawWeighted<Action>(random, {{kSplit, 4},
+                                          {kMerge, 2},
+                                          {kChangePeer, 2},
+                                          {kElect, 2},
+                                          {kResize, 2},
+                                          {kReport, 12},
+                                          {kReportMixed, 2},
+                                          {kReportDamaged, 1},
+                                          {kReportOverMany, 1}})) {
+      case kSplit:
+        Split(at, random.Next());
+        break;
+      case kMerge:
+        Merge(at, random.OneIn(2));
+        break;
+      case kChangePeer:
+        ChangePeer(state, Draw(random, kGrowth));
+        Begin(state, "has other peers now");
+        break;
+      case kElect: {
+        const auto& peers = state.report.region().peers();
+        *state.report.mutable_leader() = peers[static_cast<int>(random.Uniform(peers.size()))];
+        state.report.set_term(state.report.term() + Draw(random, kGrowth));
+        Begin(state, Concat("elects peer ", state.report.leader().id()));
+        break;
+      }
+      case kResize:
+        state.report.set_approximate_size(Draw(random, {.high = uint64_t{1} << 40}));
+        past_.push_back(state);
+        break;
+      case kReport:
+        return Report(past_[past_.size() - 1 - random.Uniform(12) % past_.size()]);
+      case kReportMixed:
+        return known_.empty() ? Result() : ReportMixed(known_[at % known_.size()], random);
+      case kReportDamaged:
+        return ReportDamaged(state.report, random);
+      case kReportOverMany:
+        return ReportOverMany(state, random);
     }
     return std::nullopt;
   }
@@ -197,14 +224,20 @@ class Session {
   }
 
   Result ReportDamaged(RegionReport report, Random& random) {
-    const uint64_t damage = random.Uniform(5);
-    done_.push_back(damage > 0 ? "the scheduler gets a report whose leader is not a member"
-                               : "the scheduler gets a report without the id of the region");
-    if (damage == 0) report.mutable_region()->clear_id();
-    if (damage == 1) report.mutable_leader()->set_id(++next_id_);
-    if (damage == 2) report.mutable_leader()->set_id(report.leader().id() + (uint64_t{1} << 32));
-    if (damage == 3) report.clear_leader();
-    if (damage == 4) report.mutable_region()->clear_peers();
+    enum Damage { kNoRegionId, kNewLeaderId, kHugeLeaderId, kNoLeader, kNoPeers };
+    const Damage damage = DrawWeighted<Damage>(
+        random,
+        {{kNoRegionId, 1}, {kNewLeaderId, 1}, {kHugeLeaderId, 1}, {kNoLeader, 1}, {kNoPeers, 1}});
+    done_.push_back(damage == kNoRegionId
+                        ? "the scheduler gets a report without the id of the region"
+                        : "the scheduler gets a report whose leader is not a member");
+    if (damage == kNoRegionId) report.mutable_region()->clear_id();
+    if (damage == kNewLeaderId) report.mutable_leader()->set_id(++next_id_);
+    if (damage == kHugeLeaderId) {
+      report.mutable_leader()->set_id(report.leader().id() + (uint64_t{1} << 32));
+    }
+    if (damage == kNoLeader) report.clear_leader();
+    if (damage == kNoPeers) report.mutable_region()->clear_peers();
     if (absl::IsInvalidArgument(CheckReport(report, tree_))) return std::nullopt;
     return Wrong("CheckReport() must refuse this report with kInvalidArgument");
   }

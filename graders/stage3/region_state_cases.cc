@@ -60,19 +60,27 @@ class Session {
     } else if (!now_.held.contains(id) || !ApplyToNextSplit(id, begun)) {
       return std::nullopt;
     }
-    const uint64_t fault = is_rare_ && random.OneIn(2) ? 2 : random.Uniform(4);
+    // Except with kNoFault, the power fails at the end of the step.
+    enum Fault { kHalt, kFailedChange, kFailedReadOrOnlyPower, kNoFault };
+    const Fault fault =
+        is_rare_ && random.OneIn(2)
+            ? kFailedReadOrOnlyPower
+            : DrawWeighted<Fault>(
+                  random,
+                  {{kHalt, 1}, {kFailedChange, 1}, {kFailedReadOrOnlyPower, 1}, {kNoFault, 1}});
     const uint64_t change = Draw(random, {.low = 1, .high = 20, .usual = 4});
-    if (fault == 0) bench_.disk().SetFaults({.halt_at_change = change});
-    if (fault == 1) bench_.disk().SetFaults({.failed_change = {{.at = change}}});
-    if (fault <= 1) done_.push_back(Concat("change ", change, " of the disk fails"));
-    const bool fails_read = fault == 2 && (is_rare_ || random.OneIn(2));
+    if (fault == kHalt) bench_.disk().SetFaults({.halt_at_change = change});
+    if (fault == kFailedChange) bench_.disk().SetFaults({.failed_change = {{.at = change}}});
+    const bool fails_change = fault == kHalt || fault == kFailedChange;
+    if (fails_change) done_.push_back(Concat("change ", change, " of the disk fails"));
+    const bool fails_read = fault == kFailedReadOrOnlyPower && (is_rare_ || random.OneIn(2));
     if (fails_read) {
       bench_.disk().SetFaults({.failed_read = {{.at = 1}}});
       done_.push_back("the next read of the disk fails");
     }
     bench_.Work();
     const bool has_failed = !error_.ok();
-    if (has_failed && fault > 1 && !fails_read) {
+    if (has_failed && !fails_change && !fails_read) {
       return Wrong(Concat("the applier fails: ", MessageOf(error_)));
     }
     if (!has_failed) {
@@ -80,7 +88,7 @@ class Session {
     }
     // An applier need not sync a change of the members, or a split that creates no region.
     const bool is_open = has_failed || (!ends && begun.empty());
-    if (fault > 2) {
+    if (fault == kNoFault) {
       TKV_CHECK(bench_.kv().SyncLog().ok());
     } else {
       done_.push_back("the power fails");

@@ -31,8 +31,10 @@ class Session {
   Result Do(Random& random) {
     MoveClock(random);
     const std::string clock = Concat("at ", now_ms_, " ms: ");
-    const uint64_t kind = random.Uniform(14);
-    if (kind < 8) {
+    enum Action { kTake, kRenew, kLoseAnswerAndTakeOver, kTakeOver };
+    const Action action = DrawWeighted<Action>(
+        random, {{kTake, 8}, {kRenew, 4}, {kLoseAnswerAndTakeOver, 1}, {kTakeOver, 1}});
+    if (action == kTake) {
       const auto left = static_cast<uint64_t>(kLogicals - 1 - logical_);
       const auto count =
           static_cast<uint32_t>(Draw(random, {.high = std::numeric_limits<uint32_t>::max(),
@@ -41,11 +43,11 @@ class Session {
       done_.push_back(Concat(clock, "take ", Counted(count, "timestamp")));
       return Take(count);
     }
-    if (kind < 12) {
+    if (action == kRenew) {
       done_.push_back(Concat(clock, "renew the bound, which is ", bound_ms_, " ms"));
       return Renew(/*learns=*/true);
     }
-    if (kind == 12) {
+    if (action == kLoseAnswerAndTakeOver) {
       done_.push_back(Concat(clock, "save a new bound, but lose the answer"));
       if (Result found = Renew(/*learns=*/false)) return found;
     }
@@ -59,17 +61,23 @@ class Session {
 
  private:
   void MoveClock(Random& random) {
-    const uint64_t kind = random.Uniform(10);
+    enum Move { kForward, kBack, kToBound, kToSecondBeforeBound, kToLastTimestamp, kStay };
+    const Move move = DrawWeighted<Move>(random, {{kForward, 2},
+                                                  {kBack, 1},
+                                                  {kToBound, 1},
+                                                  {kToSecondBeforeBound, 1},
+                                                  {kToLastTimestamp, 1},
+                                                  {kStay, 4}});
     const auto distance = static_cast<int64_t>(
         Draw(random,
              {.high = kJumpMsMax, .usual = random.OneIn(2) ? 2U : 3100U, .limits = {1000, 3000}}));
-    if (kind < 2) now_ms_ += distance;
-    if (kind == 2) now_ms_ -= distance;
+    if (move == kForward) now_ms_ += distance;
+    if (move == kBack) now_ms_ -= distance;
     // Chance rarely brings the clock close to the bound, or to the last timestamp.
     const int64_t beside = static_cast<int64_t>(random.Uniform(4)) - 2;
-    if (kind == 3 && bound_ms_ > 0) now_ms_ = bound_ms_ + beside;
-    if (kind == 4 && bound_ms_ > 0) now_ms_ = bound_ms_ + beside - 1000;
-    if (kind == 5 && physical_ > 0) now_ms_ = physical_ + beside;
+    if (move == kToBound && bound_ms_ > 0) now_ms_ = bound_ms_ + beside;
+    if (move == kToSecondBeforeBound && bound_ms_ > 0) now_ms_ = bound_ms_ + beside - 1000;
+    if (move == kToLastTimestamp && physical_ > 0) now_ms_ = physical_ + beside;
     now_ms_ = std::max<int64_t>(now_ms_, 1);
   }
 

@@ -12,6 +12,7 @@
 #include "common/base/strings.h"
 #include "common/storage/region_error.h"
 #include "graders/stage4/record_text.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 namespace faulty_storage {
@@ -21,26 +22,34 @@ constexpr uint64_t kReaderTerm = (uint64_t{1} << 32) + 6;
 
 absl::Status ErrorOf(uint64_t seed) {
   errorpb::Error error;
-  switch (seed % 7) {
-    case 0:
+  enum Cause { kBusy, kStale, kNotLeader, kDamage, kMissingFile, kTooManyFiles, kDiskFails };
+  switch (DecodeWeighted<Cause>(seed, {{kBusy, 1},
+                                       {kStale, 1},
+                                       {kNotLeader, 1},
+                                       {kDamage, 1},
+                                       {kMissingFile, 1},
+                                       {kTooManyFiles, 1},
+                                       {kDiskFails, 1}})) {
+    case kBusy:
       return ServerIsBusy("a queue is full");
-    case 1:
+    case kStale:
       error.set_message("stale command");
       error.mutable_stale_command();
       return RegionErrorStatus(error);
-    case 2:
+    case kNotLeader:
       error.set_message("not leader");
       error.mutable_not_leader();
       return RegionErrorStatus(error);
-    case 3:
+    case kDamage:
       return DataLoss("a block of a table is damaged");
-    case 4:
+    case kMissingFile:
       return absl::NotFoundError("the file of a table is missing");
-    case 5:
+    case kTooManyFiles:
       return ResourceExhausted("too many files are open");
-    default:
-      return Internal("the disk failed: input/output error");
+    case kDiskFails:
+      break;
   }
+  return Internal("the disk failed: input/output error");
 }
 
 bool NamesTheRegion(const kvrpcpb::Context& context) {

@@ -5,6 +5,8 @@
 #include <set>
 #include <string>
 
+#include "graders/task/weighted.h"
+
 namespace tinykv::grading {
 namespace planned_requests {
 
@@ -80,9 +82,9 @@ TxnRequest DrawPrewrite(const Client& client, PlannedVersions& plan) {
   for (std::string& key : DrawKeysOf(client, plan)) {
     kvrpcpb::Mutation& mutation = *request.add_mutations();
     mutation.set_key(std::move(key));
-    const uint64_t choice = plan.random().Uniform(5);
-    if (choice < 2) mutation.set_op(choice == 0 ? kvrpcpb::Op::Del : kvrpcpb::Op::Lock);
-    if (choice >= 2 || plan.random().OneIn(4)) mutation.set_value(plan.AnyValue());
+    using kvrpcpb::Op;
+    mutation.set_op(DrawWeighted<Op>(plan.random(), {{Op::Del, 1}, {Op::Lock, 1}, {Op::Put, 3}}));
+    if (mutation.op() == Op::Put || plan.random().OneIn(4)) mutation.set_value(plan.AnyValue());
   }
   return request;
 }
@@ -143,9 +145,11 @@ TxnRequest DrawRequest(Client& client, PlannedVersions& plan, bool has_all_reque
   if (random.OneIn(10)) return has_all_requests && random.OneIn(2) ? DrawScan(plan) : DrawGet(plan);
   if (has_all_requests && random.OneIn(3)) return DrawCheck(client.txn, plan);
   client.has_ended = true;
-  const uint64_t choice = has_all_requests ? random.Uniform(3) : 0;
-  if (choice == 0) return DrawCommit(client, plan);
-  return choice == 1 ? DrawRollback(client, plan) : DrawResolve(client.txn, random);
+  if (!has_all_requests) return DrawCommit(client, plan);
+  enum End { kCommit, kRollback, kResolve };
+  const End end = DrawWeighted<End>(random, {{kCommit, 1}, {kRollback, 1}, {kResolve, 1}});
+  if (end == kCommit) return DrawCommit(client, plan);
+  return end == kRollback ? DrawRollback(client, plan) : DrawResolve(client.txn, random);
 }
 
 StorageFault DrawFault(const TxnRequest& request, const Client& client, PlannedVersions& plan) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/strings.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 namespace planned_versions {
@@ -204,9 +205,11 @@ void PlannedVersions::DrawRecords(const std::string& key, Random pattern, uint32
 std::string PlannedVersions::AnyBound() {
   if (random_.OneIn(3)) return "";
   std::string key = AnyKey();
-  const uint64_t change = random_.Uniform(8);
-  if (change == 0) key.push_back('\0');
-  if (change == 1) key.pop_back();
+  enum KeyChange { kAddByte, kDropByte, kUnchanged };
+  const KeyChange change =
+      DrawWeighted<KeyChange>(random_, {{kAddByte, 1}, {kDropByte, 1}, {kUnchanged, 6}});
+  if (change == kAddByte) key.push_back('\0');
+  if (change == kDropByte) key.pop_back();
   return key;
 }
 

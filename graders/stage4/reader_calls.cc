@@ -13,6 +13,7 @@
 #include "graders/stage4/faulty_storage.h"
 #include "graders/stage4/record_text.h"
 #include "graders/task/finding.h"
+#include "graders/task/weighted.h"
 #include "stage4-txn/mvcc/mvcc_scanner.h"
 
 namespace tinykv::grading {
@@ -183,18 +184,21 @@ ReaderCall DrawValueCall(PlannedVersions& plan) {
   const std::string& key = plan.AnyKey();
   const uint64_t timestamp = plan.AnyTimestamp();
   const std::string at = Concat(" of key ", Shown(key), " at ", TimeText(timestamp));
-  switch (plan.random().Uniform(10)) {
-    case 0:
+  enum Method { kGetLock, kBlocksRead, kGetRecord, kValueOf, kGetValueOrLocks };
+  switch (DrawWeighted<Method>(
+      plan.random(),
+      {{kGetLock, 1}, {kBlocksRead, 1}, {kGetRecord, 1}, {kValueOf, 1}, {kGetValueOrLocks, 6}})) {
+    case kGetLock:
       return {Concat("GetLock() of key ", Shown(key)), std::bind_front(calls::CompareLock, key)};
-    case 1:
+    case kBlocksRead:
       return {"BlocksRead() for a read" + at,
               std::bind_front(calls::CompareBlocking, key, timestamp)};
-    case 2:
+    case kGetRecord:
       return {"GetRecord()" + at, std::bind_front(calls::CompareRecord, key, timestamp)};
-    case 3:
+    case kValueOf:
       return {"ValueOf() for the version" + at,
               std::bind_front(calls::CompareValueOf, key, timestamp), /*needs_data_loss=*/true};
-    default:
+    case kGetValueOrLocks:
       break;
   }
   // Among many keys, single ones show little.

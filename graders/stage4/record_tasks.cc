@@ -11,6 +11,7 @@
 #include "graders/stage4/planned_run.h"
 #include "graders/stage4/record_text.h"
 #include "graders/stage4/tasks.h"
+#include "graders/task/weighted.h"
 #include "stage4-txn/mvcc/mvcc_writer.h"
 
 namespace tinykv::grading {
@@ -28,10 +29,10 @@ struct Call {
 };
 
 Call DrawLock(PlannedVersions& plan, const std::string& name) {
-  const uint64_t choice = plan.random().Uniform(5);
-  const RecordKind other = choice == 0 ? RecordKind::kDelete : RecordKind::kLock;
+  const RecordKind kind = DrawWeighted<RecordKind>(
+      plan.random(), {{RecordKind::kDelete, 1}, {RecordKind::kLock, 1}, {RecordKind::kPut, 3}});
   const DrawnTxn txn = plan.AnyTxn();
-  const txn::LockRecord lock = {.kind = choice > 1 ? RecordKind::kPut : other,
+  const txn::LockRecord lock = {.kind = kind,
                                 .start = plan.random().OneIn(2) ? txn.start : txn.late_commit,
                                 .ttl_ms = plan.AnyMilliseconds(),
                                 .primary = plan.AnyKey()};

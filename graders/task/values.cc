@@ -18,9 +18,10 @@ constexpr std::array<char, 6> kAwkwardBytes = {'\x00', '\x01', '\x7f', '\x80', '
 // Returns `edge` or one of its neighbours.
 uint64_t Near(Random& random, uint64_t edge, const Values& values) {
   edge = std::clamp(edge, values.low, values.high);
-  const uint64_t side = random.Uniform(3);
-  if (side == 0 && edge > values.low) return edge - 1;
-  return side == 1 && edge < values.high ? edge + 1 : edge;
+  enum Side { kBelow, kAbove, kAtEdge };
+  const Side side = DrawWeighted<Side>(random, {{kBelow, 1}, {kAbove, 1}, {kAtEdge, 1}});
+  if (side == kBelow && edge > values.low) return edge - 1;
+  return side == kAbove && edge < values.high ? edge + 1 : edge;
 }
 
 // Returns the edges of the types that are at most `high`.
@@ -52,9 +53,11 @@ rc::Shrinkable<uint64_t> ShrinkingTowards(uint64_t value, uint64_t low) {
 
 // Returns a key that is close to `key`.
 std::string NeighbourOf(Random& random, std::string key) {
-  const uint64_t change = random.Uniform(3);
-  if (change != 0 && !key.empty()) key.pop_back();
-  return change == 1 ? key : key + DrawBytes(random, 1);
+  enum KeyChange { kAddByte, kDropByte, kReplaceByte };
+  const KeyChange change =
+      DrawWeighted<KeyChange>(random, {{kAddByte, 1}, {kDropByte, 1}, {kReplaceByte, 1}});
+  if (change != kAddByte && !key.empty()) key.pop_back();
+  return change == kDropByte ? key : key + DrawBytes(random, 1);
 }
 
 }  // namespace
@@ -63,10 +66,12 @@ uint64_t Draw(Random& random, const Values& values) {
   TKV_CHECK(values.low <= values.high);
   const uint64_t usual = std::clamp(values.usual, values.low, values.high);
   if (!random.OneIn(values.rare)) return random.Between(values.low, usual);
-  const uint64_t choice = random.Uniform(8);
-  if (choice == 0) return Near(random, values.low, values);
-  if (choice == 1) return Near(random, values.high, values);
-  if (choice <= 4 && !values.limits.empty()) {
+  enum RarePlace { kNearLow, kNearHigh, kNearLimit, kElsewhere };
+  const RarePlace place = DrawWeighted<RarePlace>(
+      random, {{kNearLow, 1}, {kNearHigh, 1}, {kNearLimit, 3}, {kElsewhere, 3}});
+  if (place == kNearLow) return Near(random, values.low, values);
+  if (place == kNearHigh) return Near(random, values.high, values);
+  if (place == kNearLimit && !values.limits.empty()) {
     return Near(random, OneOf(random, values.limits), values);
   }
   const std::vector<uint64_t> edges = TypeEdges(values.low, values.high);
@@ -125,11 +130,14 @@ std::vector<std::string> DrawKeys(Random& random, size_t count, const Values& si
 }
 
 CallFaults::CallFaults(uint64_t seed, uint64_t calls) : random_(seed) {
-  const uint64_t pattern = seed == 0 ? 0 : random_.Uniform(5);
-  if (pattern == 0) return;
+  if (seed == 0) return;
+  enum Pattern { kNoCall, kOneCall, kCallsInARow, kEachByChance };
+  const Pattern pattern = DrawWeighted<Pattern>(
+      random_, {{kNoCall, 1}, {kOneCall, 2}, {kCallsInARow, 1}, {kEachByChance, 1}});
+  if (pattern == kNoCall) return;
   first_ = random_.Between(0, calls);
-  end_ = first_ + (pattern <= 2 ? 1 : random_.Between(2, 8));
-  if (pattern < 4) return;
+  end_ = first_ + (pattern == kOneCall ? 1 : random_.Between(2, 8));
+  if (pattern != kEachByChance) return;
   first_ = 0;
   end_ = std::numeric_limits<uint64_t>::max();
   percent_ = static_cast<uint32_t>(random_.Between(1, 30));

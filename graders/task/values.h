@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "common/base/random.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 

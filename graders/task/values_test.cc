@@ -64,6 +64,25 @@ TEST(Values, KeysAreSortedAndIncludePrefixesOfEachOther) {
   EXPECT_NE(std::ranges::adjacent_find(keys, is_prefix), keys.end());
 }
 
+TEST(Weighted, EachRowStandsForAsManyNumbersAsItsWeight) {
+  std::string actions;
+  for (uint64_t number = 0; number < 8; ++number) {
+    actions += DecodeWeighted<char>(
+        number, {{'x', 0}, {'a', 3}, {'y', 0}, {'b', 1}, {'a', 1}, {'c', 2}, {'z', 0}});
+  }
+  EXPECT_EQ(actions, "aaabacca");
+  EXPECT_EQ(DecodeWeighted<char>(kLargest, {{'a', 3}, {'b', 1}}), 'b');
+}
+
+TEST(Weighted, ADrawTakesOneNumberBelowTheTotalWeight) {
+  Random random(1);
+  Random twin(1);
+  for (int i = 0; i < 100; ++i) {
+    EXPECT_EQ(DrawWeighted<char>(random, {{'a', 3}, {'b', 2}}), twin.Uniform(5) < 3 ? 'a' : 'b');
+  }
+  EXPECT_EQ(random.Next(), twin.Next());
+}
+
 TEST(CallFaults, HitEachCallAloneInSomeRun) {
   std::set<std::vector<int>> patterns;
   for (uint64_t seed = 0; seed < 500; ++seed) {

@@ -317,15 +317,18 @@ bool CutEntries(Random& random, std::string& block, Lines& done) {
 
 // Changes the example at random. Returns true if the block is surely malformed.
 bool DamageBlock(Random& random, std::string& block, Lines& done) {
-  const uint64_t kind = random.Uniform(9);
-  if (kind < 4) return ChangeLengths(random, block, done);
-  if (kind == 8) return CutEntries(random, block, done);
-  if (kind == 4) {
+  enum Damage { kWrongLengths, kCutBlock, kWrongTrailer, kWrongBytes, kCutEntries };
+  const Damage damage = DrawWeighted<Damage>(
+      random,
+      {{kWrongLengths, 4}, {kCutBlock, 1}, {kWrongTrailer, 1}, {kWrongBytes, 2}, {kCutEntries, 1}});
+  if (damage == kWrongLengths) return ChangeLengths(random, block, done);
+  if (damage == kCutEntries) return CutEntries(random, block, done);
+  if (damage == kCutBlock) {
     block.resize(random.Uniform(block.size()));
     done = {Concat("the first ", block.size(), " bytes of the example block")};
     return block.size() < 8;
   }
-  if (kind == 5) {
+  if (damage == kWrongTrailer) {
     const uint64_t field = random.Uniform(3);
     const auto number = static_cast<uint32_t>(Draw(
         random, {.high = UINT32_MAX, .usual = 70, .limits = {16, 56, (1 << 30) + 2}, .rare = 2}));

@@ -310,12 +310,27 @@ Result CheckCuts(const Script& script, Lines& done) {
     const uint64_t size = random.OneIn(8) ? log.content.size() : DrawOffset(random, log);
     std::string changed = log.content.substr(0, size);
     std::string name = Concat("a log that is cut to ", size, " bytes");
-    const uint64_t tail = random.Uniform(size < kLogHeaderBytes ? 4 : 6);
-    if (tail == 3) changed.append(Draw(random, {.high = 70'000, .usual = 40, .rare = 16}), '\0');
-    if (tail == 4) changed.append(other.content, std::min(size, other.content.size()));
-    if (tail == 5) changed.append(log.content, kLogHeaderBytes);
-    static constexpr const char* kTails[] = {"zeros", "frames of another log", "moved frames"};
-    if (tail >= 3) name += Concat(" and followed by ", kTails[tail - 3]);
+    enum Tail { kNothing, kZeros, kOtherFrames, kMovedFrames };
+    const bool has_header = size >= kLogHeaderBytes;
+    switch (DrawWeighted<Tail>(random, {{kNothing, 3},
+                                        {kZeros, 1},
+                                        {kOtherFrames, has_header ? 1 : 0},
+                                        {kMovedFrames, has_header ? 1 : 0}})) {
+      case kNothing:
+        break;
+      case kZeros:
+        changed.append(Draw(random, {.high = 70'000, .usual = 40, .rare = 16}), '\0');
+        name += " and followed by zeros";
+        break;
+      case kOtherFrames:
+        changed.append(other.content, std::min(size, other.content.size()));
+        name += " and followed by frames of another log";
+        break;
+      case kMovedFrames:
+        changed.append(log.content, kLogHeaderBytes);
+        name += " and followed by moved frames";
+        break;
+    }
     TKV_RETURN_IF_FOUND(CheckReading(log, changed, !random.OneIn(4), name));
   }
   return {};
@@ -324,11 +339,13 @@ Result CheckCuts(const Script& script, Lines& done) {
 // Changes some bytes of `content`, and returns a description.
 std::string Damage(Random& random, const WrittenLog& log, std::string& content) {
   const uint64_t offset = DrawOffset(random, log);
-  const uint64_t kind = random.Uniform(4);
-  if (kind < 3) {
-    const int mask = kind < 2 ? 1 << random.Uniform(8) : 3 << random.Uniform(7);
+  enum Extent { kOneBit, kTwoBits, kManyBytes };
+  const Extent extent =
+      DrawWeighted<Extent>(random, {{kOneBit, 2}, {kTwoBits, 1}, {kManyBytes, 1}});
+  if (extent != kManyBytes) {
+    const int mask = extent == kOneBit ? 1 << random.Uniform(8) : 3 << random.Uniform(7);
     content[offset] = static_cast<char>(content[offset] ^ mask);
-    return Concat(kind < 2 ? "one wrong bit" : "two wrong bits", " at offset ", offset);
+    return Concat(extent == kOneBit ? "one wrong bit" : "two wrong bits", " at offset ", offset);
   }
   const uint64_t count = Draw(random, {.low = 1, .high = content.size() - offset, .usual = 80});
   const bool has_zeros = random.OneIn(2);
@@ -340,13 +357,14 @@ std::string Damage(Random& random, const WrittenLog& log, std::string& content) 
 std::string DamagePlausibly(Random& random, const WrittenLog& log, std::string& content) {
   const auto draw_frame = [&] { return log.parts[random.Between(1, log.parts.size() - 1)].begin; };
   const uint64_t frame = draw_frame();
-  const uint64_t kind = random.Uniform(4);
-  if (kind == 0) {
+  enum Field { kWholeHeader, kSynced, kLength };
+  const Field field = DrawWeighted<Field>(random, {{kWholeHeader, 1}, {kSynced, 1}, {kLength, 2}});
+  if (field == kWholeHeader) {
     const uint64_t source = draw_frame();
     content.replace(frame, kFrameHeaderBytes, log.content, source, kFrameHeaderBytes);
     return Concat("the header of the frame at ", source, " copied to offset ", frame);
   }
-  if (kind == 1) {
+  if (field == kSynced) {
     const uint64_t synced = log.parts[random.Uniform(log.parts.size())].begin;
     std::memcpy(content.data() + frame + kFrameSyncedOffset, &synced, sizeof(synced));
     return Concat("`synced` set to ", synced, " in the frame at ", frame);

@@ -221,44 +221,86 @@ VersionEdit DrawContradiction(Random& random, const ManifestState& state, std::s
   const std::string key = EncodeInternalKey({"k", 1});
   const auto families = static_cast<ColumnFamilyId>(state.column_families.size());
   AddedTable table{0, 1, {state.next_file_number, 100, key, key}};
-  const uint64_t kind = random.Uniform(state.tables.empty() ? 3 : 8);
-  if (kind >= 3) {
-    table = std::next(state.tables.begin(), random.Uniform(state.tables.size()))->second;
-  }
-  const RemovedTable removed{table.column_family, table.level, table.table.number};
-  if (kind == 1) table.column_family = families + (random.OneIn(2) ? 0 : 1U << random.Uniform(32));
-  if (kind == 4 || kind == 6) table.level ^= 1 << random.Uniform(6);
-  if (kind == 5) table.column_family = table.column_family == 0 ? 1 : 0;
+  enum Flaw {
+    kRemoveUnknown,
+    kAddToUnknownFamily,
+    kAddTwice,
+    kAddExisting,
+    kRemoveFromWrongLevel,
+    kRemoveFromWrongFamily,
+    kAddToSecondLevel,
+    kRemoveTwice
+  };
+  const int if_tables = state.tables.empty() ? 0 : 1;
+  const Flaw flaw = DrawWeighted<Flaw>(random, {{kRemoveUnknown, 1},
+                                                {kAddToUnknownFamily, 1},
+                                                {kAddTwice, 1},
+                                                {kAddExisting, if_tables},
+                                                {kRemoveFromWrongLevel, if_tables},
+                                                {kRemoveFromWrongFamily, if_tables},
+                                                {kAddToSecondLevel, if_tables},
+                                                {kRemoveTwice, if_tables}});
+  const bool is_new = flaw == kRemoveUnknown || flaw == kAddToUnknownFamily || flaw == kAddTwice;
+  if (!is_new) table = std::next(state.tables.begin(), random.Uniform(state.tables.size()))->second;
   VersionEdit edit;
-  if (kind == 0 || kind == 4 || kind == 5) {
-    edit.removed = {{table.column_family, table.level, table.table.number}};
-  } else if (kind == 7) {
-    edit.removed = {removed, removed};
-  } else {
-    edit.added.assign(kind == 2 ? 2 : 1, table);
+  const auto add = [&](size_t times, const char* text) {
+    edit.added.assign(times, table);
+    *what = Concat("an edit adds ", text);
+  };
+  const auto remove = [&](size_t times, const char* text) {
+    edit.removed.assign(times, RemovedTable{table.column_family, table.level, table.table.number});
+    *what = Concat("an edit removes ", text);
+  };
+  switch (flaw) {
+    case kRemoveUnknown:
+      remove(1, "a table that does not exist");
+      break;
+    case kAddToUnknownFamily:
+      table.column_family = families + (random.OneIn(2) ? 0 : 1U << random.Uniform(32));
+      add(1, "a table to an unknown column family");
+      break;
+    case kAddTwice:
+      add(2, "a new table twice");
+      break;
+    case kAddExisting:
+      add(1, "a table that exists");
+      break;
+    case kRemoveFromWrongLevel:
+      table.level ^= 1 << random.Uniform(6);
+      remove(1, "a table from the wrong level");
+      break;
+    case kRemoveFromWrongFamily:
+      table.column_family = table.column_family == 0 ? 1 : 0;
+      remove(1, "a table from the wrong column family");
+      break;
+    case kAddToSecondLevel:
+      table.level ^= 1 << random.Uniform(6);
+      add(1, "a table that exists in another level");
+      break;
+    case kRemoveTwice:
+      remove(2, "a table twice");
+      break;
   }
-  static constexpr const char* kWhat[] = {"removes a table that does not exist",
-                                          "adds a table to an unknown column family",
-                                          "adds a new table twice",
-                                          "adds a table that exists",
-                                          "removes a table from the wrong level",
-                                          "removes a table from the wrong column family",
-                                          "adds a table that exists in another level",
-                                          "removes a table twice"};
-  *what = Concat("an edit ", kWhat[kind]);
   return edit;
 }
 
 // Returns an edit that has `number` in one of its fields.
 VersionEdit EditWithNumber(Random& random, const ManifestState& state, uint64_t number) {
   const std::string key = EncodeInternalKey({"k", 1});
-  const uint64_t field = random.Uniform(5);
+  enum Field { kNextFile, kOldestLog, kLastSequence, kTableNumber, kTableSequence };
+  const Field field = DrawWeighted<Field>(random, {{kNextFile, 1},
+                                                   {kOldestLog, 1},
+                                                   {kLastSequence, 1},
+                                                   {kTableNumber, 1},
+                                                   {kTableSequence, 1}});
   VersionEdit edit;
-  if (field == 0) edit.next_file_number = number;
-  if (field == 1) edit.oldest_log_number = number;
-  if (field == 2) edit.last_sequence = number;
-  if (field == 3) edit.added = {{0, 1, {number, 100, key, key}}};
-  if (field == 4) edit.added = {{0, 1, {state.next_file_number, 100, key, key, number}}};
+  if (field == kNextFile) edit.next_file_number = number;
+  if (field == kOldestLog) edit.oldest_log_number = number;
+  if (field == kLastSequence) edit.last_sequence = number;
+  if (field == kTableNumber) edit.added = {{0, 1, {number, 100, key, key}}};
+  if (field == kTableSequence) {
+    edit.added = {{0, 1, {state.next_file_number, 100, key, key, number}}};
+  }
   for (uint64_t more = random.Uniform(4); more > 0; --more) {
     edit.added.insert(random.OneIn(2) ? edit.added.begin() : edit.added.end(),
                       AddedTable{0, 1, {state.next_file_number + more, 100, key, key}});
@@ -327,18 +369,25 @@ Result CheckOddRecords(Random& random, ManifestState state) {
 // Changes the manifest or CURRENT. Returns a description, and sets `may_be_harmless`.
 std::string DamageFiles(Random& random, sim::SimFileSystem& disk, const std::string& path,
                         bool* may_be_harmless) {
-  const uint64_t kind = random.Uniform(12);
-  *may_be_harmless = kind >= 3;
+  enum Harm { kNoManifest, kCutSnapshot, kWrongName, kBitsOfCurrent, kBitsOfManifest };
+  const Harm harm = DrawWeighted<Harm>(random, {{kNoManifest, 1},
+                                                {kCutSnapshot, 1},
+                                                {kWrongName, 1},
+                                                {kBitsOfCurrent, 1},
+                                                {kBitsOfManifest, 8}});
+  *may_be_harmless = harm == kBitsOfCurrent || harm == kBitsOfManifest;
   const std::string current = CurrentPath(kFolder);
-  if (kind == 0 && disk.Remove(path).ok()) return "the manifest is missing";
-  if (kind == 1 && disk.Truncate(path, random.Uniform(48)).ok()) return "the snapshot is cut";
-  if (kind == 2) {
+  if (harm == kNoManifest && disk.Remove(path).ok()) return "the manifest is missing";
+  if (harm == kCutSnapshot && disk.Truncate(path, random.Uniform(48)).ok()) {
+    return "the snapshot is cut";
+  }
+  if (harm == kWrongName) {
     const std::string name =
         random.OneIn(4) ? "" : Concat(path.substr(path.rfind('-') + 1), ".log\n");
     TKV_CHECK(WriteFileAtomically(disk, current, name).ok());
     return Concat("CURRENT contains ", Quote(name));
   }
-  const std::string& damaged = kind == 3 ? current : path;
+  const std::string& damaged = harm == kBitsOfCurrent ? current : path;
   const uint64_t size = disk.FileSize(damaged).value();
   const uint64_t offset =
       size - 1 - random.Uniform(random.OneIn(2) ? size : std::min<uint64_t>(size, 120));

@@ -50,13 +50,15 @@ class Replay {
   }
 
   Result Run() {
-    const uint64_t fate = random_.Uniform(8);
-    if (fate < 3) return CheckLosses();
-    if (fate < 5 && !history_.events.empty()) return CheckWrongRecord();
+    enum Fate { kLosses, kWrongRecord, kPerhapsNoLogs, kWrongFiles };
+    const Fate fate = DrawWeighted<Fate>(
+        random_, {{kLosses, 3}, {kWrongRecord, 2}, {kPerhapsNoLogs, 1}, {kWrongFiles, 2}});
+    if (fate == kLosses) return CheckLosses();
+    if (fate == kWrongRecord && !history_.events.empty()) return CheckWrongRecord();
     Write();
     TKV_RETURN_IF_FOUND(ExpectWrites(history_.events.size()));
     TKV_RETURN_IF_FOUND(CheckFailedRead());
-    if (fate == 5 && random_.OneIn(3)) return CheckNoLogs();
+    if (fate == kPerhapsNoLogs && random_.OneIn(3)) return CheckNoLogs();
     return CheckWrongFiles();
   }
 
@@ -191,21 +193,26 @@ class Replay {
         random_.OneIn(2) ? batches.back() : batches[random_.Uniform(batches.size())];
     const PlannedRecord& record = *chosen.second;
     std::vector<History::Event> events(record.events.begin(), record.events.end());
-    const uint64_t kind = random_.Uniform(4);
-    if (kind == 0) {
+    enum Flaw { kUnknownFamily, kSmallSequence, kLargeSequence, kMalformed };
+    const Flaw flaw = DrawWeighted<Flaw>(
+        random_, {{kUnknownFamily, 1}, {kSmallSequence, 1}, {kLargeSequence, 1}, {kMalformed, 1}});
+    if (flaw == kUnknownFamily) {
       const uint32_t beyond = std::array{0U, 0U, 1U << 8, 1U << 16, 1U << 31}[random_.Uniform(5)];
       events[random_.Uniform(events.size())].family =
           static_cast<ColumnFamilyId>(request_.column_families.size() + beyond);
     }
     WriteBatch batch = BatchOf(events);
-    if (kind == 1) batch.set_sequence(batch.sequence() - 1);
-    if (kind == 2) batch.set_sequence(batch.sequence() + (uint64_t{1} << random_.Uniform(2) * 32));
+    if (flaw == kSmallSequence) batch.set_sequence(batch.sequence() - 1);
+    if (flaw == kLargeSequence) {
+      batch.set_sequence(batch.sequence() + (uint64_t{1} << random_.Uniform(2) * 32));
+    }
     const uint64_t offset =
-        Write(&record, batch.encoded().substr(0, batch.size_bytes() - (kind == 3)));
-    static constexpr const char* kWhat[] = {" writes to an unknown column family",
-                                            " has too small a sequence number",
-                                            " has too large a sequence number", " is malformed"};
-    return ExpectLoss(record.Text() + kWhat[kind], LogPath(kFolder, chosen.first), offset);
+        Write(&record, batch.encoded().substr(0, batch.size_bytes() - (flaw == kMalformed)));
+    const char* what = flaw == kUnknownFamily   ? " writes to an unknown column family"
+                       : flaw == kSmallSequence ? " has too small a sequence number"
+                       : flaw == kLargeSequence ? " has too large a sequence number"
+                                                : " is malformed";
+    return ExpectLoss(record.Text() + what, LogPath(kFolder, chosen.first), offset);
   }
 
   Result CheckFailedRead() {
@@ -235,17 +242,20 @@ class Replay {
   Result CheckWrongFiles() {
     const PlannedLog& log = logs_[random_.Uniform(logs_.size())];
     const std::string path = LogPath(kFolder, log.number);
-    const uint64_t kind = random_.Uniform(4);
+    enum Flaw { kDamagedFrame, kWrongClosedLog, kUnknownVersion };
+    const Flaw flaw = DrawWeighted<Flaw>(
+        random_,
+        {{kDamagedFrame, 1}, {kWrongClosedLog, 1}, {kUnknownVersion, 1}, {kWrongClosedLog, 1}});
     if (random_.OneIn(2) && logs_.size() > 1 && logs_[1].records[0].mark->last > shape_.origin) {
       request_.logs.erase(request_.logs.begin());
       return ExpectLoss(Concat("the oldest log, ", logs_[0].number, ", is missing"));
     }
-    if (kind == 0 && std::ranges::any_of(log.records, &PlannedRecord::follows_sync)) {
+    if (flaw == kDamagedFrame && std::ranges::any_of(log.records, &PlannedRecord::follows_sync)) {
       TKV_CHECK(disk_.FlipBit(path, kLogHeaderBytes, 0).ok());
       TKV_CHECK(disk_.FlipBit(path, kLogHeaderBytes, 1).ok());
       return ExpectLoss(Concat("a synced frame of log ", log.number, " is damaged"), path);
     }
-    if (kind == 2) {
+    if (flaw == kUnknownVersion) {
       std::string header = disk_.contents()[path].substr(0, kLogHeaderChecksumOffset);
       ++header[sizeof(kLogMagic)];
       PutFixed64(&header, LogChecksum(log.number, 0, header));

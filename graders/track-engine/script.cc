@@ -65,9 +65,10 @@ std::span<const uint64_t> AtMost(size_t count, const std::vector<uint64_t>& numb
 void Overwrite(std::string& argument) { std::memset(argument.data(), '?', argument.size()); }
 
 absl::Status DrawError(Random& random) {
-  const uint64_t choice = random.Uniform(3);
-  if (choice == 0) return ResourceExhausted("the disk is full");
-  return choice == 1 ? Internal("the disk has failed") : DataLoss("the disk has lost bytes");
+  enum Cause { kFull, kFailed, kLostBytes };
+  const Cause cause = DrawWeighted<Cause>(random, {{kFull, 1}, {kFailed, 1}, {kLostBytes, 1}});
+  if (cause == kFull) return ResourceExhausted("the disk is full");
+  return cause == kFailed ? Internal("the disk has failed") : DataLoss("the disk has lost bytes");
 }
 
 Result ExpectOk(const absl::Status& status, std::string_view call) {

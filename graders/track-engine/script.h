@@ -28,6 +28,7 @@ using tinykv::grading::Draw;
 using tinykv::grading::DrawBytes;
 using tinykv::grading::DrawKeys;
 using tinykv::grading::DrawOrigin;
+using tinykv::grading::DrawWeighted;
 using tinykv::grading::GraderMain;
 using tinykv::grading::Remark;
 using tinykv::grading::Result;

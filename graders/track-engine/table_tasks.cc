@@ -32,10 +32,16 @@ std::string_view Noise(size_t size) {
 
 // Compression saves nothing, nearly all, about an eighth, or more at higher levels.
 std::string DrawBlock(Random& random, size_t size) {
-  const uint64_t kind = random.Uniform(size < 20'000 ? 5 : 4);
-  const uint64_t percent = kind == 0 ? 100 : kind == 1 ? 0 : random.Between(80, 94);
-  std::string block(Noise(kind == 4 ? 0 : size * percent / 100));
-  while (kind == 4 && block.size() < size) block += Concat("word ", random.Uniform(300), ", ");
+  enum Content { kAllNoise, kNoNoise, kMostlyNoise, kWords };
+  const Content content = DrawWeighted<Content>(
+      random, {{kAllNoise, 1}, {kNoNoise, 1}, {kMostlyNoise, 2}, {kWords, size < 20'000 ? 1 : 0}});
+  const uint64_t percent = content == kAllNoise  ? 100
+                           : content == kNoNoise ? 0
+                                                 : random.Between(80, 94);
+  std::string block(Noise(content == kWords ? 0 : size * percent / 100));
+  while (content == kWords && block.size() < size) {
+    block += Concat("word ", random.Uniform(300), ", ");
+  }
   block.resize(size, 'x');
   return block;
 }

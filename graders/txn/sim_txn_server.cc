@@ -9,6 +9,7 @@
 #include "common/env/coroutine.h"
 #include "common/server/error_response.h"
 #include "common/storage/timestamp.h"
+#include "graders/task/weighted.h"
 #include "graders/txn/read_versions.h"
 
 namespace tinykv::grading {
@@ -91,12 +92,14 @@ asio::awaitable<void> SimTxnServer::FindRegion(const Aim& aim, RegionRoutes& rou
 }
 
 void SimTxnServer::ChangeRegion(const std::string& key, Random& random) {
-  switch (random.Uniform(4)) {
-    case 0:
+  enum AdminAction { kChangePeers, kSplitOrMerge, kTransfer };
+  switch (
+      DrawWeighted<AdminAction>(random, {{kChangePeers, 1}, {kSplitOrMerge, 1}, {kTransfer, 2}})) {
+    case kChangePeers:
       return regions_.ChangePeers(key);
-    case 1:
+    case kSplitOrMerge:
       return regions_.SplitOrMerge(key);
-    default:
+    case kTransfer:
       return regions_.Transfer(key);
   }
 }

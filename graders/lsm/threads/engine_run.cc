@@ -4,8 +4,12 @@
 #include <vector>
 
 #include "common/base/check.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::lsm::grading {
+
+using tinykv::grading::DrawWeighted;
+
 namespace {
 
 constexpr int kKeys = 3;  // of one writer, in each column family
@@ -137,15 +141,22 @@ void EngineRun::Read(Random random) {
   const uint64_t reads = random.Between(1, 15);
   for (uint64_t i = 0; i < reads && !history_.failed(); ++i) {
     schedule_.HoldSoon();
-    const uint64_t choice = random.Uniform(20);
-    if (choice < 9) {
-      GetOne(random);
-    } else if (choice < 14) {
-      ReadSnapshot();
-    } else if (choice < 19) {
-      ReadCursor(random);
-    } else {
-      ReadCheckpoint(Concat("copy", random.Next()));
+    enum Action { kGet, kSnapshot, kCursor, kCheckpoint };
+    const Action action =
+        DrawWeighted<Action>(random, {{kGet, 9}, {kSnapshot, 5}, {kCursor, 5}, {kCheckpoint, 1}});
+    switch (action) {
+      case kGet:
+        GetOne(random);
+        break;
+      case kSnapshot:
+        ReadSnapshot();
+        break;
+      case kCursor:
+        ReadCursor(random);
+        break;
+      case kCheckpoint:
+        ReadCheckpoint(Concat("copy", random.Next()));
+        break;
     }
   }
   readers_.fetch_sub(1, std::memory_order_relaxed);
@@ -217,12 +228,14 @@ void EngineRun::Maintain(Random random) {
   const uint64_t calls = random.Between(1, 10);
   for (uint64_t i = 0; i < calls && !history_.failed(); ++i) {
     schedule_.HoldSoon();
-    const uint64_t choice = random.Uniform(6);
-    if (choice < 2) {
+    enum Action { kFlush, kCompact, kSyncLog, kInspect };
+    const Action action =
+        DrawWeighted<Action>(random, {{kFlush, 2}, {kCompact, 1}, {kSyncLog, 2}, {kInspect, 1}});
+    if (action == kFlush) {
       Succeeded("Flush", db_->Flush());
-    } else if (choice < 3) {
+    } else if (action == kCompact) {
       Succeeded("Compact", db_->Compact(kFamilies[random.Uniform(2)], {}));
-    } else if (choice < 5) {
+    } else if (action == kSyncLog) {
       const Numbers before = history_.visible();
       if (Succeeded("SyncLog", db_->SyncLog())) history_.SetDurable(before);
     } else {

@@ -8,6 +8,7 @@
 
 #include "graders/product/simulation/clients/shift.h"
 #include "graders/product/simulation/system/call.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -26,18 +27,30 @@ void Operator::WorkUntil(Duration end) {
   while (cluster_.Now() < end) {
     constexpr std::chrono::seconds kDeadline{3};
     Rest(cluster_, std::chrono::seconds(3));
-    const uint64_t choice = cluster_.random().Uniform(8);
-    if (choice < 4 && plan.Has(Feature::kBackup)) backups_.MakeOne().IgnoreError();
-    if (choice == 4) Diagnose();
-    if (choice == 5 && plan.Has(Feature::kBackup) && cluster_.random().OneIn(2)) {
-      backups_.CollectDuringOne();
-    } else if (choice == 5) {
-      RunCtl(cluster_, "gc run --before 3s", kDeadline).IgnoreError();
+    Random& random = cluster_.random();
+    enum Action { kBackUp, kDiagnose, kCollect, kCompact, kView };
+    switch (grading::DrawWeighted<Action>(
+        random, {{kBackUp, 4}, {kDiagnose, 1}, {kCollect, 1}, {kCompact, 1}, {kView, 1}})) {
+      case kBackUp:
+        if (plan.Has(Feature::kBackup)) backups_.MakeOne().IgnoreError();
+        break;
+      case kDiagnose:
+        Diagnose();
+        break;
+      case kCollect:
+        if (plan.Has(Feature::kBackup) && random.OneIn(2)) {
+          backups_.CollectDuringOne();
+        } else {
+          RunCtl(cluster_, "gc run --before 3s", kDeadline).IgnoreError();
+        }
+        break;
+      case kCompact:
+        if (random.OneIn(2)) RunCtl(cluster_, "compact", kDeadline).IgnoreError();
+        break;
+      case kView:
+        RunCtl(cluster_, kViews[random.Uniform(kViews.size())]).IgnoreError();
+        break;
     }
-    if (choice == 6 && cluster_.random().OneIn(2))
-      RunCtl(cluster_, "compact", kDeadline).IgnoreError();
-    if (choice < 7) continue;
-    RunCtl(cluster_, kViews[cluster_.random().Uniform(kViews.size())]).IgnoreError();
   }
 }
 

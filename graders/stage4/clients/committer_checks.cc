@@ -10,6 +10,7 @@
 #include "common/client/txn/txn_status.h"
 #include "graders/sim/coroutines.h"
 #include "graders/stage4/clients/commit_record.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::grading {
 namespace committer_checks {
@@ -22,11 +23,12 @@ constexpr uint64_t kAgeMaxMs = uint64_t{1} << 33;  // of a transaction when it c
 
 // Divides `total` into `count` parts. They are equal, or all differ, or one has nearly everything.
 std::vector<uint64_t> Divide(Random& random, uint64_t total, size_t count) {
-  const uint64_t shape = random.Uniform(3);
+  enum Shape { kEqual, kDifferent, kOneLarge };
+  const Shape shape = DrawWeighted<Shape>(random, {{kEqual, 1}, {kDifferent, 1}, {kOneLarge, 1}});
   std::vector<uint64_t> parts;
   for (size_t left = count; left > 0; --left) {
-    const uint64_t part_max = shape == 1 ? total : total / (4 * count);
-    parts.push_back(shape == 0 || left == 1 ? total / left : random.Between(0, part_max));
+    const uint64_t part_max = shape == kDifferent ? total : total / (4 * count);
+    parts.push_back(shape == kEqual || left == 1 ? total / left : random.Between(0, part_max));
     total -= parts.back();
   }
   if (random.OneIn(2)) random.Shuffle(parts);

@@ -9,6 +9,7 @@
 #include "common/client/txn/lock_resolver.h"
 #include "graders/sim/coroutines.h"
 #include "graders/stage4/clients/tasks.h"
+#include "graders/task/weighted.h"
 #include "graders/txn/faulty_cluster.h"
 
 namespace tinykv::grading {
@@ -28,7 +29,9 @@ class Scene {
     random_.Shuffle(keys);
     for (auto first = keys.begin(); first != keys.end(); first += plan.keys) {
       const Keys own(first, first + plan.keys);
-      const auto state = static_cast<OtherState>(std::min<uint64_t>(random_.Uniform(5), 3));
+      using enum OtherState;
+      const OtherState state = DrawWeighted<OtherState>(
+          random_, {{kRolledBack, 1}, {kExpired, 1}, {kCommitted, 1}, {kRunning, 2}});
       const milliseconds life(Draw(random_, {.high = uint64_t{1} << 33, .usual = 5000}));
       const uint64_t start = cluster_.AddOther(own, state, life);
       for (const std::string& key : own) {

@@ -9,6 +9,7 @@
 #include "common/env/coroutine.h"
 #include "graders/sim/coroutines.h"
 #include "graders/stage4/clients/tasks.h"
+#include "graders/task/weighted.h"
 #include "graders/txn/faulty_cluster.h"
 
 namespace tinykv::grading {
@@ -74,6 +75,11 @@ class Scene {
   }
 
  private:
+  enum class Op { kLock, kDelete, kPut };
+  Op DrawOp() {
+    return DrawWeighted<Op>(random_, {{Op::kLock, 1}, {Op::kDelete, 1}, {Op::kPut, 2}});
+  }
+
   // Each attempt has its own keys, so it meets no lock and needs no LockResolver.
   asio::awaitable<absl::Status> RunBody(Transaction& txn) {
     Attempt attempt = {.start = txn.timestamp(),
@@ -85,11 +91,11 @@ class Scene {
     const auto own = [&](const std::string& key) { return Concat(key, '/', attempts_.size()); };
     attempt.has_writes =
         loses || body_ == Body::kWrites || (body_ == Body::kFails && random_.OneIn(2));
-    const uint64_t op = random_.Uniform(4);
+    const Op op = DrawOp();
     for (const std::string& key : attempt.has_writes ? keys_ : Keys()) {
-      if (op == 0) txn.Lock(own(key));
-      if (op == 1) txn.Delete(own(key));
-      if (op > 1) txn.Put(own(key), "value");
+      if (op == Op::kLock) txn.Lock(own(key));
+      if (op == Op::kDelete) txn.Delete(own(key));
+      if (op == Op::kPut) txn.Put(own(key), "value");
     }
     const uint64_t winner = cluster_.NewTimestamp();
     last_timestamp_ = cluster_.NewTimestamp();

@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "graders/product/simulation/clients/shift.h"
 #include "graders/product/simulation/operations.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -89,18 +90,20 @@ class Counters final : public Workload {
   }
 
   absl::Status Read(Attempt& attempt, const blocking::Snapshot& snapshot) {
-    const uint64_t choice = random_.Uniform(12);
-    if (choice >= 3) return GetMany(attempt, snapshot, AnyKeys(random_.Between(1, 2)));
+    enum Method { kScanEach, kScan, kScanReverse, kGetMany };
+    const Method method = grading::DrawWeighted<Method>(
+        random_, {{kScanEach, 1}, {kScan, 1}, {kScanReverse, 1}, {kGetMany, 9}});
+    if (method == kGetMany) return GetMany(attempt, snapshot, AnyKeys(random_.Between(1, 2)));
     const std::string end = prefix_ + "order0";
     Pairs found;
     const auto add = [&](std::string_view key, std::string_view value) {
       found.emplace(key, value);
     };
-    if (choice == 0) {
+    if (method == kScanEach) {
       TKV_RETURN_IF_ERROR(snapshot.ScanEach(keys_[0], end, add));
     } else {
-      TKV_ASSIGN_OR_RETURN(const auto pairs, choice == 1 ? snapshot.Scan(keys_[0], end)
-                                                         : snapshot.ScanReverse(keys_[0], end));
+      TKV_ASSIGN_OR_RETURN(const auto pairs, method == kScan ? snapshot.Scan(keys_[0], end)
+                                                             : snapshot.ScanReverse(keys_[0], end));
       for (const KeyValue& pair : pairs) add(pair.key, pair.value);
     }
     for (size_t i = 0; keys_[i] < end; ++i) See(attempt, keys_[i], found[keys_[i]]);

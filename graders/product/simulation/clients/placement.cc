@@ -6,6 +6,7 @@
 #include "common/base/key_codec.h"
 #include "graders/product/simulation/clients/shift.h"
 #include "graders/product/simulation/clients/tikv_regions.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -19,10 +20,13 @@ class Placement {
   // Each request may be refused.
   void Step() {
     Rest(cluster_, std::chrono::milliseconds(1500));
-    const uint64_t choice = random_.Uniform(8);
-    if (choice == 0) return SplitAtScheduler();
-    if (choice == 1) return SplitAtStore();
-    ChangeRegionOf(AnyKey(), /*changes_peers=*/choice <= 3);
+    enum Action { kSplitAtScheduler, kSplitAtStore, kChangePeers, kChangeLeader };
+    const Action action = grading::DrawWeighted<Action>(
+        random_,
+        {{kSplitAtScheduler, 1}, {kSplitAtStore, 1}, {kChangePeers, 2}, {kChangeLeader, 4}});
+    if (action == kSplitAtScheduler) return SplitAtScheduler();
+    if (action == kSplitAtStore) return SplitAtStore();
+    ChangeRegionOf(AnyKey(), /*changes_peers=*/action == kChangePeers);
   }
 
   // Changes the peers, or else the leader.
@@ -36,9 +40,13 @@ class Placement {
 
  private:
   std::string AnyKey() {
-    const uint64_t choice = random_.Uniform(8);
-    if (choice < 2) return Concat(shift_.prefix(), "table/", random_.Uniform(10));
-    if (choice == 2) return Concat(shift_.prefix(), "expiring/", 1000 + random_.Uniform(4), "/m");
+    enum Area { kTable, kExpiring, kShared };
+    const Area area =
+        grading::DrawWeighted<Area>(random_, {{kTable, 2}, {kExpiring, 1}, {kShared, 5}});
+    if (area == kTable) return Concat(shift_.prefix(), "table/", random_.Uniform(10));
+    if (area == kExpiring) {
+      return Concat(shift_.prefix(), "expiring/", 1000 + random_.Uniform(4), "/m");
+    }
     return shift_.AnySharedKey() + std::string(random_.OneIn(4) ? 1 : 0, '\0');
   }
 
@@ -124,9 +132,11 @@ class Placement {
     // Most stores have a peer already, so draw again to get enough moves.
     uint64_t store = any_store();
     for (int draws = 1; draws < 3 && has_peer(store); ++draws) store = any_store();
-    const uint64_t choice = random_.Uniform(5);
+    enum Way { kScatter, kAddAtStore, kMove };
+    const Way way =
+        grading::DrawWeighted<Way>(random_, {{kScatter, 1}, {kAddAtStore, 1}, {kMove, 3}});
     schedulerpb::ScatterRegionResponse response;  // The others begin like this, too.
-    if (choice == 0) {
+    if (way == kScatter) {
       rangepb::ScatterRegionRequest request;
       request.set_region_id(leader.region.id());
       AskScheduler(
@@ -145,7 +155,7 @@ class Placement {
       return;
     }
     change.set_add_peer_on(store);
-    if (choice == 1 && ChangeRegion(leader, change)) return;
+    if (way == kAddAtStore && ChangeRegion(leader, change)) return;
     schedulerpb::MoveRegionRequest request;
     request.set_region_id(leader.region.id());
     request.set_from_store_id(AnyStoreOf(leader.region));

@@ -72,12 +72,15 @@ class RawCall {
 
   // A scan may go on until `end`.
   absl::Status Read(const std::string& end) {
-    const uint64_t choice = random_.Uniform(7);
-    if (choice == 0) return Get();
-    if (choice == 1) return GetTtl();
-    if (choice == 2) return BatchGet();
-    if (choice == 3) return Checksum(end);
-    return choice == 4 ? BatchScan(end) : Scan(end);
+    enum Method { kGet, kGetTtl, kBatchGet, kChecksum, kBatchScan, kScan };
+    const Method method = grading::DrawWeighted<Method>(
+        random_,
+        {{kGet, 1}, {kGetTtl, 1}, {kBatchGet, 1}, {kChecksum, 1}, {kBatchScan, 1}, {kScan, 2}});
+    if (method == kGet) return Get();
+    if (method == kGetTtl) return GetTtl();
+    if (method == kBatchGet) return BatchGet();
+    if (method == kChecksum) return Checksum(end);
+    return method == kBatchScan ? BatchScan(end) : Scan(end);
   }
 
  private:
@@ -182,13 +185,15 @@ class RawCall {
 
   absl::Status Delete() {
     using Response = kvrpcpb::RawDeleteResponse;
-    const uint64_t choice = random_.Uniform(3);
-    if (choice == 0) {
+    enum Target { kOneKey, kAllKeys, kRange };
+    const Target target =
+        grading::DrawWeighted<Target>(random_, {{kOneKey, 1}, {kAllKeys, 1}, {kRange, 1}});
+    if (target == kOneKey) {
       kvrpcpb::RawDeleteRequest request;
       request.set_key(keys_.front());
       TKV_RETURN_IF_ERROR(SendWrite<Response>("RawDelete", "RawDelete", request).status());
       map_.Delete(FirstKey());
-    } else if (choice == 1 || keys_.size() == 1) {
+    } else if (target == kAllKeys || keys_.size() == 1) {
       tikvpb::RawKeysRequest request;
       request.mutable_keys()->Add(keys_.begin(), keys_.end());
       TKV_RETURN_IF_ERROR(SendWrite<Response>("RawBatchDelete", nullptr, request).status());

@@ -5,6 +5,7 @@
 
 #include "common/client/txn/txn_status.h"
 #include "common/storage/timestamp.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -73,12 +74,18 @@ void TikvResolver::AskAboutEnd(const std::string& primary, const std::string& ke
   lockpb::CheckSecondaryLocksRequest secondary;
   secondary.set_start_version(start);
   secondary.add_keys(key);
-  const uint64_t choice = cluster_.random().Uniform(3);
-  if (choice == 0) CleanUp(lock).IgnoreError();
-  if (choice == 1) CheckStatus(lock, start, /*is_forced=*/false).IgnoreError();
-  if (choice != 2) return;
-  regions_.Ask<lockpb::CheckSecondaryLocksResponse>(key, "KvCheckSecondaryLocks", secondary)
-      .IgnoreError();
+  enum Question { kCleanUp, kCheckStatus, kCheckSecondary };
+  switch (grading::DrawWeighted<Question>(
+      cluster_.random(), {{kCleanUp, 1}, {kCheckStatus, 1}, {kCheckSecondary, 1}})) {
+    case kCleanUp:
+      return CleanUp(lock).IgnoreError();
+    case kCheckStatus:
+      return CheckStatus(lock, start, /*is_forced=*/false).IgnoreError();
+    case kCheckSecondary:
+      return regions_
+          .Ask<lockpb::CheckSecondaryLocksResponse>(key, "KvCheckSecondaryLocks", secondary)
+          .IgnoreError();
+  }
 }
 
 absl::StatusOr<TikvResolver::End> TikvResolver::CheckStatus(const lockpb::LockInfo& lock,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "graders/product/simulation/clients/shift.h"
+#include "graders/task/weighted.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -14,17 +15,20 @@ bool IsOnlyScheduler(const Cluster& cluster, const Host& host) {
 // Cuts the links from the victim to `others`, those in the other direction, or both.
 Sickness CutLinks(Cluster& cluster, Host& victim, std::vector<Host*> others) {
   std::erase(others, &victim);
-  const uint64_t directions = std::min<uint64_t>(cluster.random().Between(1, 4), 3);
+  enum Direction { kOutgoing, kIncoming, kBoth };
+  const Direction direction = grading::DrawWeighted<Direction>(
+      cluster.random(), {{kOutgoing, 1}, {kIncoming, 1}, {kBoth, 2}});
   Sickness result = {.sick = {&victim}, .cause = "cut_off"};
   auto& blocked = cluster.network().blocked;
   size_t of_other_kind = 0;
   for (Host* other : others) {
     const bool is_same_kind = IsScheduler(cluster, *other) == IsScheduler(cluster, victim);
     // A scheduler seldom connects to a store, so that direction alone would change nothing.
-    const uint64_t cut = is_same_kind ? directions : 3;
-    if ((cut & 1) != 0) blocked.emplace(victim.node(), other->node());
-    if ((cut & 2) != 0) blocked.emplace(other->node(), victim.node());
-    result.text += Concat(cut == 1 ? " to " : cut == 2 ? " from " : " with ", other->name());
+    const Direction cut = is_same_kind ? direction : kBoth;
+    if (cut != kIncoming) blocked.emplace(victim.node(), other->node());
+    if (cut != kOutgoing) blocked.emplace(other->node(), victim.node());
+    const char* word = cut == kOutgoing ? " to " : cut == kIncoming ? " from " : " with ";
+    result.text += Concat(word, other->name());
     of_other_kind += !is_same_kind;
   }
   if (others.size() == 1) result.sick.push_back(others.front());
@@ -46,9 +50,12 @@ Sickness CutLinks(Cluster& cluster, Host& victim, std::vector<Host*> others) {
 }
 
 Sickness CutOff(Cluster& cluster, Host& victim) {
-  const uint64_t choice = IsOnlyScheduler(cluster, victim) ? 0 : cluster.random().Uniform(3);
-  if (choice == 2) return CutLinks(cluster, victim, cluster.servers());
-  return CutLinks(cluster, victim, choice == 0 ? cluster.stores() : cluster.schedulers());
+  if (IsOnlyScheduler(cluster, victim)) return CutLinks(cluster, victim, cluster.stores());
+  enum Cut { kFromStores, kFromSchedulers, kFromAll };
+  const Cut cut = grading::DrawWeighted<Cut>(
+      cluster.random(), {{kFromStores, 1}, {kFromSchedulers, 1}, {kFromAll, 1}});
+  if (cut == kFromAll) return CutLinks(cluster, victim, cluster.servers());
+  return CutLinks(cluster, victim, cut == kFromStores ? cluster.stores() : cluster.schedulers());
 }
 
 Sickness SlowDownAllDisks(Cluster& cluster) {
