@@ -42,6 +42,16 @@ Read GuardedRead([[maybe_unused]] const CallTargets& to, Read read) {
   return read;
 }
 
+#ifdef TINYKV_PRODUCT
+TikvAnswer<kvextpb::LockWaitsResponse> ListWaits(PessimisticLocks& locks,
+                                                 SerializableCalls& serializable,
+                                                 const kvextpb::LockWaitsRequest& request) {
+  auto response = co_await locks.KvLockWaits(request);
+  if (response.ok()) serializable.ListReservations(*response);
+  co_return response;
+}
+#endif
+
 }  // namespace
 
 void InstallTinyKvCalls(Server& server, const CallTargets& to) {
@@ -57,8 +67,9 @@ void InstallTinyKvCalls(Server& server, const CallTargets& to) {
   changes = to.large->WithCheckForBreaks(std::move(changes));
   PessimisticLocks& locks = PessimisticLocks::Of(txn);
   const Rpc::Unary lock = server.runner().Serve("KvLock", Bound(locks, &PessimisticLocks::KvLock));
-  const Rpc::Unary waits =
-      server.runner().Serve("KvLockWaits", Bound(locks, &PessimisticLocks::KvLockWaits));
+  const Rpc::Unary waits = server.runner().Serve(
+      "KvLockWaits", Handler<kvextpb::LockWaitsRequest, kvextpb::LockWaitsResponse>(
+                         std::bind_front(ListWaits, std::ref(locks), std::ref(*to.serializable))));
   server.AddRpc({"/tinykvpb.TinyKv/KvCheckReads", Role::kWrite,
                  server.runner().Serve("KvCheckReads",
                                        Bound(*to.serializable, &SerializableCalls::KvCheckReads))});

@@ -29,6 +29,7 @@ void AddRecordCommands(CLI::App& app, Arguments& arguments) {
       "  running                    its client is committing it, or holds pessimistic locks\n"
       "  expired                    its client has probably died; the next reader rolls it back\n"
       "  committed at, rolled back  the next reader removes the lock\n"
+      "The kind reservation is no lock: it makes younger writers wait for a slow transaction.\n"
       "If transactions wait for these locks, a second table lists them.");
   AddMoment(*locks, "--older", "Show only transactions that began at this time or before",
             arguments);

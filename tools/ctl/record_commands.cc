@@ -36,7 +36,7 @@ constexpr size_t kValueColumnsMax = 40;
 
 #ifndef TINYKV_PRODUCT
 // No request waits in the stores of the course.
-std::vector<kvextpb::LockWait> ReadLockWaits(const ClientOptions&, std::ostream&) { return {}; }
+kvextpb::LockWaitsResponse ReadLockWaits(const ClientOptions&, std::ostream&) { return {}; }
 #endif
 
 const char* NameOf(RecordKind kind) {
@@ -166,10 +166,54 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
   return absl::OkStatus();
 }
 
+TableRow RowOf(const kvextpb::LockWait& wait) {
+  return {ShortText(wait.key(), kValueColumnsMax), TimeOfDay(wait.waiter()),
+          TimeOfDay(wait.owner())};
+}
+
+// Returns the time to live as a lock has it: counted from the start of the transaction.
+uint64_t TtlOf(const kvextpb::ListedReservation& reservation, uint64_t now) {
+  const uint64_t began_ms = MillisecondsOf(reservation.owner());
+  return std::max<uint64_t>(MillisecondsOf(now), began_ms) - began_ms + reservation.remaining_ms();
+}
+
+// Returns the first range, and the number of the others. REQUIRES: there is a range.
+std::string KeysText(const kvextpb::ListedReservation& reservation) {
+  const std::string& start = reservation.ranges(0).start_key();
+  const std::string& end = reservation.ranges(0).end_key();
+  std::string text = ShortText(start, kValueColumnsMax);
+  if (end != start + '\0')
+    text += " to " + (end.empty() ? "the end" : ShortText(end, kValueColumnsMax));
+  const uint64_t others = reservation.ranges_size() - 1 + reservation.more_ranges();
+  return others == 0 ? text : Concat(text, " and ", others, " more");
+}
+
+// The result has all fields of a lock, because programs expect them in each line.
+// REQUIRES: there is a range.
+Json ObjectOf(const kvextpb::ListedReservation& reservation, uint64_t ttl_ms) {
+  Json object = {{"key", Escape(reservation.ranges(0).start_key())},
+                 {"kind", "reservation"},
+                 {"start", Concat(reservation.owner())},
+                 {"ttl_ms", ttl_ms},
+                 {"primary", ""},
+                 {"transaction", "running"}};
+  for (const kvrpcpb::Range& range : reservation.ranges()) {
+    object["ranges"].push_back(
+        {{"start", Escape(range.start_key())}, {"end", Escape(range.end_key())}});
+  }
+  object["more_ranges"] = reservation.more_ranges();
+  for (const kvextpb::LockWait& wait : reservation.waits()) {
+    object["waits"].push_back({{"waiter", Concat(wait.waiter())},
+                               {"owner", Concat(wait.owner())},
+                               {"key", Escape(wait.key())}});
+  }
+  return object;
+}
+
 absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   std::vector<TableRow> rows = {{"key", "kind", "began", "ttl", "transaction"}};
   std::vector<TableRow> wait_rows = {{"key", "waiter began", "waits for the one that began"}};
-  std::optional<std::vector<kvextpb::LockWait>> waits;  // is read only if there are locks
+  std::optional<kvextpb::LockWaitsResponse> waits;  // is read after the first page
   TKV_ASSIGN_OR_RETURN(const uint64_t now, NewTimestamp(session));
   uint64_t newest = std::numeric_limits<uint64_t>::max();
   if (!arguments.moment.empty()) {
@@ -178,9 +222,9 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
   RawScanner scanner(session.client.Records(), {.column_family = ColumnFamily::kLock});
   while (rows.size() <= arguments.limit || arguments.limit == 0) {
     TKV_ASSIGN_OR_RETURN(const std::vector<KeyValue> page, scanner.Next());
-    if (page.empty()) break;
-    session.deadline.ForEachCall();  // Each lock needs further calls.
+    session.deadline.ForEachCall();  // The waits and each lock need further calls.
     if (!waits) waits = ReadLockWaits(session.options, session.err);
+    if (page.empty()) break;
     for (const KeyValue& pair : page) {
       if (arguments.limit != 0 && rows.size() > arguments.limit) break;
       std::string_view encoded = pair.key;
@@ -197,15 +241,23 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
                      {"ttl_ms", lock.ttl_ms},
                      {"primary", Escape(lock.primary)},
                      {"transaction", state}};
-      for (const kvextpb::LockWait& wait : *waits) {
+      for (const kvextpb::LockWait& wait : waits->waits()) {
         if (wait.key() != key) continue;
-        wait_rows.push_back(
-            {rows.back().front(), TimeOfDay(wait.waiter()), TimeOfDay(wait.owner())});
+        wait_rows.push_back(RowOf(wait));
         object["waits"].push_back(
             {{"waiter", Concat(wait.waiter())}, {"owner", Concat(wait.owner())}});
       }
       if (session.json) session.PrintJson(object);
     }
+  }
+  for (const kvextpb::ListedReservation& reservation : waits->reservations()) {
+    if (arguments.limit != 0 && rows.size() > arguments.limit) break;
+    if (reservation.owner() > newest || reservation.ranges().empty()) continue;
+    const uint64_t ttl_ms = TtlOf(reservation, now);
+    rows.push_back({KeysText(reservation), "reservation", TimeOfDay(reservation.owner()),
+                    Concat(ttl_ms, " ms"), "running"});
+    for (const kvextpb::LockWait& wait : reservation.waits()) wait_rows.push_back(RowOf(wait));
+    if (session.json) session.PrintJson(ObjectOf(reservation, ttl_ms));
   }
   if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no locks\n");
   if (!session.json && wait_rows.size() > 1) session.out << '\n' << TableText(wait_rows);

@@ -223,6 +223,12 @@ bool IsDone(const Session& session, uint64_t id, const kvrpcpb::ChangeRegionRequ
 // know it.
 absl::Status Change(const Session& session, uint64_t id, kvrpcpb::ChangeRegionRequest change) {
   TKV_ASSIGN_OR_RETURN(const ClusterStatus cluster, ReadRegions(session));
+  const auto is_member = [](const StoreCondition& one) { return IsScheduler(one.status); };
+  if (change.has_split_at() && std::ranges::any_of(cluster.stores, is_member)) {
+    return Unimplemented(
+        "this is the address of a scheduler, whose own region cannot be split; "
+        "give --address a store from: store list");
+  }
   TKV_ASSIGN_OR_RETURN(const RegionLeader* found, FindRegion(cluster, id));
   TKV_RETURN_IF_ERROR(CheckChange(cluster, found->region, change));
   const kvrpcpb::ChangeRegionRequest wanted = change;

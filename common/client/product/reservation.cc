@@ -2,11 +2,16 @@
 // So the reservation has two steps. First, all regions stop new writers. Then the transaction takes
 // its timestamp, and the regions let all older writers finish, because only these can have locks.
 // They may cause one more conflict, but no others follow them.
+//
+// A reservation helps only if it covers a whole attempt, and the key of its conflict. So there is
+// none after a body that has taken too long, and none once it has stopped the others in vain for
+// kInVainMax.
 #include "common/client/product/reservation.h"
 
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "common/base/status.h"
@@ -24,6 +29,7 @@ constexpr int kConflictsBeforeReservation = 4;
 constexpr Duration kWasteBeforeReservation = std::chrono::seconds(1);
 constexpr Duration kReservedTimeMin = std::chrono::milliseconds(500);
 constexpr Duration kReservedTimeMax = std::chrono::seconds(5);
+constexpr Duration kInVainMax = kReservedTimeMax;
 // The first attempt may only wait for older reservations, so this many more keep its place.
 constexpr int kRenewalsInPlace = 2;
 
@@ -37,9 +43,7 @@ asio::awaitable<absl::Status> EndReservation(Services& services, RangeSet keys, 
 class StoreReservation final : public RangeReservation {
  public:
   explicit StoreReservation(Services& services) : services_(services) {}
-  ~StoreReservation() override {
-    if (since_ != 0) services_.background.Start(EndReservation(services_, std::move(keys_), id_));
-  }
+  ~StoreReservation() override { End(); }
 
   void NoteConflict(const Transaction& txn, Duration commit_began) override {
     const bool is_serializable = txn.reads() != nullptr;
@@ -47,6 +51,11 @@ class StoreReservation final : public RangeReservation {
     const bool is_often = ++conflicts_ >= kConflictsBeforeReservation;
     const bool is_long = wasted_ >= kWasteBeforeReservation;
     if (!(is_serializable ? is_often || is_long : is_often && is_long)) return;
+    const bool is_too_slow = commit_began - txn.began() >= kReservedTimeMax;
+    if (is_too_slow || in_vain_ >= kInVainMax) {
+      End();
+      return;
+    }
     if (id_ == 0) id_ = txn.start_timestamp();
     ttl_ = std::clamp(kReservedTimeMin + 2 * (services_.clock.Now() - txn.began()), ttl_,
                       kReservedTimeMax);
@@ -71,11 +80,29 @@ class StoreReservation final : public RangeReservation {
       since_ = start;
       since_time_ = now;
     }
+    renewed_ = now;
     TKV_CO_RETURN_IF_ERROR(co_await Reserve(start));
     co_return start;
   }
 
+  void NoteFailure(const std::string& key) override {
+    // Other conflicts come from older transactions, behind which this one keeps its place.
+    const Duration taken = services_.clock.Now() - renewed_;
+    const bool has_missed_key = !key.empty() && !keys_.Contains(key);
+    if (taken >= ttl_ || has_missed_key) in_vain_ += std::min(taken, ttl_);
+    if (in_vain_ >= kInVainMax) End();
+  }
+
  private:
+  // A later reservation gets a new id, so these requests cannot end it if they arrive late.
+  void End() {
+    if (since_ != 0) services_.background.Start(EndReservation(services_, std::move(keys_), id_));
+    keys_ = RangeSet();
+    id_ = 0;
+    since_ = 0;
+    since_time_.reset();
+  }
+
   asio::awaitable<absl::Status> Reserve(uint64_t start) {
     kvextpb::RangesRequest request;
     request.set_start_version(start);
@@ -94,10 +121,12 @@ class StoreReservation final : public RangeReservation {
   int conflicts_ = 0;
   int renewals_ = 0;  // with the current since_
   Duration wasted_ = {};
+  Duration in_vain_ = {};  // the reserved time of attempts that the reservation could not help
+  Duration renewed_ = {};
   bool has_older_store_ = false;
   Duration ttl_ = kReservedTimeMin;
   RangeSet keys_;
-  uint64_t id_ = 0;
+  uint64_t id_ = 0;     // 0 while no reservation is needed
   uint64_t since_ = 0;  // 0 before the first request
   std::optional<Duration> since_time_;
 };

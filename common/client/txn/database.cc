@@ -128,7 +128,11 @@ asio::awaitable<absl::StatusOr<uint64_t>> Database::Commit(const Transaction& tx
       txn.locks() != nullptr && txn.locks()->is_aborted() && !IsDeadlock(result.status());
   const bool may_starve =
       txn.reads() != nullptr || has_failed_early || IsOvertaken(result.status());
-  if (absl::IsAborted(result.status()) && may_starve) retries.NoteConflict(txn, began);
+  if (!absl::IsAborted(result.status())) co_return result;
+  if (RangeReservation* const reservation = retries.reservation()) {
+    reservation->NoteFailure(ConflictKeyOf(result.status()));
+  }
+  if (may_starve) retries.NoteConflict(txn, began);
   co_return result;
 }
 
@@ -138,11 +142,10 @@ absl::Status Database::OwnError(absl::Status result, const Transaction& txn) {
   // of data that never existed together. So it runs again.
   if (!result.ok() && txn.locks() != nullptr && !KeysReadIn(txn).ranges().empty()) {
     for (const auto& [key, write] : *txn.writes()) txn.locks()->RequireUnchanged(key);
-    if (txn.locks()->is_aborted()) return absl::OkStatus();
   }
 #endif
-  const bool is_aborted = txn.locks() != nullptr && txn.locks()->is_aborted();
-  if (is_aborted && absl::IsAborted(result)) return absl::OkStatus();
+  // The body may have wrapped or replaced the conflict, so only the transaction can tell.
+  if (txn.locks() != nullptr && txn.locks()->is_aborted()) return absl::OkStatus();
   return result;
 }
 

@@ -46,6 +46,7 @@ tinykv_test(simulation_test
     plan.cc
     run.cc
     simulation_test.cc
+    slow_reports.cc
     system/call.cc
     system/disk.cc
     system/grpc_client.cc

@@ -12,6 +12,7 @@
 #include "graders/product/simulation/goals.h"
 #include "graders/product/simulation/lasting/episodes.h"
 #include "graders/product/simulation/operator.h"
+#include "graders/product/simulation/slow_reports.h"
 
 namespace tinykv::simulation {
 namespace {
@@ -50,6 +51,8 @@ class Run {
     if (plan_.Has(Feature::kSerializable)) {
       Reach("commit a slow serializable transaction",
             [this] { return CheckNoStarvation(cluster_); });
+      Reach("list a reservation", [this] { return CheckListedReservation(cluster_); });
+      Reach("write during a long report", [this] { return CheckNoStallInVain(cluster_); });
       Reach("refuse a commit after a break", [this] { return CheckCommitAfterBreak(cluster_); });
     }
     if (plan_.Has(Feature::kPessimistic))

@@ -141,6 +141,32 @@ TEST_F(ClientLocksTest, RunRepeatsTheBodyAfterADeadlock) {
   EXPECT_EQ(Get("b"), Get("a"));
 }
 
+TEST_F(ClientLocksTest, RunRepeatsTheBodyAfterAConflictWhateverItReturns) {
+  for (const absl::Status& instead :
+       {absl::InternalError("cannot book"), absl::UnavailableError("later"), absl::OkStatus()}) {
+    bodies_ = 0;
+    const auto replace = [&](Transaction& txn, const char* keys) -> asio::awaitable<absl::Status> {
+      const absl::Status status = co_await Append(txn, keys);
+      co_return status.ok() ? status : instead;
+    };
+    const auto first = Start(database_.Run([&](Transaction& txn) { return replace(txn, "ab"); }));
+    const auto second = Start(database_.Run([&](Transaction& txn) { return replace(txn, "ba"); }));
+    EXPECT_EQ(Await(first).status(), absl::OkStatus());
+    EXPECT_EQ(Await(second).status(), absl::OkStatus());
+    EXPECT_EQ(bodies_, 3) << instead;
+  }
+  EXPECT_EQ(Get("a")->size(), 6U);
+}
+
+TEST_F(ClientLocksTest, RunReturnsTheErrorOfABodyWithoutAConflict) {
+  const auto body = [&](Transaction& txn) -> asio::awaitable<absl::Status> {
+    TKV_CO_RETURN_IF_ERROR(co_await Append(txn, "a"));
+    co_return absl::AbortedError("sold out");
+  };
+  EXPECT_EQ(Await(database_.Run(body)).status(), absl::AbortedError("sold out"));
+  EXPECT_EQ(bodies_, 1);
+}
+
 TEST_F(ClientLocksTest, AnInvalidKeyIsRefusedAndLeavesNoLocks) {
   const auto txn = Begin({"a"});
   EXPECT_TRUE(absl::IsInvalidArgument(Await(txn->GetForUpdate("")).status()));

@@ -56,7 +56,13 @@ class OneStore final : public Cluster {
   }
   asio::awaitable<absl::StatusOr<kvextpb::RangesResponse>> SendRanges(
       kvextpb::RangesRequest request, Duration) override {
+    if (request.has_reservation()) co_return co_await checks_.KvReserve(request);
     co_return co_await checks_.KvCheckReads(request);
+  }
+  kvextpb::LockWaitsResponse ListReservations() {
+    kvextpb::LockWaitsResponse response;
+    checks_.ListReservations(response);
+    return response;
   }
 
   const TimeLimit* time_limit() const override { return silent_key.empty() ? nullptr : &limit_; }

@@ -14,6 +14,12 @@ constexpr size_t kReservationsMax = 256;
 constexpr size_t kReservedBytesMax = 16 << 20;
 // More waiting requests could shut out the commit that they wait for.
 constexpr size_t kReservationWaitersMax = 256;
+// List() shows this much of each reservation.
+constexpr int kListedRangesMax = 16;
+constexpr size_t kListedWaitsMax = 64;
+constexpr size_t kListedKeyBytesMax = 256;
+// A client that still waits has repeated its request after this time.
+constexpr Duration kRepetitionTime = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -38,6 +44,17 @@ class Reservations::Alarm {
   std::atomic<int> arrivals_ = 0;
 };
 
+void Reservations::Entry::NoteWait(uint64_t start, const std::vector<std::string>& wanted,
+                                   Duration now, Duration deadline) {
+  std::erase_if(waits, [now](const auto& wait) { return wait.second.expiry <= now; });
+  if (waits.size() == kListedWaitsMax && !waits.contains(start)) return;
+  for (const std::string& key : wanted) {
+    if (!keys.Contains(key)) continue;
+    waits[start] = {.key = key.substr(0, kListedKeyBytesMax), .expiry = deadline + kRepetitionTime};
+    return;
+  }
+}
+
 void Reservations::Update(const kvextpb::RangesRequest& request) {
   const kvextpb::Reservation& wanted = request.reservation();
   const Duration now = clock_.Now();
@@ -56,10 +73,36 @@ void Reservations::Update(const kvextpb::RangesRequest& request) {
     if (other_bytes + entry.keys.bytes() >= kReservedBytesMax) break;
     entry.keys.Add(range.start_key(), range.end_key());
   }
+  entry.waits.clear();  // Some of these transactions may pass now.
   for (const std::weak_ptr<Alarm>& waiter : std::exchange(entry.waiters, {})) {
     if (auto alarm = waiter.lock()) executor_.Post([alarm = std::move(alarm)] { alarm->Ring(); });
   }
   DropExpired(now);
+}
+
+void Reservations::List(kvextpb::LockWaitsResponse& response) {
+  const Duration now = clock_.Now();
+  MutexLock lock(mutex_);
+  DropExpired(now);
+  for (const auto& [id, entry] : entries_) {
+    kvextpb::ListedReservation& listed = *response.add_reservations();
+    listed.set_owner(entry.attempt);
+    listed.set_remaining_ms((entry.expiry - now) / std::chrono::milliseconds(1));
+    for (const auto& [start, end] : entry.keys.ranges()) {
+      if (listed.ranges_size() == kListedRangesMax) break;
+      kvrpcpb::Range& range = *listed.add_ranges();
+      range.set_start_key(start.substr(0, kListedKeyBytesMax));
+      range.set_end_key(end.substr(0, kListedKeyBytesMax));
+    }
+    listed.set_more_ranges(entry.keys.ranges().size() - listed.ranges_size());
+    for (const auto& [start, wait] : entry.waits) {
+      if (wait.expiry <= now) continue;
+      kvextpb::LockWait& shown = *listed.add_waits();
+      shown.set_waiter(start);
+      shown.set_owner(entry.attempt);
+      shown.set_key(wait.key);
+    }
+  }
 }
 
 asio::awaitable<uint64_t> Reservations::Await(std::vector<std::string> keys, uint64_t start,
@@ -74,6 +117,7 @@ asio::awaitable<uint64_t> Reservations::Await(std::vector<std::string> keys, uin
       DropExpired(now);
       Entry* const obstacle = FindObstacle(keys, start);
       if (obstacle == nullptr) co_return 0;
+      obstacle->NoteWait(start, keys, now, deadline);
       if (now >= deadline || waiting_ >= kReservationWaitersMax) co_return obstacle->attempt;
       obstacle->waiters.push_back(alarm);
       pause = std::min(deadline, obstacle->expiry) - now;

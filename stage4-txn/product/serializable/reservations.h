@@ -31,6 +31,8 @@ class Reservations {
 
   // Begins, renews or ends the reservation of `request`.
   void Update(const kvextpb::RangesRequest& request);
+  // Adds the reservations and their waiters to `response`.
+  void List(kvextpb::LockWaitsResponse& response);
 
   // These two methods implement SerializableExtension.
   bool empty() const { return is_empty_; }
@@ -38,12 +40,23 @@ class Reservations {
 
  private:
   class Alarm;
+  // A client repeats a request that has waited for some time. A Wait also covers the pause between
+  // two such requests.
+  struct Wait {
+    std::string key;
+    Duration expiry = {};
+  };
   struct Entry {
+    // Notes that the transaction `start` has a request that waits until `deadline`.
+    void NoteWait(uint64_t start, const std::vector<std::string>& wanted, Duration now,
+                  Duration deadline);
+
     uint64_t since = 0;
     uint64_t attempt = 0;  // the start timestamp of the running attempt
     Duration expiry = {};
     RangeSet keys;
     std::vector<std::weak_ptr<Alarm>> waiters;
+    std::map<uint64_t, Wait> waits;  // for List(), by start timestamp
   };
 
   void DropExpired(Duration now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

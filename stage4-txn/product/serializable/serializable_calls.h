@@ -36,6 +36,7 @@ class SerializableCalls final : public SerializableExtension {
 
   Answer KvCheckReads(const kvextpb::RangesRequest& request);
   Answer KvReserve(const kvextpb::RangesRequest& request);
+  void ListReservations(kvextpb::LockWaitsResponse& response) { reservations_.List(response); }
 
   asio::awaitable<absl::StatusOr<std::optional<kvrpcpb::KeyError>>> CheckInCommit(
       const kvrpcpb::Context& context, const kvrpcpb::PrewriteRequest& request,

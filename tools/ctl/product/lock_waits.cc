@@ -8,7 +8,7 @@ namespace tinykv::ctl {
 namespace {
 
 absl::Status AddWaitsOf(const StoreCondition& store, ClientOptions options,
-                        std::vector<kvextpb::LockWait>& waits) {
+                        kvextpb::LockWaitsResponse& waits) {
   TKV_RETURN_IF_ERROR(store.error);
   options.address = store.address;
   options.attempts_max = 1;  // Another attempt could go to another store.
@@ -17,17 +17,17 @@ absl::Status AddWaitsOf(const StoreCondition& store, ClientOptions options,
   if (absl::IsUnimplemented(answer.status())) return absl::OkStatus();  // It has no queues.
   TKV_RETURN_IF_ERROR(answer.status());
   if (!answer->error().empty()) return Internal(store.address, ": ", answer->error());
-  waits.insert(waits.end(), answer->waits().begin(), answer->waits().end());
+  waits.MergeFrom(*answer);
   return absl::OkStatus();
 }
 
 }  // namespace
 
-std::vector<kvextpb::LockWait> ReadLockWaits(const ClientOptions& options, std::ostream& warnings) {
+kvextpb::LockWaitsResponse ReadLockWaits(const ClientOptions& options, std::ostream& warnings) {
   const auto warn = [&](const absl::Status& status) {
     if (!status.ok()) warnings << "some waits may be missing: " << MessageOf(status) << '\n';
   };
-  std::vector<kvextpb::LockWait> waits;
+  kvextpb::LockWaitsResponse waits;
   const auto cluster = ReadClusterStatus(options);
   warn(cluster.status());
   if (!cluster.ok()) return waits;

@@ -157,7 +157,7 @@ class ClusterTest(ScratchTest):
             client.commit_primary(self.timestamp())
 
     def locked_keys(self):
-        return [lock["key"] for lock in self.objects("locks")]
+        return [lock["key"] for lock in self.objects("locks") if lock["kind"] != "reservation"]
 
     def wait_until(self, holds):
         self.ctl.until("the condition holds", holds)

@@ -40,6 +40,8 @@ class SplitsTest(ClusterTest):
         self.assertGreater(len(self.regions()), 1)
         shown = self.ctl("--address", self.scheduler.address, "region", "list")
         self.assertIn("these are the scheduler's members", shown.stderr)
+        refused = self.ctl("--address", self.scheduler.address, "region", "split", "1", "m")
+        self.assertIn("give --address a store", refused.stderr)
 
     def test_keys_of_any_shape_split_by_size_and_on_request(self):
         self.begin_alone("--cluster.region-bytes", "512KiB")

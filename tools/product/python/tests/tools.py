@@ -52,7 +52,8 @@ def commits(txn):
 
 
 def locked_keys(address):
-    return [lock["key"] for lock in ctl(address, "locks") if "key" in lock]
+    locks = ctl(address, "locks")
+    return [lock["key"] for lock in locks if "key" in lock and lock["kind"] != "reservation"]
 
 
 def lose_request(_send):

@@ -73,11 +73,14 @@ class Retries:
     async def wait_after(self, conflict: ConflictError, txn: Txn) -> None:
         """Waits until the next attempt may begin. Raises `conflict` if the time is over."""
         job = self._job = self._job or Job(txn.runtime, txn.cluster.options.timeout)
+        if reservation := self._needed_reservation():
+            reservation.note_failure(conflict.key)
         body_ended = txn.commit_began if txn.is_serializable else None
         if body_ended or conflict._is_overtaken:
             self._reservation = self._reservation or Reservation(txn.cluster)
             end = body_ended or time.monotonic()
-            self._reservation.note_conflict(end - txn.began, txn.is_serializable)
+            body_seconds = (txn.commit_began or end) - txn.began
+            self._reservation.note_conflict(end - txn.began, body_seconds, txn.is_serializable)
         key = conflict.key if conflict.key in txn.keys() else None  # A read needs no turn.
         if reservation := self._needed_reservation():
             used = [*txn.reads, *map(Range.of_key, txn.keys())]

@@ -29,6 +29,7 @@ _CONFLICTS_BEFORE_RESERVATION = 4
 _WASTED_SECONDS_BEFORE_RESERVATION = 1.0
 _RESERVED_SECONDS_MIN = 0.5
 _RESERVED_SECONDS_MAX = 5.0
+_SECONDS_IN_VAIN_MAX = _RESERVED_SECONDS_MAX
 # The first attempt may only wait for older reservations, so this many more keep its place.
 _RENEWALS_IN_PLACE = 2
 
@@ -82,6 +83,10 @@ class Reservation:
     A writer that waits must not hold a lock that the reserving transaction needs. So all regions
     first stop new writers. Then the transaction takes its timestamp, and the regions let all older
     writers finish, because only these can have locks. They may cause one more conflict.
+
+    A reservation helps only if it covers a whole attempt, and the key of its conflict. So there is
+    none after a function that has taken too long, and none once it has stopped the others in vain
+    for _SECONDS_IN_VAIN_MAX.
     """
 
     def __init__(self, cluster: Cluster) -> None:
@@ -91,19 +96,34 @@ class Reservation:
         self._renewals = 0  # with the current _since
         self._conflicts = 0
         self._wasted_seconds = 0.0
+        self._seconds_in_vain = 0.0  # of reserved attempts that the reservation could not help
+        self._renewed = 0.0
         self._ttl = _RESERVED_SECONDS_MIN
         self._keys: list[Range] = []
         self._id = 0
         self._since = 0  # This is 0 while the stores know nothing.
         self._since_time: float | None = None
 
-    def note_conflict(self, wasted_seconds: float, is_serializable: bool) -> None:
+    def note_failure(self, key: bytes | None) -> None:
+        """Learns that the attempt after renew() has had a conflict. Call note_conflict() later."""
+        # Other conflicts come from older transactions, behind which this one keeps its place.
+        taken = time.monotonic() - self._renewed
+        if taken >= self._ttl or (key and not any(key in one for one in self._keys)):
+            self._seconds_in_vain += min(taken, self._ttl)
+        if self._seconds_in_vain >= _SECONDS_IN_VAIN_MAX:
+            self.end()
+
+    def note_conflict(
+        self, wasted_seconds: float, body_seconds: float, is_serializable: bool
+    ) -> None:
         self._conflicts += 1
         self._wasted_seconds += wasted_seconds
         is_often = self._conflicts >= _CONFLICTS_BEFORE_RESERVATION
         is_long = self._wasted_seconds >= _WASTED_SECONDS_BEFORE_RESERVATION
         is_starving = (is_often or is_long) if is_serializable else (is_often and is_long)
         self.is_needed = is_starving and not self._has_older_store
+        if body_seconds >= _RESERVED_SECONDS_MAX or self._seconds_in_vain >= _SECONDS_IN_VAIN_MAX:
+            self.end()
 
     def include(self, start: int, seconds: float, keys: Iterable[Range]) -> None:
         """Adds the keys of the failed attempt `start`, which has taken `seconds`."""
@@ -116,7 +136,7 @@ class Reservation:
         job = self._cluster.job(runtime)
         if not self._since:
             self._since = self._id
-            await self._reserve(job, self._id, self._ttl)
+            await self._reserve(job, self._id)
         start = await self._cluster.scheduler.timestamp(job)
         # A transaction that fails even with its reservation must not stop the others for long.
         now = time.monotonic()
@@ -125,36 +145,46 @@ class Reservation:
             self._renewals > _RENEWALS_IN_PLACE and now - self._since_time > _RESERVED_SECONDS_MAX
         ):
             self._since, self._since_time, self._renewals = start, now, 0
-        await self._reserve(job, start, self._ttl)
+        self._renewed = now
+        await self._reserve(job, start)
         return start
 
     def end(self) -> None:
         """Ends the reservation in the background. If that fails, it expires."""
+        ended, keys = pb.Reservation(id=self._id), self._keys
 
         async def work(job: Job) -> None:
             with contextlib.suppress(Error):
-                await self._reserve(Job(job.runtime, _RESERVED_SECONDS_MIN), 0, 0)
+                brief = Job(job.runtime, _RESERVED_SECONDS_MIN)
+                await _send_reservation(self._cluster, brief, keys, 0, ended)
 
         if self._since and not self._cluster.is_inherited:
-            self._since = 0
             self._cluster.clean_up(self._id, work)
+        # A later reservation gets a new id, so these requests cannot end it if they arrive late.
+        self._id, self._since, self._since_time, self._keys = 0, 0, None, []
+        self.is_needed = False
 
-    async def _reserve(self, job: Job, start: int, ttl: float) -> None:
-        wanted = pb.Reservation(id=self._id, since=self._since, ttl_ms=int(ttl * 1000))
-
-        async def send(own: Job, ranges: list[pb.Range]) -> bytes:
-            request = pb.RangesRequest(ranges=ranges, start_version=start, reservation=wanted)
-            response = await _call(self._cluster, own, pb.KV_RESERVE, request)
-            if response.HasField("error"):
-                raise error_of(response.error)
-            return response.resume_key
-
+    async def _reserve(self, job: Job, start: int) -> None:
+        wanted = pb.Reservation(id=self._id, since=self._since, ttl_ms=int(self._ttl * 1000))
         try:
-            await _for_each_region(self._cluster, job, self._keys, send)
+            await _send_reservation(self._cluster, job, self._keys, start, wanted)
         except RefusedError as error:
             if error.code is not Refusal.UNSUPPORTED:
                 raise
             self._has_older_store, self.is_needed = True, False
+
+
+async def _send_reservation(
+    cluster: Cluster, job: Job, keys: list[Range], start: int, wanted: pb.Reservation
+) -> None:
+    async def send(own: Job, ranges: list[pb.Range]) -> bytes:
+        request = pb.RangesRequest(ranges=ranges, start_version=start, reservation=wanted)
+        response = await _call(cluster, own, pb.KV_RESERVE, request)
+        if response.HasField("error"):
+            raise error_of(response.error)
+        return response.resume_key
+
+    await _for_each_region(cluster, job, keys, send)
 
 
 async def _call(
