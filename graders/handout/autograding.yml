@@ -3,5 +3,6 @@
 settings:
   # ./tinykv start and ./tinykv handout --update set the commit that grades.
   RELEASE_COMMIT: ""
-  # The parts to grade, for example "1 2a". If empty, all released parts are graded.
+  # The parts to grade, for example "1 2a". "newest" is the part or stage that was released last.
+  # If empty, all released parts are graded.
   PARTS: ""

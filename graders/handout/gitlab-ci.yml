@@ -6,7 +6,8 @@ variables:
   # ./tinykv start --repository … sets these. The release is a project on the same server.
   RELEASE_REPOSITORY: OWNER/REPOSITORY
   RELEASE_COMMIT: "0000000000000000000000000000000000000000"
-  # The parts to grade, for example "1 2a". If empty, all released parts are graded.
+  # The parts to grade, for example "1 2a". "newest" is the part or stage that was released last.
+  # If empty, all released parts are graded.
   PARTS: ""
 
 stages: [kit, grade]

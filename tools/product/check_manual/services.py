@@ -74,7 +74,7 @@ def github(check: Check) -> None:
     (job,) = workflow["jobs"].values()
     terminal = runner(check, release, f"{WORK}/student")
     files = {"RUNNER_TEMP": "/srv", "GITHUB_OUTPUT": "/srv/outputs", "GITHUB_ENV": "/srv/env"}
-    export(terminal, {**workflow["env"], **files, "PARTS": PART})
+    export(terminal, {**workflow["env"], **files})
     terminal.run('git clone --quiet "/srv/$RELEASE_REPOSITORY.git" course')
     settings, *steps = (step for step in job["steps"] if "run" in step)
     terminal.run(settings["run"])
@@ -101,7 +101,7 @@ def gitlab_job(check: Check, release: Path, pipeline: Mapping[str, Any]) -> Term
     root.copy_in(release, f"/srv/{REPOSITORY}.git")
     root.file(WORK).mkdir()
     terminal = Terminal(root, folder=WORK)
-    export(terminal, {**pipeline["variables"], "PARTS": PART, "CI_SERVER_URL": "file:///srv"})
+    export(terminal, {**pipeline["variables"], "CI_SERVER_URL": "file:///srv"})
     return terminal
 
 

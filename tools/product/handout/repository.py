@@ -16,6 +16,7 @@ from functools import partial
 from pathlib import Path
 
 from tinykv import course
+from tinykv.classroom.newest import NEWEST
 from tinykv.console import say, warn
 from tinykv.course import OPEN, Course
 from tinykv.files import listed
@@ -30,6 +31,8 @@ PINNED = "Pin the graders"
 # The variables of the workflows that belong to the course, and not to the generated tree.
 SETTINGS = ("RELEASE_REPOSITORY", "RELEASE_COMMIT", "PARTS")
 PINNING = (PIN, *(name for name in WORKFLOWS if name != WORKFLOW))  # These name the commit.
+# Only a course that gets its first workflows has these. All others keep the parts that they grade.
+FIRST_SETTINGS = {"PARTS": f'"{NEWEST}"'}
 
 # The files of graders/txn/ were in graders/stage4/clients/. Their names begin like this.
 MOVED_TO_TXN = (
@@ -66,7 +69,8 @@ WITHDRAWN = (
 def create(root: Path, tree: Mapping[str, File], name: str | None) -> None:
     """Makes a repository of a new hand-out. With a `name`, it gets the workflows of `tree`."""
     if name:
-        write_tree({one: tree[one] for one in PINNING if one in tree}, root)
+        edit = partial(with_settings, settings=FIRST_SETTINGS)
+        write_tree({one: edited(tree[one], edit) for one in PINNING if one in tree}, root)
         write_workflow(root, tree, name)
     repository = Repository(root)
     repository.commit_work(f"Hand-out\n\n{GENERATED}")
@@ -107,6 +111,8 @@ def update(root: Path, tree: Mapping[str, File], name: str | None) -> None:
     repository = Repository(root)
     repository.commit_work()
     settings, has_ci = settings_of(root), bool(name) or is_pinned(root)
+    if not repository.run("log", "-1", "--format=%H", "--", PIN, *WORKFLOWS):
+        settings |= FIRST_SETTINGS
     files = {n: f for n, f in tree.items() if not n.startswith(PROTECTED) and n not in PINNING}
     for one in tree.keys() & set(PINNING) if has_ci else ():
         own = settings | settings_in(root / one)

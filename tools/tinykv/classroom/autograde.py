@@ -23,7 +23,7 @@ from ..flags import Parser, seed, whole_number
 from ..grade import points
 from ..grade.report import printable
 from ..workspace import HANDOUT, Workspace, shown
-from . import certificate, inside, layout, sandbox
+from . import certificate, inside, layout, newest, sandbox
 from . import kit as kits
 from .archives import Files, MachineFault
 from .kit import Kit
@@ -75,7 +75,7 @@ def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
     )
     flag = parser.add_argument
     flag("student", type=Path, metavar="DIR", help="the student's tree, files or archive")
-    flag("parts", nargs="*", metavar="PART", help="the parts to grade (default: all)")
+    flag("parts", nargs="*", metavar="PART", help=f"the parts, or {newest.NEWEST} (default: all)")
     flag("--seed-base", type=seed, default=1, metavar="N", help="the first seed (default: 1)")
     flag(
         "--json",
@@ -107,6 +107,7 @@ def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv autograde with the flags in `words`."""
     read = parse(parser, words)
+    read.parts = newest.expanded(workspace, read.parts)
     claims = certificate.read(read.certificate) if read.certificate else None
     if claims:
         read.parts, read.seed_base = [part[0] for part in claims.parts], claims.seed

@@ -21,7 +21,7 @@ from ..flags import Parser, whole_number
 from ..grade import points
 from ..process import follow
 from ..workspace import Workspace, shown
-from . import bundles, faults
+from . import bundles, faults, newest
 
 # This file marks a kit in which a student's code has run outside of a sandbox.
 USED = "build/used"
@@ -38,7 +38,8 @@ class Kit:
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     """Runs ./tinykv kit with the flags in `words`."""
     parser.epilog = "The kit is in build/kit. It works only at this path and with these packages."
-    parser.add_argument("parts", nargs="*", metavar="PART", help="the parts (default: all)")
+    about = f"the parts, or {newest.NEWEST} (default: all)"
+    parser.add_argument("parts", nargs="*", metavar="PART", help=about)
     parser.add_argument(
         "--gradescope",
         type=Path,
@@ -58,6 +59,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help="the timeout of that service (default: 10 for Gradescope, 15 for Classroom 50)",
     )
     read = parser.parse(words, is_mixed=True)
+    read.parts = newest.expanded(workspace, read.parts)
     points.load(workspace).chosen(read.parts, ())
     if read.gradescope:
         bundles.write_gradescope(workspace, read.parts, read.gradescope, read.minutes)

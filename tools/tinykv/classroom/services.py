@@ -17,6 +17,7 @@ from ..files import write_atomically
 from ..grade.report import printable
 from ..grade.verdicts import PASSED
 from ..workspace import Workspace
+from . import newest
 from .marks import Mark, entries_of, flags_of, marks_of, rounded, total
 
 HELP = """\
@@ -32,7 +33,7 @@ def main(release: Workspace, words: Sequence[str]) -> int:
     parser = argparse.ArgumentParser(epilog=HELP, formatter_class=argparse.RawTextHelpFormatter)
     flag = parser.add_argument
     flag("report", type=Path, metavar="POINTS.json", help="the JSON of ./tinykv grade")
-    flag("parts", nargs="*", metavar="PART", help="the parts that count (default: all)")
+    flag("parts", nargs="*", metavar="PART", help=f"the parts, or {newest.NEWEST} (default: all)")
     flag("--gitlab", type=Path, metavar="FILE", help="print the summary, and write JUnit XML")
     flag("--gradescope", type=Path, metavar="FILE", help="write Gradescope's results.json")
     flag("--classroom50", type=Path, metavar="FILE", help="write Classroom 50's result.json")
@@ -40,7 +41,7 @@ def main(release: Workspace, words: Sequence[str]) -> int:
     content = read.report.read_bytes() if read.report.is_file() else b""
     trouble = trouble_of(content)
     try:
-        marks = marks_of(release, read.parts, content)
+        marks = marks_of(release, newest.expanded(release, read.parts), content)
         if read.classroom50:
             tell_classroom50(read.classroom50, marks, trouble)
     except Failure as failure:

@@ -9,8 +9,9 @@ import re
 import shutil
 import subprocess
 import textwrap
+from unittest import mock
 
-from product.handout import tree
+from product.handout import repository, tree
 from tests.helpers import ScratchTest, git
 from tinykv import cli
 from tinykv.console import Failure
@@ -94,7 +95,7 @@ class HandoutTest(ScratchTest):
 
 class UpdateTest(HandoutTest):
     def test_the_next_stage_keeps_all_settings_and_is_pinned(self):
-        self.change(self.handout / tree.PIN, 'PARTS: ""', 'PARTS: "1"')
+        self.change(self.handout / tree.PIN, 'PARTS: "newest"', 'PARTS: "1"')
         self.change(self.handout / "README.md", "For you", "For my class")
         self.assertFalse((self.handout / SECOND).exists())
         self.release("--through=2")
@@ -105,7 +106,7 @@ class UpdateTest(HandoutTest):
         graders = git(self.handout, "rev-parse", "HEAD^").strip()
         text = (self.handout / ".gitlab-ci.yml").read_text()
         self.assertIn(f'RELEASE_REPOSITORY: a/b\n  RELEASE_COMMIT: "{graders}"', text)
-        self.assertIn('PARTS: ""', text)
+        self.assertIn('PARTS: "newest"', text)
         self.assertEqual(self.settings_on_github(), f"RELEASE_COMMIT={graders}\nPARTS=1\n")
 
     def test_an_update_without_news_changes_nothing(self):
@@ -200,6 +201,51 @@ class UpdateTest(HandoutTest):
         with self.assertRaisesRegex(Failure, "never had the hand-out"):
             self.run_in(root, "update", self.root / "other")
         self.assertIn("return 2 * x;", (root / FIRST).read_text())
+
+
+class GradedPartsTest(HandoutTest):
+    def assert_parts(self, parts, *students):
+        self.assertEqual(self.settings_on_github().splitlines()[1], f"PARTS={parts}")
+        for root in (self.handout, *students):
+            self.assertIn(f'  PARTS: "{parts}"\n', (root / ".gitlab-ci.yml").read_text())
+
+    def start_as_an_earlier_version(self):
+        shutil.rmtree(self.handout)
+        with mock.patch.object(repository, "FIRST_SETTINGS", {}):
+            self.run_in(self.reference, "start", self.handout, "--through=1", "--repository=a/b")
+
+    def test_a_new_class_grades_the_newest_part(self):
+        self.assert_parts("newest")
+        self.release("--through=2a")
+        self.assert_parts("newest")
+
+    def test_so_does_a_class_that_gets_its_first_workflows_later(self):
+        shutil.rmtree(self.handout)
+        self.run_in(self.reference, "start", self.handout, "--through=1")
+        self.release("--repository=a/b")
+        self.assert_parts("newest")
+
+    def test_the_choice_of_all_parts_survives_updates(self):
+        for name in (tree.PIN, ".gitlab-ci.yml"):
+            self.change(self.handout / name, 'PARTS: "newest"', 'PARTS: ""')
+        self.release("--through=2a")
+        self.release("--repository=a/b")
+        self.assert_parts("")
+
+    def test_an_existing_class_goes_on_grading_all_parts(self):
+        self.start_as_an_earlier_version()
+        student = self.student("clone")
+        self.release("--through=2a", "--repository=a/b")
+        self.run_in(student, "update", self.handout)
+        self.assert_parts("", student)
+
+    def test_so_does_a_class_that_renews_its_only_workflow(self):
+        self.start_as_an_earlier_version()
+        git(self.handout, "rm", "-q", tree.PIN)  # Version 1.0.0 has no such file.
+        git(self.handout, "commit", "-qa", "--amend", "--no-edit")
+        git(self.handout, "rm", "-q", tree.WORKFLOW, ".gitlab-ci.yml")
+        self.release("--repository=a/b")
+        self.assertEqual(self.settings_on_github().splitlines()[1], "PARTS=")
 
 
 class ProtectedFolderTest(HandoutTest):
