@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 import math
+import re
 import tomllib
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,12 @@ from .console import Failure, did_you_mean
 from .workspace import Workspace, shown
 
 FILE = "course.toml"
+
+# A hand-out has these keys in a file of their own. A student's ./tinykv update reads the new FILE
+# with the old tools, which refuse a key that they do not know.
+NAMES = ("name", "institution", "instructor")
+NAMES_FILE = ".course-names.toml"
+NAME = re.compile(r"[^\x00-\x1f\x7f]{0,100}")
 
 # Students write single functions (guided) or whole classes (open).
 GUIDED, OPEN = LEVELS = ("guided", "open")
@@ -31,6 +38,9 @@ class Course:
     through: str = ""  # The last part that is released. If it is empty, all are.
     solved: tuple[str, ...] = ()  # Students get the solutions of these parts.
     weights: Mapping[str, float] = field(default_factory=dict)  # Factors for the points of parts.
+    name: str = ""  # Certificates and the page of the class show the NAMES.
+    institution: str = ""
+    instructor: str = ""
 
     def is_released(self, part: str) -> bool:
         """Returns whether students have got a part. A track is released as a whole."""
@@ -78,17 +88,28 @@ class Course:
 
     def text(self) -> str:
         """Returns the content of course.toml."""
-        keys = [one.name for one in fields(self) if one.name != "weights"]
+        keys = [one.name for one in fields(self) if one.name not in ("weights", *NAMES)]
         lines = ["# This hand-out was made with these settings. Only the instructor changes them."]
         lines += [f"{key} = {json.dumps(getattr(self, key))}" for key in keys]
         lines += ["", "[weights]", *(f"{part} = {by}" for part, by in self.weights.items())]
         return "\n".join(lines) + "\n"
 
+    def names(self) -> dict[str, Any]:
+        """Returns those of the NAMES that the instructor has given."""
+        return {key: getattr(self, key) for key in NAMES if getattr(self, key)}
+
+    def files(self) -> dict[str, str]:
+        """Returns the names and the contents of the files from which of() reads this course."""
+        names = self.names().items()
+        text = "".join(f"{key} = {json.dumps(name, ensure_ascii=False)}\n" for key, name in names)
+        return {FILE: self.text()} | ({NAMES_FILE: text} if text else {})
+
 
 def of(workspace: Workspace) -> Course:
     """Returns the course of a hand-out. All other trees have everything. Errors: Failure."""
-    file = workspace.root / FILE
-    return read(file) if workspace.is_handout and file.exists() else Course()
+    file, names = workspace.root / FILE, workspace.root / NAMES_FILE
+    course = read(file) if workspace.is_handout and file.exists() else Course()
+    return replace(course, **read(names).names()) if names.exists() else course
 
 
 def read(file: Path) -> Course:
@@ -110,6 +131,8 @@ def value_of(key: str, value: Any) -> Any:
     """Returns a value of the file with the type that Course has. Errors: ValueError."""
     if key == "level" and value in LEVELS or key == "own_engine" and isinstance(value, bool):
         return value
+    if key in NAMES and isinstance(value, str) and NAME.fullmatch(value):
+        return value.strip()
     if key == "through" and type(value) in (str, int):
         return str(value).strip().lower()
     if key in ("guided", "solved", "tracks") and isinstance(value, list):
@@ -127,6 +150,7 @@ def value_of(key: str, value: Any) -> Any:
         "solved": 'a list of parts or stages, such as ["1", "2a"]',
         "tracks": '[] or ["engine"]',
         "weights": "a table with a number of at least 0 for each part or stage",
+        **dict.fromkeys(NAMES, "one line of text with at most 100 characters"),
     }
     if key not in wanted:
         raise ValueError(f"unknown key '{key}'{did_you_mean(key, wanted)}")

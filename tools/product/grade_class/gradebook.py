@@ -14,6 +14,7 @@ from html import escape
 from urllib.parse import quote
 
 from tinykv.classroom.marks import Mark, rounded, total
+from tinykv.course import Course
 from tinykv.grade import verdicts
 
 from .deadlines import shown_time
@@ -236,15 +237,17 @@ def student_row(row: Row) -> str:
     )
 
 
-def as_page(rows: Sequence[Row], title: str, at: float) -> str:
+def as_page(rows: Sequence[Row], course: Course, title: str, at: float) -> str:
     """Returns a page that needs no other file and no script."""
     graded = sum(row.status == GRADED for row in rows)
     heads = "".join(f'<th class="task">{escape(mark.task.id)}</th>' for mark in rows[0].marks)
+    heading = escape(f"{course.name}: results" if course.name else "Results of the class")
+    about = escape(", ".join(filter(None, (course.institution, course.instructor, title))))
     lines = [
         '<!doctype html>\n<html lang="en"><meta charset="utf-8">',
         '<meta name="viewport" content="width=device-width">',
-        f"<title>Results of the class</title><style>{STYLE}</style>",
-        f"<h1>Results of the class</h1><p>{escape(title)}, as of {shown_time(at)}</p>",
+        f"<title>{heading}</title><style>{STYLE}</style>",
+        f"<h1>{heading}</h1><p>{about}, as of {shown_time(at)}</p>",
         f"<p>{graded} of {len(rows)} submissions were graded. "
         f"The maximum is {rows[0].max_points} points.</p>",
         '<h2>Tasks, with the most failures first</h2><table id="tasks">',

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from dataclasses import replace
 
+from tinykv import course
 from tinykv.classroom import certificate
 from tinykv.classroom.autograde import UNSIGNED, Graded
 from tinykv.classroom.marks import flags_of, rounded, total
@@ -131,7 +132,7 @@ def summands(row: Row) -> str:
 
 def certificate_of(row: Row, grading: Grading, title: str) -> str:
     """Returns the page that certifies a student's result. REQUIRES: the student is graded."""
-    run = grading.ledger.run(row.run)
+    run, given = grading.ledger.run(row.run), course.of(grading.release)
     parts = [
         (part.id, part.title, *total([mark for mark in row.marks if mark.task.part == part.id]))
         for part in points.load(grading.release).parts
@@ -147,5 +148,8 @@ def certificate_of(row: Row, grading: Grading, title: str) -> str:
         digest=row.digest,
         seed=run.seed_base,
         release=run.release,
+        course=given.name,
+        institution=given.institution,
+        instructor=given.instructor,
     )
     return certificate.page_of(claims)

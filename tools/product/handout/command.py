@@ -26,8 +26,8 @@ USAGE = """\
        ./tinykv handout --walk [COURSE FLAGS] [--chapters] [--seeds N] [--seed-base N]"""
 
 ABOUT_THE_COURSE = """\
---course FILE    reads all these settings, and the weights of the parts; docs/teach/course.md has an
-                 example. The other flags override it. The hand-out keeps them in course.toml
+--course FILE    reads all these settings, the course's name and the weights of the parts; see
+                 docs/teach/adapting.md. The other flags override it. The hand-out keeps them
 --level guided   students write functions that have a contract (default)
 --level open     in stages 2 to 4, students write whole classes, and choose their state, private
                  functions and files; graders/handout/open.toml lists the exercises

@@ -14,7 +14,6 @@ from pathlib import Path, PurePosixPath
 
 from tinykv import holes, restore
 from tinykv.console import Failure, UsageError
-from tinykv.course import FILE as COURSE
 from tinykv.course import OPEN, Course
 from tinykv.files import is_of_product, listed
 from tinykv.git import git
@@ -207,7 +206,7 @@ def plain_tree(reference: Mapping[str, File], origin_line: str, course: Course =
     programs = [part["program"] for part in parts if course.is_released(part["id"])]
     left = examples.fitted(trim.trimmed(texts, course, programs, unlinked(reference)), course)
     changed = {name: text for name, text in left.items() if text != texts[name]}
-    changed |= {COURSE: course.text(), restore.STUBS: restore.stubs_text(left)}
+    changed |= {**course.files(), restore.STUBS: restore.stubs_text(left)}
     return with_editable_files(with_texts({name: tree[name] for name in left}, changed))
 
 

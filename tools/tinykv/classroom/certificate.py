@@ -30,6 +30,8 @@ th:first-child, td:first-child { white-space: nowrap }
 th:last-child, td:last-child { text-align: right; white-space: nowrap }
 footer { font-size: 8.5pt; margin-top: 2em } code { font-family: monospace }
 """
+# A check compares whole pages, so a change of STYLE would make all earlier certificates invalid.
+SIGNATURE_STYLE = "width: 90mm; margin: 18mm auto 0; border-top: .5pt solid; text-align: center"
 
 
 @dataclass(frozen=True)
@@ -48,6 +50,9 @@ class Claims:
     digest: str
     seed: int
     release: str
+    course: str = ""
+    institution: str = ""
+    instructor: str = ""
 
 
 def page_of(claims: Claims) -> str:
@@ -58,14 +63,21 @@ def page_of(claims: Claims) -> str:
     ]
     origin = {"Commit": claims.commit, "Files": claims.digest, "Hand-out": claims.release}
     titles = "<table><tr><th>Part<th>Subject<th>Points from the graders"
-    table = [titles, *rows, "</table><footer><p>"]
-    unexplained = '<p class="center">The instructor has set this mark.</p><footer><p>'
+    # Without names, the page is that of earlier versions, so each can check the other's pages.
+    optional = ("course", "institution", "instructor")
+    stated = {key: value for key, value in asdict(claims).items() if value or key not in optional}
+    names = "<br>".join(escape(one) for one in (claims.course, claims.institution) if one)
+    heading = f'<p class="center">{names}</p>' if names else ""
+    signature = f'<p style="{SIGNATURE_STYLE}">{escape(claims.instructor)}, instructor</p>'
+    footer = f"{signature if claims.instructor else ''}<footer><p>"
+    table = [titles, *rows, f"</table>{footer}"]
+    unexplained = f'<p class="center">The instructor has set this mark.</p>{footer}'
     checked = "points" if rows else "files"
     lines = [
         '<!doctype html>\n<html lang="en"><meta charset="utf-8">',
-        f'<meta name="tinykv-certificate" content="{escape(json.dumps(asdict(claims)))}">',
+        f'<meta name="tinykv-certificate" content="{escape(json.dumps(stated))}">',
         f"<title>Certificate for {escape(claims.name)}</title><style>{STYLE}</style>",
-        f"<h1>Certificate</h1><h2>{escape(claims.name)}</h2>",
+        f"{heading}<h1>Certificate</h1><h2>{escape(claims.name)}</h2>",
         f'<p class="center">has completed <b>{escape(claims.title)}</b><br>',
         f"with a mark of {escape(claims.mark)} points, graded on {escape(claims.date)}.</p>",
         *(table if rows else [unexplained]),

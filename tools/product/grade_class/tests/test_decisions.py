@@ -9,6 +9,7 @@ from tests.helpers import git
 from tinykv import cli
 from tinykv.classroom import autograde
 from tinykv.console import Failure
+from tinykv.course import Course
 from tinykv.workspace import Workspace
 
 from . import stand_in
@@ -292,6 +293,23 @@ class CertificateTest(TwoStudentsTest):
         with self.assertRaisesRegex(Failure, "was changed"):
             self.check(code, self.file("a.html", shown))
         self.assertEqual(self.check(code, self.file("a.html", shown.replace(", 60,", ", 90,"))), 1)
+
+    def test_the_pages_name_the_course_and_the_instructor_can_sign(self):
+        page = self.out / "certificates/ann.html"
+        self.run_class(*WITH_DEADLINE, "--certificates", "61")
+        self.assertNotRegex(page.read_text(), "institution|instructor")
+        gradings = self.runs.call_count
+        named = Course(through="1", name="<Systems>", institution="A & B", instructor="Dr. <C>")
+        stand_in.write(self.release, named.files())
+        self.run_class()
+        self.assertEqual(self.runs.call_count, gradings)
+        for text in (page.read_text(), (self.out / "index.html").read_text()):
+            self.assertRegex(text, r">&lt;Systems&gt;.*A &amp; B")
+            self.assertNotRegex(text, "<Systems>|<C>")
+        self.assertRegex(page.read_text(), "border-top[^>]*>Dr. &lt;C&gt;, instructor<")
+        self.assertEqual(self.check(self.ann, page), 0)
+        with self.assertRaisesRegex(Failure, "was changed"):
+            self.check(self.ann, self.file("a.html", page.read_text().replace(">Dr.", ">Prof.")))
 
     def test_a_flag_or_a_lower_mark_withholds_it(self):
         self.run_class("--certificates", "50")

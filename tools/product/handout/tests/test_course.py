@@ -33,6 +33,9 @@ class SettingsTest(ScratchTest):
             ('solved = "1"', "solved must be a list"),
             ("[weights]\n1 = -1", "weights must be"),
             ("[weights]\n1 = nan", "weights must be"),
+            ("name = 101", "name must be one line"),
+            ('instructor = "a\\nb"', "instructor must be one line"),
+            (f'institution = "{"a" * 101}"', "at most 100"),
             ("through = 2a", "line 1"),
         ):
             with self.subTest(text), self.assertRaisesRegex(Failure, message):

@@ -13,7 +13,7 @@ from unittest import mock
 
 from product.handout import repository, tree
 from tests.helpers import ScratchTest, git
-from tinykv import cli
+from tinykv import cli, course
 from tinykv.console import Failure
 from tinykv.workspace import Workspace, here
 
@@ -108,6 +108,16 @@ class UpdateTest(HandoutTest):
         self.assertIn(f'RELEASE_REPOSITORY: a/b\n  RELEASE_COMMIT: "{graders}"', text)
         self.assertIn('PARTS: "newest"', text)
         self.assertEqual(self.settings_on_github(), f"RELEASE_COMMIT={graders}\nPARTS=1\n")
+
+    def test_names_last_and_stay_out_of_the_file_that_old_tools_read(self):
+        before = (self.handout / course.FILE).read_text()
+        name = '分布式 "𠮷" \\ 1'
+        self.release("--course", self.file("named.toml", f"name = '{name}'\n{before}"))
+        self.assertEqual((self.handout / course.FILE).read_text(), before)
+        self.release("--through=2")
+        self.assertEqual(course.of(Workspace(self.handout)).names(), {"name": name})
+        self.release("--course", self.handout / course.FILE)
+        self.assertEqual(course.of(Workspace(self.handout)).names(), {})
 
     def test_an_update_without_news_changes_nothing(self):
         self.run_in(self.reference, "handout", "--update", self.handout)
