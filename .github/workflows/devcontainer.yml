@@ -1,5 +1,5 @@
 # Builds the image of the dev container for x86-64 and Arm, and publishes it as ghcr.io/OWNER/REPOSITORY/devcontainer.
-# Docker sees only a new hand-out, so no solution gets into a layer or a cache. See docs/teach/course.md.
+# Docker sees only a new hand-out, so no solution gets into a layer or a cache. See docs/teach/adapting.md.
 name: devcontainer
 
 on:

@@ -169,7 +169,7 @@ jobs:
         # The scenarios of one job share their compiler cache and their packages.
         include:
           - {scenarios: setup instructor grade, debian: 12}
-          - {scenarios: setup instructor grade, debian: 13}
+          - {scenarios: setup instructor grade marks, debian: 13}
           - {scenarios: tutorial readme package, debian: 12}
           - {scenarios: tutorial readme package, debian: 13}
           - {scenarios: archive systemd machines upgrade memory, debian: 12}

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-from .check import Check, Scenario
+from .check import Check, Scenario, Skipped
 from .pages import FENCE, Block, inline, text_of
-from .roots import CHECKOUT, Terminal, newcomer
+from .roots import CHECKOUT, USER, Terminal, newcomer
 
 STUDENTS = "docs/book/setup.md"
 SET_UP = Block(STUDENTS, "git init")
@@ -16,9 +16,12 @@ DEBUG = Block(STUDENTS, "gdb --args")
 
 INSTRUCTORS = "docs/teach/course.md"
 HAND_OUT = Block(INSTRUCTORS, "--course ../course.toml")
-RELEASE = Block(INSTRUCTORS, "--through 2")
-HELP_ONE = Block(INSTRUCTORS, "../handout-2")
-SOLUTION = Block(INSTRUCTORS, "up --solution")
+MARKS = Block(INSTRUCTORS, "grade-class")
+RELEASE = Block(INSTRUCTORS, "--through 2a")
+
+ADAPTING = "docs/teach/adapting.md"
+HELP_ONE = Block(ADAPTING, "../handout-2")
+SOLUTION = Block(ADAPTING, "up --solution")
 
 
 def student(check: Check) -> Terminal:
@@ -51,19 +54,44 @@ def grade(check: Check) -> None:
     check.expect("Reading symbols from" in output, "gdb loads the grader", output)
 
 
+def write_example(terminal: Terminal, file: str) -> None:
+    """Writes a file that the page for instructors shows. Its suffix names the block's language."""
+    blocks = FENCE.findall(text_of(INSTRUCTORS))
+    (content,) = (text for _, kind, text in blocks if file.endswith(f".{kind}"))
+    terminal.run(f"cat >{inline(INSTRUCTORS, file)} <<'END'\n{content}END")
+
+
 def instruct(check: Check) -> None:
-    """Hands out a course and releases a stage. A repository in a folder stands for GitHub."""
+    """Hands out a course and releases a part. A repository in a folder stands for GitHub."""
     terminal = newcomer(check)
-    course = next(text for _, kind, text in FENCE.findall(text_of(INSTRUCTORS)) if kind == "toml")
-    terminal.run(f"cat >../course.toml <<'END'\n{course}END")
+    write_example(terminal, "../course.toml")
     terminal.follow(HAND_OUT)
     terminal.run("git init --bare -b main ~/hub && git -C ../handout remote add origin ~/hub")
     terminal.run("git -C ../handout push -u origin main && git clone ~/hub ../student")
     terminal.follow(RELEASE)
+    terminal.run(inline(ADAPTING, "./tinykv handout --update ../handout"))
     terminal.follow(HELP_ONE)
     terminal.run("cd ../student && ! grep -q stage2 graders/handout-files.txt")
     terminal.run(inline(INSTRUCTORS, "./tinykv update URL").replace("URL", "~/hub"))
     terminal.run("grep -q stage2 graders/handout-files.txt")
+
+
+def give_marks(check: Check) -> None:
+    """Grades a class whose only student has committed our solution before the deadline."""
+    terminal = newcomer(check)
+    if terminal.root.attempt("unshare --map-root-user --net true", USER)[0] != 0:
+        raise Skipped("this machine refuses the user namespaces of the sandbox")
+    terminal.run("export GIT_AUTHOR_DATE=2026-01-01T12:00Z GIT_COMMITTER_DATE=2026-01-01T12:00Z")
+    write_example(terminal, "../course.toml")
+    terminal.follow(HAND_OUT)
+    terminal.run("ann=../tinykv-ann.git && git clone ../handout $ann")
+    terminal.run("xargs cp --parents -t $ann <$ann/graders/handout-files.txt")
+    terminal.run("git -C $ann -c user.name=Ann -c user.email=ann@invalid commit -am Solution")
+    write_example(terminal, "../roster.csv")
+    terminal.run("sed -i 's|git@github.com:ORGANIZATION|.|' ../roster.csv")
+    terminal.follow(MARKS)
+    terminal.run("grep 'Ann: 100 of 100 points' ../marks-1/feedback/Ann.txt")
+    terminal.run("grep '<h1>Distributed Systems' ../marks-1/index.html")
 
 
 def run_solution(check: Check) -> None:
@@ -76,13 +104,14 @@ def run_solution(check: Check) -> None:
 
 def prove(check: Check) -> None:
     """Runs the check that instructors need before each release."""
-    newcomer(check).run(inline(INSTRUCTORS, "./tinykv handout --check"))
+    newcomer(check).run(inline(ADAPTING, "./tinykv handout --check"))
 
 
 SCENARIOS = [
     Scenario("setup", "a student's set-up and update", set_up, [SET_UP, UPDATE], (12, 13)),
     Scenario("grade", "the first grading, and gdb (compiles)", grade, [GRADE, DEBUG], (12, 13)),
     Scenario("instructor", "hand out a course", instruct, [HAND_OUT, RELEASE, HELP_ONE], (12, 13)),
+    Scenario("marks", "the first marks (compiles)", give_marks, [MARKS], debians=[13]),
     Scenario("solution", "the product on a student's code (compiles)", run_solution, [SOLUTION]),
     Scenario("proofs", "./tinykv handout --check (compiles)", prove, debians=[13]),
 ]

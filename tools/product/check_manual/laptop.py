@@ -65,7 +65,7 @@ def whole_image(root: Root, after_creation: str) -> None:
     It has all parts, unless TINYKV_IMAGE_PARTS names some.
     """
     check, parts = root.check, os.environ.get("TINYKV_IMAGE_PARTS", "").split()
-    build = pages.inline("docs/teach/course.md", BUILD_IMAGE).replace("NAME", "whole")
+    build = pages.inline("docs/teach/adapting.md", BUILD_IMAGE).replace("NAME", "whole")
     terminal = Terminal(root, folder="/handout")
     terminal.run(f"{build} --build-arg PARTS={shlex.quote(' '.join(parts))}")
     root.run("rm -rf /student && cp -r /handout /student && chown -R 4321 /student")

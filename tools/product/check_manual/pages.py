@@ -13,7 +13,7 @@ from tinykv.workspace import here
 FENCE = re.compile(r"^ *(```+|~~~+) *(\w*)[^\n]*\n(.*?)^ *\1", re.MULTILINE | re.DOTALL)
 PROMPT = re.compile(r"^(?:\$ |(?=txn> ))(.*)\n", re.MULTILINE)
 # A block in one of these languages has commands only if it shows a prompt.
-DATA = ("cpp", "ini", "json", "mermaid", "text", "toml", "yaml")
+DATA = ("cpp", "csv", "ini", "json", "mermaid", "text", "toml", "yaml")
 
 
 @dataclass(frozen=True)

@@ -13,6 +13,7 @@ PAGES = (
     "docs/book/setup.md",
     "docs/operate/install.md",
     "docs/teach/course.md",
+    "docs/teach/adapting.md",
     "docs/operate/upgrading.md",
     "tools/packaging/archive/README.md",
 )
