@@ -31,7 +31,12 @@ th:last-child, td:last-child { text-align: right; white-space: nowrap }
 footer { font-size: 8.5pt; margin-top: 2em } code { font-family: monospace }
 """
 # A check compares whole pages, so a change of STYLE would make all earlier certificates invalid.
-SIGNATURE_STYLE = "width: 90mm; margin: 18mm auto 0; border-top: .5pt solid; text-align: center"
+# Only pages with names add this. It is tighter, so that all parts still fit on one sheet.
+STYLE_WITH_NAMES = """
+@page { margin: 10mm } body { padding: 4mm 10mm } h1 { margin: 0 } footer { margin-top: 1em }
+th, td { padding: .05em .4em }
+.signature { width: 90mm; margin: 15mm auto 0; border-top: .5pt solid; text-align: center }
+"""
 
 
 @dataclass(frozen=True)
@@ -66,9 +71,10 @@ def page_of(claims: Claims) -> str:
     # Without names, the page is that of earlier versions, so each can check the other's pages.
     optional = ("course", "institution", "instructor")
     stated = {key: value for key, value in asdict(claims).items() if value or key not in optional}
+    style = STYLE + (STYLE_WITH_NAMES if stated.keys() & optional else "")
     names = "<br>".join(escape(one) for one in (claims.course, claims.institution) if one)
     heading = f'<p class="center">{names}</p>' if names else ""
-    signature = f'<p style="{SIGNATURE_STYLE}">{escape(claims.instructor)}, instructor</p>'
+    signature = f'<p class="signature">{escape(claims.instructor)}, instructor</p>'
     footer = f"{signature if claims.instructor else ''}<footer><p>"
     table = [titles, *rows, f"</table>{footer}"]
     unexplained = f'<p class="center">The instructor has set this mark.</p>{footer}'
@@ -76,7 +82,7 @@ def page_of(claims: Claims) -> str:
     lines = [
         '<!doctype html>\n<html lang="en"><meta charset="utf-8">',
         f'<meta name="tinykv-certificate" content="{escape(json.dumps(stated))}">',
-        f"<title>Certificate for {escape(claims.name)}</title><style>{STYLE}</style>",
+        f"<title>Certificate for {escape(claims.name)}</title><style>{style}</style>",
         f"{heading}<h1>Certificate</h1><h2>{escape(claims.name)}</h2>",
         f'<p class="center">has completed <b>{escape(claims.title)}</b><br>',
         f"with a mark of {escape(claims.mark)} points, graded on {escape(claims.date)}.</p>",

@@ -306,7 +306,7 @@ class CertificateTest(TwoStudentsTest):
         for text in (page.read_text(), (self.out / "index.html").read_text()):
             self.assertRegex(text, r">&lt;Systems&gt;.*A &amp; B")
             self.assertNotRegex(text, "<Systems>|<C>")
-        self.assertRegex(page.read_text(), "border-top[^>]*>Dr. &lt;C&gt;, instructor<")
+        self.assertIn('class="signature">Dr. &lt;C&gt;, instructor<', page.read_text())
         self.assertEqual(self.check(self.ann, page), 0)
         with self.assertRaisesRegex(Failure, "was changed"):
             self.check(self.ann, self.file("a.html", page.read_text().replace(">Dr.", ">Prof.")))
