@@ -2,9 +2,8 @@
 // happens if the operating system interrupts a thread at the worst moment.
 //
 // Every access to a Mutex or an Atomic and every wait on a CondVar (mutex.h) is a sync point, but
-// only in code compiled with TINYKV_SYNC_POINTS, for tests of threads (graders/lsm/threads).
-// Otherwise this file only renames std::mutex, std::condition_variable and std::atomic, and costs
-// nothing.
+// only in code compiled with TINYKV_SYNC_POINTS, for the tests in graders/lsm/threads. Otherwise
+// this file only renames std::mutex, std::condition_variable and std::atomic, and costs nothing.
 #pragma once
 
 #ifdef TINYKV_SYNC_POINTS
