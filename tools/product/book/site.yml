@@ -62,6 +62,8 @@ nav:
       - Elections: stage2/elections.md
       - Replication: stage2/replication.md
       - The whole group: stage2/whole.md
+      - "C++: callbacks and ownership": stage2/callbacks.md
+      - "C++: building messages": stage2/protobuf.md
       - A replicated store: stage2/store.md
       - Log compaction and snapshots: stage2/snapshots.md
       - The playground: stage2/playground.md
