@@ -65,6 +65,7 @@ nav:
       - "C++: callbacks and ownership": stage2/callbacks.md
       - "C++: building messages": stage2/protobuf.md
       - A replicated store: stage2/store.md
+      - When a client retries: stage2/retries.md
       - Log compaction and snapshots: stage2/snapshots.md
       - The playground: stage2/playground.md
       - Raft scripts: stage2/scripts.md
