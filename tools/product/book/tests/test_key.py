@@ -65,6 +65,14 @@ class AnswersTest(unittest.TestCase):
                     with self.subTest(page=str(page.relative_to(BOOK)), section=title):
                         self.assertEqual(len(items(folded[1])), len(items(text[: folded.start()])))
 
+    def test_each_bug_to_find_has_code_a_symptom_and_a_folded_answer(self) -> None:
+        texts = [page.read_text(encoding="utf-8") for page in sorted(BOOK.rglob("*.md"))]
+        asking = re.findall(r"(?ms)^## Find the bug$(.*?)^## ", "".join(texts))
+        bugs = [bug for text in asking for bug in text.split("\n### ")[1:]]
+        self.assertTrue(bugs)
+        for bug in bugs:
+            self.assertRegex(bug, r"(?s)```cpp.*\*\*Symptom\.\*\*.*<summary>Answer</summary>")
+
 
 class HandoutTest(unittest.TestCase):
     def test_no_hand_out_has_the_key_or_a_copy_of_an_answer(self) -> None:
