@@ -2,8 +2,6 @@
 (function () {
   "use strict";
 
-  // A drawing shrinks to the width of the page, but not below this part of its size. Then it scrolls.
-  const SCALE_MIN = 0.65;
   const LIGHT = { background: "#ffffff", primaryColor: "#edf0fd", secondaryColor: "#ffffff", tertiaryColor: "#f7f7f9" };
   const DARK = { background: "#0b0c0f", primaryColor: "#20284a", secondaryColor: "#16181d", tertiaryColor: "#16181d" };
   const library = new URL("vendor/mermaid.js", document.currentScript.src);
@@ -32,13 +30,9 @@
     for (const drawing of drawings) {
       const figure = document.createElement("figure");
       figure.className = "drawing";
-      figure.tabIndex = 0; // The keyboard can scroll it.
       figure.innerHTML = (await mermaid.render(`drawing-${count++}`, drawing.text)).svg;
-      const svg = figure.querySelector("svg");
-      svg.style.minWidth = `${svg.viewBox.baseVal.width * SCALE_MIN}px`;
       drawing.element.replaceWith(figure);
       drawing.element = figure;
-      if (/^flowchart T/.test(drawing.text)) figure.scrollLeft = (figure.scrollWidth - figure.clientWidth) / 2;
     }
   }
 

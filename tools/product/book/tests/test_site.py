@@ -80,14 +80,16 @@ TOUR = """<script>(async () => {
   const images = [...document.querySelectorAll("article img")];
   await Promise.allSettled(images.map((image) => image.decode()));
   const pictures = images.filter((image) => image.naturalWidth > 0).length;
-  // These have shrunk too far for their labels, or have a part that the reader cannot scroll to.
-  const unreadable = images.filter((image) => {
-    const box = image.parentElement;
-    const isCut = image.width > box.clientWidth && getComputedStyle(box).overflowX !== "auto";
-    const isTiny = image.width < Math.min(image.naturalWidth, 500);
-    return image.src.endsWith(".svg") && image.checkVisibility() && (isCut || isTiny);
-  }).map((image) => image.src);
   const root = document.documentElement;
+  // These are cut at a side of the window, or have shrunk more than the window demands.
+  const shown = [...document.querySelectorAll('article img[src$=".svg"], figure.drawing svg')];
+  const unreadable = shown.filter((picture) => {
+    const {left, right, width} = picture.getBoundingClientRect();
+    const natural = picture.naturalWidth ?? picture.viewBox.baseVal.width;
+    const isCut = left < -1 || right > root.clientWidth + 1;
+    const isTiny = width < 0.85 * Math.min(natural, root.clientWidth);
+    return picture.checkVisibility() && (isCut || isTiny);
+  }).map((picture) => picture.src ?? picture.id);
   const drawings = document.querySelectorAll("figure.drawing svg").length;
   const result = JSON.parse(window.name || "{}");
   const [here, next] = NAMES.slice(Object.keys(result).length);
