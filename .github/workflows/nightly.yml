@@ -92,7 +92,7 @@ jobs:
         run: |
           ./tinykv build --target simulation_test
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 2000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 2000 + 2000))
-          build/release/bin/simulation_test
+          build/release/bin/simulation_test --gtest_filter='Simulation.*'
 
   graders-on-second-solutions:
     name: graders on second solutions
@@ -113,7 +113,7 @@ jobs:
       - run: |
           ./tinykv build --solution V05+V06 --target simulation_test
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 200 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 200 + 200))
-          build/solutions/V05-V06/build/release/bin/simulation_test
+          build/solutions/V05-V06/build/release/bin/simulation_test --gtest_filter='Simulation.*'
 
   python:
     name: Python client with each minor version of grpcio
@@ -152,12 +152,13 @@ jobs:
           ./tinykv setup
           git worktree add "$RUNNER_TEMP/old" 30b629e
           (cd "$RUNNER_TEMP/old" && cmake --preset release && cmake --build build/release --target $PROGRAMS)
-          cmake --preset release && cmake --build build/release --target $PROGRAMS mistakes_test
+          cmake --preset release && cmake --build build/release --target $PROGRAMS product_regions_test simulation_test
       - run: TINYKV_OLD_PROGRAMS="$RUNNER_TEMP/old/build/release/bin" python3 -m unittest product.cluster_tests.test_upgrade
         working-directory: tools
       - run: |
           export TINYKV_FIRST_SEED=$((GITHUB_RUN_NUMBER * 1000 + 1)) TINYKV_TEST_SEEDS=$((GITHUB_RUN_NUMBER * 1000 + 1000))
-          build/release/bin/mistakes_test
+          build/release/bin/product_regions_test
+          build/release/bin/simulation_test --gtest_filter='Mistakes.*'
 
   manual:
     name: manual (${{ matrix.scenarios }}) on Debian ${{ matrix.debian }}

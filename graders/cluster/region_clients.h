@@ -44,7 +44,6 @@ class RegionClients : public WorldClients {
   std::string AnyBound(Random& random) const override {
     return PlaceOf(KeyOf(random.Between(1, plan_.keys)));
   }
-  const check::Recorder& recorder() const { return recorder_; }
 
  protected:  // Stores that also have transactions keep raw keys in another form.
   virtual std::string KeyOf(uint64_t number) const { return RegionKey(number); }

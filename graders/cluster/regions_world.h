@@ -82,7 +82,7 @@ class RegionsWorld {
   void Change(const Led& led);
   void Ask(const Led& led, const raft_cmdpb::AdminRequest& admin);
   // Returns an id for a region or a peer.
-  virtual uint64_t NewId() { return plan_.id_origin + ++next_id_; }
+  uint64_t NewId() { return plan_.id_origin + ++next_id_; }
   // Return requests for a region.
   raft_cmdpb::AdminRequest SplitOf(const metapb::Region& region, const std::string& key);
   raft_cmdpb::AdminRequest TransferOf(const metapb::Region& region);

@@ -19,10 +19,9 @@ constexpr uint64_t kDiskBytesMax = 1 << 30;
 }  // namespace
 
 ScheduledStore::ScheduledStore(sim::Machine& machine, const StoreSetup& setup,
-                               SchedulerGroup& schedulers, StoreProcess*& opened, Adjust adjust)
+                               SchedulerGroup& schedulers, StoreProcess*& opened)
     : machine_(machine),
       opened_(opened),
-      adjust_(std::move(adjust)),
       background_(machine.NewExecutor()),
       actor_(machine.NewExecutor()),
       setup_(setup),
@@ -100,7 +99,6 @@ void ScheduledStore::StartReporter() {
             return stats;
           },
       .learn = [](const metapb::Store&) {}};
-  if (adjust_) adjust_(parts);
   reporter_ = std::make_unique<raftstore::Reporter>(std::move(parts));
 }
 

@@ -5,7 +5,6 @@
 // Thread-safety: none.
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 
@@ -21,13 +20,10 @@ namespace tinykv::grading {
 
 class ScheduledStore final : public sim::Process {
  public:
-  using Adjust = std::function<void(raftstore::Reporter::Parts&)>;
-
   // Sets `opened` to the store when it works, and to null before that. The number of the machine is
   // the id of the store, because the simulated network finds it by this number.
-  // `adjust` may change the parts of the reporter.
   ScheduledStore(sim::Machine& machine, const StoreSetup& setup, SchedulerGroup& schedulers,
-                 StoreProcess*& opened, Adjust adjust = {});
+                 StoreProcess*& opened);
   ~ScheduledStore() override;
 
  private:
@@ -38,7 +34,6 @@ class ScheduledStore final : public sim::Process {
 
   sim::Machine& machine_;
   StoreProcess*& opened_;
-  const Adjust adjust_;
   Executor& background_;
   Executor& actor_;
   metapb::Store record_;

@@ -27,6 +27,7 @@ constexpr Duration kMemberTick = milliseconds(100);
 constexpr Duration kCallTimeout = milliseconds(1000);
 constexpr Duration kTimestampInterval = milliseconds(50);
 constexpr uint64_t kLateMsMax = 30'000;
+constexpr int64_t kNoJump = 0;  // The dates of the members are right.
 
 void Rethrow(const std::exception_ptr& error) {
   if (error != nullptr) std::rethrow_exception(error);
@@ -191,8 +192,7 @@ SchedulerGroup::SchedulerGroup(sim::World& world, const Options& options)
   for (const uint64_t member : setup.stores) {
     members_[member] = nullptr;
     world_.AddNode({}, [this, setup](sim::Machine& machine) {
-      auto process = std::make_unique<SchedulerProcess>(machine, setup, date_error_ms_,
-                                                        options_.core, make_guard_);
+      auto process = std::make_unique<SchedulerProcess>(machine, setup, kNoJump, options_.core);
       members_[machine.id()] = process.get();
       return process;
     });

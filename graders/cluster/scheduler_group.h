@@ -62,14 +62,10 @@ class SchedulerGroup {
   void Ask(uint64_t store, uint64_t member, const Handler& handler,
            const std::function<void(const Reply&)>& answer);
 
-  // Gives a guard to each member that starts from now on.
-  void SetGuard(MakeGuard make_guard) { make_guard_ = std::move(make_guard); }
-  // Does the same with a policy for merges.
+  // Gives a policy for merges to each member that starts from now on.
   void SetMergePolicy(scheduler::MergePolicy policy) {
     options_.core.merge_policy = std::move(policy);
   }
-  // Makes the dates of all members wrong by this much.
-  void SetDateError(int64_t error_ms) { date_error_ms_ = error_ms; }
 
  private:
   class Client;
@@ -88,8 +84,6 @@ class SchedulerGroup {
   std::map<uint64_t, SchedulerProcess*> members_;  // by machine
   absl::Status prepare_error_;
   Result finding_;
-  MakeGuard make_guard_;
-  int64_t date_error_ms_ = 0;
   uint64_t highest_timestamp_ = 0;
 };
 

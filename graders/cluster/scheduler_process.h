@@ -4,9 +4,7 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 
@@ -40,20 +38,10 @@ class JumpingClock final : public Clock {
   bool has_pauses_ = true;
 };
 
-// SchedulerGuard checks the records of a scheduler, like the SchedulerCare of a server.
-class SchedulerGuard {
- public:
-  virtual ~SchedulerGuard() = default;
-  virtual void Start(scheduler::Scheduler& scheduler) = 0;
-  virtual absl::Status CheckRecords(scheduler::Leadership& leadership, bool for_ids) = 0;
-};
-using MakeGuard =
-    std::function<std::unique_ptr<SchedulerGuard>(sim::Machine&, Executor& actor, const Clock&)>;
-
 class SchedulerProcess final : public sim::Process {
  public:
   SchedulerProcess(sim::Machine& machine, const StoreSetup& setup, const int64_t& jump_ms,
-                   const scheduler::SchedulerOptions& core = {}, const MakeGuard& make_guard = {})
+                   const scheduler::SchedulerOptions& core = {})
       : machine_(machine),
         actor_(machine.NewExecutor()),
         clock_(machine, setup.handler_wait, jump_ms),
@@ -63,16 +51,11 @@ class SchedulerProcess final : public sim::Process {
                                              .self = machine.id(),
                                              .addresses = [] { return Addresses(); },
                                              .core = core};
-    if (make_guard) {
-      guard_ = make_guard(machine, actor_, clock_);
-      options.check_records = std::bind_front(&SchedulerGuard::CheckRecords, guard_.get());
-    }
     scheduler_.emplace(std::move(options),
                        scheduler::Scheduler::Environment{.storage = group_.storage(),
                                                          .views = group_.store().views(),
                                                          .clock = clock_,
                                                          .actor = actor_});
-    if (guard_ != nullptr) guard_->Start(*scheduler_);
     scheduler_->Start();
   }
   // The waiting requests have snapshots of the engine, so drop them before the engine is destroyed.
@@ -94,7 +77,6 @@ class SchedulerProcess final : public sim::Process {
   Executor& actor_;
   JumpingClock clock_;
   StoreProcess group_;
-  std::unique_ptr<SchedulerGuard> guard_;
   std::optional<scheduler::Scheduler> scheduler_;
 };
 

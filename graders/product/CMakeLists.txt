@@ -1,7 +1,7 @@
 add_subdirectory(lsm)        # the planner of compactions
 if(TINYKV_WITH_GRPC)
+  add_subdirectory(stage3)   # learners, ingested tables and merges
   add_subdirectory(stage4)   # pessimistic transactions and raw keys
-  add_subdirectory(mistakes) # a simulated cluster with learners, and with operators who make mistakes
 endif()
 # A sanitizer does not understand the stacks of simulated threads.
 if(TINYKV_WITH_GRPC AND NOT TINYKV_SANITIZE)

@@ -41,6 +41,7 @@ tinykv_test(simulation_test
     lasting/sickness.cc
     limits.cc
     methods.cc
+    mistakes/mistakes.cc
     operations.cc
     operator.cc
     plan.cc

@@ -31,14 +31,15 @@ constexpr std::pair<std::string_view, Feature> kLoggedFeatures[] = {
     {"info merged two regions", Feature::kMerge},
     {"info a learner votes now", Feature::kMove}};
 
-// This is the main function of a server. A server must run until it gets a signal, if it can write.
+// This is the main function of a server. A server must run until it gets a signal, if it can write
+// and is not stale.
 void Serve(Host& host, const ServerProgram& program, std::vector<std::string> flags) {
   flags.insert(flags.begin(),
                {program.name, "--listen=" + host.address(), Concat("--data=", kDataFolder)});
   std::vector<char*> arguments;
   for (std::string& flag : flags) arguments.push_back(flag.data());
   const int status = RunServer(program, static_cast<int>(arguments.size()), arguments.data());
-  if (status == 1 && host.disk().is_read_only) return;
+  if (status == 1 && (host.disk().is_read_only || host.is_stale)) return;
   if (status != 0 || !host.process().has_stop_signal()) {
     Found(host.name(), " has ended with status ", status);
   }
@@ -60,7 +61,9 @@ Cluster::Cluster(const Plan& plan, Coverage& coverage)
       world_({.seed = plan.seed}),
       network_(world_, plan.network_delay),
       running_stores_(std::make_unique<RunningStores>()),
-      answers_(std::make_unique<AnswerWatch>()) {
+      answers_(std::make_unique<AnswerWatch>()),
+      course_(std::make_unique<CourseWatches>()),
+      copies_(std::make_unique<CopyWatch>()) {
   logging_cluster = this;
   log::SetOutput([](std::string line) { logging_cluster->OnLogLine(line); });
   DrawLimits(plan.seed, plan.network_delay + plan.sync_time);
@@ -103,8 +106,13 @@ void Cluster::Boot(Host& host) {
 }
 
 void Cluster::LoseStore(Host& store) {
-  store.Crash(sim::CrashKind::kTotalLoss);
+  if (store.is_up()) store.Crash(sim::CrashKind::kTotalLoss);
   std::erase(stores_, &store);
+}
+
+void Cluster::ForgetSchedulerLog() {
+  course_->ForgetSchedulerLog();
+  copies_->ForgetSchedulerLog();
 }
 
 std::vector<Host*> Cluster::servers() const {
@@ -145,11 +153,10 @@ void Cluster::Log(std::string_view text) const {
 }
 
 void Cluster::StartWatches() {
-  const auto course = std::make_shared<CourseWatches>();
   const auto records = std::make_shared<RecordWatch>();
-  traffic_.Watch([this, course, records](const Exchange& exchange) {
+  traffic_.Watch([this, records](const Exchange& exchange) {
     answers_->See(exchange);
-    course->See(exchange);
+    course_->See(exchange);
     records->See(exchange);
     if (!exchange.has_succeeded()) return;
     if (exchange.path.ends_with("/Snapshot")) Note(Feature::kSnapshot);
@@ -157,16 +164,18 @@ void Cluster::StartWatches() {
     if (exchange.path == "/loadpb.Dashboard/Report")
       loads_reported_[exchange.client.name()] = Now();
   });
-  running_stores_->on_send = [this, course](const RunningStore& sender,
-                                            const raft_serverpb::RaftMessage& sent) {
-    course->OnSend(sender, sent);
+  running_stores_->on_send = [this](const RunningStore& sender,
+                                    const raft_serverpb::RaftMessage& sent) {
+    if (HostOf(sender.process).is_stale)
+      Found(sender.process.name(), " takes part in Raft, although its data is out of date");
+    course_->OnSend(sender, sent);
     NoteEvent(sent.has_merge() ? raft_serverpb::MergeNote::State_Name(sent.merge().state())
                                : eraftpb::MessageType_Name(sent.message().msg_type()));
   };
   // This function runs between any two events.
-  world_.SetObserver([this, course, records, copies = std::make_shared<CopyWatch>()] {
-    course->Look(*running_stores_, Now());
-    copies->Look(*running_stores_, Now());
+  world_.SetObserver([this, records] {
+    course_->Look(*running_stores_, Now());
+    copies_->Look(*running_stores_, Now());
     records->Look(*running_stores_, Now());
   });
 }

@@ -30,6 +30,8 @@ template <typename... Parts>
 }
 
 class AnswerWatch;
+class CopyWatch;
+class CourseWatches;
 class RunningStores;
 
 class Cluster {
@@ -45,8 +47,11 @@ class Cluster {
   // Starts the program of a machine that is down. A server may get its address only later.
   // REQUIRES: called by an event of the world.
   void Boot(Host& host);
-  // Never lets this store run again.
+  // Switches off a store, and removes it from the lists below.
   void LoseStore(Host& store);
+  // Tells the watches that all members of the scheduler have lost the end of their Raft log, or all
+  // of it. So they use the same terms and indexes again.
+  void ForgetSchedulerLog();
 
   const Plan& plan() const { return plan_; }
   sim::World& world() { return world_; }
@@ -106,6 +111,8 @@ class Cluster {
   Traffic traffic_{network_, coverage_};
   const std::unique_ptr<RunningStores> running_stores_;
   const std::unique_ptr<AnswerWatch> answers_;
+  const std::unique_ptr<CourseWatches> course_;
+  const std::unique_ptr<CopyWatch> copies_;
   std::deque<Host> hosts_;
   std::vector<Host*> stores_;
   std::vector<Host*> schedulers_;

@@ -54,8 +54,15 @@ Faults::Faults(Cluster& cluster, Duration end) : cluster_(cluster), end_(end) {
   });
 }
 
+void Faults::Resume(Duration end, Duration longest) {
+  end_ = end;
+  longest_ = longest;
+  InjectNext();
+}
+
 void Faults::InjectNext() {
-  const uint64_t pause_max = cluster_.plan().aims_faults ? 15'000 : 5000;
+  uint64_t pause_max = cluster_.plan().aims_faults ? 15'000 : 5000;
+  if (!cluster_.plan().mistakes.empty()) pause_max = 2000;  // The time for faults is short.
   cluster_.world().After(milliseconds(random_.Between(100, pause_max)), [this] {
     if (cluster_.Now() >= end_ || kinds_.empty()) return;
     const Feature fault = kinds_[random_.Uniform(kinds_.size())];
@@ -241,7 +248,7 @@ void Faults::Last(Feature fault, Host* victim, std::function<void()> repair) {
   ++running_;
   if (victim != nullptr) victims_.insert(victim->node());
   const milliseconds time(random_.Between(10, random_.OneIn(6) ? 10'000 : 3000));
-  cluster_.world().After(time, [=, this, began = cluster_.Now()] {
+  cluster_.world().After(std::min<Duration>(time, longest_), [=, this, began = cluster_.Now()] {
     cluster_.Log(
         Concat("end of ", NameOf(fault), victim == nullptr ? "" : " of " + victim->name()));
     cluster_.Note(fault, began);

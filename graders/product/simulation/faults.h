@@ -24,6 +24,9 @@ class Faults {
   // Lets the faults hit a client, too, until its program returns.
   void Expose(Host& client) { clients_.push_back(&client); }
 
+  // Injects faults again, until the time `end`. None of them lasts longer than `longest`.
+  void Resume(Duration end, Duration longest);
+
   bool are_over() const { return cluster_.Now() >= end_ && running_ == 0; }
 
  private:
@@ -62,7 +65,8 @@ class Faults {
   Host* AnyVictim(bool may_be_client);
 
   Cluster& cluster_;
-  const Duration end_;
+  Duration end_;
+  Duration longest_ = Duration::max();
   Random random_ = cluster_.random().Fork();
   std::vector<Feature> kinds_;
   std::vector<Host*> clients_;

@@ -11,6 +11,8 @@
 #include "common/client/key_at_bound.h"
 #include "common/client/raw_client.h"
 #include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/watches/running_stores.h"
+#include "stage2-raftkv/raftstore/region.h"
 #include "stage3-multiraft/product/ranges/cluster_caller.h"
 #include "stage3-multiraft/scheduler/service/etcd_calls.h"
 
@@ -54,6 +56,21 @@ absl::Status CheckCopiesOf(const RegionLeader& region, const ClusterStatus& stat
   }
   return missing.empty() ? absl::OkStatus()
                          : Unavailable("store ", *missing.begin(), " lacks ", name);
+}
+
+absl::Status FindStrayData(lsm::DB& kv, const raftstore::Peers& peers) {
+  for (lsm::ColumnFamilyId family = 0; family < kColumnFamilyNames.size(); ++family) {
+    const auto at = kv.NewIterator({.fill_cache = false}, family);
+    const auto has_key = [&](const auto& entry) {
+      return entry.second->HasRegion() && raftstore::Contains(entry.second->region(), at->key());
+    };
+    for (at->SeekToFirst(); at->Valid(); at->Next()) {
+      if (std::ranges::none_of(peers, has_key))
+        return Unavailable("the record ", Quote(at->key()), " is outside of all regions");
+    }
+    TKV_RETURN_IF_ERROR(at->status());
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -124,6 +141,34 @@ absl::Status CheckMerges(Cluster& cluster) {
   TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
   if (status.regions.size() == 1) return absl::OkStatus();
   return Unavailable("there are ", status.regions.size(), " regions");
+}
+
+absl::Status CheckRest(Cluster& cluster) {
+  std::string first;
+  // Each region reports every 10 s.
+  for (const Duration end = cluster.Now() + std::chrono::seconds(25); cluster.Now() < end;
+       Thread::Sleep(std::chrono::seconds(5))) {
+    TKV_ASSIGN_OR_RETURN(const ClusterStatus status, ReadRegions(cluster));
+    std::string regions;
+    for (const RegionLeader& led : status.regions)
+      regions += Concat(led.region.ShortDebugString(), " in term ", led.term, '\n');
+    if (first.empty()) first = regions;
+    if (regions != first) return Unavailable("the regions were\n", first, "and are\n", regions);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckNoStrayData(Cluster& cluster) {
+  for (const RunningStore* running : cluster.running_stores().All()) {
+    if (running->is_scheduler()) continue;
+    std::optional<absl::Status> found;
+    running->store->Inspect([&](const raftstore::Peers& peers) {
+      found = FindStrayData(running->environment.engines.kv, peers);
+    });
+    Thread::Await([&] { return found.has_value(); });
+    TKV_RETURN_IF_ERROR(Annotate(*found, running->process.name()));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckNoLocks(Cluster& cluster) {

@@ -18,6 +18,12 @@ absl::Status CheckSplits(Cluster& cluster, const Pairs& data);
 // There is only one region. REQUIRES: all data together is small enough for that.
 absl::Status CheckMerges(Cluster& cluster);
 
+// No region changes its bounds, its replicas or its leader during two reports to the scheduler.
+absl::Status CheckRest(Cluster& cluster);
+
+// No store has a record outside of its regions.
+absl::Status CheckNoStrayData(Cluster& cluster);
+
 absl::Status CheckNoLocks(Cluster& cluster);
 
 // A transaction waits for a key, gets its lock, and has it in the storage a second later. This

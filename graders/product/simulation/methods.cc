@@ -22,7 +22,7 @@ std::vector<std::string> WithoutExcused(std::vector<std::string> paths) {
   // Only older stores send their Raft messages one by one.
   excused.emplace_back("/tinykvpb.TinyKv/Raft");
   // These calls follow the loss of a majority or of the scheduler, and may lose acknowledged
-  // writes.
+  // writes. So only the runs with mistakes make them.
   excused.insert(excused.end(), {"/carepb.Care/Recover", "/carepb.Care/Rebuild"});
   std::erase_if(paths, [&](const std::string& path) { return std::ranges::count(excused, path); });
   return paths;

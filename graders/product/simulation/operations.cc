@@ -25,6 +25,11 @@ void Insist(Cluster& cluster, const std::string& goal, absl::FunctionRef<absl::S
 }
 
 absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time, bool json) {
+  const CtlResult result = RunCtlForOutput(cluster, command, time, json);
+  return result.is_ok ? absl::OkStatus() : Unavailable(result.output);
+}
+
+CtlResult RunCtlForOutput(Cluster& cluster, const std::string& command, Duration time, bool json) {
   std::ostringstream output;
   ClientOptions options = cluster.OptionsOfClient();
   const bool is_chosen = time != Duration(0);
@@ -39,7 +44,7 @@ absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time,
   cluster.Log("tinykv-ctl " + command);
   const ctl::ExitCode code = ctl::RunWords(session, ctl::SplitLine(command).value());
   cluster.Log(Concat("tinykv-ctl ", command, " has ended:\n", output.str()));
-  return code == ctl::ExitCode::kOk ? absl::OkStatus() : Unavailable(output.str());
+  return {.is_ok = code == ctl::ExitCode::kOk, .output = output.str()};
 }
 
 absl::StatusOr<Pairs> ReadRange(const blocking::Snapshot& snapshot, const std::string& start,

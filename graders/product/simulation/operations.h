@@ -28,6 +28,13 @@ void Insist(Cluster& cluster, const std::string& goal, absl::FunctionRef<absl::S
 absl::Status RunCtl(Cluster& cluster, const std::string& command, Duration time = {},
                     bool json = false);
 
+struct CtlResult {
+  bool is_ok = false;  // whether the exit status is 0
+  std::string output = {};
+};
+// Does the same as RunCtl(), but also returns the output of a command that succeeds.
+CtlResult RunCtlForOutput(Cluster& cluster, const std::string& command, Duration time, bool json);
+
 absl::StatusOr<Pairs> ReadRange(const blocking::Snapshot& snapshot, const std::string& start,
                                 const std::string& end);
 absl::StatusOr<Pairs> ReadRawKeys(RawClient& client, ColumnFamily family);

@@ -1,6 +1,7 @@
 #include "graders/product/simulation/plan.h"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <initializer_list>
 
@@ -129,6 +130,39 @@ Plan Plan::Draw(uint64_t seed) {
   return plan;
 }
 
+Plan Plan::DrawWithMistakes(uint64_t seed) {
+  using enum Feature;
+  Plan plan = Draw(seed);
+  Random random = Random(seed).Fork();
+  plan.stores = random.Between(3, 4);
+  plan.features = {kRawKeys, kPlacement};
+  for (const Feature feature : {kMerge, kCrash, kPowerLoss, kPause, kPartition, kLateCall}) {
+    if (random.Percent(60)) plan.features.insert(feature);
+  }
+  plan.has_only_tikv_clients = false;
+  plan.busy_time = std::chrono::seconds(5);
+  plan.disk_bytes = 0;
+  plan.lasting_faults.clear();
+  // A scheduler that has lost its records relies on its clock for timestamps, and may go back to
+  // the safe point of a second ago.
+  plan.scheduler_clock_error = milliseconds(1);
+  plan.manual_gc = true;
+  DrawFlags(random, plan);
+  plan.bootstraps = true;
+  plan.scheduler_flags.emplace_back("--cluster.bootstrap=true");
+  plan.mistakes.resize(random.Between(1, 2));
+  for (Mistake& mistake : plan.mistakes) mistake = static_cast<Mistake>(random.Uniform(kMistakes));
+  return plan;
+}
+
+const char* NameOf(Mistake mistake) {
+  constexpr std::array<const char*, kMistakes> kNames = {
+      "stale store",    "stale scheduler", "stale store and scheduler",
+      "lost scheduler", "lost stores",     "unreachable store",
+      "wrong clock"};
+  return kNames.at(static_cast<size_t>(mistake));
+}
+
 std::string TextOf(const Plan& plan) {
   std::string features;
   for (const Feature feature : plan.features) features += Concat(", ", NameOf(feature));
@@ -136,6 +170,7 @@ std::string TextOf(const Plan& plan) {
   if (plan.aims_faults) features += ", aimed faults";
   for (const LastingFault fault : plan.lasting_faults)
     features += Concat("; lasting: ", NameOf(fault));
+  for (const Mistake mistake : plan.mistakes) features += Concat("; mistake: ", NameOf(mistake));
   return Concat(Counted(plan.stores, "store"), ", ", Counted(plan.schedulers, "scheduler"),
                 features, "\nbusy for ", plan.busy_time / std::chrono::seconds(1),
                 " s, network delay ", plan.network_delay / microseconds(1), " us, sync ",

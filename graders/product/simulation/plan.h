@@ -13,6 +13,20 @@
 
 namespace tinykv::simulation {
 
+// mistakes/mistakes.cc makes these mistakes of an operator.
+enum class Mistake : uint8_t {
+  kStaleStore,      // A store starts from an earlier copy of its disk.
+  kStaleScheduler,  // All members of the scheduler do so.
+  kStaleStoreAndScheduler,
+  kLostScheduler,  // All members of the scheduler start with empty disks.
+  kLostStores,     // Two stores are given up, and return later.
+  kUnreachableStore,
+  kWrongClock,
+};
+inline constexpr uint64_t kMistakes = static_cast<uint64_t>(Mistake::kWrongClock) + 1;
+
+const char* NameOf(Mistake mistake);
+
 struct Plan {
   // Each disk has this reserve. The scheduler counts at least 1 MiB for a region, so a smaller disk
   // would take too few of them.
@@ -22,6 +36,7 @@ struct Plan {
   static constexpr std::chrono::seconds kStopTimeMax{20};
 
   static Plan Draw(uint64_t seed);
+  static Plan DrawWithMistakes(uint64_t seed);
 
   // Returns whether clients, the operator or faults try to cause `feature`.
   bool Has(Feature feature) const { return features.contains(feature); }
@@ -32,6 +47,7 @@ struct Plan {
   std::set<Feature> features = {};
   Duration busy_time = {};                        // Clients and faults begin for this long.
   std::vector<LastingFault> lasting_faults = {};  // one for each episode
+  std::vector<Mistake> mistakes = {};             // If there are any, the run consists of them.
 
   Duration network_delay = {};
   Duration sync_time = {};

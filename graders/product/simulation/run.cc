@@ -11,6 +11,7 @@
 #include "graders/product/simulation/faults.h"
 #include "graders/product/simulation/goals.h"
 #include "graders/product/simulation/lasting/episodes.h"
+#include "graders/product/simulation/mistakes/mistakes.h"
 #include "graders/product/simulation/operator.h"
 #include "graders/product/simulation/slow_reports.h"
 
@@ -186,7 +187,8 @@ uint64_t Simulate(const Plan& plan, Coverage& coverage) {
   bool is_done = false;
   cluster.AddClient("operator", [&] {
     // The events of the world refer to the run until its end.
-    std::make_unique<Run>(cluster).release()->Play();
+    plan.mistakes.empty() ? std::make_unique<Run>(cluster).release()->Play()
+                          : PlayMistakes(cluster);
     is_done = true;
   });
   if (!cluster.world().RunUntil([&] { return is_done; }, std::chrono::hours(1))) {

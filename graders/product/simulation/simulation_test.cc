@@ -27,6 +27,7 @@ namespace tinykv::simulation {
 namespace {
 
 constexpr uint64_t kUsualSeeds = 10;
+constexpr uint64_t kUsualSeedsWithMistakes = 20;
 // With this many seeds, each feature must have happened, and with the second number each pair.
 constexpr uint64_t kSeedsForFeatures = 200;
 constexpr uint64_t kSeedsForPairs = 2000;
@@ -115,7 +116,8 @@ class Child {
     if (outcome_->has_passed) return TextOf(plan_) + log;
     return Concat("seed ", plan_.seed, ": ", outcome_->finding.data(),
                   "\nTo repeat it with the whole log: TINYKV_FIRST_SEED=", plan_.seed,
-                  " TINYKV_TEST_SEEDS=", plan_.seed, " simulation_test\n", TextOf(plan_), log);
+                  " TINYKV_TEST_SEEDS=", plan_.seed, " simulation_test --gtest_filter='",
+                  plan_.mistakes.empty() ? "Simulation" : "Mistakes", ".*'\n", TextOf(plan_), log);
   }
 
  private:
@@ -126,19 +128,21 @@ class Child {
   const pid_t pid_;
 };
 
-TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
+// Runs the plans of the chosen seeds, and returns what has happened in them. A finding is a
+// failure.
+Coverage RunSeeds(Plan (*draw)(uint64_t seed), uint64_t usual) {
   const uint64_t first = grading::FirstSeed();
-  const uint64_t last = grading::TestSeeds(kUsualSeeds);
+  const uint64_t last = grading::TestSeeds(usual);
   const uint64_t seeds = last + 1 - first;
   // The usual seeds run beside other tests.
-  const size_t jobs = seeds > kUsualSeeds ? std::max(1U, std::thread::hardware_concurrency()) : 1;
+  const size_t jobs = seeds > usual ? std::max(1U, std::thread::hardware_concurrency()) : 1;
   std::map<pid_t, std::unique_ptr<Child>> running;
   Coverage coverage;
   size_t failures = 0;
   const size_t failures_max = GTEST_FLAG_GET(fail_fast) ? 1 : kFailuresMax;
   for (uint64_t next = first; !running.empty() || (next <= last && failures < failures_max);) {
     if (running.size() < jobs && next <= last && failures < failures_max) {
-      auto child = std::make_unique<Child>(Plan::Draw(next++));
+      auto child = std::make_unique<Child>(draw(next++));
       running[child->pid()] = std::move(child);
       continue;
     }
@@ -151,8 +155,20 @@ TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
     ++failures;
     ADD_FAILURE() << child->Report(seeds == 1 ? SIZE_MAX : kShownLogBytes);
   }
+  return coverage;
+}
+
+void ExpectToPass(const Plan& plan) {
+  const Child child(plan);
+  waitpid(child.pid(), nullptr, 0);
+  EXPECT_TRUE(child.outcome().has_passed) << child.Report(kShownLogBytes);
+}
+
+TEST(Simulation, TheProductReachesItsGoalsUnderFaults) {
+  const Coverage coverage = RunSeeds(Plan::Draw, kUsualSeeds);
+  const uint64_t seeds = grading::TestSeeds(kUsualSeeds) + 1 - grading::FirstSeed();
   if (seeds > 1) std::cout << coverage.Table();
-  if (failures > 0) return;
+  if (HasFailure()) return;
   const std::vector<std::string> none;
   EXPECT_EQ(seeds >= kUsualSeeds ? WithoutExcused(coverage.MissingMethods()) : none, none)
       << "No client has called these methods with success. Add calls, or reasons to methods.cc.";
@@ -177,9 +193,22 @@ TEST(Simulation, TheSeedDeterminesTheRun) {
 TEST(Simulation, TheServersMayBeFarApart) {
   Plan plan = Plan::Draw(1);
   plan.network_delay = std::chrono::milliseconds(110);
-  const Child child(plan);
-  waitpid(child.pid(), nullptr, 0);
-  EXPECT_TRUE(child.outcome().has_passed) << child.Report(kShownLogBytes);
+  ExpectToPass(plan);
+}
+
+TEST(Mistakes, EachOneLosesOnlyWhatARecoveryLists) {
+  Plan plan = Plan::DrawWithMistakes(1);
+  plan.stores = 3;
+  plan.schedulers = 1;
+  plan.features = {Feature::kRawKeys, Feature::kPlacement};
+  for (uint64_t mistake = 0; mistake < kMistakes; ++mistake) {
+    plan.mistakes = {static_cast<Mistake>(mistake)};
+    ExpectToPass(plan);
+  }
+}
+
+TEST(Mistakes, AmongFaultsTheyLoseOnlyWhatARecoveryLists) {
+  RunSeeds(Plan::DrawWithMistakes, kUsualSeedsWithMistakes);
 }
 
 }  // namespace

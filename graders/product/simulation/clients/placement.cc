@@ -147,7 +147,7 @@ class Placement {
     // Two peers do not survive the loss of a store, and full disks take no third one.
     const Plan& plan = cluster_.plan();
     const bool may_remove = !plan.Has(Feature::kLostStore) && !plan.Has(Feature::kFullDisk) &&
-                            leader.region.peers_size() >= 3;
+                            plan.mistakes.empty() && leader.region.peers_size() >= 3;
     kvrpcpb::ChangeRegionRequest change;
     if (has_peer(store)) {
       change.set_remove_peer_from(store);

@@ -34,7 +34,8 @@ class RawKeys final : public Workload {
           const auto type = static_cast<Operation::Type>(random_.Uniform(3));
           // The history knows what an error means.
           Run(*client, number, type, random_.Uniform(kRawKeyCount)).IgnoreError();
-          if (random_.OneIn(10)) RaceForCounter(*client);
+          // A recovery may set the counter back.
+          if (random_.OneIn(10) && cluster_.plan().mistakes.empty()) RaceForCounter(*client);
         };
       });
     }
@@ -46,10 +47,23 @@ class RawKeys final : public Workload {
       Insist(cluster_, "read a raw key",
              [&] { return Run(*client, 0, Operation::Type::kGet, key); });
     }
+    // An excused write counts as unanswered: it may or may not have taken effect.
+    for (Operation& operation : history_) {
+      if (operation.called > excused_until_[operation.key]) continue;
+      operation.returned = check::kNeverReturned;
+      if (operation.type == Operation::Type::kGet) operation.key.clear();
+    }
     std::erase_if(history_, [](const Operation& operation) { return operation.key.empty(); });
     // After very many lost answers, the search may give up.
     const auto result = check::CheckLinearizability({history_.begin(), history_.end()});
     if (result.verdict == check::Verdict::kViolation) Found("raw keys: ", result.explanation);
+  }
+
+  void ExcuseLoss(const std::string& start, const std::string& end) override {
+    for (uint64_t number = 0; number < kRawKeyCount; ++number) {
+      const std::string key = KeyOf(number);
+      if (key >= start && (end.empty() || key < end)) excused_until_[key] = moment_;
+    }
   }
 
  private:
@@ -58,6 +72,10 @@ class RawKeys final : public Workload {
     Operation* operation = nullptr;
     int lost_attempts = 0;
   };
+
+  std::string KeyOf(uint64_t number) const {
+    return Concat(prefix_, "shared/", cluster_.plan().shared_keys[number]);
+  }
 
   // Two threads raise a counter at the same moment. Only one swap may reach each number.
   void RaceForCounter(RawClient& client) {
@@ -76,8 +94,7 @@ class RawKeys final : public Workload {
   }
 
   absl::Status Run(RawClient& client, int number, Operation::Type type, uint64_t key) {
-    Operation sent = {number, type, Concat(prefix_, "shared/", cluster_.plan().shared_keys[key]),
-                      std::nullopt, ++moment_};
+    Operation sent = {number, type, KeyOf(key), std::nullopt, ++moment_};
     if (type == Operation::Type::kGet) {
       TKV_ASSIGN_OR_RETURN(sent.value, client.Get(sent.key));
       history_.emplace_back(std::move(sent)).returned = ++moment_;
@@ -112,6 +129,7 @@ class RawKeys final : public Workload {
   std::deque<Operation> history_;  // A refused write has no key.
   std::map<int, Write> writing_;   // by client
   std::set<uint64_t> counted_;
+  std::map<std::string, check::Moment> excused_until_;  // by key
 };
 
 }  // namespace

@@ -20,6 +20,12 @@ Shift::Shift(Cluster& cluster, Faults& faults, std::string prefix, bool follows_
       faults_(faults),
       prefix_(std::move(prefix)),
       follows_restore_(follows_restore) {
+  // The other workloads cannot tell what a recovery may do to their transactions.
+  if (!cluster.plan().mistakes.empty()) {
+    workloads_.push_back(StartRawKeys(*this));
+    StartPlacement(*this);
+    return;
+  }
   workloads_.push_back(StartSharedKeys(*this));
   workloads_.push_back(StartTables(*this));
   workloads_.push_back(StartCounters(*this));
@@ -35,7 +41,7 @@ Shift::Shift(Cluster& cluster, Faults& faults, std::string prefix, bool follows_
   if (cluster.plan().Has(Feature::kPlacement)) StartPlacement(*this);
 }
 
-void Shift::End() {
+void Shift::Stop() {
   is_over_ = true;
   cluster_.Log("tells the clients to stop");
   for (Host* client : clients_) {
@@ -51,7 +57,15 @@ void Shift::End() {
     Found(client->has_returned() ? "a request of " : "", client->name(), " still waits, ",
           kLastStepTime.count(), " s after the last fault");
   }
+}
+
+void Shift::End() {
+  Stop();
   for (const auto& workload : workloads_) workload->Check();
+}
+
+void Shift::ExcuseLoss(const std::string& start, const std::string& end) {
+  for (const auto& workload : workloads_) workload->ExcuseLoss(start, end);
 }
 
 void Shift::AddClient(const std::string& name, std::function<Step()> connect) {

@@ -24,6 +24,8 @@ class Workload {
 
   // Does the checks that need all answers. Its clients have ended.
   virtual void Check() = 0;
+  // See Shift::ExcuseLoss(). Only the workloads of a plan with mistakes need this.
+  virtual void ExcuseLoss(const std::string& /*start*/, const std::string& /*end*/) {}
 };
 
 class Shift {
@@ -31,8 +33,12 @@ class Shift {
   // Starts the clients that the plan has. Their keys begin with `prefix`.
   Shift(Cluster& cluster, Faults& faults, std::string prefix, bool follows_restore = false);
 
-  // Stops the clients, waits for them, and checks their answers. Blocks the calling thread.
+  // Stops the clients, and waits for them. Blocks the calling thread.
+  void Stop();
+  // Calls Stop(), and checks the answers of the clients.
   void End();
+  // Allows the loss of all writes so far from `start` to `end`. An empty `end` is no limit.
+  void ExcuseLoss(const std::string& start, const std::string& end);
 
   // The rest is for workloads.
 

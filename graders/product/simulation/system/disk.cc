@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "common/base/check.h"
 #include "common/base/status.h"
 #include "graders/product/simulation/system/thread.h"
 
@@ -41,6 +42,14 @@ class Disk::File final : public WritableFile {
 void Disk::SetCapacity(uint64_t bytes) {
   capacity_bytes_ = bytes;
   files_.SetFaults({.capacity_bytes = bytes});
+}
+
+void Disk::Replace(const Files& files) {
+  Erase();
+  for (const auto& [path, content] : files) {
+    TKV_CHECK(files_.CreateDirectories(DirectoryOf(path)).ok());
+    TKV_CHECK(WriteFileAtomically(files_, path, content).ok());
+  }
 }
 
 std::filesystem::space_info Disk::space() const {

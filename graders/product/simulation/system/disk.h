@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -20,6 +21,8 @@ namespace tinykv::simulation {
 
 class Disk final : public FileSystem {
  public:
+  using Files = std::map<std::string, std::string>;  // the contents by path
+
   static constexpr uint64_t kUsualBytes = uint64_t{1} << 40;
 
   // `machine` must outlive the disk.
@@ -33,6 +36,8 @@ class Disk final : public FileSystem {
     files_.Erase();
     ++erasures_;
   }
+  // Erases the disk, and writes `files`. REQUIRES: the machine is down.
+  void Replace(const Files& files);
   int erasures() const { return erasures_; }
 
   Duration sync_time = {};    // A sync takes up to this time.

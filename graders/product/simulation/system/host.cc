@@ -21,7 +21,8 @@ void Host::Crash(sim::CrashKind kind) {
 std::unique_ptr<sim::Process> Host::NewProcess() {
   has_returned_ = false;
   Process& started = processes_.emplace_back(
-      options_.name, Process::Parts{machine(), disk_, network_, options_.locks_per_preemption});
+      options_.name,
+      Process::Parts{machine(), disk_, network_, options_.locks_per_preemption, date_error});
   Thread::Start(started, "main", [this, &started] {
     options_.program(*this);
     has_returned_ = true;

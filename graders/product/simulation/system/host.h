@@ -3,6 +3,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <chrono>
 #include <deque>
 #include <functional>
 #include <string>
@@ -49,6 +50,10 @@ class Host {
 
   // This function is called once, when a process has ended by itself. It may be null.
   std::function<void()> on_exit;
+  // The date of the next processes is ahead by this time.
+  std::chrono::milliseconds date_error = {};
+  // The data of this store is out of date, so it must not take part in Raft, and may end.
+  bool is_stale = false;
 
  private:
   std::unique_ptr<sim::Process> NewProcess();

@@ -12,6 +12,7 @@
 // Thread-safety: none.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <set>
@@ -36,6 +37,7 @@ class Process {
     Network& network;
     // Before it locks a mutex, a thread loses its processor once in this many times. 0 means never.
     uint64_t locks_per_preemption = 0;
+    std::chrono::milliseconds date_error = {};  // It is added to the date of the machine.
   };
 
   // REQUIRES: the machine is starting.
@@ -49,6 +51,7 @@ class Process {
 
   const std::string& name() const { return name_; }
   sim::Machine& machine() const { return parts_.machine; }
+  Clock& clock() { return clock_; }
   Disk& disk() const { return parts_.disk; }
   Network& network() const { return parts_.network; }
   uint64_t locks_per_preemption() const { return parts_.locks_per_preemption; }
@@ -81,10 +84,24 @@ class Process {
   Duration stall_max = {};
 
  private:
+  class OwnClock final : public Clock {
+   public:
+    explicit OwnClock(const Parts& parts) : parts_(parts) {}
+
+    Duration Now() const override { return parts_.machine.clock().Now(); }
+    int64_t UnixMillis() const override {
+      return parts_.machine.clock().UnixMillis() + parts_.date_error.count();
+    }
+
+   private:
+    const Parts& parts_;
+  };
+
   static constexpr int kGrpcThreads = 4;
 
   const std::string name_;
   const Parts parts_;
+  OwnClock clock_{parts_};
   bool has_stop_signal_ = false;
   bool has_ended_ = false;
   const std::unique_ptr<Executor> grpc_threads_;

@@ -30,7 +30,7 @@ using tinykv::simulation::Thread;
 
 namespace tinykv {
 
-Clock& SystemClock() { return Process::Current().machine().clock(); }
+Clock& SystemClock() { return Process::Current().clock(); }
 
 std::unique_ptr<Executor> MakeThreadExecutor(const ThreadExecutorOptions& options) {
   return simulation::MakeThreadPool(Process::Current(), options);

@@ -19,6 +19,8 @@ class CopyWatch {
  public:
   // Looks at the stores, unless it has done so a moment ago. REQUIRES: called between events.
   void Look(RunningStores& stores, Duration now);
+  // See Cluster::ForgetSchedulerLog().
+  void ForgetSchedulerLog() { copies_.erase(copies_.lower_bound({true, 0, 0}), copies_.end()); }
 
  private:
   // Copies are the copies of a region that have applied the same entry.

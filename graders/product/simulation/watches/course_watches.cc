@@ -101,7 +101,10 @@ grading::StoreWatch& CourseWatches::WatchOf(const RunningStore& store) {
   if (machine.last != &store) machine.watch.OnRestart();
   machine.last = &store;
   const int erasures = store.process.disk().erasures();
-  if (std::exchange(machine.erasures, erasures) != erasures) machine.watch.OnDiskLost();
+  if (std::exchange(machine.erasures, erasures) != erasures) {
+    machine.watch.OnDiskLost();
+    machine.called_elections.clear();
+  }
   return machine.watch;
 }
 

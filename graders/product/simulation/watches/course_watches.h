@@ -26,6 +26,8 @@ class CourseWatches {
   void See(const Exchange& exchange);
   // Looks at the stores, unless it has done so a moment ago. REQUIRES: called between events.
   void Look(RunningStores& stores, Duration now);
+  // See Cluster::ForgetSchedulerLog().
+  void ForgetSchedulerLog() { regions_[1] = {}; }
 
  private:
   struct Machine {

@@ -5,7 +5,7 @@
 
 #include "common/base/log.h"
 #include "graders/cluster/test_seeds.h"
-#include "graders/product/mistakes/merges_world.h"
+#include "graders/product/stage3/merges_world.h"
 #include "graders/task/property.h"
 #include "graders/txn/txn_cluster_clients.h"
 

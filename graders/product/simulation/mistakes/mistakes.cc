@@ -1,0 +1,321 @@
+#include "graders/product/simulation/mistakes/mistakes.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_split.h"
+#include "common/base/check.h"
+#include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/faults.h"
+#include "graders/product/simulation/goals.h"
+#include "graders/product/simulation/lasting/sickness.h"
+#include "graders/product/simulation/watches/running_stores.h"
+#include "proto/carepb.pb.h"
+#include "stage3-multiraft/product/ranges/cluster_caller.h"
+#include "stage3-multiraft/product/upgrades/format_level.h"
+
+namespace tinykv::simulation {
+namespace {
+
+class Mistakes {
+ public:
+  explicit Mistakes(Cluster& cluster) : cluster_(cluster) {
+    cluster.traffic().Watch([this](const Exchange& exchange) {
+      if (exchange.stage != Stage::kRequested || exchange.path != "/carepb.Care/CheckIn") return;
+      check_ins_[&cluster_.HostOf(exchange.client)] =
+          Parsed<carepb::CheckInRequest>(exchange.request);
+    });
+  }
+
+  void Play() {
+    AwaitHealth();
+    Faults& faults = faults_.emplace(cluster_, cluster_.Now() + cluster_.plan().busy_time);
+    Shift& shift = shift_.emplace(cluster_, faults, "a/");
+    shift.AddClient("numbers", [this] { return NewNumberTaker(); });
+    for (const Mistake mistake : cluster_.plan().mistakes) {
+      AwaitHealth();
+      cluster_.Log(Concat("makes the mistake '", NameOf(mistake), "'"));
+      Make(mistake);
+    }
+    AwaitHealth();
+    shift.Stop();
+    Insist(cluster_, "commit a transaction", [this] { return WriteSharedKeys(); });
+    Insist(cluster_, "come to rest", [this] { return CheckRest(cluster_); });
+    RunInWorld(cluster_, [this] {
+      for (Host* store : cluster_.stores()) store->Crash(sim::CrashKind::kPower);
+      for (Host* store : cluster_.stores()) cluster_.Boot(*store);
+    });
+    shift.End();
+    AwaitHealth();
+    Insist(cluster_, "tell the regions", [this] { return CheckRoutes(cluster_); });
+    Insist(cluster_, "delete stray data", [this] { return CheckNoStrayData(cluster_); });
+  }
+
+ private:
+  using seconds = std::chrono::seconds;
+
+  void Make(Mistake mistake) {
+    switch (mistake) {
+      case Mistake::kStaleStore:
+        return StartFromStaleDisks(&AnyStore(), /*has_stale_scheduler=*/false);
+      case Mistake::kStaleScheduler:
+        return StartFromStaleDisks(/*store=*/nullptr, /*has_stale_scheduler=*/true);
+      case Mistake::kStaleStoreAndScheduler:
+        return StartFromStaleDisks(&AnyStore(), /*has_stale_scheduler=*/true);
+      case Mistake::kLostScheduler:
+        return LoseScheduler();
+      case Mistake::kLostStores:
+        return LoseTwoStores();
+      case Mistake::kUnreachableStore:
+        return AddUnreachableStore();
+      case Mistake::kWrongClock:
+        return SetWrongClock();
+    }
+  }
+
+  // `store` may be null. All members of the scheduler are equally stale.
+  void StartFromStaleDisks(Host* store, bool has_stale_scheduler) {
+    std::vector<Host*> servers;
+    if (has_stale_scheduler) servers = cluster_.schedulers();
+    if (store != nullptr) servers.push_back(store);
+    std::map<const Host*, Disk::Files> copies;
+    RunInWorld(cluster_, [&] {
+      for (Host* server : servers) copies[server] = server->machine().disk().contents();
+    });
+    // A directory that lacks only three seconds of check-ins goes unnoticed.
+    Thread::Sleep(seconds(5));
+    RunInWorld(cluster_, [&] {
+      for (Host* server : servers) {
+        server->Crash(sim::CrashKind::kProcess);
+        server->disk().Replace(copies.at(server));
+        server == store ? StartStale(*store) : cluster_.Boot(*server);
+      }
+      if (has_stale_scheduler) cluster_.ForgetSchedulerLog();
+    });
+    // A stale scheduler must hear the stores within 10 s to notice a stale store, and within 1.5 s
+    // if a clock was ahead.
+    if (!has_stale_scheduler || !was_clock_ahead_)
+      BeginFaults(has_stale_scheduler && store != nullptr ? seconds(3) : kFaultTime);
+    if (store != nullptr) ReplaceStale(*store);
+  }
+
+  void ReplaceStale(Host& store) {
+    AwaitEnd(store);
+    cluster_.AddStore();
+    Insist(cluster_, "replace the stale store's replicas", [&] { return CheckCopies(cluster_); });
+    if (RecoverStores({&store}) > 0) Found("the loss of one store has cost a region its majority");
+  }
+
+  void LoseScheduler() {
+    // An empty scheduler gives out old ids if it hears no store, so no new store may ask for one.
+    const bool has_faults = !was_clock_ahead_ && random_.OneIn(2);
+    takes_ids_ = !has_faults;
+    Thread::Sleep(2 * kNumberDeadline);
+    RunInWorld(cluster_, [this] {
+      for (Host* member : cluster_.schedulers()) {
+        member->Crash(sim::CrashKind::kPower);
+        member->disk().Erase();
+      }
+      cluster_.ForgetSchedulerLog();
+    });
+    Rest(cluster_, seconds(8));
+    RunInWorld(cluster_, [this] {
+      for (Host* member : cluster_.schedulers()) cluster_.Boot(*member);
+    });
+    if (has_faults) BeginFaults(kFaultTime);
+    Insist(cluster_, "recover the scheduler", [this] {
+      // The command refuses if an earlier one has taken effect, but has lost its answer.
+      absl::Status status = RunCtl(cluster_, "recover scheduler --yes");
+      return status.ok() ? status : CheckHealth(cluster_);
+    });
+    takes_ids_ = true;
+  }
+
+  // The stores are given up, and return afterwards.
+  void LoseTwoStores() {
+    std::vector<Host*> lost;
+    while (lost.size() < 2) {
+      Host& store = *lost.emplace_back(&AnyStore());
+      cluster_.Log(store.name() + " is lost");
+      RunInWorld(cluster_, [&] { cluster_.LoseStore(store); });
+      Rest(cluster_, seconds(2));
+    }
+    Thread::Sleep(
+        seconds(4));  // The scheduler refuses to give up a store that has just checked in.
+    BeginFaults(kFaultTime);
+    if (RecoverStores(lost) == 0 && cluster_.stores().size() == 1)
+      Found("only one store is left, but the recovery lists no range");
+    for (Host* store : lost) {
+      cluster_.AddStore();
+      RunInWorld(cluster_, [&] { StartStale(*store); });
+    }
+    for (Host* store : lost) AwaitEnd(*store);
+  }
+
+  void AddUnreachableStore() {
+    const std::vector<Host*> others = cluster_.stores();
+    const Host& store = cluster_.AddStore();
+    for (const Host* other : others) {
+      cluster_.network().blocked.emplace(other->node(), store.node());
+    }
+    BeginFaults(kFaultTime);
+    const auto has_vote = [&](const metapb::Peer& peer) {
+      return !peer.is_learner() && peer.store_id() == check_ins_[&store].store_id();
+    };
+    for (const Duration end = cluster_.Now() + seconds(20); cluster_.Now() < end;) {
+      for (const RunningStore* running : cluster_.running_stores().All()) {
+        if (running->is_scheduler() || !running->is_at_rest()) continue;
+        for (const auto& [id, peer] : running->store->peers()) {
+          if (std::ranges::none_of(peer->region().peers(), has_vote)) continue;
+          Found(store.name(), " has a vote in region ", id, ", although no store can reach it");
+        }
+      }
+      Thread::Sleep(std::chrono::milliseconds(20));
+    }
+    cluster_.network().blocked.clear();
+  }
+
+  // The clocks of the schedulers are a day ahead for a while.
+  void SetWrongClock() {
+    was_clock_ahead_ = true;
+    for (const std::chrono::hours error : {std::chrono::hours(24), std::chrono::hours(0)}) {
+      RunInWorld(cluster_, [&] {
+        for (Host* member : cluster_.schedulers()) {
+          member->Crash(sim::CrashKind::kProcess);
+          member->date_error = error;
+          cluster_.Boot(*member);
+        }
+      });
+      if (error.count() != 0) BeginFaults(kFaultTime);
+      Thread::Sleep(seconds(10));
+      AwaitEndOfFaults();
+    }
+  }
+
+  // Starts a store whose data is out of date. It often runs for a while before it reaches a
+  // scheduler. REQUIRES: called by an event of the world.
+  void StartStale(Host& store) {
+    store.is_stale = true;
+    cluster_.Boot(store);
+    if (random_.OneIn(2)) return;
+    for (const Host* member : cluster_.schedulers()) {
+      const std::pair link(store.node(), member->node());
+      cluster_.network().blocked.insert(link);
+      cluster_.world().After(seconds(10), [this, link] { cluster_.network().blocked.erase(link); });
+    }
+  }
+
+  // Waits until a stale store has ended, and removes its machine. One without regions may only
+  // wait.
+  void AwaitEnd(Host& store) {
+    AwaitEndOfFaults();
+    Insist(cluster_, Concat("see ", store.name(), " end"), [&] {
+      if (store.has_returned() || !check_ins_.at(&store).has_regions()) return absl::OkStatus();
+      return Unavailable("it still runs");
+    });
+    RunInWorld(cluster_, [&] { cluster_.LoseStore(store); });
+  }
+
+  // Runs `recover stores` until nothing is left to do. Returns how often it has listed a range.
+  size_t RecoverStores(const std::vector<Host*>& lost) {
+    std::string command = "recover stores --yes";
+    for (const Host* store : lost) command += Concat(' ', check_ins_.at(store).store_id());
+    size_t listed = 0;
+    Insist(cluster_, "give up the lost stores", [&]() -> absl::Status {
+      const size_t listed_before = listed;
+      const bool has_faults = !faults_->are_over();
+      const CtlResult result = RunCtlForOutput(cluster_, command, {}, /*json=*/true);
+      for (const auto line : absl::StrSplit(result.output, '\n')) {
+        const auto range = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
+        if (!range.contains("has_copy")) continue;
+        shift_->ExcuseLoss(KeyIn(range["start"]), KeyIn(range["end"]));
+        ++listed;
+      }
+      if (!result.is_ok) return Unavailable(result.output);
+      if (has_faults || listed > listed_before) return Unavailable("there may be more to do");
+      return absl::OkStatus();
+    });
+    return listed;
+  }
+
+  static std::string KeyIn(const std::string& escaped) {
+    std::string key;
+    TKV_CHECK(Unescape(escaped, &key));
+    return key;
+  }
+
+  // The client takes ids and timestamps, as a new store does. AnswerWatch checks them.
+  Shift::Step NewNumberTaker() {
+    ClientOptions options = cluster_.OptionsOfClient();
+    options.deadline = kNumberDeadline;
+    return [this, caller = std::make_shared<ranges::ClusterCaller>(options),
+            database = std::shared_ptr(Database::Open(options, {.seed = options.seed}).value())] {
+      Rest(cluster_, std::chrono::milliseconds(400));
+      blocking::Read(*database).IgnoreError();
+      if (!takes_ids_) return;
+      schedulerpb::AllocIDRequest request;
+      schedulerpb::AllocIDResponse response;
+      WaitFor(InlineExecutor(),
+              caller->AskScheduler("/schedulerpb.Scheduler/AllocID", request, response))
+          .IgnoreError();
+    };
+  }
+
+  absl::Status WriteSharedKeys() {
+    const auto write = [this](blocking::Transaction& txn) {
+      for (const std::string& key : cluster_.plan().shared_keys) txn.Put("a/shared/" + key, "last");
+      return absl::OkStatus();
+    };
+    return blocking::Run(*OpenDatabase(cluster_), write).status();
+  }
+
+  // New faults begin during `time`, and none lasts longer than that.
+  void BeginFaults(Duration time) { faults_->Resume(cluster_.Now() + time, time); }
+
+  void AwaitEndOfFaults() {
+    Thread::Await([this] { return !faults_ || faults_->are_over(); });
+  }
+
+  void AwaitHealth() {
+    AwaitEndOfFaults();
+    Insist(cluster_, "get healthy", [this]() -> absl::Status {
+      TKV_RETURN_IF_ERROR(CheckReady(cluster_.servers()));
+      for (const Host* store : cluster_.stores()) {
+        if (check_ins_[store].record().memento().level().active() < care::kFormatLevelMax)
+          return Unavailable(store->name(), " lacks the newest format level");
+      }
+      TKV_RETURN_IF_ERROR(CheckCopies(cluster_));
+      return CheckHealth(cluster_);
+    });
+  }
+
+  Host& AnyStore() { return *cluster_.stores()[random_.Uniform(cluster_.stores().size())]; }
+
+  static constexpr seconds kFaultTime{8};
+  static constexpr seconds kNumberDeadline{1};
+
+  Cluster& cluster_;
+  Random random_ = cluster_.random().Fork();
+  std::optional<Faults> faults_;
+  std::optional<Shift> shift_;
+  std::map<const Host*, carepb::CheckInRequest> check_ins_;  // the last ones; never iterated
+  bool was_clock_ahead_ = false;
+  bool takes_ids_ = true;
+};
+
+}  // namespace
+
+void PlayMistakes(Cluster& cluster) {
+  // The events of the world refer to this object until its end.
+  std::make_unique<Mistakes>(cluster).release()->Play();
+}
+
+}  // namespace tinykv::simulation
