@@ -14,6 +14,7 @@
 #include "common/client/txn/blocking.h"
 #include "common/client/txn/database.h"
 #include "common/server/error_response.h"
+#include "common/storage/region_error.h"
 #include "graders/sim/model_storage.h"
 #include "graders/txn/sim_txn_server.h"
 #include "stage4-txn/product/locks/pessimistic_locks.h"
@@ -116,7 +117,13 @@ class OneStore final : public Cluster {
       co_return TxnResponse(page);
     }
     txn::TxnHandlers& handlers = is_old ? old_handlers_ : handlers_;
-    co_return co_await HandleWith(handlers, std::move(request));
+    TxnResponse response = co_await HandleWith(handlers, std::move(request));
+    // A prewrite that waits for a reservation gets this error, and the client repeats it.
+    const auto* const prewrite = std::get_if<kvrpcpb::PrewriteResponse>(&response);
+    if (prewrite != nullptr && prewrite->has_region_error()) {
+      co_return RegionErrorStatus(prewrite->region_error());
+    }
+    co_return response;
   }
 
   sim::SimExecutor& executor_;
