@@ -1,8 +1,8 @@
 """Rewrites the exercises of a C++ file so that they hold all their mutants, behind switches.
 
-The switches are the functions of graders/mutants/switch.h. Like cpp_text.py, this reads code that
-clang-format has formatted: a binary operator has white space on both sides, and the brackets of a
-template have none.
+The switches are the functions of switch.h. Like cpp_text.py, this reads code that clang-format has
+formatted: a binary operator has white space on both sides, and the brackets of a template have
+none.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from . import cpp_text
+from .switches import CALL
 
-CALL = "::tinykv::mutant::"
 NAME_LENGTH_MAX = 72
 
 KEYWORD = re.compile(r"(if|while|for|switch)\s*\(")

@@ -9,7 +9,7 @@ from concurrent.futures import as_completed
 from dataclasses import dataclass
 from pathlib import Path
 
-from tinykv import holes
+from tinykv import holes, switches
 from tinykv.console import Failure, Step, UsageError, did_you_mean
 from tinykv.grade import grader, verdicts
 from tinykv.grade.points import Manifest, Task
@@ -21,16 +21,13 @@ from ..handout.tree import File, Tree, texts_of
 from .exercises import bodies_of
 from .trial_tree import Broken, Found, TrialTree
 
-SWITCH = "graders/mutants/switch.h"
-SWITCH_IN_TREE = "common/base/mutant_switch.h"
-LAST_INCLUDE = re.compile(r"^#include .*\n(?!(?:.*\n)*#include )", re.MULTILINE)
 INTEGER_CONSTANT = re.compile(r"\bconstexpr (?:u?int(?:\d+_t)?|size_t) (k\w+)")
 
 # Each file has its own range of numbers, so that a change of one hole recompiles one file.
 MUTANTS_PER_FILE = 512
 
-# A mutant may loop and allocate forever. It is too slow after five times the time of the reference,
-# plus some seconds.
+# A mutant may loop forever. It is too slow after five times the time of the reference, plus some
+# seconds.
 SLOWNESS_MAX = 5
 EXTRA_SECONDS = 3
 
@@ -72,7 +69,7 @@ class Fate:
 
 def generate(reference: Mapping[str, File]) -> tuple[Tree, list[Generated]]:
     """Returns a tree with all mutants, and the list of them."""
-    tree = {**reference, SWITCH_IN_TREE: reference[SWITCH]}
+    tree = dict(reference)
     mutants = []
     texts = texts_of(reference)
     given = (text for name, text in texts.items() if not name.startswith(("graders/", "tools/")))
@@ -81,14 +78,9 @@ def generate(reference: Mapping[str, File]) -> tuple[Tree, list[Generated]]:
         text, mutations = mutate(texts[name], bodies, position * MUTANTS_PER_FILE, constants)
         if len(mutations) > MUTANTS_PER_FILE:
             raise Failure(f"{name} has more than {MUTANTS_PER_FILE} mutants; divide it")
-        tree[name] = File(including_switch(text).encode(), reference[name].mode)
+        tree[name] = File((switches.INCLUDE + text).encode(), reference[name].mode)
         mutants += [Generated(name, mutation) for mutation in mutations]
     return tree, mutants
-
-
-def including_switch(text: str) -> str:
-    """Returns a C++ file that also includes the switches."""
-    return LAST_INCLUDE.sub(f'\\g<0>#include "{SWITCH_IN_TREE}"\n', text)
 
 
 def select(mutants: Sequence[Generated], words: Sequence[str]) -> list[Generated]:
@@ -173,7 +165,7 @@ class GeneratedTrials:
         others = [] if own_part else [run for run in runs if run[1].part != mutant.part]
         for seconds, task, seeds in own + others:
             limit = seconds * SLOWNESS_MAX + EXTRA_SECONDS
-            found = self._run(task, seeds, f"TINYKV_MUTANT={mutant.mutation.number}", limit)
+            found = self._run(task, seeds, switches.turning_on(mutant.mutation.number), limit)
             if found.is_kill:
                 return Fate(mutant, self.is_reached(mutant), found)
         return Fate(mutant, self.is_reached(mutant))

@@ -13,10 +13,10 @@ from functools import lru_cache
 
 from tinykv import cpp_text
 from tinykv.console import Failure
+from tinykv.switches import Switch, switched
 
 from ..handout.tree import File, Tree
 from .bug_file import Reader
-from .generated import SWITCH, SWITCH_IN_TREE, including_switch
 from .patches import Mutant
 
 SUSPENDS = re.compile(r"\bco_(?:await|return|yield)\b")
@@ -31,7 +31,7 @@ def with_bugs(
         return reference[name].text if name in reference else None
 
     numbers: dict[Mutant, int] = {}
-    branches: dict[str, dict[int, str]] = defaultdict(lambda: defaultdict(str))
+    switches: dict[str, list[Switch]] = defaultdict(list)
     for number, mutant in enumerate(mutants):
         try:
             texts = {} if mutant.is_right else mutant.changed_texts(read)
@@ -40,13 +40,12 @@ def with_bugs(
         if len(texts) == len(mutant.files) and (bodies := wrong_bodies(read, texts)):
             numbers[mutant] = number
             for (name, at), body in bodies.items():
-                branches[name][at] += f"if (::tinykv::mutant::IsOn({number})) {{{body}}} else "
-    tree = {SWITCH_IN_TREE: reference[SWITCH]} if SWITCH in reference else {}
-    for name, there in branches.items():
-        pieces = list(pieces_of(reference[name].content.decode()))
-        for at, wrong in there.items():
-            pieces[at] = f"{wrong}{{{pieces[at]}}}"
-        tree[name] = File(including_switch("".join(pieces)).encode(), reference[name].mode)
+                pieces = pieces_of(reference[name].content.decode())
+                switches[name].append(Switch(number, len("".join(pieces[:at])), pieces[at], body))
+    tree = {}
+    for name, there in switches.items():
+        text = switched(reference[name].content.decode(), there)
+        tree[name] = File(text.encode(), reference[name].mode)
     return tree, numbers
 
 

@@ -23,6 +23,7 @@ from tinykv import gtest_report
 from tinykv.console import duration
 from tinykv.files import listed
 from tinykv.grade import task_process, verdicts
+from tinykv.grade.grader import Options, Runner
 from tinykv.grade.points import Task
 from tinykv.grade.report import first_error, first_errors
 from tinykv.grade.task_process import Interrupted
@@ -43,9 +44,6 @@ PROPERTY_RUNS = 300
 SIMULATION = "simulation_test"
 SIMULATION_SEEDS = 200
 SEED_SECONDS_MAX = 20
-
-# A bug may make a task allocate forever.
-MEMORY_BYTES_MAX = 3 << 30
 
 # A cancelled program has this much time to end its child processes.
 END_SECONDS_MAX = 10
@@ -141,17 +139,10 @@ class TrialTree:
         self, program: str, task: Task, seeds: range, variable: str, limit_seconds: float
     ) -> Found:
         """Runs a grader that is built, with a variable that sets the switches of switch.h."""
-        words = ["prlimit", f"--data={MEMORY_BYTES_MAX}", "--core=0", "env", variable]
-        words += [f"build/{PRESET}/bin/{program}", "--task", task.id]
-        words += ["--seed-base", str(seeds[0]), "--seeds", str(len(seeds))]
-        words += ["--no-shrink", "--strict"]
-        ended = task_process.run(
-            copies.command(self._checkout, self.root, words),
-            cwd=self.root,
-            limit_seconds=limit_seconds,
-            stop=self._stop,
-        )
-        judged = verdicts.judge(ended, seeds, limit_seconds, task.least_in(seeds))
+        words = ["env", variable, f"build/{PRESET}/bin/{program}"]
+        words = copies.command(self._checkout, self.root, words)
+        runner = Runner(self.root, self._stop, Options(strict=True))
+        judged, ended = runner.run(words, task, seeds, limit_seconds, ["--no-shrink"])
         return Found(task.id, judged.verdict, judged.sentence, judged.seed, ended.seconds)
 
     def fails_again(self, name: str, failure: Found) -> bool:

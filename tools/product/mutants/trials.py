@@ -17,6 +17,7 @@ from tinykv.grade.grader import Options
 from tinykv.grade.points import Manifest, Task, runs_real_servers
 from tinykv.grade.verdicts import NOT_BUILT, NOT_RUN, PASSED, TOO_SLOW
 from tinykv.process import thread_pool
+from tinykv.switches import turning_on
 from tinykv.workspace import Workspace, shown
 
 from ..handout.tree import read_reference, write_tree
@@ -96,7 +97,7 @@ class Trials:
 
     def _try_switch(self, mutant: Mutant, number: int) -> Outcome | None:
         """Turns a bug of the shared build on. Returns None unless it is killed repeatably."""
-        tree, variable = self._trees[0], f"TINYKV_MUTANT={number}"
+        tree, variable = self._trees[0], turning_on(number)
         options = Options(seeds=self._seeds)
         programs = {part.id: part.program for part in self._manifest.parts}
 

@@ -1,7 +1,7 @@
-"""Finds the small mistakes that a student could have made, and puts them behind one switch.
+"""Finds the small mistakes that a student could have made.
 
-The mistakes are generated mutants. Each gets a whole copy of its function's body. So one build
-has many bugs, and the code that runs is exactly the code that a sheet shows.
+The mistakes are generated mutants. Each gets a whole copy of its function's body, so the code that
+runs is exactly the code that a sheet shows.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import hashlib
 import re
 import shutil
 import subprocess
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
 from .. import cpp_text
@@ -26,16 +26,6 @@ STYLE = (
 FUNCTION_LINES = range(7, 43)  # In a shorter function, one could guess the line.
 EDIT_LINES_MAX = 3
 
-VARIABLE = "TINYKV_BUG"
-SWITCH = f"""#ifndef {VARIABLE}
-#define {VARIABLE}
-#include <cstdlib>
-inline int TinyKvBug() {{
-  static const int number = std::getenv("{VARIABLE}") ? std::atoi(std::getenv("{VARIABLE}")) : -1;
-  return number;
-}}
-#endif
-"""
 # After this line, the compiler names the bug in its errors, and reports no warnings.
 MARKER = '\n# 1 "planted-bug-{}" 3\n'
 BLAMED = re.compile(r"\bplanted-bug-(\d+):\d+")
@@ -105,16 +95,3 @@ def bugs_in(file: str, text: str, given: Collection[str]) -> Iterator[Bug]:
             if removed <= EDIT_LINES_MAX and function.length - removed >= FUNCTION_LINES[0] - 1:
                 wrong = text[function.body : begin] + new + body[end - function.body :]
                 yield Bug(file, function.name, function.body, head, body, wrong)
-
-
-def switched(text: str, bugs: Mapping[int, Bug]) -> str:
-    """Returns a file in which VARIABLE selects one of its bugs by its number."""
-    for place, body in sorted({(bug.place, bug.body) for bug in bugs.values()}, reverse=True):
-        there = {number: bug.wrong for number, bug in bugs.items() if bug.place == place}
-        # The right body comes first. If it cannot be repeated, the compiler blames the copies.
-        cases = [("none", " && ".join(f"::TinyKvBug() != {number}" for number in there), body)]
-        cases += [(str(n), f"::TinyKvBug() == {n}", wrong) for n, wrong in there.items()]
-        chain = "".join(f"{MARKER.format(n)}if ({when}) {{{code}}} else" for n, when, code in cases)
-        chain += f"{MARKER.format('none')}std::abort();"
-        text = text[:place] + chain + text[place + len(body) :]
-    return SWITCH + text if bugs else text

@@ -14,10 +14,11 @@ import threading
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 
-from .. import build
+from .. import build, switches
 from ..classroom import inside
 from ..console import Failure, report
-from ..grade import points, task_process, verdicts
+from ..grade import points, verdicts
+from ..grade.grader import Runner
 from ..grade.points import Task
 from ..grade.report import first_error
 from ..grade.verdicts import Judgement
@@ -35,10 +36,9 @@ BUILDS_MAX = 4
 SEEDS_MAX = 200
 TASK_SECONDS_MAX = 5  # Slower tasks simulate whole clusters, which no one can follow on paper.
 
-# A bug may loop and allocate forever. It gets some times the time of the right code, and some more.
+# A bug may loop forever. It gets some times the time of the right code, and some more.
 SLOWNESS_MAX = 3
 EXTRA_SECONDS = 2
-MEMORY_BYTES_MAX = 2 << 30
 
 
 @dataclass(frozen=True)
@@ -120,8 +120,13 @@ class Trials:
         self._bugs = dict(sorted(chosen.items()))
         for left in reversed(range(BUILDS_MAX)):
             for name in {bug.file for bug in chosen.values()}:
-                there = {number: bug for number, bug in self._bugs.items() if bug.file == name}
-                text, file = bugs.switched(texts[name], there), self._workspace.root / name
+                there = [
+                    switches.Switch(number, bug.place, bug.body, bug.wrong)
+                    for number, bug in self._bugs.items()
+                    if bug.file == name
+                ]
+                text = switches.switched(texts[name], there, bugs.MARKER)
+                file = self._workspace.root / name
                 if file.read_bytes() != text.encode():
                     file.write_bytes(text.encode())
             try:
@@ -148,28 +153,26 @@ class Trials:
             if right.verdict != verdicts.PASSED:
                 continue  # The failure could be the student's own.
             failed = self._run(task, number, seconds * SLOWNESS_MAX + EXTRA_SECONDS)[0]
-            if failed.verdict in (verdicts.WRONG, verdicts.STUCK):
+            # A task that has only seen too little work names no seed, and has no example.
+            if failed.verdict in (verdicts.WRONG, verdicts.STUCK) and failed.seed is not None:
                 texts = (failed.sentence, failed.program)
                 failure = (build.relative(text, self._workspace.root) for text in texts)
                 about = (bug.file, bug.function, self._contracts[bug.file, bug.function])
                 planted = Planted(*about, *bug.shown(), task.id, task.title, *failure)
                 if pages.fits(planted):
                     return planted
-            elif failed.verdict != verdicts.PASSED:
+            elif failed.verdict not in (verdicts.PASSED, verdicts.STUCK):
                 break  # A crash has no small example, or names its line.
         return None
 
     def _run(self, task: Task, number: int, limit_seconds: float) -> tuple[Judgement, float]:
         """Runs a task with one bug. Returns the result and the seconds."""
         seeds = range(1, 1 + min(task.seeds or 1, SEEDS_MAX))
-        words = ["prlimit", f"--data={MEMORY_BYTES_MAX}", "--core=0"]
-        words += ["env", f"{bugs.VARIABLE}={number}"]
-        words += [str(self._workspace.program(PRESET, self._program)), "--task", task.id]
-        words += ["--seed-base", str(seeds[0]), "--seeds", str(len(seeds))]
-        ended = task_process.run(
-            words, cwd=self._workspace.root, limit_seconds=limit_seconds, stop=threading.Event()
-        )
-        return verdicts.judge(ended, seeds, limit_seconds), ended.seconds
+        program = self._workspace.program(PRESET, self._program)
+        words = ["env", switches.turning_on(number), str(program)]
+        runner = Runner(self._workspace.root, threading.Event())
+        judgement, ended = runner.run(words, task, seeds, limit_seconds)
+        return judgement, ended.seconds
 
 
 def contract_of(workspace: Workspace, name: str, source: str, function: str) -> str:

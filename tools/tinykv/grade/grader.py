@@ -22,7 +22,7 @@ from ..process import thread_pool
 from ..workspace import Workspace, shown
 from . import advice, points, progress, stack, task_process, traps, verdicts
 from .causes import is_unexplained_crash
-from .guard import Guard
+from .guard import Guard, Key
 from .limits import Limits, tasks_at_once
 from .points import Manifest, Part, Task
 from .report import first_error, first_errors, wrapped
@@ -78,6 +78,41 @@ class Options:
         # A search keeps many copies of the student's objects, which may be larger than ours.
         is_search = task is not None and task.id.endswith("-search")
         return replace(limits, run_seconds=seconds, keeps_runs=is_search)
+
+
+@dataclass(frozen=True)
+class Runner:
+    """Runs tasks in the folder `root` within the limits of `options`, until `stop` is set."""
+
+    root: Path
+    stop: threading.Event
+    options: Options = Options()
+
+    def run(
+        self,
+        program: Sequence[str | Path],
+        task: Task,
+        seeds: range,
+        limit_seconds: float | None = None,
+        flags: Sequence[str | Path] = (),
+        key: Key | None = None,
+    ) -> tuple[Judgement, task_process.Ended]:
+        """Runs and judges a task. `program` is the command that starts its grader.
+
+        `limit_seconds` replaces the usual time limit. Errors: those of task_process.run().
+        """
+        limit_seconds = limit_seconds or self.options.limit_seconds(task)
+        words = ["--task", task.id, "--seed-base", str(seeds[0]), "--seeds", str(len(seeds))]
+        ended = task_process.run(
+            [*program, *words, *flags, *(["--strict"] if self.options.strict else [])],
+            cwd=self.root,
+            limit_seconds=limit_seconds,
+            stop=self.stop,
+            key_for=key.message_for if key else None,
+            all_prints=self.options.prints,
+            limits=self.options.limits(task),
+        )
+        return verdicts.judge(ended, seeds, limit_seconds, task.least_in(seeds)), ended
 
 
 def grade(workspace: Workspace, options: Options, *, quiet: bool = True) -> Report:
@@ -255,33 +290,22 @@ class Grader:
         if task.id in self._refused:
             return self._judged(result, self._refused[task.id])
         seeds = self._options.seeds_of(task)
-        limit_seconds = self._options.limit_seconds(task)
         program = self._programs[task.part]
         trace, history = self._trace_file(task), self._options.history
         path, guard = self._workspace.program(self._options.preset, program), self._options.guard
         key = guard.key_for(path, task.id, seeds) if guard else None
+        flags = [
+            *(("--trace", trace) if trace else ()),
+            *(("--history", history.absolute()) if history else ()),
+            # The prints of hundreds of smaller runs would hide those of the seed.
+            *(("--no-shrink",) if self._options.prints else ()),
+        ]
+        runner = Runner(self._workspace.root, self._stop, self._options)
         try:
-            ended = task_process.run(
-                [
-                    *(path, "--task", task.id),
-                    *("--seed-base", seeds[0], "--seeds", len(seeds)),
-                    *(("--trace", trace) if trace else ()),
-                    *(("--history", history.absolute()) if history else ()),
-                    # The prints of hundreds of smaller runs would hide those of the seed.
-                    *(("--no-shrink",) if self._options.prints else ()),
-                    *(("--strict",) if self._options.strict else ()),
-                ],
-                cwd=self._workspace.root,
-                limit_seconds=limit_seconds,
-                stop=self._stop,
-                key_for=key.message_for if key else None,
-                all_prints=self._options.prints,
-                limits=self._options.limits(task),
-            )
+            judgement, ended = runner.run([path], task, seeds, flags=flags, key=key)
         except OSError as error:
             sentence = f"{program} cannot be started: {error.strerror or error}."
             return self._judged(result, Judgement(verdicts.NOT_RUN, sentence))
-        judgement = verdicts.judge(ended, seeds, limit_seconds, task.least_in(seeds))
         if guard and key and judgement.verdict == verdicts.PASSED and judgement.key != key.secret:
             guard.flags.append(f"the pass of {task.id} was not reported by its grader")
             judgement = Judgement(verdicts.NOT_RUN, "It reports a pass without the grader's key.")

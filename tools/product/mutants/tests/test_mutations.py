@@ -10,11 +10,12 @@ from product.handout.open_classes import OpenClass
 from product.handout.tree import read_reference
 from product.mutants import score
 from product.mutants.exercises import bodies_in
-from product.mutants.generated import SWITCH, Fate, Generated, generate, select
+from product.mutants.generated import Fate, Generated, generate, select
 from product.mutants.trial_tree import Found
 from tests.helpers import ScratchTest
 from tinykv.console import Failure, UsageError
 from tinykv.mutations import Mutation, mutate
+from tinykv.switches import INCLUDE
 from tinykv.workspace import here
 
 SOURCE = """\
@@ -87,7 +88,7 @@ def mutated(source, first_number=0, classes=()):
 class MutationsTest(ScratchTest):
     def compiled(self, text):
         """Returns a function that runs the program with some environment variables."""
-        source = self.file("a.cc", f'#include "{SWITCH}"\n{text}')
+        source = self.file("a.cc", INCLUDE + text)
         program = self.root / "a"
         subprocess.run(["c++", "-std=c++20", "-I", here().root, source, "-o", program], check=True)
         return lambda **variables: subprocess.check_output(

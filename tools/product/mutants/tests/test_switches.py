@@ -7,7 +7,7 @@ import io
 from unittest import mock
 
 from product.mutants import command, score, trials
-from product.mutants.generated import SWITCH
+from tinykv.switches import HEADER
 from tinykv.workspace import here
 
 from .course import SCRIPT, SOURCE, MutantsTest, patch
@@ -40,7 +40,7 @@ class SwitchesTest(MutantsTest):
         super().setUp()
         self.file("lsm/sums.cc", INCLUDE + SOURCE)
         self.file("grader.cc", GRADER)
-        self.file(SWITCH, (here().root / SWITCH).read_text())
+        self.file(HEADER, (here().root / HEADER).read_text())
         self.file("tinykv", SCRIPT.replace("    sys.exit()\n", COMPILE))
         self.enterContext(mock.patch.object(trials, "SHARED_BUGS_MIN", 2))
 
@@ -67,6 +67,12 @@ class SwitchesTest(MutantsTest):
         _, text, found = self.run_all()
         self.assertIn("each bug gets its own build", text)
         self.assertEqual([one["verdict"] for one in found], ["killed", "does_not_apply"])
+
+    def test_a_bug_gets_the_limits_of_a_grading(self):
+        self.plant("S01", "1-twice", "  return x + x;", "  return x * x;")
+        self.plant("S02", "1-twice", "  return x + x;", '  for (;;) printf("%9999d", x);')
+        sentence = self.run_all()[2][1]["sentence"]
+        self.assertIn("printed or wrote more than 256 MiB in a single run", sentence)
 
     def test_generated_mutants_are_built_and_graded(self):
         hole = "  // >>> SOLUTION 1-twice: add\n  return x + x;\n  // <<< SOLUTION\n"

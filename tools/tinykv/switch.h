@@ -1,8 +1,8 @@
-// These functions switch generated mutants on at run time, so that one build contains all of them.
+// These functions switch bugs on at run time, so that one build contains all of them.
 //
-// `./tinykv mutants --generate` puts their calls into the exercises of a copy of the tree. The
-// variable TINYKV_MUTANT has the number of the mutant that is on. If TINYKV_MUTANT_MAP names a
-// file, the program sets byte n of it whenever mutant n would have changed something.
+// `./tinykv checkoff` and `./tinykv mutants` put their calls into a copy of the tree. The variable
+// TINYKV_MUTANT has the number of the mutant that is on. If TINYKV_MUTANT_MAP names a file, the
+// program sets byte n of it whenever mutant n would have changed something.
 #pragma once
 #pragma GCC system_header  // The templates compare signed with unsigned literals.
 // These hold for the rest of the file, where mutants make such mistakes on purpose.
