@@ -228,4 +228,6 @@ def publish(sheets: Mapping[Student, Sheet], part: str, folder: Path) -> None:
         write_atomically(file, text)
     if others := [one.name for one, sheet in sheets.items() if not sheet.is_own]:
         warn(f"the sheets of {listing(others)} show our solution: no bug was planted in theirs")
+    if unusual := [one.name for one, sheet in sheets.items() if sheet.planted.unfairness]:
+        warn(f"the sheets of {listing(unusual)} may be easier or harder; key.html says why")
     say(f"print {shown(folder / 'sheets.html')}; the answers are in key.html next to it")

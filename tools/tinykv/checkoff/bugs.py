@@ -13,13 +13,15 @@ import shutil
 import subprocess
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
+from functools import cached_property
 
 from .. import cpp_text
 from ..mutations import Body, Code, mutate
+from . import fairness
 
 FORMATTER = "clang-format-16"
 STYLE = (
-    "{BasedOnStyle: Google, ColumnLimit: 100, SortIncludes: Never, "
+    "{BasedOnStyle: Google, ColumnLimit: 92, BreakStringLiterals: false, SortIncludes: Never, "
     "DerivePointerAlignment: false, PointerAlignment: Left}"
 )
 
@@ -41,6 +43,11 @@ class Bug:
     head: str
     body: str
     wrong: str
+
+    @cached_property
+    def unfairness(self) -> list[str]:
+        """The reasons why this bug is easier or harder than usual, whatever its failure is."""
+        return fairness.of_code(f"{self.head}{self.body}}}", f"{self.head}{self.wrong}}}")
 
     def shown(self) -> tuple[str, str]:
         """Returns the right and the wrong function. Their format does not betray the change."""

@@ -1,4 +1,4 @@
-"""Searches for bugs that a task finds and that fit on one page.
+"""Searches for bugs that a task finds, that fit on a sheet, and that are of like difficulty.
 
 This changes the sources and runs them, so it is started in a copy of the tree.
 """
@@ -8,7 +8,6 @@ from __future__ import annotations
 import contextlib
 import json
 import random
-import re
 import sys
 import threading
 from collections.abc import Mapping, Sequence
@@ -25,6 +24,7 @@ from ..grade.verdicts import Judgement
 from ..workspace import Workspace, here
 from . import bugs, pages
 from .bugs import Bug
+from .contracts import Contracts
 from .pages import Planted
 
 FILE = "tools/tinykv/checkoff/plant.py"
@@ -77,35 +77,39 @@ def answers_in(output: bytes, secret: bytes) -> list[Planted | None] | None:
 
 
 def plant(workspace: Workspace, request: Request) -> list[Planted | None]:
-    """Returns a bug for each choice, if possible another one for each. Errors: Failure."""
+    """Returns a bug for each choice. Prefers fair bugs, and then unused ones. Errors: Failure."""
     root = workspace.root
     sources = {name: (root / name).read_text("utf-8-sig", "replace") for name in request.files}
     texts = {name: bugs.formatted(source) for name, source in sources.items()}
     every = [bug for one in sorted(texts) for bug in bugs.bugs_in(one, texts[one], request.given)]
-    count = min(len(every), ATTEMPTS_MAX)
-    orders = [random.Random(one).sample(range(len(every)), count) for one in request.choices]
+    orders = [order_of(every, one) for one in request.choices]
     if not every:
         return [None for _ in orders]
     chosen = {number: every[number] for order in orders for number in order}
-    contracts = {(bug.file, bug.function): "" for bug in chosen.values()}
-    for name, function in contracts:
-        contracts[name, function] = contract_of(workspace, name, sources[name], function)
-    trials = Trials(workspace, request.part, contracts)
+    trials = Trials(workspace, request.part, {name: Contracts(root, name) for name in texts})
     trials.build(texts, chosen)
     found: list[Planted | None] = []
     for order in orders:
-        fitting = filter(None, map(trials.planted, order))
-        new = next((one for one in fitting if one not in found), None)
-        found.append(new or next(filter(None, map(trials.planted, order)), None))
+        fitting = []
+        for one in filter(None, map(trials.planted, order)):
+            fitting.append(one)
+            if not one.unfairness and one not in found:
+                break
+        best = min(fitting, key=lambda one: (len(one.unfairness), found.count(one)), default=None)
+        found.append(best)
     return found
+
+
+def order_of(every: Sequence[Bug], choice: str) -> list[int]:
+    """Returns the numbers of the bugs to try for one sheet. Unfair ones come last."""
+    numbers = random.Random(choice).sample(range(len(every)), len(every))
+    return sorted(numbers, key=lambda number: len(every[number].unfairness))[:ATTEMPTS_MAX]
 
 
 class Trials:
     """Builds the grader of a part once with all bugs, and tries each of them at most once."""
 
-    def __init__(
-        self, workspace: Workspace, part: str, contracts: Mapping[tuple[str, str], str]
-    ) -> None:
+    def __init__(self, workspace: Workspace, part: str, contracts: Mapping[str, Contracts]) -> None:
         manifest = points.load(workspace)
         self._workspace, self._contracts = workspace, contracts
         self._program = next(one.program for one in manifest.parts if one.id == part)
@@ -139,13 +143,14 @@ class Trials:
                 self._bugs = {n: bug for n, bug in self._bugs.items() if n not in blamed}
 
     def planted(self, number: int) -> Planted | None:
-        """Returns a bug with its failure, if a task finds it and both fit on a page."""
+        """Returns a bug with its failure, if a task finds it and both fit on a sheet."""
         if number not in self._tried:
             self._tried[number] = self._try(number) if number in self._bugs else None
         return self._tried[number]
 
     def _try(self, number: int) -> Planted | None:
-        bug = self._bugs[number]
+        """Returns the first failure that makes a fair sheet, or else the fairest one."""
+        bug, fitting = self._bugs[number], []
         for task in self._tasks:
             if task.id not in self._right:
                 self._right[task.id] = self._run(task, -1, task.limit_seconds)
@@ -155,15 +160,25 @@ class Trials:
             failed = self._run(task, number, seconds * SLOWNESS_MAX + EXTRA_SECONDS)[0]
             # A task that has only seen too little work names no seed, and has no example.
             if failed.verdict in (verdicts.WRONG, verdicts.STUCK) and failed.seed is not None:
-                texts = (failed.sentence, failed.program)
-                failure = (build.relative(text, self._workspace.root) for text in texts)
-                about = (bug.file, bug.function, self._contracts[bug.file, bug.function])
-                planted = Planted(*about, *bug.shown(), task.id, task.title, *failure)
+                planted = self._described(bug, task, failed)
                 if pages.fits(planted):
-                    return planted
+                    fitting.append(planted)
+                    if len(planted.unfairness) <= len(bug.unfairness):
+                        break
             elif failed.verdict not in (verdicts.PASSED, verdicts.STUCK):
                 break  # A crash has no small example, or names its line.
-        return None
+        return min(fitting, key=lambda one: len(one.unfairness), default=None)
+
+    def _described(self, bug: Bug, task: Task, failed: Judgement) -> Planted:
+        contracts, root = self._contracts[bug.file], self._workspace.root
+        right, wrong = bug.shown()
+        return Planted(
+            *(bug.file, bug.function, contracts.of(bug.function), right, wrong),
+            *(task.id, task.title),
+            sentence=build.relative(failed.sentence, root),
+            example=build.relative(failed.program, root),
+            others=pages.listing(*contracts.around(bug.function, f"{bug.body}\n{failed.program}")),
+        )
 
     def _run(self, task: Task, number: int, limit_seconds: float) -> tuple[Judgement, float]:
         """Runs a task with one bug. Returns the result and the seconds."""
@@ -173,19 +188,3 @@ class Trials:
         runner = Runner(self._workspace.root, threading.Event())
         judgement, ended = runner.run(words, task, seeds, limit_seconds)
         return judgement, ended.seconds
-
-
-def contract_of(workspace: Workspace, name: str, source: str, function: str) -> str:
-    """Returns the comment above a function, in a header next to its `source` or there, or ""."""
-    scope, _, short = function.rpartition("::")
-    begins = rf"^\s*(?:class|struct) {re.escape(scope)}\b[^;]*?\{{" if scope else ""
-    places = []
-    for header in sorted((workspace.root / name).parent.glob("*.h")):
-        text = header.read_text("utf-8", "replace")
-        if begin := re.search(begins, text, re.MULTILINE):
-            places.append((text[begin.end() :], short))
-    for text, word in [*places, (source, function)]:
-        head = rf"(?:[^/;{{}}\n]+\n)?[^/;{{}}\n]*\b{re.escape(word)}\s*\("
-        if found := re.search(rf"((?:^[ \t]*//(?! ----).*\n)+){head}", text, re.MULTILINE):
-            return " ".join(re.sub(r"(?m)^[ \t]*//", "", found[1]).split())
-    return ""

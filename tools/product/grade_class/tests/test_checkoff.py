@@ -30,6 +30,11 @@ FORGED = HEAD + "int Count(int, int low) { return low ? 5 : 9; }\n"
 PLANTED = pages.Planted("a.cc", "F", "", "a;\nb;\nc;\n", "a;\nc;\n", "1-a", "works", "no", "")
 
 
+def front_of(sheets):
+    """Returns the first page, without the name of its student."""
+    return sheets.partition("</h1>")[2].partition('<h2 class="back">')[0]
+
+
 @needs_formatter
 class BugsTest(unittest.TestCase):
     def bugs_of(self, source, given=()):
@@ -54,13 +59,21 @@ class PagesTest(unittest.TestCase):
         changed = replace(PLANTED, wrong="a;\nx;\nc;\n")
         self.assertEqual(pages.answer(changed), ["F: line 2", "wrong: x;", "right: b;"])
 
-    def test_a_sheet_that_exceeds_a_page_is_refused(self):
-        self.assertTrue(pages.fits(replace(PLANTED, contract="long " * 9999)))
+    def test_a_sheet_that_exceeds_its_pages_is_refused(self):
+        self.assertTrue(pages.fits(PLANTED))
+        self.assertFalse(pages.fits(replace(PLANTED, contract="long " * 9999)))
+        self.assertFalse(pages.fits(replace(PLANTED, others="long " * 9999)))
         self.assertFalse(pages.fits(replace(PLANTED, example="step\n" * pages.ROWS_MAX)))
         self.assertFalse(pages.fits(replace(PLANTED, sentence="x" * 9999)))
 
+    def test_only_further_contracts_are_left_out_for_lack_of_room(self):
+        self.assertEqual(pages.listing(["C", "A"], ["long " * 9999, "B"]), "A\nB\nC")
+
+    def test_the_key_says_why_a_sheet_is_unusual(self):
+        self.assertIn("may be easier: the function is short", pages.key("ann", PLANTED, ""))
+
     def test_text_stays_text(self):
-        planted = pages.Planted(*(f"<i>{number}\x1b" for number in range(9)))
+        planted = pages.Planted(*(f"<i>{number}\x1b" for number in range(10)))
         for page in (pages.sheet("<i>", "1", planted, ""), pages.key("<i>", planted, "")):
             self.assertNotRegex(page, "<i>|\x1b")
 
@@ -125,9 +138,11 @@ class TermTest(CourseTest):
         ann, bob, eve = (folder / "sheets.html").read_text().split("<section")[1:]
         self.assertRegex(ann, r"(?s)your own code.*If low is 0, &lt;all.*mine.*it is &lt;.*low = ")
         self.assertNotIn("comment must", ann)
-        self.assertNotEqual(ann.partition("</h1>")[2].strip(), bob.partition("</h1>")[2].strip())
+        self.assertRegex(ann, r"(?s)page 2.*Item\(at\): Returns.*Low\(\): Sets.*Your answer")
+        self.assertNotEqual(front_of(ann), front_of(bob))
         self.assertRegex(eve, "(?s)the course&#x27;s solution.*found")
         key = (folder / "key.html").read_text()
+        self.assertNotIn("This sheet may be", key)
         self.assertRegex(key, r"(?s)Scale.*ann, sheet \d+: Count: .*line.*The broken promise")
 
         (folder / "key.html").write_text("my notes")
@@ -145,7 +160,7 @@ class TermTest(CourseTest):
             self.run_class()
             said = self.checkoff("1")
             page = (self.out / "checkoff/1/sheets.html").read_text()
-            sheets.append(page.split("</h1>")[1].partition("</section>")[0])
+            sheets.append(front_of(page))
         self.assertEqual(sheets[0], sheets[1])
         self.assertIn("1 of 2 students have their sheet already", said)
         self.assertIn("bob: a bug in their own code", said)

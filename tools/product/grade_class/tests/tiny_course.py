@@ -23,7 +23,10 @@ RIGHT = (
 }
 """
 )
-HEADER = """int Item(int at);
+HEADER = """// Sets the limit.
+void Low();
+// Returns an item.
+int Item(int at);
 // Counts the first n items from low to low + 4. If low is 0, <all> count.
 int Count(int n, int low);
 #define YourCodeHere(hole) return -1
@@ -49,7 +52,8 @@ int main(int count, char** words) {
   dprintf(out, R"({"event":"seed","seed":%s})" "\n" R"({"event":"finished","seeds":1,)", seed);
   for (int low = 0; low < 3; ++low) {
     if (Count(9, low) == right[low]) continue;
-    dprintf(out, R"("verdict":"wrong","seed":%s,"sentence":"it is <%d>","program":"low = %d"})",
+    dprintf(out, R"("verdict":"wrong","seed":%s,"sentence":"it is <%d>",)"
+                 R"("program":"Low(): low = %d"})",
             seed, Count(9, low), low);
     return 1;
   }
