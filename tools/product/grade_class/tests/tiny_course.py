@@ -23,7 +23,10 @@ RIGHT = (
 }
 """
 )
-HEADER = """int Item(int at);
+HEADER = """// Sets the limit.
+void Low();
+// Returns an item.
+int Item(int at);
 // Counts the first n items from low to low + 4. If low is 0, <all> count.
 int Count(int n, int low);
 #define YourCodeHere(hole) return -1
@@ -49,7 +52,8 @@ int main(int count, char** words) {
   dprintf(out, R"({"event":"seed","seed":%s})" "\n" R"({"event":"finished","seeds":1,)", seed);
   for (int low = 0; low < 3; ++low) {
     if (Count(9, low) == right[low]) continue;
-    dprintf(out, R"("verdict":"wrong","seed":%s,"sentence":"it is <%d>","program":"low = %d"})",
+    dprintf(out, R"("verdict":"wrong","seed":%s,"sentence":"it is <%d>",)"
+                 R"("program":"Low(): low = %d"})",
             seed, Count(9, low), low);
     return 1;
   }
@@ -60,6 +64,7 @@ CMAKE = f"""cmake_minimum_required(VERSION 3.22)
 set(CMAKE_CXX_COMPILER_WORKS ON)
 set(CMAKE_CXX_ABI_COMPILED ON)
 project(course CXX)
+set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-Wall -Werror")
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${{PROJECT_BINARY_DIR}}/bin)
 include_directories(.)
