@@ -1,4 +1,4 @@
-# This folder implements server/care.h. tinykv-ctl needs only stage3_rebuild, and product_regions_test stage3_checks.
+# This folder implements server/care.h. tinykv-ctl needs only stage3_rebuild, and the simulation stage3_checks.
 add_subdirectory(ranges)
 
 tinykv_library(stage3_rebuild

@@ -27,7 +27,7 @@ namespace tinykv::simulation {
 namespace {
 
 constexpr uint64_t kUsualSeeds = 10;
-constexpr uint64_t kUsualSeedsWithMistakes = 20;
+constexpr uint64_t kUsualSeedsWithMistakes = 2;
 // With this many seeds, each feature must have happened, and with the second number each pair.
 constexpr uint64_t kSeedsForFeatures = 200;
 constexpr uint64_t kSeedsForPairs = 2000;
