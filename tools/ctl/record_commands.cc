@@ -166,7 +166,7 @@ absl::Status PrintRecords(Session& session, const std::string& key, uint64_t lim
   return absl::OkStatus();
 }
 
-TableRow RowOf(const kvextpb::LockWait& wait) {
+TableRow RowOfWait(const kvextpb::LockWait& wait) {
   return {ShortText(wait.key(), kValueColumnsMax), TimeOfDay(wait.waiter()),
           TimeOfDay(wait.owner())};
 }
@@ -178,7 +178,7 @@ uint64_t TtlOf(const kvextpb::ListedReservation& reservation, uint64_t now) {
 }
 
 // Returns the first range, and the number of the others. REQUIRES: there is a range.
-std::string KeysText(const kvextpb::ListedReservation& reservation) {
+std::string ReservedKeysText(const kvextpb::ListedReservation& reservation) {
   const std::string& start = reservation.ranges(0).start_key();
   const std::string& end = reservation.ranges(0).end_key();
   std::string text = ShortText(start, kValueColumnsMax);
@@ -243,7 +243,7 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
                      {"transaction", state}};
       for (const kvextpb::LockWait& wait : waits->waits()) {
         if (wait.key() != key) continue;
-        wait_rows.push_back(RowOf(wait));
+        wait_rows.push_back(RowOfWait(wait));
         object["waits"].push_back(
             {{"waiter", Concat(wait.waiter())}, {"owner", Concat(wait.owner())}});
       }
@@ -254,9 +254,9 @@ absl::Status PrintLocks(Session& session, const Arguments& arguments) {
     if (arguments.limit != 0 && rows.size() > arguments.limit) break;
     if (reservation.owner() > newest || reservation.ranges().empty()) continue;
     const uint64_t ttl_ms = TtlOf(reservation, now);
-    rows.push_back({KeysText(reservation), "reservation", TimeOfDay(reservation.owner()),
+    rows.push_back({ReservedKeysText(reservation), "reservation", TimeOfDay(reservation.owner()),
                     Concat(ttl_ms, " ms"), "running"});
-    for (const kvextpb::LockWait& wait : reservation.waits()) wait_rows.push_back(RowOf(wait));
+    for (const kvextpb::LockWait& wait : reservation.waits()) wait_rows.push_back(RowOfWait(wait));
     if (session.json) session.PrintJson(ObjectOf(reservation, ttl_ms));
   }
   if (!session.json) session.out << (rows.size() > 1 ? TableText(rows) : "no locks\n");
