@@ -3,10 +3,9 @@
 Usage: python job_queue.py [--address ADDRESS] [--jobs N]
 
 It submits jobs that count primes, starts three workers, and kills one of them every half second.
-A worker claims a job by moving it into the future. If the worker dies, the job becomes due again.
+If a worker dies, its claim expires, and another worker takes the job.
 
-    QUEUE/due/TIME/JOB    the job's input; workers may claim it from TIME on
-    QUEUE/result/JOB      its result
+    QUEUE/result/JOB      the result of a job
     QUEUE/finished        the number of results
 """
 
@@ -20,47 +19,20 @@ import sys
 import time
 import uuid
 
-from tinykv_client import Database, Error, OutcomeUnknownError, Transaction, UnavailableError
+from tinykv_client import (
+    Database,
+    Error,
+    Job,
+    JobFinishedError,
+    OutcomeUnknownError,
+    Queue,
+    Transaction,
+    UnavailableError,
+)
 
 WORKERS = 3
-CLAIM_MS = 2000
+CLAIM_SECONDS = 2
 KILL_SECONDS = 0.5
-
-
-class Queue:
-    """Each method is the body of a transaction."""
-
-    def __init__(self, name: str) -> None:
-        self.due, self.results, self.finished = (
-            f"{name}/{part}" for part in ("due/", "result/", "finished")
-        )
-
-    def submit(self, txn: Transaction, job: str, work: bytes, delay_ms: int = 0) -> str:
-        """Adds a job, and returns its key."""
-        key = f"{self._due_at(txn, delay_ms)}/{job}"
-        txn.put(key, work)
-        return key
-
-    def claim(self, txn: Transaction) -> tuple[str, bytes] | None:
-        """Returns the new key and the input of a due job. Two claims of one job conflict."""
-        due = next(txn.scan(self.due, self._due_at(txn, 1), limit=1), None)
-        if due is None:
-            return None
-        key, work = due
-        txn.delete(key)
-        return self.submit(txn, key.decode().rpartition("/")[2], work, CLAIM_MS), work
-
-    def finish(self, txn: Transaction, key: str, result: bytes) -> None:
-        """Stores a result, unless the claim has passed to another worker. It can be repeated."""
-        if txn.get(key) is not None:
-            txn.delete(key)
-            txn.put(self.results + key.rpartition("/")[2], result)
-            # All workers need this key, so they wait for each other instead of having conflicts.
-            txn.add(self.finished)
-
-    def _due_at(self, txn: Transaction, delay_ms: int) -> str:
-        """Uses the time in the timestamp, so the clocks of the workers do not matter."""
-        return f"{self.due}{(txn.timestamp >> 18) + delay_ms:015}"
 
 
 def count_primes(below: int) -> int:
@@ -68,24 +40,28 @@ def count_primes(below: int) -> int:
     return sum(all(n % d for d in range(2, math.isqrt(n) + 1)) for n in range(2, below))
 
 
-def work_forever(db: Database, queue: Queue) -> None:
+def work_forever(db: Database, name: str) -> None:
+    def finish(txn: Transaction, job: Job, result: int) -> None:
+        queue.finish(txn, job)
+        txn.put(f"{name}/result/{job.id}", str(result))
+        # All workers need this key, so they wait for each other instead of having conflicts.
+        txn.add(f"{name}/finished")
+
+    queue = Queue(db, name)
     while True:
         # If a claim or a result was not written, the job becomes due again.
-        with contextlib.suppress(OutcomeUnknownError, UnavailableError):
-            if (claimed := db.run(queue.claim)) is None:
-                time.sleep(0.1)
-            else:
-                key, work = claimed
-                db.run(queue.finish, key, b"%d" % count_primes(int(work)))
+        with contextlib.suppress(JobFinishedError, OutcomeUnknownError, UnavailableError):
+            if job := queue.take(wait=60, claim=CLAIM_SECONDS):
+                db.run(finish, job, count_primes(int(job.payload)))
 
 
 def demonstrate(db: Database, address: str, jobs: int) -> None:
     name = f"queue-{uuid.uuid4().hex[:8]}"
-    queue = Queue(name)
-    results = db.watch(prefix=queue.results)
+    queue, prefix = Queue(db, name), f"{name}/result/"
+    results = db.watch(prefix=prefix)
     with db.transaction() as txn:
         for job in range(1, jobs + 1):
-            queue.submit(txn, str(job), b"%d" % (10 * job))
+            queue.submit(txn, str(10 * job))
     command = [sys.executable, __file__, "--address", address, "--work-on", name]
     workers = [subprocess.Popen(command) for _ in range(WORKERS)]
     seen = kills = 0
@@ -109,8 +85,8 @@ def demonstrate(db: Database, address: str, jobs: int) -> None:
             worker.kill()
             worker.wait()
     end = db.snapshot()
-    counts = (seen, len(list(end.scan(prefix=queue.results))), int(end.get(queue.finished) or 0))
-    if counts != (jobs, jobs, jobs) or list(end.scan(prefix=queue.due)):
+    counts = (seen, len(list(end.scan(prefix=prefix))), int(end.get(f"{name}/finished") or 0))
+    if counts != (jobs, jobs, jobs) or list(queue.scan(end)):
         sys.exit(f"expected {jobs} commits, results and counted jobs, but found {counts}")
     print(f"each of {jobs} jobs was finished exactly once, and {kills} workers were killed")
 
@@ -126,7 +102,7 @@ def main() -> None:
     try:
         with Database(options.address, lock_ttl=1, isolation="serializable") as db:
             if options.work_on:
-                work_forever(db, Queue(options.work_on))
+                work_forever(db, options.work_on)
             else:
                 demonstrate(db, options.address, options.jobs)
     except (Error, ValueError) as error:

@@ -20,7 +20,8 @@ def test_both_kinds_of_classes_have_the_same_calls():
             for name, one in public.items()
         }
 
-    for name in ("Database", "Snapshot", "Transaction", "ChangeStream", "RawKeys"):
+    names = "Database Snapshot Transaction ChangeStream RawKeys Lease Queue ExpiringKeys"
+    for name in names.split():
         assert calls(getattr(tkv, name)) == calls(getattr(tkv, f"Async{name}"))
 
 

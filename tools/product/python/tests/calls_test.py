@@ -4,14 +4,16 @@ import inspect
 import itertools
 import math
 import pickle
+import threading
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta, timezone
 
 import pytest
 import tinykv_client as tkv
 from tinykv_client import _messages as pb
-from tinykv_client import pack, unpack
+from tinykv_client import pack, pack_prefix, unpack
 from tinykv_client._channels import Code, Failure
 
 from .tools import Network, ctl, locked_keys, lose_request, split, wait_until
@@ -33,6 +35,8 @@ def test_tuple_keys_keep_their_order_and_their_format():
     parts = [None, False, True, -(2**1000), -256, -255, -1, 0, 1, 255, 256, 2**64]
     parts += [-math.inf, -1.5, 0.0, 5e-324, math.inf, b"", b"\0", b"\0\x01", b"\0\xff", b"\xff"]
     parts += ["", "a", "a\0", "ab", "苏", uuid.UUID(int=0), uuid.UUID(int=2**127)]
+    parts += [datetime(year, 1, 1, 0, 0, 0, 1, timezone.utc) for year in (1, 1969, 1970, 9999)]
+    parts += [(), (None,), (None, None), (0,), (b"\0",), ("a",), ("a", 1), ((),), ((), 1), ((1,),)]
     tuples = [(first, *rest) for first in parts for rest in [(), *zip(parts, strict=True)]]
     keys = [pack(*one) for one in tuples]
     assert keys == sorted(set(keys))
@@ -40,10 +44,58 @@ def test_tuple_keys_keep_their_order_and_their_format():
     assert {sum(key.startswith(pack(part)) for key in keys) for part in parts} == {len(parts) + 1}
     stored = "01 0201 037efe 048000000000000000 0500ff0001 06610001"
     assert pack(None, True, -1, -0.0, b"\0", "a") == bytes.fromhex(stored)
-    for key in (b"text", b"\x03\x81\0", *(pack(part)[:-1] for part in parts[1:])):
+    zoned = datetime(1970, 1, 1, 8, 0, 0, 1, timezone(timedelta(hours=8)))
+    assert pack(zoned, (None, ())) == bytes.fromhex("088000000000000001 0901090000")
+    for key in (b"text", b"\x03\x81\0", b"\x08" + bytes(8), b"\x09" * 4000):
+        pytest.raises(ValueError, unpack, key)
+    for key in (pack(part)[:-1] for part in parts[1:]):
         pytest.raises(ValueError, unpack, key)
     pytest.raises(ValueError, pack, math.nan)
-    pytest.raises(TypeError, pack, ("a", 1))
+    pytest.raises(ValueError, pack, datetime(2000, 1, 1))
+    pytest.raises(TypeError, pack, ["a", 1])
+
+
+def test_a_prefix_can_end_inside_a_text():
+    texts = ["", "a", "a\0", "a\0\x01", "a\x01", "an", "ann", "b", "苏", "苏州"]
+    for start, text in itertools.product(texts, texts):
+        assert pack(1, text, 2).startswith(pack_prefix(1, start)) == text.startswith(start)
+    for parts in [(), ("a", 1)]:
+        pytest.raises(TypeError, pack_prefix, *parts)
+
+
+def test_the_time_of_a_snapshot_is_that_of_its_timestamp(db):
+    snapshot = db.snapshot()
+    assert round(snapshot.time.timestamp() * 1000) == snapshot.timestamp >> 18
+    assert snapshot.time.tzinfo is timezone.utc
+
+
+def test_a_write_beside_an_own_lock_names_its_owner(db):
+    with db.transaction() as txn:
+        txn.get_for_update("a")
+        other = db.transaction()
+        other.put("a", "1")
+        pytest.raises(tkv.ConflictError, other.commit).match(f"by transaction {txn.timestamp} of")
+
+
+def test_many_idle_streams_share_their_requests(db, monkeypatch):
+    class Paused(Exception):
+        pass
+
+    async def sleep(seconds):
+        all_wait.wait()
+        pauses.append(seconds)
+        if len(pauses) > len(streams):  # Each stream has begun its first pause.
+            all_wait.wait()
+            raise Paused
+        all_wait.wait()
+
+    for count, expected in [(40, 0.2), (1, 0.05)]:
+        streams, pauses = [db.watch() for _ in range(count)], []
+        all_wait = threading.Barrier(count, timeout=60)
+        monkeypatch.setattr(db._connection.cluster().blocking, "sleep", sleep)
+        with ThreadPoolExecutor(count) as pool:
+            list(pool.map(lambda stream: pytest.raises(Paused, stream.poll, 600), streams))
+        assert pauses[count:] == [pytest.approx(expected)] * count
 
 
 def test_results_find_keys_in_both_forms(db):

@@ -27,6 +27,7 @@ from ._errors import (
     ConflictError,
     DeadlockError,
     Error,
+    JobFinishedError,
     LeaseLostError,
     LockTimeoutError,
     OutcomeUnknownError,
@@ -34,15 +35,19 @@ from ._errors import (
     RefusedError,
     UnavailableError,
 )
+from ._expiring import AsyncExpiringKeys, ExpiringKeys
 from ._keys import KeyDict
+from ._queues import AsyncQueue, Job, Queue
 from ._raw import Swap
-from ._tuples import pack, unpack
+from ._tuples import pack, pack_prefix, unpack
 
 __all__ = [
     "AccessDeniedError",
     "AsyncChangeStream",
     "AsyncDatabase",
+    "AsyncExpiringKeys",
     "AsyncLease",
+    "AsyncQueue",
     "AsyncRawKeys",
     "AsyncSnapshot",
     "AsyncTransaction",
@@ -53,11 +58,15 @@ __all__ = [
     "Database",
     "DeadlockError",
     "Error",
+    "ExpiringKeys",
+    "Job",
+    "JobFinishedError",
     "KeyDict",
     "Lease",
     "LeaseLostError",
     "LockTimeoutError",
     "OutcomeUnknownError",
+    "Queue",
     "RawKeys",
     "Refusal",
     "RefusedError",
@@ -67,6 +76,7 @@ __all__ = [
     "Transaction",
     "UnavailableError",
     "pack",
+    "pack_prefix",
     "unpack",
 ]
 

@@ -12,6 +12,7 @@ from collections.abc import (
     Iterable,
     Sequence,
 )
+from datetime import datetime
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from ._blocking_api import BaseLease, BufferedWrites, candidate_of
@@ -21,25 +22,28 @@ from ._cluster import (
     DEFAULT_ADDRESS,
     DEFAULT_LOCK_TTL,
     DEFAULT_TIMEOUT,
+    Cluster,
     Connection,
     Isolation,
     Options,
 )
+from ._functions import check_function, check_result, checked_awaitable
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
-from ._reads import Moment, Pages, Reader, timestamp_at
-from ._retries import Retries, check_function, conflict_behind
+from ._reads import Moment, PagesOf, Reader, time_of, timestamp_at
+from ._retries import Retries, check_conflict, conflict_behind
+from ._runner import Body, Runner, poll
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
 T = TypeVar("T")
 P = ParamSpec("P")
 
 
-async def _pairs_of(cursor: Pages) -> AsyncIterator[Pair]:
+async def async_items_of(cursor: PagesOf[T]) -> AsyncIterator[T]:
     while (page := await cursor.next_page()) is not None:
-        for pair in page:
-            yield pair
+        for item in page:
+            yield item
 
 
 class AsyncSnapshot:
@@ -52,6 +56,11 @@ class AsyncSnapshot:
     def timestamp(self) -> int:
         """The timestamp of the data. `timestamp >> 18` is its time in milliseconds since 1970."""
         return self._reader.timestamp
+
+    @property
+    def time(self) -> datetime:
+        """The time of `timestamp` in UTC. It is the cluster's, and so the same for all clients."""
+        return time_of(self._reader.timestamp)
 
     async def get(self, key: Data) -> bytes | None:
         """Returns the value, or None if the key does not exist."""
@@ -77,7 +86,7 @@ class AsyncSnapshot:
 
         Use it with `async for`. Snapshot.scan() has the details.
         """
-        return _pairs_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
+        return async_items_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
 
     async def keep(self) -> None:
         """Keeps this data readable for as long as the current data, which is usually 10 minutes.
@@ -90,8 +99,8 @@ class AsyncSnapshot:
 class AsyncTransaction(AsyncSnapshot, BufferedWrites):
     """A Transaction for asyncio. Several tasks may use it, and its locks are taken in turn.
 
-    put(), delete() and lock() take no await. If that of add(), delete_range() or require() is
-    forgotten, the commit raises TypeError.
+    put(), delete() and lock() take no await. If that of rollback(), or of a call that writes or
+    locks, is forgotten, the commit raises TypeError.
     """
 
     def __init__(self, txn: Txn) -> None:
@@ -108,23 +117,24 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         async with self._turn:
             await self._txn.leave(None)
 
-    async def get_for_update(self, key: Data, *, wait: float = DEFAULT_LOCK_WAIT) -> bytes | None:
+    def get_for_update(
+        self, key: Data, *, wait: float = DEFAULT_LOCK_WAIT
+    ) -> Coroutine[Any, Any, bytes | None]:
         """Locks a key until the transaction ends, and returns its newest value or the own write.
 
         Transaction.get_for_update() has the details.
         """
-        async with self._turn:
-            return await self._txn.get_for_update(key, wait)
+        return self._before_commit("get_for_update", lambda: self._txn.get_for_update(key, wait))
 
-    async def get_many_for_update(
+    def get_many_for_update(
         self, keys: Iterable[Data], *, wait: float = DEFAULT_LOCK_WAIT
-    ) -> KeyDict[bytes]:
+    ) -> Coroutine[Any, Any, KeyDict[bytes]]:
         """Locks all keys as get_for_update() does. Returns those that exist, as get_many() does.
 
         Transaction.get_many_for_update() has the details.
         """
-        async with self._turn:
-            return await self._txn.get_many_for_update(keys, wait)
+        work = self._txn.get_many_for_update
+        return self._before_commit("get_many_for_update", lambda: work(keys, wait))
 
     def add(
         self, key: Data, amount: int = 1, *, wait: float = DEFAULT_LOCK_WAIT
@@ -161,9 +171,10 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         async with self._turn:
             return await self._txn.commit()
 
-    async def rollback(self) -> None:
+    def rollback(self) -> Coroutine[Any, Any, None]:
         """Discards the writes and releases the locks. After the end, it does nothing."""
-        await self._txn.rollback()
+        self._txn.unawaited.append("rollback")  # After the rollback, no commit looks at this.
+        return self._txn.rollback()
 
     def _before_commit(self, name: str, work: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
         """Returns a coroutine for `work`, without which the transaction cannot commit."""
@@ -202,23 +213,31 @@ class AsyncLease(BaseLease):
     """A Lease for asyncio."""
 
     def __init__(self, database: AsyncDatabase, candidate: Candidate) -> None:
-        self._database = database
+        self._runner = database._runner()
         self._candidate = candidate
 
-    async def acquire(self) -> bool:
-        """Takes or renews the lease. Returns False, without waiting, if it has another holder."""
-        return await self._run(self._candidate.acquire)
+    async def __aenter__(self) -> AsyncLease:
+        await self._candidate.enter(self._runner)
+        return self
+
+    async def __aexit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
+        await self._candidate.leave(self._runner, error)
+
+    async def acquire(self, *, wait: float = 0) -> bool:
+        """Takes or renews the lease. Returns False if it has another holder for `wait` seconds."""
+        return await poll(self._runner, lambda: self._runner.run(self._candidate.acquire), wait)
 
     async def renew(self) -> None:
         """Lets the ttl begin again. Raises LeaseLostError unless the lease is still held."""
-        await self._run(self._candidate.renew)
+        await self._runner.run(self._candidate.renew)
 
     async def release(self) -> None:
         """Frees the lease at once. Does nothing if it has another holder, or none."""
-        await self._run(self._candidate.release)
+        await self._runner.run(self._candidate.release)
 
-    async def _run(self, body: Callable[[Txn], Awaitable[T]]) -> T:
-        return await self._database.run_with("snapshot", lambda txn: body(txn._txn))
+    async def holder(self) -> str | None:
+        """Returns the label of the candidate that holds the lease now, or None if it is free."""
+        return await self._runner.run(self._candidate.holder)
 
 
 class AsyncChangeStream:
@@ -283,7 +302,7 @@ class AsyncRawKeys:
         limit: int | None = None,
     ) -> AsyncIterator[Pair]:
         """Does what Snapshot.scan() does, but each page shows its own moment."""
-        return _pairs_of(RawCursor(self._raw(), Range.of(start, end, prefix), limit))
+        return async_items_of(RawCursor(self._raw(), Range.of(start, end, prefix), limit))
 
     def _raw(self) -> Raw:
         cluster = self._connection.cluster()
@@ -351,7 +370,9 @@ class AsyncDatabase:
                 txn = AsyncTransaction(await retries.begin(cluster, cluster.asyncio, isolation))
                 try:
                     async with txn:
-                        result = await function(txn, *args, **kwargs)
+                        result = await checked_awaitable(function(txn, *args, **kwargs))
+                        check_conflict(txn._txn)
+                        check_result(result, txn)
                         retries.check_turn(txn._txn)
                         return result
                 except Exception as error:
@@ -359,12 +380,14 @@ class AsyncDatabase:
         finally:
             retries.end()
 
-    def lease(self, name: Data, *, ttl: float = DEFAULT_LEASE_TTL) -> AsyncLease:
+    def lease(
+        self, name: Data, *, ttl: float = DEFAULT_LEASE_TTL, label: str | None = None
+    ) -> AsyncLease:
         """Returns a new candidate for the lease `name`, which does not hold it yet.
 
         Database.lease() has the details.
         """
-        return AsyncLease(self, Candidate(name, ttl))
+        return AsyncLease(self, Candidate(name, ttl, label))
 
     async def snapshot(self, at: Moment | None = None) -> AsyncSnapshot:
         """Returns the data of now, of a timestamp, of a datetime, or of a timedelta ago."""
@@ -405,3 +428,20 @@ class AsyncDatabase:
             txn.delete(key)
 
         await self.run(write)
+
+    def _runner(self) -> Runner:
+        return _AsyncRunner(self)
+
+
+class _AsyncRunner:
+    def __init__(self, database: AsyncDatabase) -> None:
+        self._database = database
+
+    def cluster(self) -> Cluster:
+        return self._database._connection.cluster()
+
+    async def run(self, body: Body[T]) -> T:
+        return await self._database.run_with("snapshot", lambda txn: body(txn._txn))
+
+    async def sleep(self, seconds: float) -> None:
+        await asyncio.sleep(seconds)

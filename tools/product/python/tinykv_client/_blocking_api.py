@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
-from typing import Any, Concatenate, ParamSpec, TypeVar
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from datetime import datetime
+from typing import Concatenate, ParamSpec, TypeVar
 
 from ._changes import Changes, Commit
 from ._channels import Tls
@@ -12,15 +14,18 @@ from ._cluster import (
     DEFAULT_ADDRESS,
     DEFAULT_LOCK_TTL,
     DEFAULT_TIMEOUT,
+    Cluster,
     Connection,
     Isolation,
     Options,
 )
+from ._functions import check_function, check_result
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
-from ._reads import Moment, Pages, Reader, timestamp_at
-from ._retries import Retries, check_function, conflict_behind
+from ._reads import Moment, PagesOf, Reader, time_of, timestamp_at
+from ._retries import Retries, check_conflict, conflict_behind
+from ._runner import Body, Runner, poll
 from ._runtime import finish
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
@@ -28,7 +33,14 @@ T = TypeVar("T")
 P = ParamSpec("P")
 
 
-def _pairs_of(cursor: Pages) -> Iterator[Pair]:
+def expected(kind: type[T], argument: T) -> T:
+    """Refuses an argument of another type, such as a class for asyncio in a call for threads."""
+    if not isinstance(argument, kind):
+        raise TypeError(f"expected {kind.__name__}, not {type(argument).__name__}")
+    return argument
+
+
+def items_of(cursor: PagesOf[T]) -> Iterator[T]:
     while (page := finish(cursor.next_page())) is not None:
         yield from page
 
@@ -43,6 +55,11 @@ class Snapshot:
     def timestamp(self) -> int:
         """The timestamp of the data. `timestamp >> 18` is its time in milliseconds since 1970."""
         return self._reader.timestamp
+
+    @property
+    def time(self) -> datetime:
+        """The time of `timestamp` in UTC. It is the cluster's, and so the same for all clients."""
+        return time_of(self._reader.timestamp)
 
     def get(self, key: Data) -> bytes | None:
         """Returns the value, or None if the key does not exist."""
@@ -70,7 +87,7 @@ class Snapshot:
         the writes that were made before this call. A serializable transaction protects the range
         as far as the iterator has come. After its end, the iterator raises ClosedError.
         """
-        return _pairs_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
+        return items_of(self._reader.scan(Range.of(start, end, prefix), limit, reverse))
 
     def keep(self) -> None:
         """Keeps this data readable for as long as the current data, which is usually 10 minutes.
@@ -211,26 +228,37 @@ class Lease(BaseLease):
     """A claim to a name that has at most one holder. Threads can share it, and are one holder.
 
     Nothing renews it in the background. All calls can be repeated after an OutcomeUnknownError.
+
+    A with statement waits until it has the lease, and until no other thread is inside a with
+    statement of this object. At its end, it releases the lease, or raises LeaseLostError.
     """
 
     def __init__(self, database: Database, candidate: Candidate) -> None:
-        self._database = database
+        self._runner = database._runner()
         self._candidate = candidate
 
-    def acquire(self) -> bool:
-        """Takes or renews the lease. Returns False, without waiting, if it has another holder."""
-        return self._run(self._candidate.acquire)
+    def __enter__(self) -> Lease:
+        finish(self._candidate.enter(self._runner))
+        return self
+
+    def __exit__(self, _kind: object, error: BaseException | None, _trace: object) -> None:
+        finish(self._candidate.leave(self._runner, error))
+
+    def acquire(self, *, wait: float = 0) -> bool:
+        """Takes or renews the lease. Returns False if it has another holder for `wait` seconds."""
+        return finish(poll(self._runner, lambda: self._runner.run(self._candidate.acquire), wait))
 
     def renew(self) -> None:
         """Lets the ttl begin again. Raises LeaseLostError unless the lease is still held."""
-        self._run(self._candidate.renew)
+        finish(self._runner.run(self._candidate.renew))
 
     def release(self) -> None:
         """Frees the lease at once. Does nothing if it has another holder, or none."""
-        self._run(self._candidate.release)
+        finish(self._runner.run(self._candidate.release))
 
-    def _run(self, body: Callable[[Txn], Coroutine[Any, Any, T]]) -> T:
-        return self._database.run_with("snapshot", lambda txn: finish(body(txn._txn)))
+    def holder(self) -> str | None:
+        """Returns the label of the candidate that holds the lease now, or None if it is free."""
+        return finish(self._runner.run(self._candidate.holder))
 
 
 class ChangeStream:
@@ -302,7 +330,7 @@ class RawKeys:
         limit: int | None = None,
     ) -> Iterator[Pair]:
         """Does what Snapshot.scan() does, but each page shows its own moment."""
-        return _pairs_of(RawCursor(self._raw(), Range.of(start, end, prefix), limit))
+        return items_of(RawCursor(self._raw(), Range.of(start, end, prefix), limit))
 
     def _raw(self) -> Raw:
         cluster = self._connection.cluster()
@@ -366,7 +394,11 @@ class Database:
         """Calls `function(txn, *args, **kwargs)`, commits, and returns the function's result.
 
         After a conflict, it begins again, until the timeout. So the function must have no other
-        effects than its writes. It never begins again after an OutcomeUnknownError.
+        effects than its writes. It also begins again if the function has caught or wrapped the
+        conflict, but never after its commit has raised OutcomeUnknownError.
+
+        If the function returns work that would still use the transaction, such as a generator, it
+        raises TypeError and commits nothing.
         """
         return self.run_with(None, function, *args, **kwargs)
 
@@ -391,6 +423,8 @@ class Database:
                         if inspect.iscoroutine(result):
                             result.close()
                             raise TypeError("an async function needs AsyncDatabase.run()")
+                        check_conflict(txn._txn)
+                        check_result(result, txn)
                         retries.check_turn(txn._txn)
                     retries.end()
                     return result
@@ -402,13 +436,15 @@ class Database:
                 finish(txn._txn.rollback(waits=False))
             raise
 
-    def lease(self, name: Data, *, ttl: float = DEFAULT_LEASE_TTL) -> Lease:
+    def lease(
+        self, name: Data, *, ttl: float = DEFAULT_LEASE_TTL, label: str | None = None
+    ) -> Lease:
         """Returns a new candidate for the lease `name`, which does not hold it yet.
 
         The lease expires `ttl` seconds after its last renewal, by the clock of the cluster. It uses
-        the keys NAME/holder and NAME/expiry.
+        the keys NAME/holder and NAME/expiry. holder() returns the `label`, by default "HOST:PID".
         """
-        return Lease(self, Candidate(name, ttl))
+        return Lease(self, Candidate(name, ttl, label))
 
     def snapshot(self, at: Moment | None = None) -> Snapshot:
         """Returns the data of now, of a timestamp, of a datetime, or of a timedelta ago."""
@@ -443,3 +479,20 @@ class Database:
     def delete(self, key: Data) -> None:
         """Deletes one key in a transaction of its own."""
         self.run(Transaction.delete, key)
+
+    def _runner(self) -> Runner:
+        return _BlockingRunner(self)
+
+
+class _BlockingRunner:
+    def __init__(self, database: Database) -> None:
+        self._database = database
+
+    def cluster(self) -> Cluster:
+        return self._database._connection.cluster()
+
+    async def run(self, body: Body[T]) -> T:
+        return self._database.run_with("snapshot", lambda txn: finish(body(txn._txn)))
+
+    async def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)

@@ -15,6 +15,9 @@ from ._reads import Reader
 from ._runtime import Runtime
 
 _IDLE_SECONDS = 0.05
+# Many idle streams would keep the process busy. So they pause longer, the more there are.
+_IDLE_SECONDS_PER_STREAM = 0.005
+_IDLE_SECONDS_MAX = 2.0
 # A stream holds about this much at most, unless one transaction is larger.
 _BUFFER_BYTES_MAX = 64 << 20
 _BYTES_PER_CHANGE = 128  # This is about what Python needs besides the key and the value.
@@ -76,12 +79,18 @@ class Changes:
 
     async def poll(self, timeout: float) -> Commit | None:
         end = time.monotonic() + checked_seconds("timeout", timeout, 0)
-        while not self._ready:
-            await self._read()
-            if not self._ready:
-                if (remaining := end - time.monotonic()) <= 0:
-                    return None
-                await self._runtime.sleep(min(remaining, _IDLE_SECONDS))
+        streams = self._cluster.polling_streams
+        try:
+            streams.add(self)
+            while not self._ready:
+                await self._read()
+                if not self._ready:
+                    if (remaining := end - time.monotonic()) <= 0:
+                        return None
+                    pause = max(len(streams) * _IDLE_SECONDS_PER_STREAM, _IDLE_SECONDS)
+                    await self._runtime.sleep(min(remaining, pause, _IDLE_SECONDS_MAX))
+        finally:
+            streams.discard(self)
         return self._ready.popleft()
 
     async def next(self) -> Commit:
@@ -90,27 +99,36 @@ class Changes:
         return commit
 
     async def _read(self) -> None:
-        cluster, end = self._cluster, self._keys.end
-        job = cluster.job(self._runtime)
+        cluster = self._cluster
         # Each transaction that commits before this timestamp has written its versions or its locks.
-        buffer = _Buffer(await cluster.scheduler.timestamp(job))
-        reader = Reader(cluster, self._runtime, buffer.until)
-        request = pb.ChangesRequest(start_key=self._keys.start, end_key=end, after=self._read_until)
-        while not end or request.start_key < end:
-            request.until = buffer.until
-            reader.name_passed_locks(request.context)
-            bound = encode(request.start_key)
-            page, route = await cluster.router.call(job, pb.KV_CHANGES, request, bound)
-            if page.HasField("error"):
-                raise error_of(page.error)
-            if page.locks:
-                await reader.clear(job, page.locks)
-                continue
-            for change in page.changes:
-                buffer.add(change)
-            request.start_key = page.next_key or decode(route.end)
-            request.start_version = page.next_version if page.next_key else 0
-            if not request.start_key:
-                break
-            job.renew()
-        self._ready, self._read_until = deque(buffer.commits()), buffer.until
+        now = await cluster.scheduler.timestamp(cluster.job(self._runtime))
+        reader = Reader(cluster, self._runtime, now)
+        commits, until = await read_changes(reader, self._keys, self._read_until)
+        self._ready, self._read_until = deque(commits), until
+
+
+async def read_changes(reader: Reader, keys: Range, after: int) -> tuple[list[Commit], int]:
+    """Returns the commits after a timestamp, and the timestamp up to which they are complete.
+
+    That is the reader's timestamp, unless the commits are too large.
+    """
+    job, buffer = reader.cluster.job(reader.runtime), _Buffer(reader.timestamp)
+    request = pb.ChangesRequest(start_key=keys.start, end_key=keys.end, after=after)
+    while not keys.end or request.start_key < keys.end:
+        request.until = buffer.until
+        reader.name_passed_locks(request.context)
+        bound = encode(request.start_key)
+        page, route = await reader.cluster.router.call(job, pb.KV_CHANGES, request, bound)
+        if page.HasField("error"):
+            raise error_of(page.error)
+        if page.locks:
+            await reader.clear(job, page.locks)
+            continue
+        for change in page.changes:
+            buffer.add(change)
+        request.start_key = page.next_key or decode(route.end)
+        request.start_version = page.next_version if page.next_key else 0
+        if not request.start_key:
+            break
+        job.renew()
+    return buffer.commits(), buffer.until

@@ -36,11 +36,11 @@ _CLEANERS_MAX = 16
 _WAITING_CLEANUPS_MAX = 10_000
 
 
-def checked_seconds(name: str, seconds: float, lowest: float) -> float:
+def checked_seconds(name: str, seconds: float, lowest: float, highest: int = _SECONDS_MAX) -> float:
     if isinstance(seconds, bool) or not isinstance(seconds, int | float):
         raise TypeError(f"{name} must be a number of seconds, not {type(seconds).__name__}")
-    if math.isnan(seconds) or not lowest <= seconds <= _SECONDS_MAX:
-        raise ValueError(f"{name} must be from {lowest} to {_SECONDS_MAX} seconds, not {seconds}")
+    if math.isnan(seconds) or not lowest <= seconds <= highest:
+        raise ValueError(f"{name} must be from {lowest} to {highest} seconds, not {seconds}")
     return seconds
 
 
@@ -99,6 +99,7 @@ class Cluster:
         self.heartbeats = Heartbeats(self.router, self.blocking, options.lock_ttl)
         self.locks = Locks(self.router, self.scheduler, self.heartbeats.has)
         self.turns = Turns()
+        self.polling_streams: set[object] = set()
         self.has_encoded_bounds = False  # Raw requests find this out.
         self.is_inherited = False  # It belongs to the parent of this process.
         _OPEN.add(self)

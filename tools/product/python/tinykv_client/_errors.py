@@ -77,5 +77,9 @@ class LeaseLostError(Error):
     """The caller does not hold the lease: it has expired, was released, or has another holder."""
 
 
+class JobFinishedError(Error):
+    """Another transaction has finished this job of a queue, so this one cannot commit."""
+
+
 class ClosedError(Error):
     """The database is closed, or the transaction has ended."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 import time
 import weakref
+from collections.abc import Container
 from functools import partial
 
 from . import _messages as pb
@@ -30,6 +31,7 @@ class Lifetime:
         """`began` is the moment of the timestamp `start` on the monotonic clock, or earlier."""
         self.start = start
         self.primary = primary
+        self.locked: Container[bytes] = ()  # These keys have pessimistic locks.
         # Beats begin with the first lock or prewrite. A wait for the first lock needs none.
         self.needs_beats = False
         self.last_beat = time.monotonic()
@@ -75,6 +77,12 @@ class Heartbeats:
 
     def has(self, start: int) -> bool:
         return start in self._lifetimes
+
+    def owner_of(self, key: bytes) -> int | None:
+        """Returns the running transaction that has a pessimistic lock at `key`, if there is one."""
+        with self._lock:
+            lifetimes = [weak() for weak in self._lifetimes.values()]
+        return next((one.start for one in lifetimes if one and key in one.locked), None)
 
     def close(self) -> None:
         self._closed.set()

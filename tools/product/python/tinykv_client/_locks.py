@@ -43,7 +43,8 @@ def error_of(error: pb.KeyProblem) -> Error:
         key, start = conflict.key, conflict.start_ts
         if conflict.conflict_ts == start:
             text = f"transaction {start} was rolled back at key {quote(key)}"
-            return ConflictError(f"{text}; another one may hold its lock", key)
+            text += "; another one may hold its lock (see tinykv-ctl locks)"
+            return ConflictError(text, key)
         when = f"at {conflict.conflict_ts}, after transaction {start} had begun"
         text = f"key {quote(key)} was changed {when}"
         if conflict.is_only_locked:

@@ -7,7 +7,7 @@ import time
 from collections import deque
 from collections.abc import Iterable
 from datetime import datetime, timedelta
-from typing import Protocol
+from typing import Protocol, TypeVar
 
 from . import _messages as pb
 from ._batches import Keys, call_for, send_all, split
@@ -18,7 +18,9 @@ from ._keys import Data, KeyDict, Pair, Range, as_key, decode, encode, just_befo
 from ._locks import locks_in
 from ._regions import Route
 from ._runtime import LOGICAL_BITS, Runtime
+from ._tuples import EPOCH
 
+T_co = TypeVar("T_co", covariant=True)
 Moment = int | datetime | timedelta
 Write = tuple[bytes, bytes | None]  # A value of None deletes the key.
 
@@ -29,11 +31,18 @@ _PAGE_BYTES = 2 << 20
 _MAYBE_TOO_LARGE = (Refusal.OUT_OF_RESOURCES, Refusal.UNKNOWN)
 
 
-class Pages(Protocol):
-    """The pairs of a scan."""
+class PagesOf(Protocol[T_co]):
+    """The items of a scan."""
 
-    async def next_page(self) -> Iterable[Pair] | None:
+    async def next_page(self) -> Iterable[T_co] | None:
         """Returns None at the end. A page may be empty."""
+
+
+Pages = PagesOf[Pair]
+
+
+def time_of(timestamp: int) -> datetime:
+    return EPOCH + timedelta(milliseconds=timestamp >> LOGICAL_BITS)
 
 
 async def timestamp_at(cluster: Cluster, runtime: Runtime, at: Moment | None) -> int:

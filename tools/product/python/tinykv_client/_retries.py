@@ -7,7 +7,6 @@ databases, so a transaction that keeps failing makes a reservation in the stores
 
 from __future__ import annotations
 
-import inspect
 import time
 
 from ._cluster import Cluster, Isolation
@@ -24,17 +23,17 @@ _PAUSE_SECONDS_MAX = 0.02
 _KEYS_OF_TURN_MAX = 64
 
 
-def check_function(function: object) -> None:
-    """Refuses a function for run() whose body a call would not execute."""
-    if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
-        raise TypeError("run() cannot execute a function with yield; return a list instead")
+def check_conflict(txn: Txn) -> None:
+    """Raises the conflict of `txn`, which the function may have caught before it ended `txn`."""
+    if isinstance(txn.failure, ConflictError):
+        raise txn.failure
 
 
 def conflict_behind(error: Exception, txn: Txn) -> ConflictError:
-    """Returns the conflict of `txn` that has caused `error`. Raises `error` if there is none."""
+    """Returns the conflict of `txn`, whatever `error` has become. Raises `error` without one."""
     # This must not be a coroutine: Python would turn a StopIteration into a RuntimeError.
-    if isinstance(error, ConflictError) and error is txn.failure:
-        return error
+    if isinstance(txn.failure, ConflictError):
+        return txn.failure
     if not isinstance(error, Error) and (conflict := txn.conflict_of_mixed_reads()):
         conflict.__cause__ = error
         return conflict

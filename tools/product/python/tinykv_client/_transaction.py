@@ -7,7 +7,7 @@ import time
 from bisect import bisect_left
 from collections.abc import Iterable, Iterator
 from functools import partial
-from itertools import islice
+from itertools import count, islice
 
 from . import _messages as pb
 from ._batches import Keys, call_for, split
@@ -55,6 +55,7 @@ class Txn(Reader):
         self.is_repeatable = False  # run() begins again after a conflict, such as a lost lock.
         self.reads: list[Range] = []  # The commit checks that these keys have not changed.
         self.unawaited: list[str] = []  # These calls of asyncio have not begun.
+        self.numbers = count()  # They make the ids of its jobs unique.
         self.began = began
         self.commit_began: float | None = None
         self._conflict: ConflictError | None = None  # The commit will raise this.
@@ -187,10 +188,8 @@ class Txn(Reader):
 
     async def fail(self, error: BaseException, call: str) -> None:
         """Releases the locks, and lets all further calls fail."""
-        if isinstance(error, Error):
-            self.failure = error
-        else:
-            self.failure = ClosedError(f"the transaction was interrupted in {call}()")
+        interrupted = ClosedError(f"the transaction was interrupted in {call}()")
+        self.failure = self.failure or (error if isinstance(error, Error) else interrupted)
         await self._release(waits=isinstance(error, Error) and _is_reachable_after(error))
 
     async def commit(self) -> int:
@@ -219,6 +218,7 @@ class Txn(Reader):
             return self.commit_timestamp
         except Error as error:
             self.failure = error
+            self._name_owner(error)
             if not isinstance(error, OutcomeUnknownError):
                 self._to_release = held
                 await self._release(waits=_is_reachable_after(error))
@@ -269,10 +269,19 @@ class Txn(Reader):
         conflict._is_overtaken = True
         return conflict
 
+    def _name_owner(self, error: Error) -> None:
+        """A store does not tell a commit whose pessimistic lock it has met. It may be ours."""
+        if not isinstance(error, ConflictError) or error._is_overtaken or error.key is None:
+            return
+        if (owner := self.cluster.heartbeats.owner_of(error.key)) not in (None, self.timestamp):
+            text = f"key {quote(error.key)} is locked by transaction {owner} of the same database"
+            error.args = (f"{text}; if that is the caller's own, use txn.put() and not db.put()",)
+
     def _lifetime_for(self, key: bytes) -> Lifetime:
         """Starts the heartbeats, with `key` as the primary, unless they have started."""
         if self._lifetime is None:
             self._lifetime = self.cluster.heartbeats.begin(self.timestamp, self.began, key)
+            self._lifetime.locked = self._newest
         return self._lifetime
 
     async def _acquire(self, keys: Keys, wait: float) -> None:

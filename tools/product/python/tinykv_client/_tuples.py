@@ -9,6 +9,8 @@ Each part is the number of its type, followed by bytes of which none is a prefix
     5 bytes  the bytes, with 00 FF for each 00, and then 00 01
     6 str    the same for its UTF-8
     7 UUID   its 16 bytes
+    8 time   2**63 + the microseconds since 1970 in UTC, as 8 bytes, highest first
+    9 tuple  its parts, and then 00
 
 Applications have stored such keys, so this format must never change.
 """
@@ -18,40 +20,61 @@ from __future__ import annotations
 import contextlib
 import math
 import struct
+from datetime import datetime, timedelta, timezone
 from typing import Any
 from uuid import UUID
 
 from ._keys import as_bytes, quote
 
-Part = bool | int | float | bytes | str | UUID | None
+Part = bool | int | float | bytes | str | UUID | datetime | tuple[Any, ...] | None
 
-_NONE, _BOOL, _INT, _FLOAT, _BYTES, _STR, _UUID = (bytes([number]) for number in range(1, 8))
+EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+
+_NONE, _BOOL, _INT, _FLOAT, _BYTES, _STR, _UUID, _TIME, _TUPLE = (bytes([n]) for n in range(1, 10))
+_TUPLE_END = b"\0"
 _END = b"\0\x01"
 _ZERO = b"\0\xff"
 _HIGH_BIT = 0x80
+_MICROSECOND = timedelta(microseconds=1)
 
 
 def pack(*parts: Part) -> bytes:
     """Returns a key that sorts like the tuple of its parts, as in `pack("booking", 7, "ann")`.
 
     A scan with `prefix=pack("booking", 7)` finds exactly the keys that begin with these parts.
-    Parts of different types sort by type: None, bool, int, float, bytes, str, UUID.
+    Parts of different types sort by type: None, bool, int, float, bytes, str, UUID, datetime,
+    tuple. A datetime needs a time zone, and unpack() returns it in UTC.
     """
     return b"".join(map(_packed, parts))
+
+
+def pack_prefix(*parts: Part) -> bytes:
+    """Returns a prefix for a scan, in which the last part is only the beginning of a str or bytes.
+
+    `pack_prefix("name", "an")` finds `pack("name", "ann")`, which `pack("name", "an")` does not.
+    """
+    if not parts or not isinstance(parts[-1], bytes | str):
+        raise TypeError("the last argument of pack_prefix() must be bytes or str")
+    return pack(*parts).removesuffix(_END)
 
 
 def unpack(key: bytes) -> tuple[Any, ...]:
     """Returns the parts of a key. Raises ValueError unless pack() has made it."""
     rest = key = as_bytes(key, "a key")
     parts = []
-    with contextlib.suppress(ValueError, IndexError, struct.error):
+    with contextlib.suppress(ValueError, IndexError, OverflowError, RecursionError, struct.error):
         while rest:
-            part, size = _first_part(rest[:1], rest[1:])
+            part, rest = split_first(rest)
             parts.append(part)
-            rest = rest[1 + size :]
         if pack(*parts) == key:
             return tuple(parts)
     raise ValueError(f"key {quote(key)} was not made by pack()")
+
+
+def split_first(data: bytes) -> tuple[Any, bytes]:
+    """Returns the part at the start of `data`, and the bytes after it."""
+    part, size = _first_part(data[:1], data[1:])
+    return part, data[1 + size :]
 
 
 def _flipped(data: bytes) -> bytes:
@@ -78,7 +101,13 @@ def _packed(part: Part) -> bytes:
         return kind + as_bytes(part).replace(b"\0", _ZERO) + _END
     if isinstance(part, UUID):
         return _UUID + part.bytes
-    kinds = "None, bool, int, float, bytes, str or UUID"
+    if isinstance(part, datetime):
+        if part.utcoffset() is None:
+            raise ValueError("a datetime in a key needs a time zone, such as timezone.utc")
+        return _TIME + (2**63 + (part - EPOCH) // _MICROSECOND).to_bytes(8, "big")
+    if isinstance(part, tuple):
+        return _TUPLE + pack(*part) + _TUPLE_END
+    kinds = "None, bool, int, float, bytes, str, UUID, datetime or tuple"
     raise TypeError(f"each argument of pack() must be {kinds}, not {type(part).__name__}")
 
 
@@ -96,4 +125,12 @@ def _first_part(kind: bytes, data: bytes) -> tuple[Part, int]:
         return sign * int.from_bytes(data[1:size], "big"), size
     if kind == _UUID:
         return UUID(bytes=data[:16]), 16
+    if kind == _TIME:
+        return EPOCH + (int.from_bytes(data[:8], "big") - 2**63) * _MICROSECOND, 8
+    if kind == _TUPLE:
+        parts, rest = [], data
+        while rest[0] != _TUPLE_END[0]:
+            part, rest = split_first(rest)
+            parts.append(part)
+        return tuple(parts), len(data) - len(rest) + len(_TUPLE_END)
     return (bool(data[0]), 1) if kind == _BOOL else (None, 0)

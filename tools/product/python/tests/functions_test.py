@@ -1,0 +1,210 @@
+"""Tests run() with each way in which Python can wrap an error, or delay a function."""
+
+import asyncio
+import contextlib
+import functools
+import itertools
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+import tinykv_client as tkv
+
+pytestmark = pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+
+
+def throw(error, cause=None):
+    raise error from cause
+
+
+# Each gets the transaction and its conflict.
+REACTIONS = [
+    lambda txn, error: throw(RuntimeError("wrapped"), error),
+    lambda txn, error: throw(KeyError("without a cause")),
+    lambda txn, error: throw(ExceptionGroup("", [OSError(), ExceptionGroup("", [error])])),  # noqa: F821
+    lambda txn, error: throw(tkv.ConflictError("a copy")),
+    lambda txn, error: throw(tkv.UnavailableError("another error of the client")),
+    lambda txn, error: None,
+    lambda txn, error: txn.rollback(),
+]
+
+
+@pytest.mark.parametrize("in_commit", [False, True])
+def test_a_conflict_is_retried_whatever_becomes_of_it(db, address, in_commit):
+    def begin(txn):
+        attempts.append(txn)
+        txn.put("k", "1")
+        if len(attempts) == 1:
+            db.put("k", "0")
+        return txn.commit() if in_commit else txn.add("k")
+
+    def body(txn, react):
+        try:
+            begin(txn)
+        except tkv.ConflictError as error:
+            react(txn, error)
+
+    async def async_body(txn, react):
+        try:
+            await begin(txn)
+        except tkv.ConflictError as error:
+            if rollback := react(txn, error):
+                await rollback
+
+    async def run_async(*call):
+        async with tkv.AsyncDatabase(address) as own:
+            await own.run(*call)
+
+    for react, is_async in itertools.product(REACTIONS, (False, True)):
+        attempts = []
+        asyncio.run(run_async(async_body, react)) if is_async else db.run(body, react)
+        assert (len(attempts), db.get("k")) == (2, b"1" if in_commit else b"2")
+
+
+def test_the_loser_of_a_deadlock_in_a_task_group_is_retried(db, address):
+    async def move(txn, first, second):
+        await txn.add(first)
+        has_lock[first].set()
+        await has_lock[second].wait()
+        async with asyncio.TaskGroup() as group:
+            group.create_task(txn.add(second, wait=60))
+            group.create_task(txn.add(f"own-{first}"))
+            group.create_task(txn.get("price"))
+
+    async def main():
+        async with tkv.AsyncDatabase(address, isolation="serializable", timeout=60) as own:
+            await asyncio.gather(own.run(move, "a", "b"), own.run(move, "b", "a"))
+
+    has_lock = {key: asyncio.Event() for key in "ab"}
+    asyncio.run(main())
+    assert [value for _, value in db.snapshot().scan()] == [b"2", b"2", b"1", b"1"]
+
+
+def test_the_conflict_of_another_transaction_is_not_retried(db):
+    def body(_txn):
+        attempts.append(late := db.transaction())
+        late.put("k", "1")
+        db.put("k", "2")
+        late.commit()
+
+    attempts = []
+    pytest.raises(tkv.ConflictError, db.run, body)
+    assert len(attempts) == 1
+
+
+def write(txn):
+    txn.put("late", "1")
+
+
+def generator(txn):
+    yield write(txn)
+
+
+async def coroutine(txn):
+    write(txn)
+
+
+async def async_generator(txn):
+    yield write(txn)
+
+
+class Repository:
+    def __init__(self, txn=None):
+        self.txn = txn
+
+    def __call__(self, txn=None):
+        yield write(txn or self.txn)
+
+
+def half_done(txn):
+    steps = (write(txn) for _ in range(2))
+    next(steps)
+    return steps
+
+
+DELAYS = [
+    *(generator, coroutine, async_generator, Repository(), half_done),
+    *(functools.partial(generator), functools.cache(generator)),
+    *(contextlib.contextmanager(generator), contextlib.asynccontextmanager(async_generator)),
+    lambda txn: Repository(txn)(),
+    lambda txn: (txn.put(key, "1") for key in "ab"),
+    lambda txn: map(txn.delete, "ab"),
+    lambda txn: filter(lambda key: txn.put(key, "1"), "ab"),
+    lambda txn: itertools.starmap(txn.put, ["ab"]),
+    lambda txn: enumerate(itertools.chain(generator(txn))),
+    lambda txn: functools.partial(write, txn),
+    lambda txn: threading.Thread(target=write, args=(txn,)),
+    lambda txn: [1, coroutine(txn)],
+    lambda txn: {"steps": generator(txn)},
+]
+
+
+def test_work_that_is_only_returned_is_refused(db, address):
+    def body(txn, delay):
+        txn.put("early", "1")
+        return delay(txn)
+
+    async def async_body(txn, delay):
+        return body(txn, delay)
+
+    async def main():
+        async with tkv.AsyncDatabase(address) as own:
+            tasks = [lambda txn: asyncio.create_task(coroutine(txn))]
+            tasks += [lambda txn: asyncio.to_thread(write, txn), lambda txn: txn.get("a")]
+            for delay in DELAYS + tasks:
+                with pytest.raises(TypeError, match="nothing is committed"):
+                    await own.run(async_body, delay)
+            for plain in (write, lambda txn: (coroutine(txn), None)[1]):
+                with pytest.raises(TypeError, match="needs a function with `async def`"):
+                    await own.run(plain)
+
+    with ThreadPoolExecutor(1) as pool:
+        may_go_on = threading.Event()
+        pool.submit(may_go_on.wait, 60)
+        for delay in [*DELAYS, lambda txn: pool.submit(write, txn)]:
+            pytest.raises(TypeError, db.run, delay)
+            pytest.raises(TypeError, db.run, body, delay)
+        may_go_on.set()
+    asyncio.run(main())
+    assert list(db.snapshot().scan()) == []
+
+
+def test_lazy_results_that_do_not_need_the_transaction_are_returned(db, address):
+    async def scan(txn):
+        return txn.scan()
+
+    async def main():
+        async with tkv.AsyncDatabase(address) as own:
+            assert await own.run(lambda txn: txn.get("a")) == b"1"
+            return [pair async for pair in await own.run(scan)]
+
+    db.put("a", "1")
+    assert list(db.run(lambda txn: txn.scan())) == asyncio.run(main()) == [(b"a", b"1")]
+    assert list(db.run(lambda txn: (key for key, _ in txn.scan()))) == [b"a"]
+    assert list(db.run(lambda txn: map(int, [txn.get("a")]))) == [1]
+    assert db.run(lambda txn: txn).commit_timestamp
+
+
+def test_a_forgotten_await_commits_nothing(db, address):
+    async def main():
+        async with tkv.AsyncDatabase(address) as own:
+            queue, keys = tkv.AsyncQueue(own, "q"), tkv.AsyncExpiringKeys(own, "e")
+            await own.run(queue.submit, "job")
+            job = await queue.take()
+            for call in [
+                lambda txn: txn.rollback(),
+                lambda txn: txn.get_for_update("a"),
+                lambda txn: txn.get_many_for_update(["a"]),
+                lambda txn: queue.submit(txn, ""),
+                lambda txn: queue.finish(txn, job),
+                lambda txn: queue.postpone(txn, job, 1),
+                lambda txn: keys.put(txn, "a", "", ttl=1),
+                lambda txn: keys.delete(txn, "a"),
+            ]:
+                with pytest.raises(TypeError, match="was not awaited"):
+                    async with own.transaction() as txn:
+                        txn.put("a", "1")
+                        call(txn)
+
+    asyncio.run(main())
+    assert db.get("a") is None
