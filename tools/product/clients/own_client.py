@@ -16,6 +16,8 @@ NAME = "tinykv-client"
 
 NEWEST_LIBRARIES = ("grpcio==1.86.1", "protobuf==7.37.1")
 PYTEST = "pytest==9.2.0"
+# The tests run the web service of the manual. These need Python 3.11.
+WEB_LIBRARIES = ("fastapi==0.170.9", "starlette==1.11.2", "httpx2==2.18.4")
 
 
 def source(workspace: Workspace) -> Path:

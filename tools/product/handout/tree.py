@@ -45,6 +45,7 @@ MANUAL_OF_PRODUCT = (
     "docs/teach/changes.md",
     "docs/trace.png",
     "docs/tutorial.md",
+    "docs/use/background-work.md",
     "docs/use/python.md",
     "docs/use/transactions.md",
     "tools/packaging/",

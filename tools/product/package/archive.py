@@ -41,7 +41,8 @@ OPENSSL = Path("/usr/bin/openssl")
 DOCS = (
     *("operate/*", "limits.md", "changelog.md", "book/early-stages.md", "internals/untested.md"),
     *("use/ctl.md", "use/python.md", "use/transactions.md", "use/tikv-clients.md", "use/sql.md"),
-    *("use/raw-keys.md", "use/change-streams.md", "reference/tikv-compatibility.md"),
+    *("use/raw-keys.md", "use/change-streams.md", "use/background-work.md"),
+    "reference/tikv-compatibility.md",
     *("reference/commands.md", "reference/metrics.md", "reference/settings.md"),
     *("backup.md", "operating.md", "recovery.md", "security.md"),  # The programs print these paths.
     *("dashboard.png", "example-config.toml"),

@@ -15,6 +15,7 @@ PINS = [
     *new_files.PYTHON_TOOLS,
     *own_client.NEWEST_LIBRARIES,
     own_client.PYTEST,
+    *own_client.WEB_LIBRARIES,
     *install.PYTHON_PACKAGES["tikv-python"],
 ]
 PINS_BY_PYTHON = {

@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import threading
+import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
@@ -12,13 +13,13 @@ from tinykv_client import pack, unpack
 
 from product.cluster_tests.cluster import ClusterTest
 
-from .tools import ROOT, Network, commits, lose_answer, lose_request, python_blocks, wait_until
+from .tools import Network, code_of, commits, is_gone, lose_answer, lose_request, wait_until
 
 CLIENTS = 5
 CITIES = ("Suzhou", "Bern")
+OPTIONS = {"isolation": "serializable", "lock_ttl": 1, "timeout": 60}
 
-page = SimpleNamespace()
-exec("".join(python_blocks(ROOT / "docs/use/transactions.md")), vars(page))
+page = code_of("transactions.md")
 
 
 def test_the_room_is_overbooked_exactly_where_the_page_says_so(db):
@@ -57,22 +58,33 @@ def test_run_once_finds_a_commit_whose_outcome_was_unknown(connect):
     assert (network.rules, db.get(pack("tickets"))) == ({}, b"1")
 
 
+def test_paging_shows_each_lasting_key_once_and_stays_in_its_prefix(db):
+    db.run(lambda txn: [txn.put(pack(name, n), "") for name in "abc" for n in range(6)])
+    first, start = page.page_of(db.snapshot(), pack("b"), size=3)
+    db.delete(first[0][0])
+    db.put(pack("b", -1), "")
+    second, end = page.page_of(db.snapshot(), pack("b"), start, size=3)
+    assert ([unpack(key) for key, _ in first + second], end) == ([("b", n) for n in range(6)], None)
+    assert page.page_of(db.snapshot(), pack("b"), pack("a"), 1)[0] == [(pack("b", -1), b"")]
+
+
 class Clients:
     """In each round, all clients begin each recipe together, and record its results."""
 
     def __init__(self):
         self.rounds = 0
         self.must_stop = self._has_stopped = False
-        self.names, self.tickets, self.jobs = [], [], []
+        self.names, self.tickets = [], []
         self._step = threading.Barrier(CLIENTS, timeout=120)
         self._end = threading.Barrier(CLIENTS, self._end_round, timeout=120)
 
-    def work(self, address, user):
-        with tkv.Database(address, isolation="serializable", lock_ttl=1) as db:
-            lease = db.lease("leader", ttl=0.5)
-            while not self._has_stopped:
-                self._play(db, lease, user, self.rounds)
-                self._end.wait()
+    def resume(self):
+        self.must_stop = self._has_stopped = False
+
+    def work(self, db, lease, user):
+        while not self._has_stopped:
+            self._play(db, lease, user, self.rounds)
+            self._end.wait()
 
     def _end_round(self):
         self.rounds += 1
@@ -86,50 +98,79 @@ class Clients:
         def sign(txn):
             txn.put(pack("signed", txn.timestamp), lease._candidate._identity())
 
+        def count_in_pages(txn):
+            pairs, start = page.page_of(txn, pack("name"), size=2)
+            while start:
+                more, start = page.page_of(txn, pack("name"), start, size=2)
+                pairs += more
+            return len(pairs)
+
         if once(page.register, number, str(user)):
             self.names.append((number, b"%d" % user))
         once(page.set_city, user % 2, CITIES[(user // 2 + number) % 2])
         once(page.book, number, user)
         once(page.change_room, user, number, "suite")
         self.tickets.append(once(page.next_ticket))
-        once(page.submit, str(number * CLIENTS + user))
-        self.jobs.append(once(lambda txn: int(page.take(txn))))
+        assert once(count_in_pages) == number + 1
         with contextlib.suppress(tkv.OutcomeUnknownError, tkv.UnavailableError):
             page.lead(db, lease, sign)
+            db.put(f"order/{number}/{user}", "")
+            page.save_report(db, lambda orders: str(len(list(orders))))
+            at, result = db.snapshot().get_many(["report/at", "report/result"]).values()
+            assert len(list(db.snapshot(int(at)).scan(prefix="order/"))) == int(result)
 
 
 class RecipesTest(ClusterTest):
     has_faults = False
 
     def test_the_recipes_hold_while_stores_are_killed(self):
-        self.begin()
+        self.begin_scheduler()
+        for _ in range(3):
+            self.add_store("--txn.keep-versions", "10s")
+        self.insist("doctor")
         self.wait_for_highest_level()
-        address, clients = self.scheduler.address, Clients()
+        db, *others = [
+            self.enterContext(tkv.Database(self.scheduler.address, **OPTIONS))
+            for _ in range(1 + CLIENTS)
+        ]
+        users = [(one, one.lease("leader", ttl=0.5), user) for user, one in enumerate(others)]
+        clients = Clients()
+        history = self.play_while_a_store_is_killed(db, clients, users, "\\x06c")
+        end = db.snapshot().timestamp
+        wait_until(lambda: time.sleep(0.5) or is_gone(db, end))
+        history += self.play_while_a_store_is_killed(db, clients, users, "\\x06e")
+        self.assertGreater(len(self.objects("region", "list")), 1)
+        db.run(self.check_results, clients)
+        wait_until(lambda: page.lead(db, db.lease("leader", ttl=600), lambda _txn: None))
+        self.check_history(history, clients.rounds)
+
+    def play_while_a_store_is_killed(self, db, clients, users, bound):
+        """Returns the commits. A hold keeps them, however slow the machine is."""
 
         def wait_for_round():
             goal = clients.rounds + 1
             wait_until(lambda: clients.rounds >= goal or any(one.done() for one in running))
 
-        with tkv.Database(address, timeout=60) as db, ThreadPoolExecutor(CLIENTS) as pool:
-            stream = db.watch()
-            running = [pool.submit(clients.work, address, user) for user in range(CLIENTS)]
+        self.insist("gc", "hold", "test", "--ttl", "1h")
+        stream = db.watch()
+        clients.resume()
+        with ThreadPoolExecutor(CLIENTS) as pool:
+            running = [pool.submit(clients.work, *user) for user in users]
             try:
-                for bound in ("\\x06c", "\\x06e"):
-                    wait_for_round()
-                    last = self.objects("region", "list")[-1]
-                    self.ctl("region", "split", last["region"], bound)
-                    victim = max(self.stores, key=lambda store: store.id() == last["leader"])
-                    victim.kill()
-                    wait_for_round()
-                    victim.start()
+                wait_for_round()
+                last = self.objects("region", "list")[-1]
+                self.ctl("region", "split", last["region"], bound)
+                victim = max(self.stores, key=lambda store: store.id() == last["leader"])
+                victim.kill()
+                wait_for_round()
+                victim.start()
             finally:
                 clients.must_stop = True
                 for one in running:
                     one.result()
-            self.assertGreater(len(self.objects("region", "list")), 1)
-            self.check_results(db.snapshot(), clients)
-            wait_until(lambda: page.lead(db, db.lease("leader", ttl=600), lambda _txn: None))
-            self.check_history(stream, clients.rounds)
+        history = list(iter(stream.poll, None))
+        self.insist("gc", "release", "test")
+        return history
 
     def check_results(self, data, clients):
         def pairs(name):
@@ -140,12 +181,11 @@ class RecipesTest(ClusterTest):
         indexed = [(user, city.encode()) for city in CITIES for user in page.users_in(data, city)]
         self.assertEqual((sorted(indexed), len(indexed)), (pairs("city"), 2))
         self.assertEqual(sorted(clients.tickets), list(range(1, calls + 1)))
-        self.assertEqual((sorted(clients.jobs), pairs("job")), (list(range(calls)), []))
 
-    def check_history(self, stream, rounds):
+    def check_history(self, history, rounds):
         """Each room has got three bookings, and only the holder of the lease has signed."""
         holder, rooms = None, []
-        changes = (commit.changes.items() for commit in iter(stream.poll, None))
+        changes = (commit.changes.items() for commit in history)
         for key, value in itertools.chain.from_iterable(changes):
             if key == b"leader/holder":
                 holder = value

@@ -37,7 +37,7 @@ class PackageTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         try:
-            libraries = [*own_client.NEWEST_LIBRARIES, *TEST_TOOLS]
+            libraries = [*own_client.NEWEST_LIBRARIES, *own_client.WEB_LIBRARIES, *TEST_TOOLS]
             cls.python = own_client.installed(here(), libraries=libraries)
         except install.Unavailable as reason:
             raise unittest.SkipTest(str(reason)) from None

@@ -6,8 +6,9 @@ import re
 import subprocess
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
-from tinykv_client import ConflictError
+from tinykv_client import ConflictError, Refusal, RefusedError
 from tinykv_client._channels import Code, Failure
 
 ROOT = Path(__file__).resolve().parents[4]
@@ -17,6 +18,21 @@ BIN = Path(os.environ.get("TINYKV_DEV", ROOT / "build/release/bin/tinykv-dev")).
 
 def python_blocks(page):
     return re.findall(r"```python\n(.*?)```", page.read_text(), re.DOTALL)
+
+
+def code_of(page):
+    """Returns the names that the Python code of a page in docs/use defines."""
+    names = SimpleNamespace()
+    exec("".join(python_blocks(ROOT / "docs/use" / page)), vars(names))
+    return names
+
+
+def web_service(address):
+    """Returns the names of the service that ends the guide."""
+    names = SimpleNamespace()
+    code = python_blocks(ROOT / "docs/use/python.md")[-1]
+    exec(code.replace("127.0.0.1:2379", address), vars(names))
+    return names
 
 
 def wait_until(holds):
@@ -30,6 +46,19 @@ def ctl(address, *words, check=True):
     command = [BIN / "tinykv-ctl", "--address", address, "--json", *map(str, words)]
     done = subprocess.run(command, capture_output=True, text=True, check=check)
     return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def collect_garbage(db, address, timestamp):
+    """Deletes old versions until `timestamp` cannot be read any more."""
+    wait_until(lambda: ctl(address, "gc", "run", "--before", "0s") and is_gone(db, timestamp))
+
+
+def is_gone(db, timestamp):
+    try:
+        db.snapshot(timestamp).get("any")
+    except RefusedError as error:
+        return error.code is Refusal.WRONG_STATE
+    return False
 
 
 def split(address, *keys):
