@@ -90,7 +90,7 @@ class Timetable:
 
 @dataclass
 class Memory:
-    """What a database has learned about a timetable. It only saves work, so races do no harm."""
+    """Holds what a database has learned about a timetable. Races here only cost extra work."""
 
     head: Head
     choices: float = 1  # A worker of a queue chooses among this many jobs.
