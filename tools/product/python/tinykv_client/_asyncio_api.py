@@ -27,6 +27,7 @@ from ._cluster import (
     Isolation,
     Options,
 )
+from ._coroutines import coroutine_function
 from ._functions import check_function, check_result, checked_awaitable
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
@@ -117,6 +118,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         async with self._turn:
             await self._txn.leave(None)
 
+    @coroutine_function
     def get_for_update(
         self, key: Data, *, wait: float = DEFAULT_LOCK_WAIT
     ) -> Coroutine[Any, Any, bytes | None]:
@@ -126,6 +128,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         """
         return self._before_commit("get_for_update", lambda: self._txn.get_for_update(key, wait))
 
+    @coroutine_function
     def get_many_for_update(
         self, keys: Iterable[Data], *, wait: float = DEFAULT_LOCK_WAIT
     ) -> Coroutine[Any, Any, KeyDict[bytes]]:
@@ -136,6 +139,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         work = self._txn.get_many_for_update
         return self._before_commit("get_many_for_update", lambda: work(keys, wait))
 
+    @coroutine_function
     def add(
         self, key: Data, amount: int = 1, *, wait: float = DEFAULT_LOCK_WAIT
     ) -> Coroutine[Any, Any, int]:
@@ -145,6 +149,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         """
         return self._before_commit("add", lambda: self._txn.add(key, amount, wait))
 
+    @coroutine_function
     def delete_range(
         self, start: Data | None = None, end: Data | None = None, *, prefix: Data | None = None
     ) -> Coroutine[Any, Any, None]:
@@ -155,6 +160,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         txn = self._txn
         return self._before_commit("delete_range", lambda: txn.delete_range(start, end, prefix))
 
+    @coroutine_function
     def require(self, lease: BaseLease) -> Coroutine[Any, Any, None]:
         """Lets this transaction commit only before the lease is released or has another holder.
 
@@ -171,6 +177,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         async with self._turn:
             return await self._txn.commit()
 
+    @coroutine_function
     def rollback(self) -> Coroutine[Any, Any, None]:
         """Discards the writes and releases the locks. After the end, it does nothing."""
         self._txn.unawaited.append("rollback")  # After the rollback, no commit looks at this.

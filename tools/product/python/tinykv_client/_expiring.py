@@ -8,6 +8,7 @@ from typing import Any
 
 from ._asyncio_api import AsyncDatabase, AsyncSnapshot, AsyncTransaction, async_items_of
 from ._blocking_api import Database, Snapshot, Transaction, expected, items_of
+from ._coroutines import coroutine_function
 from ._keys import Data, Pair, as_bytes, as_key
 from ._reads import Reader
 from ._runner import Runner
@@ -104,6 +105,7 @@ class AsyncExpiringKeys:
         """Reads from a snapshot or a transaction. Returns None if the key is missing or expired."""
         return await self._keys.get(expected(AsyncSnapshot, reader)._reader, key)
 
+    @coroutine_function
     def put(
         self, txn: AsyncTransaction, key: Data, value: Data, *, ttl: float
     ) -> Coroutine[Any, Any, None]:
@@ -111,6 +113,7 @@ class AsyncExpiringKeys:
         own = expected(AsyncTransaction, txn)._txn
         return txn._before_commit("put", lambda: self._keys.put(own, key, value, ttl))
 
+    @coroutine_function
     def delete(self, txn: AsyncTransaction, key: Data) -> Coroutine[Any, Any, None]:
         """Deletes a key, which need not exist."""
         own = expected(AsyncTransaction, txn)._txn

@@ -9,6 +9,7 @@ from typing import Any
 
 from ._asyncio_api import AsyncDatabase, AsyncSnapshot, AsyncTransaction, async_items_of
 from ._blocking_api import Database, Snapshot, Transaction, expected, items_of
+from ._coroutines import coroutine_function
 from ._errors import JobFinishedError
 from ._keys import Data, as_bytes
 from ._reads import Reader
@@ -140,6 +141,7 @@ class Queue:
         """Makes a job due `delay` seconds after the beginning of `txn`. Raises as finish() does.
 
         A worker uses it to extend its claim, or to have a failed job tried again sooner or later.
+        It also works after the claim has expired, and then replaces that of any other worker.
         """
         finish(self._jobs.postpone(expected(Transaction, txn)._txn, job, delay))
 
@@ -157,6 +159,7 @@ class AsyncQueue:
     def __init__(self, db: AsyncDatabase, name: Data) -> None:
         self._jobs = _Jobs(expected(AsyncDatabase, db)._runner(), name)
 
+    @coroutine_function
     def submit(
         self, txn: AsyncTransaction, payload: Data, *, delay: float = 0
     ) -> Coroutine[Any, Any, str]:
@@ -168,11 +171,13 @@ class AsyncQueue:
         """Claims one of the oldest due jobs, or returns None. Queue.take() has the details."""
         return await self._jobs.take(wait, claim)
 
+    @coroutine_function
     def finish(self, txn: AsyncTransaction, job: Job) -> Coroutine[Any, Any, None]:
         """Removes a job when `txn` commits. Queue.finish() has the details."""
         own = expected(AsyncTransaction, txn)._txn
         return txn._before_commit("finish", lambda: self._jobs.finish(own, job))
 
+    @coroutine_function
     def postpone(self, txn: AsyncTransaction, job: Job, delay: float) -> Coroutine[Any, Any, None]:
         """Makes a job due after `delay` seconds. Queue.postpone() has the details."""
         own = expected(AsyncTransaction, txn)._txn
