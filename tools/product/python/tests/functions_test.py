@@ -208,3 +208,25 @@ def test_a_forgotten_await_commits_nothing(db, address):
 
     asyncio.run(main())
     assert db.get("a") is None
+
+
+def test_a_call_that_was_cancelled_before_it_began_commits_nothing(db, address):
+    async def body(txn):
+        txn.put("a", "1")
+        task = asyncio.create_task(txn.add("b"))
+        task.cancel()
+        await asyncio.wait([task])
+
+    async def main():
+        async with tkv.AsyncDatabase(address) as own:
+            await own.run(body)
+
+    with pytest.raises(TypeError, match="cancelled before it began"):
+        asyncio.run(main())
+    assert db.get("a") is None
+
+
+def test_the_function_may_end_its_transaction(db):
+    db.run(lambda txn: (txn.put("a", "1"), txn.rollback()))
+    db.run(lambda txn: (txn.put("b", "1"), txn.commit()))
+    assert list(db.snapshot().scan()) == [(b"b", b"1")]

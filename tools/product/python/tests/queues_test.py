@@ -3,6 +3,7 @@
 import asyncio
 import random
 import threading
+import pickle
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
@@ -110,6 +111,15 @@ def test_an_abandoned_job_returns_and_only_one_worker_finishes_it(db):
         pytest.raises(tkv.JobFinishedError, queue.finish, txn, second)
     pytest.raises(tkv.JobFinishedError, db.run, queue.postpone, second, 1)
     assert list(db.snapshot().scan()) == []
+
+
+def test_a_pickled_job_with_an_expired_claim_can_be_postponed(db):
+    queue = tkv.Queue(db, "q")
+    db.run(queue.submit, "work")
+    late = pickle.loads(pickle.dumps(queue.take(claim=0.1)))
+    assert queue.take(wait=60, claim=600).attempts == 2
+    db.run(queue.postpone, late, 0)
+    assert queue.take().attempts == 3
 
 
 def test_eight_workers_work_at_once_and_seldom_collide(db, connect):
@@ -247,6 +257,8 @@ def test_the_consumer_resumes_after_quiet_hours_and_rebuilds_after_a_refusal(db,
         return [tkv.unpack(key)[1] for key, _ in copies], len(rebuilds)
 
     rebuilds = []
+    # Even a new cluster can refuse the position 0.
+    db.put(pack("position", "copy"), str(db.snapshot().timestamp))
     with db.transaction() as txn:
         txn.put("order1", "")
     assert restart() == ([b"order1"], 0)

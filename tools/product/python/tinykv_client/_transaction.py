@@ -205,7 +205,8 @@ class Txn(Reader):
         try:
             self.commit_began = time.monotonic()
             if self.unawaited:
-                raise TypeError(f"{self.unawaited[0]}() was not awaited, so nothing is committed")
+                text = f"{self.unawaited[0]}() was not awaited, or was cancelled before it began"
+                raise TypeError(f"{text}, so nothing is committed")
             if self._conflict is not None:
                 raise self._conflict
             # From here on, a rollback of single keys could destroy a part of a commit.
