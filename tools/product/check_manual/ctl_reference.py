@@ -31,12 +31,15 @@ commands inside a transaction, and the files that `load` reads.
 """
 
 SUBCOMMANDS = re.compile(r"^Subcommands:\n(?: .*\n)+\n*", re.MULTILINE)
+# CLI11 lists these options in the order of their addresses in memory, which can differ in each run.
+RELATED_OPTIONS = re.compile(r"(?<=Excludes: )--\S+(?: --\S+)+|(?<=Needs: )--\S+(?: --\S+)+")
 
 
 def help_of(program: Path, *command: str) -> str:
     """Returns the help of a command, without the program's folder and the line about --help."""
     text = output_of([program, *command, "--help"]).replace(str(program), "tinykv-ctl")
     text = re.sub(r"(?m)^  -h,--help .*\n| +$", "", text + "\n")
+    text = RELATED_OPTIONS.sub(lambda found: " ".join(sorted(found[0].split())), text)
     return text.replace("Options:\n\n", "")
 
 
