@@ -25,6 +25,8 @@
 namespace tinykv::simulation {
 namespace {
 
+using std::chrono::seconds;
+
 class Mistakes {
  public:
   explicit Mistakes(Cluster& cluster) : cluster_(cluster) {
@@ -60,8 +62,6 @@ class Mistakes {
   }
 
  private:
-  using seconds = std::chrono::seconds;
-
   void Make(Mistake mistake) {
     switch (mistake) {
       case Mistake::kStaleStore:
