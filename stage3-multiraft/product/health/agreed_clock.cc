@@ -1,7 +1,8 @@
 #include "stage3-multiraft/product/health/agreed_clock.h"
 
+#include <algorithm>
 #include <cstdlib>
-#include <iterator>
+#include <vector>
 
 #include "stage3-multiraft/product/health/symptoms.h"
 
@@ -14,14 +15,6 @@ constexpr int64_t kVotedMillisMax = int64_t{1} << 45;
 
 bool Agree(int64_t one_ms, int64_t other_ms) {
   return std::abs(one_ms - other_ms) <= kClockErrorMillisMax;
-}
-
-// Returns whether most clocks agree with `epoch`.
-bool HasMajority(int64_t epoch, int64_t own, const std::map<uint64_t, uint64_t>& others) {
-  size_t agreeing = Agree(own, epoch) ? 1 : 0;
-  for (const auto& [voter, other] : others)
-    agreeing += Agree(static_cast<int64_t>(other), epoch) ? 1 : 0;
-  return 2 * agreeing > others.size() + 1;
 }
 
 }  // namespace
@@ -37,21 +30,16 @@ void AgreedClock::Hear(ServerId server, int64_t unix_ms) {
   const int64_t own = EpochOf(machine_.UnixMillis());
   const int64_t heard = EpochOf(unix_ms);
   MutexLock lock(mutex_);
-  for (auto vote = voted_at_.begin(); vote != voted_at_.end();) {
-    const bool is_old = now - vote->second > kStallMax;
-    if (is_old) epochs_ms_.erase(vote->first);
-    vote = is_old ? voted_at_.erase(vote) : std::next(vote);
-  }
-  const uint64_t voter = 2 * server.id + (server.is_scheduler ? 1 : 0);
-  if (voted_at_.size() < kVotesMax || voted_at_.contains(voter)) {
-    voted_at_[voter] = now;
-    epochs_ms_[voter] = static_cast<uint64_t>(heard);
-  }
-  if (HasMajority(own, own, epochs_ms_)) {
-    agreed_epoch_ms_.reset();
-  } else if (HasMajority(heard, own, epochs_ms_)) {
-    agreed_epoch_ms_ = heard;
-  }
+  std::erase_if(votes_, [now](const auto& one) { return now - one.second.at > kStallMax; });
+  if (votes_.size() < kVotesMax || votes_.contains(server)) votes_[server] = {heard, now};
+  std::vector<int64_t> epochs = {own};
+  for (const auto& [voter, vote] : votes_) epochs.push_back(vote.epoch_ms);
+  std::ranges::sort(epochs);
+  const int64_t median = epochs[epochs.size() / 2];
+  const auto agreeing =
+      std::ranges::count_if(epochs, [&](int64_t one) { return Agree(one, median); });
+  if (2 * agreeing <= std::ssize(epochs)) return;
+  agreed_epoch_ms_ = Agree(own, median) ? std::nullopt : std::optional(median);
 }
 
 int64_t AgreedClock::LeadMillis() const {

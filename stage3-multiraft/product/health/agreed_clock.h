@@ -30,13 +30,16 @@ class AgreedClock final : public Clock {
 
  private:
   // An epoch is the date at which Now() was 0, so it does not change while a clock runs.
+  struct Vote {
+    int64_t epoch_ms = 0;
+    Duration at{0};
+  };
+
   int64_t EpochOf(int64_t unix_ms) const;
 
   const Clock& machine_;
   mutable Mutex mutex_;
-  // These say what each server has voted for, and when. Schedulers have odd keys.
-  std::map<uint64_t, uint64_t> epochs_ms_ ABSL_GUARDED_BY(mutex_);
-  std::map<uint64_t, Duration> voted_at_ ABSL_GUARDED_BY(mutex_);
+  std::map<ServerId, Vote> votes_ ABSL_GUARDED_BY(mutex_);
   // This is set while most servers disagree with the machine, and stays while they are silent.
   std::optional<int64_t> agreed_epoch_ms_ ABSL_GUARDED_BY(mutex_);
 };

@@ -1,6 +1,7 @@
 #include "stage3-multiraft/product/health/diagnosis.h"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -24,23 +25,21 @@ void AddOwnFindings(ServerId server, const carepb::Health& health, std::vector<F
 }
 
 void AddOddSettings(const HealthMap& servers, std::vector<Finding>& found) {
-  // Returns whether most servers of a kind that tell a setting agree on another value.
-  const auto is_odd = [&](bool is_scheduler, const carepb::Setting& own) {
-    std::map<uint64_t, uint64_t> counts;
-    uint64_t most = 0;
-    for (const auto& [server, health] : servers) {
-      for (const carepb::Setting& one : health.settings()) {
-        if (server.is_scheduler == is_scheduler && one.name() == own.name())
-          most = std::max(most, ++counts[one.value()]);
-      }
-    }
-    return most > counts[own.value()];
-  };
+  // This counts the servers of a kind that have each value of a setting.
+  std::map<std::pair<bool, std::string>, std::map<uint64_t, int>> counts;
+  for (const auto& [server, health] : servers) {
+    for (const carepb::Setting& one : health.settings())
+      ++counts[{server.is_scheduler, one.name()}][one.value()];
+  }
   for (const auto& [server, health] : servers) {
     std::string odd;
     Cause cause = Cause::kOddSetting;
     for (const carepb::Setting& one : health.settings()) {
-      if (!is_odd(server.is_scheduler, one)) continue;
+      const std::map<uint64_t, int>& values = counts[{server.is_scheduler, one.name()}];
+      const auto is_more_usual = [&](const auto& value) {
+        return value.second > values.at(one.value());
+      };
+      if (std::ranges::none_of(values, is_more_usual)) continue;
       odd += (odd.empty() ? "" : ", ") + one.name();
       if (one.name() == kElectionTimeout) cause = Cause::kOddTimeout;
     }
@@ -50,50 +49,46 @@ void AddOddSettings(const HealthMap& servers, std::vector<Finding>& found) {
   }
 }
 
-// Returns whether one running server has long failed to reach another.
-bool IsCut(const HealthMap& servers, ServerId from, ServerId to) {
-  const carepb::BrokenLink* const link = FindBrokenLink(servers, from, to);
-  if (link == nullptr) return false;
-  const carepb::Health& target = servers.at(to);
-  const carepb::Resource& descriptors = target.descriptors();
-  const bool refuses = target.is_stopping() || (descriptors.limit() > 0 && descriptors.free() == 0);
-  return !refuses &&
-         std::cmp_greater_equal(std::min(link->broken_ms(), target.awake_ms()), kStallMax.count());
+// Returns the pairs of running servers in which one has long failed to reach the other.
+std::map<ServerId, std::set<ServerId>> CutPairs(const HealthMap& servers) {
+  std::map<ServerId, std::set<ServerId>> cut;
+  for (const auto& [from, health] : servers) {
+    for (const carepb::BrokenLink& link : health.broken_links()) {
+      const auto to = servers.find(ServerId::Of(link.to()));
+      if (to == servers.end()) continue;
+      const uint64_t proven_ms = std::min(link.broken_ms(), to->second.awake_ms());
+      const carepb::Resource& descriptors = to->second.descriptors();
+      const bool refuses =
+          to->second.is_stopping() || (descriptors.limit() > 0 && descriptors.free() == 0);
+      if (std::cmp_less(proven_ms, kStallMax.count()) || refuses) continue;
+      cut[from].insert(to->first);
+      cut[to->first].insert(from);
+    }
+  }
+  return cut;
 }
 
 // One sick machine cuts many links. So this blames the server with the most of them first.
 void AddCutLinks(const HealthMap& servers, std::vector<Finding>& found) {
-  for (HealthMap left = servers;;) {
-    ServerId worst;
-    ServerId from;  // the first server that it is cut off from
-    int most = 0;
+  for (auto cut = CutPairs(servers); !cut.empty();) {
+    const auto worst = cut.extract(
+        std::ranges::max_element(cut, {}, [](const auto& one) { return one.second.size(); }));
+    if (worst.mapped().empty()) return;
     std::string others;
-    for (const auto& [server, health] : left) {
-      ServerId first;
-      int count = 0;
-      std::string names;
-      for (const auto& [other, unused] : left) {
-        if (!IsCut(left, server, other) && !IsCut(left, other, server)) continue;
-        if (count++ == 0) first = other;
-        names += (names.empty() ? "" : ", ") + other.Name();
-      }
-      if (count <= most) continue;
-      worst = server;
-      from = first;
-      most = count;
-      others = names;
+    for (const ServerId other : worst.mapped()) {
+      others += (others.empty() ? "" : ", ") + other.Name();
+      cut[other].erase(worst.key());
     }
-    if (most == 0) return;
-    left.erase(worst);
-    ServerId to = worst;
+    ServerId from = *worst.mapped().begin();
+    ServerId to = worst.key();
     if (FindBrokenLink(servers, from, to) == nullptr) std::swap(from, to);
     const carepb::BrokenLink& example = *FindBrokenLink(servers, from, to);
     std::string_view error = example.error();
     const std::string repeated = example.to().address() + ": ";
     if (error.starts_with(repeated)) error.remove_prefix(repeated.size());
     found.push_back(MakeFinding(
-        Cause::kCutOff, {worst},
-        Concat(worst.Name(), " is cut off from ", others, ": ", from.Name(), " cannot reach ",
+        Cause::kCutOff, {worst.key()},
+        Concat(worst.key().Name(), " is cut off from ", others, ": ", from.Name(), " cannot reach ",
                to.Name(), " at ", example.to().address(), " (", error, ")")));
     found.back().error = error;
   }
@@ -183,15 +178,12 @@ bool Diagnosis::IsExplained(const Finding& finding) const {
 
 std::vector<Finding> Diagnosis::Findings() const {
   std::vector<Finding> found;
-  for (const Level level : {Level::kOutage, Level::kProblem, Level::kNote}) {
-    // The problems of schedulers come first, because all stores depend on them.
-    for (const bool is_scheduler : {true, false}) {
-      for (const Finding& one : all_) {
-        if (one.level == level && one.server.is_scheduler == is_scheduler && !IsExplained(one))
-          found.push_back(one);
-      }
-    }
+  for (const Finding& one : all_) {
+    if (!IsExplained(one)) found.push_back(one);
   }
+  // The problems of schedulers come first, because all stores depend on them.
+  std::ranges::stable_sort(
+      found, {}, [](const Finding& one) { return std::pair(one.level, !one.server.is_scheduler); });
   return found;
 }
 

@@ -5,8 +5,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "common/base/strings.h"
-
 namespace tinykv::care {
 
 void FindingsBoard::SetProblems(std::vector<carepb::Problem> problems) {
@@ -33,21 +31,18 @@ void FindingsBoard::Collect(MetricSink& sink) const {
   // A follower leaves the findings to the leader, so that each of them raises one alert.
   const bool follows =
       !report.own().leads() && std::ranges::any_of(report.heard(), &carepb::Health::leads);
-  std::set<std::string> troubled;
-  std::set<std::string> known;
-  std::vector<Finding> series;
+  std::set<ServerId> troubled;
+  std::set<MetricSink::Labels> series;
   for (const Finding& one : follows ? std::vector<Finding>() : DiagnosisOf(report).Findings()) {
-    if (!one.is_note()) troubled.insert(one.server.Name());
-    if (known.insert(Concat(one.server.Name(), one.rule().name, one.is_note() ? "-" : "")).second)
-      series.push_back(one);
+    if (!one.is_note()) troubled.insert(one.server);
+    series.insert({{"server", one.server.Name()},
+                   {"cause", std::string(one.rule().name)},
+                   {"level", one.is_note() ? "note" : "problem"}});
   }
   sink.Gauge("tinykv_scheduler_problems",
              "Problems of servers that the leading scheduler knows; tinykv-ctl doctor names them.",
              static_cast<double>(troubled.size()));
-  for (const Finding& one : series) {
-    const MetricSink::Labels labels = {{"server", one.server.Name()},
-                                       {"cause", std::string(one.rule().name)},
-                                       {"level", one.is_note() ? "note" : "problem"}};
+  for (const MetricSink::Labels& labels : series) {
     sink.Gauge("tinykv_scheduler_finding",
                "1 for each finding of tinykv-ctl doctor about a server.", 1, labels);
   }

@@ -178,12 +178,14 @@ carepb::Health HealthWatch::Measure(const HealthMap& heard) {
 }
 
 void HealthWatch::RememberStalls(carepb::Health& health, Duration now) {
-  const auto is_recent = [now](Duration at) { return now - at < kStallMemory; };
+  const auto is_recent = [now](std::optional<Duration> at) {
+    return at && now - *at < kStallMemory;
+  };
   for (carepb::Wait& wait : *health.mutable_waits()) {
     const bool is_of_follower = IsOfFollower(wait);
     // A replica that has stood still does so until it advances itself, whatever others do.
-    if (is_of_follower && is_recent(starved_at_) &&
-        std::chrono::milliseconds(wait.waited_ms()) > now - starved_at_ + kStallMax) {
+    if (is_of_follower && starved_at_ && is_recent(starved_at_) &&
+        std::chrono::milliseconds(wait.waited_ms()) > now - *starved_at_ + kStallMax) {
       wait.set_step(carepb::Wait::RECEIVE);
       wait.clear_others_advance();
     }

@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -68,8 +69,6 @@ class HealthWatch {
   std::map<StoreId, int> PrepareStop();
 
  private:
-  static constexpr Duration kLongAgo = -std::chrono::hours(1);
-
   // These methods run on the thread of the rounds.
   void Round(Executor& rounds);
   carepb::Health Measure(const HealthMap& heard);
@@ -92,8 +91,8 @@ class HealthWatch {
 
   // Only the thread of the rounds uses these.
   StoreWaits replicas_{parts_.check.store, parts_.transport, parts_.check.clock};
-  Duration stalled_at_ = kLongAgo;  // when work last stood still
-  Duration starved_at_ = kLongAgo;  // when a replica last got nothing from its leader
+  std::optional<Duration> stalled_at_;  // when work last stood still
+  std::optional<Duration> starved_at_;  // when a replica last got nothing from its leader
   Duration awake_since_ = parts_.check.clock.Now();
   Duration measured_at_ = awake_since_;
   std::map<StoreId, int> fitter_rounds_;  // in a row

@@ -93,10 +93,8 @@ void SelfCheck::Probe(Executor& thread) {
     finding.set_is_note(one.is_note);
   }
   for (const Monitor::JobState& job : parts_.monitor.Jobs()) {
-    for (const std::string_view remote : kRemoteJobs) {
-      if (job.keeps_failing && job.name == remote)
-        found.set_remote_failures(found.remote_failures() + 1);
-    }
+    if (job.keeps_failing && std::ranges::count(kRemoteJobs, job.name) > 0)
+      found.set_remote_failures(found.remote_failures() + 1);
   }
   thread.PostAfter(kProbeInterval, [this, &thread] { Probe(thread); });
   MutexLock lock(mutex_);

@@ -178,22 +178,13 @@ std::vector<Symptom> SymptomsOf(const carepb::Health& health) {
   AddSymptomsOfNetwork(health, found);
   AddSymptomsOfTime(health, found);
   AddScarceResources(health, found);
-  std::vector<Symptom> sorted;
-  for (const Rule& rule : Rules()) {
-    for (const Symptom& one : found) {
-      if (one.cause == rule.cause) sorted.push_back(one);
-    }
-  }
-  return sorted;
+  std::ranges::stable_sort(found, {}, &Symptom::cause);
+  return found;
 }
 
 Symptom WorstSymptomOf(const carepb::Health& health) {
-  const std::vector<Symptom> all = SymptomsOf(health);
-  const Symptom* worst = &all.front();
-  for (const Symptom& one : all) {
-    if (RuleOf(one.cause).state > RuleOf(worst->cause).state) worst = &one;
-  }
-  return *worst;
+  return std::ranges::max(SymptomsOf(health), {},
+                          [](const Symptom& one) { return RuleOf(one.cause).state; });
 }
 
 Finding FindingOf(const Symptom& symptom, const Subject& subject) {
@@ -212,9 +203,8 @@ State StateOf(const carepb::Health& health) {
 }
 
 bool IsReady(const carepb::Health& health) {
-  bool is_ready = true;
-  for (const Symptom& one : SymptomsOf(health)) is_ready &= IsReadyIn(RuleOf(one.cause).state);
-  return is_ready;
+  return std::ranges::all_of(SymptomsOf(health),
+                             [](const Symptom& one) { return IsReadyIn(RuleOf(one.cause).state); });
 }
 
 bool HasSlowDisk(const carepb::Health& health) {

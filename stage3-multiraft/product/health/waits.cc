@@ -14,10 +14,6 @@ constexpr uint64_t kEmptyTasksMax = 100;
 // An older look at the replicas says only that the actor stands still.
 constexpr Duration kLookAgeMax = std::chrono::seconds(3);
 
-uint64_t GroupOf(carepb::Wait::Step step, uint64_t follower) {
-  return follower * carepb::Wait::Step_ARRAYSIZE + step;
-}
-
 uint64_t WholeMillis(Duration time) { return time / std::chrono::milliseconds(1); }
 
 void AddBacklogsOfFollowers(const raftstore::Peer& leader, std::vector<Backlog>& found) {
@@ -79,19 +75,11 @@ std::vector<Backlog> BacklogsOf(const raftstore::Peers& peers) {
 std::vector<carepb::Wait> ReplicaWaits::Look(const std::vector<Backlog>& backlogs, Duration now) {
   auto before = std::exchange(seen_, {});
   const Duration last_look = std::exchange(looked_at_, now);
-  std::vector<carepb::Wait> waits;
-  const auto wait_of = [&waits](const Backlog& one) -> carepb::Wait& {
-    for (carepb::Wait& wait : waits) {
-      if (wait.step() == one.step && wait.follower() == one.follower) return wait;
-    }
-    waits.emplace_back().set_step(one.step);
-    waits.back().set_follower(one.follower);
-    return waits.back();
-  };
+  std::map<Group, carepb::Wait> waits;
   for (Backlog one : backlogs) {
     // A follower that lacks entries for long needs a snapshot. That is the same wait.
-    const uint64_t work = GroupOf(
-        one.step == carepb::Wait::SNAPSHOT ? carepb::Wait::RECEIVE : one.step, one.follower);
+    const Group work = {one.step == carepb::Wait::SNAPSHOT ? carepb::Wait::RECEIVE : one.step,
+                        one.follower};
     const auto old = before.find({work, one.region});
     // While a follower installs its snapshot, the leader already offers it entries.
     if (old != before.end() && old->second.backlog.has_snapshot &&
@@ -99,15 +87,16 @@ std::vector<carepb::Wait> ReplicaWaits::Look(const std::vector<Backlog>& backlog
       one.step = carepb::Wait::SNAPSHOT;
       one.has_snapshot = true;
     }
+    const Group group = {one.step, one.follower};
     Seen& seen = seen_[{work, one.region}] = {one, now};
     if (old == before.end()) continue;
     if (old->second.backlog.done != one.done) {
-      if (one.done < old->second.backlog.due) caught_up_at_[GroupOf(one.step, one.follower)] = now;
+      if (one.done < old->second.backlog.due) caught_up_at_[group] = now;
       continue;
     }
     seen.since = old->second.since;
     before.erase(old);
-    carepb::Wait& wait = wait_of(one);
+    carepb::Wait& wait = waits[group];
     wait.set_regions(wait.regions() + 1);
     if (WholeMillis(now - seen.since) < wait.waited_ms()) continue;
     wait.set_waited_ms(WholeMillis(now - seen.since));
@@ -115,12 +104,17 @@ std::vector<carepb::Wait> ReplicaWaits::Look(const std::vector<Backlog>& backlog
   }
   // The remaining replicas have advanced. If they had to wait before, there is a queue that moves.
   for (const auto& [key, old] : before) {
-    if (old.since < last_look) caught_up_at_[GroupOf(old.backlog.step, old.backlog.follower)] = now;
+    if (old.since < last_look) caught_up_at_[{old.backlog.step, old.backlog.follower}] = now;
   }
   std::erase_if(caught_up_at_, [now](const auto& one) { return now - one.second > kStallMax; });
-  for (carepb::Wait& wait : waits)
-    wait.set_others_advance(caught_up_at_.contains(GroupOf(wait.step(), wait.follower())));
-  return waits;
+  std::vector<carepb::Wait> result;
+  for (auto& [group, wait] : waits) {
+    wait.set_step(group.first);
+    wait.set_follower(group.second);
+    wait.set_others_advance(caught_up_at_.contains(group));
+    result.push_back(std::move(wait));
+  }
+  return result;
 }
 
 void StoreWaits::AddTo(carepb::Health& own) {
@@ -168,12 +162,10 @@ void StoreWaits::NoteArrivals(carepb::Health& own) const {
 
 std::shared_ptr<void> ActorWaits::Add(std::string name, Executor& actor) {
   MutexLock lock(mutex_);
-  size_t place = 0;
-  while (actors_.at(place).executor != nullptr) ++place;
-  actors_[place] = {std::move(name), &actor};
-  return {&actor, [this, place](void*) {
+  const auto added = actors_.insert(actors_.end(), {std::move(name), &actor});
+  return {&*added, [this, added](void*) {
             MutexLock relock(mutex_);
-            actors_[place].executor = nullptr;
+            actors_.erase(added);
           }};
 }
 
@@ -181,7 +173,6 @@ std::vector<carepb::Wait> ActorWaits::Look(Duration now) {
   std::vector<carepb::Wait> waits;
   MutexLock lock(mutex_);
   for (Actor& actor : actors_) {
-    if (actor.executor == nullptr) continue;
     const uint64_t taken = *actor.taken;
     if (std::exchange(actor.taken_before, taken) != taken || taken == actor.given) {
       actor.since = now;

@@ -2,9 +2,9 @@
 // looks at replicas, and ActorWaits at the threads that serve requests.
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -43,16 +43,16 @@ class ReplicaWaits {
   std::vector<carepb::Wait> Look(const std::vector<Backlog>& backlogs, Duration now);
 
  private:
+  using Group = std::pair<carepb::Wait::Step, uint64_t>;  // a step and a follower
   struct Seen {
     Backlog backlog;
     Duration since;
   };
 
-  // A group is a step and a follower, as one number.
-  std::map<std::pair<uint64_t, uint64_t>, Seen> seen_;  // by group and region
+  std::map<std::pair<Group, uint64_t>, Seen> seen_;  // by group and region
   Duration looked_at_{0};
   // When a replica of a group last advanced that had been behind for a while.
-  std::map<uint64_t, Duration> caught_up_at_;
+  std::map<Group, Duration> caught_up_at_;
 };
 
 // StoreWaits lets the actor of a store look at its replicas, and adds what the transport knows.
@@ -97,7 +97,6 @@ class StoreWaits {
 class ActorWaits {
  public:
   // Watches `actor` until the result is destroyed. The actor and this object must live as long.
-  // REQUIRES: fewer than 16 actors are watched.
   std::shared_ptr<void> Add(std::string name, Executor& actor);
 
   // Gives each actor an empty task, and returns those that have not taken any for a while. So an
@@ -116,7 +115,7 @@ class ActorWaits {
   };
 
   Mutex mutex_;
-  std::array<Actor, 16> actors_ ABSL_GUARDED_BY(mutex_);  // A free place has no executor.
+  std::list<Actor> actors_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace tinykv::care

@@ -34,11 +34,8 @@ absl::StatusOr<rangepb::GetGCStateResponse::State> ReadHolds(const Session& sess
                                           session, "GetGCState", rangepb::GetGCStateRequest()));
   auto& holds = *response.mutable_state()->mutable_barriers();
   for (const uint64_t timestamp : response.unnamed_holds()) holds.Add()->set_timestamp(timestamp);
-  // There are few holds, and this compiles much faster than std::stable_sort().
-  for (int next = 1; next < holds.size(); ++next) {
-    for (int at = next; at > 0 && holds[at].timestamp() < holds[at - 1].timestamp(); --at)
-      holds.SwapElements(at, at - 1);
-  }
+  std::stable_sort(holds.begin(), holds.end(),
+                   [](const auto& a, const auto& b) { return a.timestamp() < b.timestamp(); });
   return response.state();
 }
 

@@ -103,11 +103,10 @@ class Examination {
     if (is_used && !has_cause) return Cause::kSchedulerOutOfReach;
     const auto voters = group.regions.empty() ? std::ssize(group.stores)
                                               : raftstore::VotersIn(group.regions.front().region);
-    int empty = 0;
-    for (const StoreCondition& member : group.stores) {
-      const auto& peers = member.status.peers();  // A member has at most one.
-      empty += TroubleOf(member).empty() && (peers.empty() || peers[0].region().peers().empty());
-    }
+    const auto empty = std::ranges::count_if(group.stores, [](const StoreCondition& member) {
+      const auto has_data = [](const auto& peer) { return !peer.region().peers().empty(); };
+      return TroubleOf(member).empty() && std::ranges::none_of(member.status.peers(), has_data);
+    });
     const bool had_data = !group.regions.empty() || !cluster_.regions.empty();
     if (empty > 0 && 2 * empty >= voters && had_data) return Cause::kSchedulerDisksLost;
     return 2 * living > voters ? Cause::kSchedulerSick : Cause::kSchedulerDown;
@@ -421,13 +420,12 @@ class Examination {
     const auto may_have_keys = [this](const StoreCondition& store) {
       return !TroubleOf(store).empty() && HasSignOfLife({.id = store.store_id});
     };
+    const auto is_replaced = [this](const metapb::Store& store) { return IsReplaced(store.id()); };
     Cause cause = Cause::kKeysOutOfReach;
     if (std::ranges::any_of(evidence_.stores, is_dead) &&
         std::ranges::none_of(cluster_.stores, may_have_keys)) {
-      cause = Cause::kKeysLost;
-      for (const metapb::Store& store : evidence_.stores) {
-        if (IsReplaced(store.id())) cause = Cause::kKeysReplaced;
-      }
+      cause = std::ranges::any_of(evidence_.stores, is_replaced) ? Cause::kKeysReplaced
+                                                                 : Cause::kKeysLost;
     }
     diagnosis_.Add(
         AboutCluster(cause, "no store that answers has the keys " +
@@ -447,7 +445,7 @@ care::Diagnosis DiagnoseCluster(const Evidence& evidence) { return Examination(e
 
 std::vector<Finding> FindingsIn(const care::Diagnosis& diagnosis) {
   std::vector<Finding> findings = diagnosis.Findings();
-  for (Finding& finding : findings) AdviseOnTls(finding);
+  std::ranges::for_each(findings, AdviseOnTls);
   return findings;
 }
 
