@@ -74,6 +74,10 @@ function(tinykv_messages name speed)
   endif()
   add_library(${name} STATIC ${sources})
   tinykv_speed(${name} ${speed})
+  # Line numbers of generated code help no reader of a stack trace, and are a third of its objects.
+  if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo" AND NOT TINYKV_SANITIZE AND NOT speed STREQUAL "cold")
+    target_compile_options(${name} PRIVATE -g0)
+  endif()
   target_link_libraries(${name} PUBLIC ${ARG_DEPENDS} Threads::Threads)
 endfunction()
 
