@@ -120,7 +120,7 @@ class CheckIn final : public StoreCare {
     transport_ = &transport;
     monitor_ = &server.monitor();
     watch_.emplace(HealthWatch::Parts{
-        .check = {store, file_, kSaveCheckInJob, *monitor_, clock_, config_.data},
+        .check = {store, file_, kSaveCheckInJob, *monitor_, clock_, config_.data, &engines_->kv},
         .transport = transport,
         .server = server,
         .config = config_,

@@ -32,7 +32,6 @@ constexpr uint64_t kTimestampMarginMs = 5'000;
 
 // Larger numbers in a request are nonsense.
 constexpr uint64_t kIdMax = uint64_t{1} << 62;
-constexpr uint64_t kUnixMillisMax = uint64_t{1} << 45;
 constexpr size_t kStoresMax = 1000;
 constexpr size_t kRequestBytesMax = 1 << 20;
 constexpr uint32_t kNewIdsMax = 200'000;
@@ -380,8 +379,9 @@ std::map<StoreId, carepb::Problem> Registrar::Judge(Leadership& leadership) {
   const auto add = [&](const Finding& finding) {
     problems[finding.server.id] = ProblemOf(finding);
     if (logged_[finding.server.id].remedy() == finding.remedy) return;
-    log::Warning("a server has a problem",
-                 {{"problem", finding.problem}, {"remedy", finding.remedy}});
+    log::Warning(
+        "a server has a problem",
+        {{"problem", finding.problem}, {"remedy", finding.remedy}, {"cause", finding.rule().name}});
   };
   if (NeedsRecovery(leadership))
     add(MakeFinding(Cause::kNewScheduler, {}, "the scheduler is new, but the stores have data"));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 #include <vector>
 
 #include "stage3-multiraft/product/health/symptoms.h"
@@ -10,8 +11,6 @@ namespace tinykv::care {
 namespace {
 
 constexpr size_t kVotesMax = 1000;
-// A larger date is nonsense.
-constexpr int64_t kVotedMillisMax = int64_t{1} << 45;
 
 bool Agree(int64_t one_ms, int64_t other_ms) {
   return std::abs(one_ms - other_ms) <= kClockErrorMillisMax;
@@ -25,7 +24,7 @@ int64_t AgreedClock::UnixMillis() const {
 }
 
 void AgreedClock::Hear(ServerId server, int64_t unix_ms) {
-  if (server.id == 0 || unix_ms <= 0 || unix_ms > kVotedMillisMax) return;
+  if (server.id == 0 || unix_ms <= 0 || std::cmp_greater(unix_ms, kUnixMillisMax)) return;
   const Duration now = Now();
   const int64_t own = EpochOf(machine_.UnixMillis());
   const int64_t heard = EpochOf(unix_ms);

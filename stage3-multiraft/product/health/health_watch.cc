@@ -167,7 +167,7 @@ carepb::Health HealthWatch::Measure(const HealthMap& heard) {
   for (carepb::Wait& wait : *health.mutable_waits())
     wait.set_waited_ms(std::min(wait.waited_ms(), health.awake_ms()));
   // A store that has stopped does no work on purpose.
-  if (health.stopped().empty()) replicas_.AddTo(health);
+  if (health.stopped().empty()) replicas_.AddTo(health, check_->IsEngineBusy());
   AddSettings(parts_.config, parts_.is_scheduler, health);
   neighbours_.AddBrokenLinks(health);
   CompareWithOthers(health, heard);
@@ -182,16 +182,16 @@ void HealthWatch::RememberStalls(carepb::Health& health, Duration now) {
     return at && now - *at < kStallMemory;
   };
   for (carepb::Wait& wait : *health.mutable_waits()) {
-    const bool is_of_follower = IsOfFollower(wait);
+    const carepb::Wait::Step work = IsOfFollower(wait) ? carepb::Wait::RECEIVE : wait.step();
+    std::optional<Duration>& stood_at = stood_at_[work];
     // A replica that has stood still does so until it advances itself, whatever others do.
-    if (is_of_follower && starved_at_ && is_recent(starved_at_) &&
-        std::chrono::milliseconds(wait.waited_ms()) > now - *starved_at_ + kStallMax) {
-      wait.set_step(carepb::Wait::RECEIVE);
+    if (is_recent(stood_at) &&
+        std::chrono::milliseconds(wait.waited_ms()) > now - stood_at.value_or(now) + kStallMax) {
+      wait.set_step(work);
       wait.clear_others_advance();
     }
     if (!StandsStill(wait)) continue;
-    stalled_at_ = now;
-    if (is_of_follower) starved_at_ = now;
+    stalled_at_ = stood_at = now;
     if (wait.step() == carepb::Wait::COMMIT) distrusted_until_ = now + kDistrustTime;
   }
   health.set_was_stalled(is_recent(stalled_at_));

@@ -10,6 +10,7 @@
 // Thread-safety: safe.
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <functional>
 #include <map>
@@ -92,7 +93,7 @@ class HealthWatch {
   // Only the thread of the rounds uses these.
   StoreWaits replicas_{parts_.check.store, parts_.transport, parts_.check.clock};
   std::optional<Duration> stalled_at_;  // when work last stood still
-  std::optional<Duration> starved_at_;  // when a replica last got nothing from its leader
+  std::array<std::optional<Duration>, carepb::Wait::Step_ARRAYSIZE> stood_at_;  // for each step
   Duration awake_since_ = parts_.check.clock.Now();
   Duration measured_at_ = awake_since_;
   std::map<StoreId, int> fitter_rounds_;  // in a row

@@ -74,6 +74,10 @@ void SelfCheck::Probe(Executor& thread) {
   }
   const absl::Status saved = parts_.file.Save();
   parts_.monitor.Report(parts_.save_job, saved);
+  if (parts_.kv != nullptr) {
+    const lsm::Statistics engine = parts_.kv->GetStatistics();
+    is_engine_busy_ = engine.immutable_memtables > 0 || engine.pending_compaction_bytes > 0;
+  }
   carepb::Health found;
   found.set_disk_error(PublicText(saved, parts_.directory));
   std::error_code error;  // A broken disk has made the save fail, too.

@@ -24,12 +24,15 @@ class SelfCheck {
     Monitor& monitor;
     const Clock& clock;
     std::string directory;
+    lsm::DB* kv = nullptr;  // may be null if the server writes little
   };
 
   explicit SelfCheck(Parts parts);
 
   // Returns what the server knows without asking others. It does not block.
   carepb::Health Measure() const;
+  // Returns whether the kv engine has memtables to flush, or tables to compact.
+  bool IsEngineBusy() const { return is_engine_busy_; }
 
  private:
   void Probe(Executor& thread);
@@ -39,6 +42,7 @@ class SelfCheck {
   const std::shared_ptr<std::atomic<Duration>> actor_asked_at_ =
       std::make_shared<std::atomic<Duration>>(Duration(0));
   Duration lacks_descriptors_until_{0};  // Only the thread uses it.
+  std::atomic<bool> is_engine_busy_ = false;
   mutable Mutex mutex_;
   carepb::Health probed_ ABSL_GUARDED_BY(mutex_);
   const std::unique_ptr<Executor> thread_ = MakeThreadExecutor({.name = "disk-probe"});

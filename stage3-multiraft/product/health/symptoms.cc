@@ -14,8 +14,6 @@ namespace {
 constexpr uint64_t kSyncMillisMax = 500;
 // A sync that takes less than this is never slow.
 constexpr uint64_t kSlowSyncMillisMin = 100;
-// Work may wait for its turn for this long, and a snapshot needs this long to get going.
-constexpr uint64_t kTurnMillisMax = 30'000;
 // A scheduler follows a jump of its clock by up to a minute (scheduler/service/date.h).
 constexpr int64_t kTimestampLeadMillisMax = 90'000;
 
@@ -215,8 +213,8 @@ bool StandsStill(const carepb::Wait& wait) {
   const bool is_snapshot = wait.step() == carepb::Wait::SNAPSHOT;
   // Snapshots are sent one after the other, at a limited rate. So their queue may be of any length.
   if (is_snapshot && wait.others_advance()) return false;
-  if (is_snapshot || wait.others_advance()) return wait.waited_ms() > kTurnMillisMax;
-  return std::cmp_greater(wait.waited_ms(), kStallMax.count());
+  const auto limit = is_snapshot || wait.others_advance() ? kTurnMax : kStallMax;
+  return std::cmp_greater(wait.waited_ms(), limit.count());
 }
 
 void CompareWithOthers(carepb::Health& own, const HealthMap& others) {

@@ -15,8 +15,12 @@ namespace tinykv::care {
 
 // A server does not work if it, its disk or some of its work has stood still for this long.
 inline constexpr std::chrono::milliseconds kStallMax = std::chrono::seconds(5);
+// Work may wait for its turn for this long, and a snapshot needs this long to get going.
+inline constexpr std::chrono::milliseconds kTurnMax = std::chrono::seconds(30);
 // A clock is wrong if it differs from most others by more than this.
 inline constexpr int64_t kClockErrorMillisMax = 30'000;
+// A larger date is nonsense.
+inline constexpr uint64_t kUnixMillisMax = uint64_t{1} << 45;
 // The actor of the store has this name in a carepb::Wait.
 inline constexpr char kRaftActor[] = "raft";
 // A leader's lease is safe only if its followers have the same value of this carepb::Setting.

@@ -26,7 +26,9 @@ void AddBacklogsOfFollowers(const raftstore::Peer& leader, std::vector<Backlog>&
   for (const auto& [id, progress] : leader.core().progress()) {
     const metapb::Peer* const follower = raftstore::FindPeer(leader.region(), id);
     if (follower == nullptr || id == leader.self().id()) continue;
-    const bool has_snapshot = progress.state() == raft::Progress::State::kSnapshot;
+    // The state changes only when the snapshot is built.
+    const bool has_snapshot = progress.state() == raft::Progress::State::kSnapshot ||
+                              progress.next() <= log.last_included().index;
     const auto add = [&](carepb::Wait::Step step, raft::Index done, raft::Index due) {
       if (done < due)
         found.push_back({step, follower->store_id(), leader.region_id(), done, due, has_snapshot});
@@ -63,9 +65,10 @@ uint64_t EntriesOfLearners(const raftstore::Peers& peers) {
 std::vector<Backlog> BacklogsOf(const raftstore::Peers& peers) {
   std::vector<Backlog> found;
   for (const auto& [region, peer] : peers) {
-    const raft::Index committed = peer->core().log().committed();
-    if (peer->applied().index < committed) {
-      found.push_back({carepb::Wait::APPLY, 0, region, peer->applied().index, committed});
+    const raft::RaftLog& log = peer->core().log();
+    if (const raft::Index applied = peer->applied().index; applied < log.committed()) {
+      const bool installs = applied < log.last_included().index;
+      found.push_back({carepb::Wait::APPLY, 0, region, applied, log.committed(), installs});
     }
     if (peer->core().role() == raft::Role::kLeader) AddBacklogsOfFollowers(*peer, found);
   }
@@ -81,9 +84,11 @@ std::vector<carepb::Wait> ReplicaWaits::Look(const std::vector<Backlog>& backlog
     const Group work = {one.step == carepb::Wait::SNAPSHOT ? carepb::Wait::RECEIVE : one.step,
                         one.follower};
     const auto old = before.find({work, one.region});
+    // The applier installs a snapshot in one task, for which all regions wait.
+    if (one.step == carepb::Wait::APPLY && one.has_snapshot) caught_up_at_[work] = now;
     // While a follower installs its snapshot, the leader already offers it entries.
-    if (old != before.end() && old->second.backlog.has_snapshot &&
-        old->second.backlog.done == one.done) {
+    if (work.first == carepb::Wait::RECEIVE && old != before.end() &&
+        old->second.backlog.has_snapshot && old->second.backlog.done == one.done) {
       one.step = carepb::Wait::SNAPSHOT;
       one.has_snapshot = true;
     }
@@ -117,11 +122,14 @@ std::vector<carepb::Wait> ReplicaWaits::Look(const std::vector<Backlog>& backlog
   return result;
 }
 
-void StoreWaits::AddTo(carepb::Health& own) {
+void StoreWaits::AddTo(carepb::Health& own, bool is_engine_busy) {
   const Duration now = clock_.Now();
+  if (is_engine_busy) engine_busy_until_ = now + kStallMax;
   const auto count = [&](Flow& flow, TransportCounters::Direction direction, uint64_t entries) {
     const uint64_t bytes = transport_.counters().transfer_bytes[direction]->value() + entries;
-    if (std::exchange(flow.bytes, bytes) != bytes) flow.flows_until = now + kStallMax;
+    // Between two transfers, the sender builds the next snapshot.
+    const Duration pause_max = direction == TransportCounters::kOut ? kTurnMax : kStallMax;
+    if (std::exchange(flow.bytes, bytes) != bytes) flow.flows_until = now + pause_max;
   };
   count(sent_, TransportCounters::kOut, 0);
   count(received_, TransportCounters::kIn, shared_->learned);
@@ -133,6 +141,7 @@ void StoreWaits::AddTo(carepb::Health& own) {
   for (carepb::Wait& wait : waits) {
     wait.set_waited_ms(std::min(wait.waited_ms(), own.awake_ms()));
     if (wait.step() == carepb::Wait::APPLY) {
+      if (now < engine_busy_until_) wait.set_others_advance(true);
       *own.add_waits() = std::move(wait);
       continue;
     }

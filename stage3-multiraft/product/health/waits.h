@@ -29,7 +29,7 @@ struct Backlog {
   uint64_t region = 0;
   raft::Index done = 0;
   raft::Index due = 0;
-  bool has_snapshot = false;  // One is being built or sent.
+  bool has_snapshot = false;  // One is being built, sent or installed.
 };
 
 // Returns the backlogs of a store's peers, and of the followers of those that lead.
@@ -65,7 +65,8 @@ class StoreWaits {
       : store_(store), transport_(transport), clock_(clock) {}
 
   // Adds the waits of the last look, and asks for the next one. Call this once per second.
-  void AddTo(carepb::Health& own);
+  // `is_engine_busy` says whether writes may have to wait for a flush or a compaction.
+  void AddTo(carepb::Health& own, bool is_engine_busy);
   // Tells the waits for snapshots, which the leaders have reported, whether other ones arrive.
   void NoteArrivals(carepb::Health& own) const;
 
@@ -91,6 +92,7 @@ class StoreWaits {
   const std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
   Flow sent_;
   Flow received_;
+  Duration engine_busy_until_{0};
 };
 
 // Thread-safety: safe.

@@ -64,6 +64,16 @@ TEST_F(ReplicaWaitsTest, AFollowerGetsTimeToInstallItsSnapshot) {
   }));
 }
 
+TEST_F(ReplicaWaitsTest, AllRegionsWaitWhileTheApplierInstallsASnapshot) {
+  const auto installing = [](int) {
+    Backlog snapshot = Apply(2, 0);
+    snapshot.has_snapshot = true;
+    return std::vector{Apply(1, 7), snapshot};
+  };
+  EXPECT_FALSE(EverStandsStill(31, installing));
+  EXPECT_TRUE(EverStandsStill(1, installing));
+}
+
 // HeldExecutor runs a task only when it is told to.
 struct HeldExecutor final : Executor {
   void Post(Task task) override { tasks.push_back(std::move(task)); }

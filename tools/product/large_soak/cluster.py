@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import re
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
@@ -21,6 +22,13 @@ STORE_PROGRAM = plans.SERVERS[plans.TRANSACTIONS]
 
 # After its restart, a store may need this time to serve again.
 RECOVERY_SECONDS = 10.0
+
+STALL = re.compile(r'^(\S+) .* problem="(.*)" remedy=".*" cause="?stalled"?$', re.MULTILINE)
+
+
+def stalls_in(log: str) -> list[str]:
+    """Returns the time and text of each finding in a scheduler's log with the cause `stalled`."""
+    return [f"{at} {problem}" for at, problem in STALL.findall(log)]
 
 
 class Cluster(harness.Cluster):
@@ -113,6 +121,10 @@ class Cluster(harness.Cluster):
             if not any("problem" in finding for finding in found):
                 found.append({"problem": str(error)})
         return found
+
+    def logged_stalls(self) -> list[str]:
+        """Returns the findings with the cause `stalled` that the scheduler has ever logged."""
+        return stalls_in(self.schedulers[0].log_file.read_text(errors="replace"))
 
     def what_is_not_ready(self) -> str:
         """Returns why a new cluster does not have all its features yet, or ""."""

@@ -33,6 +33,7 @@ from .stream import STREAM_AGREES, Stream
 from .tasks import Missed, Tasks, goal, wait_until
 
 HEALTHY = "doctor finds no problem"
+NEVER_STALLED = "no busy server has counted as stalled"
 
 GIB = 1 << 30
 # The data is in three copies, in Raft logs, in tables that wait for a compaction, in the backups
@@ -268,7 +269,9 @@ class Soak:
                 break
             self.tell(f"waiting until {missed[0].name}: {missed[0].figures}")
             self._tick(SETTLE_PAUSE_SECONDS)
-        self._outcome.verdicts += verdicts
+        stalls = self._cluster.logged_stalls()
+        figures = "; ".join(stalls) or "the scheduler has logged no such finding"
+        self._outcome.verdicts += [*verdicts, Verdict(NEVER_STALLED, not stalls, figures)]
 
     def _judge_cluster(self) -> list[Verdict]:
         cluster = self._cluster

@@ -5,6 +5,7 @@ import zlib
 
 from product.large_soak import placement, schedule
 from product.large_soak.changes import ChangeChecker
+from product.large_soak.cluster import stalls_in
 from product.large_soak.model import Method, Model, Scan, check_scan
 from product.large_soak.placement import Region
 from product.large_soak.shapes import DATA, end_of, escape, make_shapes, unescape
@@ -25,6 +26,13 @@ def write(model, batch, method, end, deletes=False):
     step = model.begin(batch, method, deletes)
     model.end(step, end)
     return step
+
+
+class LogTest(unittest.TestCase):
+    def test_only_the_cause_makes_a_finding_a_stall(self):
+        line = '{} warning a server has a problem problem="{}" remedy="look" cause={}\n'
+        log = line.format("T1", "is stalled", "silent") + line.format("T2", "waits", "stalled")
+        self.assertEqual(stalls_in(log), ["T2 waits"])
 
 
 class ShapesTest(unittest.TestCase):
