@@ -8,6 +8,7 @@
 #include "common/env/coroutine.h"
 #include "common/storage/timestamp.h"
 #include "stage3-multiraft/product/checks/orphans.h"
+#include "stage3-multiraft/product/health/symptoms.h"
 #include "stage3-multiraft/product/ranges/deleted_ranges.h"
 #include "stage3-multiraft/product/recovery/rebuild.h"
 #include "stage3-multiraft/scheduler/cluster_summary.h"
