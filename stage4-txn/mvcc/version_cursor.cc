@@ -24,9 +24,11 @@ absl::Status VersionCursor::Read() {
 }
 
 void VersionCursor::Update() {
-  status_ =
-      iterator_->Valid() ? Annotate(Read(), Concat("key ", Quote(key_))) : iterator_->status();
-  is_valid_ = iterator_->Valid() && status_.ok();
+  is_valid_ = iterator_->Valid();
+  status_ = is_valid_ ? Read() : iterator_->status();
+  if (!is_valid_ || status_.ok()) return;
+  is_valid_ = false;
+  status_ = Annotate(status_, Concat("key ", Quote(key_)));
 }
 
 }  // namespace tinykv::txn

@@ -269,5 +269,20 @@ TEST_F(OwnProtocol, LetsAReaderWithoutTheWriteRolePassButNotDecide) {
   EXPECT_HAS(AllLocks(), "PessimisticLock");
 }
 
+using OnePhaseValues = LocksTest;
+
+TEST_F(OnePhaseValues, AreInTheVersionUpToOneKibibyteAndReadAlike) {
+  for (const size_t size : {0, 255, 256, 1024, 1025}) {
+    const std::string value = Concat("value: '", std::string(size, 'v'), "'");
+    Call(TikvPrewrite, Fields("a", ++timestamp_, value, kOnePhase));
+    EXPECT_EQ(storage_.seen().writes.back().modifies().size(), size <= 1024 ? 1u : 2u);
+    const uint64_t start = ++timestamp_;
+    EXPECT_EQ(Call(TikvPrewrite, Fields("b", start, value, "")), "");
+    EXPECT_EQ(CommitAt("b", start, ++timestamp_), "");
+    EXPECT_EQ(Read("a"), Read("b")) << size;
+    EXPECT_HAS(Read("a"), std::string(size, 'v'));
+  }
+}
+
 }  // namespace
 }  // namespace tinykv::txn

@@ -6,44 +6,9 @@
 
 #include "common/base/status.h"
 #include "common/storage/region_error.h"
-#include "stage4-txn/mvcc/mvcc_writer.h"
-#include "stage4-txn/txn/key_commands.h"
 
 namespace tinykv::txn {
 namespace {
-
-// Returns the locks that `request` asks for, without what a version does not need. This costs less
-// than to decode them.
-std::vector<LockedKey> LocksOf(const kvrpcpb::PrewriteRequest& request) {
-  std::vector<LockedKey> locks;
-  locks.reserve(request.mutations_size());
-  for (const kvrpcpb::Mutation& mutation : request.mutations()) {
-    LockRecord lock = {.kind = KindOf(mutation.op()), .start = request.start_version()};
-    const bool is_short = mutation.value().size() <= kShortValueBytesMax;
-    if (is_short && mutation.op() == kvrpcpb::Op::Put) lock.short_value = mutation.value();
-    locks.push_back({mutation.key(), std::move(lock)});
-  }
-  return locks;
-}
-
-// Returns the versions that replace `locks`, which are the locks in `writes`.
-WriteSet VersionsFor(const std::vector<LockedKey>& locks, const WriteSet& writes,
-                     uint64_t commit_timestamp) {
-  WriteSet versions;
-  for (const Modify& modify : writes.modifies()) {
-    if (modify.column_family == ColumnFamily::kLock) continue;
-    versions.Put(modify.column_family, modify.key, modify.value);
-  }
-  MvccWriter writer;
-  for (const auto& [key, lock] : locks) writer.Commit(key, lock, commit_timestamp);
-  const WriteSet commit = std::move(writer).Take();
-  for (const Modify& modify : commit.modifies()) {
-    // The locks were never written, so they need no deletion.
-    if (modify.type == Modify::Type::kDelete) continue;
-    versions.Put(modify.column_family, modify.key, modify.value);
-  }
-  return versions;
-}
 
 // The error has no kind, because TiKV's Rust client gives up on a busy server.
 absl::Status NoCommitTimestamp() {
@@ -74,11 +39,11 @@ asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& con
     TKV_CO_RETURN_IF_ERROR(TagLocks(plan_.tags, locks));
     co_return co_await CommandStorage::Write(context, std::move(locks));
   }
-  const std::vector<LockedKey> locked = LocksOf(request_);
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
   const kvrpcpb::Context kept = context;  // `context` is valid only until the first wait.
   std::vector<std::string> keys;
-  for (const LockedKey& one : locked) keys.push_back(one.key);
+  keys.reserve(request_.mutations_size());
+  for (const kvrpcpb::Mutation& mutation : request_.mutations()) keys.push_back(mutation.key());
   const uint64_t start = request_.start_version();
   // A reader with a later timestamp arrives after this, and finds the keys here or their versions.
   const PendingCommits::Entry pending = commits_.Add(std::move(keys), start);
@@ -97,7 +62,8 @@ asio::awaitable<absl::Status> OnePhaseStorage::Write(const kvrpcpb::Context& con
     TKV_CO_RETURN_IF_ERROR(TagLocks(plan_.tags, locks));
     co_return co_await CommandStorage::Write(kept, std::move(locks));
   }
-  WriteSet versions = VersionsFor(locked, locks, *timestamp);
+  WriteSet versions = std::move(locks);
+  TKV_CO_RETURN_IF_ERROR(ReplaceLocksByVersions(request_, *timestamp, versions));
   for (std::string& key : plan_.replaced_locks)
     versions.Delete(ColumnFamily::kLock, std::move(key));
   absl::Status status = co_await CommandStorage::Write(kept, std::move(versions));

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "common/base/status.h"
+#include "stage4-txn/mvcc/mvcc_writer.h"
+#include "stage4-txn/txn/key_commands.h"
 #include "stage4-txn/txn/key_errors.h"
 
 namespace tinykv::txn {
@@ -32,7 +34,45 @@ absl::StatusOr<std::optional<LockedKey>> LockEndedBy(const MvccReader& reader,
   return LockedKey{std::move(version->key), *std::move(lock)};
 }
 
+// A version of a one-phase commit contains a value of up to this size. It has had no lock, so it
+// saves a write and a read, and costs no second copy.
+constexpr size_t kInlinedValueBytesMax = 1024;
+
 }  // namespace
+
+absl::Status ReplaceLocksByVersions(const kvrpcpb::PrewriteRequest& request,
+                                    uint64_t commit_timestamp, WriteSet& writes) {
+  RemoveWritesIf(writes, [](const Modify& modify) {
+    return modify.column_family == ColumnFamily::kLock ||
+           (IsPutInto(ColumnFamily::kDefault, modify) &&
+            modify.value.size() <= kInlinedValueBytesMax);
+  });
+  for (const kvrpcpb::Mutation& mutation : request.mutations()) {
+    const std::string& value = mutation.value();
+    LockRecord lock = {.kind = KindOf(mutation.op()), .start = request.start_version()};
+    const bool is_inlined = lock.kind == RecordKind::kPut && value.size() <= kInlinedValueBytesMax;
+    if (is_inlined && value.size() <= kShortValueBytesMax) lock.short_value = value;
+    MvccWriter writer;
+    writer.Commit(mutation.key(), lock, commit_timestamp);
+    WriteSet commit = std::move(writer).Take();
+    for (Modify& modify : ModifiesOf(commit)) {
+      // The lock was never written, so it needs no deletion.
+      if (modify.type == Modify::Type::kDelete) continue;
+      // The exercise may rely on the limit for the values in locks.
+      if (is_inlined && !lock.short_value && modify.column_family == ColumnFamily::kWrite) {
+        TKV_ASSIGN_OR_RETURN(WriteRecord version, DecodeWrite(modify.value));
+        version.short_value = value;
+        modify.value = Encode(version);
+      }
+      ModifiesOf(writes).push_back(std::move(modify));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void RemoveWritesIf(WriteSet& writes, absl::FunctionRef<bool(const Modify&)> is_needless) {
+  std::erase_if(ModifiesOf(writes), is_needless);
+}
 
 int CountLockChanges(const WriteSet& writes) {
   return static_cast<int>(

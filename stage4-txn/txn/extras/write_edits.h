@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "common/storage/write_set.h"
 #include "stage4-txn/mvcc/mvcc_reader.h"
@@ -14,6 +15,11 @@ namespace tinykv::txn {
 int CountLockChanges(const WriteSet& writes);
 
 void AppendWrites(WriteSet more, WriteSet& writes);
+void RemoveWritesIf(WriteSet& writes, absl::FunctionRef<bool(const Modify&)> is_needless);
+
+// Turns a prewrite into a one-phase commit. REQUIRES: `writes` lock exactly the keys of `request`.
+absl::Status ReplaceLocksByVersions(const kvrpcpb::PrewriteRequest& request,
+                                    uint64_t commit_timestamp, WriteSet& writes);
 
 // LockTags are the optional fields that a prewrite gives its locks. 0 means none.
 struct LockTags {
