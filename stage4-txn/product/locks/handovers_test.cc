@@ -51,6 +51,37 @@ TEST_F(Handover, NeedsNoWrite) {
   EXPECT_HAS(Read("a"), "v20");
 }
 
+TEST_F(Handover, IsReleasedWithoutAWrite) {
+  HandOver();
+  EXPECT_EQ(Unlock(20), "");
+  EXPECT_EQ(AllLocks(), "");
+  Pass(1000);
+  EXPECT_EQ(storage_.seen().writes.size(), writes_);
+}
+
+TEST_F(Handover, LeavesNoTombstoneAfterAOnePhaseCommit) {
+  HandOver();
+  EXPECT_HAS(PutLocked("a", 20, kOnePhase), "one_pc_commit_ts");
+  ASSERT_EQ(storage_.seen().writes.back().modifies().size(), 1u);
+  EXPECT_EQ(AllLocks(), "");
+  EXPECT_HAS(Read("a"), "v20");
+}
+
+TEST_F(Handover, IsDeletedIfAFailedWriteHasStoredIt) {
+  HandOver();
+  const std::string key = EncodeBytes("a");
+  const std::string lock = Encode(
+      LockRecord{.kind = RecordKind::kLock, .start = 20, .primary = "a", .for_update_ts = 20});
+  storage_.Fail(grading::ModelStorage::Call::kWrite, ServerIsBusy("the outcome is unknown"));
+  EXPECT_HAS(
+      Call(&Handlers::KvTxnHeartBeat, "primary_lock: 'a' start_version: 20 advise_lock_ttl: 900"),
+      "unknown");
+  storage_.content()[{ColumnFamily::kLock, key}] = lock;
+  storage_.Fail(grading::ModelStorage::Call::kWrite, absl::OkStatus());
+  EXPECT_EQ(Unlock(20), "");
+  EXPECT_EQ(AllLocks(), "");
+}
+
 TEST_F(Handover, AllLocksOfARepeatableTransactionBeginInMemory) {
   const std::string request =
       "key: 'b' primary_lock: 'b' start_version: 20 is_repeatable: true more_keys: ";

@@ -7,6 +7,7 @@
 
 #include "common/base/limit.h"
 #include "common/base/status.h"
+#include "stage4-txn/txn/extras/write_edits.h"
 
 namespace tinykv::txn {
 namespace {
@@ -18,6 +19,11 @@ auto PlaceIn(auto& table, std::string_view key) {
   const auto at =
       std::ranges::partition_point(table, [key](const auto& held) { return held->key < key; });
   return std::pair(at, at != table.end() && (*at)->key == key);
+}
+
+// Returns whether the key of `lock` has no stored lock in the region and the term of `context`.
+bool IsOnlyInMemory(const HeldLock& lock, const kvrpcpb::Context& context) {
+  return !lock.may_be_stored && lock.region == context.region_id() && lock.term == context.term();
 }
 
 // MergedLockIterator shows the stored locks and those in memory.
@@ -132,11 +138,14 @@ asio::awaitable<absl::Status> MemoryLocks::Write(const kvrpcpb::Context& context
   std::vector<std::string> keys;
   if (size_ > 0) {
     const auto table = Current();
-    for (const Modify& modify : writes.modifies()) {
-      if (modify.column_family == ColumnFamily::kLock && PlaceIn(*table, modify.key).second) {
-        keys.push_back(modify.key);
-      }
-    }
+    RemoveWritesIf(writes, [&](const Modify& modify) {
+      if (modify.column_family != ColumnFamily::kLock) return false;
+      const auto [at, is_held] = PlaceIn(*table, modify.key);
+      if (!is_held) return false;
+      keys.push_back(modify.key);
+      if (modify.type == Modify::Type::kPut) (*at)->may_be_stored = true;
+      return IsOnlyInMemory(**at, context);
+    });
   }
   if (keys.empty()) return storage_.Write(context, std::move(writes));
   return WriteAndErase(context, std::move(writes), std::move(keys));
@@ -156,8 +165,13 @@ uint64_t MemoryLocks::Hold(const kvrpcpb::Context& read, const WriteSet& locks) 
   for (const Modify& modify : locks.modifies()) {
     auto [at, is_held] = PlaceIn(table, modify.key);
     if (!is_held) at = table.emplace(at);
-    *at = std::make_shared<Entry>(
-        Entry{modify.key, modify.value, read.region_id(), read.term(), group});
+    auto entry = std::make_shared<Entry>();
+    entry->key = modify.key;
+    entry->record = modify.value;
+    entry->region = read.region_id();
+    entry->term = read.term();
+    entry->group = group;
+    *at = std::move(entry);
   }
   Publish(std::move(table));
   return group;
@@ -206,7 +220,7 @@ void MemoryLocks::Publish(Table table) {
 asio::awaitable<absl::Status> MemoryLocks::WriteAndErase(const kvrpcpb::Context& context,
                                                          WriteSet writes,
                                                          std::vector<std::string> keys) {
-  TKV_CO_RETURN_IF_ERROR(co_await storage_.Write(context, std::move(writes)));
+  if (!writes.empty()) TKV_CO_RETURN_IF_ERROR(co_await storage_.Write(context, std::move(writes)));
   Erase(keys);
   co_return absl::OkStatus();
 }

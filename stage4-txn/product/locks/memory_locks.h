@@ -7,6 +7,8 @@
 //   2. A stored lock hides the one in memory.
 //   3. A successful write of a key's lock removes the one in memory.
 //
+// The deletion of a lock that was never stored does not reach the storage below.
+//
 // Thread-safety: safe.
 #pragma once
 
@@ -33,6 +35,8 @@ class MemoryLocks final : public Storage {
     uint64_t region = 0;
     uint64_t term = 0;
     uint64_t group = 0;
+    mutable std::atomic<bool> may_be_stored =
+        false;  // A write may take effect after it has failed.
   };
   using Table = std::vector<std::shared_ptr<const Entry>>;  // sorted by key
 
