@@ -7,6 +7,7 @@
 #include "stage3-multiraft/product/upgrades/format_level.h"
 #include "stage4-txn/product/locks/memory_locks.h"
 #include "stage4-txn/product/ranges/history_calls.h"
+#include "stage4-txn/product/scale/changed_keys.h"
 #include "stage4-txn/product/scale/ingesting_storage.h"
 #include "stage4-txn/product/scale/unchanged_regions.h"
 #endif
@@ -72,8 +73,10 @@ StorageChain MakeStorageChain(const StoreParts& parts) {
   chain.unchanged = AddOnTop<UnchangedRegions>(
       chain, parts.new_timestamp, config.txn.manual_gc ? Duration(0) : config.txn.keep_versions);
   // Without a scheduler, nothing changes old versions.
-  if (parts.store != nullptr)
+  if (parts.store != nullptr) {
     chain.history = AddOnTop<HistoryGuard>(chain, BreaksOfScheduler(parts));
+    chain.changed = AddOnTop<ChangedKeys>(chain, *chain.history);
+  }
   chain.locks = AddOnTop<MemoryLocks>(chain);
 #endif
   return chain;

@@ -10,15 +10,16 @@
 //     3. RecentCommits     remembers the last commits for change streams.
 //   In MakeStorageChain(), and only in the product (product/locks/, ranges/, scale/):
 //     4. MemoryLocks       adds the pessimistic locks that are not stored yet.
-//     5. HistoryGuard      knows where old versions were deleted or restored.
-//     6. UnchangedRegions  lets garbage collection skip regions without writes.
-//     7. IngestingStorage  turns a large one-phase commit into sorted tables.
+//     5. ChangedKeys       knows at which keys a prewrite need not search for a conflict.
+//     6. HistoryGuard      knows where old versions were deleted or restored.
+//     7. UnchangedRegions  lets garbage collection skip regions without writes.
+//     8. IngestingStorage  turns a large one-phase commit into sorted tables.
 //   In StoreServer::client_storage() of the earlier stages:
-//     8. AddressingStorage adds the leader's address to the error "not leader".
-//     9. SampledStorage    samples the keys, so that a busy region can be split.
-//    10. RaftStorage       replicates.
+//     9. AddressingStorage adds the leader's address to the error "not leader".
+//    10. SampledStorage    samples the keys, so that a busy region can be split.
+//    11. RaftStorage       replicates.
 //
-// A store without a scheduler lacks 5, 7 and 9.
+// A store without a scheduler lacks 5, 6, 8 and 10.
 #pragma once
 
 #include <memory>
@@ -29,6 +30,7 @@
 
 namespace tinykv::txn {
 
+class ChangedKeys;
 class HistoryGuard;
 class IngestingStorage;
 class MemoryLocks;
@@ -38,6 +40,7 @@ struct StorageChain {
   Storage* top = nullptr;  // the storage for TxnHandlers
   // These are null if the store lacks them.
   MemoryLocks* locks = nullptr;
+  ChangedKeys* changed = nullptr;
   HistoryGuard* history = nullptr;
   UnchangedRegions* unchanged = nullptr;
   IngestingStorage* ingesting = nullptr;

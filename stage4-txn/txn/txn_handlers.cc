@@ -194,10 +194,16 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
     if (may_tag.ok()) storage.plan().tags = {.min_commit_ts = pushable, .txn_size = rules.txn_size};
   }
   Prewriter prewriter(request, rules, locks_.get(), storage);
+  kvrpcpb::Context leader;
   const auto around = [&](const MvccReader& reader,
                           CommandRunner::Decide decide) -> absl::StatusOr<WriteSet> {
     TKV_RETURN_IF_ERROR(CheckLockAt(request.start_version()));
-    TKV_ASSIGN_OR_RETURN(WriteSet optimistic, decide(reader));
+    std::unique_ptr<StorageReader> recent;
+    if (history_extension_ != nullptr) {
+      leader = storage.reader().context();
+      recent = history_extension_->ViewSince(storage.reader(), leader, request.start_version());
+    }
+    TKV_ASSIGN_OR_RETURN(WriteSet optimistic, decide(recent ? MvccReader(*recent) : reader));
     TKV_ASSIGN_OR_RETURN(WriteSet writes, prewriter.Complete(reader, std::move(optimistic)));
     TKV_RETURN_IF_ERROR(storage.CheckEarlier(reader, writes));
     if (async) TKV_RETURN_IF_ERROR(async->CheckEarlier(reader, writes));
@@ -218,6 +224,8 @@ asio::awaitable<absl::StatusOr<DetailedPrewrite>> TxnHandlers::KvPrewriteInDetai
     CountConflictAt(result.refusals[0].key);
   }
   if (storage.has_committed()) ++committed_transactions_;
+  if (storage.has_committed() && history_extension_ != nullptr)
+    history_extension_->NoteNewTimestamp(leader, storage.commit_timestamp());
   if (async && result.refusals.empty()) {
     TKV_CO_ASSIGN_OR_RETURN(result.min_commit_ts, async->MinCommitTimestamp());
   }
@@ -314,25 +322,20 @@ asio::awaitable<KeyResult> TxnHandlers::RunForKeys(const kvrpcpb::Context& conte
 }
 
 absl::StatusOr<WriteSet> TxnHandlers::KeepVersions(const MvccReader& reader, WriteSet writes) {
-  std::set<const Modify*> dropped;
+  std::set<std::string> dropped;
   for (const Modify& modify : writes.modifies()) {
     if (modify.column_family != ColumnFamily::kWrite) continue;
     const absl::StatusOr<WriteRecord> record = DecodeWrite(modify.value);
     if (!record.ok() || record->kind != RecordKind::kRollback) continue;
     TKV_ASSIGN_OR_RETURN(const VersionKey version, DecodeVersionKey(modify.key));
     TKV_ASSIGN_OR_RETURN(const auto old, reader.GetRecord(version));
-    if (old && old->kind != RecordKind::kRollback) dropped.insert(&modify);
+    if (old && old->kind != RecordKind::kRollback) dropped.insert(modify.key);
   }
   if (dropped.empty()) return writes;
-  WriteSet kept;
-  for (const Modify& modify : writes.modifies()) {
-    if (modify.type == Modify::Type::kDelete) {
-      kept.Delete(modify.column_family, modify.key);
-    } else if (!dropped.contains(&modify)) {
-      kept.Put(modify.column_family, modify.key, modify.value);
-    }
-  }
-  return kept;
+  RemoveWritesIf(writes, [&](const Modify& modify) {
+    return modify.column_family == ColumnFamily::kWrite && dropped.contains(modify.key);
+  });
+  return writes;
 }
 
 asio::awaitable<absl::StatusOr<kvrpcpb::ResolveLockResponse>> TxnHandlers::CheckAndResolveLock(

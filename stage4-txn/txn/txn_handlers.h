@@ -35,6 +35,7 @@
 #include "stage4-txn/txn/extras/async_extension.h"
 #include "stage4-txn/txn/extras/collected_storage.h"
 #include "stage4-txn/txn/extras/command_storage.h"
+#include "stage4-txn/txn/extras/history_extension.h"
 #include "stage4-txn/txn/extras/lock_extension.h"
 #include "stage4-txn/txn/extras/one_phase.h"
 #include "stage4-txn/txn/extras/pending_commits.h"
@@ -179,6 +180,8 @@ class TxnHandlers final {
   void set_serializable_extension(SerializableExtension& extension) {
     serializable_extension_ = &extension;
   }
+  // Lets prewrites save seeks. This has the same requirements.
+  void set_history_extension(HistoryExtension& extension) { history_extension_ = &extension; }
   PendingCommits& pending_one_phase_commits() { return commits_; }
 
   // Returns how many prewrites have met a lock or a later write of another transaction.
@@ -219,6 +222,7 @@ class TxnHandlers final {
   const std::unique_ptr<LockExtension> locks_;               // may be null
   AsyncExtension* async_extension_ = nullptr;                // may be null
   SerializableExtension* serializable_extension_ = nullptr;  // may be null
+  HistoryExtension* history_extension_ = nullptr;            // may be null
   CommandStorage command_storage_{collected_, locks_.get()};
   CommandRunner command_runner_{command_storage_, latches_};
   // These two members are for KvResolveLock(). They keep the invariants above.

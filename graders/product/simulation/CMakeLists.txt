@@ -63,6 +63,7 @@ tinykv_test(simulation_test
     watches/course_watches.cc
     watches/record_watch.cc
     watches/running_stores.cc
+    watches/seek_watch.cc
     watches/traffic.cc
   DEPENDS client_watch common_ctl grader_task history_check sim sql_model stage4_program store_watch tinykv_allocator
   LABELS simulation

@@ -7,6 +7,7 @@
 #include "common/env/coroutine.h"
 #include "stage2-raftkv/server/store_server.h"
 #include "stage3-multiraft/server/care.h"
+#include "stage4-txn/product/scale/changed_keys.h"
 #include "stage4-txn/product/scale/ingesting_storage.h"
 #include "stage4-txn/product/scale/unchanged_regions.h"
 
@@ -23,6 +24,7 @@ LargeData::LargeData(const StoreParts& parts, const StorageChain& storages, TxnH
               std::bind_front(&HandlerRunner::CheckOpen, &parts.server.runner())),
       collector_(parts.metrics.AddCollector([this](MetricSink& sink) { Collect(sink); })) {
   if (parts.store == nullptr) return;
+  handlers.set_history_extension(*storages.changed);
   deleter_.emplace(RangeDeleter::Parts{.caller = caller_,
                                        .guard = *storages.history,
                                        .key_bytes_max = parts.config.limits.key_bytes,
@@ -56,6 +58,9 @@ void LargeData::Collect(MetricSink& sink) const {
   const IngestingStorage* const ingesting = storages_.ingesting;
   sink.Counter("tinykv_txn_ingested_total", "Transactions that were written as sorted tables.",
                ingesting != nullptr ? static_cast<double>(ingesting->ingested()) : 0);
+  const ChangedKeys* const changed = storages_.changed;
+  sink.Counter("tinykv_txn_saved_seeks_total", "Written keys that needed no search for a conflict.",
+               changed != nullptr ? static_cast<double>(changed->saved_seeks()) : 0);
   sink.Counter("tinykv_txn_gc_skipped_total", "Regions that a garbage collection has skipped.",
                static_cast<double>(storages_.unchanged->skipped()));
 }

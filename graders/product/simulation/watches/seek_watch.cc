@@ -1,0 +1,13 @@
+// This file replaces OnSavedSeek(), and so compares each answer of ChangedKeys with the engine's.
+#include "common/base/check.h"
+#include "stage4-txn/mvcc/version_cursor.h"
+#include "stage4-txn/product/scale/changed_keys.h"
+
+namespace tinykv::txn {
+
+void OnSavedSeek(StorageReader& engine, const std::string& key, uint64_t start) {
+  const VersionCursor newest(engine, key, UINT64_MAX);
+  TKV_CHECK((!newest.Valid() || newest.timestamp() < start) && "a saved seek hides a conflict");
+}
+
+}  // namespace tinykv::txn
