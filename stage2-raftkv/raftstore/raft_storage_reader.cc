@@ -7,6 +7,7 @@
 #include "common/storage/region_error.h"
 #include "stage1-standalone/engine_access.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
+#include "stage2-raftkv/raftstore/read_counts.h"
 #include "stage2-raftkv/raftstore/region.h"
 
 namespace tinykv {
@@ -63,6 +64,7 @@ class RegionReader final : public StorageReader {
 
   absl::StatusOr<std::optional<std::string>> Get(ColumnFamily column_family,
                                                  std::string_view key) override {
+    raftstore::ReadCountsOfProcess().gets.Add();
     TKV_RETURN_IF_ERROR(Covers(key));
     auto value = kv_.Get({.snapshot = snapshot_.get()}, EngineId(column_family), key);
     if (!value.ok()) return RetryAfterDamage(value.status(), region());
@@ -71,6 +73,7 @@ class RegionReader final : public StorageReader {
 
   std::unique_ptr<StorageIterator> NewIterator(ColumnFamily column_family,
                                                const IterateOptions& options) override {
+    raftstore::ReadCountsOfProcess().iterators.Add();
     // The iterator needs the narrower of the region's bounds and the requested bounds.
     std::string lower = std::max(options.lower_bound.value_or(""), region().start_key());
     std::optional<std::string> upper = raftstore::EndOf(region());

@@ -25,6 +25,7 @@
 #include "stage2-raftkv/raftstore/extras/backup.h"
 #include "stage2-raftkv/raftstore/extras/record_purpose.h"
 #include "stage2-raftkv/raftstore/raft_storage.h"
+#include "stage2-raftkv/raftstore/read_counts.h"
 #include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/server/backup_handler.h"
 #include "stage2-raftkv/server/kept_file.h"
@@ -532,6 +533,11 @@ void StoreServer::Collect(MetricSink& sink) {
   CollectEngineMetrics(kv_->GetStatistics(), sink, kv_names_);
   if (!sink.wants_details()) return;  // The store's actor would have to list all regions.
   check_handler_->Collect(sink);
+  const raftstore::ReadCounts& reads = raftstore::ReadCountsOfProcess();
+  sink.Counter("tinykv_store_gets_total", "Keys that requests have looked up in the engine.",
+               static_cast<double>(reads.gets.value()));
+  sink.Counter("tinykv_store_iterators_total", "Iterators that requests have opened in the engine.",
+               static_cast<double>(reads.iterators.value()));
   sink.Gauge("tinykv_store_stopped",
              "1 if an error has stopped the store, else 0; /status says which.",
              store_->status().ok() ? 0 : 1);
