@@ -26,15 +26,15 @@ def peak_memory_bytes(pid: int) -> int:
     return field(pid, "status", "VmHWM") * 1024
 
 
-def family_seconds(pids: Iterable[int]) -> float:
-    """Returns the processor time of some processes and their children, also of those that ended."""
-    parents, ticks = set(pids), 0
+def seconds_by_family(pids: Iterable[int]) -> dict[int, float]:
+    """Returns the processor time of each process with its children, also those that have ended."""
+    ticks = dict.fromkeys(pids, 0)
     for pid in (int(name) for name in os.listdir("/proc") if name.isdigit()):
         with contextlib.suppress(OSError):
             fields = stat_fields(pid)
-            if pid in parents or int(fields[1]) in parents:
-                ticks += sum(map(int, fields[11:15]))
-    return ticks / os.sysconf("SC_CLK_TCK")
+            if (head := pid if pid in ticks else int(fields[1])) in ticks:
+                ticks[head] += sum(map(int, fields[11:15]))
+    return {pid: count / os.sysconf("SC_CLK_TCK") for pid, count in ticks.items()}
 
 
 def thread_seconds(pids: Iterable[int]) -> dict[str, float]:

@@ -49,6 +49,7 @@ class Arena(Cluster):
         tls: bool = False,
         raw_port: bool = False,
         stage: int | None = None,
+        store_flags: Sequence[str] = (),
     ) -> None:
         """Starts the servers from the folder `programs`. Their data and logs are in `folder`.
 
@@ -68,7 +69,7 @@ class Arena(Cluster):
         scheduler.flags += [scheduled.RAW_PORT_FLAG, 1] if raw_port else []
         self.address = scheduler.raw_address if raw_port else scheduler.address
         self.start(scheduler)
-        self.start(*(self.add_store(*flags, stage=stage) for _ in range(NODES)))
+        self.start(*(self.add_store(*flags, *store_flags, stage=stage) for _ in range(NODES)))
         self.wait_until_healthy()
 
     def connect(self, program: Sequence[str | Path], *more: str) -> Driver:

@@ -18,10 +18,13 @@ LABELS = {
     "rows": "Many clients update different rows",
     "row": "One client updates rows, fast disk",
     "row-slow-sync": "One client updates rows, slow disk",
-    "contended-locked": "64 clients move money between 8 accounts",
+    "contended": "64 clients move money between 8 accounts",
+    "contended-processes": "The 64 clients move money from four processes",
     "counter": "64 clients add to one counter",
-    "orders-locked": "A shop takes orders and payments",
-    "scan": "Clients read 1,000 rows at a time",
+    "orders": "A shop takes orders and payments",
+    "orders-regions": "The shop, in eight regions",
+    "orders-regions-locked": "The shop, in eight regions and with locks",
+    "scan": "Clients read 1,000 rows from a single server",
 }
 
 

@@ -38,11 +38,11 @@ SERVERS = (plans.SERVERS[4], scheduled.PROGRAM, CTL)
 
 # The name, the default, the limits and the meaning of each flag with a number.
 NUMBERS = (
-    ("--seconds", 1, 1, 30, "duration of a round"),
-    ("--rounds", 3, 1, 100, "number of rounds"),
+    ("--seconds", 2, 1, 30, "duration of a round"),
+    ("--rounds", 24, 1, 100, "number of rounds"),
     ("--clients-max", 2048, 1, 8192, "the highest concurrency"),
     ("--keys", 100_000, 1000, 10_000_000, "size of the table of row, rows and scan"),
-    ("--warehouses", 16, 1, 1000, "warehouses of orders"),
+    ("--warehouses", 16, 1, 1000, "warehouses of orders, except in orders-64"),
     ("--records", 1_000_000, 1000, 100_000_000, "records of each of the loads"),
 )
 
@@ -79,7 +79,8 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     add("--only", type=names("--only", ROWS), default=list(ROWS), metavar="ROWS", help="see below")
     text = f"peers, which must exist, or none (default: those of {','.join(PEERS)} that do)"
     add("--against", type=names("--against", [*PEERS, "none"]), metavar="NAMES", help=text)
-    text = f"the older {', '.join(SERVERS)} for transfer and accounts; the targets are for 7bcb23e7"
+    text = f"the older {', '.join(SERVERS)} for transfer and accounts; the targets are for "
+    text += f"7bcb23e7. If DIR has its {GENERATOR}, too, the other rows also measure this build"
     add("--older", type=Path, metavar="DIR", help=text)
     text = "milliseconds between all processes, in each direction (default: 0,1)"
     add("--delays", type=delays, metavar="LIST", help=text)
@@ -139,10 +140,11 @@ def checked_folder(flag: str, folder: Path, programs: Sequence[str]) -> Path:
 def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) -> Job:
     """Finds or builds all programs, and notes their versions."""
     compared = {other for name in options.only for other in ROWS[name].targets}
-    others = {}
+    others, older_generator = {}, None
     if options.older:
         others[OLDER] = checked_folder("--older", options.older, SERVERS)
         note(notes, f"{OLDER}: {version(others[OLDER] / CTL)}")
+        older_generator = generator_of_older(others[OLDER], options.only, notes)
     elif OLDER in compared:
         note(notes, f"skipped {OLDER}: name its programs with --older")
     if options.programs:
@@ -173,15 +175,30 @@ def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) ->
         raise Failure("no row can be measured")
     sizes = {flag[2:].replace("-", "_") for flag, *_ in NUMBERS}
     numbers = {name: getattr(options, name) for name in (*sizes, "concurrency")}
-    return Job(rows, programs / GENERATOR, programs, others, client_go, **numbers)
+    job = Job(rows, programs / GENERATOR, programs, others, client_go, **numbers)
+    return replace(job, older_generator=older_generator)
+
+
+def generator_of_older(folder: Path, rows: list[str], notes: list[str]) -> Path | None:
+    """Returns the generator with the older client library, or notes the rows that miss it."""
+    generator = folder / GENERATOR
+    if generator.is_file() and not is_old(generator):
+        return generator
+    if skipped := [name for name in rows if ROWS[name].workload]:
+        note(notes, f"skipped {OLDER} in {', '.join(skipped)}: {folder} has no recent {GENERATOR}")
+    return None
+
+
+def is_old(generator: Path) -> bool:
+    """Returns whether a generator lacks the workloads and commands of the newer rows."""
+    return "--seed" not in capture([generator, "generate", "--help"])[1]
 
 
 def possible_rows(rows: list[str], generator: Path, notes: list[str]) -> list[str]:
     """Leaves out the rows that need a newer generator or a missing compiler, and notes them."""
-    is_old = "--seed" not in capture([generator, "generate", "--help"])[1]
     newer = [*CLIENT_ROWS, *REGION_ROWS, *(name for name in ROWS if ROWS[name].locks)]
     for applies, affected, reason in (
-        (is_old, newer, f"this {GENERATOR} is too old"),
+        (is_old(generator), newer, f"this {GENERATOR} is too old"),
         (not shutil.which(syncs.COMPILER), list(SLOW_SYNC_ROWS), f"PATH has no {syncs.COMPILER}"),
     ):
         if applies and (skipped := [name for name in rows if name in affected]):
@@ -204,6 +221,8 @@ def publish(
         say(f"\n{delay_ms} ms of delay; the measured round trip is {round_trip:.3f} ms")
         say("\n".join([report.table(results), *report.sync_times(results)]))
         for result in results:
+            for text in report.details(result):
+                say(text)
             lines += [{**line, "round_trip_ms": round_trip} for line in report.lines_of(result)]
     say("\n".join(["", report.LEGEND, *notes]))
     if file:

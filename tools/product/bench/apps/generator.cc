@@ -25,6 +25,7 @@ struct Client {
   Random random;
   Duration end = {};  // After this time, a conflict ends a transaction.
   uint64_t commits = 0;
+  uint64_t attempts = 0;
   std::vector<uint32_t> latencies_us = {};
 };
 
@@ -36,6 +37,7 @@ asio::awaitable<absl::Status> Perform(Client& client, std::variant<Work, KeyRang
   }
   for (Duration limit = kPauseMin;; limit = std::min(2 * limit, kPauseMax)) {
     absl::Status status = co_await client.session.Commit(std::get<Work>(operation));
+    client.attempts += 1 + client.session.TakeRetries();
     if (status.ok()) ++client.commits;
     if (!absl::IsAborted(status) || SystemClock().Now() >= client.end) co_return status;
     const Duration pause(client.random.Between(limit.count() / 2, limit.count()));
@@ -90,7 +92,7 @@ absl::Status Generator::Load(const Workload& workload) {
   return all.errors == 0 ? system_.FinishLoad() : Internal(all.first_error);
 }
 
-absl::StatusOr<LoadResult> Generator::Run(const Workload& workload, RunTimes times) {
+absl::StatusOr<RunResult> Generator::Run(const Workload& workload, RunTimes times) {
   if (sessions_.empty()) return FailedPrecondition("there are no clients");
   const Clock& clock = SystemClock();
   const Duration begin = clock.Now() + times.warm_up;
@@ -116,14 +118,17 @@ absl::StatusOr<LoadResult> Generator::Run(const Workload& workload, RunTimes tim
                                   .goes_on = [&] { return !has_failed && clock.Now() < end; }},
                                  clock, start);
   if (all.errors > 0) return Internal(all.first_error);
-  LoadResult result;
+  RunResult result;
+  LoadResult& measured = result.measured;
   for (const Client& client : clients) {
-    commits_[&workload] += client.commits;
-    std::ranges::copy(client.latencies_us, std::back_inserter(result.latencies_us));
+    result.commits += client.commits;
+    result.attempts += client.attempts;
+    std::ranges::copy(client.latencies_us, std::back_inserter(measured.latencies_us));
   }
-  std::ranges::sort(result.latencies_us);
-  result.operations = result.latencies_us.size();
-  result.seconds = std::chrono::duration<double>(times.measured).count();
+  commits_[&workload] += result.commits;
+  std::ranges::sort(measured.latencies_us);
+  measured.operations = measured.latencies_us.size();
+  measured.seconds = std::chrono::duration<double>(times.measured).count();
   return result;
 }
 

@@ -21,6 +21,13 @@ struct RunTimes {
   Duration measured = {};
 };
 
+struct RunResult {
+  LoadResult measured = {};  // has the operations that have ended in the measured time
+  // These numbers cover the whole run, like the processor time and the counters of the servers.
+  uint64_t commits = 0;
+  uint64_t attempts = 0;
+};
+
 class Generator {
  public:
   // `system` must outlive the generator, and so must all workloads.
@@ -31,9 +38,9 @@ class Generator {
 
   absl::Status Load(const Workload& workload);
 
-  // Runs all clients, and returns the operations that have ended in the measured time. A latency
-  // includes the repetitions after conflicts. Errors: the first other error of an operation.
-  absl::StatusOr<LoadResult> Run(const Workload& workload, RunTimes times);
+  // Runs all clients. A latency includes the repetitions after conflicts.
+  // Errors: the first other error of an operation.
+  absl::StatusOr<RunResult> Run(const Workload& workload, RunTimes times);
 
   // Checks the data against all commits of this workload, including those of other generators.
   // Errors: those of Workload::Check().

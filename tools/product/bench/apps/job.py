@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from ..scale import SLOWEST_RATIO_MIN
@@ -28,6 +28,7 @@ class Row:
     compares_latency: bool = False  # Otherwise it compares rates.
     locks: bool = False  # TinyKV reads the keys that it changes with GetManyForUpdate().
     processes: int = 1  # The clients are divided among this many generators.
+    warehouses: int | None = None  # replaces those of the job
 
 
 ROWS = {
@@ -86,7 +87,9 @@ def like(name: str, difference: str) -> Row:
 CONTENDED = Row("64 clients move money between 8 accounts", {POSTGRES: None}, "accounts", (64,))
 IN_PROCESSES = f"the clients are in {PROCESSES} processes"
 
-# The rows of each of these groups share their servers.
+WAREHOUSE_ROWS = {
+    "orders-64": replace(like("orders", "with 64 warehouses, so fewer conflicts"), warehouses=64)
+}
 CLIENT_ROWS = {
     "rows-processes": replace(like("rows", IN_PROCESSES), processes=PROCESSES),
     "orders-locked": replace(like("orders", f"{OURS} locks the keys that it changes"), locks=True),
@@ -97,7 +100,7 @@ CLIENT_ROWS = {
     ),
     "counter": Row("64 clients add 1 to the same counter", {POSTGRES: None}, "counter", (64,)),
 }
-ROWS |= SERIALIZABLE_ROWS | CLIENT_ROWS
+ROWS |= WAREHOUSE_ROWS | SERIALIZABLE_ROWS | CLIENT_ROWS
 REGION_ROWS = with_locks(
     "orders-regions",
     replace(like("orders", f"split by warehouse into {REGIONS} regions"), workload="warehouses"),
@@ -125,6 +128,14 @@ class Job:
     warehouses: int
     records: int
     concurrency: int | None = None  # replaces the search for the best number of clients
+    older_generator: Path | None = None  # has the client library of OLDER
+
+    def builds(self) -> dict[str, Job]:
+        """Returns a job with the programs of each TinyKV that app-bench can measure."""
+        if self.older_generator is None:
+            return {OURS: self}
+        older = replace(self, generator=self.older_generator, programs=self.others[OLDER])
+        return {OURS: self, OLDER: older}
 
 
 @dataclass(frozen=True)
@@ -138,6 +149,8 @@ class Sample:
     generator_cores: float | None = None
     server_cores: float | None = None
     delay_cores: float | None = None
+    # The commits and their costs (costs.py), including those of the warm-up.
+    totals: Mapping[str, float] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,8 @@
 //   clients COUNT                opens or closes sessions
 //   serializable 0|1             chooses the isolation level of the next runs
 //   locking 0|1                  chooses whether TinyKV locks the keys that it will change
-//   run WORKLOAD WARM_UP_MS MS   answers the operations per second, and their p50 and p99 in ms
+//   run WORKLOAD WARM_UP_MS MS   answers the operations per second, their p50 and p99 in ms, and
+//                                the commits and attempts of the whole run
 //   commits WORKLOAD             answers the number of this generator's commits
 //   check WORKLOAD [COUNT]       fails unless the data is consistent, and has all these commits
 //                                and COUNT of other generators
@@ -75,11 +76,12 @@ absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
     return InvalidArgument("unknown command");
   }
   TKV_ASSIGN_OR_RETURN(
-      const LoadResult result,
+      const RunResult result,
       generator.Run(workload, {.warm_up = std::chrono::milliseconds(warm_up_ms),
                                .measured = std::chrono::milliseconds(measured_ms)}));
-  return Concat(result.OperationsPerSecond(), ' ', result.LatencyMs(0.5), ' ',
-                result.LatencyMs(0.99));
+  const LoadResult& measured = result.measured;
+  return Concat(measured.OperationsPerSecond(), ' ', measured.LatencyMs(0.5), ' ',
+                measured.LatencyMs(0.99), ' ', result.commits, ' ', result.attempts);
 }
 
 absl::Status AnswerLines(const GeneratorFlags& flags) {

@@ -65,6 +65,7 @@ class Servers:
 
     addresses: list[str]
     pids: list[int]
+    cluster: Cluster | None = None  # is set if the servers are ours
 
 
 def find(name: str) -> Path:

@@ -1,14 +1,16 @@
-"""Turns the rounds into medians, ratios and verdicts, and prints them."""
+"""Turns the rounds into medians, quartiles, ratios and verdicts, and prints them."""
 
 from __future__ import annotations
 
+import math
 import statistics
 from collections.abc import Sequence
 from dataclasses import fields
 from typing import Any
 
 from ..scale import verdict
-from .job import OURS, ROWS, SLOW_SYNC_ROWS, Result, Sample
+from . import costs
+from .job import OLDER, OURS, ROWS, SLOW_SYNC_ROWS, Result, Sample
 
 Line = dict[str, Any]
 
@@ -23,9 +25,19 @@ COLUMNS = (
     ("delay", "delay_cores", ".2f"),
     (" ratio", "ratio", ".2f"),
 )
+# The label, the field and the format of each line that says how much the rounds differ.
+SPREADS = (
+    ("per second, quartiles", "ops_per_second_quartiles", ",.0f"),
+    ("ratio, quartiles", "ratio_quartiles", ".2f"),
+    ("ratio, 95 % interval", "ratio_interval", ".2f"),
+    ("processor ratio", "processor_ratio", ".2f"),
+    ("processor ratio, 95 % interval", "processor_ratio_interval", ".2f"),
+)
 LEGEND = """\
 generator, servers, delay: the cores that these processes have used
-ratio: tinykv divided by the system of that line; the median of the rounds"""
+ratio: tinykv divided by the system of that line; the median of the rounds
+processor ratio: the same for the processor time of a commit, so below 1, tinykv needs less
+95 % interval: the confidence interval of such a median; it needs at least 6 rounds"""
 
 
 def lines_of(result: Result) -> list[Line]:
@@ -33,14 +45,17 @@ def lines_of(result: Result) -> list[Line]:
     row = ROWS[result.row]
     common = {"workload": result.row, "delay_ms": result.delay_ms}
     ours = result.samples[OURS]
-    lines: list[Line] = [{**common, "subject": OURS, **medians(ours), "regions": result.regions}]
+    lines: list[Line] = [{**common, "subject": OURS, **summary(ours), "regions": result.regions}]
     if result.sync_ms is not None:
         lines[0]["sync_ms"] = result.sync_ms
-    for other, target in row.targets.items():
+    targets = dict(row.targets)
+    if OLDER in result.samples:
+        targets.setdefault(OLDER, None)
+    for other, target in targets.items():
         line: Line = {**common, "subject": other, "target": target, "verdict": "not measured"}
         theirs = result.samples.get(other, [])
         if theirs:
-            line |= medians(theirs)
+            line |= summary(theirs) | processor_ratio(ours, theirs)
         field = "p50_ms" if row.compares_latency else "ops_per_second"
         # A round in which the other system has finished nothing has no ratio.
         if ratios := [
@@ -50,6 +65,7 @@ def lines_of(result: Result) -> list[Line]:
         ]:
             ratio = statistics.median(ratios)
             line |= {"ratio": ratio, "round_ratios": ratios, "verdict": "no target"}
+            line |= quartiles("ratio", ratios) | interval("ratio", ratios)
             if target is not None:
                 is_met = ratio <= target if row.compares_latency else ratio >= target
                 line["verdict"] = verdict(is_met)
@@ -57,10 +73,45 @@ def lines_of(result: Result) -> list[Line]:
     return lines
 
 
-def medians(samples: Sequence[Sample]) -> Line:
-    """Returns the median of each field that was measured."""
+def summary(samples: Sequence[Sample]) -> Line:
+    """Returns the median of each field that was measured, the quartiles, and the costs."""
     values = {one.name: [getattr(sample, one.name) for sample in samples] for one in fields(Sample)}
-    return {name: statistics.median(found) for name, found in values.items() if None not in found}
+    per_commit = costs.per_commit(values.pop("totals"))
+    line = {name: statistics.median(found) for name, found in values.items() if None not in found}
+    line |= quartiles("ops_per_second", values["ops_per_second"])
+    return {**line, "per_commit": per_commit} if per_commit else line
+
+
+def processor_ratio(ours: Sequence[Sample], theirs: Sequence[Sample]) -> Line:
+    """Compares the processor time of a commit round by round, as the machine's speed drifts."""
+    times = (
+        [costs.per_commit([sample.totals]).get(costs.PROCESSOR) for sample in pair]
+        for pair in zip(ours, theirs, strict=False)
+    )
+    if ratios := [one / their for one, their in times if one and their]:
+        return {"processor_ratio": statistics.median(ratios), **interval("processor_ratio", ratios)}
+    return {}
+
+
+def quartiles(name: str, values: Sequence[float]) -> Line:
+    """Returns a field with the lower and the upper quartile, or none for a single round."""
+    if len(values) < 2:
+        return {}
+    low, _, high = statistics.quantiles(values, method="inclusive")
+    return {f"{name}_quartiles": [low, high]}
+
+
+def interval(name: str, values: Sequence[float]) -> Line:
+    """Returns a field with the median's 95 % confidence interval, or none for too few rounds.
+
+    This is the interval of the sign test, which assumes no distribution: each value is below the
+    true median with a chance of one half.
+    """
+    count, rank = len(values), 0
+    while sum(math.comb(count, below) for below in range(rank + 1)) <= 0.025 * 2**count:
+        rank += 1
+    ordered = sorted(values)
+    return {f"{name}_interval": [ordered[rank - 1], ordered[-rank]]} if rank else {}
 
 
 def sync_times(results: Sequence[Result]) -> list[str]:
@@ -90,3 +141,30 @@ def table(results: Sequence[Result]) -> str:
                 cells.append(line.get("verdict", ""))
             text.append("  ".join(cells).rstrip())
     return "\n".join(text)
+
+
+def details(result: Result) -> list[str]:
+    """Returns a table with a column for each system: the spread, and the costs of a commit."""
+    lines = [line for line in lines_of(result) if "ops_per_second" in line]
+    per_commit = [line.get("per_commit", {}) for line in lines]
+
+    def text_line(label: str, cells: Sequence[str]) -> str:
+        return f"{label:32}{''.join(cell.rjust(18) for cell in cells)}".rstrip()
+
+    def cell(value: float | list[float] | None, form: str) -> str:
+        if isinstance(value, list):
+            return " to ".join(format(end, form) for end in value)
+        return "" if value is None else format(value, form)
+
+    spreads = [
+        text_line(f"  {label}", [cell(line.get(field), form) for line in lines])
+        for label, field, form in SPREADS
+        if any(field in line for line in lines)
+    ]
+    counts = [
+        text_line(f"    {label}", [cell(own.get(field), form) for own in per_commit])
+        for field, label, form in costs.COSTS
+        if any(field in own for own in per_commit)
+    ]
+    body = [*spreads, "  for each commit:", *counts] if counts else spreads
+    return ["", text_line(result.row, [line["subject"] for line in lines]), *body] if body else []

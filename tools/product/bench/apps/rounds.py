@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+import statistics
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import dataclass, replace
@@ -12,8 +14,8 @@ from tinykv.cluster import plans
 from tinykv.console import Step, say
 
 from ...clients.arena import Arena
-from ...harness import pids_of, temporary_folder
-from .. import scale, transactions
+from ...harness import Cluster, pids_of, temporary_folder
+from .. import scale
 from . import peers, syncs
 from .job import (
     CLIENT_ROWS,
@@ -28,6 +30,7 @@ from .job import (
     SERIALIZABLE_ROWS,
     SLOW_SYNC_ROWS,
     SNAPSHOT,
+    WAREHOUSE_ROWS,
     Job,
     Result,
     Sample,
@@ -36,6 +39,8 @@ from .subjects import Accounts, AtSnapshotLevel, Generated, Subject, Transfers
 
 LOADS = 10
 LOAD_FLAGS = ("--memory-bytes", "400MiB")  # The data must outgrow the memory.
+# The orders grow by about a region in a row's time. A split would change what its rounds measure.
+LARGE_REGIONS = ("--cluster.region-bytes", "1GiB")
 
 
 def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float]) -> int:
@@ -51,11 +56,23 @@ def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float])
     return max(rates, key=rates.__getitem__)
 
 
-def default_cluster(programs: Path, folder: Path, stack: ExitStack) -> Arena:
+def turns(systems: Sequence[str], rounds: int) -> list[Sequence[str]]:
+    """Returns the order in each round. It changes, because a system slows down the next one."""
+    return list(itertools.islice(itertools.cycle(itertools.permutations(systems)), rounds))
+
+
+def default_cluster(programs: Path, folder: Path, stack: ExitStack, *store_flags: str) -> Arena:
     """Starts a cluster, and waits for its format level, which decides how it commits."""
-    arena = Arena(programs, "txn", folder, stack)
+    arena = Arena(programs, "txn", folder, stack, store_flags=store_flags)
     arena.wait_until_settled()
     return arena
+
+
+def under_load(job: Job, cluster: Cluster, stack: ExitStack) -> Generated:
+    """Starts the generator of a job for one of our clusters."""
+    addresses = [store.address for store in cluster.stores]
+    servers = peers.Servers(addresses, pids_of(cluster.servers), cluster)
+    return Generated(job, OURS, servers, cluster.folder, stack)
 
 
 def warehouse_boundaries(warehouses: int) -> list[str]:
@@ -77,7 +94,7 @@ class Rounds:
         """Returns the results of all rows. Leaves no server and no data."""
         results = []
         for names, measure in (
-            (("row", "rows", "orders"), self._clusters),
+            (("row", "rows", "orders", *WAREHOUSE_ROWS), self._clusters),
             (tuple(SERIALIZABLE_ROWS), self._clusters),
             (("transfer", "accounts"), self._versions),
             (("scan",), self._single_servers),
@@ -86,53 +103,53 @@ class Rounds:
             (tuple(REGION_ROWS), self._clusters),
             (tuple(SLOW_SYNC_ROWS), self._slow_syncs),
         ):
-            if wanted := [name for name in names if name in self.job.rows]:
+            # Each row gets new servers, so that its result does not depend on the other rows.
+            for name in (name for name in names if name in self.job.rows):
                 with ExitStack() as stack:
                     folder = temporary_folder(self.state, stack)
                     sync_ms = syncs.sync_ms(folder)
-                    found = measure(wanted, folder, stack)
-                    results += [replace(one, sync_ms=one.sync_ms or sync_ms) for one in found]
+                    result = measure(name, folder, stack)
+                    results.append(replace(result, sync_ms=result.sync_ms or sync_ms))
         return results
 
     def _clusters(
         self,
-        names: list[str],
+        name: str,
         folder: Path,
         stack: ExitStack,
         environment: Callable[[str], AbstractContextManager[object]] = nullcontext,
-    ) -> list[Result]:
-        job = self.job
-        compared = ROWS[names[0]].targets
-        with Step(f"starting {OURS}"), environment(OURS):
-            arena = default_cluster(job.programs, folder, stack)
-            if names[0] in REGION_ROWS:
-                for key in warehouse_boundaries(job.warehouses):
-                    arena.split(key)
-            servers = peers.Servers([one.address for one in arena.stores], pids_of(arena.servers))
-            subjects = {OURS: Generated(job, OURS, servers, folder, stack)}
-        for peer in (peer for peer in PEERS if peer in job.others and peer in compared):
+    ) -> Result:
+        job = replace(self.job, warehouses=ROWS[name].warehouses or self.job.warehouses)
+        arenas, subjects = {}, {}
+        for build, own in job.builds().items():
+            with Step(f"starting {build}"), environment(build):
+                arenas[build] = default_cluster(own.programs, folder / build, stack, *LARGE_REGIONS)
+                if name in REGION_ROWS:
+                    for key in warehouse_boundaries(job.warehouses):
+                        arenas[build].split(key)
+                subjects[build] = under_load(own, arenas[build], stack)
+        for peer in (peer for peer in PEERS if peer in job.others and peer in ROWS[name].targets):
             with Step(f"starting {peer}"), environment(peer):
                 servers = peers.start(peer, job.others[peer], folder, stack, job.clients_max)
                 subjects[peer] = Generated(job, peer, servers, folder, stack)
         measured: dict[str, Subject] = dict(subjects)
-        if names[0] in SERIALIZABLE_ROWS:
+        if name in SERIALIZABLE_ROWS:
             for subject in subjects.values():
                 subject.set_serializable(True)
             measured[SNAPSHOT] = AtSnapshotLevel(subjects[OURS])
-        return self._rows(names, measured, lambda: len(arena.ctl.regions()))
+        return self._row(name, measured, lambda: len(arenas[OURS].ctl.regions()))
 
-    def _slow_syncs(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
+    def _slow_syncs(self, name: str, folder: Path, stack: ExitStack) -> Result:
         slow = syncs.SlowSyncs(folder)
         sync_ms = syncs.sync_ms(folder, slow.library)
-        results = self._clusters(names, folder, stack, slow.preloaded)
-        for system in results[0].samples:
+        result = self._clusters(name, folder, stack, slow.preloaded)
+        for system, samples in result.samples.items():
             # Two servers sync each commit, and only commits of different clients share a sync.
-            samples = [sample for result in results for sample in result.samples[system]]
-            turns = self.job.seconds * sum(one.ops_per_second / one.clients for one in samples)
-            say(f"{system} has made {slow.check(system, 2 * int(turns)):,} slow syncs")
-        return [replace(result, sync_ms=sync_ms) for result in results]
+            commits = self.job.seconds * sum(one.ops_per_second / one.clients for one in samples)
+            say(f"{system} has made {slow.check(system, 2 * int(commits)):,} slow syncs")
+        return replace(result, sync_ms=sync_ms)
 
-    def _versions(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
+    def _versions(self, name: str, folder: Path, stack: ExitStack) -> Result:
         builds = {OURS: self.job.programs}
         if OLDER in self.job.others:
             builds[OLDER] = self.job.others[OLDER]
@@ -140,58 +157,54 @@ class Rounds:
         for build, programs in builds.items():
             with Step(f"starting {build}"):
                 arenas[build] = default_cluster(programs, folder / build, stack)
+        subjects = {
+            build: Accounts(self.job, arena) if name == "accounts" else Transfers(arena, stack)
+            for build, arena in arenas.items()
+        }
+        return self._row(name, subjects, lambda: len(arenas[OURS].ctl.regions()))
 
-        def subject(name: str, build: str) -> Subject:
-            if name == "accounts":
-                return Accounts(self.job, arenas[build])
-            return Transfers(arenas[build], stack)
-
-        results = []
-        for name in names:
-            subjects = {build: subject(name, build) for build in builds}
-            results += self._rows([name], subjects, lambda: len(arenas[OURS].ctl.regions()))
-        return results
-
-    def _single_servers(self, names: list[str], folder: Path, stack: ExitStack) -> list[Result]:
-        job = self.job
-        store = transactions.start_one_store(job.programs / plans.SERVERS[4], folder, stack)
-        servers = peers.Servers([str(store.address)], list(store.pids))
-        subjects = {OURS: Generated(job, OURS, servers, folder, stack)}
+    def _single_servers(self, name: str, folder: Path, stack: ExitStack) -> Result:
+        job, subjects = self.job, {}
+        for build, own in job.builds().items():
+            with Step(f"starting one store of {build}"):
+                cluster = Cluster(own.programs, folder / build, stack)
+                cluster.start_static(plans.SERVERS[4], count=1)
+                subjects[build] = under_load(own, cluster, stack)
         if program := job.others.get(POSTGRES):
             with Step(f"starting one server of {POSTGRES}"):
                 servers = peers.start_postgres(program, folder, stack, job.clients_max, 1)
                 subjects[POSTGRES] = Generated(job, POSTGRES, servers, folder, stack)
-        return self._rows(names, subjects, lambda: 1)
+        return self._row(name, subjects, lambda: 1)
 
-    def _loads(self, names: list[str], folder: Path, _stack: ExitStack) -> list[Result]:
+    def _loads(self, name: str, folder: Path, _stack: ExitStack) -> Result:
         server = self.job.programs / plans.SERVERS[4]
         loads = scale.measure_loads(server, folder, LOAD_FLAGS, LOADS, self.job.records)
         say(scale.loads_table(loads))
         rates = [load.records_per_second for load in loads]
         samples = {OURS: [Sample(1, min(rates))], FIRST_LOAD: [Sample(1, rates[0])]}
-        return [Result(names[0], self.delay_ms, samples, loads[-1].regions)]
+        return Result(name, self.delay_ms, samples, loads[-1].regions)
 
-    def _rows(
-        self, names: list[str], subjects: Mapping[str, Subject], regions: Callable[[], int]
-    ) -> list[Result]:
-        """Loads the data of each workload, measures its rows, and checks the data."""
-        results = []
-        for workload in dict.fromkeys(ROWS[name].workload for name in names):
-            own = [name for name in names if ROWS[name].workload == workload]
-            with Step(f"loading the data of {own[0]}"):
-                for subject in subjects.values():
-                    subject.load(workload)
-            for name in own:
-                with Step(f"measuring {name}") as step:
-                    samples = self._samples(name, subjects)
-                    rates = {key: own[-1].ops_per_second for key, own in samples.items()}
-                    step.result(", ".join(f"{key} {rate:,.0f}/s" for key, rate in rates.items()))
-                results.append(Result(name, self.delay_ms, samples, regions()))
-            with Step(f"checking the data of {own[0]}") as step:
-                for subject in subjects.values():
-                    subject.check(workload)
-                step.result("consistent")
-        return results
+    def _row(
+        self, name: str, subjects: Mapping[str, Subject], regions: Callable[[], int]
+    ) -> Result:
+        """Loads the data of a row, measures it, and checks the data."""
+        workload = ROWS[name].workload
+        with Step(f"loading the data of {name}"):
+            for subject in subjects.values():
+                subject.load(workload)
+        with Step(f"measuring {name}") as step:
+            samples = self._samples(name, subjects)
+            rates = {
+                key: statistics.median(one.ops_per_second for one in own)
+                for key, own in samples.items()
+            }
+            step.result(", ".join(f"{key} {rate:,.0f}/s" for key, rate in rates.items()))
+        result = Result(name, self.delay_ms, samples, regions())
+        with Step(f"checking the data of {name}") as step:
+            for subject in subjects.values():
+                subject.check(workload)
+            step.result("consistent")
+        return result
 
     def _samples(self, name: str, subjects: Mapping[str, Subject]) -> dict[str, list[Sample]]:
         row, job = ROWS[name], self.job
@@ -200,14 +213,21 @@ class Rounds:
             subject.choose(row)
 
         def rate(subject: Subject, clients: int) -> float:
-            return subject.measure(row.workload, clients, job.seconds / 2, ()).ops_per_second
+            return subject.measure(row.workload, clients, job.seconds, ()).ops_per_second
 
-        best = {
-            key: best_clients(ladder, job.clients_max, partial(rate, subject))
-            for key, subject in subjects.items()
-        }
+        # The costs of a commit depend on the clients and on the age of the data. So both builds
+        # run at each step of our search, and get the same number of clients.
+        def our_rate(clients: int) -> float:
+            if OLDER in subjects:
+                rate(subjects[OLDER], clients)
+            return rate(subjects[OURS], clients)
+
+        best = dict.fromkeys((OURS, OLDER), best_clients(ladder, job.clients_max, our_rate))
+        for key, subject in subjects.items():
+            if key not in best:
+                best[key] = best_clients(ladder, job.clients_max, partial(rate, subject))
         samples: dict[str, list[Sample]] = {key: [] for key in subjects}
-        for _ in range(job.rounds):
-            for key, one in subjects.items():
-                samples[key].append(one.measure(row.workload, best[key], job.seconds, self.relay))
+        for key in itertools.chain(*turns(list(subjects), job.rounds)):
+            sample = subjects[key].measure(row.workload, best[key], job.seconds, self.relay)
+            samples[key].append(sample)
         return samples

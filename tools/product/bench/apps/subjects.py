@@ -16,8 +16,9 @@ from tinykv.console import Failure
 
 from ...clients.arena import Arena
 from ...clients.driver import CallFailed, Driver
-from ...harness import CTL, WAIT_SECONDS_MAX, pids_of
-from ..usage import family_seconds
+from ...harness import CTL, WAIT_SECONDS_MAX, Cluster, pids_of
+from ..usage import seconds_by_family
+from . import costs
 from .job import Job, Row, Sample
 from .peers import Servers
 
@@ -32,24 +33,39 @@ LOAD_SECONDS_MAX = 1200.0
 class Subject:
     """A system with its load generator."""
 
-    def __init__(self, generator: int, servers: Sequence[int]) -> None:
-        """Takes the ids of the processes."""
+    def __init__(
+        self, generator: int, servers: Sequence[int], cluster: Cluster | None = None
+    ) -> None:
+        """Takes the ids of the processes, and the cluster whose metrics count the costs."""
         self._generators = [generator]
         self._servers = servers
+        self._cluster = cluster
 
     def measure(self, workload: str, clients: int, seconds: float, relay: Sequence[int]) -> Sample:
         """Runs a workload. `relay` has the process that delays the packets, if there is one."""
         self._connect(clients)
         groups = (self._generators, self._servers, relay)
-        before = [family_seconds(pids) for pids in groups]
+        counts = self._counts()  # The servers' work for this is outside of the measured time.
+        before = seconds_by_family(itertools.chain(*groups))
         begin = time.monotonic()
         sample = self._run(workload, clients, seconds)
         elapsed = time.monotonic() - begin
-        generator, servers, delay = (
-            (family_seconds(pids) - used) / elapsed
-            for pids, used in zip(groups, before, strict=True)
+        used = {pid: now - before[pid] for pid, now in seconds_by_family(before).items()}
+        generator, servers, delay = (sum(used[pid] for pid in pids) / elapsed for pids in groups)
+        schedulers = pids_of(self._cluster.schedulers) if self._cluster else []
+        times = costs.processor_us(
+            clients=[used[pid] for pid in self._generators],
+            schedulers=[used[pid] for pid in schedulers],
+            servers=[used[pid] for pid in self._servers if pid not in schedulers],
         )
-        return replace(sample, generator_cores=generator, server_cores=servers, delay_cores=delay)
+        counts = {name: now - counts.get(name, 0) for name, now in self._counts().items()}
+        return replace(
+            sample,
+            generator_cores=generator,
+            server_cores=servers,
+            delay_cores=delay,
+            totals={**sample.totals, **times, **counts},
+        )
 
     def load(self, workload: str) -> None:
         """Writes the data that a workload needs."""
@@ -59,6 +75,9 @@ class Subject:
 
     def check(self, workload: str) -> None:
         """Errors: Failure if the data is not what the commits of a workload must have left."""
+
+    def _counts(self) -> dict[str, float]:
+        return costs.counts_of(self._cluster) if self._cluster else {}
 
     def _connect(self, clients: int) -> None:
         pass
@@ -82,7 +101,7 @@ class Generated(Subject):
         self._drivers = [self._start()]  # The first one also loads and checks the data.
         self._processes = 1
         self._locks = False
-        super().__init__(self._drivers[0].pid, servers.pids)
+        super().__init__(self._drivers[0].pid, servers.pids, servers.cluster)
         deadline = time.monotonic() + WAIT_SECONDS_MAX
         while (answer := self._ask("prepare")) != ["ready"]:
             if time.monotonic() > deadline:
@@ -91,6 +110,9 @@ class Generated(Subject):
 
     def load(self, workload: str) -> None:
         self._ask("load", workload, seconds=LOAD_SECONDS_MAX)
+        # In a database that has run for a while, reads go to tables. A single server lacks compact.
+        if self._cluster and self._cluster.schedulers:
+            self._cluster.ctl.insist("compact")
 
     def choose(self, row: Row) -> None:
         while len(self._drivers) < row.processes:
@@ -126,9 +148,12 @@ class Generated(Subject):
         words = ("run", workload, warm_up_ms, round(1000 * seconds))
         drivers = self._drivers[: min(self._processes, clients)]
         answers = self._ask_all(drivers, words, seconds + WAIT_SECONDS_MAX)
+        rates, p50_ms, p99_ms, *counts = zip(*(map(float, one) for one in answers), strict=True)
+        # Older generators answer without these counts.
+        totals = dict(zip((costs.COMMITS, "attempts"), map(sum, counts), strict=False))
         if len(answers) > 1:  # The percentiles of several processes cannot be combined.
-            return Sample(clients, sum(float(answer[0]) for answer in answers))
-        return Sample(clients, *map(float, answers[0]))
+            return Sample(clients, sum(rates), totals=totals)
+        return Sample(clients, rates[0], p50_ms[0], p99_ms[0], totals=totals)
 
     def _ask(self, *words: object, seconds: float = WAIT_SECONDS_MAX) -> list[str]:
         return self._ask_all(self._drivers[:1], words, seconds)[0]

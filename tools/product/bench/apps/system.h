@@ -65,6 +65,9 @@ class Session {
   // Errors: kAborted after a conflict; the caller may then repeat the call.
   virtual asio::awaitable<absl::Status> Commit(const Work& work) = 0;
 
+  // Returns how often Commit() has repeated a transaction by itself since the last call.
+  virtual uint64_t TakeRetries() { return 0; }
+
   // Returns the first records of the range, in order.
   virtual asio::awaitable<absl::StatusOr<Records>> Scan(KeyRange range) = 0;
 };

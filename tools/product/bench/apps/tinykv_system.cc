@@ -52,7 +52,9 @@ class TinyKvSession final : public Session {
       : database_(database), mode_(mode) {}
 
   asio::awaitable<absl::Status> Commit(const Work& work) override {
-    Database::Body body = [this, &work](Transaction& txn) {
+    bool has_begun = false;
+    Database::Body body = [this, &work, &has_begun](Transaction& txn) {
+      if (std::exchange(has_begun, true)) ++retries_;
       if (work.counter) return IncrementCounter(txn, *work.counter);
       return ReadAndBuffer(txn, work, mode_.is_locking);
     };
@@ -62,6 +64,8 @@ class TinyKvSession final : public Session {
     const absl::StatusOr<uint64_t> committed = co_await std::move(run);
     co_return committed.status();
   }
+
+  uint64_t TakeRetries() override { return std::exchange(retries_, 0); }
 
   asio::awaitable<absl::StatusOr<Records>> Scan(KeyRange range) override {
     TKV_CO_ASSIGN_OR_RETURN(const Snapshot snapshot, co_await database_.Read());
@@ -78,6 +82,7 @@ class TinyKvSession final : public Session {
  private:
   Database& database_;
   const TransactionMode& mode_;  // belongs to the system
+  uint64_t retries_ = 0;
 };
 
 class TinyKvSystem final : public System {

@@ -4,9 +4,10 @@ import contextlib
 import io
 import os
 import unittest
+from collections import Counter
 from unittest import mock
 
-from product.bench.apps import chart, command, delay, report, rounds, syncs
+from product.bench.apps import chart, command, costs, delay, report, rounds, syncs
 from product.bench.apps.job import GENERATOR, ROWS, Result, Sample
 from tests.helpers import ScratchTest
 from tinykv.console import Failure, UsageError
@@ -24,6 +25,35 @@ class SearchTest(unittest.TestCase):
 
     def test_one_at_a_time_needs_no_search(self):
         self.assertEqual(rounds.best_clients((1,), 1024, self.fail), 1)
+
+    def test_each_system_has_each_place_equally_often_by_default(self):
+        for systems in ("ab", "abc", "abcd"):
+            orders = rounds.turns(systems, command.parse([]).rounds)
+            places = Counter(place for order in orders for place in enumerate(order))
+            self.assertEqual(len(places), len(systems) ** 2)
+            self.assertEqual(len(set(places.values())), 1)
+
+
+class CostsTest(unittest.TestCase):
+    def test_series_are_added_whatever_their_labels_are(self):
+        page = """# HELP tinykv_engine_wal_syncs_total Syncs of the write-ahead log.
+tinykv_engine_wal_syncs_total{engine="raft"} 1e+06
+tinykv_engine_wal_syncs_total{engine="kv"} 2
+tinykv_engine_wal_sync_seconds_total{engine="kv"} 9
+tinykv_transport_writes_total 0
+"""
+        self.assertEqual(costs.sum_metrics(page), {"syncs": 1_000_002, "raft_writes": 0})
+
+    def test_the_kinds_of_processes_add_up(self):
+        times = costs.processor_us(clients=[1, 2], schedulers=[4], servers=[8, 32, 16])
+        kinds = {"client_us": 3e6, "scheduler_us": 4e6}
+        kinds |= {"busiest_server_us": 32e6, "other_servers_us": 24e6}
+        self.assertEqual(times, {"processor_us": 63e6, **kinds})
+
+    def test_a_cost_of_one_round_is_shared_by_all_commits(self):
+        totals = [{"commits": 10, "syncs": syncs} for syncs in (0, 0, 60)]
+        self.assertEqual(costs.per_commit(totals), {"syncs": 2})
+        self.assertEqual(costs.per_commit([{"commits": 0, "syncs": 1}]), {})
 
 
 class ReportTest(unittest.TestCase):
@@ -54,6 +84,40 @@ class ReportTest(unittest.TestCase):
         samples = {"tinykv": [Sample(1, 5)], "postgres": [Sample(1, 0)]}
         _, postgres = report.lines_of(Result("scan", 0, samples, 1))
         self.assertEqual(postgres["verdict"], "not measured")
+
+    def test_the_interval_has_the_ranks_of_the_sign_test(self):
+        self.assertEqual(report.interval("ratio", range(1, 6)), {})
+        for count, ranks in ((6, [1, 6]), (10, [2, 9]), (24, [7, 18]), (100, [40, 61])):
+            found = report.interval("ratio", range(count, 0, -1))
+            self.assertEqual(found, {"ratio_interval": ranks})
+
+    def test_the_details_have_a_column_for_each_measured_system(self):
+        def sample(rate, **totals):
+            return Sample(4, rate, totals={"commits": 10, **totals})
+
+        rates = range(100, 800, 100)
+        samples = {
+            "tinykv": [sample(rate, processor_us=9000, engine_gets=45) for rate in rates],
+            "older": [sample(200, processor_us=10_000) for _ in rates],
+        }
+        lines = report.details(Result("orders", 0, samples, 1))
+        expected = [
+            "orders tinykv older",
+            "per second, quartiles 250 to 550 200 to 200",
+            "ratio, quartiles 1.25 to 2.75",
+            "ratio, 95 % interval 0.50 to 3.50",
+            "processor ratio 0.90",
+            "processor ratio, 95 % interval 0.90 to 0.90",
+            "for each commit:",
+            "processor time, µs 900 1,000",
+            "engine gets 4.5",
+        ]
+        self.assertEqual([" ".join(line.split()) for line in lines[1:]], expected)
+        self.assertEqual(len(lines[3]), len(lines[1]))  # The ratio is below "older".
+        self.assertEqual(lines[-1].index("4.5") + 3, lines[1].index("tinykv") + 6)
+
+    def test_one_round_without_costs_has_no_details(self):
+        self.assertEqual(report.details(Result("loads", 0, {"tinykv": [Sample(1, 5)]}, 1)), [])
 
     def test_slow_syncs_have_their_own_time(self):
         results = [Result("row", 0, {}, 1, 0.1), Result("row-slow-sync", 0, {}, 1, 1.2)]
@@ -125,6 +189,14 @@ class FlagsTest(ScratchTest):
         self.assertIn("skipped counter: this app-bench is too old", output)
         self.assertIn("skipped row-slow-sync: PATH has no cc", output)
         self.assertEqual(self.measure.call_args.args[0].rows, ["scan"])
+
+    def test_an_older_build_needs_its_own_generator(self):
+        older = self.programs.replace("--programs", "--older")
+        self.assertIn("skipped older in row: ", self.bench("--only=row", "--against=none", older))
+        self.assertEqual(list(self.measure.call_args.args[0].builds()), ["tinykv"])
+        generator = self.program(GENERATOR, "#!/bin/sh\necho --seed\n")
+        self.bench("--only=row", "--against=none", older)
+        self.assertEqual(self.measure.call_args.args[0].builds()["older"].generator, generator)
 
     def test_what_is_named_must_exist(self):
         self.program("mongod", "#!/bin/sh\necho db version v6.0.1\n")

@@ -7,7 +7,7 @@ import shutil
 import unittest
 
 from product.bench import transactions
-from product.bench.apps import command, delay, peers
+from product.bench.apps import command, costs, delay, peers
 from product.bench.apps.job import GENERATOR, ROWS, Job
 from product.bench.apps.subjects import AtSnapshotLevel, Generated
 from product.cluster_tests.cluster import BIN
@@ -134,9 +134,22 @@ class CommandTest(ServersTest):
         delay_ms = 0 if delay.obstacle() else 1  # The command fails unless packets are delayed.
         file = self.root / "rows.json"
         words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", f"--delays={delay_ms}"]
-        words += ["--only=transfer", "--rounds=1"]
+        words += ["--only=transfer", "--rounds=1", "--seconds=1"]
         self.assertEqual(command.bench(self.workspace, words), 0)
         ours, older = json.loads(file.read_text())["rows"]
         self.assertEqual((ours["regions"], ours["delay_ms"]), (2, delay_ms))
         self.assertEqual(older["ratio"], ours["p50_ms"] / older["p50_ms"])
         self.assertEqual(list(self.workspace.state.iterdir()), [])
+
+    def test_both_builds_have_all_costs_and_read_from_tables(self):
+        file = self.root / "rows.json"
+        words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", "--delays=0"]
+        words += ["--only=orders", "--against=none", "--warehouses=1", "--concurrency=8"]
+        self.assertEqual(command.bench(self.workspace, [*words, "--rounds=2", "--seconds=1"]), 0)
+        lines = {line["subject"]: line for line in json.loads(file.read_text())["rows"]}
+        for build in ("tinykv", "older"):
+            per_commit = lines[build]["per_commit"]
+            self.assertEqual(list(per_commit), [name for name, _, _ in costs.COSTS])
+            self.assertGreater(per_commit["attempts"], 1)  # Eight clients share one warehouse.
+            for name in {*costs.METRICS.values(), "processor_us"}:
+                self.assertGreater(per_commit[name], 0, name)
