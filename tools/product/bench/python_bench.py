@@ -1,4 +1,4 @@
-"""./tinykv bench python: compares our client for Python with tikv-client from PyPI."""
+"""./tinykv bench python: compares our client for Python with tikv-client, or with psycopg."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import json
 import statistics
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from tinykv.console import Failure, Step, say
 from tinykv.files import write_atomically
@@ -20,6 +20,8 @@ from .. import install
 from ..clients import own_client
 from ..clients.arena import Arena, add_programs_flag, find_programs
 from ..harness import temporary_folder
+from .apps import peers
+from .apps.job import POSTGRES
 
 PEER = "tikv-client"
 
@@ -31,6 +33,33 @@ LARGE_SECONDS_MAX = 60
 
 HEADER = f"workload      {own_client.NAME}/s  {PEER}/s  ratio  at least 1"
 ROW = "{workload:<12}  {ops_per_second:15.0f}  {peer_ops_per_second:13.0f}  {ratio:5.2f}  {verdict}"
+
+PSYCOPG = "psycopg"
+PSYCOPG_REQUIREMENT = "psycopg[binary]==3.3.11"
+IN_FLIGHT_MAX = 30
+COSTED_WORKLOADS = [
+    (kind, mode, in_flight)
+    for kind in ("increment", "read")
+    for mode, in_flight in (("threads", 1), ("threads", IN_FLIGHT_MAX), ("tasks", IN_FLIGHT_MAX))
+]
+COST_HEADER = (
+    "                      processor time of the client, µs            transactions/s\n"
+    "workload              ours  psycopg  psycopg / ours (quartiles)    ours  psycopg"
+)
+COST_ROW = (
+    "{workload:<20} {processor_us:5.0f}  {peer_processor_us:7.0f}"
+    "  {ratio:12.2f} ({ratio_p25:4.2f} - {ratio_p75:4.2f})"
+    "  {ops_per_second:6.0f}  {peer_ops_per_second:7.0f}"
+)
+
+Row = dict[str, Any]
+
+
+class Cost(NamedTuple):
+    """The result of one client in one round."""
+
+    ops_per_second: float
+    processor_us: float
 
 
 def parse(words: Sequence[str]) -> argparse.Namespace:
@@ -46,6 +75,11 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     ):
         number, explained = whole_number(flag, 1, high), f"{text} (default: {default})"
         parser.add_argument(flag, type=number, default=default, metavar="N", help=explained)
+    parser.add_argument(
+        "--against",
+        choices=[POSTGRES],
+        help=f"instead, compare the processor time with that of {PSYCOPG} on three servers",
+    )
     parser.add_argument("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
     add_programs_flag(parser)
     return parser.parse(words)
@@ -54,13 +88,21 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
 def bench(workspace: Workspace, words: Sequence[str]) -> int:
     """Runs the benchmark with the flags in `words`."""
     options = parse(words)
-    programs = find_programs(workspace, options.programs)
+    compare = compare_costs if options.against else compare_rates
     try:
-        with Step("installing the clients"):
-            interpreters = {own_client.NAME: own_client.installed(workspace)}
-            interpreters[PEER] = Path(install.python(workspace, PEER)[0])
+        rows = compare(workspace, find_programs(workspace, options.programs), options)
     except install.Unavailable as reason:
         raise Failure(f"the clients cannot be installed: {reason}") from None
+    if options.json:
+        write_atomically(options.json, json.dumps({"rows": rows}, indent=2) + "\n")
+    return 0
+
+
+def compare_rates(workspace: Workspace, programs: Path, options: argparse.Namespace) -> list[Row]:
+    """Prints our rates next to those of tikv-client, and returns the rows."""
+    with Step("installing the clients"):
+        interpreters = {own_client.NAME: own_client.installed(workspace)}
+        interpreters[PEER] = Path(install.python(workspace, PEER)[0])
     script = install.sources(workspace, "python") / "measure.py"
     with contextlib.ExitStack() as stack, Step("measuring"):
         arena = Arena(programs, "txn", temporary_folder(workspace.state, stack), stack)
@@ -80,17 +122,42 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
     say("\n".join([HEADER, *map(ROW.format_map, rows)]))
     target = f"at most {LARGE_SECONDS_MAX} s: {verdict(seconds <= LARGE_SECONDS_MAX)}"
     say(f"one transaction of {LARGE_KEYS:,} keys took {seconds:.1f} s; {target}")
-    if options.json:
-        rows.append({"workload": "large", "keys": LARGE_KEYS, "seconds": seconds})
-        write_atomically(options.json, json.dumps({"rows": rows}, indent=2) + "\n")
-    return 0
+    return [*rows, {"workload": "large", "keys": LARGE_KEYS, "seconds": seconds}]
+
+
+def compare_costs(workspace: Workspace, programs: Path, options: argparse.Namespace) -> list[Row]:
+    """Prints our processor time next to that of psycopg, and returns the rows."""
+    server = peers.find(POSTGRES)
+    with Step("installing the clients"):
+        libraries = [*own_client.NEWEST_LIBRARIES, PSYCOPG_REQUIREMENT]
+        python = own_client.installed(workspace, PSYCOPG, libraries)
+    script = install.sources(workspace, "python") / "processor_time.py"
+    with contextlib.ExitStack() as stack, Step("measuring"):
+        folder = temporary_folder(workspace.state, stack)
+        addresses = {
+            own_client.NAME: Arena(programs, "txn", folder, stack).address,
+            PSYCOPG: peers.start(POSTGRES, server, folder, stack, IN_FLIGHT_MAX).addresses[0],
+        }
+
+        def measure(client: str, *workload: object) -> Cost:
+            words = map(str, (client, addresses[client], *workload, options.seconds))
+            return Cost(*map(float, output_of([python, script, *words]).splitlines()[-1].split()))
+
+        rows = []
+        for workload in COSTED_WORKLOADS:
+            rounds = [
+                [measure(client, *workload) for client in addresses] for _ in range(options.rounds)
+            ]
+            rows.append(cost_summary("{}-{}-{}".format(*workload), rounds))
+    say("\n".join([COST_HEADER, *map(COST_ROW.format_map, rows)]))
+    return rows
 
 
 def verdict(is_met: bool) -> str:
     return "met" if is_met else "MISSED"
 
 
-def summary(workload: str, rounds: Sequence[Sequence[float]]) -> dict[str, Any]:
+def summary(workload: str, rounds: Sequence[Sequence[float]]) -> Row:
     """Returns the medians of rounds, which each have our rate and that of the peer."""
     ratio = statistics.median(own / peer for own, peer in rounds)
     return {
@@ -99,4 +166,18 @@ def summary(workload: str, rounds: Sequence[Sequence[float]]) -> dict[str, Any]:
         "peer_ops_per_second": statistics.median(peer for _, peer in rounds),
         "ratio": ratio,
         "verdict": verdict(ratio >= 1),
+    }
+
+
+def cost_summary(workload: str, rounds: Sequence[Sequence[Cost]]) -> Row:
+    """Returns the medians of rounds, which each have our cost and that of the peer."""
+    ratios = [peer.processor_us / own.processor_us for own, peer in rounds]
+    quartiles = statistics.quantiles(ratios, method="inclusive") if len(ratios) > 1 else ratios * 3
+    return {
+        "workload": workload,
+        "processor_us": statistics.median(own.processor_us for own, _ in rounds),
+        "peer_processor_us": statistics.median(peer.processor_us for _, peer in rounds),
+        **dict(zip(("ratio_p25", "ratio", "ratio_p75"), quartiles, strict=True)),
+        "ops_per_second": statistics.median(own.ops_per_second for own, _ in rounds),
+        "peer_ops_per_second": statistics.median(peer.ops_per_second for _, peer in rounds),
     }
