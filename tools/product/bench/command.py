@@ -52,7 +52,8 @@ Builds a benchmark and runs it. WHAT is
              --against etcd,postgres also next to three servers of etcd and one of PostgreSQL
   ycsb       workloads A to F of go-ycsb, with raw requests and with transactions
   contention pessimistic transactions of client-go on a few accounts, next to optimistic ones
-  python     transactions of our client for Python, next to tikv-client from PyPI
+  python     transactions of our client for Python, next to tikv-client from PyPI; with
+             --against postgres, its processor time next to that of psycopg
   restore    backup and restore on the default cluster, next to load
   scale      ten large loads into the default cluster, and its disk space after a deletion
   tso        timestamps of a scheduler with three members
