@@ -87,6 +87,11 @@ absl::StatusOr<std::map<std::string, std::string>> Transaction::GetManyForUpdate
   return WaitFor(InlineExecutor(), txn_.GetManyForUpdate(std::move(keys)));
 }
 
+absl::StatusOr<std::map<std::string, std::string>> Transaction::ReadAndLock(
+    std::vector<std::string> read, std::vector<std::string> locked) {
+  return WaitFor(InlineExecutor(), txn_.ReadAndLock(std::move(read), std::move(locked)));
+}
+
 absl::Status Transaction::DeleteRange(std::string start, std::string end) {
   return WaitFor(InlineExecutor(), txn_.DeleteRange(std::move(start), std::move(end)));
 }

@@ -71,6 +71,8 @@ class Transaction : public Snapshot {
   }
   absl::StatusOr<std::map<std::string, std::string>> GetManyForUpdate(
       std::vector<std::string> keys);
+  absl::StatusOr<std::map<std::string, std::string>> ReadAndLock(std::vector<std::string> read,
+                                                                 std::vector<std::string> locked);
   absl::Status DeleteRange(std::string start, std::string end);
   absl::StatusOr<int64_t> Add(std::string key, int64_t amount);
 

@@ -73,6 +73,13 @@ asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> Snapshot::Ge
     std::vector<std::string> keys) const {
   std::sort(keys.begin(), keys.end());
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  std::map<std::string, std::string> found = TakeWritten(keys);
+  TKV_CO_ASSIGN_OR_RETURN(Page pairs, co_await ReadKeys(std::move(keys)));
+  for (KeyValue& pair : pairs) found[std::move(pair.key)] = std::move(pair.value);
+  co_return found;
+}
+
+std::map<std::string, std::string> Snapshot::TakeWritten(std::vector<std::string>& keys) const {
   std::map<std::string, std::string> found;
   if (writes_ != nullptr) {
     std::erase_if(keys, [&](const std::string& key) {
@@ -85,9 +92,7 @@ asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> Snapshot::Ge
   if (reads_ != nullptr) {
     for (const std::string& key : keys) reads_->Add(key, After(key));
   }
-  TKV_CO_ASSIGN_OR_RETURN(Page pairs, co_await ReadKeys(std::move(keys)));
-  for (KeyValue& pair : pairs) found[std::move(pair.key)] = std::move(pair.value);
-  co_return found;
+  return found;
 }
 
 asio::awaitable<absl::StatusOr<Snapshot::Page>> Snapshot::ReadKeys(

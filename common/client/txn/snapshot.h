@@ -85,6 +85,9 @@ class Snapshot {
   EarlyStart* early_start() const { return nullptr; }
   // Returns the timestamp that names the transaction in the stores.
   uint64_t start_timestamp() const { return timestamp_; }
+  // Removes the keys that the transaction has written, and returns those of them that exist.
+  // Records the other keys as read.
+  std::map<std::string, std::string> TakeWritten(std::vector<std::string>& keys) const;
 
  private:
   friend class Database;

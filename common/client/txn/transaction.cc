@@ -5,6 +5,7 @@
 
 #include "common/base/status.h"
 #include "common/client/txn/services.h"
+#include "common/env/run_all.h"
 
 namespace tinykv {
 
@@ -21,6 +22,26 @@ asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> Transaction:
   if (std::ranges::count(keys, "") > 0) co_return absl::InvalidArgumentError("a key is empty");
   if (locks_ == nullptr) TKV_CO_RETURN_IF_ERROR(BeginLocking());
   co_return co_await locks_->GetManyForUpdate(std::move(keys));
+}
+
+asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> Transaction::ReadAndLock(
+    std::vector<std::string> read, std::vector<std::string> locked) {
+  using Pairs = std::map<std::string, std::string>;
+  std::sort(locked.begin(), locked.end());
+  std::erase_if(read, [&locked](const std::string& key) {
+    return std::binary_search(locked.begin(), locked.end(), key);
+  });
+  // The locks change the buffered writes, perhaps on another thread. So the read must not use them.
+  Pairs found = TakeWritten(read);
+  const Snapshot stored(services(), timestamp());
+  std::vector<asio::awaitable<absl::StatusOr<Pairs>>> calls;
+  calls.push_back(GetManyForUpdate(std::move(locked)));
+  if (!read.empty()) calls.push_back(stored.GetMany(std::move(read)));
+  for (absl::StatusOr<Pairs>& pairs : co_await RunAll(std::move(calls))) {
+    TKV_CO_RETURN_IF_ERROR(pairs.status());
+    found.merge(*pairs);
+  }
+  co_return found;
 }
 
 absl::Status Transaction::BeginLocking() {

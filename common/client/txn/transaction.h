@@ -65,6 +65,12 @@ class Transaction : public Snapshot {
   // Transactions that lock all their keys in one such call never have a deadlock with each other.
   asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> GetManyForUpdate(
       std::vector<std::string> keys);
+  // Does GetMany(read) and GetManyForUpdate(locked) at the same time, which saves a round trip.
+  // Returns the pairs of both. A key that is in both lists counts only as locked.
+  // REQUIRES: no other call is running.
+  // Errors: those of GetForUpdate(). If only the read fails, the transaction keeps the locks.
+  asio::awaitable<absl::StatusOr<std::map<std::string, std::string>>> ReadAndLock(
+      std::vector<std::string> read, std::vector<std::string> locked);
 
   // Adds `amount` to a counter, and returns the sum. A counter is a decimal number, such as "-12",
   // and a missing key counts as 0. It is read with GetForUpdate(), so transactions wait for each

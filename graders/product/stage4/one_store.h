@@ -47,6 +47,7 @@ class OneStore final : public Cluster {
       kvextpb::LockRequest request) override {
     if (is_old) co_return absl::UnimplementedError("");
     ++lock_requests;
+    if (round_trip != Duration()) co_await SleepFor(executor_, round_trip);
     if (ignores_more_keys) request.clear_more_keys();
     const auto result = co_await txn::PessimisticLocks::Of(handlers_).KvLock(request);
     kvextpb::LockResponse response = result.value_or(kvextpb::LockResponse());
@@ -85,6 +86,8 @@ class OneStore final : public Cluster {
   int packed_pages = 0;
   int lost_heartbeats = 0;
   Duration commit_delay = {};
+  Duration round_trip = {};  // of a request for locks or for several keys
+  bool refuses_batch_gets = false;
   Duration prewrite_time = {};  // If it is set, all but reads wait behind earlier prewrites.
   // If it is set, requests for this key fail. Rollbacks take 200 ms, and fail if they are late.
   std::string silent_key;
@@ -92,6 +95,10 @@ class OneStore final : public Cluster {
 
  private:
   asio::awaitable<absl::StatusOr<TxnResponse>> Send(KeySpan, TxnRequest request) override {
+    if (std::holds_alternative<kvrpcpb::BatchGetRequest>(request)) {
+      if (round_trip != Duration()) co_await SleepFor(executor_, round_trip);
+      if (refuses_batch_gets) co_return Internal("refused");
+    }
     if (prewrite_time != Duration() && !std::holds_alternative<kvrpcpb::GetRequest>(request)) {
       const bool is_prewrite = std::holds_alternative<kvrpcpb::PrewriteRequest>(request);
       busy_until_ = std::max(busy_until_, clock_.Now());

@@ -61,8 +61,10 @@ class LibraryClient final : public TxnClient {
   absl::StatusOr<Value> GetForUpdate(const std::string& key) override {
     return WaitFor(InlineExecutor(), txn_->GetForUpdate(key));
   }
-  absl::StatusOr<Pairs> GetManyForUpdate(const std::vector<std::string>& keys) override {
-    return WaitFor(InlineExecutor(), txn_->GetManyForUpdate(keys));
+  absl::StatusOr<Pairs> ReadAndLock(const std::vector<std::string>& read,
+                                    const std::vector<std::string>& locked) override {
+    blocking::Transaction txn(*txn_);
+    return read.empty() ? txn.GetManyForUpdate(locked) : txn.ReadAndLock(read, locked);
   }
   absl::StatusOr<uint64_t> Commit(const Writes& writes) override {
     for (const auto& [key, value] : writes) value ? txn_->Put(key, *value) : txn_->Delete(key);
@@ -243,11 +245,19 @@ class SharedKeys final : public Workload {
     return absl::OkStatus();
   }
 
-  // The keys are unsorted, and may be repeated or among those that are already `locked`.
+  // The keys are unsorted, and may be repeated or among those that are already `locked`. The same
+  // call may read other keys from the snapshot.
   absl::Status LockMany(TxnClient& client, RecordedTxn& txn, std::set<std::string>& locked) {
     std::vector<std::string> keys(random_.Between(2, 4));
     for (std::string& key : keys) key = AnyKey();
-    TKV_ASSIGN_OR_RETURN(Pairs pairs, client.GetManyForUpdate(keys));
+    std::vector<std::string> read(random_.Between(0, 3));
+    for (std::string& key : read) key = AnyKey();
+    TKV_ASSIGN_OR_RETURN(Pairs pairs, client.ReadAndLock(read, keys));
+    for (const std::string& key : std::set<std::string>(read.begin(), read.end())) {
+      if (std::ranges::count(keys, key) > 0) continue;
+      const auto pair = pairs.extract(key);
+      txn.steps.push_back({.key = key, .value = pair ? pair.mapped() : TxnClient::Value()});
+    }
     for (const std::string& key : keys) {
       const auto pair = pairs.extract(key);
       if (!locked.insert(key).second) continue;

@@ -43,8 +43,9 @@ class TxnClient {
   virtual absl::StatusOr<std::vector<KeyValue>> Scan(Range range) = 0;
   // Errors: one for which IsDeadlock() is true; those of Get().
   virtual absl::StatusOr<Value> GetForUpdate(const std::string& key) = 0;
-  // Returns the keys that exist. Only the library has this call.
-  virtual absl::StatusOr<Pairs> GetManyForUpdate(const std::vector<std::string>& /*keys*/) {
+  // Returns the keys that exist. `read` may be empty. Only the library has this call.
+  virtual absl::StatusOr<Pairs> ReadAndLock(const std::vector<std::string>& /*read*/,
+                                            const std::vector<std::string>& /*locked*/) {
     Found("this client cannot lock several keys at once");
   }
   // Returns the commit timestamp. MayHaveCommitted() says whether an error is final.
