@@ -188,6 +188,8 @@ def test_wrong_arguments_are_refused(db):
         (ValueError, lambda: txn.add("a", wait=-1)),
         (TypeError, lambda: txn.get_many_for_update("ab")),
         (ValueError, lambda: txn.get_many_for_update(["a", ""])),
+        (TypeError, lambda: txn.read_and_lock("ab", ["c"])),
+        (ValueError, lambda: txn.read_and_lock(["a"], [""])),
         (ValueError, lambda: txn.delete_range()),
         (ValueError, lambda: txn.delete_range("z", "a")),
         (ValueError, lambda: db.lease("a", ttl=0)),

@@ -195,6 +195,7 @@ def test_a_forgotten_await_commits_nothing(db, address):
                 lambda txn: txn.rollback(),
                 lambda txn: txn.get_for_update("a"),
                 lambda txn: txn.get_many_for_update(["a"]),
+                lambda txn: txn.read_and_lock(["b"], ["a"]),
                 lambda txn: queue.submit(txn, ""),
                 lambda txn: queue.finish(txn, job),
                 lambda txn: queue.postpone(txn, job, 1),

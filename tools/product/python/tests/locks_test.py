@@ -2,6 +2,7 @@
 
 import asyncio
 import gc
+import itertools
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -10,7 +11,7 @@ import pytest
 import tinykv_client as tkv
 from tinykv_client import _messages as pb
 
-from .tools import Network, locked_keys, lose_answer, lose_request, split, wait_until
+from .tools import Network, commits, locked_keys, lose_answer, lose_request, split, wait_until
 
 
 def write_both(txn, value="new"):
@@ -98,6 +99,47 @@ def test_many_keys_are_locked_with_few_requests(db, connect, address):
     network.rules["KvLock"] = grant_one
     assert db.run(lambda txn: txn.get_many_for_update(["z", "own"])) == {b"z": b"new", b"own": b"1"}
     assert pb.LockRequest.FromString(network.last_requests["KvLock"]).is_repeatable
+
+
+@pytest.mark.parametrize("isolation", ["snapshot", "serializable"])
+def test_read_and_lock_has_the_values_and_conflicts_of_two_calls(db, isolation):
+    def outcome(read_and_lock, changed, written):
+        db.run(write_both, "old")
+        txn = db.transaction(isolation=isolation)
+        db.put(changed, "new")
+        txn.put(written, "own")
+        try:
+            found = read_and_lock(txn, ["missing", "a"], ["z", "absent"])
+        except tkv.ConflictError:
+            return None
+        return list(found.items()), commits(txn)
+
+    def two_calls(txn, read, locked):
+        return {**txn.get_many(read), **txn.get_many_for_update(locked)}
+
+    for keys in itertools.product(["a", "z", "changed"], ["a", "z", "written"]):
+        assert outcome(tkv.Transaction.read_and_lock, *keys) == outcome(two_calls, *keys), keys
+
+
+def test_read_and_lock_sends_both_requests_before_an_answer(db, address):
+    def meet(send):
+        both.wait()
+        return send()
+
+    async def main():
+        async with tkv.AsyncDatabase(address) as other:
+            return await other.run(lambda txn: txn.read_and_lock(["a"], ["z"]))
+
+    db.run(write_both, "old")
+    txn, network, both = db.transaction(), Network(db), threading.Barrier(2, timeout=60)
+    db.delete("z")
+    network.once("KvLock", meet)
+    network.once("KvBatchGet", meet)
+    assert txn.read_and_lock(["a", "z"], ["z"]) == {b"a": b"old"}
+    assert not network.rules
+    pytest.raises(tkv.LockTimeoutError, db.transaction().read_and_lock, ["a"], ["z"], wait=0)
+    txn.commit()
+    assert asyncio.run(main()) == {b"a": b"old"}
 
 
 def test_a_failure_at_one_key_releases_the_others(db, connect, address):

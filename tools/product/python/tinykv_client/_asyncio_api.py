@@ -140,6 +140,17 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         return self._before_commit("get_many_for_update", lambda: work(keys, wait))
 
     @coroutine_function
+    def read_and_lock(
+        self, read: Iterable[Data], locked: Iterable[Data], *, wait: float = DEFAULT_LOCK_WAIT
+    ) -> Coroutine[Any, Any, KeyDict[bytes]]:
+        """Does get_many(read) and get_many_for_update(locked) at once, which saves a round trip.
+
+        Transaction.read_and_lock() has the details.
+        """
+        work = self._txn.read_and_lock
+        return self._before_commit("read_and_lock", lambda: work(read, locked, wait))
+
+    @coroutine_function
     def add(
         self, key: Data, amount: int = 1, *, wait: float = DEFAULT_LOCK_WAIT
     ) -> Coroutine[Any, Any, int]:

@@ -171,6 +171,16 @@ class Transaction(Snapshot, BufferedWrites):
         """
         return finish(self._txn.get_many_for_update(keys, wait))
 
+    def read_and_lock(
+        self, read: Iterable[Data], locked: Iterable[Data], *, wait: float = DEFAULT_LOCK_WAIT
+    ) -> KeyDict[bytes]:
+        """Does get_many(read) and get_many_for_update(locked) at once, which saves a round trip.
+
+        Returns the pairs of both. A key that is in both lists counts only as locked. If only the
+        read fails, the transaction keeps the locks.
+        """
+        return finish(self._txn.read_and_lock(read, locked, wait))
+
     def add(self, key: Data, amount: int = 1, *, wait: float = DEFAULT_LOCK_WAIT) -> int:
         """Adds `amount` to a counter, and returns the sum. A missing key counts as 0.
 

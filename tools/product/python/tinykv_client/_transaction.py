@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
+import threading
 import time
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator
+from collections.abc import Awaitable, Callable, Iterable, Iterator
 from functools import partial
 from itertools import count, islice
 
@@ -185,6 +186,40 @@ class Txn(Reader):
                 raise
         found = ((key, self._values.get(key, self._newest[key][0])) for key in wanted)
         return KeyDict({key: value for key, value in found if value is not None})
+
+    async def read_and_lock(
+        self, read: Iterable[Data], locked: Iterable[Data], wait: float
+    ) -> KeyDict[bytes]:
+        self.check_open()
+        keys, wait = dict.fromkeys(checked_keys(locked)), checked_seconds("wait", wait, 0)
+        others = [key for key in checked_keys(read) if key not in keys]
+        calls: dict[str, Callable[[], Awaitable[KeyDict[bytes]]]] = {
+            "lock": lambda: self.get_many_for_update(keys, wait, "read_and_lock"),
+            "read": lambda: self.get_many(others),
+        }
+        found: dict[bytes, bytes] = {}
+        errors: list[Exception] = []
+        caller = threading.get_ident()
+
+        async def work() -> None:
+            # Another thread would go on locking after the caller was interrupted.
+            for name in ("lock", "read") if threading.get_ident() == caller else ("read",):
+                if call := calls.pop(name, None):
+                    try:
+                        found.update(await call())
+                    except Exception as error:
+                        errors.append(error)
+
+        try:
+            await self.runtime.in_parallel(work, 2 if keys and others else 1)
+        except BaseException as error:
+            await self.fail(error, "read_and_lock")
+            raise
+        if errors:
+            # The exception of a signal handler must not get lost, nor that of a failed lock.
+            foreign = (one for one in errors if not isinstance(one, Error))
+            raise next(foreign, self.failure or errors[0])
+        return KeyDict({key: found[key] for key in (*others, *keys) if key in found})
 
     async def fail(self, error: BaseException, call: str) -> None:
         """Releases the locks, and lets all further calls fail."""
