@@ -27,17 +27,16 @@ asio::awaitable<absl::Status> IncrementCounter(Transaction& txn, Key key) {
 
 asio::awaitable<absl::Status> ReadAndBuffer(Transaction& txn, const Work& work, bool is_locking) {
   Values values;
-  const std::vector<Key> keys = is_locking ? work.unchanged : work.AllKeys();
-  if (keys.size() == 1) {
+  const std::vector<Key> keys = work.AllKeys();
+  if (is_locking && !keys.empty()) {
+    auto both = txn.ReadAndLock(TextsOfKeys(work.unchanged), TextsOfKeys(work.changed));
+    TKV_CO_ASSIGN_OR_RETURN(auto found, co_await std::move(both));
+    for (auto& [key, value] : found) values[KeyOfText(key)] = std::move(value);
+  } else if (keys.size() == 1) {
     TKV_CO_ASSIGN_OR_RETURN(auto value, co_await txn.Get(TextOfKey(keys[0])));
     if (value) values[keys[0]] = *std::move(value);
   } else if (!keys.empty()) {
     TKV_CO_ASSIGN_OR_RETURN(auto found, co_await txn.GetMany(TextsOfKeys(keys)));
-    for (auto& [key, value] : found) values[KeyOfText(key)] = std::move(value);
-  }
-  // The locks come last, so that other transactions do not wait for the reads above.
-  if (is_locking && !work.changed.empty()) {
-    TKV_CO_ASSIGN_OR_RETURN(auto found, co_await txn.GetManyForUpdate(TextsOfKeys(work.changed)));
     for (auto& [key, value] : found) values[KeyOfText(key)] = std::move(value);
   }
   TKV_CO_ASSIGN_OR_RETURN(Writes writes, work.compute(values));
