@@ -235,6 +235,8 @@ Roster::Reach Roster::ReachOf(const Entry& store, Duration now) const {
   }
   // A store checks in before it listens, so the first greetings may fail.
   if (now - store.first_at < kPartnerWait) return {};
+  // A store that has just crashed is not cut off.
+  if (now - store.last_at >= kPartnerWait) error.clear();
   return {.is_proven = !has_partner, .error = error};
 }
 

@@ -142,6 +142,7 @@ void StoreWaits::AddTo(carepb::Health& own, bool is_engine_busy) {
     wait.set_waited_ms(std::min(wait.waited_ms(), own.awake_ms()));
     if (wait.step() == carepb::Wait::APPLY) {
       if (now < engine_busy_until_) wait.set_others_advance(true);
+      applier_busy_until_ = now + kStallMax;
       *own.add_waits() = std::move(wait);
       continue;
     }
@@ -163,9 +164,13 @@ void StoreWaits::AddTo(carepb::Health& own, bool is_engine_busy) {
 }
 
 void StoreWaits::NoteArrivals(carepb::Health& own) const {
-  if (clock_.Now() >= received_.flows_until) return;
+  const Duration now = clock_.Now();
   for (carepb::Wait& wait : *own.mutable_waits()) {
-    if (wait.step() == carepb::Wait::SNAPSHOT) wait.set_others_advance(true);
+    // A replica takes no entries while too many wait for the applier, which has a wait of its own.
+    if ((wait.step() == carepb::Wait::RECEIVE && now < applier_busy_until_) ||
+        (wait.step() == carepb::Wait::SNAPSHOT && now < received_.flows_until)) {
+      wait.set_others_advance(true);
+    }
   }
 }
 

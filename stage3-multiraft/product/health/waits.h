@@ -67,7 +67,7 @@ class StoreWaits {
   // Adds the waits of the last look, and asks for the next one. Call this once per second.
   // `is_engine_busy` says whether writes may have to wait for a flush or a compaction.
   void AddTo(carepb::Health& own, bool is_engine_busy);
-  // Tells the waits for snapshots, which the leaders have reported, whether other ones arrive.
+  // Tells the waits that the leaders have reported whether this store is busy with earlier work.
   void NoteArrivals(carepb::Health& own) const;
 
  private:
@@ -93,6 +93,7 @@ class StoreWaits {
   Flow sent_;
   Flow received_;
   Duration engine_busy_until_{0};
+  Duration applier_busy_until_{0};
 };
 
 // Thread-safety: safe.
