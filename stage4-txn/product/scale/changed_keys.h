@@ -10,6 +10,9 @@
 //   3. A restore ingests its tables as a break in the history (history_guard.h). Transactions that
 //      began before the last break get no shortcut.
 //
+// This assumes that timestamps do not go back, and that no record is far in the future. Stores
+// refuse such timestamps, but those of the release 30b629e did not.
+//
 // Thread-safety: safe.
 #pragma once
 
