@@ -90,6 +90,7 @@ class LaterDataTest(ReleasedDataTest):
 
 class NewestDataTest(ReleasedDataTest):
     release = "71fa1504"
+    test_a_dump_is_loaded = None  # The dump has the same bytes as that of ea0b741b.
 
 
 @needs(NAMES[3:])
@@ -139,16 +140,6 @@ class LevelThreeDataTest(ReleaseTest):
         left = json.loads(servers.ctl("--json", "ttl", "lease")[1])["ttl_seconds"]
         self.assertGreater(left, 365 * 86_400)
 
-    def test_a_dump_keeps_a_first_record_that_looks_like_titles(self):
-        dump = (self.root / "stage4/dump.tsv").read_text()
-        self.assertTrue(dump.startswith("key\tvalue\n"))
-        with Servers(PROGRAMS, self.root) as servers:
-            servers.start_stage(4, "--cluster.new", "true")
-            for file in ("stage4/dump.tsv", "-"):  # Only the file has a sum.
-                self.assertEqual(servers.ctl("load", file, typed=dump)[0], 0)
-                self.assertEqual(servers.ctl("dump"), (0, dump))
-                self.assertEqual(servers.ctl("delete", "key")[0], 0)
-
 
 class LevelFourDataTest(LevelThreeDataTest):
     release = "ea0b741b"
@@ -180,6 +171,16 @@ class LevelFourDataTest(LevelThreeDataTest):
                 self.assertEqual(servers.ctl("get", primary), (0, value), name)
                 self.assertEqual(servers.ctl("get", secondary), (0, "newer\n"), name)
 
+    def test_a_dump_keeps_a_first_record_that_looks_like_titles(self):
+        dump = (self.root / "stage4/dump.tsv").read_text()
+        self.assertTrue(dump.startswith("key\tvalue\n"))
+        with Servers(PROGRAMS, self.root) as servers:
+            servers.start_stage(4, "--cluster.new", "true")
+            for file in ("stage4/dump.tsv", "-"):  # Only the file has a sum.
+                self.assertEqual(servers.ctl("load", file, typed=dump)[0], 0)
+                self.assertEqual(servers.ctl("dump"), (0, dump))
+                self.assertEqual(servers.ctl("delete", "key")[0], 0)
+
     def test_the_python_program_runs_with_todays_package(self):
         try:
             python = python_with_client()
@@ -195,6 +196,8 @@ class LevelFourDataTest(LevelThreeDataTest):
 
 class NewestLevelFourDataTest(LevelFourDataTest):
     release = "71fa1504"
+    # The dump and its sum have the same bytes as those of ea0b741b, and so have those of 7bcb23e7.
+    test_a_dump_keeps_a_first_record_that_looks_like_titles = None
 
 
 class ReleasedCourseTest(ReleaseTest):
