@@ -129,10 +129,15 @@ void StoreWaits::AddTo(carepb::Health& own, bool is_engine_busy) {
     const uint64_t bytes = transport_.counters().transfer_bytes[direction]->value() + entries;
     // Between two transfers, the sender builds the next snapshot.
     const Duration pause_max = direction == TransportCounters::kOut ? kTurnMax : kStallMax;
-    if (std::exchange(flow.bytes, bytes) != bytes) flow.flows_until = now + pause_max;
+    if (std::exchange(flow.bytes, bytes) != bytes)
+      flow.flows_until = std::max(flow.flows_until, now + pause_max);
   };
   count(sent_, TransportCounters::kOut, 0);
   count(received_, TransportCounters::kIn, shared_->learned);
+  // A few bytes also arrive if large packets are lost, but a whole snapshot proves the way.
+  const uint64_t whole =
+      transport_.counters().transfers[TransportCounters::kIn][TransportCounters::kDone]->value();
+  if (std::exchange(whole_snapshots_, whole) != whole) received_.flows_until = now + kTurnMax;
   std::vector<carepb::Wait> waits;
   {
     MutexLock lock(shared_->mutex);

@@ -92,6 +92,7 @@ class StoreWaits {
   const std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
   Flow sent_;
   Flow received_;
+  uint64_t whole_snapshots_ = 0;
   Duration engine_busy_until_{0};
   Duration applier_busy_until_{0};
 };
