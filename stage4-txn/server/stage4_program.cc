@@ -47,6 +47,13 @@ constexpr Duration kCommitTimestampTimeout = std::chrono::milliseconds(150);
 // The store has no fallback for its other timestamps, so it waits for a distant scheduler, too.
 constexpr Duration kTimestampTimeout = std::chrono::milliseconds(1500);
 
+constexpr Monitor::Job kSafePointJob = {
+    .name = "get_safe_point",
+    .trouble = "cannot get the safe point, which a new leader needs",
+    .remedy = "check the network between it and the scheduler",
+    .tolerance = std::chrono::seconds(3),
+    .expiry = std::chrono::seconds(8)};
+
 // TxnParts are what a store needs for transactions. storage_chain.h lists their storages, and
 // call_table.cc their calls.
 class TxnParts {
@@ -75,7 +82,7 @@ class TxnParts {
                   {.key_bytes_max = config_.limits.key_bytes,
                    .value_bytes_max = config_.limits.value_bytes},
                   {.new_timestamp = parts.new_timestamp,
-                   .safe_point = [this] { return database_.OldestTimestamp(); },
+                   .safe_point = [this] { return AskSafePoint(); },
                    .clock = &SystemClock(),
                    .commit_timestamp = parts.commit_timestamp},
                   LocksOfProduct()),
@@ -124,6 +131,12 @@ class TxnParts {
  private:
   static constexpr Duration kDeadline = std::chrono::seconds(5);
   static constexpr int kQueryThreads = 2;
+
+  asio::awaitable<absl::StatusOr<uint64_t>> AskSafePoint() {
+    absl::StatusOr<uint64_t> safe_point = co_await database_.OldestTimestamp();
+    parts_.server.monitor().Report(kSafePointJob, safe_point.status());
+    co_return safe_point;
+  }
 
   txn::StatusHandler AskPrimary() {
     return [this](const kvrpcpb::CheckTxnStatusRequest& request) {

@@ -17,10 +17,10 @@ namespace {
 constexpr Duration kProbeInterval = std::chrono::seconds(1);
 // These jobs need other servers, so they also fail if those are sick.
 constexpr std::string_view kRemoteJobs[] = {
-    "check_in", "detect_deadlocks", "expiry",      "gc",
-    "lead",     "list_breaks",      "merge",       "order",
-    "promote",  "report",           "report_load", "send_snapshot",
-    "split",    "split_hot",        "split_large", "store_locks"};
+    "check_in",    "detect_deadlocks", "expiry",        "gc",    "get_safe_point",
+    "lead",        "list_breaks",      "merge",         "order", "promote",
+    "report",      "report_load",      "send_snapshot", "split", "split_hot",
+    "split_large", "store_locks"};
 
 // Users who may only read see these texts, so they must not have the path of the data.
 std::string PublicText(const absl::Status& status, const std::string& directory) {
