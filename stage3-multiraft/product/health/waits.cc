@@ -1,6 +1,7 @@
 #include "stage3-multiraft/product/health/waits.h"
 
 #include <algorithm>
+#include <limits>
 
 #include "common/transport/grpc_transport.h"
 #include "stage2-raftkv/raftstore/peer.h"
@@ -18,10 +19,13 @@ uint64_t WholeMillis(Duration time) { return time / std::chrono::milliseconds(1)
 
 void AddBacklogsOfFollowers(const raftstore::Peer& leader, std::vector<Backlog>& found) {
   const raft::RaftLog& log = leader.core().log();
-  // Raft does not know the learners. Each of them waits until it votes.
+  // Raft does not know the learners. Each of them waits until it votes, which counts as progress,
+  // because no voter has this index.
+  constexpr raft::Index kLearns = std::numeric_limits<raft::Index>::max();
   for (const metapb::Peer& member : leader.region().peers()) {
     if (member.is_learner())
-      found.push_back({carepb::Wait::SNAPSHOT, member.store_id(), leader.region_id(), 0, 1});
+      found.push_back(
+          {carepb::Wait::SNAPSHOT, member.store_id(), leader.region_id(), kLearns, kLearns});
   }
   for (const auto& [id, progress] : leader.core().progress()) {
     const metapb::Peer* const follower = raftstore::FindPeer(leader.region(), id);
