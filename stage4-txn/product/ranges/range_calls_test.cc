@@ -211,9 +211,9 @@ TEST_F(RangeCalls, ADeletionSparesRawKeysAndLeavesNothingElse) {
     return raw->Records().Scan("", 100, family).value().size();
   };
   const auto collect = [&] { return WaitFor(InlineExecutor(), database_->CollectGarbage(Now())); };
-  Put({"k", "old"}, std::string(1000, 'v'));
+  Put({"k", "old"}, std::string(2000, 'v'));
   ASSERT_TRUE(collect().ok());
-  Put({"k"}, std::string(1000, 'w'));
+  Put({"k"}, std::string(2000, 'w'));
   ASSERT_TRUE(raw->Put("k", "raw").ok());
   const size_t values = records(ColumnFamily::kDefault);
   EXPECT_EQ(Destroy("", ""), "");
