@@ -114,6 +114,10 @@ class CheckIn final : public StoreCare {
     return absl::OkStatus();
   }
 
+  std::unique_ptr<raft::Feature> MakeFeature() const override {
+    return MakeAnswerListener(answers_);
+  }
+
   void Start(raftstore::Store& store, GrpcTransport& transport, Server& server,
              Metrics& metrics) override {
     store_ = &store;
@@ -124,6 +128,7 @@ class CheckIn final : public StoreCare {
         .transport = transport,
         .server = server,
         .config = config_,
+        .answers = answers_,
         .targets = [this] { return OtherServers(); },
         .complete = [this](carepb::Health& health) { AddContact(health); }});
     server.AddRpc({"/carepb.Care/Greet", Role::kStore, [this](UnaryCall& call) {
@@ -202,7 +207,7 @@ class CheckIn final : public StoreCare {
     for (carepb::Wait& wait : *health.mutable_waits()) {
       if (IsOfFollower(wait)) wait.clear_waited_ms();
     }
-    return StateOf(health) != State::kServing || watch_->HasFailedToCommit() ||
+    return StateOf(health) != State::kServing || watch_->HasFailedToLead() ||
            (!check_.is_reachable() && store_->views().size() == 0);
   }
   bool HasSlowDisk() const override { return care::HasSlowDisk(watch_->own()); }
@@ -392,6 +397,7 @@ class CheckIn final : public StoreCare {
   absl::Status last_error_ ABSL_GUARDED_BY(mutex_);
   schedulerpb::GetMembersResponse members_ ABSL_GUARDED_BY(mutex_);
 
+  const std::shared_ptr<Answers> answers_ = std::make_shared<Answers>();
   std::optional<HealthWatch> watch_;
   std::unique_ptr<Metrics::Registration> collector_;
   std::unique_ptr<Executor> asking_ = MakeThreadExecutor({.name = "check-in"});
@@ -404,7 +410,12 @@ class CheckIn final : public StoreCare {
 namespace tinykv {
 
 void ExtendStore(raftstore::Extensions& extensions, const ServerConfig& config,
-                 std::function<uint32_t()> format_level) {
+                 std::function<uint32_t()> format_level, MakeFeature make_feature) {
+  extensions.features = [others = std::move(extensions.features), make = std::move(make_feature)] {
+    std::vector<std::unique_ptr<raft::Feature>> features = others();
+    if (auto feature = make()) features.push_back(std::move(feature));
+    return features;
+  };
   care::AddLearners(
       extensions, [level = std::move(format_level)] { return level() >= care::kLevelOfLearners; });
   care::AddMerges(extensions);

@@ -154,7 +154,9 @@ StoreServerOptions RegionServer::OptionsFor(const ServerConfig& config,
     return WithSample(storage, observed->requests, rule);
   };
   if (scheduler == nullptr) return result;
-  ExtendStore(result.extensions, config, [observed] { return observed->care->format_level(); });
+  ExtendStore(
+      result.extensions, config, [observed] { return observed->care->format_level(); },
+      [observed] { return observed->care->MakeFeature(); });
   result.extensions.is_suspended = [observed] { return observed->care->IsSuspended(); };
   result.prepare_stop = [observed] { return observed->care->PrepareStop(); };
   result.begin = [scheduler, observed, record = RecordOf(config)](

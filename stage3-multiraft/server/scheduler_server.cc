@@ -30,14 +30,15 @@ ServerConfig GroupConfigOf(ServerConfig config) {
 
 // Returns the extensions for one region, which never splits, but whose members may change.
 raftstore::Extensions GroupExtensions(const ServerConfig& config,
-                                      std::function<uint32_t()> format_level) {
+                                      std::function<uint32_t()> format_level,
+                                      MakeFeature make_feature) {
   raftstore::Extensions extensions = raftstore::RegionExtensions();
   extensions.handlers.erase(raft_cmdpb::Split);
   // The records are small, and a cluster cannot even read without new timestamps.
   extensions.purpose_of = [](const raft_cmdpb::PutRequest&, lsm::DB&) {
     return raftstore::Purpose::kCleansUp;
   };
-  ExtendStore(extensions, config, std::move(format_level));
+  ExtendStore(extensions, config, std::move(format_level), std::move(make_feature));
   return extensions;
 }
 
@@ -54,16 +55,17 @@ SchedulerServer::SchedulerServer(const ServerConfig& config, const SchedulerServ
     : config_(GroupConfigOf(config)),
       // A standalone server reports no regions, so TiKV's clients could not find its data.
       serves_pd_(config.tikv_protocol && !options.has_transactions),
-      group_(config_,
-             {.stores_are_fixed = false,
-              .serves_raw_requests = options.serves_raw_requests,
-              .has_transactions = options.has_transactions,
-              .extensions = GroupExtensions(config, [this] { return care_->format_level(); }),
-              .prepare_stop = [this] { return care_->PrepareStop(); },
-              .choose_start =
-                  [this](const ServerConfig::Cluster& cluster, const Server& server) {
-                    return care_->ChooseStart(cluster, server);
-                  }}),
+      group_(config_, {.stores_are_fixed = false,
+                       .serves_raw_requests = options.serves_raw_requests,
+                       .has_transactions = options.has_transactions,
+                       .extensions = GroupExtensions(
+                           config, [this] { return care_->format_level(); },
+                           [this] { return care_->MakeFeature(); }),
+                       .prepare_stop = [this] { return care_->PrepareStop(); },
+                       .choose_start =
+                           [this](const ServerConfig::Cluster& cluster, const Server& server) {
+                             return care_->ChooseStart(cluster, server);
+                           }}),
       actor_(MakeThreadExecutor({.threads = 1, .name = "scheduler"})),
       runner_(*actor_, config.limits.requests_in_flight),
       care_(MakeSchedulerCare(config_, *actor_, SystemClock(), std::random_device()(),

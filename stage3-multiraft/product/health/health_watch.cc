@@ -145,6 +145,8 @@ void HealthWatch::Round(Executor& rounds) {
     log::Warning("the disk is slow", {{"sync_ms", std::max(health.sync_ms(), health.stall_ms())}});
   }
   const std::map<StoreId, int> successors = FindSuccessors(health, heard);
+  if (!successors.empty() && health.cannot_begin_to_lead())
+    distrusted_until_ = parts_.check.clock.Now() + kDistrustTime;
   if (!successors.empty() && !is_stopping_ && !is_handing_over_.exchange(true)) {
     resigning_->Post([this, successors, why = WorstSymptomOf(health).text] {
       HandOver(successors, why);
@@ -167,11 +169,11 @@ carepb::Health HealthWatch::Measure(const HealthMap& heard) {
   for (carepb::Wait& wait : *health.mutable_waits())
     wait.set_waited_ms(std::min(wait.waited_ms(), health.awake_ms()));
   // A store that has stopped does no work on purpose.
-  if (health.stopped().empty()) replicas_.AddTo(health, check_->IsEngineBusy());
+  if (health.stopped().empty()) replicas_.AddTo(health);
   AddSettings(parts_.config, parts_.is_scheduler, health);
   neighbours_.AddBrokenLinks(health);
   CompareWithOthers(health, heard);
-  replicas_.NoteArrivals(health);
+  replicas_.Explain(health, check_->IsEngineBusy());
   RememberStalls(health, now);
   parts_.complete(health);
   return health;
@@ -182,7 +184,7 @@ void HealthWatch::RememberStalls(carepb::Health& health, Duration now) {
     return at && now - *at < kStallMemory;
   };
   for (carepb::Wait& wait : *health.mutable_waits()) {
-    const carepb::Wait::Step work = IsOfFollower(wait) ? carepb::Wait::RECEIVE : wait.step();
+    const carepb::Wait::Step work = WorkOf(wait.step());
     std::optional<Duration>& stood_at = stood_at_[work];
     // A replica that has stood still does so until it advances itself, whatever others do.
     if (is_recent(stood_at) &&
@@ -191,10 +193,10 @@ void HealthWatch::RememberStalls(carepb::Health& health, Duration now) {
       wait.clear_others_advance();
     }
     if (!StandsStill(wait)) continue;
-    stalled_at_ = stood_at = now;
+    stood_at = now;
     if (wait.step() == carepb::Wait::COMMIT) distrusted_until_ = now + kDistrustTime;
   }
-  health.set_was_stalled(is_recent(stalled_at_));
+  health.set_was_stalled(std::ranges::any_of(stood_at_, is_recent));
 }
 
 void HealthWatch::Greet(bool only_new) {

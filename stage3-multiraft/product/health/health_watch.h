@@ -36,6 +36,7 @@ class HealthWatch {
     GrpcTransport& transport;
     Server& server;  // must answer no calls after the end of the watch
     const ServerConfig& config;
+    std::shared_ptr<Answers> answers;  // The store's peers add to them.
     bool is_scheduler = false;
     // Returns the other servers that this one should be able to reach.
     std::function<std::map<ServerId, Neighbours::Target>()> targets = {};
@@ -55,8 +56,8 @@ class HealthWatch {
   carepb::HealthReport Report() const;
   const Neighbours& neighbours() const { return neighbours_; }
   ActorWaits& actors() { return actors_; }
-  // Only a leader can fail to commit. So this stays true for a while after it has handed over.
-  bool HasFailedToCommit() const { return parts_.check.clock.Now() < distrusted_until_.load(); }
+  // Some symptoms show only in a leader. So this stays true for a while after it has handed over.
+  bool HasFailedToLead() const { return parts_.check.clock.Now() < distrusted_until_.load(); }
   // Returns false if at least half of the stores keep old versions for longer than this one, or if
   // it is too early to know.
   bool MayRaiseSafePoint() const;
@@ -91,9 +92,9 @@ class HealthWatch {
   carepb::Health own_ ABSL_GUARDED_BY(mutex_);
 
   // Only the thread of the rounds uses these.
-  StoreWaits replicas_{parts_.check.store, parts_.transport, parts_.check.clock};
-  std::optional<Duration> stalled_at_;  // when work last stood still
-  std::array<std::optional<Duration>, carepb::Wait::Step_ARRAYSIZE> stood_at_;  // for each step
+  StoreWaits replicas_{parts_.check.store, parts_.transport, parts_.check.clock, parts_.answers};
+  // When the work of each step last stood still.
+  std::array<std::optional<Duration>, carepb::Wait::Step_ARRAYSIZE> stood_at_;
   Duration awake_since_ = parts_.check.clock.Now();
   Duration measured_at_ = awake_since_;
   std::map<StoreId, int> fitter_rounds_;  // in a row

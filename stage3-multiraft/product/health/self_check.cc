@@ -17,10 +17,11 @@ namespace {
 constexpr Duration kProbeInterval = std::chrono::seconds(1);
 // These jobs need other servers, so they also fail if those are sick.
 constexpr std::string_view kRemoteJobs[] = {
-    "check_in",    "detect_deadlocks", "expiry",        "gc",    "get_safe_point",
-    "lead",        "list_breaks",      "merge",         "order", "promote",
-    "report",      "report_load",      "send_snapshot", "split", "split_hot",
-    "split_large", "store_locks"};
+    "check_in",  "detect_deadlocks", "expiry",     "gc",          "lead",          "merge",
+    "order",     "promote",          "report",     "report_load", "send_snapshot", "split",
+    "split_hot", "split_large",      "store_locks"};
+// So do these, and the requests to a new leader wait for them.
+constexpr std::string_view kJobsOfNewLeaders[] = {"get_safe_point", "list_breaks"};
 
 // Users who may only read see these texts, so they must not have the path of the data.
 std::string PublicText(const absl::Status& status, const std::string& directory) {
@@ -97,7 +98,10 @@ void SelfCheck::Probe(Executor& thread) {
     finding.set_is_note(one.is_note);
   }
   for (const Monitor::JobState& job : parts_.monitor.Jobs()) {
-    if (job.keeps_failing && std::ranges::count(kRemoteJobs, job.name) > 0)
+    if (!job.keeps_failing) continue;
+    const bool holds_requests = std::ranges::count(kJobsOfNewLeaders, job.name) > 0;
+    if (holds_requests) found.set_cannot_begin_to_lead(true);
+    if (holds_requests || std::ranges::count(kRemoteJobs, job.name) > 0)
       found.set_remote_failures(found.remote_failures() + 1);
   }
   thread.PostAfter(kProbeInterval, [this, &thread] { Probe(thread); });

@@ -53,6 +53,12 @@ void AddSymptomsOfDisk(const carepb::Health& health, std::vector<Symptom>& found
   }
 }
 
+// Returns the server's own idea of why its work stands still, or "".
+std::string LastErrorOf(const carepb::Health& health) {
+  const auto found = std::ranges::find(health.findings(), false, &kvrpcpb::Finding::is_note);
+  return found == health.findings().end() ? "" : "it " + found->problem();
+}
+
 void AddSymptomsOfNetwork(const carepb::Health& health, std::vector<Symptom>& found) {
   if (!health.scheduler_error().empty()) {
     found.push_back({.cause = Cause::kNoScheduler,
@@ -61,6 +67,11 @@ void AddSymptomsOfNetwork(const carepb::Health& health, std::vector<Symptom>& fo
   } else if (health.is_suspended()) {
     found.push_back(
         {Cause::kSuspended, "waits until the scheduler has checked the age of its data"});
+  } else if (health.cannot_begin_to_lead()) {
+    found.push_back({Cause::kNoScheduler,
+                     "lacks an answer of the scheduler, without which it cannot serve a region "
+                     "that it begins to lead; the last error: " +
+                         LastErrorOf(health)});
   }
   if (health.stores_heard() < health.stores_heard_max()) {
     // This also happens for a moment when a store starts or ends. A cut link has its own finding.
@@ -69,12 +80,6 @@ void AddSymptomsOfNetwork(const carepb::Health& health, std::vector<Symptom>& fo
                      Concat("hears only ", health.stores_heard(), " of ",
                             Counted(health.stores_heard_max(), "store"))});
   }
-}
-
-// Returns the server's own idea of why its work stands still, or "".
-std::string LastErrorOf(const carepb::Health& health) {
-  const auto found = std::ranges::find(health.findings(), false, &kvrpcpb::Finding::is_note);
-  return found == health.findings().end() ? "" : "it " + found->problem();
 }
 
 Symptom SymptomOf(const carepb::Wait& wait, const carepb::Health& health) {
@@ -95,6 +100,9 @@ Symptom SymptomOf(const carepb::Wait& wait, const carepb::Health& health) {
     case carepb::Wait::COMMIT:
       return {Cause::kNotCommitting, Concat("has got no majority for the requests", regions, end),
               other};
+    case carepb::Wait::ANSWER:
+      return {Cause::kNotReceiving,
+              Concat("has answered no heartbeat", regions, " from ", other.Name(), end), other};
     default:
       return {
           Cause::kNotReceiving,

@@ -45,9 +45,14 @@ State StateOf(const carepb::Health& health);
 // Returns whether the server should answer /readyz with 200.
 bool IsReady(const carepb::Health& health);
 bool HasSlowDisk(const carepb::Health& health);
-// Returns whether a follower waits for its leader.
+// Returns whether a leader has measured this wait, and it counts against the follower.
 inline bool IsOfFollower(const carepb::Wait& wait) {
-  return wait.step() == carepb::Wait::RECEIVE || wait.step() == carepb::Wait::SNAPSHOT;
+  return wait.step() == carepb::Wait::RECEIVE || wait.step() == carepb::Wait::SNAPSHOT ||
+         wait.step() == carepb::Wait::ANSWER;
+}
+// A follower that lacks entries for long needs a snapshot. So both steps are the same work.
+inline carepb::Wait::Step WorkOf(carepb::Wait::Step step) {
+  return step == carepb::Wait::SNAPSHOT ? carepb::Wait::RECEIVE : step;
 }
 // Returns whether work has waited for so long that it counts as standing still.
 bool StandsStill(const carepb::Wait& wait);

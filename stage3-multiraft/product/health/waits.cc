@@ -17,7 +17,30 @@ constexpr Duration kLookAgeMax = std::chrono::seconds(3);
 
 uint64_t WholeMillis(Duration time) { return time / std::chrono::milliseconds(1); }
 
-void AddBacklogsOfFollowers(const raftstore::Peer& leader, std::vector<Backlog>& found) {
+class AnswerListener final : public raft::Feature {
+ public:
+  explicit AnswerListener(std::shared_ptr<Answers> answers) : answers_(std::move(answers)) {}
+
+  void AfterStep(raft::RaftCore& core, const raft::Message& message) override {
+    if (raft::Is<raft::HeartbeatResponse>(message) && core.progress().contains(message.from))
+      answers_->insert(message.from);
+  }
+  std::unique_ptr<Feature> Clone() const override { return MakeAnswerListener(answers_); }
+
+ private:
+  const std::shared_ptr<Answers> answers_;
+};
+
+// Returns whether a follower that answers no heartbeat is the odd one out.
+bool MajorityAnswers(const raftstore::Peer& leader, const Answers& answers) {
+  const raft::Membership& members = leader.core().members();
+  size_t count = 0;
+  for (const raft::PeerId id : members) count += id == leader.self().id() || answers.contains(id);
+  return !leader.IsAsleep() && count >= raft::MajorityOf(members);
+}
+
+void AddBacklogsOfFollowers(const raftstore::Peer& leader, const Answers& answers,
+                            std::vector<Backlog>& found) {
   const raft::RaftLog& log = leader.core().log();
   // Raft does not know the learners. Each of them waits until it votes, which counts as progress,
   // because no voter has this index.
@@ -43,6 +66,8 @@ void AddBacklogsOfFollowers(const raftstore::Peer& leader, std::vector<Backlog>&
     add(needs_snapshot ? carepb::Wait::SNAPSHOT : carepb::Wait::RECEIVE, progress.match(),
         log.committed());
     if (needs_snapshot) continue;
+    // No work waits for this follower yet. But reads will, as soon as the majority needs it.
+    if (!answers.contains(id) && MajorityAnswers(leader, answers)) add(carepb::Wait::ANSWER, 0, 1);
     if (progress.match() < log.last_index() && log.committed() < log.last_index()) {
       add(carepb::Wait::COMMIT, std::max(progress.match(), log.committed()), log.last_index());
     } else if (leader.waiting_reads() > 0 && leader.core().options().lease) {
@@ -66,7 +91,11 @@ uint64_t EntriesOfLearners(const raftstore::Peers& peers) {
 
 }  // namespace
 
-std::vector<Backlog> BacklogsOf(const raftstore::Peers& peers) {
+std::unique_ptr<raft::Feature> MakeAnswerListener(std::shared_ptr<Answers> answers) {
+  return std::make_unique<AnswerListener>(std::move(answers));
+}
+
+std::vector<Backlog> BacklogsOf(const raftstore::Peers& peers, const Answers& answers) {
   std::vector<Backlog> found;
   for (const auto& [region, peer] : peers) {
     const raft::RaftLog& log = peer->core().log();
@@ -74,7 +103,7 @@ std::vector<Backlog> BacklogsOf(const raftstore::Peers& peers) {
       const bool installs = applied < log.last_included().index;
       found.push_back({carepb::Wait::APPLY, 0, region, applied, log.committed(), installs});
     }
-    if (peer->core().role() == raft::Role::kLeader) AddBacklogsOfFollowers(*peer, found);
+    if (peer->core().role() == raft::Role::kLeader) AddBacklogsOfFollowers(*peer, answers, found);
   }
   return found;
 }
@@ -84,9 +113,12 @@ std::vector<carepb::Wait> ReplicaWaits::Look(const std::vector<Backlog>& backlog
   const Duration last_look = std::exchange(looked_at_, now);
   std::map<Group, carepb::Wait> waits;
   for (Backlog one : backlogs) {
-    // A follower that lacks entries for long needs a snapshot. That is the same wait.
-    const Group work = {one.step == carepb::Wait::SNAPSHOT ? carepb::Wait::RECEIVE : one.step,
-                        one.follower};
+    // If entries wait for the follower, too, then their wait tells the truth. They come first.
+    if (one.step == carepb::Wait::ANSWER) {
+      const auto entries = seen_.find({{carepb::Wait::RECEIVE, one.follower}, one.region});
+      if (entries != seen_.end() && entries->second.since < now) continue;
+    }
+    const Group work = {WorkOf(one.step), one.follower};
     const auto old = before.find({work, one.region});
     // The applier installs a snapshot in one task, for which all regions wait.
     if (one.step == carepb::Wait::APPLY && one.has_snapshot) caught_up_at_[work] = now;
@@ -120,67 +152,78 @@ std::vector<carepb::Wait> ReplicaWaits::Look(const std::vector<Backlog>& backlog
   for (auto& [group, wait] : waits) {
     wait.set_step(group.first);
     wait.set_follower(group.second);
-    wait.set_others_advance(caught_up_at_.contains(group));
+    // The heartbeats of one region do not wait for those of another.
+    wait.set_others_advance(group.first != carepb::Wait::ANSWER && caught_up_at_.contains(group));
     result.push_back(std::move(wait));
   }
   return result;
 }
 
-void StoreWaits::AddTo(carepb::Health& own, bool is_engine_busy) {
-  const Duration now = clock_.Now();
-  if (is_engine_busy) engine_busy_until_ = now + kStallMax;
-  const auto count = [&](Flow& flow, TransportCounters::Direction direction, uint64_t entries) {
-    const uint64_t bytes = transport_.counters().transfer_bytes[direction]->value() + entries;
-    // Between two transfers, the sender builds the next snapshot.
-    const Duration pause_max = direction == TransportCounters::kOut ? kTurnMax : kStallMax;
-    if (std::exchange(flow.bytes, bytes) != bytes)
-      flow.flows_until = std::max(flow.flows_until, now + pause_max);
+void Turns::Explain(carepb::Health& own, const Activity& activity, Duration now) {
+  const Activity before = std::exchange(last_, activity);
+  const auto extend = [now](Duration& until, bool happens, Duration time) {
+    if (happens) until = std::max(until, now + time);
   };
-  count(sent_, TransportCounters::kOut, 0);
-  count(received_, TransportCounters::kIn, shared_->learned);
+  extend(apply_until_, activity.is_engine_busy, kStallMax);
+  // A replica takes no messages while too much waits for the applier, which has a wait of its own.
+  for (const carepb::Wait& wait : own.waits())
+    extend(follow_until_, wait.step() == carepb::Wait::APPLY, kStallMax);
   // A few bytes also arrive if large packets are lost, but a whole snapshot proves the way.
-  const uint64_t whole =
-      transport_.counters().transfers[TransportCounters::kIn][TransportCounters::kDone]->value();
-  if (std::exchange(whole_snapshots_, whole) != whole) received_.flows_until = now + kTurnMax;
+  extend(receive_snapshot_until_, activity.received != before.received, kStallMax);
+  extend(receive_snapshot_until_, activity.whole_snapshots != before.whole_snapshots, kTurnMax);
+  // Between two transfers, the sender builds the next snapshot.
+  extend(send_snapshot_until_, activity.sent != before.sent, kTurnMax);
+
+  for (carepb::Wait& wait : *own.mutable_waits()) {
+    Duration until = IsOfFollower(wait) ? follow_until_ : Duration(0);
+    if (wait.step() == carepb::Wait::APPLY) until = apply_until_;
+    if (wait.step() == carepb::Wait::SNAPSHOT) until = receive_snapshot_until_;
+    if (now < until) wait.set_others_advance(true);
+  }
+  for (carepb::Wait& wait : *own.mutable_waits_for_followers()) {
+    if (wait.step() == carepb::Wait::SNAPSHOT && wait.error().empty() && now < send_snapshot_until_)
+      wait.set_others_advance(true);
+  }
+}
+
+void StoreWaits::AddTo(carepb::Health& own) {
   std::vector<carepb::Wait> waits;
   {
     MutexLock lock(shared_->mutex);
-    if (now - shared_->looked_at <= kLookAgeMax) waits = shared_->waits;
+    if (clock_.Now() - shared_->looked_at <= kLookAgeMax) waits = shared_->waits;
   }
   for (carepb::Wait& wait : waits) {
     wait.set_waited_ms(std::min(wait.waited_ms(), own.awake_ms()));
     if (wait.step() == carepb::Wait::APPLY) {
-      if (now < engine_busy_until_) wait.set_others_advance(true);
-      applier_busy_until_ = now + kStallMax;
       *own.add_waits() = std::move(wait);
       continue;
     }
     wait.set_leader(store_.id());
     wait.set_error(SafeText(transport_.LastError(wait.follower())));
-    if (wait.step() == carepb::Wait::SNAPSHOT && wait.error().empty() && now < sent_.flows_until)
-      wait.set_others_advance(true);
     *own.add_waits_for_followers() = std::move(wait);
   }
   if (shared_->is_asked.exchange(true)) return;
-  store_.Inspect([shared = shared_, &clock = clock_](const raftstore::Peers& peers) {
-    const std::vector<Backlog> backlogs = BacklogsOf(peers);
-    shared->learned = EntriesOfLearners(peers);
-    MutexLock lock(shared->mutex);
-    shared->looked_at = clock.Now();
-    shared->waits = shared->replicas.Look(backlogs, shared->looked_at);
-    shared->is_asked = false;
-  });
+  store_.Inspect(
+      [shared = shared_, answers = answers_, &clock = clock_](const raftstore::Peers& peers) {
+        const std::vector<Backlog> backlogs = BacklogsOf(peers, *answers);
+        answers->clear();
+        shared->learned = EntriesOfLearners(peers);
+        MutexLock lock(shared->mutex);
+        shared->looked_at = clock.Now();
+        shared->waits = shared->replicas.Look(backlogs, shared->looked_at);
+        shared->is_asked = false;
+      });
 }
 
-void StoreWaits::NoteArrivals(carepb::Health& own) const {
-  const Duration now = clock_.Now();
-  for (carepb::Wait& wait : *own.mutable_waits()) {
-    // A replica takes no entries while too many wait for the applier, which has a wait of its own.
-    if ((wait.step() == carepb::Wait::RECEIVE && now < applier_busy_until_) ||
-        (wait.step() == carepb::Wait::SNAPSHOT && now < received_.flows_until)) {
-      wait.set_others_advance(true);
-    }
-  }
+void StoreWaits::Explain(carepb::Health& own, bool is_engine_busy) {
+  const TransportCounters& counters = transport_.counters();
+  const Activity activity = {
+      .is_engine_busy = is_engine_busy,
+      .sent = counters.transfer_bytes[TransportCounters::kOut]->value(),
+      .received = counters.transfer_bytes[TransportCounters::kIn]->value() + shared_->learned,
+      .whole_snapshots =
+          counters.transfers[TransportCounters::kIn][TransportCounters::kDone]->value()};
+  turns_.Explain(own, activity, clock_.Now());
 }
 
 std::shared_ptr<void> ActorWaits::Add(std::string name, Executor& actor) {

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "common/base/mutex.h"
 #include "common/env/executor.h"
 #include "proto/carepb.pb.h"
@@ -32,8 +33,14 @@ struct Backlog {
   bool has_snapshot = false;  // One is being built, sent or installed.
 };
 
+// Answers has the followers that have answered a heartbeat of this store since the last look. Only
+// the store's actor uses it.
+using Answers = absl::flat_hash_set<raft::PeerId>;
+// Returns a feature with which one peer adds to `answers`.
+std::unique_ptr<raft::Feature> MakeAnswerListener(std::shared_ptr<Answers> answers);
+
 // Returns the backlogs of a store's peers, and of the followers of those that lead.
-std::vector<Backlog> BacklogsOf(const raftstore::Peers& peers);
+std::vector<Backlog> BacklogsOf(const raftstore::Peers& peers, const Answers& answers);
 
 // Thread-safety: none.
 class ReplicaWaits {
@@ -55,20 +62,47 @@ class ReplicaWaits {
   std::map<Group, Duration> caught_up_at_;
 };
 
+// Activity is what a store does while other work may have to wait for its turn.
+struct Activity {
+  bool is_engine_busy = false;  // with a flush or a compaction
+  // These count the bytes of snapshots, and `received` also the entries that follow them.
+  uint64_t sent = 0;
+  uint64_t received = 0;
+  uint64_t whole_snapshots = 0;  // that were received
+};
+
+// Turns finds the waits that the store's other activities explain.
+//
+// Thread-safety: none.
+class Turns {
+ public:
+  // Sets others_advance in those waits. `own` must already have the waits that the leaders have
+  // reported about this store. Call this once per second.
+  void Explain(carepb::Health& own, const Activity& activity, Duration now);
+
+ private:
+  Activity last_;
+  // Each kind of work may wait for its turn until this time.
+  Duration apply_until_{0};
+  Duration follow_until_{0};
+  Duration receive_snapshot_until_{0};
+  Duration send_snapshot_until_{0};
+};
+
 // StoreWaits lets the actor of a store look at its replicas, and adds what the transport knows.
 //
 // Thread-safety: none.
 class StoreWaits {
  public:
-  // All arguments must outlive this object, and `clock` also the store's actor.
-  StoreWaits(raftstore::Store& store, const GrpcTransport& transport, const Clock& clock)
-      : store_(store), transport_(transport), clock_(clock) {}
+  // All references must outlive this object, and `clock` also the store's actor.
+  StoreWaits(raftstore::Store& store, const GrpcTransport& transport, const Clock& clock,
+             std::shared_ptr<Answers> answers)
+      : store_(store), transport_(transport), clock_(clock), answers_(std::move(answers)) {}
 
   // Adds the waits of the last look, and asks for the next one. Call this once per second.
-  // `is_engine_busy` says whether writes may have to wait for a flush or a compaction.
-  void AddTo(carepb::Health& own, bool is_engine_busy);
-  // Tells the waits that the leaders have reported whether this store is busy with earlier work.
-  void NoteArrivals(carepb::Health& own) const;
+  void AddTo(carepb::Health& own);
+  // See Turns::Explain().
+  void Explain(carepb::Health& own, bool is_engine_busy);
 
  private:
   // The actor may use this when the object is gone.
@@ -80,21 +114,13 @@ class StoreWaits {
     std::atomic<uint64_t> learned = 0;
     std::atomic<bool> is_asked = false;
   };
-  // Flow counts the bytes of snapshots in one direction, and the entries that follow them.
-  struct Flow {
-    uint64_t bytes = 0;
-    Duration flows_until{0};
-  };
 
   raftstore::Store& store_;
   const GrpcTransport& transport_;
   const Clock& clock_;
+  const std::shared_ptr<Answers> answers_;
   const std::shared_ptr<Shared> shared_ = std::make_shared<Shared>();
-  Flow sent_;
-  Flow received_;
-  uint64_t whole_snapshots_ = 0;
-  Duration engine_busy_until_{0};
-  Duration applier_busy_until_{0};
+  Turns turns_;
 };
 
 // Thread-safety: safe.
