@@ -91,8 +91,12 @@ TEST_F(RudeClients, CannotFillTheMemoryWithACompressedRequest) {
   const auto stub =
       tinykvpb::TinyKv::NewStub(grpc::CreateChannel(address_, grpc::InsecureChannelCredentials()));
   kvrpcpb::RawPutRequest request;
-  request.set_value(std::string(250 * kMiB, 'x'));
   kvrpcpb::RawPutResponse response;
+  // gRPC sends nothing while it compresses. On a busy machine, a new connection would miss the
+  // server's time limit for the handshake. So a small request opens it.
+  grpc::ClientContext opening;
+  ASSERT_NE(stub->RawPut(&opening, request, &response).error_code(), grpc::UNAVAILABLE);
+  request.set_value(std::string(250 * kMiB, 'x'));
   grpc::ClientContext context;
   context.set_compression_algorithm(GRPC_COMPRESS_GZIP);
   // A hand-out refuses all compressed requests.
