@@ -23,6 +23,9 @@ constexpr Duration kResignIdleTimeout = std::chrono::seconds(2);
 // If work stalls wherever it is led, leaderships must not go round.
 constexpr Duration kStallMemory = std::chrono::seconds(20);
 constexpr Duration kDistrustTime = std::chrono::minutes(1);
+// A new leader asks the scheduler only while requests wait, and its failures expire after 8 s. So
+// they outlast an outage of the scheduler.
+constexpr Duration kOutageEcho = std::chrono::seconds(15);
 constexpr char kKeepVersions[] = "txn.keep_versions or txn.manual_gc";
 
 // Adds the settings with which one server affects the others, or their clients.
@@ -176,6 +179,8 @@ carepb::Health HealthWatch::Measure(const HealthMap& heard) {
   replicas_.Explain(health, check_->IsEngineBusy());
   RememberStalls(health, now);
   parts_.complete(health);
+  if (!health.scheduler_error().empty()) outage_explains_until_ = now + kOutageEcho;
+  if (now < outage_explains_until_) health.clear_cannot_begin_to_lead();
   return health;
 }
 

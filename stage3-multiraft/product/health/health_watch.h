@@ -95,6 +95,7 @@ class HealthWatch {
   StoreWaits replicas_{parts_.check.store, parts_.transport, parts_.check.clock, parts_.answers};
   // When the work of each step last stood still.
   std::array<std::optional<Duration>, carepb::Wait::Step_ARRAYSIZE> stood_at_;
+  Duration outage_explains_until_{0};
   Duration awake_since_ = parts_.check.clock.Now();
   Duration measured_at_ = awake_since_;
   std::map<StoreId, int> fitter_rounds_;  // in a row

@@ -68,10 +68,11 @@ void AddSymptomsOfNetwork(const carepb::Health& health, std::vector<Symptom>& fo
     found.push_back(
         {Cause::kSuspended, "waits until the scheduler has checked the age of its data"});
   } else if (health.cannot_begin_to_lead()) {
+    const std::string error = LastErrorOf(health);
     found.push_back({Cause::kNoScheduler,
-                     "lacks an answer of the scheduler, without which it cannot serve a region "
-                     "that it begins to lead; the last error: " +
-                         LastErrorOf(health)});
+                     Concat("lacks an answer of the scheduler, without which it cannot serve a "
+                            "region that it begins to lead",
+                            error.empty() ? "" : "; the last error: ", error)});
   }
   if (health.stores_heard() < health.stores_heard_max()) {
     // This also happens for a moment when a store starts or ends. A cut link has its own finding.
@@ -163,6 +164,7 @@ void AddWait(carepb::Wait wait, const carepb::Health& other, carepb::Health& own
 // this.
 void AddWaitsBetween(carepb::Health& own, const carepb::Health& other) {
   for (const carepb::Wait& wait : other.waits_for_followers()) {
+    if (!carepb::Wait::Step_IsValid(wait.step())) continue;  // A newer server may know more steps.
     if (wait.follower() == own.server().id() && wait.step() != carepb::Wait::COMMIT)
       AddWait(wait, other, own);
   }

@@ -57,6 +57,29 @@ class HealthTest(ClusterTest):
         self.wait_until(lambda: "scheduler first" in self.ctl("--address", first, "doctor").stdout)
         self.assertNotIn("recover stores", self.last.stdout)
 
+    def test_an_outage_of_the_scheduler_is_not_held_against_a_new_leader(self):
+        self.begin()
+        store, other = sorted(self.stores, key=lambda one: one.id() != self.leader())[:2]
+        session = self.open_ctl("--deadline", "7s", "txn")
+        print("begin", file=session.stdin, flush=True)
+        self.assertIn("began", session.stdout.readline())
+        for leader in (other, store):  # The session gets to know both stores.
+            print("get a", file=session.stdin, flush=True)
+            self.assertEqual(session.stdout.readline(), "1\n")
+            self.insist("region", "transfer", self.ctl.regions()[0]["region"], leader.id())
+        self.scheduler.kill()
+        # The new leader has served nothing yet, so this read needs the scheduler.
+        session.communicate("get b\n", timeout=120)
+        self.assertIn("which a new leader needs", store.log())
+        self.scheduler.start()
+
+        def is_healthy():
+            self.assertNotIn("lacks an answer", self.ctl("doctor").stdout)
+            return self.last.returncode == 0
+
+        self.wait_until(is_healthy)
+        self.assertNotIn("gave leaderships", store.log())
+
     def test_a_wrong_clock_deletes_no_key(self):
         self.begin(stores=1, stage=3)
         self.insist("put", "lease", "ann", "--ttl", "1h")
