@@ -59,7 +59,8 @@ class HealthTest(ClusterTest):
 
     def test_an_outage_of_the_scheduler_is_not_held_against_a_new_leader(self):
         self.begin()
-        store, other = sorted(self.stores, key=lambda one: one.id() != self.leader())[:2]
+        leader = self.leader()
+        store, other = sorted(self.stores, key=lambda one: one.id() != leader)[:2]
         session = self.open_ctl("--deadline", "7s", "txn")
         print("begin", file=session.stdin, flush=True)
         self.assertIn("began", session.stdout.readline())
