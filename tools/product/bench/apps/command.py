@@ -33,13 +33,13 @@ from .job import (
     Job,
     Result,
 )
+from .rounds import PRECISION, ROUNDS_MAX, ROUNDS_MIN
 
 SERVERS = (plans.SERVERS[4], scheduled.PROGRAM, CTL)
 
 # The name, the default, the limits and the meaning of each flag with a number.
 NUMBERS = (
     ("--seconds", 2, 1, 30, "duration of a round"),
-    ("--rounds", 24, 1, 100, "number of rounds"),
     ("--clients-max", 2048, 1, 8192, "the highest concurrency"),
     ("--keys", 100_000, 1000, 10_000_000, "size of the table of row, rows and scan"),
     ("--warehouses", 16, 1, 1000, "warehouses of orders, except in orders-64"),
@@ -87,6 +87,9 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     for flag, default, low, high, text in NUMBERS:
         number = whole_number(flag, low, high)
         add(flag, type=number, default=default, metavar="N", help=f"{text} (default: {default})")
+    text = f"number of rounds (default: {ROUNDS_MIN} to {ROUNDS_MAX}, until the 95 %% interval of "
+    text += f"each ratio is within {100 * PRECISION:.0f} %% of it)"
+    add("--rounds", type=whole_number("--rounds", 1, 500), metavar="N", help=text)
     text = "use N clients instead of searching for the best concurrency"
     add("--concurrency", type=whole_number("--concurrency", 1, 8192), metavar="N", help=text)
     text = f"use the servers, {CTL} and {GENERATOR} in DIR instead of building them"
@@ -174,7 +177,7 @@ def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) ->
     if not rows:
         raise Failure("no row can be measured")
     sizes = {flag[2:].replace("-", "_") for flag, *_ in NUMBERS}
-    numbers = {name: getattr(options, name) for name in (*sizes, "concurrency")}
+    numbers = {name: getattr(options, name) for name in (*sizes, "rounds", "concurrency")}
     job = Job(rows, programs / GENERATOR, programs, others, client_go, **numbers)
     return replace(job, older_generator=older_generator)
 

@@ -122,7 +122,7 @@ class Job:
     others: Mapping[str, Path]  # the program of each peer, and the folder of OLDER
     client_go: Sequence[str | Path]
     seconds: int
-    rounds: int
+    rounds: int | None  # None for as many as a row needs (see rounds.turns)
     clients_max: int
     keys: int
     warehouses: int

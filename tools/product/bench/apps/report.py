@@ -27,6 +27,7 @@ COLUMNS = (
 )
 # The label, the field and the format of each line that says how much the rounds differ.
 SPREADS = (
+    ("rounds", "rounds", "d"),
     ("per second, quartiles", "ops_per_second_quartiles", ",.0f"),
     ("ratio, quartiles", "ratio_quartiles", ".2f"),
     ("ratio, 95 % interval", "ratio_interval", ".2f"),
@@ -46,6 +47,8 @@ def lines_of(result: Result) -> list[Line]:
     common = {"workload": result.row, "delay_ms": result.delay_ms}
     ours = result.samples[OURS]
     lines: list[Line] = [{**common, "subject": OURS, **summary(ours), "regions": result.regions}]
+    if len(ours) > 1:
+        lines[0]["rounds"] = len(ours)
     if result.sync_ms is not None:
         lines[0]["sync_ms"] = result.sync_ms
     targets = dict(row.targets)

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import itertools
+import math
 import statistics
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import dataclass, replace
 from functools import partial
@@ -16,7 +17,7 @@ from tinykv.console import Step, say
 from ...clients.arena import Arena
 from ...harness import Cluster, pids_of, temporary_folder
 from .. import scale
-from . import peers, syncs
+from . import peers, report, syncs
 from .job import (
     CLIENT_ROWS,
     FIRST_LOAD,
@@ -39,8 +40,11 @@ from .subjects import Accounts, AtSnapshotLevel, Generated, Subject, Transfers
 
 LOADS = 10
 LOAD_FLAGS = ("--memory-bytes", "400MiB")  # The data must outgrow the memory.
-# The orders grow by about a region in a row's time. A split would change what its rounds measure.
-LARGE_REGIONS = ("--cluster.region-bytes", "1GiB")
+# The orders outgrow a region in a row's time. A split would change what its rounds measure.
+LARGE_REGIONS = ("--cluster.region-bytes", "16GiB")
+# Without --rounds, a row runs until each ratio is known to within this fraction.
+PRECISION = 0.05
+ROUNDS_MIN, ROUNDS_MAX = 12, 120
 
 
 def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float]) -> int:
@@ -56,9 +60,28 @@ def best_clients(ladder: Sequence[int], most: int, rate: Callable[[int], float])
     return max(rates, key=rates.__getitem__)
 
 
-def turns(systems: Sequence[str], rounds: int) -> list[Sequence[str]]:
-    """Returns the order in each round. It changes, because a system slows down the next one."""
-    return list(itertools.islice(itertools.cycle(itertools.permutations(systems)), rounds))
+def turns(result: Result, rounds: int | None) -> Iterator[str]:
+    """Yields the system that is measured next. The caller adds each sample to `result`.
+
+    The order changes in each round, because a system slows down the next one. If `rounds` is None,
+    the last round is the first one after which the result is precise, and all orders have run
+    equally often.
+    """
+    orders = itertools.cycle(itertools.permutations(result.samples))
+    for done, order in enumerate(itertools.islice(orders, rounds or ROUNDS_MAX)):
+        may_end = done >= ROUNDS_MIN and done % math.factorial(len(order)) == 0
+        if rounds is None and may_end and is_precise(result):
+            return
+        yield from order
+
+
+def is_precise(result: Result) -> bool:
+    """Returns whether the confidence interval of each ratio is within PRECISION of the ratio."""
+    return all(
+        abs(end - line["ratio"]) <= PRECISION * line["ratio"]
+        for line in report.lines_of(result)
+        for end in line.get("ratio_interval", ())
+    )
 
 
 def default_cluster(programs: Path, folder: Path, stack: ExitStack, *store_flags: str) -> Arena:
@@ -227,7 +250,7 @@ class Rounds:
             if key not in best:
                 best[key] = best_clients(ladder, job.clients_max, partial(rate, subject))
         samples: dict[str, list[Sample]] = {key: [] for key in subjects}
-        for key in itertools.chain(*turns(list(subjects), job.rounds)):
+        for key in turns(Result(name, self.delay_ms, samples, regions=0), job.rounds):
             sample = subjects[key].measure(row.workload, best[key], job.seconds, self.relay)
             samples[key].append(sample)
         return samples

@@ -3,12 +3,13 @@
 import contextlib
 import io
 import os
+import random
 import unittest
 from collections import Counter
 from unittest import mock
 
 from product.bench.apps import chart, command, costs, delay, report, rounds, syncs
-from product.bench.apps.job import GENERATOR, ROWS, Result, Sample
+from product.bench.apps.job import GENERATOR, PEERS, ROWS, Result, Sample
 from tests.helpers import ScratchTest
 from tinykv.console import Failure, UsageError
 from tinykv.process import output_of
@@ -26,12 +27,41 @@ class SearchTest(unittest.TestCase):
     def test_one_at_a_time_needs_no_search(self):
         self.assertEqual(rounds.best_clients((1,), 1024, self.fail), 1)
 
+
+class TurnsTest(unittest.TestCase):
+    def measure(self, noise, words=(), seed=1):
+        """Measures equally fast systems with this noise. Returns the result and the turns."""
+        dice, turns = random.Random(seed), []
+        result = Result("orders", 0, {system: [] for system in noise}, 1)
+        for system in rounds.turns(result, command.parse(words).rounds):
+            result.samples[system].append(Sample(1, dice.lognormvariate(7, noise[system])))
+            turns.append(system)
+        return result, turns
+
     def test_each_system_has_each_place_equally_often_by_default(self):
-        for systems in ("ab", "abc", "abcd"):
-            orders = rounds.turns(systems, command.parse([]).rounds)
-            places = Counter(place for order in orders for place in enumerate(order))
-            self.assertEqual(len(places), len(systems) ** 2)
+        for count in (2, 3, 4):
+            _, turns = self.measure(dict.fromkeys(("tinykv", *PEERS)[:count], 0.05))
+            places = Counter((turn % count, system) for turn, system in enumerate(turns))
+            self.assertEqual(len(places), count**2)
             self.assertEqual(len(set(places.values())), 1)
+
+    def test_the_noisiest_ratio_decides_the_number_of_rounds(self):
+        counts = []
+        for noise in (0, 0.08, 1):
+            result, _ = self.measure({"tinykv": 0, "postgres": 0, "older": noise})
+            counts.append(len(result.samples["tinykv"]))
+        self.assertEqual(counts[::2], [rounds.ROUNDS_MIN, rounds.ROUNDS_MAX])
+        self.assertTrue(counts[0] < counts[1] < counts[2], counts)
+
+    def test_equal_systems_rarely_seem_5_percent_apart(self):
+        results = (self.measure({"tinykv": 0.1, "older": 0.1}, seed=n)[0] for n in range(100))
+        ratios = [report.lines_of(result)[-1]["ratio"] for result in results]
+        self.assertLessEqual(sum(abs(ratio - 1) > 0.05 for ratio in ratios), 5)
+
+    def test_the_flag_sets_the_number_of_rounds(self):
+        for count, noise in ((3, 1), (130, 0)):
+            _, turns = self.measure({"tinykv": 0, "older": noise}, [f"--rounds={count}"])
+            self.assertEqual(len(turns), 2 * count)
 
 
 class CostsTest(unittest.TestCase):
@@ -103,6 +133,7 @@ class ReportTest(unittest.TestCase):
         lines = report.details(Result("orders", 0, samples, 1))
         expected = [
             "orders tinykv older",
+            "rounds 7",
             "per second, quartiles 250 to 550 200 to 200",
             "ratio, quartiles 1.25 to 2.75",
             "ratio, 95 % interval 0.50 to 3.50",
@@ -113,7 +144,7 @@ class ReportTest(unittest.TestCase):
             "engine gets 4.5",
         ]
         self.assertEqual([" ".join(line.split()) for line in lines[1:]], expected)
-        self.assertEqual(len(lines[3]), len(lines[1]))  # The ratio is below "older".
+        self.assertEqual(len(lines[4]), len(lines[1]))  # The ratio is below "older".
         self.assertEqual(lines[-1].index("4.5") + 3, lines[1].index("tinykv") + 6)
 
     def test_one_round_without_costs_has_no_details(self):
