@@ -50,6 +50,7 @@ class Arena(Cluster):
         raw_port: bool = False,
         stage: int | None = None,
         store_flags: Sequence[str] = (),
+        scheduler_flags: Sequence[str] = (),
     ) -> None:
         """Starts the servers from the folder `programs`. Their data and logs are in `folder`.
 
@@ -65,7 +66,7 @@ class Arena(Cluster):
             flags = group.words(security.create(self.certificates, stage))
             files = {"ca": "ca.crt", "certificate": "admin.crt", "key": "admin.key"}
             self.ctl.flags = [f"--tls-{flag}={self.certificates / files[flag]}" for flag in files]
-        [scheduler] = self.add_schedulers(1, *flags)
+        [scheduler] = self.add_schedulers(1, *flags, *scheduler_flags)
         scheduler.flags += [scheduled.RAW_PORT_FLAG, 1] if raw_port else []
         self.address = scheduler.raw_address if raw_port else scheduler.address
         self.start(scheduler)

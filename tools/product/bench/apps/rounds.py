@@ -11,8 +11,9 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from tinykv.cluster import plans
+from tinykv.cluster import plans, scheduled
 from tinykv.console import Step, say
+from tinykv.process import capture
 
 from ...clients.arena import Arena
 from ...harness import Cluster, pids_of, temporary_folder
@@ -42,6 +43,8 @@ LOADS = 10
 LOAD_FLAGS = ("--memory-bytes", "400MiB")  # The data must outgrow the memory.
 # The orders outgrow a region in a row's time. A split would change what its rounds measure.
 LARGE_REGIONS = ("--cluster.region-bytes", "16GiB")
+# A row can take longer than the scheduler waits before it merges small regions.
+NO_MERGES = ("--scheduler.merge-region-bytes", "0")
 # Without --rounds, a row runs until each ratio is known to within this fraction.
 PRECISION = 0.05
 ROUNDS_MIN, ROUNDS_MAX = 12, 120
@@ -76,17 +79,20 @@ def turns(result: Result, rounds: int | None) -> Iterator[str]:
 
 
 def is_precise(result: Result) -> bool:
-    """Returns whether the confidence interval of each ratio is within PRECISION of the ratio."""
+    """Returns whether each ratio has a confidence interval that is within PRECISION of it."""
     return all(
         abs(end - line["ratio"]) <= PRECISION * line["ratio"]
         for line in report.lines_of(result)
-        for end in line.get("ratio_interval", ())
+        if "ratio" in line
+        for end in line.get("ratio_interval", (math.inf,))
     )
 
 
 def default_cluster(programs: Path, folder: Path, stack: ExitStack, *store_flags: str) -> Arena:
     """Starts a cluster, and waits for its format level, which decides how it commits."""
-    arena = Arena(programs, "txn", folder, stack, store_flags=store_flags)
+    can_merge = NO_MERGES[0] in capture([programs / scheduled.PROGRAM, "--help"])[1]
+    flags = NO_MERGES if can_merge else ()  # Release 0.2 would refuse the flag.
+    arena = Arena(programs, "txn", folder, stack, store_flags=store_flags, scheduler_flags=flags)
     arena.wait_until_settled()
     return arena
 

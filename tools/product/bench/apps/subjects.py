@@ -233,7 +233,7 @@ class Transfers(Subject):
 
     def check(self, workload: str) -> None:
         if self.BOUNDARY not in [region["start"] for region in self._arena.ctl.regions()]:
-            raise Failure("the regions of the transfers have merged; use fewer --seconds")
+            raise Failure("the regions of the transfers have merged")
         balances = self._balances([key for pair in self._pairs for key in pair])
         self._send(["rollback"], "rolled")
         paid, received = -sum(balances[::2]), sum(balances[1::2])

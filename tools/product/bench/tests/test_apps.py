@@ -58,6 +58,11 @@ class TurnsTest(unittest.TestCase):
         ratios = [report.lines_of(result)[-1]["ratio"] for result in results]
         self.assertLessEqual(sum(abs(ratio - 1) > 0.05 for ratio in ratios), 5)
 
+    def test_a_ratio_without_an_interval_is_not_precise(self):
+        rates = {"tinykv": [100] * 12, "older": [100] * 3 + [0] * 9}
+        samples = {system: [Sample(1, rate) for rate in own] for system, own in rates.items()}
+        self.assertFalse(rounds.is_precise(Result("orders", 0, samples, 1)))
+
     def test_the_flag_sets_the_number_of_rounds(self):
         for count, noise in ((3, 1), (130, 0)):
             _, turns = self.measure({"tinykv": 0, "older": noise}, [f"--rounds={count}"])
