@@ -89,6 +89,9 @@ def check(debs: Sequence[Path]) -> None:
     with tempfile.TemporaryDirectory(prefix="tinykv-units-") as root:
         for deb in debs:
             output_of(["dpkg-deb", "--extract", deb, root])
+        # The units reload through the shell, which systemd-analyze looks for in this root.
+        Path(root, "bin").mkdir(exist_ok=True)
+        shutil.copy("/bin/sh", Path(root, "bin"))
         units = sorted(Path(root).rglob("*.service"))
         # This option makes warnings about our units errors, and ignores the missing units of systemd.
         output_of(["systemd-analyze", "verify", "--recursive-errors=no", "--man=no", "--root", root, *units])
