@@ -28,7 +28,7 @@ table:has(.blank) { width: 100% } .blank { height: 10mm; min-width: 22mm }
 tr:has(.blank) td:not(.blank) { white-space: nowrap; width: 1% }
 .part { break-inside: avoid; margin-top: 9pt }
 .model { border-left: 2pt solid #777; padding-left: 7pt }
-.model td:not(:last-child) { white-space: nowrap }
+.model td:not(:first-child, :last-child) { white-space: nowrap }
 </style>"""
 
 
