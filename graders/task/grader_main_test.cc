@@ -97,7 +97,7 @@ TEST(GraderMain, ACrashPrintsTheProgramAndTheStack) {
   EXPECT_TRUE(run.finished().is_null());
   EXPECT_NE(run.errors.find("*** the program:\n1. abort\n*** SIGABRT: stack:\n"), std::string::npos)
       << run.errors;
-  EXPECT_NE(run.errors.find("grade-self("), std::string::npos) << run.errors;
+  EXPECT_NE(run.errors.find("/grade-self"), std::string::npos) << run.errors;
 }
 
 TEST(GraderMain, AnEarlyExitHasNoVerdict) { EXPECT_TRUE(RunTask("exits").finished().is_null()); }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "common/base/random.h"
+#include "common/base/strings.h"
 #include "common/env/wait_for.h"
 #include "common/storage/timestamp.h"
 #include "graders/sim/model_storage.h"
