@@ -88,9 +88,13 @@ class LaterDataTest(ReleasedDataTest):
     release = "ea0b741b"
 
 
-class NewestDataTest(ReleasedDataTest):
+class Version10DataTest(ReleasedDataTest):
     release = "71fa1504"
     test_a_dump_is_loaded = None  # The dump has the same bytes as that of ea0b741b.
+
+
+class Version11DataTest(Version10DataTest):
+    release = "d11efada"
 
 
 @needs(NAMES[3:])
@@ -194,10 +198,14 @@ class LevelFourDataTest(LevelThreeDataTest):
             self.check_async_commits(servers)
 
 
-class NewestLevelFourDataTest(LevelFourDataTest):
+class Version10LevelFourDataTest(LevelFourDataTest):
     release = "71fa1504"
     # The dump and its sum have the same bytes as those of ea0b741b, and so have those of 7bcb23e7.
     test_a_dump_keeps_a_first_record_that_looks_like_titles = None
+
+
+class Version11LevelFourDataTest(Version10LevelFourDataTest):
+    release = "d11efada"
 
 
 class ReleasedCourseTest(ReleaseTest):
@@ -224,8 +232,12 @@ class LaterCourseTest(ReleasedCourseTest):
     release = "ea0b741b"
 
 
-class NewestCourseTest(ReleasedCourseTest):
+class Version10CourseTest(ReleasedCourseTest):
     release = "71fa1504"
+
+
+class Version11CourseTest(ReleasedCourseTest):
+    release = "d11efada"
 
 
 def gradebook(file):
