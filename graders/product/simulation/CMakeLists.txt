@@ -46,7 +46,9 @@ tinykv_test(simulation_test
     operations.cc
     operator.cc
     plan.cc
+    rolling_change.cc
     run.cc
+    settings.cc
     simulation_test.cc
     slow_reports.cc
     system/call.cc

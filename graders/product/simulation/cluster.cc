@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_join.h"
 #include "common/base/log_output.h"
 #include "graders/product/simulation/limits.h"
+#include "graders/product/simulation/settings.h"
 #include "graders/product/simulation/watches/answer_watch.h"
 #include "graders/product/simulation/watches/copy_watch.h"
 #include "graders/product/simulation/watches/course_watches.h"
@@ -31,20 +33,6 @@ constexpr std::pair<std::string_view, Feature> kLoggedFeatures[] = {
     {"info merged two regions", Feature::kMerge},
     {"info a learner votes now", Feature::kMove}};
 
-// This is the main function of a server. A server must run until it gets a signal, if it can write
-// and is not stale.
-void Serve(Host& host, const ServerProgram& program, std::vector<std::string> flags) {
-  flags.insert(flags.begin(),
-               {program.name, "--listen=" + host.address(), Concat("--data=", kDataFolder)});
-  std::vector<char*> arguments;
-  for (std::string& flag : flags) arguments.push_back(flag.data());
-  const int status = RunServer(program, static_cast<int>(arguments.size()), arguments.data());
-  if (status == 1 && (host.disk().is_read_only || host.is_stale)) return;
-  if (status != 0 || !host.process().has_stop_signal()) {
-    Found(host.name(), " has ended with status ", status);
-  }
-}
-
 std::string AddressesOf(const std::vector<Host*>& hosts) {
   std::string addresses;
   for (const Host* host : hosts) addresses += Concat(addresses.empty() ? "" : ",", host->address());
@@ -60,6 +48,7 @@ Cluster::Cluster(const Plan& plan, Coverage& coverage)
       coverage_(coverage),
       world_({.seed = plan.seed}),
       network_(world_, plan.network_delay),
+      settings_(std::make_unique<Settings>(plan)),
       running_stores_(std::make_unique<RunningStores>()),
       answers_(std::make_unique<AnswerWatch>()),
       course_(std::make_unique<CourseWatches>()),
@@ -78,7 +67,7 @@ Host& Cluster::AddStore() {
   std::vector<std::string> flags = plan_.store_flags;
   flags.push_back("--cluster.scheduler=" + AddressesOf(schedulers_));
   Host& store = AddHost(Concat("store-", ++stores_added_),
-                        [flags](Host& host) { Serve(host, Stage4Program(), flags); });
+                        [this, flags](Host& host) { Serve(host, Stage4Program(), flags); });
   if (plan_.disk_bytes != 0) store.disk().SetCapacity(plan_.disk_bytes);
   store.disk().on_create = [this](const std::string& path) {
     NoteEvent(path);
@@ -214,6 +203,30 @@ void Cluster::AddSchedulers() {
       if (!plan_.bootstraps && host.starts() == 1) used.emplace_back("--cluster.new=true");
       Serve(host, SchedulerProgram(), std::move(used));
     }));
+  }
+}
+
+// A server must run until it gets a signal, if it can write and is not stale.
+void Cluster::Serve(Host& host, const ServerProgram& program, std::vector<std::string> flags) {
+  flags.insert(flags.end(), {"--listen=" + host.address(), Concat("--data=", kDataFolder)});
+  const auto run = [&] {
+    std::vector<std::string> words = settings_->DrawFlags(host, program, flags);
+    words.insert(words.begin(), program.name);
+    Log(absl::StrJoin(words, " "));
+    std::vector<char*> arguments;
+    for (std::string& word : words) arguments.push_back(word.data());
+    return RunServer(program, static_cast<int>(arguments.size()), arguments.data());
+  };
+  int status = run();
+  // A scheduler that has lost its disk may refuse its flags. The operator then corrects them.
+  if (status == 1 && host.disk().erasures() > 0 && !settings_->Of(host).cluster.bootstrap &&
+      program.is_scheduler) {
+    settings_->EndChange(host);
+    status = run();
+  }
+  if (status == 1 && (host.disk().is_read_only || host.is_stale)) return;
+  if (status != 0 || !host.process().has_stop_signal()) {
+    Found(host.name(), " has ended with status ", status);
   }
 }
 

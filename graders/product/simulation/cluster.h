@@ -19,6 +19,10 @@
 #include "graders/product/simulation/system/host.h"
 #include "graders/product/simulation/watches/traffic.h"
 
+namespace tinykv {
+struct ServerProgram;
+}
+
 namespace tinykv::simulation {
 
 // Ends the simulation with a finding. The test implements this function and the next.
@@ -35,6 +39,7 @@ class AnswerWatch;
 class CopyWatch;
 class CourseWatches;
 class RunningStores;
+class Settings;
 
 class Cluster {
  public:
@@ -61,6 +66,7 @@ class Cluster {
   Coverage& coverage() { return coverage_; }
   Traffic& traffic() { return traffic_; }
   RunningStores& running_stores() { return *running_stores_; }
+  Settings& settings() { return *settings_; }
   Random& random() { return world_.random(); }
   Duration Now() const { return world_.clock().Now(); }
 
@@ -103,6 +109,8 @@ class Cluster {
   void NoteEvent(std::string_view text) const;
   Host& AddHost(std::string name, std::function<void(Host&)> program);
   void AddSchedulers();
+  // This is the main function of a server. `flags` are those of the plan.
+  void Serve(Host& host, const ServerProgram& program, std::vector<std::string> flags);
   // Reads a line that a program has logged.
   void OnLogLine(std::string_view line);
 
@@ -111,6 +119,7 @@ class Cluster {
   sim::World world_;
   Network network_;
   Traffic traffic_{network_, coverage_};
+  const std::unique_ptr<Settings> settings_;
   const std::unique_ptr<RunningStores> running_stores_;
   const std::unique_ptr<AnswerWatch> answers_;
   const std::unique_ptr<CourseWatches> course_;

@@ -43,7 +43,8 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "full disk",
                                                                    "lost store",
                                                                    "late address",
-                                                                   "lost scheduler disk"};
+                                                                   "lost scheduler disk",
+"unequal settings"};
 
 constexpr std::array<std::string_view, kLastingFaults> kLastingFaultNames = {
     "one cut link", "cut off",        "slow disk",      "all disks slow", "hung disk",

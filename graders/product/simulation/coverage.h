@@ -54,8 +54,9 @@ enum class Feature {
   kLostStore,
   kLateAddress,
   kLostSchedulerDisk,
+  kUnequalSettings,
 };
-inline constexpr size_t kFeatures = static_cast<size_t>(Feature::kLostSchedulerDisk) + 1;
+inline constexpr size_t kFeatures = static_cast<size_t>(Feature::kUnequalSettings) + 1;
 static_assert(kFeatures <= 64);
 
 // These faults hit a cluster one at a time (lasting/episodes.h).

@@ -134,6 +134,7 @@ Plan Plan::Draw(uint64_t seed) {
   if (plan.bootstraps) plan.scheduler_flags.emplace_back("--cluster.bootstrap=true");
   if (plan.bootstraps && plan.schedulers == 3 && random.Percent(75))
     plan.features.insert(Feature::kLostSchedulerDisk);
+  plan.features.insert(Feature::kUnequalSettings);
   return plan;
 }
 

@@ -13,6 +13,7 @@
 #include "graders/product/simulation/lasting/episodes.h"
 #include "graders/product/simulation/mistakes/mistakes.h"
 #include "graders/product/simulation/operator.h"
+#include "graders/product/simulation/rolling_change.h"
 #include "graders/product/simulation/slow_reports.h"
 
 namespace tinykv::simulation {
@@ -30,6 +31,7 @@ class Run {
     // This kind of backup needs a cluster with one region.
     Reach("copy the first region", [this] { return RunCtl(cluster_, "backup first"); });
     WorkUnderFaults();
+    if (plan_.Has(Feature::kUnequalSettings)) FinishRollingChange(cluster_);
     Pairs data = ReadEverything();
     Reach("split the large regions", [&] { return CheckSplits(cluster_, data); });
     Reach("warn of a full disk", [&] { return CheckWarningOfFullDisk(cluster_); });

@@ -1,0 +1,109 @@
+#include "graders/product/simulation/rolling_change.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "common/client/cluster_status.h"
+#include "graders/product/simulation/clients/shift.h"
+#include "graders/product/simulation/clients/txn_client.h"
+#include "graders/product/simulation/goals.h"
+#include "graders/product/simulation/lasting/sickness.h"
+#include "graders/product/simulation/settings.h"
+
+namespace tinykv::simulation {
+namespace {
+
+// The trials use the keys from kTrialStart to kTrialEnd.
+constexpr char kTrialStart[] = "limits/";
+constexpr char kTrialEnd[] = "limits0";
+
+void RestartWithUsualFlags(Cluster& cluster, Host& server) {
+  Insist(cluster, "start " + server.name(), [&] {
+    return server.process().is_serving ? absl::OkStatus() : Unavailable("it does not serve");
+  });
+  cluster.settings().EndChange(server);
+  StopAndWait(server);
+  RunInWorld(cluster, [&] { server.Start(); });
+  Thread::Await([&] { return server.process().is_ready; }, std::chrono::seconds(10));
+}
+
+// Returns whether `store` has become the leader of the trials' keys.
+bool MakeLeader(Cluster& cluster, const Host& store) {
+  const auto status = ReadClusterStatus(cluster.OptionsOfClient());
+  const RegionLeader* region = status.ok() ? status->FindKey(kTrialStart) : nullptr;
+  if (region == nullptr) return false;
+  const auto found = std::ranges::find(status->stores, store.address(), &StoreCondition::address);
+  return found != status->stores.end() &&
+         RunCtl(cluster, Concat("region transfer ", region->region_id, ' ', found->store_id)).ok();
+}
+
+absl::Status PutTrialKey(Cluster& cluster, const std::string& name, const std::string& value) {
+  const auto put = [&](blocking::Transaction& txn) {
+    txn.Put(kTrialStart + name, value);
+    return absl::OkStatus();
+  };
+  return blocking::Run(*OpenDatabase(cluster), put).status();
+}
+
+// Returns the store with the lowest value of a limit, or null if none is below that of `changed`.
+const Host* FindLowest(Cluster& cluster, const Host& changed,
+                       uint64_t ServerConfig::Limits::*limit) {
+  const auto limit_of = [&](const Host* store) {
+    return cluster.settings().Of(*store).limits.*limit;
+  };
+  const Host* lowest = std::ranges::min(cluster.stores(), {}, limit_of);
+  return limit_of(lowest) < limit_of(&changed) ? lowest : nullptr;
+}
+
+// Writes a value that is larger than the largest request of another store.
+void TryLargeValue(Cluster& cluster, const Host& changed) {
+  const Host* lowest = FindLowest(cluster, changed, &ServerConfig::Limits::message_bytes);
+  if (lowest == nullptr || !MakeLeader(cluster, changed)) return;
+  const std::string value(cluster.settings().Of(*lowest).limits.message_bytes, '.');
+  const absl::Status written = PutTrialKey(cluster, "large", value);  // It may be refused.
+  cluster.Log(Concat("a put of ", value.size(), " bytes: ", written.ToString()));
+  Insist(cluster, "write after a large value", [&] { return PutTrialKey(cluster, "large", "."); });
+  Insist(cluster, "copy a large value to all replicas", [&] { return CheckCopies(cluster); });
+}
+
+// Leaves a lock whose key is longer than the longest one that another store accepts.
+void TryLongKeys(Cluster& cluster, const Host& changed) {
+  const Host* lowest = FindLowest(cluster, changed, &ServerConfig::Limits::key_bytes);
+  if (lowest == nullptr || !MakeLeader(cluster, changed)) return;
+  const std::string key =
+      kTrialStart + std::string(cluster.settings().Of(*lowest).limits.key_bytes, 'k');
+  const absl::Status written =
+      AbandonCommit(cluster, {{key + '1', "first"}, {key + '2', "last"}}, Abandon::kSecondaries);
+  if (!written.ok() || !MakeLeader(cluster, *lowest)) return;
+  const auto database = OpenDatabase(cluster);
+  Insist(cluster, "resolve the lock of a long key", [&]() -> absl::Status {
+    TKV_ASSIGN_OR_RETURN(const blocking::Snapshot now, blocking::Read(*database));
+    absl::Status read = ReadRange(now, kTrialStart, kTrialEnd).status();
+    if (absl::IsInvalidArgument(read)) Found("a scan has failed: ", MessageOf(read));
+    return read;
+  });
+}
+
+}  // namespace
+
+void FinishRollingChange(Cluster& cluster) {
+  for (Host* scheduler : cluster.schedulers()) RestartWithUsualFlags(cluster, *scheduler);
+  const bool has_space = cluster.plan().disk_bytes == 0;
+  for (Host* store : cluster.stores()) {
+    RestartWithUsualFlags(cluster, *store);
+    if (store != cluster.stores().front() || !has_space) continue;
+    TryLargeValue(cluster, *store);
+    TryLongKeys(cluster, *store);
+  }
+  cluster.settings().EndChange();
+  cluster.Note(Feature::kUnequalSettings, Duration(0));
+  if (!has_space) return;
+  const auto erase = [](blocking::Transaction& txn) {
+    return txn.DeleteRange(kTrialStart, kTrialEnd);
+  };
+  Insist(cluster, "delete the large value and the long keys",
+         [&] { return blocking::Run(*OpenDatabase(cluster), erase).status(); });
+}
+
+}  // namespace tinykv::simulation
