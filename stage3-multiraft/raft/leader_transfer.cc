@@ -36,9 +36,13 @@ bool LeaderTransfer::OnUnhandledMessage(RaftCore& core, const Message& message) 
   // <<< SOLUTION
 }
 
-// Begins a transfer to `target`. It replaces an earlier transfer to another member. If the target
-// is this leader itself, only ends the earlier transfer. Ignores peers that are not members. A
-// second request for the same target changes nothing, so it does not extend the time limit.
+// Handles a request for a transfer to `target`. There are four cases:
+//   - The target is not a member. The request is ignored.
+//   - The target is that of the current transfer. Nothing changes, not even the time limit.
+//   - The target is this leader itself. The current transfer ends, and no new one begins.
+//   - The target is another member. A transfer to it begins, and replaces the current one.
+// In the last two cases, you may end the current transfer with GiveUp(). If that starts an
+// election, no new transfer begins (promise 5 in the header).
 void LeaderTransfer::Begin(RaftCore& core, PeerId target) {
   // >>> SOLUTION 3A-transfer-begin: who may take over, and what a second request does
   if (target == target_ || !core.members().contains(target)) return;
@@ -76,8 +80,8 @@ void LeaderTransfer::AfterTick(RaftCore& core) {
 
 // Ends the transfer, and accepts proposals again. If TimeoutNow was already sent, the target may
 // still start an election at any time, and the other members may vote for it although this leader
-// is healthy. So the leader has no lease for the rest of this term (RaftCore::LeaseEnd()). It gets
-// itself elected again, because it can have a lease in a later term.
+// is healthy. So the leader has no lease for the rest of this term (RaftCore::LeaseEnd()). In that
+// case, it enters a newer term, where it can have a lease again, and calls StartElection(true).
 void LeaderTransfer::GiveUp(RaftCore& core) {
   // >>> SOLUTION 3A-transfer-end: a new term brings the lease back
   target_ = kNone;

@@ -1,19 +1,26 @@
 // LeaderTransfer moves the leadership of a group to another member, without waiting for an election
 // timeout (Raft thesis 3.10).
 //
-// A TransferLeader message names the target as its sender. These promises hold:
+// The message TransferLeader requests a transfer. Its field `from` is the target: the member that
+// should become the leader. These promises hold:
 //   1. Any member may get the request. It reaches the leader if this member knows one. The leader
 //      ignores a target that is not a member.
 //   2. During a transfer, the leader refuses all proposals with kUnavailable.
 //   3. The target gets TimeoutNow once, as soon as it has all entries. It then starts an election
-//      at once, on behalf of the leader.
+//      at once.
 //   4. A transfer ends with its term, after options().election_ticks, or at the first tick at which
 //      the target is no longer a member. A repeated request does not extend it. A request for
 //      another member replaces it, and a request for the leader itself cancels it.
-//   5. A TimeoutNow may arrive at any later time, so its sender has no lease for the rest of its
-//      term (RaftCore::LeaseEnd()). If a tick ends such a transfer, the leader starts an election
-//      of a newer term at once, on its own behalf. It may also do so if a request cancels or
-//      replaces the transfer, and then need not begin the new one.
+//   5. A TimeoutNow may arrive at any later time, so a leader that has sent one has no lease for
+//      the rest of its term (RaftCore::LeaseEnd()). It gets a lease again by being elected in a
+//      newer term. Whether it starts this election depends on how the transfer ends:
+//        - If a tick ends a transfer that has sent TimeoutNow, the leader must start it at once.
+//        - If a request cancels or replaces such a transfer, the leader may start it, or may stay
+//          in its term. If it starts the election, it need not begin the new transfer.
+//        - If the leader has sent no TimeoutNow in its term, it stays in this term.
+//
+// Both elections, the target's and the old leader's, begin with RaftCore::StartElection(true).
+// Without `true`, members that have just heard from the leader may ignore the candidate.
 //
 // Thread-safety: none. It belongs to a RaftNode.
 #pragma once

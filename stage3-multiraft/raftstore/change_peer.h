@@ -12,11 +12,15 @@
 namespace tinykv::raftstore {
 
 // Returns OK if the leader `core` of `region` may propose the change. Errors:
-//   kInvalidArgument     the peer has no id or no store, is not a member, or already is one; or the
-//                        store already has a peer of the region
-//   kFailedPrecondition  the change would remove the leader or the last peer; or no majority of the
-//                        new members answers, so that the region would accept no writes any more.
-//                        A second peer may always be added, because it cannot answer before.
+//   kInvalidArgument     The peer has no id or no store. Or the peer to remove is not a member. Or
+//                        the peer to add already is a member, or its store already has a peer of
+//                        the region.
+//   kFailedPrecondition  The change would remove the leader or the last peer. Or the members that
+//                        answer would be no majority after the change, so that the region would
+//                        accept no more writes. The leader counts as answering, and a peer to add
+//                        does not. A region with one peer is exempt from the rule about the
+//                        majority, or it could never get a second peer.
+// If there are reasons for both errors, either is right.
 absl::Status CheckChange(const raft::RaftCore& core, const metapb::Region& region,
                          const raft_cmdpb::ChangePeerRequest& change);
 

@@ -11,13 +11,15 @@
 
 namespace tinykv::raftstore {
 
-// Returns OK if `region` can be split like this. Errors: kInvalidArgument if the key is not inside
-// the region or is its first key, or if the new region or one of its peers has no id. There must be
-// one new peer for each peer of the region.
+// Returns OK if `region` can be split like this. Errors: kInvalidArgument in each of these cases:
+//   - The split key is not inside the region, or is equal to its start key.
+//   - The id of the new region, or that of a new peer, is 0.
+//   - There is not exactly one new peer id for each peer of the region.
 absl::Status CheckSplit(const metapb::Region& region, const raft_cmdpb::SplitRequest& split);
 
-// Removes the upper part from `region`, and returns it as the new region. REQUIRES: CheckSplit() is
-// OK.
+// Removes the upper part from `region`, and returns it as the new region. The new peers get their
+// ids in the order of the old peers. Both regions have the old conf_ver.
+// REQUIRES: CheckSplit() is OK.
 metapb::Region ApplySplit(const raft_cmdpb::SplitRequest& split, metapb::Region& region);
 
 }  // namespace tinykv::raftstore

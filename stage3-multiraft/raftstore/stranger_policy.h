@@ -6,11 +6,14 @@
 namespace tinykv::raftstore {
 
 // Returns what to do with a message for a peer that this store does not have. These promises hold:
-//   - A removed peer never comes back: a message from before the removal is dropped. A later peer
-//     of the region on this store does begin, even if the tombstone has the epoch of its addition.
-//   - Only a leader and a candidate know that the peer is a member. Other messages are dropped.
-//   - While another region of the store has some of the keys, the new peer waits, and its message
-//     is kept. The store has probably not applied the split yet that creates this peer.
+//   - A removed peer never comes back. So each message for a removed peer is dropped, even if it
+//     has the same conf_ver as the tombstone. Any message with a lower conf_ver may be dropped.
+//   - A later peer of the region on this store, which has another id, does begin. This holds even
+//     if its message has the same conf_ver as the tombstone.
+//   - Only a message of a leader, or a candidate's request for a vote or a pre-vote, shows that the
+//     peer is a member. All other messages are dropped.
+//   - If the peer could begin, but another region of the store has some of its keys, the message is
+//     kept. The store has probably not applied the split yet that creates this peer.
 Reaction JudgeStranger(const Stranger& stranger);
 
 }  // namespace tinykv::raftstore

@@ -19,9 +19,15 @@ struct Step {
 // Returns the next step of `plan` for a region that has just reported.
 //
 // First the new peer is added and gets its data. Then the leadership moves. Only then is the old
-// peer removed, and never while it leads. Adding and removing a peer each increase conf_ver by one.
-// Any other conf_ver means that the peers were also changed in another way. A plan is also obsolete
-// if the removal is next, but the peer to remove leads and the plan names no successor.
+// peer removed, and never while it leads.
+//
+// `plan.add` and `plan.remove` have their ids by now. Recognize both peers by the id, not by the
+// store: an administrator may have added another peer on the same store.
+//
+// The plan is obsolete in these cases:
+//   - The region's conf_ver is not plan.conf_ver plus the number of changes that the plan has made.
+//     Its addition and its removal each count as one. The peers were then changed in another way.
+//   - The removal is next, but the peer to remove leads, and the plan names no successor.
 Step NextStep(const Operator& plan, const RegionReport& region);
 
 }  // namespace tinykv::scheduler

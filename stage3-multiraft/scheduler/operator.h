@@ -18,12 +18,13 @@ struct Operator {
   uint64_t conf_ver = 0;     // the region's conf_ver before the operator
 };
 
-// These functions create operators. A new peer has no id yet.
+// These functions create operators. For a new peer, they set only the store. The scheduler gives
+// the peer its id before it executes the plan, so NextStep() always sees a peer with an id.
 Operator PlanAddition(const RegionReport& region, StoreId to);
-// Moves the leadership, too, if the peer leads.
+// Also moves the leadership to the store `to`, if the peer `from` leads.
 Operator PlanMove(const RegionReport& region, const metapb::Peer& from, StoreId to);
 Operator PlanTransfer(const RegionReport& region, StoreId to);
-// If the peer leads, the store `next_leader` takes over first.
+// Also moves the leadership to the store `next_leader` first, if `peer` leads.
 Operator PlanRemoval(const RegionReport& region, const metapb::Peer& peer, StoreId next_leader);
 
 using Order = schedulerpb::RegionHeartbeatResponse;

@@ -24,20 +24,22 @@ class TimestampWindow {
   // timestamps until the first call of Extend().
   explicit TimestampWindow(int64_t saved_ms) : physical_(saved_ms), bound_ms_(saved_ms) {}
 
-  // Returns the bound to save, 3 s in the future, or nothing if the current one is at least 1 s
-  // away. Both are counted from `now_ms`, or from the next timestamp if this one is later.
+  // Returns the bound to save, which is 3 s after the present. Returns nothing if the current bound
+  // is still at least 1 s after the present. Here, the present is `now_ms` or the physical part of
+  // the next timestamp, whichever is later.
   std::optional<int64_t> NextBound(int64_t now_ms) const;
-  // Allows timestamps up to a bound that was saved. REQUIRES: the bound does not decrease.
+  // Allows timestamps below a bound that was saved. REQUIRES: the bound does not decrease.
   void Extend(int64_t saved_ms) {
     TKV_CHECK(saved_ms >= bound_ms_ && "the bound of timestamps never decreases");
     bound_ms_ = saved_ms;
   }
 
-  // Returns the highest of `count` new timestamps. The others are those just below it, with the
-  // same physical part. This part is `now_ms`. But if the last timestamp has the same part or a
-  // higher one, the new timestamps follow it, in the next millisecond if they do not fit otherwise.
-  // Errors: kInvalidArgument if `count` is 0 or above kLogicals; kUnavailable if the bound must be
-  // extended first.
+  // Gives out `count` consecutive timestamps with the same physical part, and returns the highest.
+  // Their physical part is `now_ms` if that is above the physical part of the last timestamp.
+  // Otherwise they directly follow the last timestamp. If they do not all fit into its millisecond,
+  // they all move to the next one.
+  // Errors: kInvalidArgument if `count` is 0 or above kLogicals; kUnavailable if their physical
+  // part would reach the bound, which must then be extended first.
   absl::StatusOr<schedulerpb::Timestamp> Take(uint32_t count, int64_t now_ms);
 
  private:

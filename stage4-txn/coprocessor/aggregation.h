@@ -2,14 +2,17 @@
 // combines the results of all regions.
 //
 // Rows with equal values of all `keys` form a group. Here, NULL is equal to NULL. Without keys, all
-// rows form one group, and without rows there is none. The result has one row for each group, in
-// any order. This row has the values of all functions, followed by the values of the keys:
+// rows form one group. Without rows, there is no group, even if there are no keys. The result has
+// one row for each group, in any order. This row has the values of all functions, followed by the
+// values of the keys. Each function except First skips the rows in which its argument is NULL:
 //
-//   - tipb::Count: the number of arguments that are not NULL, as an int64_t
-//   - tipb::Sum: their sum (AddToSum(), in the order of the rows), or NULL if there is none
+//   - tipb::Count: the number of arguments, as an int64_t
+//   - tipb::Sum: their sum (AddToSum(), in the order of the rows), or NULL if there is no argument
 //   - tipb::Avg: two values: that of Count, then that of Sum
-//   - tipb::Min, tipb::Max: the smallest or largest of them, or NULL if there is none
+//   - tipb::Min, tipb::Max: the smallest or largest argument, or NULL if there is none
 //   - tipb::First: the argument in the first row of the group, even if it is NULL
+//
+// The keys of all groups and the values of their functions count towards Producer::kBytesMax.
 //
 // Thread-safety: none.
 #pragma once
@@ -52,8 +55,8 @@ class Aggregation final : public Producer {
   // Returns the group of a row, and creates it if necessary. `keys` has the result of
   // Evaluate() for each key, and `row` is a position in these columns, not in the batch.
   Group& FindGroup(const std::vector<Column>& keys, size_t row);
-  // Updates the state of a function with the argument at such a position. Errors: those of
-  // AddToSum().
+  // Updates the state of a function with the argument at the position `row` of `arguments`, which
+  // is a result of Evaluate(), too. Errors: those of AddToSum().
   absl::Status Update(tipb::ExprType type, const Column& arguments, size_t row,
                       Aggregate& aggregate);
 

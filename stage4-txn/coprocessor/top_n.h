@@ -2,6 +2,7 @@
 //
 // Rows are compared by the first expression, and by the next one if they are equal. Rows that are
 // equal in all expressions may have any order. The memory depends on n, not on the number of rows.
+// Only the rows that are still kept count towards Producer::kBytesMax.
 //
 // Thread-safety: none.
 #pragma once

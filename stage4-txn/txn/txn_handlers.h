@@ -132,9 +132,6 @@ class TxnHandlers final {
   asio::awaitable<absl::StatusOr<kvextpb::ChangesResponse>> KvChanges(
       const kvextpb::ChangesRequest& request);
 
-  // A member hides each helper of the same name in a student's resolve_lock.cc. So new members need
-  // names that no student would choose.
-  //
   // The next four methods do the work of the handlers above. TiKV's clients need their options, or
   // their more detailed results. REQUIRES: without a LockExtension, all rules are optimistic.
   asio::awaitable<absl::StatusOr<DetailedPrewrite>> KvPrewriteInDetail(
