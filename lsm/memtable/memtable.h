@@ -27,8 +27,7 @@ class MemTable {
   // `log_number` is the number of the log file that contains the same writes.
   MemTable(size_t column_families, FileNumber log_number);
 
-  // Inserts every record of `batch` with its sequence number, and sets largest_sequence() to that
-  // of the last record. An empty batch changes nothing.
+  // Inserts every record of `batch` with its sequence number, and updates largest_sequence().
   // REQUIRES: the sequence numbers of the batch are larger than all earlier ones.
   void Add(const WriteBatch& batch);
 
