@@ -44,7 +44,7 @@ constexpr std::array<std::string_view, kFeatures> kFeatureNames = {"optimistic t
                                                                    "lost store",
                                                                    "late address",
                                                                    "lost scheduler disk",
-"unequal settings"};
+                                                                   "unequal settings"};
 
 constexpr std::array<std::string_view, kLastingFaults> kLastingFaultNames = {
     "one cut link", "cut off",        "slow disk",      "all disks slow", "hung disk",

@@ -85,6 +85,25 @@ void TryLongKeys(Cluster& cluster, const Host& changed) {
   });
 }
 
+// Cuts off the store with the longest election timeout while it leads. The watches check that its
+// lease ends before that of the next leader begins.
+void TryLongestTimeout(Cluster& cluster) {
+  const auto timeout_of = [&](const Host* store) {
+    const ServerConfig::Raft& raft = cluster.settings().Of(*store).raft;
+    return std::chrono::milliseconds(raft.tick_ms * raft.election_ticks);
+  };
+  const auto [shortest, longest] = std::ranges::minmax(cluster.stores(), {}, timeout_of);
+  if (timeout_of(shortest) == timeout_of(longest) || !MakeLeader(cluster, *longest)) return;
+  Thread::Sleep(timeout_of(longest) / 2);  // So a round of heartbeats has begun its lease.
+  std::vector<std::vector<sim::NodeId>> sides(2);
+  for (const Host* store : cluster.stores())
+    sides[store == longest ? 0 : 1].push_back(store->node());
+  cluster.Log(Concat(longest->name(), " is cut off from the other stores"));
+  RunInWorld(cluster, [&] { cluster.world().network().Partition(sides); });
+  Thread::Sleep(timeout_of(longest));
+  RunInWorld(cluster, [&] { cluster.world().network().RepairAll(); });
+}
+
 }  // namespace
 
 void FinishRollingChange(Cluster& cluster) {
@@ -92,7 +111,9 @@ void FinishRollingChange(Cluster& cluster) {
   const bool has_space = cluster.plan().disk_bytes == 0;
   for (Host* store : cluster.stores()) {
     RestartWithUsualFlags(cluster, *store);
-    if (store != cluster.stores().front() || !has_space) continue;
+    if (store != cluster.stores().front()) continue;
+    TryLongestTimeout(cluster);
+    if (!has_space) continue;
     TryLargeValue(cluster, *store);
     TryLongKeys(cluster, *store);
   }

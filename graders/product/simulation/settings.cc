@@ -111,8 +111,9 @@ class Drawer {
     return tick >= milliseconds(10) && timeout <= std::chrono::seconds(10) &&
            spare >= 4 * (plan_.network_delay + plan_.sync_time) &&
            config.shutdown_patience <= Plan::kStopTimeMax / 2 &&
-           // Without a reserve, a full disk ends the server.
+           // Without a reserve, a full disk ends the server. A small disk has no room for more.
            config.raft.disk_reserve > 0 &&
+           (plan_.disk_bytes == 0 || config.raft.disk_reserve <= Plan::kReserveBytes) &&
            // The clients use the features of this level.
            config.scheduler.format_level_max >= usual_.scheduler.format_level_max &&
            (starts_as_usual || !is_first_start_);
