@@ -19,9 +19,8 @@ GrpcTransport::GrpcTransport(const GrpcTransportOptions& options, Executor& exec
       executor_(executor),
       clock_(clock),
       counters_(metrics),
-      stream_receiver_(
-          {options_, executor, clock, counters_,
-           [this](StoreId store, const std::string& address) { LearnAddress(store, address); }}),
+      stream_receiver_({options_, executor, clock, counters_,
+                        [this](const StoreIdentity& store) { OnStream(store); }}),
       transfer_sender_({options_, executor, clock, counters_}),
       random_(options.seed),
       collector_(metrics.AddCollector([this](MetricSink& sink) {
@@ -92,6 +91,11 @@ absl::Status GrpcTransport::LastError(StoreId store) const {
 void GrpcTransport::Greet() {
   for (const auto& [store, address] : Addresses()) Send(store, "").IgnoreError();
   Flush();
+}
+
+void GrpcTransport::OnStream(const StoreIdentity& store) {
+  if (!store.address.empty()) LearnAddress(store.store_id, store.address);
+  if (const auto sender = FindSender(store.store_id)) sender->SetTakesParts(store.takes_parts);
 }
 
 void GrpcTransport::LearnAddress(StoreId store, const std::string& address) {

@@ -80,7 +80,7 @@ class GrpcTransport final : public Transport {
 
   // These methods implement Transport. Messages to an unreachable store are dropped when they are
   // older than message_age_max. A message that is larger than message_bytes_max is dropped
-  // immediately (kResourceExhausted).
+  // immediately (kResourceExhausted), unless it can be sent in parts (raft_sender.h).
   absl::Status Send(StoreId to, std::string message) override;
   void Flush() override;
   void Transfer(StoreId to, std::unique_ptr<ChunkSource> source, TransferDone done) override;
@@ -88,6 +88,8 @@ class GrpcTransport final : public Transport {
   void SetAcceptor(Acceptor acceptor) override;
 
  private:
+  // Learns what a store says about itself when it opens a stream.
+  void OnStream(const StoreIdentity& store);
   // Sets the address that a store has told itself, if the stores of the cluster may change.
   void LearnAddress(StoreId store, const std::string& address);
   // Returns null if the address of the store is unknown.

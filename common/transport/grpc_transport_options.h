@@ -14,6 +14,11 @@ namespace tinykv {
 
 class Credentials;
 
+// A larger Raft message is sent in parts of this size, which every store accepts.
+inline constexpr uint64_t kMessagePartBytes = 2 << 20;
+// No setting allows a larger Raft message.
+inline constexpr uint64_t kSplitMessageBytesMax = 1 << 30;
+
 struct GrpcTransportOptions {
   uint64_t cluster_id = 0;
   StoreId store_id = 0;
@@ -28,10 +33,10 @@ struct GrpcTransportOptions {
   std::shared_ptr<const Credentials> credentials = {};  // null without TLS and without a secret
   uint64_t seed = 0;  // for the random part of the pause between attempts to connect
 
-  // This limits one message or chunk. It must not exceed the limit of the servers (ServerOptions).
+  // This limits one batch or chunk. It must not exceed the limit of the server (ServerOptions).
   uint64_t message_bytes_max = 16 << 20;
 
-  // These limit the messages that wait for one store. Messages above the limits are dropped.
+  // These limit the messages that wait for one store. Once a limit is reached, more are dropped.
   uint64_t queue_messages_max = 4096;
   uint64_t queue_bytes_max = 64 << 20;
   // Messages that have waited this long for a connection are dropped, because Raft has already

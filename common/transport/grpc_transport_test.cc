@@ -176,6 +176,28 @@ TEST(GrpcTransport, DropsWhatDoesNotFitIntoTheQueue) {
   EXPECT_TRUE(a.Shows(Dropped("too_large", 1)));
 }
 
+TEST(GrpcTransport, DeliversAMessageThatExceedsTheLimitsOfBothStores) {
+  const GrpcTransportOptions small = {.message_bytes_max = 4 << 20, .queue_bytes_max = 4 << 20};
+  TestStore a(1, small), b(2, small);
+  for (TestStore* store : {&a, &b}) {
+    store->Receive();
+    store->StartServer();
+  }
+  a.transport().SetAddress(2, b.address());
+  b.transport().SetAddress(1, a.address());
+  const std::string large = std::string(2 * kMessagePartBytes, 'x') + "end";
+  // Store 2 may be of an earlier release, until it opens a stream of its own.
+  EXPECT_EQ(a.Send(2, large).code(), absl::StatusCode::kResourceExhausted);
+  ASSERT_TRUE(b.Send(1, "hello").ok());
+  a.WaitForMessages(1);
+  Messages sent;
+  for (const std::string& message : {large, std::string("small"), large + '2'}) {
+    ASSERT_TRUE(a.Send(2, message).ok());
+    sent.emplace_back(1, message);
+    EXPECT_TRUE(b.WaitForMessages(sent.size()) == sent);
+  }
+}
+
 TEST(GrpcTransport, DropsWhatHasWaitedTooLong) {
   const DeadPort dead(/*listens=*/false);
   sim::SimClock clock;

@@ -61,8 +61,8 @@ class RaftSender::Stream final
 
   // Writes a batch. It has only one message if the stream does not support batches.
   void Write(const raft_serverpb::RaftBatch& batch) {
-    written_ = batch.messages_size();
-    written_bytes_ = 0;
+    written_ = batch.messages_size() + (batch.is_last_part() ? 1 : 0);
+    written_bytes_ = batch.part().size();
     for (const std::string& message : batch.messages()) written_bytes_ += message.size();
     buffer_.Clear();
     if (in_batches_) {
@@ -72,6 +72,20 @@ class RaftSender::Stream final
       buffer_ = ToByteBuffer(batch.messages(0));
     }
     StartWrite(&buffer_);
+  }
+  // Makes the next calls of WritePart() write this message.
+  void Split(std::string message) { split_ = std::move(message); }
+  bool has_parts() const { return !split_.empty(); }
+  void WritePart() {
+    raft_serverpb::RaftBatch batch;
+    batch.set_part(split_.substr(split_offset_, kMessagePartBytes));
+    split_offset_ += batch.part().size();
+    if (split_offset_ == split_.size()) {
+      batch.set_is_last_part(true);
+      std::string().swap(split_);
+      split_offset_ = 0;
+    }
+    Write(batch);
   }
   uint64_t written() const { return written_; }
   uint64_t written_bytes() const { return written_bytes_; }
@@ -106,6 +120,8 @@ class RaftSender::Stream final
   grpc::ClientContext context_;
   grpc::ByteBuffer buffer_;
   grpc::ByteBuffer answer_;
+  std::string split_;
+  size_t split_offset_ = 0;  // The bytes before it are written.
   // These describe the last batch.
   uint64_t written_ = 0;
   uint64_t written_bytes_ = 0;
@@ -123,7 +139,7 @@ RaftSender::~RaftSender() = default;
 absl::Status RaftSender::Send(std::string message) {
   const GrpcTransportOptions& options = parts_.options;
   MutexLock lock(mutex_);
-  if (message.size() + kBatchOverheadBytes > options.message_bytes_max) {
+  if (message.size() + kBatchOverheadBytes > options.message_bytes_max && !GoesInParts(message)) {
     Count(TransportCounters::kTooLarge);
     return Note(ResourceExhausted("a message of ", Counted(message.size(), "byte"), " to store ",
                                   to_, " does not fit into a request of ",
@@ -131,8 +147,8 @@ absl::Status RaftSender::Send(std::string message) {
   }
   if (closed_) return Unavailable("the transport is closed");
   if (state_ == State::kWaiting) DropOld();
-  if (queue_.size() >= options.queue_messages_max ||
-      queue_bytes_ + message.size() > options.queue_bytes_max) {
+  // The last message may exceed the limit. Otherwise a large one could never be sent.
+  if (queue_.size() >= options.queue_messages_max || queue_bytes_ >= options.queue_bytes_max) {
     Count(TransportCounters::kFull);
     return Note(ResourceExhausted("the queue to store ", to_, " is full"));
   }
@@ -172,6 +188,11 @@ std::string RaftSender::address() const {
 std::string RaftSender::stream_address() const {
   MutexLock lock(mutex_);
   return stream_address_;
+}
+
+void RaftSender::SetTakesParts(bool takes_parts) {
+  MutexLock lock(mutex_);
+  takes_parts_ = takes_parts;
 }
 
 bool RaftSender::IsBroken() const {
@@ -271,9 +292,16 @@ void RaftSender::Pump() {
     if (queue_.empty()) return;
     Connect();
   }
-  if (stream_ == nullptr || broken_ || writing_ || queue_.empty()) return;
+  if (stream_ == nullptr || broken_ || writing_) return;
+  if (!stream_->has_parts() && queue_.empty()) return;
   writing_ = true;
-  stream_->Write(PopBatch());
+  if (!stream_->has_parts() && GoesInParts(queue_.front().message)) stream_->Split(PopFront());
+  stream_->has_parts() ? stream_->WritePart() : stream_->Write(PopBatch());
+}
+
+bool RaftSender::GoesInParts(const std::string& message) const {
+  return takes_parts_ && in_batches_ && message.size() > kMessagePartBytes &&
+         message.size() <= kSplitMessageBytesMax;
 }
 
 void RaftSender::Connect() {

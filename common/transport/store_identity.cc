@@ -32,6 +32,7 @@ void AddIdentity(const StoreIdentity& self, StoreId to, grpc::ClientContext& con
   context.AddMetadata(kStoreIdKey, std::to_string(self.store_id));
   context.AddMetadata(kToStoreIdKey, std::to_string(to));
   if (!self.address.empty()) context.AddMetadata(kAddressKey, self.address);
+  context.AddMetadata(kTakesPartsKey, "1");
 }
 
 absl::StatusOr<StoreIdentity> CheckIdentity(const StoreIdentity& self, const Metadata& metadata) {
@@ -49,6 +50,7 @@ absl::StatusOr<StoreIdentity> CheckIdentity(const StoreIdentity& self, const Met
   StoreIdentity sender{.cluster_id = self.cluster_id};
   if (!cluster_id.has_value() || !to.has_value() || !from.has_value()) return sender;
   sender.store_id = *from;
+  sender.takes_parts = metadata.contains(kTakesPartsKey);
   const auto address = metadata.find(kAddressKey);
   if (address != metadata.end()) {
     const std::string text(address->second.data(), address->second.size());

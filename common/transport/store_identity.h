@@ -24,13 +24,15 @@ struct StoreIdentity {
   uint64_t cluster_id = 0;
   StoreId store_id = 0;
   std::string address = {};  // HOST:PORT where the store is reached; empty if others know it
+  bool takes_parts = false;  // CheckIdentity() says whether it understands RaftBatch.part.
 };
 
 // These are the names in the metadata. The values are decimal numbers.
 inline constexpr char kClusterIdKey[] = "tinykv-cluster-id";
-inline constexpr char kStoreIdKey[] = "tinykv-store-id";       // the sender
-inline constexpr char kToStoreIdKey[] = "tinykv-to-store-id";  // the receiver
-inline constexpr char kAddressKey[] = "tinykv-store-address";  // the sender's, if it has one
+inline constexpr char kStoreIdKey[] = "tinykv-store-id";        // the sender
+inline constexpr char kToStoreIdKey[] = "tinykv-to-store-id";   // the receiver
+inline constexpr char kAddressKey[] = "tinykv-store-address";   // the sender's, if it has one
+inline constexpr char kTakesPartsKey[] = "tinykv-takes-parts";  // absent up to release 1.1.0
 // If a store has a port for other stores (cluster.listen), it refuses streams on the port for
 // clients. This field in the metadata of the refusal has the right address.
 inline constexpr char kClusterAddressKey[] = "tinykv-cluster-address";

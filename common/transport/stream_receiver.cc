@@ -74,7 +74,8 @@ class StreamReceiver::RaftStream final : public grpc::ServerReadReactor<grpc::By
     std::vector<std::string> messages;
     if (in_batches_) {
       raft_serverpb::RaftBatch batch;
-      const grpc::Status status = Batches::Deserialize(&buffer_, &batch);
+      grpc::Status status = Batches::Deserialize(&buffer_, &batch);
+      if (status.ok()) status = ToGrpc(JoinParts(batch));
       if (!status.ok()) {
         Finish(status);
         return;
@@ -91,6 +92,16 @@ class StreamReceiver::RaftStream final : public grpc::ServerReadReactor<grpc::By
   void OnDone() override { delete this; }
 
  private:
+  // Keeps the part of `batch`. If that is the last one, adds the whole message to `batch`.
+  absl::Status JoinParts(raft_serverpb::RaftBatch& batch) {
+    if (parts_so_far_.size() + batch.part().size() > kSplitMessageBytesMax) {
+      return ResourceExhausted("a message has more than ", kSplitMessageBytesMax, " bytes");
+    }
+    parts_so_far_ += batch.part();
+    if (batch.is_last_part()) batch.add_messages(std::exchange(parts_so_far_, {}));
+    return absl::OkStatus();
+  }
+
   void Deliver(std::vector<std::string> messages) {
     uint64_t bytes = 0;
     for (const std::string& message : messages) bytes += message.size();
@@ -104,6 +115,7 @@ class StreamReceiver::RaftStream final : public grpc::ServerReadReactor<grpc::By
   const StoreId from_;
   const bool in_batches_;
   grpc::ByteBuffer buffer_;
+  std::string parts_so_far_;
 };
 
 // SnapshotStream receives a transfer, in a sequence of steps as in TransferSender: read a chunk
@@ -300,7 +312,7 @@ absl::StatusOr<StoreId> StreamReceiver::Check(const grpc::CallbackServerContext&
     return FailedPrecondition("the stream is from store ", from, ", which is not in the cluster");
   }
   if (!wanted) return Unavailable("store ", options.store_id, " is not ready for it");
-  if (!sender.address.empty()) parts_.learn_address(from, sender.address);
+  parts_.on_stream(sender);
   return from;
 }
 

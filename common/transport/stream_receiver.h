@@ -22,6 +22,7 @@
 #include "common/env/executor.h"
 #include "common/env/transport.h"
 #include "common/transport/grpc_transport_options.h"
+#include "common/transport/store_identity.h"
 #include "common/transport/stream_handlers.h"
 #include "common/transport/transport_counters.h"
 
@@ -35,8 +36,8 @@ class StreamReceiver {
     Executor& executor;  // runs the acceptor and the sinks
     Clock& clock;
     TransportCounters& counters;
-    // Called with the address of a store that has opened a stream and says where it is.
-    std::function<void(StoreId, const std::string&)> learn_address;
+    // Called for a store that has opened a stream.
+    std::function<void(const StoreIdentity&)> on_stream;
   };
   explicit StreamReceiver(Parts parts) : parts_(std::move(parts)) {}
 
