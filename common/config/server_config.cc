@@ -34,7 +34,8 @@ absl::Status CheckNotEmpty(std::string_view text) {
 void AddLimitKeys(Config& config, ServerConfig::Limits* limits) {
   config.AddSize("limits.message_bytes", &limits->message_bytes, {64 * kKiB, kGiB},
                  "Largest request");
-  config.AddSize("limits.key_bytes", &limits->key_bytes, {1, 32 * kKiB}, "Largest key");
+  config.AddSize("limits.key_bytes", &limits->key_bytes, {1, kKeyBytesMaxOfAnyServer},
+                 "Largest key");
   config.AddSize("limits.value_bytes", &limits->value_bytes, {1, 128 * kMiB}, "Largest value");
   config.AddCount("limits.requests_in_flight", &limits->requests_in_flight, {1, 1'000'000},
                   "Requests that run at the same time; more are told that the server is busy");

@@ -20,6 +20,8 @@ class MemoryFileSystem;
 
 // With less memory, the program and a few of the largest messages would leave nothing for data.
 inline constexpr uint64_t kMemoryBytesMin = 256 << 20;
+// This is the highest value of limits.key_bytes.
+inline constexpr uint64_t kKeyBytesMaxOfAnyServer = 32 << 10;
 
 struct ServerConfig {
   std::string listen = "127.0.0.1:20160";
