@@ -84,6 +84,7 @@ tinykv_library(stage2_raftstore
     raftstore/peer.cc
     raftstore/peer_proposals.cc
     raftstore/peer_removal.cc
+    raftstore/extras/peer_elections.cc
     raftstore/extras/peer_learners.cc
     raftstore/extras/peer_sleep.cc
     raftstore/peer_storage.cc
@@ -116,6 +117,7 @@ tinykv_test(raftstore_test
     raftstore/extras/disk_space_test.cc
     raftstore/engines_test.cc
     raftstore/extras/handover_test.cc
+    raftstore/extras/peer_elections_test.cc
     raftstore/peer_storage_test.cc
     raftstore/proposals_test.cc
     raftstore/snapshots/rate_limit_test.cc

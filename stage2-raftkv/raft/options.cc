@@ -33,9 +33,12 @@ absl::Status Validate(const RaftOptions& options) {
 }
 
 Duration LeaseDuration(const LeaseOptions& lease, uint32_t election_ticks) {
-  const Duration shortest = lease.tick_interval * (election_ticks - 1);
+  return LeaseDuration(lease, lease.tick_interval * (election_ticks - 1));
+}
+
+Duration LeaseDuration(const LeaseOptions& lease, Duration promise) {
   const uint32_t drift = lease.clock_drift_percent;
-  return shortest / (100 + drift) * (100 - drift);
+  return promise / (100 + drift) * (100 - drift);
 }
 
 }  // namespace tinykv::raft

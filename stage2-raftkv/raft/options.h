@@ -1,6 +1,6 @@
-// RaftOptions determine how a member behaves. All members of a group have the same options, except
-// for `id` and the seed. RaftOptions{.id = 1} describes exactly the algorithm of the Raft paper;
-// every extra feature has its own option.
+// RaftOptions determine how a member behaves. In the course, all members of a group have the same
+// options, except for `id` and the seed. RaftOptions{.id = 1} describes exactly the algorithm of
+// the Raft paper; every extra feature has its own option.
 #pragma once
 
 #include <cstddef>
@@ -74,5 +74,7 @@ absl::Status Validate(const RaftOptions& options);
 // election_ticks. The result assumes the worst case: the first of these ticks comes at once, the
 // follower's clock is as fast as allowed, and the leader's clock is as slow as allowed.
 Duration LeaseDuration(const LeaseOptions& lease, uint32_t election_ticks);
+// Does the same for a follower that refuses its vote for the time `promise`, by its own clock.
+Duration LeaseDuration(const LeaseOptions& lease, Duration promise);
 
 }  // namespace tinykv::raft

@@ -32,13 +32,11 @@ raft::RaftOptions OptionsOf(const StoreOptions& options, const metapb::Peer& sel
   return raft;
 }
 
-std::optional<Rejoin> RejoinOf(const StoreOptions& options, const LoadedPeer& loaded,
-                               const metapb::Peer& self) {
-  if (!loaded.rejoin) return std::nullopt;
-  raft::Membership others = loaded.raft.members;
-  others.erase(self.id());
-  return Rejoin(loaded.region.id(), *loaded.rejoin, std::move(others),
-                Random(options.random_seed).Next());
+Rejoin RejoinOf(const StoreOptions& options, RegionId region, const raft::RaftCore& core,
+                const raft_serverpb::RaftRejoinState& state) {
+  raft::Membership others = core.members();
+  others.erase(core.id());
+  return Rejoin(region, state, std::move(others), Random(options.random_seed).Next());
 }
 
 // Returns whether an entry after `applied` compacts the log.
@@ -77,11 +75,18 @@ Peer::Peer(const PeerServices& services, const metapb::Peer& self, LoadedPeer lo
       node_(OptionsOf(services.options, self_), loaded.raft, services.clock),
       storage_(region_.id(), loaded),
       snapshot_sender_(region_.id(), services, node_),
-      rejoin_(RejoinOf(services.options, loaded, self_)),
       applied_{.index = loaded.apply_state.applied_index(), .term = loaded.applied_term},
       // Repeat the last deletion of log entries, because a crash may have interrupted it.
       delete_log_to_(loaded.apply_state.truncated_state().index()),
       log_bytes_(core().log()) {
+  const StoreOptions& options = services_.options;
+  if (loaded.rejoin) rejoin_.emplace(RejoinOf(options, region_.id(), core(), *loaded.rejoin));
+  began_as_new_ = options.late_members_rejoin && region_.id() == kFirstRegion && !rejoin_ &&
+                  core().term() == raft::kBootstrapEntry.term && CheckMayRejoin(region_).ok();
+  // The last process may have made a longer promise than this one would.
+  if (options.promise_max && !loaded.raft.is_new && region_.peers_size() != 1) {
+    WithholdVoteFor(*options.promise_max);
+  }
   services_.applier.Add(
       {.region = region_, .state = loaded.apply_state, .applied_term = loaded.applied_term});
   if (HasRegion()) services_.map.Set(region_);
@@ -98,6 +103,10 @@ void Peer::AddFeatures(std::vector<std::unique_ptr<raft::Feature>> features) {
 // ---- what comes in ----
 
 void Peer::Step(const Incoming& incoming) {
+  if (!rejoin_ && MayHaveLostDisk() && ShowsEarlierElection(incoming.message)) {
+    log::Warning("the cluster has begun without this member, which votes once it has caught up");
+    rejoin_.emplace(RejoinOf(services_.options, region_.id(), core(), {}));
+  }
   if (incoming.to.id() != self_.id()) return;
   // A leader may get late answers to its heartbeats while it sleeps.
   if (!raft::Is<raft::HeartbeatResponse>(incoming.message)) Wake();
@@ -110,12 +119,14 @@ void Peer::Step(const Incoming& incoming) {
   if (snapshot != nullptr && incoming.files == nullptr) return;
   absl::Status status = snapshot != nullptr ? CheckSnapshot(*snapshot) : absl::OkStatus();
   const raft::Index committed = core().log().committed();
+  node_.SetSendersPromise(incoming.promise.value_or(Duration(0)));
   if (status.ok()) status = node_.Step(incoming.message);
   if (!status.ok()) {
     services_.refusals.Warning(services_.clock.Now(), "refused a raft message",
                                {{"region", region_.id()}, {"error", status}});
     return;
   }
+  NoteForElections(incoming);
   if (const auto* sleep = std::get_if<raft::Sleep>(&incoming.message.body)) {
     OnSleep(incoming.from.id(), *sleep);
   }
@@ -150,9 +161,10 @@ void Peer::Tick() {
   if (MaybeSleep()) return;
   if (rejoin_) {
     TickRejoin();
-  } else {
-    if (tick_ == campaign_tick_) node_.StartElection();
+  } else if (!StaysOutOfElections()) {
+    if (tick_ == campaign_tick_ && !core().HasLeader()) node_.StartElection();
     node_.Tick();
+    StepDownIfStuck();
   }
   snapshot_sender_.Tick();
   if (Tutor* tutor = CurrentTutor()) tutor->Tick();
@@ -168,8 +180,9 @@ void Peer::StepRejoin(const raft::Message& message) {
     services_.refusals.Warning(services_.clock.Now(), "refused a message",
                                {{"region", region_.id()}, {"error", status}});
   } else if (raft::Is<raft::AskTerm>(message)) {
-    // A peer that has forgotten its own promises must not answer.
-    if (!rejoin_) Send(AnswerTo(message, core()));
+    // A peer that has forgotten its own promises must not answer. But the late members of a new
+    // cluster would then wait for each other.
+    if (!rejoin_ || began_as_new_) Send(AnswerTo(message, core()));
   } else if (rejoin_ && rejoin_->OnAnswer(message, core())) {
     node_.EnterTerm(rejoin_->above_term() + 1);
   }
@@ -354,6 +367,9 @@ void Peer::Send(const raft::Message& message) {
     out.set_end_key(region_.end_key());
   }
   *out.mutable_message() = raft::ToWire(message);
+  if (raft::Is<raft::Heartbeat>(message) || raft::Is<raft::HeartbeatResponse>(message)) {
+    out.set_promise_us(static_cast<uint32_t>(Promise() / std::chrono::microseconds(1)));
+  }
   if (raft::Is<raft::Snapshot>(message)) {
     snapshot_sender_.Send(std::move(out));
   } else {

@@ -95,11 +95,18 @@ class Peer {
   // passes the question on to the leader.
   void OnRemovalQuestion(const metapb::Peer& asking);
 
+  // ---- extras/peer_elections.cc ----
+
+  // Returns whether this peer has begun as a member of a new cluster, and has taken part in no
+  // election yet. See StoreOptions::late_members_rejoin.
+  bool MayHaveLostDisk() const;
+
   // ---- extras/repairs.cc ----
 
   // Gives up the leadership, and tells a follower to take over. Returns false and does nothing if
-  // this peer does not lead, or if no follower is healthy and caught up.
-  bool Resign();
+  // this peer does not lead, or if no follower is healthy and caught up. The log says "because
+  // `why`".
+  bool Resign(std::string_view why = "of damaged data");
   // Does the same with a given follower. REQUIRES: this peer leads.
   void ResignTo(const metapb::Peer& successor);
   // Starts an election if `leader` has led the current term until now.
@@ -157,6 +164,20 @@ class Peer {
   // Returns whether this peer campaigns first if the store of `leader` falls silent.
   bool IsSuccessorOf(const metapb::Peer& leader) const;
 
+  // ---- extras/peer_elections.cc ----
+  // Returns for how long this peer votes for no other member after it has answered a heartbeat.
+  Duration Promise() const;
+  // Makes this peer withhold its vote for `time` from now on, if its election timeout is shorter.
+  void WithholdVoteFor(Duration time);
+  // Looks at a message that Raft has handled.
+  void NoteForElections(const Incoming& incoming);
+  // Returns whether Raft must get no ticks now.
+  bool StaysOutOfElections() const;
+  // See StoreOptions::stuck_ticks_max. Call this at each tick.
+  void StepDownIfStuck();
+  // Returns whether the sender of `message` has taken part in an election without this peer.
+  static bool ShowsEarlierElection(const raft::Message& message);
+
   // ---- extras/peer_learners.cc ----
   // Tells Raft the members of `region`.
   void SwitchMembers(const metapb::Region& region);
@@ -211,6 +232,13 @@ class Peer {
   uint64_t last_use_tick_ = 0;  // when the region was last written or read
   std::optional<uint64_t> asleep_since_;
   uint64_t campaign_tick_ = 0;  // This peer campaigns at this tick, if it hears no leader.
+
+  // extras/peer_elections.cc uses these.
+  bool began_as_new_ = false;
+  Duration no_ticks_before_ = Duration::min();
+  raft::Index stuck_at_ = 0;  // the commit index at the last tick as a leader
+  uint32_t stuck_ticks_ = 0;
+  uint32_t requests_to_sit_out_ = 0;  // This peer campaigns only after so many requests for votes.
 
   bool is_learner_ = false;
   std::unique_ptr<Tutor> tutor_;

@@ -163,6 +163,8 @@ class Wire final : public Transport {
     const bool is_for_region = message.ParseFromString(bytes) && message.region_id() > 0;
     if (is_for_region) ++region_messages;
     if (on_send) on_send(message);
+    if (filter && !filter(message)) return absl::OkStatus();
+    if (filter) bytes = message.SerializeAsString();
     if (is_for_region && wire->second->is_deaf) return absl::OkStatus();
     wire->second->receiver_(id_, {std::move(bytes)});
     return absl::OkStatus();
@@ -185,6 +187,8 @@ class Wire final : public Transport {
   bool holds_transfers = false;  // Its transfers wait in `held` until the test runs them.
   std::vector<Task> held;
   std::function<void(const raft_serverpb::RaftMessage&)> on_send;  // may be empty
+  // This may change a message, and loses it by returning false. It may be empty.
+  std::function<bool(raft_serverpb::RaftMessage&)> filter;
 
  private:
   absl::Status Carry(StoreId to, ChunkSource& source) {

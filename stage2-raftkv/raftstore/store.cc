@@ -62,6 +62,7 @@ absl::StatusOr<std::unique_ptr<Incoming>> Decode(const raft_serverpb::RaftMessag
   incoming->running_since = message.running_since();
   incoming->lacks_disk_space = message.lacks_disk_space();
   incoming->refuses_writes = message.refuses_writes();
+  if (message.has_promise_us()) incoming->promise = std::chrono::microseconds(message.promise_us());
   if (message.has_asking_peer()) incoming->asking = message.asking_peer();
   if (message.has_repair()) {
     incoming->repair = std::make_shared<const raft_serverpb::Repair>(message.repair());
@@ -192,6 +193,12 @@ void Store::AskToRead(raft_cmdpb::RaftRequestHeader header, PermitDone done) {
 }
 
 void Store::Inspect(absl::AnyInvocable<void(const Peers&)> look) { Post(Look{std::move(look)}); }
+
+void Store::NoteElectionTimeouts(std::map<StoreId, Duration> timeouts) {
+  Inspect([this, timeouts = std::move(timeouts)](const Peers&) {
+    for (const auto& [store, timeout] : timeouts) watch_.NoteElectionTimeout(store, timeout);
+  });
+}
 
 absl::Status Store::status() const {
   MutexLock lock(mutex_);

@@ -25,6 +25,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <variant>
@@ -131,6 +132,10 @@ class Store {
 
   // Calls `look` with all peers, on the store's actor.
   void Inspect(absl::AnyInvocable<void(const Peers&)> look);
+
+  // Tells the peers which election timeouts other stores have reported. They need this only for the
+  // leases of earlier releases (extras/peer_elections.cc).
+  void NoteElectionTimeouts(std::map<StoreId, Duration> timeouts);
 
   // Handles a message as if another store had sent it.
   void Deliver(Incoming incoming) { Post(std::make_unique<Incoming>(std::move(incoming))); }

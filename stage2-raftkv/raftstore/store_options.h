@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "common/env/clock.h"
 #include "stage2-raftkv/raft/options.h"
@@ -38,6 +39,17 @@ struct StoreOptions {
   // store refuses commands with "server is busy".
   uint64_t command_bytes_max = 8 << 20;
   uint64_t waiting_bytes_max = 256 << 20;
+
+  // The course needs none of the following (extras/peer_elections.cc).
+  // A follower promises to withhold its vote for at most this time, and does so for this time after
+  // a start. So it keeps its promises even if it restarts with a shorter election timeout.
+  std::optional<Duration> promise_max = {};
+  // A leader steps down if it has committed nothing for this many ticks, although entries wait and
+  // a majority could go on without it. With 0, it never does.
+  uint32_t stuck_ticks_max = 0;
+  // If true, a member of a new cluster rejoins (rejoin.h) if it finds that the others have already
+  // held an election. It cannot tell whether it is late, or has lost its disk.
+  bool late_members_rejoin = false;
 };
 
 }  // namespace tinykv::raftstore

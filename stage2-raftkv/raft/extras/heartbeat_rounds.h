@@ -29,24 +29,32 @@ class HeartbeatRounds {
   // Returns the number of the last round, or 0 if there was none.
   uint64_t last() const { return last_; }
 
-  // Records that `from` has answered `round`. Ignores numbers that no round has had.
-  void Acknowledge(PeerId from, uint64_t round);
+  // Records that `from` has answered `round`, and votes for no other member until `lease` after the
+  // beginning of that round. Ignores numbers that no round has had.
+  void Acknowledge(PeerId from, uint64_t round, Duration lease = {});
 
   // Returns the last round that a majority of `members` has answered, or 0 if there is none. `self`
   // counts as if it had answered every round.
   uint64_t Confirmed(const Membership& members, PeerId self) const;
 
-  // Returns the time at which the last confirmed round began (see Confirmed()). Returns nothing if
-  // no round is confirmed, or if kRememberedMax or more rounds have begun since.
-  std::optional<Duration> ConfirmedAt(const Membership& members, PeerId self) const;
+  // Returns the time until which a majority of `members` votes for no other member, or nothing.
+  // `self` counts as if it had answered the last round with `own_lease`. An answer adds nothing if
+  // kRememberedMax or more rounds have begun since its own.
+  std::optional<Duration> LeaseEnd(const Membership& members, PeerId self,
+                                   Duration own_lease) const;
 
  private:
   // The number of rounds whose times are remembered. Leases need only recent rounds.
   static constexpr size_t kRememberedMax = 128;
 
+  struct Answer {
+    uint64_t round = 0;
+    std::optional<Duration> lease_end = {};
+  };
+
   uint64_t last_ = 0;
   std::deque<Duration> begun_;  // when the last rounds began
-  std::map<PeerId, uint64_t> answered_;
+  std::map<PeerId, Answer> answered_;
 };
 
 }  // namespace tinykv::raft

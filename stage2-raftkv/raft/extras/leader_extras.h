@@ -21,7 +21,7 @@ struct LeaderExtras {
   std::set<PeerId> heard_before = {};  // the same between the last two quorum checks
   uint32_t quorum_elapsed = 0;         // ticks since the last quorum check
   HeartbeatRounds rounds = {};
-  std::optional<Duration> lease_begin = {};  // UpdateLease() sets it
+  std::optional<Duration> lease_end = {};  // UpdateLease() sets it
   ReadIndexQueue reads = {};
   bool has_called_election = false;  // this leader has told a member to start an election
 };

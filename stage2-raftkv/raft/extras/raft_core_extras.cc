@@ -30,6 +30,13 @@ bool IsUnknownRival(const RaftCore& core, const Message& message) {
          !core.members().contains(message.from) && core.log().IsUpToDate(request->last);
 }
 
+// Returns the length of the lease that an answer to a heartbeat gives. See SetSendersPromise().
+Duration LeaseOf(const RaftOptions& options, std::optional<Duration> promise = {}) {
+  if (!options.lease) return Duration::zero();
+  return promise ? LeaseDuration(*options.lease, *promise)
+                 : LeaseDuration(*options.lease, options.election_ticks);
+}
+
 }  // namespace
 
 // ---- Refusals of appends (end of 5.3; conflict_hint.h) ----
@@ -120,7 +127,7 @@ void RaftCore::NoteContact(const Message& message) {
   LeaderExtras& extras = std::get<Leader>(role_).extras;
   extras.heard.insert(message.from);
   if (const auto* response = std::get_if<HeartbeatResponse>(&message.body)) {
-    extras.rounds.Acknowledge(message.from, response->round);
+    extras.rounds.Acknowledge(message.from, response->round, LeaseOf(options_, senders_promise_));
     UpdateLease();
     ServeReads();
   }
@@ -192,11 +199,11 @@ bool RaftCore::HearsFrom(PeerId member) const {
 
 // ---- Leader lease (thesis 6.4.1; options.h explains its duration) ----
 
-// Finds the beginning of the lease. It changes only with the rounds of heartbeats and with the
+// Finds the end of the lease. It changes only with the rounds of heartbeats and with the
 // members, but the owner asks for the lease much more often. REQUIRES: this member is the leader.
 void RaftCore::UpdateLease() {
   LeaderExtras& extras = std::get<Leader>(role_).extras;
-  extras.lease_begin = extras.rounds.ConfirmedAt(members_, id());
+  extras.lease_end = extras.rounds.LeaseEnd(members_, id(), LeaseOf(options_));
 }
 
 std::optional<Duration> RaftCore::LeaseEnd() const {
@@ -205,9 +212,7 @@ std::optional<Duration> RaftCore::LeaseEnd() const {
   // The member that this leader has told to campaign may win at any time, because the others vote
   // for it although they still hear from this leader (thesis 6.4.1).
   if (leader->extras.has_called_election) return std::nullopt;
-  const std::optional<Duration> begun = leader->extras.lease_begin;
-  if (!begun) return std::nullopt;
-  return *begun + LeaseDuration(*options_.lease, options_.election_ticks);
+  return leader->extras.lease_end;
 }
 
 // ---- Members that are far behind or have lost their disk (RaftNode::Check(), rejoin.h) ----

@@ -84,7 +84,7 @@ void Peer::Wake() {
   const uint64_t slept = services_.watch.now() - *std::exchange(asleep_since_, std::nullopt);
   last_use_tick_ = tick_;
   const metapb::Peer* leader = Leader();
-  if (IsLeader() || leader == nullptr) return;
+  if (IsLeader() || leader == nullptr || StaysOutOfElections()) return;
   // The heartbeats of the leader's store have replaced those of the leader.
   const uint64_t silent = std::min(slept, services_.watch.TicksSince(leader->store_id()));
   const uint64_t enough = services_.options.raft.election_ticks;

@@ -41,6 +41,10 @@
 // disk, no message from before the first loss may still be in the network. The group needs at least
 // three members, because the others must be able to elect a leader (CheckMayRejoin()).
 //
+// A member of a new cluster also rejoins if it has missed the first election, because it cannot
+// tell this from the loss of its disk (StoreOptions::late_members_rejoin). Several members may be
+// late, so such a member answers the questions of the others even while it rejoins.
+//
 // Older versions of this program do not answer the question. If a member runs one, B waits forever.
 //
 // Thread-safety: none. It belongs to the peer's actor.

@@ -153,7 +153,7 @@ void Repairs::MaybeRestore(const Peer& peer, RegionRepair& repair) {
   services_.applier.Apply(std::move(copy));
 }
 
-bool Peer::Resign() {
+bool Peer::Resign(std::string_view why) {
   const metapb::Peer* successor = nullptr;
   raft::Index longest = core().log().committed();
   for (const auto& [id, progress] : core().progress()) {
@@ -162,7 +162,7 @@ bool Peer::Resign() {
     longest = progress.match();
   }
   if (successor == nullptr) return false;
-  log::Warning("gives up the leadership because of damaged data",
+  log::Warning(Concat("gives up the leadership because ", why),
                {{"region", region_.id()}, {"to_store", successor->store_id()}});
   ResignTo(*successor);
   return true;

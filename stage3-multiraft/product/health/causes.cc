@@ -104,8 +104,6 @@ constexpr Rule kRules[] = {
      "nothing is needed. Timestamps never go back, but they run 1 % slower until the date has "
      "caught "
      "up. Until then, give --at a timestamp instead of a date"},
-    {kOddTimeout, "odd_setting", kProblem, State::kServing, kApart,
-     "give all the same values, because a leader with a longer timeout may answer stale reads"},
     {kOddSetting, "odd_setting", kNote, State::kServing, kApart,
      "restart it with the value of the others, unless you are changing them all"},
     {kFewStores, "few_stores", kNote, State::kDegraded, kApart, kHearStores},

@@ -88,7 +88,6 @@ enum class Cause {
   kStoreClock,
   kSchedulerClock,
   kTimestampsAhead,
-  kOddTimeout,
   kOddSetting,
   kFewStores,
   kFarFewerStores,

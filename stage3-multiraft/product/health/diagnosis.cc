@@ -33,7 +33,6 @@ void AddOddSettings(const HealthMap& servers, std::vector<Finding>& found) {
   }
   for (const auto& [server, health] : servers) {
     std::string odd;
-    Cause cause = Cause::kOddSetting;
     for (const carepb::Setting& one : health.settings()) {
       const std::map<uint64_t, int>& values = counts[{server.is_scheduler, one.name()}];
       const auto is_more_usual = [&](const auto& value) {
@@ -41,11 +40,10 @@ void AddOddSettings(const HealthMap& servers, std::vector<Finding>& found) {
       };
       if (std::ranges::none_of(values, is_more_usual)) continue;
       odd += (odd.empty() ? "" : ", ") + one.name();
-      if (one.name() == kElectionTimeout) cause = Cause::kOddTimeout;
     }
     if (odd.empty()) continue;
-    found.push_back(
-        MakeFinding(cause, {server}, Concat(server.Name(), " differs from most others in ", odd)));
+    found.push_back(MakeFinding(Cause::kOddSetting, {server},
+                                Concat(server.Name(), " differs from most others in ", odd)));
   }
 }
 

@@ -26,6 +26,8 @@ constexpr Duration kDistrustTime = std::chrono::minutes(1);
 // A new leader asks the scheduler only while requests wait, and its failures expire after 8 s. So
 // they outlast an outage of the scheduler.
 constexpr Duration kOutageEcho = std::chrono::seconds(15);
+// Servers of other releases know two settings by these names, so they must never change.
+constexpr char kElectionTimeout[] = "raft.tick_ms or raft.election_ticks";
 constexpr char kKeepVersions[] = "txn.keep_versions or txn.manual_gc";
 
 // Adds the settings with which one server affects the others, or their clients.
@@ -38,11 +40,13 @@ void AddSettings(const ServerConfig& config, bool is_scheduler, carepb::Health& 
   add(kElectionTimeout, config.raft.tick_ms * config.raft.election_ticks);
   add("security.users_file", config.security.users_file.empty() ? 0 : 1);
   add("cluster.allow_anonymous_stores", config.cluster.allow_anonymous_stores ? 1 : 0);
+  add("tikv_protocol", config.tikv_protocol ? 1 : 0);
   add("limits.message_bytes", config.limits.message_bytes);
   if (is_scheduler) {
     add("scheduler.max_store_down_time", config.scheduler.max_store_down_time.count());
     add("scheduler.format_level_max", config.scheduler.format_level_max);
     add("scheduler.merge_region_bytes", config.scheduler.merge_region_bytes);
+    add("scheduler.raw_port_offset", config.scheduler.raw_port_offset);
     return;
   }
   add("limits.key_bytes", config.limits.key_bytes);
@@ -52,11 +56,24 @@ void AddSettings(const ServerConfig& config, bool is_scheduler, carepb::Health& 
   add(kKeepVersions, (config.txn.manual_gc ? Duration::max() : config.txn.keep_versions).count());
 }
 
-// Returns 0 for schedulers, and for older stores.
-uint64_t KeepingTimeOf(const carepb::Health& health) {
-  const auto found =
-      std::ranges::find(health.settings(), std::string(kKeepVersions), &carepb::Setting::name);
+// Returns 0 if the server has not reported this setting.
+uint64_t SettingOf(const carepb::Health& health, const std::string& name) {
+  const auto found = std::ranges::find(health.settings(), name, &carepb::Setting::name);
   return found == health.settings().end() ? 0 : found->value();
+}
+
+// Returns 0 for schedulers, and for older stores.
+uint64_t KeepingTimeOf(const carepb::Health& health) { return SettingOf(health, kKeepVersions); }
+
+std::map<StoreId, Duration> ElectionTimeoutsOf(const HealthMap& heard, bool are_schedulers) {
+  constexpr uint64_t kMillisMax = 10'000'000;  // No valid settings give more.
+  std::map<StoreId, Duration> timeouts;
+  for (const auto& [server, health] : heard) {
+    if (server.is_scheduler != are_schedulers) continue;
+    timeouts[server.id] =
+        std::chrono::milliseconds(std::min(SettingOf(health, kElectionTimeout), kMillisMax));
+  }
+  return timeouts;
 }
 
 }  // namespace
@@ -144,6 +161,9 @@ void HealthWatch::Round(Executor& rounds) {
     own_ = health;
   }
   Greet(/*only_new=*/false);
+  // A store whose actor hangs must not collect these messages without end.
+  if (std::chrono::milliseconds(health.stall_ms()) < kStallMax)
+    parts_.check.store.NoteElectionTimeouts(ElectionTimeoutsOf(heard, parts_.is_scheduler));
   if (!std::exchange(was_slow_, HasSlowDisk(health)) && was_slow_) {
     log::Warning("the disk is slow", {{"sync_ms", std::max(health.sync_ms(), health.stall_ms())}});
   }

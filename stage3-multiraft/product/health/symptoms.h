@@ -23,8 +23,6 @@ inline constexpr int64_t kClockErrorMillisMax = 30'000;
 inline constexpr uint64_t kUnixMillisMax = uint64_t{1} << 45;
 // The actor of the store has this name in a carepb::Wait.
 inline constexpr char kRaftActor[] = "raft";
-// A leader's lease is safe only if its followers have the same value of this carepb::Setting.
-inline constexpr char kElectionTimeout[] = "raft.tick_ms or raft.election_ticks";
 
 // HealthMap has the servers of which there is a sign of life.
 using HealthMap = std::map<ServerId, carepb::Health>;

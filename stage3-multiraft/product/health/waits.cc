@@ -70,11 +70,8 @@ void AddBacklogsOfFollowers(const raftstore::Peer& leader, const Answers& answer
     if (!answers.contains(id) && MajorityAnswers(leader, answers)) add(carepb::Wait::ANSWER, 0, 1);
     if (progress.match() < log.last_index() && log.committed() < log.last_index()) {
       add(carepb::Wait::COMMIT, std::max(progress.match(), log.committed()), log.last_index());
-    } else if (leader.waiting_reads() > 0 && leader.core().options().lease) {
-      // Reads need answers to heartbeats, and each round of those moves the end of the lease.
-      const auto end =
-          static_cast<uint64_t>(leader.core().LeaseEnd().value_or(Duration(0)).count());
-      add(carepb::Wait::COMMIT, end, end + 1);
+    } else if (leader.waiting_reads() > 0 && !MajorityAnswers(leader, answers)) {
+      add(carepb::Wait::COMMIT, 0, 1);  // Reads need answers to heartbeats.
     }
   }
 }

@@ -226,11 +226,6 @@ const Case kCasesOfServers[] = {
        for (const uint64_t id : {1, 2, 3}) s.Store(id).add_settings()->set_name("limits.key_bytes");
        s.Store().mutable_settings(0)->set_value(1);
      }},
-    {{kOddTimeout}, [](Scene& s) {
-       for (const uint64_t id : {1, 2, 3})
-         s.Store(id).add_settings()->set_name(care::kElectionTimeout);
-       s.Store().mutable_settings(0)->set_value(1);
-     }},
     {{kFewDescriptors}, [](Scene& s) { Scene::Leave(*s.Store().mutable_descriptors(), 90); }},
     {{kLittleSpace}, [](Scene& s) {
        Scene::Leave(*s.Store().mutable_disk(), 90);

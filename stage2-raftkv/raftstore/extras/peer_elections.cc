@@ -1,0 +1,104 @@
+// This file decides when a peer stays out of elections, beyond the rules of the Raft core.
+//
+// The core counts ticks: it grants no vote and starts no election until an election timeout has
+// passed without a message from a leader. So a peer keeps it out of elections by giving it no
+// ticks.
+#include <algorithm>
+#include <utility>
+
+#include "common/base/log.h"
+#include "stage2-raftkv/raftstore/peer.h"
+#include "stage2-raftkv/raftstore/region.h"
+
+namespace tinykv::raftstore {
+namespace {
+
+// A leader that was stuck lets the other members send this many requests for votes. If they still
+// have no leader then, they need it.
+constexpr uint32_t kVoteRequestsToSitOut = 6;
+
+// Returns for how long the core withholds its vote at least. Its first tick may come at once.
+Duration WithholdingTime(const StoreOptions& options) {
+  return options.tick_interval * (options.raft.election_ticks - 1);
+}
+
+// Returns the last entry of a candidate, or null if `message` asks for no vote.
+const raft::EntryId* LastEntryOfCandidate(const raft::Message& message) {
+  if (const auto* request = std::get_if<raft::RequestVote>(&message.body)) return &request->last;
+  const auto* request = std::get_if<raft::PreVote>(&message.body);
+  return request != nullptr ? &request->last : nullptr;
+}
+
+// Returns whether the other members have a majority that could go on without the leader.
+bool OthersCanTakeOver(const raft::RaftCore& leader) {
+  const auto is_up_to_date = [&](const auto& member) {
+    return member.first != leader.id() && leader.HearsFrom(member.first) &&
+           member.second.match() >= leader.log().committed();
+  };
+  const auto others = std::ranges::count_if(leader.progress(), is_up_to_date);
+  return std::cmp_greater_equal(others, raft::MajorityOf(leader.members()));
+}
+
+}  // namespace
+
+// ---- leases ----
+
+Duration Peer::Promise() const {
+  const StoreOptions& options = services_.options;
+  // Without leases, the operator does not trust the clock of this machine.
+  if (!options.raft.lease) return Duration(0);
+  return std::min(WithholdingTime(options), options.promise_max.value_or(Duration::max()));
+}
+
+void Peer::WithholdVoteFor(Duration time) {
+  const Duration first_tick = services_.clock.Now() + time - WithholdingTime(services_.options);
+  no_ticks_before_ = std::max(no_ticks_before_, first_tick);
+}
+
+void Peer::NoteForElections(const Incoming& incoming) {
+  if (requests_to_sit_out_ > 0 && LastEntryOfCandidate(incoming.message) != nullptr) {
+    --requests_to_sit_out_;
+  }
+  if (!raft::IsFromLeader(incoming.message) || core().leader() != incoming.from.id()) return;
+  requests_to_sit_out_ = 0;
+  stuck_ticks_ = 0;
+  if (!raft::Is<raft::Heartbeat>(incoming.message) || incoming.promise) return;
+  // A leader of release 1.1.0 or earlier assumes that all members have its election timeout.
+  WithholdVoteFor(std::max(services_.options.promise_max.value_or(Duration(0)),
+                           services_.watch.ElectionTimeoutOf(incoming.from.store_id())));
+}
+
+bool Peer::StaysOutOfElections() const {
+  return !IsLeader() && (requests_to_sit_out_ > 0 || services_.clock.Now() < no_ticks_before_);
+}
+
+// ---- a leader that commits nothing ----
+
+void Peer::StepDownIfStuck() {
+  if (services_.options.stuck_ticks_max == 0 || !IsLeader()) return;
+  const raft::RaftLog& log = core().log();
+  // The count goes on if this peer is elected again, because its long log makes that likely.
+  if (std::exchange(stuck_at_, log.committed()) != log.committed()) stuck_ticks_ = 0;
+  if (log.committed() == log.last_index() || !OthersCanTakeOver(core())) return;
+  if (++stuck_ticks_ < services_.options.stuck_ticks_max) return;
+  if (!Resign("it can commit nothing")) return;
+  stuck_ticks_ = 0;
+  requests_to_sit_out_ = kVoteRequestsToSitOut;
+}
+
+// ---- a member that may have lost its disk ----
+
+bool Peer::MayHaveLostDisk() const {
+  return began_as_new_ && core().term() == raft::kBootstrapEntry.term;
+}
+
+bool Peer::ShowsEarlierElection(const raft::Message& message) {
+  if (message.term <= raft::kBootstrapEntry.term || IsAboutRejoin(message)) return false;
+  // A granted pre-vote repeats the term of the request.
+  const auto* answer = std::get_if<raft::PreVoteResponse>(&message.body);
+  if (answer != nullptr && answer->is_granted) return false;
+  const raft::EntryId* last = LastEntryOfCandidate(message);
+  return last == nullptr || last->term > raft::kBootstrapEntry.term;
+}
+
+}  // namespace tinykv::raftstore

@@ -1,0 +1,132 @@
+#include "stage2-raftkv/raftstore/region_life_test_util.h"
+
+namespace tinykv::raftstore {
+namespace {
+
+class PeerElectionsTest : public RegionLifeTest {
+ protected:
+  PeerElectionsTest() {
+    options_.promise_max = milliseconds(900);
+    options_.stuck_ticks_max = 50;
+    options_.late_members_rejoin = true;
+  }
+
+  void Restart(StoreId store, uint32_t election_ticks) {
+    options_.raft.election_ticks = election_ticks;
+    LosePower(store);
+  }
+  void RestartFollowers(StoreId leader, uint32_t election_ticks) {
+    for (StoreId store = 1; store <= kMembers; ++store) {
+      if (store != leader) Restart(store, election_ticks);
+    }
+  }
+  // Changes the messages of a store. A message for which `change` returns false is lost.
+  void Filter(StoreId store, std::function<bool(raft_serverpb::RaftMessage&)> change) {
+    nodes_[store]->wire->filter = std::move(change);
+  }
+  // Makes a store send what release 1.1.0 has sent.
+  void MakeOld(StoreId store) {
+    Filter(store, [](raft_serverpb::RaftMessage& sent) {
+      sent.clear_promise_us();
+      return true;
+    });
+  }
+  bool HoldsLease(StoreId store) {
+    return nodes_[store]->store->views().Find(1)->HoldsLease(clock_.Now());
+  }
+  // Cuts off the leader, and returns the time until another one is elected.
+  Duration TimeUntilReplaced(StoreId leader) {
+    const Duration began = clock_.Now();
+    nodes_[leader]->wire->is_cut = true;
+    while (LeaderOf(1) == leader || LeaderOf(1) == 0) RunFor(milliseconds(1));
+    return clock_.Now() - began;
+  }
+  // Starts a store with an empty disk, as cluster.new does.
+  void StartAsNew(StoreId store) {
+    nodes_[store]->Close();
+    nodes_[store] = std::make_unique<Node>(store, executor_);
+    TestEngines& machine = nodes_[store]->machine;
+    ASSERT_TRUE(machine.Open().ok());
+    ASSERT_TRUE(InitializeStore(machine.engines(), IdentOf(9, store), FirstRegion({1, 2, 3})).ok());
+    Open(store);
+  }
+};
+
+TEST_F(PeerElectionsTest, ALeaseEndsBeforeFollowersWithAShorterTimeoutElect) {
+  const StoreId leader = LeaderOf(1);
+  RestartFollowers(leader, /*election_ticks=*/4);
+  RunFor(seconds(3));
+  ASSERT_TRUE(HoldsLease(leader));
+  EXPECT_LT(TimeUntilReplaced(leader), milliseconds(900));  // The shorter timeout has its effect.
+  EXPECT_FALSE(HoldsLease(leader));
+}
+
+TEST_F(PeerElectionsTest, AFollowerKeepsItsPromiseAfterARestartWithAShorterTimeout) {
+  const StoreId leader = LeaderOf(1);
+  ASSERT_TRUE(HoldsLease(leader));
+  RestartFollowers(leader, /*election_ticks=*/3);
+  EXPECT_GE(TimeUntilReplaced(leader), milliseconds(900));
+  EXPECT_FALSE(HoldsLease(leader));
+}
+
+TEST_F(PeerElectionsTest, FollowersOfEarlierReleasesGiveNoLease) {
+  const StoreId leader = LeaderOf(1);
+  MakeOld(FollowerOf(leader));
+  RunFor(seconds(1));
+  EXPECT_TRUE(HoldsLease(leader));
+  MakeOld(6 - leader - FollowerOf(leader));
+  RunFor(seconds(1));
+  EXPECT_FALSE(HoldsLease(leader));
+  EXPECT_EQ(LeaderOf(1), leader);
+}
+
+TEST_F(PeerElectionsTest, FollowersWaitForTheLongerTimeoutOfAnEarlierReleasesLeader) {
+  const StoreId leader = LeaderOf(1);
+  MakeOld(leader);
+  for (auto& [id, node] : nodes_) node->store->NoteElectionTimeouts({{leader, seconds(10)}});
+  RunFor(seconds(1));
+  const Duration time = TimeUntilReplaced(leader);
+  EXPECT_GE(time, seconds(10) - options_.tick_interval * options_.raft.heartbeat_ticks);
+  EXPECT_LT(time, seconds(15));
+}
+
+TEST_F(PeerElectionsTest, ALeaderWhoseEntriesAreLostLetsAnotherOneLead) {
+  const StoreId leader = LeaderOf(1);
+  Filter(leader, [](const raft_serverpb::RaftMessage& sent) {
+    return sent.message().entries().empty() && !sent.has_repair();  // So no handover works.
+  });
+  EXPECT_FALSE(Put(1, "lost").ok());
+  RunFor(seconds(10));
+  EXPECT_NE(LeaderOf(1), leader);
+  EXPECT_TRUE(Put(1, "next").ok());
+}
+
+TEST_F(PeerElectionsTest, AStuckLeaderStaysIfTheOthersNeedIt) {
+  const StoreId leader = LeaderOf(1);
+  const raft::Term term = PeerOf(leader, 1)->core().term();
+  nodes_[FollowerOf(leader)]->wire->is_cut = true;
+  Filter(leader, [](const auto& sent) { return sent.message().entries().empty(); });
+  EXPECT_FALSE(Put(1, "lost").ok());
+  RunFor(seconds(20));
+  EXPECT_EQ(PeerOf(leader, 1)->core().term(), term);
+}
+
+TEST_F(PeerElectionsTest, AMemberThatStartsAsNewDoesNotElectOneThatLacksACommit) {
+  const StoreId leader = LeaderOf(1);
+  const StoreId behind = FollowerOf(leader);
+  const StoreId emptied = 6 - leader - behind;
+  nodes_[behind]->wire->is_cut = true;
+  ASSERT_TRUE(Put(1, "kept").ok());
+  nodes_[leader]->wire->is_cut = true;
+  StartAsNew(emptied);
+  nodes_[behind]->wire->is_cut = false;
+  RunFor(seconds(10));
+  EXPECT_EQ(LeaderOf(1), 0u);
+  nodes_[leader]->wire->is_cut = false;
+  RunFor(seconds(10));
+  EXPECT_EQ(PeerOf(emptied, 1)->rejoin(), nullptr);
+  for (const StoreId store : {leader, behind, emptied}) EXPECT_EQ(KeysOn(store), "kept");
+}
+
+}  // namespace
+}  // namespace tinykv::raftstore
