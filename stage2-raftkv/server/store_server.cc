@@ -47,6 +47,13 @@ constexpr uint64_t kRaftMessageOverheadBytes = 512;
 // On a store that is not the leader, requests wait at least this long before they time out.
 constexpr uint64_t kRequestTimeoutMillis = 5000;
 
+// This is StoreOptions::promise_max. The default settings of a store promise just as much. Never
+// lower it, because a process must keep the promises of an earlier release.
+constexpr Duration kPromiseMax = std::chrono::milliseconds(900);
+
+// A leader that commits nothing steps down after this time. Its health checks try a handover first.
+constexpr uint64_t kStuckMillisMax = 12'000;
+
 // If stores may join a cluster, its first region has at most this many peers.
 constexpr size_t kReplicas = 3;
 
@@ -101,6 +108,11 @@ raftstore::StoreOptions OptionsOf(const ServerConfig& config, bool has_many_regi
   // Allow time for an election, and at least kRequestTimeoutMillis even if the ticks are short.
   options.request_timeout_ticks = static_cast<uint32_t>(
       std::max(2 * config.raft.election_ticks, kRequestTimeoutMillis / config.raft.tick_ms));
+  options.promise_max = kPromiseMax;
+  options.stuck_ticks_max = static_cast<uint32_t>(
+      std::max(2 * config.raft.election_ticks, kStuckMillisMax / config.raft.tick_ms));
+  // With cluster.bootstrap, all other members have said that the cluster is new.
+  options.late_members_rejoin = config.cluster.is_new || !config.cluster.bootstrap;
   options.log.entries_max = config.raft.log_entries_max;
   options.command_bytes_max = config.limits.message_bytes - kRaftMessageOverheadBytes;
   options.idle_regions_sleep = has_many_regions;
@@ -389,7 +401,11 @@ absl::Status StoreServer::CheckOrBegin(const Stores& stores, const Server& serve
   }
   if (!absl::IsNotFound(found)) return found;
   TKV_RETURN_IF_ERROR(CheckRestored());
-  if (cluster.join) return raftstore::InitializeStore(engines(), ident, {});
+  if (!cluster.restore.empty()) {
+    TKV_RETURN_IF_ERROR(
+        WriteFileAtomically(FileSystemOf(config_), JoinPath(config_.data, kRestoredFile), ""));
+  }
+  if (cluster.join) return Join(server);
   auto beginning = cluster.rejoin ? raftstore::StoreStart::kRejoin : raftstore::StoreStart::kNew;
   if (cluster.bootstrap && !cluster.is_new && options_.choose_start) {
     TKV_ASSIGN_OR_RETURN(beginning, options_.choose_start(cluster, server));
@@ -406,8 +422,15 @@ absl::Status StoreServer::CheckOrBegin(const Stores& stores, const Server& serve
   if (!options_.stores_are_fixed && members.size() > kReplicas) members.resize(kReplicas);
   const metapb::Region first = raftstore::FirstRegion(members);
   const bool is_member = raftstore::FindPeerOnStore(first, cluster.store_id) != nullptr;
-  if (!is_member) return raftstore::InitializeStore(engines(), ident, {});
+  if (!is_member) return Join(server);
   return raftstore::InitializeStore(engines(), ident, first, beginning);
+}
+
+absl::Status StoreServer::Join(const Server& server) const {
+  ServerConfig::Cluster joining = config_.cluster;
+  joining.join = true;
+  if (options_.choose_start) TKV_RETURN_IF_ERROR(options_.choose_start(joining, server).status());
+  return raftstore::InitializeStore(engines(), IdentOf(joining), {});
 }
 
 std::string StoreServer::Advice() const {

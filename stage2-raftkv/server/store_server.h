@@ -38,6 +38,9 @@ namespace tinykv {
 // bit, so that its servers and those of other programs refuse each other's messages and data.
 inline constexpr uint64_t kClusterNumberBits = ~uint64_t{0} >> 1;
 
+// A data directory has this empty file if it has begun with the data of cluster.restore.
+inline constexpr char kRestoredFile[] = "RESTORED";
+
 struct StoreServerOptions {
   // If true, the cluster always consists of the stores in config.cluster.stores. Otherwise, stores
   // may join it, regions may move to them, and idle regions sleep.
@@ -55,7 +58,8 @@ struct StoreServerOptions {
   std::function<std::unique_ptr<Storage>(Storage&)> wrap_storage = {};
   // Runs before an orderly stop, and returns HandoverParts::ranks. It may be empty.
   std::function<std::map<StoreId, int>()> prepare_stop = {};
-  // Decides how a store without data starts if cluster.bootstrap is set. It may be empty.
+  // Decides how a store without data starts if cluster.bootstrap is set. With cluster.join, it
+  // only says whether the store may start. It may be empty.
   std::function<absl::StatusOr<raftstore::StoreStart>(const ServerConfig::Cluster&, const Server&)>
       choose_start = {};
 };
@@ -103,6 +107,8 @@ class StoreServer : public StageParts {
   // Checks that the engines belong to this store. If no store has started with them yet,
   // initializes them for a new, joining or rejoining store, if the configuration allows this.
   absl::Status CheckOrBegin(const Stores& stores, const Server& server) const;
+  // Initializes the engines for a store that has no region yet.
+  absl::Status Join(const Server& server) const;
   // Says what to do when the data of this store is lost.
   std::string Advice() const;
   // Adds the solution to an error about damaged data. Returns other errors unchanged.

@@ -6,6 +6,7 @@
 
 #include "common/server/handler_runner.h"
 #include "common/storage/timestamp.h"
+#include "stage2-raftkv/server/store_server.h"
 #include "stage3-multiraft/product/checks/care_client.h"
 #include "stage3-multiraft/product/checks/first_start.h"
 #include "stage3-multiraft/product/checks/registrar.h"
@@ -179,7 +180,7 @@ class ServedRegistrar final : public SchedulerCare {
                                   .deadline = std::chrono::seconds(10)},
                     std::bind_front(&HandlerRunner::CheckOpen, &parts.server.runner()));
     ranges::SchedulerParts::Copy copy;
-    if (!config_.cluster.restore.empty()) {
+    if (FileSystemOf(config_).Exists(JoinPath(config_.data, kRestoredFile))) {
       copy = {.cluster_id = parts.group_id,
               .started_at = static_cast<uint64_t>(SystemClock().UnixMillis()) << kLogicalBits};
     }

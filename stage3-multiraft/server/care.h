@@ -104,8 +104,9 @@ class SchedulerCare {
   virtual ~SchedulerCare() = default;
 
   // See StoreServerOptions::choose_start.
-  virtual absl::StatusOr<raftstore::StoreStart> ChooseStart(const ServerConfig::Cluster&,
+  virtual absl::StatusOr<raftstore::StoreStart> ChooseStart(const ServerConfig::Cluster& cluster,
                                                             const Server&) {
+    if (cluster.join) return raftstore::StoreStart::kNew;
     return absl::UnimplementedError("hand-outs lack cluster.bootstrap; use cluster.new");
   }
   virtual void Start(Parts) {}

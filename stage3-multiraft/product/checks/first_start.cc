@@ -8,6 +8,7 @@
 #include "common/client/client_channel.h"
 #include "proto/tinykvpb.grpc.pb.h"
 #include "stage2-raftkv/raft/bootstrap.h"
+#include "stage2-raftkv/raftstore/region.h"
 #include "stage2-raftkv/server/store_server.h"
 
 namespace tinykv::care {
@@ -88,11 +89,32 @@ absl::StatusOr<StoreStart> DecideStart(uint64_t cluster_id, const MemberAnswers&
                      "disks, or see \"Rebuilding the scheduler\" in docs/recovery.md");
 }
 
+absl::StatusOr<StoreStart> DecideJoin(uint64_t cluster_id, StoreId self,
+                                      const MemberAnswers& others) {
+  bool has_leader = false;
+  absl::Status missing;
+  for (const auto& [member, answer] : others) {
+    const absl::Status valid = CheckAnswer(cluster_id, member, answer);
+    if (!valid.ok()) missing.Update(Unavailable("scheduler ", member, ": ", MessageOf(valid)));
+    if (!valid.ok() || answer->peers().empty()) continue;
+    const metapb::Peer* const own = raftstore::FindPeerOnStore(answer->peers(0).region(), self);
+    if (own != nullptr && !own->is_learner()) {
+      return FailedPrecondition(
+          "it is empty, but scheduler ", self,
+          " has already joined, and would vote without its data; find its directory, or see "
+          "\"Replacing a scheduler\" in docs/operate/recovery.md");
+    }
+    has_leader = has_leader || answer->peers(0).leader_store_id() != 0;
+  }
+  if (has_leader) return StoreStart::kNew;
+  return missing.ok() ? Unavailable("the other schedulers have no leader") : missing;
+}
+
 absl::StatusOr<StoreStart> AgreeOnStart(const ServerConfig::Cluster& cluster,
                                         const Server& server) {
   TKV_ASSIGN_OR_RETURN(const auto members, ParseStores(cluster.stores));
   if (members.size() == 1) return StoreStart::kNew;
-  if (members.size() != 3) {
+  if (members.size() != 3 && !cluster.join) {
     return FailedPrecondition("it is empty, and cluster.bootstrap needs one or three members in ",
                               "cluster.stores; add further ones with cluster.join");
   }
@@ -111,7 +133,8 @@ absl::StatusOr<StoreStart> AgreeOnStart(const ServerConfig::Cluster& cluster,
     for (const auto& [id, address] : members) {
       if (id != cluster.store_id) answers.emplace(id, AskMember(address, server));
     }
-    auto start = DecideStart(cluster.id, answers);
+    auto start = cluster.join ? DecideJoin(cluster.id, cluster.store_id, answers)
+                              : DecideStart(cluster.id, answers);
     if (start.ok() && *start == StoreStart::kRejoin) {
       log::Warning("this scheduler has no data, so it gets that of the others before it votes");
     }

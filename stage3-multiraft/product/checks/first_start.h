@@ -1,5 +1,5 @@
-// These functions implement cluster.bootstrap. They decide how a member of the scheduler starts if
-// its data directory is empty.
+// These functions implement cluster.bootstrap, and guard cluster.join. They decide how a member of
+// the scheduler starts if its data directory is empty.
 //
 // Such a member cannot know whether the cluster is new, or whether it has lost its disk, and with
 // it its votes and the entries that it has acknowledged. But each of these promises has left a
@@ -28,9 +28,14 @@ using MemberAnswers = std::map<StoreId, absl::StatusOr<kvrpcpb::StoreStatusRespo
 // with the reason; kFailedPrecondition if an administrator must add this member.
 absl::StatusOr<raftstore::StoreStart> DecideStart(uint64_t cluster_id, const MemberAnswers& others);
 
-// Asks the other members until DecideStart() can decide, and answers their questions meanwhile.
-// REQUIRES: `server` is not started. Errors: kCancelled after a stop signal; or why it cannot
-// start.
+// Does the same for member `self`, which joins. Errors: kUnavailable until a member that knows a
+// leader has answered; kFailedPrecondition if `self` is already a voter, and so has lost its disk.
+absl::StatusOr<raftstore::StoreStart> DecideJoin(uint64_t cluster_id, StoreId self,
+                                                 const MemberAnswers& others);
+
+// Asks the other members until one of the functions above can decide, and answers their questions
+// meanwhile. REQUIRES: `server` is not started. Errors: kCancelled after a stop signal; or why it
+// cannot start.
 absl::StatusOr<raftstore::StoreStart> AgreeOnStart(const ServerConfig::Cluster& cluster,
                                                    const Server& server);
 

@@ -65,5 +65,20 @@ TEST_F(FirstStart, RefusesAGroupWithOtherMembers) {
   EXPECT_EQ(Decision(), "refuse");
 }
 
+TEST_F(FirstStart, AMemberJoinsOnlyIfItIsNoVoterYet) {
+  const auto code_of = [this](StoreId self) {
+    return DecideJoin(7, self, answers_).status().code();
+  };
+  metapb::Region& region = GiveData(2, 1);
+  EXPECT_EQ(code_of(1), absl::StatusCode::kFailedPrecondition);
+  // Without a leader, member 2 may have missed that member 4 was added.
+  EXPECT_EQ(code_of(4), absl::StatusCode::kUnavailable);
+  answers_[2]->mutable_peers(0)->set_leader_store_id(2);
+  answers_[3] = absl::DeadlineExceededError("no answer");
+  EXPECT_EQ(code_of(4), absl::StatusCode::kOk);
+  region.mutable_peers(0)->set_is_learner(true);
+  EXPECT_EQ(code_of(1), absl::StatusCode::kOk);
+}
+
 }  // namespace
 }  // namespace tinykv::care

@@ -122,7 +122,7 @@ asio::awaitable<absl::Status> MarkCopy(SchedulerParts parts) {
   co_return co_await SaveBreaks(*leadership, all);
 }
 
-// The next start may lack the flag that names the copy, so this must not wait for a stream.
+// A later leader may have got its data from this one, so this must not wait for a stream.
 asio::awaitable<void> MarkCopySoon(SchedulerParts parts) {
   while (true) {
     // Streams get the same error, because each of their requests tries again.
