@@ -550,10 +550,15 @@ class ScriptRunner final : public ScriptPlayer {
 std::string Marked(const std::vector<std::string>& lines, size_t at) {
   std::string text;
   for (size_t i = 0; i <= at; ++i) text += Concat(i == at ? "> " : "  ", lines[i], "\n");
-  return text;
+  if (text.find('#') == std::string::npos) return text;
+  return "  # The comments say what happens with correct code.\n" + text;
 }
 
-std::string WhyOf(const Line& line) { return line.comment.empty() ? "" : ": " + line.comment; }
+// A comment is worded as a fact, so the sentence must say that it is not one in this run.
+std::string WhyOf(const Line& line) {
+  if (line.comment.empty()) return "";
+  return Concat(". The script says why it would hold with correct code: \"", line.comment, '"');
+}
 
 }  // namespace
 

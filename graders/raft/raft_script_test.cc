@@ -64,8 +64,27 @@ TEST(RaftScript, TakesLimitsAsNumbers) {
 
 TEST(RaftScript, NamesTheActualState) {
   EXPECT_EQ(SentenceOf("group 3\ncampaign 1\nexpect 1 leader   # it has one vote\n"),
-            "\"expect 1 leader\" does not hold: member 1 is a candidate: it has one vote "
-            "(script test, line 3)");
+            "\"expect 1 leader\" does not hold: member 1 is a candidate. The script says why it "
+            "would hold with correct code: \"it has one vote\" (script test, line 3)");
+}
+
+TEST(RaftScript, SaysThatTheCommentsDescribeCorrectCode) {
+  const Result finding = RunText("group 3  # three members\nexpect 1 leader\n");
+  ASSERT_TRUE(finding);
+  EXPECT_TRUE(finding->program.starts_with("  # The comments say what happens with correct code"));
+}
+
+TEST(RaftScript, SaysWhyARequestForAVoteGetsNoAnswer) {
+  const auto explanations = [](const std::string& options) {
+    const Result finding =
+        RunText("group 3" + options +
+                "\ncampaign 1\ndeliver all\ncampaign 2\ndeliver RequestVote\nexpect 2 leader\n");
+    return std::ranges::count_if(finding.value().events, [](const std::string& event) {
+      return event.find("by_leader is false") != std::string::npos;
+    });
+  };
+  EXPECT_EQ(explanations(" check-quorum"), 2);
+  EXPECT_EQ(explanations(""), 0);
 }
 
 TEST(RaftScript, ListsTheMessagesInFlightIfOneIsMissing) {

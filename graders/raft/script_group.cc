@@ -24,6 +24,13 @@ std::string LogToString(const raft::RaftLog& log) {
   return text;
 }
 
+// Returns whether check-quorum makes `core` ignore `message`, without any answer.
+bool MustIgnore(const raft::RaftCore& core, const raft::Message& message) {
+  const auto* request = std::get_if<raft::RequestVote>(&message.body);
+  return request != nullptr && !request->by_leader && message.term > core.term() &&
+         core.options().check_quorum && core.HasLeader();
+}
+
 }  // namespace
 
 sim::NodeView ViewOf(const raft::RaftCore& core, raft::Index applied) {
@@ -97,6 +104,10 @@ void ScriptGroup::DeliverNumber(uint64_t number, RaftGroup::CrashPoint crash) {
   trace_.Add(
       EventOf(is_lost ? sim::TraceEvent::Kind::kDrop : sim::TraceEvent::Kind::kReceive, *found),
       [&] { return raft::ToString(message); });
+  if (!is_lost && MustIgnore(group_.member(message.to).core(), message)) {
+    trace_.AddNote(now_, message.to,
+                   "ignores this request: it still has a leader, and by_leader is false");
+  }
   const auto i = static_cast<size_t>(found - flight.begin());
   if (is_lost) {
     group_.Drop(i);

@@ -24,6 +24,11 @@ using scheduler::Order;
 using scheduler::RegionReport;
 using scheduler::RemovePeer;
 
+// Two peers may be on one store at different times, so each text names both numbers.
+std::string NameOf(const metapb::Peer& peer) {
+  return Concat("peer ", peer.id(), " on store ", peer.store_id());
+}
+
 std::string Describe(const scheduler::Step& step) {
   switch (step.kind) {
     case scheduler::Step::Kind::kWait:
@@ -37,13 +42,11 @@ std::string Describe(const scheduler::Step& step) {
   }
   const Order& order = step.order;
   if (order.has_transfer_leader()) {
-    return Concat("the order to make store ", order.transfer_leader().peer().store_id(),
-                  " the leader");
+    return Concat("the order to make ", NameOf(order.transfer_leader().peer()), " the leader");
   }
   if (!order.has_change_peer()) return "an empty order";
   const bool adds = order.change_peer().change_type() == eraftpb::AddNode;
-  return Concat("the order to ", adds ? "add" : "remove", " the peer on store ",
-                order.change_peer().peer().store_id());
+  return Concat("the order to ", adds ? "add " : "remove ", NameOf(order.change_peer().peer()));
 }
 
 class Session {
@@ -83,11 +86,11 @@ class Session {
     if (event == kCatchUp) {
       if (!IsPending(region_, plan_.add.id())) return std::nullopt;
       Erase(plan_.add, *region_.mutable_pending_peers());
-      done_.push_back("the new peer gets its data");
+      done_.push_back(NameOf(plan_.add) + " gets its data");
     } else if (event == kElect) {
       if (IsPending(region_, member.id())) return std::nullopt;
       Lead(member);
-      done_.push_back(Concat("the region elects store ", member.store_id()));
+      done_.push_back("the region elects " + NameOf(member));
     } else if (event == kSplit) {
       metapb::RegionEpoch& epoch = *region_.mutable_region()->mutable_region_epoch();
       epoch.set_version(epoch.version() + 1);
@@ -124,12 +127,10 @@ class Session {
     const bool may_lead = next.id() != plan_.remove.id() && !IsPending(region_, next.id());
     if (may_lead && !random.OneIn(3)) plan_.leader = next.store_id();
     if (plan_.leader == 0 && plan_.remove.id() == 0) plan_.add = added;
-    std::string parts = Concat("the region has peers on stores", StoresOf(region_), "; the plan:");
-    if (plan_.add.id() != 0) parts += Concat(" add a peer on store ", added.store_id(), ";");
+    std::string parts = Concat("the region has ", PeersOf(region_), "; the plan:");
+    if (plan_.add.id() != 0) parts += Concat(" add ", NameOf(added), ";");
     if (plan_.leader != 0) parts += Concat(" make store ", plan_.leader, " the leader;");
-    if (plan_.remove.id() != 0) {
-      parts += Concat(" remove the peer on store ", plan_.remove.store_id(), ";");
-    }
+    if (plan_.remove.id() != 0) parts += Concat(" remove ", NameOf(plan_.remove), ";");
     parts.pop_back();
     done_.push_back(parts);
   }
@@ -142,12 +143,13 @@ class Session {
     if (action == kRemove) {
       if (member.id() == region_.leader().id() || member.id() == plan_.remove.id()) return;
       Change(RemovePeer(region_, member));
-      done_.push_back(Concat("an administrator removes the peer on store ", member.store_id()));
+      done_.push_back("an administrator removes " + NameOf(member));
     } else if (action == kAddOnSource || action == kAddOnTarget) {
       StoreId store = (action == kAddOnSource ? plan_.remove : plan_.add).store_id();
       if (store == 0 || scheduler::FindPeerOn(region_, store) != nullptr) store = ++last_id_;
-      Change(AddPeer(region_, NewPeerOn(store)));
-      done_.push_back(Concat("an administrator adds a peer on store ", store));
+      const metapb::Peer other = NewPeerOn(store);
+      Change(AddPeer(region_, other));
+      done_.push_back("an administrator adds " + NameOf(other));
     } else {
       const uint64_t times =
           Draw(random, {.low = 1, .high = uint64_t{1} << 32, .usual = 1, .rare = 2});
@@ -161,8 +163,10 @@ class Session {
   Result Report(bool loses_order) {
     const scheduler::Step step = NextStep(plan_, region_);
     const Expected expected = NextExpected();
-    done_.push_back(Concat("the region reports: peers on stores", StoresOf(region_), "; store ",
-                           region_.leader().store_id(), " leads"));
+    done_.push_back(Concat("the region reports ", PeersOf(region_), "; store ",
+                           region_.leader().store_id(), " leads; conf_ver is ",
+                           region_.region().region_epoch().conf_ver(), ", and plan.conf_ver is ",
+                           plan_.conf_ver));
     // If the leader changes after the last change of the peers, the plan may count as done.
     const bool may_end = plan_.remove.store_id() != 0 && IsRemoved() && !is_changed_by_others_;
     const bool is_done = may_end && step.kind == scheduler::Step::Kind::kDone;
@@ -215,12 +219,13 @@ class Session {
 
   bool IsRemoved() const { return FindPeer(region_, plan_.remove.id()) == nullptr; }
 
-  static std::string StoresOf(const RegionReport& region) {
-    std::string stores;
+  static std::string PeersOf(const RegionReport& region) {
+    std::string peers;
     for (const metapb::Peer& peer : region.region().peers()) {
-      stores += Concat(' ', peer.store_id(), IsPending(region, peer.id()) ? " (no data)" : "");
+      peers += Concat(peers.empty() ? "" : ", ", NameOf(peer),
+                      IsPending(region, peer.id()) ? " (no data)" : "");
     }
-    return stores;
+    return peers;
   }
 
   void Lead(const metapb::Peer& next) {

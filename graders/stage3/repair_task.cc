@@ -63,41 +63,59 @@ std::string_view DangerOf(const PlacementScene& scene, const PlannedChange& plan
   return danger.empty() && plan.remove != 0 ? DangerOfRemoval(scene, plan) : danger;
 }
 
-// Returns whether a target would take a peer out of a shared zone, or off a shared rack.
-bool IsCrowded(const PlacementScene& scene) {
+// Returns which move would take a peer out of a shared zone, or off a shared rack, or "".
+std::string MoveApart(const PlacementScene& scene) {
   const auto sharing = std::ranges::count_if(
       scene.peers, [&](StoreId id) { return scene.Closeness(id, id)[0] > 0; });
-  return Any(scene.peers, [&](StoreId peer) {
+  for (const StoreId peer : scene.peers) {
     const auto [in_zone, on_rack, on_host] = scene.Closeness(peer, peer);
-    return Any(scene.Targets(), [&, zone = in_zone, rack = on_rack](StoreId target) {
+    for (const StoreId target : scene.Targets()) {
       const std::array<int, 3> there = scene.Closeness(target, /*except=*/0);
       const bool is_same_zone = scene.At(target).zone == scene.At(peer).zone;
-      return (zone > 0 && there[0] == 0) ||
-             (rack > 0 && sharing == zone + 1 && is_same_zone && there[1] == 0);
-    });
-  });
+      const bool frees_zone = in_zone > 0 && there[0] == 0;
+      const bool frees_rack =
+          on_rack > 0 && sharing == in_zone + 1 && is_same_zone && there[1] == 0;
+      if (!frees_zone && !frees_rack) continue;
+      const char* const place = frees_zone ? "zone" : "rack";
+      return Concat("the peer on store ", peer, " shares its ", place,
+                    " with another peer, and could move to store ", target, ", whose ", place,
+                    " has no peer");
+    }
+  }
+  return "";
 }
 
-// Returns what the region still lacks, or "".
-std::string_view NeedOf(const PlacementScene& scene) {
-  const auto is_idle = [&](StoreId id) { return scene.CanLead(id) && !scene.At(id).is_busy; };
-  if (scene.At(scene.leader).is_busy && Any(scene.peers, is_idle)) {
-    return "the leader's store is busy, and a follower could take over";
+// Returns the first store with a peer for which `holds` is true, or 0.
+template <typename Predicate>
+StoreId FirstPeer(const PlacementScene& scene, Predicate holds) {
+  const auto found = std::ranges::find_if(scene.peers, holds);
+  return found == scene.peers.end() ? 0 : *found;
+}
+
+// Returns what the region still lacks and which change is possible, or "".
+std::string NeedOf(const PlacementScene& scene) {
+  const StoreId idle =
+      FirstPeer(scene, [&](StoreId id) { return scene.CanLead(id) && !scene.At(id).is_busy; });
+  if (scene.At(scene.leader).is_busy && idle != 0) {
+    return Concat("the leader's store is busy, and store ", idle, " could take over");
   }
-  if (scene.peers.size() > scene.replicas) return "there are too many peers";
+  const std::string count = Concat("the region has ", Counted(scene.peers.size(), "peer"),
+                                   " instead of ", scene.replicas);
+  if (scene.peers.size() > scene.replicas) return count;
   if (scene.Targets().empty()) return "";
-  if (scene.peers.size() < scene.replicas) return "there are too few peers";
+  const std::string target = Concat(", and store ", *scene.Targets().begin(), " could take a peer");
+  if (scene.peers.size() < scene.replicas) return count + target;
   const auto failing =
       std::ranges::count_if(scene.peers, [&](StoreId id) { return !scene.Works(id); });
-  if (Any(scene.peers,
-          [&](StoreId id) { return failing == 1 ? IsUseless(scene, id) : scene.IsDead(id); })) {
-    return "a peer is useless, and can be replaced";
-  }
+  const StoreId useless = FirstPeer(
+      scene, [&](StoreId id) { return failing == 1 ? IsUseless(scene, id) : scene.IsDead(id); });
+  if (useless != 0) return Concat("the peer on store ", useless, " is useless", target);
   if (failing > 0) return "";
-  if (Any(scene.peers, [&](StoreId id) { return scene.At(id).state != metapb::Up; })) {
-    return "a peer is on a store that leaves the cluster";
-  }
-  return IsCrowded(scene) ? "two peers are close to each other, and one could move away" : "";
+  const StoreId leaving =
+      FirstPeer(scene, [&](StoreId id) { return scene.At(id).state != metapb::Up; });
+  if (leaving != 0)
+    return Concat("a peer is on store ", leaving, ", which leaves the cluster", target);
+  return MoveApart(scene);
 }
 
 bool AllStay(const PlacementScene& scene) {

@@ -104,7 +104,7 @@ std::string RequestText(const kvrpcpb::GetRequest& request) {
 }
 
 std::string RequestText(const kvrpcpb::BatchGetRequest& request) {
-  return Concat("KvBatchGet at ", TimeText(request.version()), ": ", ListOfKeys(request.keys()));
+  return Concat("KvBatchGet of ", ListOfKeys(request.keys()), " at ", TimeText(request.version()));
 }
 
 std::string RequestText(const kvrpcpb::ScanRequest& request) {
@@ -120,38 +120,38 @@ std::string RequestText(const kvrpcpb::PrewriteRequest& request) {
         mutation.op() == kvrpcpb::Op::Put ? Concat(" = ", Shown(mutation.value())) : "";
     return Concat(kvrpcpb::Op_Name(mutation.op()), ' ', Shown(mutation.key()), value);
   });
-  return Concat("KvPrewrite of transaction ", TimeText(request.start_version()), ": ",
-                mutations.empty() ? "nothing" : mutations, "; primary ",
-                Shown(request.primary_lock()), ", ttl ", request.lock_ttl());
+  return Concat("KvPrewrite of transaction ", TimeText(request.start_version()), " (",
+                mutations.empty() ? "no mutations" : mutations, "; primary ",
+                Shown(request.primary_lock()), ", ttl ", request.lock_ttl(), ')');
 }
 
 std::string RequestText(const kvrpcpb::CommitRequest& request) {
   return Concat("KvCommit of transaction ", TimeText(request.start_version()), " at ",
-                TimeText(request.commit_version()), ": ", ListOfKeys(request.keys()));
+                TimeText(request.commit_version()), " for ", ListOfKeys(request.keys()));
 }
 
 std::string RequestText(const kvrpcpb::BatchRollbackRequest& request) {
-  return Concat("KvBatchRollback of transaction ", TimeText(request.start_version()), ": ",
+  return Concat("KvBatchRollback of transaction ", TimeText(request.start_version()), " for ",
                 ListOfKeys(request.keys()));
 }
 
 std::string RequestText(const kvrpcpb::TxnHeartBeatRequest& request) {
-  return Concat("KvTxnHeartBeat of transaction ", TimeText(request.start_version()), ": ",
-                Shown(request.primary_lock()), " gets ttl ", request.advise_lock_ttl());
+  return Concat("KvTxnHeartBeat of transaction ", TimeText(request.start_version()), " at key ",
+                Shown(request.primary_lock()), " with advise_lock_ttl ", request.advise_lock_ttl());
 }
 
 std::string RequestText(const kvrpcpb::CheckTxnStatusRequest& request) {
   const std::string met =
-      request.met_lock_ttl() == 0 ? "" : Concat(", met a lock with ttl ", request.met_lock_ttl());
+      request.met_lock_ttl() == 0 ? "" : Concat(", with met_lock_ttl ", request.met_lock_ttl());
   return Concat("KvCheckTxnStatus of transaction ", TimeText(request.lock_ts()), " at key ",
                 Shown(request.primary_key()), ", at time ", TimeText(request.current_ts()), met);
 }
 
 std::string RequestText(const kvrpcpb::ResolveLockRequest& request) {
-  const std::string end = request.commit_version() == 0
-                              ? "roll back"
-                              : Concat("commit at ", TimeText(request.commit_version()));
-  return Concat("KvResolveLock of transaction ", TimeText(request.start_version()), ": ", end);
+  const std::string end =
+      request.commit_version() == 0 ? "0 (a rollback)" : TimeText(request.commit_version());
+  return Concat("KvResolveLock of transaction ", TimeText(request.start_version()),
+                " with commit_version ", end);
 }
 
 template <typename Response>

@@ -32,7 +32,8 @@ struct Answer {
 };
 std::string ToText(const Answer& answer);
 
-// Returns a text such as: KvCommit of transaction 10 at 15, keys "a" and "b".
+// Returns a text such as: KvCommit of transaction 10 at 15 for "a", "b". The text has no verb of
+// its own, so it can be the subject of a sentence.
 std::string ToText(const TxnRequest& request);
 
 // Returns a text such as: "a", "b". It names only the first of many keys.
