@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <ostream>
+#include <string>
 
 #include "common/base/random.h"
 #include "common/base/strings.h"
 #include "graders/task/fields.h"
 #include "graders/task/property.h"
 #include "graders/task/values.h"
+#include "lsm/db.h"
 #include "stage2-raftkv/raft/options.h"
 
 namespace tinykv::grading {
@@ -120,6 +122,30 @@ void DrawSizesAgain(Random& random, ClusterPlan& plan) {
   }
   vary(limits.chunk_bytes, {.low = 100, .high = 1000, .usual = 1000});
   vary(limits.chunks_per_second, {.low = 5, .high = 20, .usual = 20});
+}
+
+std::string Describe(WrongRequest request) {
+  switch (request) {
+    case WrongRequest::kPeer:
+      return "a read or a write for another peer";
+    case WrongRequest::kVersion:
+      return "a read or a write for another version of the region";
+    case WrongRequest::kTerm:
+      return "a read or a write with an old term";
+    case WrongRequest::kKey:
+      return Concat("a write whose key is too long (", lsm::kKeyBytesMax + 1, " bytes)");
+    case WrongRequest::kCommand:
+      return "an unknown admin command";
+  }
+  return "?";
+}
+
+void DescribeOtherRequests(std::ostream& out, const ClusterPlan& plan) {
+  out << "every " << kAdminCommandMs
+      << " ms, a random store gets an admin command that increases conf_ver\n";
+  if (plan.wrong_requests.empty()) return;
+  out << "the stores also get invalid requests, which they must refuse:\n";
+  for (const WrongRequest request : plan.wrong_requests) out << "  " << Describe(request) << '\n';
 }
 
 void DescribeReads(std::ostream& out, const ClusterPlan& plan) {
@@ -271,6 +297,23 @@ rc::Gen<ClusterPlan> WithEdges(rc::Gen<ClusterPlan> plans) {
   };
 }
 
+rc::Gen<ClusterPlan> WithFewerWrongRequests(rc::Gen<ClusterPlan> plans) {
+  return [plans = std::move(plans)](const rc::Random& source, int size) {
+    const rc::Shrinkable<ClusterPlan> plain = plans(source, size);
+    const auto with_only = [plain](const std::vector<WrongRequest>& kept) {
+      return rc::shrinkable::map(plain, [kept](ClusterPlan plan) {
+        plan.wrong_requests = kept;
+        return plan;
+      });
+    };
+    const ClusterPlan plan = plain.value();
+    std::vector<rc::Shrinkable<ClusterPlan>> fewer = {with_only({})};
+    for (const WrongRequest request : plan.wrong_requests) fewer.push_back(with_only({request}));
+    return rc::shrinkable::just(
+        plan, rc::seq::concat(rc::seq::fromContainer(std::move(fewer)), plain.shrinks()));
+  };
+}
+
 std::ostream& operator<<(std::ostream& out, const ClusterPlan& plan) {
   out << Counted(plan.stores, "store") << (plan.lease ? ", leases" : ", no leases")
       << (plan.small_tables ? ", small tables" : "") << '\n';
@@ -306,6 +349,7 @@ std::ostream& operator<<(std::ostream& out, const ClusterPlan& plan) {
         << plan.install_sync_ms << " ms\n";
   }
   out << plan.situations;
+  DescribeOtherRequests(out, plan);
   DescribeReads(out, plan);
   PrintFaults(out, plan.faults, plan.stores, plan.faulty_ms, "store");
   return out << "at " << plan.faulty_ms << " ms: all faults are repaired\n";

@@ -16,6 +16,12 @@
 
 namespace tinykv::grading {
 
+// At these intervals, a random store gets an admin command, and a request that it must refuse.
+constexpr uint32_t kAdminCommandMs = 150;
+
+// WrongRequest says why a store must refuse a request (wrong_requests.h).
+enum class WrongRequest { kPeer, kVersion, kTerm, kKey, kCommand };
+
 struct ClusterPlan {
   uint64_t seed = 0;
   uint64_t stores = 3;
@@ -59,6 +65,10 @@ struct ClusterPlan {
   bool few_snapshots = false;
 
   Situations situations = {};
+  // The stores also get these kinds of requests. Only shrinking removes some.
+  std::vector<WrongRequest> wrong_requests = {WrongRequest::kPeer, WrongRequest::kVersion,
+                                              WrongRequest::kTerm, WrongRequest::kKey,
+                                              WrongRequest::kCommand};
 
   // Faults occur during this time. Afterwards, all of them are repaired.
   uint32_t faulty_ms = 5000;
@@ -84,6 +94,8 @@ rc::Gen<ClusterPlan> WithReadsEverywhere(rc::Gen<ClusterPlan> plans, const Clust
 // Lets the logs of `plans` begin with large indexes and terms, and draws about half of their sizes,
 // counts and durations again, from the shared generators. Their faults and situations stay.
 rc::Gen<ClusterPlan> WithEdges(rc::Gen<ClusterPlan> plans);
+// Returns the same plans. Shrinking first tries each without wrong requests, or with only one kind.
+rc::Gen<ClusterPlan> WithFewerWrongRequests(rc::Gen<ClusterPlan> plans);
 // Draws plans in which a store is cut off until it needs a snapshot, whose transfer may be
 // interrupted.
 rc::Gen<ClusterPlan> AnyInterruptedSnapshot();

@@ -207,12 +207,12 @@ void ClusterWorld::MarkInTrace(const Finding& finding) {
 }
 
 void ClusterWorld::ScheduleBumps() {
-  world_.After(milliseconds(150), [this] {
+  world_.After(milliseconds(kAdminCommandMs), [this] {
     if (is_repaired_ || (is_resting_ && plan_.install_sync_ms > 0)) return;
     const uint64_t store = world_.random().Between(1, plan_.stores);
     if (StoreProcess* process = Working(store)) {
       Bump(*process);
-      wrong_requests_.Send(*process, random_);
+      wrong_requests_.Send(*process, plan_.wrong_requests, random_);
     }
     ScheduleBumps();
   });

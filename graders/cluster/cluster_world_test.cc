@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/base/strings.h"
 #include "graders/cluster/test_seeds.h"
+#include "graders/task/property.h"
 
 namespace tinykv::grading {
 namespace {
@@ -34,6 +35,22 @@ TEST_F(KvWorldTest, StoresWithoutFaultsServeAllClientsDeterministically) {
     const Result result = RunKvPlan({.seed = seed, .lease = seed % 2 == 0}, true);
     ASSERT_FALSE(result.has_value()) << Say(result);
   }
+}
+
+// Returns the smallest program of a failure that needs the requests of `cause`.
+std::string SmallestProgram(std::optional<WrongRequest> cause) {
+  const auto fails = [cause](const ClusterPlan& plan) -> Result {
+    if (cause && std::ranges::count(plan.wrong_requests, *cause) == 0) return std::nullopt;
+    return Stuck("a store stops");
+  };
+  return CheckProgram<ClusterPlan>(1, WithFewerWrongRequests(AnyKvPlan({})), fails).value().program;
+}
+
+TEST(KvPlan, TheSmallestProgramShowsOnlyTheInvalidRequestsThatCauseTheFailure) {
+  const std::string program = SmallestProgram(WrongRequest::kKey);
+  EXPECT_NE(program.find("key is too long"), std::string::npos) << program;
+  EXPECT_EQ(program.find("another peer"), std::string::npos) << program;
+  EXPECT_EQ(SmallestProgram(std::nullopt).find("invalid"), std::string::npos);
 }
 
 TEST_F(KvWorldTest, StoresSurviveCrashesAndPartitions) {

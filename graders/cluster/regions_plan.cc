@@ -105,7 +105,8 @@ std::ostream& operator<<(std::ostream& out, const RegionsPlan& plan) {
     out << "region 1 splits, gets a peer on store 4, loses one, gets it back, and splits again\n";
   } else {
     out << "every " << plan.change_ms << " ms, a region splits"
-        << (plan.schedulers == 0 ? ", moves" : "") << " or changes its leader\n";
+        << (plan.schedulers == 0 ? ", moves" : "") << " or changes its leader\n"
+        << "some of these requests may be invalid, such as a split at a key outside the region\n";
   }
   if (plan.cut_store != 0) {
     out << "the power of store " << plan.cut_store << " fails at change " << plan.cut_write

@@ -1,5 +1,6 @@
 #include "graders/cluster/wrong_requests.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -28,7 +29,8 @@ asio::awaitable<absl::Status> Read(StoreProcess& store, kvrpcpb::Context context
 
 }  // namespace
 
-void WrongRequests::Send(StoreProcess& store, Random& random) {
+void WrongRequests::Send(StoreProcess& store, const std::vector<WrongRequest>& kinds,
+                         Random& random) {
   const auto mistake = static_cast<Mistake>(random.Uniform(5));
   kvrpcpb::Context context;
   std::string key = "wrong";
@@ -43,6 +45,7 @@ void WrongRequests::Send(StoreProcess& store, Random& random) {
     key.resize(lsm::kKeyBytesMax + 1);
   }
   const bool is_read = mistake < Mistake::kKey && random.Percent(50);
+  if (std::ranges::find(kinds, mistake) == kinds.end()) return;
   store.requests().Post([this, &store, mistake, is_read, context, key = std::move(key)] {
     ++store.unanswered;
     auto done = [this, &store, mistake, term = store.TermLed()](const absl::Status& status) {

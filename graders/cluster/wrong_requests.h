@@ -7,7 +7,9 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <vector>
 
+#include "graders/cluster/cluster_plan.h"
 #include "graders/cluster/store_process.h"
 #include "graders/task/finding.h"
 
@@ -19,14 +21,15 @@ class WrongRequests {
   explicit WrongRequests(std::function<bool(const StoreProcess&)> is_running)
       : is_running_(std::move(is_running)) {}
 
-  // Sends a random wrong request to `store`. This object must outlive the process.
-  void Send(StoreProcess& store, Random& random);
+  // Draws a wrong request, and sends it to `store` if it is of one of the `kinds`. This object must
+  // outlive the process.
+  void Send(StoreProcess& store, const std::vector<WrongRequest>& kinds, Random& random);
 
   // Returns a finding if a request was not refused, or not with the right error.
   const Result& finding() const { return finding_; }
 
  private:
-  enum class Mistake { kPeer, kVersion, kTerm, kKey, kCommand };
+  using Mistake = WrongRequest;
 
   void Answer(const StoreProcess& store, Mistake mistake, std::optional<raft::Term> term,
               const absl::Status& status);

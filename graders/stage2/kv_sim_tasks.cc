@@ -12,10 +12,10 @@ constexpr uint64_t kCompareEvery = 16;
 
 Task SimTask(std::string id, rc::Gen<ClusterPlan> plans) {
   return {.id = std::move(id), .run = [plans = std::move(plans)](uint64_t seed) {
-            return CheckProgram<ClusterPlan>(seed, seed % 2 == 0 ? WithEdges(plans) : plans,
-                                             [seed](const ClusterPlan& plan) {
-                                               return RunKvPlan(plan, seed % kCompareEvery == 0);
-                                             });
+            const auto drawn = WithFewerWrongRequests(seed % 2 == 0 ? WithEdges(plans) : plans);
+            return CheckProgram<ClusterPlan>(seed, drawn, [seed](const ClusterPlan& plan) {
+              return RunKvPlan(plan, seed % kCompareEvery == 0);
+            });
           }};
 }
 
