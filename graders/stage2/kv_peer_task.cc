@@ -44,7 +44,10 @@ struct Proposal {
   bool moves_boundaries = false;
   uint64_t accepted_tick = 0;
   std::optional<uint64_t> appended_tick = {};
+  // A finding about the command names the functions that ran before one of these points.
+  RunPoint accepted_at = {};
   RunPoint appended_at = {};
+  RunPoint answered_at = {};
   std::optional<absl::Status> answer = {};
 };
 
@@ -260,8 +263,10 @@ class Session {
       command.done = [this, number](absl::Status status) {
         if (proposals_[number].answer) Fail(Concat("command ", number, " is answered twice"));
         proposals_[number].answer = std::move(status);
+        proposals_[number].answered_at = NextRunPoint();
       };
       peer_->Accept(std::move(command));
+      proposals_[number].accepted_at = NextRunPoint();
       CheckAnswer(number, error, "Propose()");
       if (error.empty()) queued_.push_back(number);
     }
@@ -275,8 +280,10 @@ class Session {
       Fail(Concat("after ", call, ", command ", number, " must ",
                   kind.empty() ? "wait" : Concat("have the answer \"", kind, '"'), ", but ",
                   answer ? Concat("it has \"", found, "\": ", MessageOf(*answer)) : "it waits"));
-      // A lost callback is noticed late, so the report names the functions that last had it.
+      // A wrong answer or a lost callback is noticed late, so the report names the functions that
+      // last had the callback.
       const Proposal& proposal = proposals_[number];
+      if (answer) found_->point = proposal.answered_at;
       if (!answer && proposal.appended_tick) found_->point = proposal.appended_at;
     }
     if (found != kind) return;
@@ -286,6 +293,7 @@ class Session {
     if (*answer == wanted || found_) return;
     found_ = Remark(
         Concat(call, " must answer \"", MessageOf(wanted), "\", not \"", MessageOf(*answer), '"'));
+    if (found_) found_->point = proposals_[number].answered_at;
   }
 
   // Checks that commands are given up after request_timeout_ticks, and not earlier.
@@ -334,10 +342,11 @@ class Session {
     for (raft::Index index = end + 1; is_same && index <= log.last_index(); ++index) {
       is_same = log.At(index) == copy.log().At(index);
     }
-    if (!is_same) {
+    if (!is_same && !found_) {
       Fail(Concat("ProposeAll() must pass the data of ", Counted(queued_.size(), "command"),
                   " to Raft in one call and in their order, after which the log ends with entry ",
                   copy.log().last_index(), "; but it has other entries, up to ", log.last_index()));
+      found_ = FoundLate(*std::move(found_));  // The rest of the turn has run after ProposeAll().
     }
     for (const size_t number : std::exchange(queued_, {})) {
       CheckAnswer(number,
@@ -349,10 +358,12 @@ class Session {
       proposals_[number].appended_tick = tick_;
       proposals_[number].appended_at = NextRunPoint();
       appended_.push_back(number);
-      if (proposals_[number].moves_boundaries && views_.Find(0)->HoldsLease(clock_.Now())) {
+      if (!found_ && proposals_[number].moves_boundaries &&
+          views_.Find(0)->HoldsLease(clock_.Now())) {
         Fail(
             "the leader keeps its lease after a command that moves boundaries: Propose() must "
             "queue the `request` of an admin command, too");
+        found_->point = proposals_[number].accepted_at;
       }
     }
   }

@@ -73,13 +73,19 @@ class Scene {
           break;
         }
         case kFailingDisk:
-          return WithFailingDisk();
+          return AboutLastCall(WithFailingDisk());
       }
     }
-    return found;
+    return AboutLastCall(found);
   }
 
  private:
+  // The stores go on after a call has returned. The functions that run then are no hint.
+  Result AboutLastCall(Result found) const {
+    if (found && found->verdict == Verdict::kWrong) found->point = returned_at_;
+    return found;
+  }
+
   const raftstore::Peer& peer(uint64_t store = 1) { return *processes_.at(store)->store().peer(1); }
   const raft::RaftLog& log() { return peer().core().log(); }
 
@@ -303,6 +309,7 @@ class Scene {
                    [this](const std::exception_ptr& error, absl::Status status) {
                      if (error) std::rethrow_exception(error);
                      answer_ = std::move(status);
+                     returned_at_ = NextRunPoint();
                    });
     handlers_.RunUntilIdle();
   }
@@ -313,6 +320,7 @@ class Scene {
                    [this](const std::exception_ptr& error, ReaderOrError reader) {
                      if (error) std::rethrow_exception(error);
                      readers_.push_back(std::move(reader));
+                     returned_at_ = NextRunPoint();
                    });
     handlers_.RunUntilIdle();
   }
@@ -391,6 +399,7 @@ class Scene {
   uint64_t commands_ = 0;  // the number of commands that it must add to the log
   std::optional<absl::Status> answer_;
   std::vector<ReaderOrError> readers_;
+  RunPoint returned_at_;
 
   sim::SimClock clock_;
   sim::SimExecutor handlers_{clock_};  // runs the coroutines, but only when the scene allows it

@@ -142,8 +142,8 @@ commit.cc   4   0x300   1   x
 
 
 class ChoiceTest(ScratchTest):
-    def named(self, trail, verdict="wrong", routine=""):
-        functions = [Function(name, "a.cc", 1, 2, is_routine=name in routine) for name in "abcdef"]
+    def named(self, trail, verdict="wrong", routine="", hole=None):
+        functions = [Function(name, "a.cc", 1, 2, hole, name in routine) for name in "abcdef"]
         numbers = ["abcdef".find(name) for name in trail]  # "!" becomes -1, a throw.
         return "".join(one.name for one in replay.last_of(numbers, verdict, functions))
 
@@ -160,10 +160,19 @@ class ChoiceTest(ScratchTest):
         self.assertEqual(self.named("ab" * replay.STUCK_TRAIL_MAX, "stuck"), "")
         self.assertEqual(self.named("ab", "stuck"), "ba")
 
-    def test_in_raft_the_holes_of_every_step_and_const_functions_are_routine(self):
-        holes = student_code.routine_holes(points.load(here()).chosen(["2a"], ()))
-        self.assertLessEqual({"2A-ready", "2A-advance"}, holes)
-        self.assertNotIn("2A-term", holes)
+    def test_holes_of_every_turn_do_not_displace_those_that_ran_for_the_failure(self):
+        self.assertEqual(self.named("ab" + "cdef" * 5, hole="2B-any"), "feba")
+
+    def test_the_two_newest_holes_are_named_however_often_they_have_run(self):
+        self.assertEqual(self.named("abcd" + "ef" * 5, hole="2B-any"), "fedc")
+
+    def test_holes_that_ran_equally_often_are_named_newest_first(self):
+        self.assertEqual(self.named("abcdef" * 2, hole="2B-any"), "fedc")
+
+    def test_a_function_of_the_open_level_may_return_from_its_helpers_often(self):
+        self.assertEqual(self.named("ab" + "cdef" * 5), "fedc")
+
+    def test_const_functions_are_routine(self):
         found = student_code.without_accessors("a.cc", "int A::B() const { f(); }\nint C() {}")
         self.assertEqual([one.is_routine for one in found], [True, False])
 

@@ -262,7 +262,7 @@ class Grader:
         command = [path, *(["--no-shrink"] if self._options.prints else [])]
         runner = Runner(self._workspace.root, self._stop, replace(self._options, prints=True))
         rerun = partial(runner.run, command, task, range(seed, seed + 1), None)
-        return replay.explained(self._workspace, self._manifest, path, failure, rerun)
+        return replay.explained(self._workspace, path, failure, rerun)
 
     def _refuse(self, program: str, verdict: str, sentence: str) -> None:
         """Gives all tasks of a program the same verdict without running them."""

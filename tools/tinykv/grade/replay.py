@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import tempfile
+from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -15,7 +16,7 @@ from pathlib import Path
 from ..build import relative
 from ..workspace import Workspace
 from . import stack, student_code, verdicts
-from .points import Manifest, runs_real_servers
+from .points import runs_real_servers
 from .result import Function, TaskResult
 from .task_process import Ended
 from .verdicts import Judgement
@@ -27,22 +28,20 @@ BEGIN, END = "*** the example begins\n", "*** the example ends\n"
 THROW = -1  # In a trail, this stands for a `throw`.
 
 NAMED_MAX = 4
+# A hole is routine in an example if it runs at least this share as often as the busiest hole.
+ROUTINE_SHARE_MIN = 0.5
+# This many functions at the end of a trail are suspects, however often they have run.
+NEWEST_SUSPECTS = 2
 # A grader notices that something is stuck only after a timeout. If the trail is longer than this,
 # its end shows the waiting, and not the mistake.
 STUCK_TRAIL_MAX = 1000
 
 
-def explained(
-    workspace: Workspace, manifest: Manifest, program: Path, failure: TaskResult, rerun: Rerun
-) -> TaskResult:
+def explained(workspace: Workspace, program: Path, failure: TaskResult, rerun: Rerun) -> TaskResult:
     """Returns a failure with what a replay shows. Adds nothing if the replay goes differently."""
     if runs_real_servers(failure.task) or not (failure.example or failure.stack):
         return failure
-    routine = student_code.routine_holes(manifest.chosen([failure.part], ()))
-    functions = [
-        replace(one, is_routine=True) if one.hole in routine else one
-        for one in student_code.functions_of(workspace, failure.part)
-    ]
+    functions = student_code.functions_of(workspace, failure.part)
     if failure.example is None:  # The process has died, so only its stack is known.
         named = in_stack(failure.stack, functions)[:1]
         return replace(failure, functions=named, stack=without_graders(failure.stack))
@@ -102,8 +101,23 @@ def last_of(trail: Sequence[int], verdict: str, functions: Sequence[Function]) -
     has_thrown = verdict == verdicts.CRASHED and THROW in trail
     if has_thrown:  # Only destructors ran after the throw.
         newest_first = newest_first[newest_first.index(THROW) :]
-    ran = [functions[one] for one in dict.fromkeys(newest_first) if 0 <= one < len(functions)]
+    ran = with_routine_holes(
+        Counter(functions[one] for one in newest_first if 0 <= one < len(functions))
+    )
     if has_thrown and ran:
         ran[0] = replace(ran[0], is_routine=False)  # It has thrown, or has called what threw.
     chosen = sorted(ran, key=lambda one: one.is_routine)[:NAMED_MAX]
     return [one for one in ran if one in chosen]
+
+
+def with_routine_holes(runs: Counter[Function]) -> list[Function]:
+    """Takes how often each function has run, newest first. Marks the busy holes as routine.
+
+    Such a hole runs in every turn of a peer, so it would be among the last ones in every failure.
+    Other functions are not compared, because each return from a helper counts as a run, too.
+    """
+    suspects = [one for one in runs if not one.is_routine]
+    busiest = max((runs[one] for one in suspects if one.hole), default=0)
+    older = [one for one in suspects[NEWEST_SUSPECTS:] if one.hole]
+    busy = [one for one in older if runs[one] >= ROUTINE_SHARE_MIN * busiest]
+    return [replace(one, is_routine=True) if one in busy else one for one in runs]

@@ -6,7 +6,6 @@ import json
 import os
 import re
 import subprocess
-from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 
@@ -24,9 +23,6 @@ LATER_PARTS = {"stage4-txn/txn/commands.cc": "4c"}
 ACCESSOR = re.compile(r"\s*return\s+[\w.>*-]+(?:\(\))?\s*;\s*}")
 # The head of a const member function ends like this.
 CONST = re.compile(r"\)\s*const\b[\w\s&]*\{\Z")
-
-ROUTINE_TASKS_MIN = 10
-ROUTINE_SHARE_MIN = 0.9
 
 SECONDS_MAX = 60
 
@@ -61,13 +57,6 @@ def function_of(name: str, text: str, one: cpp_text.Function, hole: str | None) 
     """Describes a function. A const one is routine, because the graders use it to see the state."""
     is_const = CONST.search(text, 0, one.body) is not None
     return Function(one.name, name, one.first_line, one.last_line, hole, is_routine=is_const)
-
-
-def routine_holes(tasks: Sequence[points.Task]) -> set[str]:
-    """Returns the holes that nearly all tasks of a part need, if it has enough tasks to tell."""
-    counts = Counter(hole for task in tasks for hole in task.holes)
-    least = max(ROUTINE_TASKS_MIN, ROUTINE_SHARE_MIN * len(tasks))
-    return {hole for hole, count in counts.items() if count >= least}
 
 
 def marked(name: str, text: str, part: str) -> Iterator[Function]:
