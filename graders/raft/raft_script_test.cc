@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 
 namespace tinykv::grading {
@@ -78,7 +79,8 @@ TEST(RaftScript, SaysWhyARequestForAVoteGetsNoAnswer) {
   const auto explanations = [](const std::string& options) {
     const Result finding =
         RunText("group 3" + options +
-                "\ncampaign 1\ndeliver all\ncampaign 2\ndeliver RequestVote\nexpect 2 leader\n");
+                "\nmember 1 term 5\ntick 2 20\ntick 3 20\ndrop all\n"
+                "campaign 1\ndeliver all\ncampaign 2\ndeliver RequestVote\nexpect 2 leader\n");
     return std::ranges::count_if(finding.value().events, [](const std::string& event) {
       return event.find("by_leader is false") != std::string::npos;
     });

@@ -106,7 +106,7 @@ void ScriptGroup::DeliverNumber(uint64_t number, RaftGroup::CrashPoint crash) {
       [&] { return raft::ToString(message); });
   if (!is_lost && MustIgnore(group_.member(message.to).core(), message)) {
     trace_.AddNote(now_, message.to,
-                   "ignores this request: it still has a leader, and by_leader is false");
+                   "ignores this request: it may still have a leader, and by_leader is false");
   }
   const auto i = static_cast<size_t>(found - flight.begin());
   if (is_lost) {
