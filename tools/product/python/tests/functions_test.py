@@ -5,7 +5,9 @@ import contextlib
 import functools
 import itertools
 import threading
-from concurrent.futures import ThreadPoolExecutor
+import warnings
+import weakref
+from concurrent.futures import Future, ThreadPoolExecutor
 
 import pytest
 import tinykv_client as tkv
@@ -24,8 +26,6 @@ REACTIONS = [
     lambda txn, error: throw(ExceptionGroup("", [OSError(), ExceptionGroup("", [error])])),  # noqa: F821
     lambda txn, error: throw(tkv.ConflictError("a copy")),
     lambda txn, error: throw(tkv.UnavailableError("another error of the client")),
-    lambda txn, error: None,
-    lambda txn, error: txn.rollback(),
 ]
 
 
@@ -48,14 +48,14 @@ def test_a_conflict_is_retried_whatever_becomes_of_it(db, address, in_commit):
         try:
             await begin(txn)
         except tkv.ConflictError as error:
-            if rollback := react(txn, error):
-                await rollback
+            react(txn, error)
 
     async def run_async(*call):
         async with tkv.AsyncDatabase(address) as own:
             await own.run(*call)
 
-    for react, is_async in itertools.product(REACTIONS, (False, True)):
+    ignoring = [] if in_commit else [lambda txn, error: None]
+    for react, is_async in itertools.product(REACTIONS + ignoring, (False, True)):
         attempts = []
         asyncio.run(run_async(async_body, react)) if is_async else db.run(body, react)
         assert (len(attempts), db.get("k")) == (2, b"1" if in_commit else b"2")
@@ -123,8 +123,7 @@ def half_done(txn):
 
 
 DELAYS = [
-    *(generator, coroutine, async_generator, Repository(), half_done),
-    *(functools.partial(generator), functools.cache(generator)),
+    *(generator, async_generator, Repository(), half_done),
     *(contextlib.contextmanager(generator), contextlib.asynccontextmanager(async_generator)),
     lambda txn: Repository(txn)(),
     lambda txn: (txn.put(key, "1") for key in "ab"),
@@ -139,36 +138,117 @@ DELAYS = [
 ]
 
 
-def test_work_that_is_only_returned_is_refused(db, address):
-    def body(txn, delay):
-        txn.put("early", "1")
-        return delay(txn)
-
-    async def async_body(txn, delay):
-        return body(txn, delay)
-
+def run_async(address, *call):
     async def main():
         async with tkv.AsyncDatabase(address) as own:
-            tasks = [lambda txn: asyncio.create_task(coroutine(txn))]
-            tasks += [lambda txn: asyncio.to_thread(write, txn), lambda txn: txn.get("a")]
-            for delay in DELAYS + tasks:
-                with pytest.raises(TypeError, match="nothing is committed"):
-                    await own.run(async_body, delay)
-            for plain in (write, lambda txn: (coroutine(txn), None)[1]):
-                with pytest.raises(TypeError, match="needs a function with `async def`"):
-                    await own.run(plain)
+            return await own.run(*call)
 
-    with ThreadPoolExecutor(1) as pool:
-        may_go_on = threading.Event()
-        pool.submit(may_go_on.wait, 60)
-        for delay in [*DELAYS, lambda txn: pool.submit(write, txn)]:
-            pytest.raises(TypeError, db.run, delay)
-            pytest.raises(TypeError, db.run, body, delay)
-        may_go_on.set()
-    asyncio.run(main())
+    return asyncio.run(main())
+
+
+def body_with(txn, delay):
+    txn.put("early", "1")
+    return delay(txn)
+
+
+async def async_body_with(txn, delay):
+    return body_with(txn, delay)
+
+
+def test_a_function_whose_body_has_not_run_is_refused(db, address):
+    @functools.wraps(coroutine)
+    async def without_await(txn):
+        return body_with(txn, coroutine)
+
+    hidden = (functools.partial(generator), functools.cache(generator), Repository())
+    for function in (generator, coroutine, async_generator, *hidden):
+        pytest.raises(TypeError, db.run, function)
+    pytest.raises(TypeError, db.run, body_with, coroutine)
+    for call in ([without_await], [async_body_with, lambda txn: txn.get("a")]):
+        with pytest.raises(TypeError, match="nothing is committed"):
+            run_async(address, *call)
+    for plain in (write, lambda txn: (coroutine(txn), None)[1]):
+        with pytest.raises(TypeError, match="needs a function with `async def`"):
+            run_async(address, plain)
     assert list(db.snapshot().scan()) == []
 
 
+def failed_future(_txn):
+    future = Future()
+    future.set_exception(KeyError("an outcome that the caller wants to see"))
+    return future
+
+
+def test_work_that_may_need_the_transaction_commits_with_a_warning(db, address):
+    right = [lambda txn: Future(), failed_future, lambda txn: (txn.timestamp for _ in "ab")]
+    only_async = [coroutine, lambda txn: asyncio.get_running_loop().create_future()]
+    calls = [functools.partial(db.run, body_with, one) for one in DELAYS + right]
+    calls += [
+        functools.partial(run_async, address, async_body_with, one)
+        for one in DELAYS + right + only_async
+    ]
+    for call in calls:
+        with warnings.catch_warnings(), pytest.raises(tkv.UnfinishedWorkWarning):
+            warnings.simplefilter("error", tkv.UnfinishedWorkWarning)
+            call()
+        assert db.get("early") is None
+        with pytest.warns(tkv.UnfinishedWorkWarning) as caught:
+            call()
+        assert caught.pop(tkv.UnfinishedWorkWarning).filename == __file__
+        assert db.get("early") == b"1"
+        db.delete("early")
+
+
+def test_the_check_runs_no_code_of_a_result(db):
+    class Lazy(list):
+        def __iter__(self):
+            raise AssertionError
+
+    dead = weakref.proxy(Repository())
+    for result in (Lazy([1]), [dead], (one for one in (dead,))):
+        assert db.run(lambda txn, same: same, result) is result
+
+
+def test_a_function_that_ends_its_transaction_after_a_conflict_is_not_retried(db, address):
+    def body(txn):
+        txn.put("k", "1")
+        db.put("k", "0")
+        try:
+            txn.commit()
+        except tkv.ConflictError:
+            return "taken"
+
+    async def async_body(txn):
+        txn.put("k", "1")
+        db.put("k", "0")
+        try:
+            await txn.add("k")
+        except tkv.ConflictError:
+            await txn.rollback()
+            return "taken"
+
+    for call in (lambda: db.run(body), lambda: run_async(address, async_body)):
+        with pytest.warns(tkv.UnfinishedWorkWarning, match="not retried"):
+            assert call() == "taken"
+
+
+@pytest.mark.filterwarnings("ignore::tinykv_client.UnfinishedWorkWarning")
+def test_a_lock_that_is_cancelled_before_it_began_is_not_needed(db, address):
+    async def body(txn, lock, waits):
+        txn.put("a", str(next(numbers)))
+        task = asyncio.create_task(lock(txn))
+        task.cancel()
+        if waits:
+            await asyncio.wait([task])
+
+    numbers = itertools.count()
+    locks = (lambda txn: txn.get_for_update("b"), lambda txn: txn.get_many_for_update(["b"]))
+    for number, call in enumerate(itertools.product(locks, (False, True))):
+        run_async(address, body, *call)
+        assert db.get("a") == b"%d" % number
+
+
+@pytest.mark.filterwarnings("error")
 def test_lazy_results_that_do_not_need_the_transaction_are_returned(db, address):
     async def scan(txn):
         return txn.scan()

@@ -34,6 +34,7 @@ from ._errors import (
     Refusal,
     RefusedError,
     UnavailableError,
+    UnfinishedWorkWarning,
 )
 from ._expiring import AsyncExpiringKeys, ExpiringKeys
 from ._keys import KeyDict
@@ -75,6 +76,7 @@ __all__ = [
     "Tls",
     "Transaction",
     "UnavailableError",
+    "UnfinishedWorkWarning",
     "pack",
     "pack_prefix",
     "unpack",

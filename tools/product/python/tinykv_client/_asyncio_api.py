@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 from collections.abc import (
     AsyncIterator,
     Awaitable,
@@ -28,12 +29,12 @@ from ._cluster import (
     Options,
 )
 from ._coroutines import coroutine_function
-from ._functions import check_function, check_result, checked_awaitable
+from ._functions import check_function, check_result, checked_awaitable, warn
 from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
 from ._reads import Moment, PagesOf, Reader, time_of, timestamp_at
-from ._retries import Retries, check_conflict, conflict_behind
+from ._retries import Retries, conflict_behind
 from ._runner import Body, Runner, poll
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
 
@@ -108,6 +109,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         super().__init__(txn)
         self._txn = txn
         self._turn = asyncio.Lock()
+        self._lock_calls: list[tuple[str, Coroutine[Any, Any, Any]]] = []  # These have not begun.
 
     async def __aenter__(self) -> AsyncTransaction:
         return self
@@ -116,6 +118,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         if error is not None:  # A rollback need not wait for a lock that another task wants.
             return await self._txn.leave(error)
         async with self._turn:
+            await self._check_lock_calls()
             await self._txn.leave(None)
 
     @coroutine_function
@@ -126,7 +129,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
 
         Transaction.get_for_update() has the details.
         """
-        return self._before_commit("get_for_update", lambda: self._txn.get_for_update(key, wait))
+        return self._lock_call("get_for_update", lambda: self._txn.get_for_update(key, wait))
 
     @coroutine_function
     def get_many_for_update(
@@ -137,7 +140,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         Transaction.get_many_for_update() has the details.
         """
         work = self._txn.get_many_for_update
-        return self._before_commit("get_many_for_update", lambda: work(keys, wait))
+        return self._lock_call("get_many_for_update", lambda: work(keys, wait))
 
     @coroutine_function
     def read_and_lock(
@@ -148,7 +151,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         Transaction.read_and_lock() has the details.
         """
         work = self._txn.read_and_lock
-        return self._before_commit("read_and_lock", lambda: work(read, locked, wait))
+        return self._lock_call("read_and_lock", lambda: work(read, locked, wait))
 
     @coroutine_function
     def add(
@@ -186,6 +189,7 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
         Transaction.commit() has the details.
         """
         async with self._turn:
+            await self._check_lock_calls()
             return await self._txn.commit()
 
     @coroutine_function
@@ -204,6 +208,32 @@ class AsyncTransaction(AsyncSnapshot, BufferedWrites):
 
         self._txn.unawaited.append(name)
         return call()
+
+    def _lock_call(self, name: str, work: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
+        """Works like _before_commit() for a lock, which the caller may turn out not to need."""
+
+        async def call() -> T:
+            self._lock_calls.remove(entry)
+            async with self._turn:
+                return await work()
+
+        entry = (name, call())
+        self._lock_calls.append(entry)
+        return entry[1]
+
+    async def _check_lock_calls(self) -> None:
+        """Lets the commit fail only for a lock that was neither cancelled nor given to a task."""
+        for name, call in self._lock_calls if not self._txn.has_ended else ():
+            if inspect.getcoroutinestate(call) != inspect.CORO_CREATED:
+                continue
+            if all(task.get_coro() is not call for task in asyncio.all_tasks()):
+                self._txn.unawaited.append(name)
+                continue
+            try:
+                warn(f"the transaction commits before its task for {name}() has begun")
+            except Warning:  # Warnings are errors.
+                await self._txn.rollback()
+                raise
 
 
 class _Beginning:
@@ -389,8 +419,7 @@ class AsyncDatabase:
                 try:
                     async with txn:
                         result = await checked_awaitable(function(txn, *args, **kwargs))
-                        check_conflict(txn._txn)
-                        check_result(result, txn)
+                        check_result(function, result, txn, txn._txn)
                         retries.check_turn(txn._txn)
                         return result
                 except Exception as error:

@@ -24,7 +24,7 @@ from ._keys import Data, KeyDict, Pair, Range
 from ._leases import DEFAULT_LEASE_TTL, Candidate
 from ._raw import Raw, RawCursor, Swap
 from ._reads import Moment, PagesOf, Reader, time_of, timestamp_at
-from ._retries import Retries, check_conflict, conflict_behind
+from ._retries import Retries, conflict_behind
 from ._runner import Body, Runner, poll
 from ._runtime import finish
 from ._transaction import DEFAULT_LOCK_WAIT, Txn
@@ -407,8 +407,9 @@ class Database:
         effects than its writes. It also begins again if the function has caught or wrapped the
         conflict, but never after its commit has raised OutcomeUnknownError.
 
-        If the function returns work that would still use the transaction, such as a generator, it
-        raises TypeError and commits nothing.
+        If the function returns work that may still need the transaction, such as a generator, it
+        commits without that work, and gives an UnfinishedWorkWarning. If the function calls
+        commit() or rollback() itself and then returns, it only returns the result.
         """
         return self.run_with(None, function, *args, **kwargs)
 
@@ -433,8 +434,7 @@ class Database:
                         if inspect.iscoroutine(result):
                             result.close()
                             raise TypeError("an async function needs AsyncDatabase.run()")
-                        check_conflict(txn._txn)
-                        check_result(result, txn)
+                        check_result(function, result, txn, txn._txn)
                         retries.check_turn(txn._txn)
                     retries.end()
                     return result

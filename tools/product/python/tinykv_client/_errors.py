@@ -83,3 +83,7 @@ class JobFinishedError(Error):
 
 class ClosedError(Error):
     """The database is closed, or the transaction has ended."""
+
+
+class UnfinishedWorkWarning(RuntimeWarning):
+    """A transaction ends without some work that may have been meant for it."""

@@ -1,7 +1,8 @@
 """Checks that the function of a run() has done its work when the transaction commits.
 
 A decorator or a lambda can hide a function with `async` or `yield`, whose call only returns an
-object that would do the work later. So the checks look at the result, too.
+object that would do the work later. So the checks look at the result, too. But a right program may
+also return such an object, for work that needs no open transaction. So most findings only warn.
 """
 
 from __future__ import annotations
@@ -11,14 +12,18 @@ import concurrent.futures
 import gc
 import inspect
 import threading
-from collections.abc import AsyncIterator, Awaitable, Iterable, Iterator
+import warnings
+from collections.abc import AsyncIterator, Awaitable, Iterator
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
 from functools import partial
-from types import ModuleType
-from typing import TypeVar
+from itertools import islice
+from types import CoroutineType, FrameType, GeneratorType, ModuleType
+from typing import Any, TypeVar
 
 from ._cluster import Connection
+from ._errors import ConflictError, UnfinishedWorkWarning
 from ._reads import Reader
+from ._transaction import Txn
 
 T = TypeVar("T")
 
@@ -49,24 +54,72 @@ def checked_awaitable(result: Awaitable[T]) -> Awaitable[T]:
     return result
 
 
-def check_result(result: object, txn: object) -> None:
-    """Refuses a result that would use `txn` after its end, or a collection with such an item."""
-    if type(result) in _PLAIN:
+def check_result(function: object, result: object, txn: object, state: Txn) -> None:
+    """Refuses a result that is certainly wrong. Warns if it may use `txn` after its end.
+
+    `state` belongs to `txn`. If warnings are errors, this raises before anything is committed.
+    """
+    if state.has_ended and isinstance(state.failure, ConflictError):
+        warn("the function of run() has ended its transaction after a conflict, so it is not retried")
+    if type(result) in _PLAIN or state.has_ended:
         return
-    items: Iterable[object] = [result]
-    if isinstance(result, list | tuple | set | dict):
-        items = result.values() if isinstance(result, dict) else result
-    kinds = {kind for kind in set(map(type, items)) - _PLAIN if issubclass(kind, _DELAYED)}
-    if not kinds:
-        return
-    if late := [one for one in items if type(one) in kinds and _is_unfinished(one, txn)]:
-        for coroutine in filter(inspect.iscoroutine, late):
-            if inspect.getcoroutinestate(coroutine) == inspect.CORO_CREATED:
-                coroutine.close()
+    if _is_body_of(function, result) or _is_read_of(txn, result):
+        if isinstance(result, CoroutineType):
+            result.close()
         raise TypeError(
-            f"the function of run() has returned an unfinished {type(late[0]).__name__}, so nothing"
-            " is committed; await it, wait for it or iterate over it inside the function"
+            f"the function of run() has returned a {type(result).__name__} that has not begun, so"
+            " nothing is committed; await it or iterate over it inside the function"
         )
+    items = _items_of(result)
+    kinds = {kind for kind in set(map(type, items)) - _PLAIN if issubclass(kind, _DELAYED)}
+    late = (one for one in items if type(one) in kinds and _is_unfinished(one, txn))
+    if kinds and (names := [type(one).__name__ for one in islice(late, 1)]):
+        warn(
+            f"the function of run() has returned an unfinished {names[0]}. The transaction commits"
+            " without it; if it should read or write there, finish it inside the function"
+        )
+
+
+def warn(text: str) -> None:
+    """Gives a warning the line of the user's program that has called this package."""
+    frame, level = inspect.currentframe(), 1
+    while frame and frame.f_globals.get("__package__") == __package__:
+        frame, level = frame.f_back, level + 1
+    warnings.warn(text, UnfinishedWorkWarning, stacklevel=level)
+
+
+def _unbegun_frame(work: object) -> FrameType | None:
+    """Returns the frame of a generator or a coroutine of which no line has run."""
+    if type(work) is GeneratorType and inspect.getgeneratorstate(work) == inspect.GEN_CREATED:
+        return work.gi_frame
+    if type(work) is CoroutineType and inspect.getcoroutinestate(work) == inspect.CORO_CREATED:
+        return work.cr_frame
+    return None
+
+
+def _is_body_of(function: Any, result: object) -> bool:
+    """Returns whether a decorator or an object has hidden that `function` itself has not run."""
+    if (frame := _unbegun_frame(result)) is None:
+        return False
+    inner = inspect.unwrap(function.func if isinstance(function, partial) else function)
+    bodies = (inner, type(inner).__call__)
+    return any(getattr(one, "__code__", None) is frame.f_code for one in bodies)
+
+
+def _is_read_of(txn: object, result: object) -> bool:
+    """Returns whether a result is a read without its await, which could only raise ClosedError."""
+    if (frame := _unbegun_frame(result)) is None:
+        return False
+    return frame.f_code.co_name in ("get", "get_many") and frame.f_locals.get("self") is txn
+
+
+def _items_of(result: Any) -> list[object]:
+    """Copies the items of a collection at once, and runs no method that the user has written."""
+    if issubclass(type(result), dict):
+        return list(dict.values(result))
+    collections: tuple[Any, ...] = (list, tuple, set)
+    kind = next((one for one in collections if issubclass(type(result), one)), None)
+    return list(kind.__iter__(result)) if kind else [result]
 
 
 def _is_unfinished(work: object, txn: object) -> bool:
@@ -80,7 +133,7 @@ def _refers_to(work: object, txn: object) -> bool:
     found = [work]
     for one in found:  # The list grows meanwhile.
         is_namespace = type(one) is dict and "__builtins__" in one
-        if is_namespace or isinstance(one, _NOT_SEARCHED):
+        if is_namespace or issubclass(type(one), _NOT_SEARCHED):
             continue
         referents = gc.get_referents(one)
         if any(referent is txn for referent in referents):

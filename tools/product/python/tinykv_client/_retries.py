@@ -23,12 +23,6 @@ _PAUSE_SECONDS_MAX = 0.02
 _KEYS_OF_TURN_MAX = 64
 
 
-def check_conflict(txn: Txn) -> None:
-    """Raises the conflict of `txn`, which the function may have caught before it ended `txn`."""
-    if isinstance(txn.failure, ConflictError):
-        raise txn.failure
-
-
 def conflict_behind(error: Exception, txn: Txn) -> ConflictError:
     """Returns the conflict of `txn`, whatever `error` has become. Raises `error` without one."""
     # This must not be a coroutine: Python would turn a StopIteration into a RuntimeError.
