@@ -8,7 +8,7 @@ tinykv_library(track_whole_engine SOURCES whole_engine.cc DEPENDS lsm_programs t
 # names do not collide with those of the first copy.
 set(memtable ${PROJECT_SOURCE_DIR}/lsm/memtable)
 set(own "")
-if(EXISTS ${PROJECT_SOURCE_DIR}/engine-track)
+if(EXISTS ${PROJECT_SOURCE_DIR}/engine-track/lsm/memtable/skip_list.cc)  # It is missing if part e1 is given solved.
   set(memtable ${PROJECT_SOURCE_DIR}/engine-track/lsm/memtable)
   file(GLOB own CONFIGURE_DEPENDS ${memtable}/own/*.cc ${memtable}/own/*.cpp)
 endif()

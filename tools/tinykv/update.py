@@ -15,6 +15,7 @@ from pathlib import Path
 
 from . import course
 from .console import Failure, say
+from .files import SOURCES
 from .flags import Parser
 from .git import git
 from .grade import points
@@ -197,6 +198,11 @@ class Repository:
         for name in sorted(conflicts | given):
             if not kept or not name.startswith(kept):
                 self._resolve(name, name in editable, base, new, before)
+        # The build takes the folder own/ as long as one file next to it is still the student's.
+        folders = {Path(name).with_name("own") for name in given}
+        for folder in sorted(folders & {Path(name).with_name("own") for name in editable}):
+            if any(file.suffix in SOURCES for file in (self.root / folder).glob("*")):
+                say(f"{folder}: delete those of your files that only the solved part has needed")
 
     def _commit_update(self, before: str, message: str) -> None:
         is_merge = self.ask("rev-parse", "--quiet", "--verify", "MERGE_HEAD")

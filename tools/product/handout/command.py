@@ -36,7 +36,8 @@ ABOUT_THE_COURSE = """\
 --own-engine     the stages use the student's engine, and the tree lacks the given one, which is
                  the solution of the track. Recommended with --track engine
 --through PART   releases the course up to this part or stage, such as 1 or 2a (default: all)
---solved PARTS   students get the solutions of these parts or stages, such as 1,2"""
+--solved PARTS   students get the solutions of these parts or stages, such as 1,2. They are
+                 added to those that a hand-out has solved already"""
 
 HELP = f"""\
 DIR gets the student's tree. It has no solutions and nothing that is only for instructors.
@@ -152,7 +153,7 @@ def add_course_flags(parser: Parser) -> None:
     flag("--track", choices=courses.TRACKS, help="see below")
     flag("--own-engine", action="store_const", const=True, help="see below")
     flag("--through", type=str.lower, metavar="PART", help="see below")
-    flag("--solved", type=parts_in, metavar="PARTS", help="see below")
+    flag("--solved", type=parts_in, action="extend", metavar="PARTS", help="see below")
     flag(
         "--repository",
         type=repository_name,
@@ -176,13 +177,17 @@ def repository_name(text: str) -> str:
 def chosen_course(
     workspace: Workspace, parser: Parser, read: argparse.Namespace, default: Course
 ) -> Course:
-    """Returns the course of --course, or the default, with the changes of the other flags."""
+    """Returns the course of --course, or the default, with the changes of the other flags.
+
+    What the default has solved stays solved, because students have seen it.
+    """
     course = courses.read(read.course) if read.course else default
     flags = {
         key: getattr(read, key) for key in ("level", "guided", "own_engine", "through", "solved")
     }
     flags["tracks"] = read.track and (read.track,)
     course = replace(course, **{key: value for key, value in flags.items() if value is not None})
+    course = replace(course, solved=tuple(dict.fromkeys([*default.solved, *course.solved])))
     try:
         if course != Course():
             course.check([part.id for part in points.load(workspace).parts])

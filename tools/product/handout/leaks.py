@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import posixpath
 import re
+from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import PurePosixPath
@@ -65,9 +66,19 @@ def solutions(texts: Mapping[str, str], all_solutions: Sequence[Solution]) -> It
     purpose. There, one line is enough, unless given code contains it.
     """
     flat = {name: " ".join(text.split()) for name, text in texts.items()}
+    files_with: dict[str, list[str]] = defaultdict(list)
+    for name, text in flat.items():
+        for word in set(text.split(" ")):
+            files_with[word].append(name)
+
+    def files_of(line: str) -> list[str]:
+        # The first and the last word may be parts of longer ones.
+        few = min((files_with[word] for word in line.split(" ")[1:-1]), key=len, default=flat)
+        return [name for name in few if line in flat[name]]
+
     for solution in all_solutions:
         patterns = solution.distinctive()
-        suspects = (name for name in texts if any(line in flat[name] for line in patterns))
+        suspects = sorted({name for line in patterns for name in files_of(line)})
         places = {name: occurrences(patterns, texts[name]) for name in suspects}
         given = {line for name, found in places.items() if is_code(name) for line in found}
         for name, found in places.items():

@@ -219,11 +219,14 @@ def unlinked(reference: Mapping[str, File]) -> set[str]:
     return {name for name in reference if is_of_product(name) or name.startswith(MANUAL_OF_PRODUCT)}
 
 
-def whole_tree(reference: Mapping[str, File], origin_line: str, course: Course) -> Tree:
-    """Returns the student's tree with all stages."""
-    reference = with_solutions(reference, course)
+def whole_tree(
+    reference: Mapping[str, File], origin_line: str, course: Course, *, fills: bool = True
+) -> Tree:
+    """Returns the student's tree with all stages. Unless it `fills`, solved holes stay open."""
+    classes = open_classes_of(reference, course)
+    reference = with_solutions(reference, course) if fills else reference
     if course.level == OPEN:
-        reference = with_open_classes(reference, (*course.guided, *course.solved))
+        reference = with_open_classes(reference, classes)
     if "engine" in course.tracks:
         reference = with_track(reference, course)
     else:
@@ -231,11 +234,28 @@ def whole_tree(reference: Mapping[str, File], origin_line: str, course: Course) 
     return planned(reference, origin_line, holes.cut)
 
 
+def solved_files(reference: Mapping[str, File], course: Course) -> set[str]:
+    """Returns the files with the holes of the solved parts."""
+    found = holes_of(reference) if course.solved else {}
+    return {name for name in found if found[name][0].part.startswith(course.solved)}
+
+
 def with_solutions(reference: Mapping[str, File], course: Course) -> Tree:
     """Returns a reference in which the solved parts have no holes."""
-    found = holes_of(reference) if course.solved else {}
-    solved = [name for name in found if found[name][0].part.startswith(course.solved)]
+    solved = solved_files(reference, course)
     return {**reference, **{name: edited(reference[name], holes.filled) for name in solved}}
+
+
+def open_classes_of(reference: Mapping[str, File], course: Course) -> list[OpenClass]:
+    """Returns the exercises of the stages in which students design whole classes.
+
+    An exercise may replace holes of two parts. If one is solved, the other keeps its holes.
+    """
+    if course.level != OPEN:
+        return []
+    classes = exercises_of(reference, open_classes.MANIFEST, (*course.guided, *course.solved))
+    solved = solved_files(reference, course)
+    return [one for one in classes if solved.isdisjoint((*one.sources, *one.removed))]
 
 
 def exercises_of(
@@ -246,9 +266,8 @@ def exercises_of(
     return [one for one in classes if not holes.part_of(one.id).startswith(tuple(guided))]
 
 
-def with_open_classes(reference: Mapping[str, File], guided: Sequence[str] = ()) -> Tree:
+def with_open_classes(reference: Mapping[str, File], classes: Sequence[OpenClass]) -> Tree:
     """Returns the reference without the classes that students write as a whole."""
-    classes = exercises_of(reference, open_classes.MANIFEST, guided)
     texts = texts_of(reference)
     renamed = open_classes.classes_of_holes(texts, classes)
     changed = open_classes.emptied(texts, classes)
@@ -414,15 +433,15 @@ def with_release(tree: Mapping[str, File], release: str | None) -> Tree:
 
 def verify(reference: Mapping[str, File], course: Course) -> None:
     """Raises a Failure if a hand-out reveals solutions or links to files for instructors."""
-    tree = whole_tree(reference, "", course)
+    # Students are meant to get the solved holes, whatever lines these share with open ones.
+    tree = whole_tree(reference, "", course, fills=False)
+    classes = open_classes_of(reference, course)
     reference = with_solutions(reference, course)
     solutions = [
         leaks.Solution(hole.id, lines_of(reference[name], hole))
         for name, found in holes_of(reference).items()
         for hole in found
     ]
-    given = (*course.guided, *course.solved)
-    classes = exercises_of(reference, open_classes.MANIFEST, given) if course.level == OPEN else []
     if course.own_engine:
         classes += exercises_of(reference, TRACK_MANIFEST, course.solved)
     bodies = open_classes.solutions(texts_of(reference), classes)

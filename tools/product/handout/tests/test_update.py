@@ -178,11 +178,21 @@ class UpdateTest(HandoutTest):
                 "--through 2",
             ),
             (["--level=guided"], "its level cannot change"),
-            (["--solved="], "must remain solved"),
         ):
             with self.subTest(message), self.assertRaisesRegex(Failure, message):
                 self.release(*flags)
         self.assertTrue((self.handout / SECOND).exists())
+
+    def test_solved_parts_add_up(self):
+        self.release("--through=2", "--solved=1")
+        file = self.file("course.toml", 'level = "open"\nthrough = "2"')
+        for flags, solved in (
+            (["--solved="], ("1",)),
+            (["--course", file], ("1",)),
+            (["--solved=2a", "--solved=1"], ("1", "2a")),
+        ):
+            self.release(*flags)
+            self.assertEqual(repository.course_of(self.handout).solved, solved)
 
     def test_a_replaced_workflow_and_a_file_in_utf_16_survive(self):
         root = self.student("clone")
