@@ -38,7 +38,13 @@ def set_up(check: Check) -> None:
     terminal = student(check)
     terminal.run("cp -r . ../unzipped && cd ../unzipped && rm -rf .git")
     terminal.run("git config --global user.name Ann && git config --global user.email ann@invalid")
+    status, output = terminal.root.attempt(terminal.script("./tinykv grade 1"), USER)
+    has_advice = status == 1 and output.splitlines()[-1].startswith("  sudo sh -c ")
+    check.expect(has_advice, "without a terminal, a grading ends with a command", output)
+    typed = terminal.typed_passwords
     terminal.follow(SET_UP)
+    check.expect(terminal.typed_passwords == typed + 1, "sudo asks once for the password")
+    terminal.run(output.splitlines()[-1])
     terminal.run("g++ --version && cmake --version")
     terminal.run(f"cd '{CHECKOUT}'")
     terminal.follow(ONE_HOLE)
@@ -52,7 +58,7 @@ def grade(check: Check) -> None:
     for line in re.findall(r"(?m)^(?:Next task|Begin with the hole|0 of 100).*", text_of(STUDENTS)):
         check.expect(line in output, f"the grading prints '{line}'", output)
     terminal.run("sudo apt-get install -y --no-install-recommends gdb")
-    output = terminal.follow(DEBUG, statuses=[0, 1])
+    output = terminal.follow(DEBUG, {"gdb --args": "</dev/null gdb --args"}, statuses=[0, 1])
     check.expect("Reading symbols from" in output, "gdb loads the grader", output)
 
 

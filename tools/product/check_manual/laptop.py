@@ -85,7 +85,7 @@ def conda_terminal(check: Check) -> Terminal:
     """Returns the terminal of a user without root, in which the environment is active."""
     program = micromamba()
     terminal = newcomer(check)
-    terminal.root.run(f"rm /etc/sudoers.d/{USER}")
+    terminal.root.run(f"gpasswd --delete {USER} sudo")
     terminal.root.copy_in(program, "/usr/local/bin/micromamba")
     terminal.run('eval "$(micromamba shell hook --shell bash)"')  # Its installer does this.
     terminal.follow(MICROMAMBA)

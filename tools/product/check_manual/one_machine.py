@@ -20,7 +20,7 @@ def machine(check: Check, name: str = "localhost") -> Terminal:
     """Boots a machine, and returns the terminal of its administrator."""
     root = Root(check, SYSTEM, name)
     root.add_user()
-    terminal = Terminal(root, USER, f"/home/{USER}")
+    terminal = Terminal(root, USER, f"/home/{USER}", is_attended=True)
     terminal.seconds_max = STEP_SECONDS_MAX
     return terminal
 

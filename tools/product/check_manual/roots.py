@@ -5,7 +5,9 @@ A root keeps our commands from changing the host by accident. It is no defence a
 
 from __future__ import annotations
 
+import codecs
 import contextlib
+import os
 import shlex
 import subprocess
 import time
@@ -20,6 +22,8 @@ from . import debian, host, pages
 from .check import Check, Skipped
 
 USER = "ann"
+PASSWORD = "only-in-this-root"
+PASSWORD_PROMPT = f"[sudo] password for {USER}: "
 CHECKOUT = f"/home/{USER}/my work/tinykv"
 USER_PATH = "/usr/local/bin:/usr/bin:/bin"
 ROOT_PATH = f"/usr/local/sbin:/usr/sbin:/sbin:{USER_PATH}"
@@ -115,9 +119,9 @@ class Root:
         output_of(["cp", "-rHT", "--remove-destination", source, self.file(name)])
 
     def add_user(self) -> None:
-        """Adds USER, who may use sudo without a password."""
-        self.run(f"useradd --create-home --shell /bin/bash {USER}")
-        self.write(f"/etc/sudoers.d/{USER}", f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
+        """Adds USER as Debian's installer does: sudo asks for a password."""
+        self.run(f"useradd --create-home --shell /bin/bash --groups sudo {USER}")
+        self.run(f"echo {USER}:{PASSWORD} | chpasswd")
 
     def clone(self, name: str = CHECKOUT, commit: str = "") -> None:
         """Gives the root a clone of a commit, or of the working tree with its changes."""
@@ -176,10 +180,16 @@ class Root:
 
 
 class Terminal:
-    """A shell in a root, which keeps its folder, variables and functions between commands."""
+    """A shell in a root, which keeps its folder, variables and functions between commands.
 
-    def __init__(self, root: Root, user: str = "root", folder: str = "/root") -> None:
-        self.root, self.user = root, user
+    If `is_attended`, the commands read from a terminal, at which USER types the password.
+    """
+
+    def __init__(
+        self, root: Root, user: str = "root", folder: str = "/root", *, is_attended: bool = False
+    ) -> None:
+        self.root, self.user, self._is_attended = root, user, is_attended
+        self.typed_passwords = 0
         self.seconds_max = COMMAND_SECONDS_MAX
         self._state = f"/var/tmp/terminal-{uuid.uuid4().hex[:8]}"
         root.run(f"cd {shlex.quote(folder)}; export -p >{self._state}", user)
@@ -192,10 +202,33 @@ class Terminal:
         """Shows and runs a command. Returns its output. Errors: Failure for another status."""
         self.root.check.note(f"{self.user}@{self.root.name}$ {text.splitlines()[0]}")
         saving = f"set -a; trap '(export -p; declare -f) >{self._state}' EXIT\n{text}"
-        status, output = self.root.attempt(self.script(saving), self.user, self.seconds_max)
+        if self._is_attended:
+            status, output = self._attend(self.script(saving))
+        else:
+            status, output = self.root.attempt(self.script(saving), self.user, self.seconds_max)
         if status not in statuses:
             raise Failure(f"status {status} on {self.root.name}: {text}", output)
         return output
+
+    def _attend(self, script: str) -> tuple[int, str]:
+        """Works like Root.attempt(), but types the password whenever sudo asks for it."""
+        # The output goes past the terminal. So it has no colours and no lines that are redrawn.
+        inner = f"exec bash -ec {shlex.quote(script)} >&3 2>&3 3>&-"
+        outer = f"script -qec {shlex.quote(inner)} /dev/null 3>&1"
+        words = self.root.words(outer, self.user, self.seconds_max)
+        decoder, output = codecs.getincrementaldecoder("utf-8")("replace"), ""
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        with host.process(words, **pipes) as child:
+            assert child.stdout is not None
+            while piece := os.read(child.stdout.fileno(), 1 << 16):
+                text = decoder.decode(piece)
+                print(text, end="", file=self.root.check.log, flush=True)
+                output += text
+                if PASSWORD_PROMPT in output:
+                    output = output.replace(PASSWORD_PROMPT, "")
+                    print(PASSWORD, file=child.stdin, flush=True)
+                    self.typed_passwords += 1
+            return child.wait(), "\n".join(output.splitlines())
 
     def type(
         self,
@@ -229,12 +262,12 @@ class Terminal:
 
 
 def newcomer(check: Check, commit: str = "", release: int = 0) -> Terminal:
-    """Returns the terminal of a plain user with sudo, in a clone whose path has a space."""
+    """Returns the terminal of a user with a password, in a clone whose path has a space."""
     root = Root(check, ("git", "sudo"), "localhost", release)
     root.add_user()
     root.clone(CHECKOUT, commit)
     root.run(f"chown -R {USER}: /home/{USER} /srv")
-    return Terminal(root, USER, CHECKOUT)
+    return Terminal(root, USER, CHECKOUT, is_attended=True)
 
 
 def packages_of(check: Check, commit: str = "") -> Path:

@@ -171,7 +171,7 @@ def roll(site: Site) -> None:
     """Takes the steps of the page on upgrading."""
     failed = site.numbers("failed")
     for address in ADDRESSES.values():
-        site.admin.run(f"ssh {address} 'sudo apt-get install -y /srv/1/*.deb'")
+        site.admin.run(f"ssh -t {address} 'sudo apt-get install -y /srv/1/*.deb'")
     site.admin.run("sudo apt-get install -y /srv/1/tinykv-ctl_*.deb")
     site.admin.run("tinykv-ctl backup --to ~/backup")
     for unit, port in (("tinykv-scheduler", 2379), ("tinykv-server", 20160)):
