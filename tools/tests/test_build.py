@@ -23,7 +23,7 @@ case "$1" in
   mkdir -p "build/$3" && echo "CMAKE_HOME_DIRECTORY:INTERNAL=$PWD" > "build/$3/CMakeCache.txt" ;;
 --build)
   [ ! -e meanwhile ] || . ./meanwhile
-  [ ! -e wrong ] || { cat wrong; echo "[1/2] a.cc"; echo "a.cc:1: error: what?"; exit 1; }
+  [ ! -e wrong ] || { cat wrong; printf 'FAILED: a.o\\nc++\\na.cc:1: error: what?\\n'; exit 1; }
   [ -e built ] && echo "ninja: no work to do." || { echo "[1/1] a.cc"; touch built; } ;;
 esac
 """
@@ -76,15 +76,15 @@ class BuildTest(ScratchTest):
 
     def test_a_file_that_was_replaced_by_an_older_one_counts_as_changed(self) -> None:
         self.file(EDITABLE, "kept.cc\nreplaced.cc\nmissing.cc\n")
-        kept, old = self.file("kept.cc"), self.file("old.cc")
-        os.utime(kept, (1, 1))
-        built = self.file("build/release/.ninja_log").stat().st_ctime_ns
-        while old.stat().st_ctime_ns <= built:  # The clock of a file system has coarse steps.
-            os.utime(old, (1, 1))
-        replaced = old.rename(self.root / "replaced.cc")
+        kept, replaced = self.file("kept.cc"), self.file("replaced.cc")
+        self.build()
+        os.utime(self.file("build/release/.ninja_log"), (2, 2))
+        replaced.write_text("other")
+        for file in (kept, replaced):
+            os.utime(file, (1, 1))
         self.build()
         self.assertEqual(kept.stat().st_mtime, 1)
-        self.assertGreater(replaced.stat().st_mtime_ns, built)
+        self.assertGreater(replaced.stat().st_mtime, 2)
 
     def test_a_file_that_was_saved_during_the_build_is_newer_than_its_object(self) -> None:
         self.file(EDITABLE, "a.cc\n")
@@ -136,10 +136,10 @@ class BuildTest(ScratchTest):
         self.file("wrong")
         with self.assertRaisesRegex(Failure, "the release build .* failed") as caught:
             self.build()
-        self.assertEqual(caught.exception.details, "a.cc:1: error: what?")
+        self.assertEqual(caught.exception.details, "FAILED: a.o\nc++\na.cc:1: error: what?")
 
     def test_the_warnings_of_other_steps_do_not_hide_an_error(self) -> None:
-        self.file("wrong", "b.cc:1: warning: why?\n" * 1000 + "FAILED: a.o\n")
+        self.file("wrong", "b.cc:1: warning: why?\n" * 1000)
         with self.assertRaises(Failure) as caught:
             self.build()
-        self.assertEqual(caught.exception.details, "FAILED: a.o\na.cc:1: error: what?")
+        self.assertEqual(caught.exception.details, "FAILED: a.o\nc++\na.cc:1: error: what?")

@@ -10,7 +10,7 @@ from pathlib import Path
 from unittest import mock
 
 from tinykv import build, compiler_errors, compiler_rules
-from tinykv.console import Failure
+from tinykv.build_failure import CompileError
 from tinykv.workspace import EDITABLE
 
 from .grade.test_grader import GradeTest
@@ -104,7 +104,7 @@ class CompilerErrorsTest(GradeTest):
 
     def test_the_report_has_the_sentence_below_the_error(self):
         self.tasks("passes")
-        self.build.side_effect = Failure("failed", PUSH_BACK.replace("a.cc", f"{self.root}/a.cc"))
+        self.build.side_effect = CompileError("", PUSH_BACK.replace("a.cc", f"{self.root}/a.cc"))
         report = self.grade()
         self.assertRegex(
             report.compiler_output["grade-1"], r"construct_at.*\n\na\.cc:2: a `Command`"

@@ -62,6 +62,7 @@ class SetupTest(ScratchTest):
         patch.start()
         self.addCleanup(patch.stop)
         self.become(user=0)
+        self.enterContext(mock.patch.object(setup, "has_terminal", return_value=False))
 
     def become(self, user: int) -> None:
         patch = mock.patch("os.geteuid", return_value=user)
@@ -127,12 +128,24 @@ class SetupTest(ScratchTest):
     def test_a_user_without_sudo_gets_the_command(self) -> None:
         self.become(user=1000)
         self.program("apt-get", APT_GET)
-        for sudo in (None, SUDO_THAT_ASKS):
+        for sudo, shell in ((None, "su -l"), (SUDO_THAT_ASKS, "sudo sh")):
             if sudo:
                 self.program("sudo", sudo)
-            with self.assertRaisesRegex(Failure, "run: sudo sh -c 'apt-get update && .* new'"):
+            with self.assertRaisesRegex(Failure, f":\n  {shell} -c 'apt-get update; .* new'$"):
                 self.ensure("new")
         self.assertEqual(self.log.read_text(), "")
+
+    def test_in_a_terminal_sudo_may_ask_but_not_for_an_optional_package(self) -> None:
+        self.become(user=1000)
+        self.enterContext(mock.patch.object(setup, "has_terminal", return_value=True))
+        self.enterContext(contextlib.redirect_stderr(io.StringIO()))
+        self.program("apt-get", APT_GET)
+        self.program("sudo", "#!/bin/sh\nexit 1\n")
+        self.assertRaisesRegex(Failure, "installing needs root", self.ensure, "new")
+        self.program("sudo", '#!/bin/sh\n[ "$1" != -n ] && exec "$@"\n')
+        self.assertEqual(self.ensure("mold"), "")
+        self.ensure("new")
+        self.assertEqual(self.installed.read_text().split(), ["here", "new"])
 
     def test_a_user_without_sudo_needs_no_optional_package(self) -> None:
         self.become(user=1000)

@@ -6,13 +6,13 @@ import contextlib
 import fcntl
 import os
 import re
+import shlex
 import shutil
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from . import compiler_errors, packages, prefixes, setup, solution
-from .console import Failure, Step, UsageError, did_you_mean, say
-from .files import files_of_student
+from . import build_failure, compiler_errors, dates, machine, packages, prefixes, setup, solution
+from .console import Failure, MachineFault, Step, UsageError, did_you_mean, say
 from .flags import Parser
 from .process import capture, cores, follow
 from .workspace import Workspace, shown
@@ -45,9 +45,6 @@ FROM_BUILD_FOLDER = re.compile(r"(?<![\w./-])\.\./\.\./(?=\w)")
 
 # CMakeCache.txt has such a line for each program and library.
 FOUND_PATH = re.compile(r"^[^=\n]+:(?:FILE)?PATH=(/.*)$", re.MULTILINE)
-
-# If a build fails, show only the first lines of its output, because the first error matters most.
-DETAILS_LINES_MAX = 150
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -100,6 +97,7 @@ def build(workspace: Workspace, preset: str, targets: Sequence[str] = (), name: 
     """Installs missing packages and compiles `targets` of a preset, by default all.
 
     The output calls them `name`, or else lists them.
+    Errors: CompileError for the user's code, MachineFault, and Failure if neither is certain.
     """
     setup.ensure(packages_for(preset))
     if (found := NEEDS_CCACHE_IN_PATH.search(str(workspace.root))) and not shutil.which("ccache"):
@@ -108,14 +106,15 @@ def build(workspace: Workspace, preset: str, targets: Sequence[str] = (), name: 
             " install ccache, or move the folder"
         )
     configure(workspace, preset)
-    with locked(workspace.build(preset)):
-        touch_replaced_files(workspace, preset)
-        before = times_of_saves(workspace)
+    folder = workspace.build(preset)
+    with locked(folder), machine.explaining(folder):
+        dates.touch_changed_files(workspace, folder)
+        before = dates.times_of_saves(workspace)
         try:
             compile_targets(workspace, preset, targets, name)
         finally:
-            if saves := times_of_saves(workspace) - before:
-                backdate_objects(workspace.build(preset), min(saves))
+            if saves := dates.times_of_saves(workspace) - before:
+                dates.backdate_objects(folder, min(saves))
 
 
 @contextlib.contextmanager
@@ -133,42 +132,8 @@ def locked(folder: Path) -> Iterator[None]:
         yield
 
 
-def times_of_saves(workspace: Workspace) -> set[int]:
-    """Returns when the student's files were last written."""
-    found = set()
-    for name in files_of_student(workspace):
-        with contextlib.suppress(OSError):  # An editor is replacing the file.
-            found.add((workspace.root / name).stat().st_mtime_ns)
-    return found
-
-
-def backdate_objects(folder: Path, saved_ns: int) -> None:
-    """Makes all objects older than a file that was saved during the build.
-
-    The compiler may have read that file before the save. But it wrote its object afterwards, so
-    ninja would take the object for up to date, and the student's change would be lost.
-    """
-    for file in folder.rglob("*.o"):
-        with contextlib.suppress(OSError):
-            if file.stat().st_mtime_ns >= saved_ns:
-                os.utime(file, ns=(saved_ns - 1, saved_ns - 1))
-
-
-def touch_replaced_files(workspace: Workspace, preset: str) -> None:
-    """Makes ninja notice the student's files that were replaced by older ones since the last build.
-
-    Ninja compares only the time of the last write, which mv, cp -p and unzip take from the old file.
-    """
-    for name in files_of_student(workspace):
-        with contextlib.suppress(OSError):  # There was no build yet, or the file is read-only.
-            built = (workspace.build(preset) / ".ninja_log").stat().st_ctime_ns
-            times = (workspace.root / name).stat()
-            if times.st_mtime_ns <= built < times.st_ctime_ns:
-                os.utime(workspace.root / name)
-
-
 def check_path(root: Path) -> None:
-    """Refuses a folder in which the build cannot work. Errors: Failure."""
+    """Refuses a folder in which the build cannot work. Errors: MachineFault."""
     path = str(root)
     if found := IMPOSSIBLE_IN_PATH.search(path):
         fault = repr(found[0])
@@ -176,7 +141,7 @@ def check_path(root: Path) -> None:
         fault = "a square bracket without its partner"
     else:
         return
-    raise Failure(
+    raise MachineFault(
         f"the build tools cannot work in {path}, because this path contains {fault};"
         " rename or move the folder"
     )
@@ -210,9 +175,30 @@ def configure(workspace: Workspace, preset: str) -> None:
 
     Ninja notices all other changes itself.
     """
-    if is_configured(workspace, preset):
-        return
     check_path(workspace.root)
+    check_tools()
+    folder = workspace.build(preset)
+    with machine.explaining(folder):
+        folder.mkdir(parents=True, exist_ok=True)
+        dates.repair_future(workspace, folder)
+        if not is_configured(workspace, preset):
+            run_cmake(workspace, preset)
+            dates.repair_future(workspace, folder)  # Only now are all inputs of CMake known.
+
+
+def check_tools() -> None:
+    """Raises a MachineFault if a tool is missing. That happens only where nothing installs it."""
+    for tool in ("cmake", "ninja"):
+        if shutil.which(tool) is None:
+            raise MachineFault(
+                f'{tool} is missing. Install it, or see "Without root or apt" in '
+                "docs/book/setup.md. If you have made that environment, activate it",
+                command="micromamba activate tinykv",
+            )
+
+
+def run_cmake(workspace: Workspace, preset: str) -> None:
+    """Configures a preset from the beginning. Errors: Failure, usually a MachineFault."""
     command = ["cmake", "--fresh", "--preset", preset]
     if preset.startswith("fuzz") and not shutil.which("clang++-16"):
         command.append("-DCMAKE_CXX_COMPILER=clang++")
@@ -221,13 +207,19 @@ def configure(workspace: Workspace, preset: str) -> None:
     with Step(f"configuring {preset}"):
         status, output = capture(command, cwd=workspace.root, env={"PATH": prefixes.search_path()})
         if status != 0:
-            remedy = "see above. If a library is missing, run ./tinykv setup"
+            build_failure.check_machine(workspace, workspace.build(preset), output)
+            message = f"cmake could not configure the preset {preset}; see above. "
             if unwanted:
-                remedy += (
-                    f". The libraries of conda or Homebrew in {' and '.join(unwanted)} are not "
-                    'used; see "Without root or apt" in docs/book/setup.md'
+                message += (
+                    f"The libraries of conda or Homebrew in {' and '.join(unwanted)} are not "
+                    'used; see "Without root or apt" in docs/book/setup.md. '
                 )
-            raise Failure(f"cmake could not configure the preset {preset}; {remedy}", output)
+            raise MachineFault(
+                f"{message}If you have changed a CMake file, undo that. If a tool or a library is "
+                "missing, run",
+                output,
+                command=f"{shlex.quote(str(workspace.root / 'tinykv'))} setup",
+            )
     stamp(workspace, preset).touch()
 
 
@@ -268,7 +260,7 @@ def relative(text: str, root: Path) -> str:
 def compile_targets(
     workspace: Workspace, preset: str, targets: Sequence[str], name: str = ""
 ) -> None:
-    """Runs ninja. Errors: Failure with the compiler output."""
+    """Runs ninja. Errors: those of build()."""
     folder = workspace.build(preset)
     command = ["cmake", "--build", folder, "--parallel", str(cores())]
     if targets:
@@ -288,13 +280,10 @@ def compile_targets(
 
         environment = {"NINJA_STATUS": "[%f/%t] ", **cache_settings(workspace)}
         environment["PATH"] = prefixes.search_path()
-        status = follow(command, on_line, cwd=workspace.root, env=environment)
-        if status != 0:
-            where = shown(folder)
-            # The warnings of earlier steps could fill all lines that are shown.
-            first = next((n for n, line in enumerate(said) if line.startswith("FAILED: ")), 0)
-            details = shortened(said[first:])
-            raise Failure(f"the {preset} build in {where} failed; see above", details)
+        environment["LANGUAGE"] = "C"  # A translated compiler would not call an error "error".
+        kills = machine.oom_kills()
+        if follow(command, on_line, cwd=workspace.root, env=environment) != 0:
+            raise build_failure.of_build(workspace, folder, said, machine.oom_kills() - kills)
         step.result("up to date" if steps == 0 else f"{steps} steps")
     for line in said:  # Warnings of cmake or the linker.
         print(line)
@@ -305,11 +294,3 @@ def compile_targets(
 def cache_settings(workspace: Workspace) -> dict[str, str]:
     """Returns variables that let ccache share results between copies of the tree."""
     return {"CCACHE_BASEDIR": str(workspace.root), "CCACHE_NOHASHDIR": "1"}
-
-
-def shortened(lines: Sequence[str]) -> str:
-    """Returns the first lines of a long output, and how many lines are left out."""
-    if len(lines) <= DETAILS_LINES_MAX:
-        return "\n".join(lines)
-    rest = len(lines) - DETAILS_LINES_MAX
-    return "\n".join([*lines[:DETAILS_LINES_MAX], f"… and {rest} lines more"])

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NoReturn
 
+from . import machine
 from .console import BOLD, Failure, UsageError, colour, did_you_mean, report, say, warn
 from .flags import Parser
 from .git import git
@@ -166,7 +167,7 @@ def exit_status_of(work: Callable[[], int]) -> int:
         return 1
     except OSError as error:
         where = f"{error.filename}: " if error.filename else ""
-        report(Failure(f"{where}{error.strerror or error}"))
+        report(machine.fault_of(error) or Failure(f"{where}{error.strerror or error}"))
         return 1
 
 
@@ -231,10 +232,13 @@ def first_command(workspace: Workspace) -> str:
     """Returns the command to begin with. One part gives a verdict much sooner than all parts."""
     if not workspace.is_handout:
         return "./tinykv up"
-    from .grade import points  # Most commands start faster without this module.
+    from . import course  # Most commands start faster without these modules.
+    from .grade import points
 
     try:
-        parts = points.load(workspace).parts
+        parts = list(points.load(workspace).parts)
+        if course.of(workspace).own_engine:  # No stage can pass before the engine works.
+            parts.sort(key=lambda part: part.id[0].isdigit())
     except Failure:
         return "./tinykv grade"  # That command explains what is wrong.
     return f"./tinykv grade {parts[0].id}" if parts else "./tinykv up"

@@ -30,6 +30,16 @@ class UsageError(Failure):
     exit_code = 2
 
 
+class MachineFault(Failure):
+    """The cause is this machine, and not the user's code, so no task may get a verdict for it.
+
+    `command` repairs the problem or shows it. It gets a line of its own, so that it can be pasted.
+    """
+
+    def __init__(self, message: str, details: str = "", *, command: str = "") -> None:
+        super().__init__(f"{message}:\n  {command}" if command else message, details)
+
+
 def say(line: str = "") -> None:
     """Prints one line of a result."""
     print(line, flush=True)

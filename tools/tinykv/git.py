@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shlex
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,18 @@ from . import packages, setup
 
 # Git sets these variables for its hooks. They would make git() use the wrong repository.
 VARIABLES = {"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_PREFIX"}
+
+
+def advice_for_missing(root: Path, name: str) -> str:
+    """Says how a student gets a deleted file back. A command has a line of its own."""
+    begin = f"{name} is missing"
+    # This commit has the file, unless it has deleted it.
+    last = git(root, "rev-list", "-1", "HEAD", "--", name).stdout[:10]
+    for commit in (last, f"{last}~") if last else ():
+        if git(root, "cat-file", "-e", f"{commit}:./{name}").returncode == 0:
+            words = ["git", "-C", str(root), "restore", "--source", commit, "--", name]
+            return f"{begin}. To get its last committed version back, run:\n  {shlex.join(words)}"
+    return f"{begin}, and git has no version of it. Copy it from the hand-out that you have got"
 
 
 def git(

@@ -17,6 +17,7 @@ from . import cpp_text
 from .console import Failure, UsageError, say
 from .files import files_of_student
 from .flags import Parser
+from .git import advice_for_missing
 from .grade import points
 from .workspace import STUBS, Workspace
 
@@ -72,7 +73,12 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     stub = stub_of(workspace, hole)
     names = [name for name in files_of_student(workspace) if (workspace.root / name).is_file()]
     texts = {name: read(workspace.root / name)[0] for name in names}
-    body = body_of(stub, texts)
+    try:
+        body = body_of(stub, texts)
+    except Failure:
+        if stub.file in texts:
+            raise
+        raise Failure(advice_for_missing(workspace.root, stub.file)) from None
     text = texts[body.file]
     if statements(text[body.begin : body.end]) == statements(stub.body):
         line = cpp_text.line_of(text, text.index("YourCodeHere", body.begin))
@@ -168,7 +174,11 @@ def body_of(stub: Stub, texts: Mapping[str, str]) -> Body:
     if closing_brace(f"{code}}}", 0) != len(code):
         raise Failure(f"the braces in {file} do not match; repair them first. Nothing has changed")
     if not chosen:
-        raise Failure(f"cannot find the function {stub.name}, which was in {stub.file}")
+        raise Failure(
+            f"cannot find the function {stub.name}, which was in {stub.file}. Write it again with "
+            f"an empty body, and repeat your command. To see its earlier versions, run:\n"
+            f"  git log -p -- {stub.file}"
+        )
     if len(chosen) > 1:
         places = [f"{one.file}:{cpp_text.line_of(texts[one.file], one.begin)}" for one in chosen]
         raise Failure(f"{stub.name} is at {' and '.join(places)}; rename all but the hole's own")

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import os
 import platform
+import shlex
 import shutil
 import subprocess
+import sys
 from collections.abc import Iterable, Sequence
 
 from . import packages, prefixes
-from .console import Failure, Step, say
+from .console import MachineFault, Step, say
 from .flags import Parser
 from .process import capture, follow
 from .workspace import Workspace
@@ -82,14 +84,14 @@ def has_own_libraries() -> bool:
 
 
 def check_system() -> None:
-    """Raises a Failure if the packages of this system cannot build the project."""
+    """Raises a MachineFault if the packages of this system cannot build the project."""
     try:
         system = platform.freedesktop_os_release()
     except OSError:
         return
     # Linux Mint and others name the Ubuntu that they are made from.
     if (system.get("UBUNTU_CODENAME") or system.get("VERSION_CODENAME")) in OLD_SYSTEMS:
-        raise Failure(
+        raise MachineFault(
             f"the compiler and the libraries of {system['PRETTY_NAME']} are too old. Install "
             "micromamba, run 'micromamba create -y -f environment.yml' and 'micromamba activate "
             'tinykv\', and repeat your command; see "Without root or apt" in docs/book/setup.md'
@@ -106,7 +108,7 @@ def ensure(wanted: dict[str, str]) -> None:
         return
     provided = packages.BUILD if has_own_libraries() else {}
     absent = [name for name in missing(wanted) if name not in provided]
-    if not absent or (set(absent) <= packages.OPTIONAL and root_prefix() is None):
+    if not absent or (set(absent) <= packages.OPTIONAL and root_prefix(may_ask=False) is None):
         return
     if any(name.startswith("lib") and name in packages.BUILD for name in absent):
         check_system()
@@ -120,7 +122,7 @@ def missing(wanted: Iterable[str]) -> list[str]:
     """Returns the packages that are not installed, in the given order."""
     if shutil.which("dpkg-query") is None:
         names = " ".join(wanted)
-        raise Failure(
+        raise MachineFault(
             "dpkg-query is missing: packages can be installed only on Debian and Ubuntu. On other "
             f"systems, install the equivalents of these packages yourself: {names}"
         )
@@ -132,13 +134,18 @@ def missing(wanted: Iterable[str]) -> list[str]:
 
 
 def install(names: list[str]) -> None:
-    """Installs packages with apt-get. Errors: Failure with the command to run by hand."""
-    by_hand = f"apt-get update && apt-get install -y --no-install-recommends {' '.join(names)}"
+    """Installs packages with apt-get. Errors: MachineFault with the command to run by hand."""
     if shutil.which("apt-get") is None:
-        raise Failure(f"apt-get is missing; install these packages by hand: {' '.join(names)}")
+        raise MachineFault(f"apt-get is missing; install these packages by hand: {' '.join(names)}")
+    script = f"apt-get update; apt-get install -y --no-install-recommends {' '.join(names)}"
+    by_hand = as_root(script)
     prefix = root_prefix()
     if prefix is None:
-        raise Failure(f"installing needs root; run: sudo sh -c '{by_hand}'")
+        raise MachineFault(
+            'installing needs root. If you cannot become root, see "Without root or apt" in '
+            "docs/book/setup.md. Otherwise, run this in a terminal, and then repeat your command",
+            command=by_hand,
+        )
     output: list[str] = []
     with Step("reading the package lists"):
         # The update also fails if only one source is unreachable. Ignore that: the installation
@@ -153,17 +160,42 @@ def install(names: list[str]) -> None:
             step.progress(line)
 
         if follow(command, on_line) != 0:
-            raise Failure(f"apt-get failed; to try by hand: {by_hand}", "\n".join(output[-40:]))
+            message = "apt-get failed; see above, and check your network. To try it by hand, run"
+            raise MachineFault(message, "\n".join(output[-40:]), command=by_hand)
     if absent := missing(names):
-        raise Failure(
-            f"apt-get succeeded, but these packages are still missing: {' '.join(absent)}"
-        )
+        message = f"apt-get succeeded, but these packages are still missing: {' '.join(absent)}"
+        raise MachineFault(f"{message}. To try it by hand, run", command=by_hand)
 
 
-def root_prefix() -> list[str] | None:
-    """Returns the prefix for running a command as root, or None if that is impossible."""
+def as_root(script: str) -> str:
+    """Returns the command with which this user runs a script of the shell as root."""
+    if os.geteuid() == 0:
+        return script
+    # Debian installs no sudo if root has got a password.
+    return f"{'sudo sh' if shutil.which('sudo') else 'su -l'} -c {shlex.quote(script)}"
+
+
+def root_prefix(*, may_ask: bool = True) -> list[str] | None:
+    """Returns the prefix for running a command as root, or None if that is impossible.
+
+    With `may_ask`, sudo may ask for its password in a terminal.
+    """
     if os.geteuid() == 0:
         return []
-    if shutil.which("sudo") and capture(["sudo", "-n", "true"])[0] == 0:
+    if shutil.which("sudo") is None:
+        return None
+    if capture(["sudo", "-n", "true"])[0] == 0:
         return ["sudo", "-n"]
-    return None
+    if not may_ask or not has_terminal():
+        return None
+    print("installing needs root, so sudo asks for your password", file=sys.stderr, flush=True)
+    # Without -n, sudo can ask again if it is set to forget the password.
+    return ["sudo"] if subprocess.run(["sudo", "true"], check=False).returncode == 0 else None
+
+
+def has_terminal() -> bool:
+    """Returns whether a user can type an answer. A job in the background would stop instead."""
+    try:
+        return os.tcgetpgrp(0) == os.getpgrp()
+    except OSError:
+        return False

@@ -20,7 +20,7 @@ from typing import Any
 
 from . import build, check_runner, sanitizers, setup
 from .check_runner import Check
-from .console import Failure, report, say
+from .console import Failure, MachineFault, report, say
 from .course import Course
 from .flags import Parser
 from .grade import points
@@ -84,7 +84,7 @@ def run(
     """Runs the programs with one of `labels`. Without labels, runs `sets` of the preset release,
     or all programs of another preset.
 
-    The last line that it prints is "N passed, N failed".
+    The last line that it prints is "N passed, N failed". Errors: MachineFault.
     """
     total = Tally()
     try:
@@ -100,6 +100,8 @@ def run(
                 run_quick_checks(workspace, total, before_slow=SLOW in sets)
             if SLOW in sets:
                 run_slow_checks(workspace, total)
+    except MachineFault:
+        raise
     except Failure as failure:
         report(failure)
         total.failed.append(FailedCase(f"./tinykv test --preset {preset}", str(failure)))
@@ -271,6 +273,8 @@ def run_graders(workspace: Workspace, options: Options | None = None) -> Tally:
     try:
         points.check_holes(workspace, points.load(workspace))
         graded = grade(workspace, options or Options(), quiet=False)
+    except MachineFault:
+        raise
     except Failure as failure:
         counted.failed.append(FailedCase(f"grade: {points.MANIFEST}", str(failure)))
         return counted

@@ -16,8 +16,8 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from tinykv.classroom import autograde
-from tinykv.classroom.archives import ARCHIVE, Files, MachineFault
-from tinykv.console import Failure
+from tinykv.classroom.archives import ARCHIVE, Files
+from tinykv.console import Failure, MachineFault
 from tinykv.grade.report import printable
 from tinykv.workspace import Workspace
 

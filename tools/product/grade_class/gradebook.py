@@ -77,6 +77,7 @@ class Row:
     is_decided: bool = False
     extras: Sequence[Extra] = ()
     is_confirmed: bool = False  # The mark has not changed since the decision.
+    may_be_of_machine: bool = False  # The machine may be the cause that there is no report.
 
     @property
     def graded_points(self) -> float:
@@ -104,9 +105,14 @@ class Row:
         return rounded(total(self.marks)[1] + sum(one.max_points for one in self.extras))
 
     @property
+    def has_result(self) -> bool:
+        """Whether the graders have given points. A failed download or machine is no mark of 0."""
+        return self.status != MISSING and not self.may_be_of_machine
+
+    @property
     def has_mark(self) -> bool:
-        """Whether there is a mark. A failed download must not look like a mark of 0."""
-        return self.status != MISSING or self.override is not None
+        """Whether there is a mark."""
+        return self.has_result or self.override is not None
 
     @property
     def lacks_extras(self) -> bool:
@@ -171,8 +177,8 @@ def as_csv(rows: Sequence[Row]) -> str:
     for row in rows:
         by_part = [total([one for one in row.marks if one.task.part == part])[0] for part in parts]
         numbers: list[object] = [row.points if row.has_mark else "", row.max_points]
-        numbers += by_part if row.status != MISSING else ["" for _ in parts]
-        lateness = [row.late_days, total(row.marks)[0]] if row.status != MISSING else ["", ""]
+        numbers += by_part if row.has_result else ["" for _ in parts]
+        lateness = [row.late_days, total(row.marks)[0]] if row.has_result else ["", ""]
         cells = [as_text(row.student.id), as_text(row.student.name), row.status, *numbers]
         cells += [row.version, row.processor_seconds, as_text(shortened(row.all_notes, 1000))]
         cells += [shown_time(row.deadline) if row.deadline else "", *lateness, row.hours_late]
@@ -186,7 +192,7 @@ def decided_cells(row: Row, rows: Sequence[Row]) -> list[tuple[str, object]]:
         (f"{one.title} points", "" if one.mark is None else one.points) for one in row.extras
     ]
     if any(one.student.override for one in rows):
-        cells.append(("points_before_override", row.computed_points if row.run else ""))
+        cells.append(("points_before_override", row.computed_points if row.has_result else ""))
         cells.append(("override", row.student.override if row.override is None else row.points))
         cells.append(("reason", as_text(row.student.reason)))
     return cells

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Sequence
 from concurrent.futures import as_completed
 from pathlib import Path, PurePosixPath
 
-from tinykv import course
+from tinykv import course, machine
 from tinykv.classroom import autograde, layout, sandbox
 from tinykv.classroom import kit as kits
 from tinykv.classroom.autograde import Solution
@@ -192,6 +192,8 @@ class Grading:
             graded = autograde.grade(
                 kit, solution, self.parts, self._seed_base, self._limits, stop=self._stop
             )
+            if graded.may_be_of_machine:  # No student's code can fill this disk.
+                machine.check_space(Path(folder), sandbox.OUTPUT_BYTES_MAX)
         is_repository = (self.release.root / ".git").exists()
         commit = git(self.release.root, "rev-parse", "HEAD").stdout.strip() if is_repository else ""
         inputs = (self._seed_base, self._limits.memory_bytes, self._limits.seconds)

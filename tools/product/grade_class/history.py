@@ -8,8 +8,8 @@ import subprocess
 from functools import cached_property, partial
 from pathlib import Path
 
-from tinykv.classroom.archives import Files, MachineFault, relative
-from tinykv.console import Failure
+from tinykv.classroom.archives import Files, relative
+from tinykv.console import Failure, MachineFault
 from tinykv.git import VARIABLES, git
 from tinykv.grade.report import printable
 

@@ -19,13 +19,14 @@ from pathlib import Path
 from typing import Any
 
 from tinykv.classroom.autograde import Graded, Solution
+from tinykv.classroom.inside import CHECKS_MACHINE
 from tinykv.console import Failure
 from tinykv.files import walked, write_atomically
 from tinykv.workspace import shown
 
 FORMAT = 1
 
-# The compiler and ./tinykv grade say this, for example if the machine has run out of memory.
+# In the graders of releases up to 1.1.0, only these words show that the machine has killed a process.
 KILLED = ("Killed signal terminated program", "died of SIGKILL")
 
 
@@ -105,7 +106,13 @@ class Run:
     @property
     def is_disturbed(self) -> bool:
         """Whether the machine may have caused the result, so that it must not become final."""
-        return bool(self.graded.trouble) or any(sign in self.graded.report for sign in KILLED)
+        return bool(self.graded.trouble) or self.is_killed
+
+    @property
+    def is_killed(self) -> bool:
+        """Whether the graders of an older release have given a verdict for a killed process."""
+        report = self.graded.report
+        return any(sign in report for sign in KILLED) and CHECKS_MACHINE not in json.loads(report)
 
 
 class Ledger:

@@ -39,18 +39,20 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
     for late_days, version, run in grading.results(one):
         if not run:
             continue
-        graded = grading.ledger.run(run).graded
+        graded, is_killed = grading.ledger.run(run).graded, grading.ledger.run(run).is_killed
         kept = one.collections_with(version, late_days)
         replaces = [each.replaces for each in kept if each.replaces]
         remarks = [*one.remarks, *([] if grading.ledger.has_files(version.digest) else [NOT_KEPT])]
         due = next(slot.due for slot in one.slots if slot.late_days == late_days)
         dates = [each.doubt(version.commit, due) for each in kept]
         doubts = [*flags_in(graded), *(dates[:1] if all(dates) else [])]
-        notes = [trouble_in(graded), *one.notes_on(version), *replaces[:1], *version.notes]
+        trouble = DISTURBED if is_killed else trouble_in(graded)
+        notes = [trouble, *one.notes_on(version), *replaces[:1], *version.notes]
         rows.append(
             replace(
                 common,
-                status=gradebook.FAILED if graded.trouble else gradebook.GRADED,
+                status=gradebook.FAILED if trouble else gradebook.GRADED,
+                may_be_of_machine=is_killed or graded.may_be_of_machine,
                 marks=grading.marks(run),
                 notes=list(filter(None, notes)),
                 version=version.commit,
@@ -66,6 +68,8 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
     if not rows:
         return common
     best = max(rows, key=lambda row: (row.graded_points, row.status == gradebook.GRADED))
+    # A version that the machine has kept from its points may be better than all others.
+    best = next((row for row in rows if row.may_be_of_machine and could_win(row, best)), best)
     others = [
         f"{f'commit {row.version[:10]}' if row.version else 'another upload'} was graded too, "
         f"and would give {row.graded_points} points for the code"
@@ -76,6 +80,11 @@ def row_of(one: Collected, grading: Grading, policy: Policy) -> Row:
     if is_disturbed and best.status == gradebook.GRADED:
         best = replace(best, remarks=[*best.remarks, DISTURBED])
     return replace(best, notes=[*best.notes, *others])
+
+
+def could_win(row: Row, best: Row) -> bool:
+    """Returns whether a version would beat the best one if it passed all tasks."""
+    return total(row.marks)[1] * (100 - row.penalty) > best.graded_points * 100
 
 
 def flags_in(graded: Graded) -> list[str]:
@@ -95,6 +104,8 @@ def feedback(row: Row, grading: Grading) -> str:
     if row.status == gradebook.MISSING:
         return "\n".join([*(lines if row.has_mark else []), f"Not graded: {row.notes[0]}\n"])
     graded = grading.ledger.run(row.run).graded
+    if not row.has_mark:
+        return "\n\n".join(filter(None, [f"Not graded: {row.notes[0]}", graded.text])) + "\n"
     earned, possible = total(row.marks)
     lines += [f"commit {row.version}"] if row.version else []
     report = json.loads(graded.report or "{}")

@@ -1,7 +1,7 @@
 """Imitates the flags and events of a grader program, with one task for each kind of result.
 
-The environment variable FAKE_GRADER changes --list: "deaf" makes it fail, "more" adds an unknown
-task, "less" omits a task.
+The environment variable FAKE_GRADER changes --list: "deaf" and "unloaded" make it fail, "more"
+adds an unknown task, "less" omits a task.
 """
 
 import json
@@ -304,6 +304,8 @@ def list_tasks():
     mood = os.environ.get("FAKE_GRADER")
     if mood == "deaf":
         sys.exit("cannot open libsomething.so")
+    if mood == "unloaded":
+        sys.exit(127)
     names = list(TASKS)
     if mood == "more":
         names.append("secret")

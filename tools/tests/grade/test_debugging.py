@@ -11,6 +11,7 @@ import subprocess
 from unittest import mock
 
 from tinykv import cli
+from tinykv.build_failure import CompileError
 from tinykv.console import Failure, UsageError
 from tinykv.grade import debug, task_process
 from tinykv.play.command import PORT
@@ -80,19 +81,11 @@ class MessagesTest(CommandLineTest):
 
     def test_paths_of_the_compiler_begin_at_the_root(self):
         output = "In file included from ../../s/a.cc:1:\n../../s/a.h:2:3: error: what?"
-        self.build.side_effect = Failure("the build failed", output)
+        self.build.side_effect = CompileError("the build failed", output)
         self.tasks("passes")
         out = self.run_command("grade")
         self.assertIn("  In file included from s/a.cc:1:\n  s/a.h:2:3: error: what?\n", out)
         self.assertIn("Next step: repair the compiler error at s/a.h:2:3\n", out)
-
-    def test_a_build_folder_of_another_user_is_no_compiler_error(self):
-        self.tasks("passes")
-        for error in (Failure("cmake could not configure", "CMake Error"), PermissionError()):
-            self.build.side_effect = error
-            with mock.patch.object(os, "access", lambda path, _: path.name != "bin"):
-                with self.assertRaisesRegex(Failure, "may not write to .*build/release/bin.*chown"):
-                    self.grade()
 
     def test_the_first_command_of_a_hand_out_grades_one_part(self):
         self.tasks("passes")

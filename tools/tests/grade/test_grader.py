@@ -12,8 +12,9 @@ from pathlib import Path
 from unittest import mock
 
 from tinykv import cli
+from tinykv.build_failure import CompileError
 from tinykv.cluster.state import birth
-from tinykv.console import Failure, UsageError
+from tinykv.console import Failure, MachineFault, UsageError
 from tinykv.grade import export, points, task_process, verdicts
 from tinykv.grade.grader import Options, grade
 from tinykv.grade.report import show
@@ -245,7 +246,7 @@ class SeedsTest(GradeTest):
 class FailsClosedTest(GradeTest):
     def test_a_build_that_fails_leaves_no_task_built(self) -> None:
         output = "FAILED: a.o\na.cc: In function 'f':\na.cc:1:2: error: what?\nninja: build stopped"
-        self.build.side_effect = Failure("the release build failed", f"{self.root}/x.cc\n{output}")
+        self.build.side_effect = CompileError("the build failed", f"{self.root}/x.cc\n{output}")
         self.tasks("passes", "wrong")
         report = self.grade()
         self.assertEqual([task.verdict for task in report.tasks], ["not built"] * 2)
@@ -299,13 +300,13 @@ class FailsClosedTest(GradeTest):
             (task,) = self.grade().tasks
         self.assertEqual(task.verdict, "not run")
         self.assertIn("cannot open libsomething.so", task.sentence)
+        with mock.patch.dict(os.environ, FAKE_GRADER="unloaded"):
+            self.assertRaisesRegex(MachineFault, "a library is missing", self.grade)
 
     def test_a_program_that_is_missing_runs_none(self) -> None:
         self.tasks("passes")
         self.grader.unlink()
-        (task,) = self.grade().tasks
-        self.assertEqual(task.verdict, "not run")
-        self.assertEqual(task.sentence, "grade-1 cannot be started: No such file or directory.")
+        self.assertRaisesRegex(MachineFault, "grade-1 cannot be started: No such file", self.grade)
 
     def test_a_broken_manifest_and_unknown_names_stop_it(self) -> None:
         with self.assertRaises(Failure):

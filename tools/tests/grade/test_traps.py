@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 from tinykv import holes
-from tinykv.console import Failure
+from tinykv.build_failure import CompileError
 from tinykv.files import listed
 from tinykv.grade import report, traps
 from tinykv.workspace import EDITABLE, here
@@ -63,7 +63,7 @@ class TrapsTest(GradeTest):
 
     def test_the_compilers_error_gets_the_line_of_the_list(self) -> None:
         self.file("a.cc", LIST)
-        self.build.side_effect = Failure("the release build failed", f"{self.root}/{ERROR}")
+        self.build.side_effect = CompileError("failed", f"{self.root}/{ERROR}")
         self.tasks("passes")
         output = self.grade().compiler_output["grade-1"]
         self.assertTrue(output.startswith(ERROR))

@@ -10,9 +10,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import asdict
 from pathlib import Path, PurePosixPath
 
-from .. import course, setup
+from .. import course, packages, setup
 from ..classroom import kit, layout
-from ..console import Failure, Step, UsageError, say
+from ..console import Failure, MachineFault, Step, UsageError, say
 from ..files import SOURCES, files_of_student, write_atomically
 from ..flags import Parser, seed
 from ..grade import points
@@ -99,10 +99,14 @@ def sources_of(release: Workspace, part: str, names: Iterable[str]) -> list[str]
 def planted_in_copy(trusted: Workspace, request: Request) -> list[Planted | None]:
     """Searches in a copy of the user's own tree, without a sandbox. Errors: Failure."""
     root = trusted.root / "build" / "checkoff"
+    setup.ensure(packages.BUILD)  # The search has no terminal in which sudo could ask.
     with kit.reserved(trusted), Step(f"planting a bug in a copy of the code, in {shown(root)}"):
         kit.copy(trusted, root, {})
         words = [sys.executable, *request.words]
         done = subprocess.run(words, cwd=root, input=b"", capture_output=True, check=False)
+        if done.returncode == plant.OF_MACHINE:
+            details = done.stderr.decode(errors="replace")
+            raise MachineFault("this machine has a problem; see above", details)
         if (found := plant.answers_in(done.stdout, b"")) is None:
             advice = f"see above, and try ./tinykv grade {request.part}"
             raise Failure(f"the search has failed; {advice}", done.stderr.decode(errors="replace"))

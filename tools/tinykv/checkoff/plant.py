@@ -14,8 +14,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 
 from .. import build, switches
+from ..build_failure import CompileError
 from ..classroom import inside
-from ..console import Failure, report
+from ..console import Failure, MachineFault, report
 from ..grade import points, verdicts
 from ..grade.grader import Runner
 from ..grade.points import Task
@@ -28,6 +29,7 @@ from .contracts import Contracts
 from .pages import Planted
 
 FILE = "tools/tinykv/checkoff/plant.py"
+OF_MACHINE = 3  # main() ends with this status after a MachineFault.
 PROGRAM = "import sys; sys.path[0] = 'tools'; from tinykv.checkoff.plant import main; main()"
 PRESET = "release"
 
@@ -64,7 +66,7 @@ def main() -> None:
             found = plant(here(), Request(**json.loads(sys.argv[1])))
         except Failure as failure:
             report(failure)
-            sys.exit(1)
+            sys.exit(OF_MACHINE if isinstance(failure, MachineFault) else 1)
     text = json.dumps([one and asdict(one) for one in found])
     sys.stdout.buffer.write(inside.signed(text.encode(), secret))
 
@@ -135,7 +137,7 @@ class Trials:
                     file.write_bytes(text.encode())
             try:
                 return build.build(self._workspace, PRESET, [self._program])
-            except Failure as failure:
+            except CompileError as failure:
                 output = failure.details or str(failure)
                 blamed = set(map(int, bugs.BLAMED.findall(output)))
                 if not blamed or not left or "planted-bug-none:" in first_error(output):

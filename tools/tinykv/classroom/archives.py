@@ -59,10 +59,6 @@ class Refused(Failure):
     """A submission exceeds a limit or leaves its folder, so no part of it is used."""
 
 
-class MachineFault(Failure):
-    """A submission was not read because of this machine. Another attempt may work."""
-
-
 class Files:
     """The files of one submission, by their relative paths. Errors of all methods: Failure."""
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import errno
 import hashlib
 import json
@@ -12,12 +13,12 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from .. import course
-from ..console import Failure, say
+from ..console import Failure, MachineFault, say
 from ..files import SOURCES
 from ..flags import Parser, seed, whole_number
 from ..grade import points
@@ -25,7 +26,7 @@ from ..grade.report import printable
 from ..workspace import HANDOUT, Workspace, shown
 from . import certificate, inside, layout, newest, sandbox
 from . import kit as kits
-from .archives import Files, MachineFault
+from .archives import Files
 from .kit import Kit
 from .marks import entries_of, flags_of, marks_of, total
 
@@ -43,6 +44,8 @@ BAD_NAME = (errno.EEXIST, errno.EILSEQ, errno.EISDIR, errno.ENAMETOOLONG, errno.
 REPORT_SECONDS = 20  # With --minutes, the tasks leave this time for their stacks and the report.
 
 UNSIGNED = "flagged: some code has written to the report of the graders"
+NO_REPORT = "the graders have left no report"
+OF_MACHINE = "the grading has stopped, probably because of the machine"
 
 # A grading may take this long to compile, in addition to the limits of all its tasks.
 BUILD_SECONDS_MAX = 1800
@@ -65,6 +68,11 @@ class Graded:
     text: str
     processor_seconds: float
     trouble: str
+
+    @property
+    def may_be_of_machine(self) -> bool:
+        """Whether there is no report, although the code has neither exceeded a limit nor forged."""
+        return self.trouble.startswith((NO_REPORT, OF_MACHINE))
 
 
 def parse(parser: Parser, words: Sequence[str]) -> argparse.Namespace:
@@ -118,18 +126,14 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
     if read.json:
         read.json.write_text("")  # If grading fails, no old result remains.
     with tempfile.TemporaryDirectory(prefix="tinykv-autograde-") as folder:
-        try:
+        with cause_in(read.json if read.with_cause else None):
             solution = solution_of(workspace, read.student, Path(folder), read.parts)
-        except Failure as failure:
-            if read.json and read.with_cause:
-                read.json.write_text(json.dumps({"trouble": f"Not graded: {failure}"}))
-            raise
         if claims:
             certificate.check_code(claims, solution.digest)
             if not claims.parts:
                 say("the certificate is for this code; only the instructor can confirm its mark")
                 return 0
-        with kits.reserved(workspace):
+        with cause_in(read.json if read.with_cause else None), kits.reserved(workspace):
             kit = checked_kit(workspace, read.parts, None if read.no_sandbox else limits)
             if end:
                 limits = replace(limits, seconds=max(end - time.monotonic(), 1))
@@ -144,6 +148,17 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         return 0 if certificate.confirms(claims, marks) else 1
     earned, possible = total(marks)
     return 0 if earned == possible else 1
+
+
+@contextlib.contextmanager
+def cause_in(file: Path | None) -> Iterator[None]:
+    """Writes the cause of a failure to the file of the report, if there is one."""
+    try:
+        yield
+    except (Failure, OSError) as failure:
+        if file:
+            file.write_text(json.dumps({"trouble": f"Not graded: {' '.join(str(failure).split())}"}))
+        raise
 
 
 def checked_kit(release: Workspace, parts: Sequence[str], limits: sandbox.Limits | None) -> Kit:
@@ -260,7 +275,8 @@ def grade(
     report = inside.verified(ran.stdout, secret) if secret else ran.stdout
     trouble = ran.trouble or (UNSIGNED if report is None and ran.stdout else "")
     if not trouble and entries_of(report or b"") is None:
-        trouble = "the graders have left no report"
+        cause = inside.cause_in(report) if secret and report else ""
+        trouble = f"{OF_MACHINE}: {cause}" if cause else NO_REPORT
     return Graded(
         "" if trouble or not report else report.decode(errors="replace"),
         "\n".join(map(printable, ran.stderr.decode(errors="replace").splitlines())),
@@ -272,5 +288,6 @@ def grade(
 def feedback(notes: Sequence[str], graded: Graded) -> str:
     """Returns the text for the student."""
     notes = [*flags_of(graded.report.encode()), *notes]
-    sections = ["\n".join(notes), graded.text, graded.trouble and f"No points: {graded.trouble}."]
+    none = "Not graded" if graded.may_be_of_machine else "No points"
+    sections = ["\n".join(notes), graded.text, graded.trouble and f"{none}: {graded.trouble}."]
     return "\n\n".join(filter(None, sections))

@@ -12,7 +12,9 @@ import hmac
 import io
 import json
 import sys
+from typing import Any
 
+from .. import console
 from ..cost import table
 from ..cost.measure import covered, measure
 from ..grade import export, report
@@ -27,6 +29,10 @@ FILE = "tools/tinykv/classroom/inside.py"
 PROGRAM = "import sys; sys.path[0] = 'tools'; from tinykv.classroom.inside import main; main()"
 
 PR_SET_DUMPABLE = 4
+CAUSE_LENGTH_MAX = 300
+
+# A report has this key if a problem of the machine would have stopped its grading.
+CHECKS_MACHINE = "checks_machine"
 
 
 def signed(content: bytes, secret: bytes) -> bytes:
@@ -48,10 +54,26 @@ def protected_secret() -> bytes:
     return sys.stdin.buffer.read()
 
 
+def cause_in(content: bytes) -> str:
+    """Returns in one line why main() has stopped without a report, or "" if it has not."""
+    cause = json.loads(content).get("cause", "").partition(". ")[0]  # The rest is advice.
+    return report.printable(" ".join(cause.split()))[:CAUSE_LENGTH_MAX]
+
+
 def main() -> None:
     """Takes SECONDS SEED_BASE PART…, where 0 seconds are no limit. Prints progress to stderr."""
     secret = protected_secret()
-    seconds, seed_base, parts = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]
+    try:
+        content = report_of(float(sys.argv[1]), int(sys.argv[2]), sys.argv[3:])
+    except console.Failure as failure:
+        console.report(failure)
+        content = {"cause": str(failure)}
+    text = json.dumps(content, indent=2, ensure_ascii=False) + "\n"
+    sys.stdout.buffer.write(signed(text.encode(errors="replace"), secret))
+
+
+def report_of(seconds: float, seed_base: int, parts: list[str]) -> dict[str, Any]:
+    """Grades, and returns the report. Errors: Failure."""
     guard = Guard()
     probe = Probe(here(), seed_base, guard)
     with contextlib.redirect_stdout(sys.stderr):
@@ -67,6 +89,5 @@ def main() -> None:
         with contextlib.redirect_stdout(io.StringIO()):
             guard.flags += list(probe.flags(graded.tasks))
     costs = {one.ladder.id: one.as_json() for one in measured}
-    content = {**json.loads(export.as_json(graded)), "flags": guard.flags, "costs": costs}
-    text = json.dumps(content, indent=2, ensure_ascii=False) + "\n"
-    sys.stdout.buffer.write(signed(text.encode(errors="replace"), secret))
+    more = {"flags": guard.flags, "costs": costs, CHECKS_MACHINE: True}
+    return {**json.loads(export.as_json(graded)), **more}

@@ -15,6 +15,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from .. import packages, setup
 from ..console import Failure, say
 from ..files import listed
 from ..flags import Parser, whole_number
@@ -91,6 +92,7 @@ def prepare(release: Workspace, parts: Sequence[str]) -> Kit:
     manifest = points.load(release)
     wanted = {task.part for task in manifest.chosen(parts, ())}
     root = release.root.resolve() / "build" / "kit"
+    setup.ensure(packages.BUILD)  # The build below has no terminal in which sudo could ask.
     if (root / USED).exists():
         shutil.rmtree(root)
     umask = os.umask(0o022)  # In a sandbox, another user reads the kit.

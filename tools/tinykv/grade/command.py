@@ -93,7 +93,6 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         parser.error(f"the preset {read.preset} cannot grade, because it excludes gRPC")
     if read.seed is not None and (read.seeds is not None or read.seed_base is not None):
         parser.error("--seed cannot be combined with --seeds or --seed-base")
-    build.check_path(workspace.root)  # Otherwise, this would look like a compiler error.
     options = Options(
         parts=read.parts,
         only=read.only,

@@ -7,21 +7,31 @@ from __future__ import annotations
 
 import contextlib
 import io
-import os
-import shlex
 import threading
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from .. import build, compiler_errors
+from .. import build, compiler_errors, machine
 from ..build import relative
-from ..console import Failure, Step, UsageError, did_you_mean, say
+from ..build_failure import CompileError
+from ..console import Failure, MachineFault, Step, UsageError, did_you_mean, say
 from ..gtest_report import MARKS, excerpt
 from ..process import thread_pool
-from ..workspace import Workspace, shown
-from . import advice, live, points, progress, replay, stack, task_process, traps, verdicts
+from ..workspace import Workspace
+from . import (
+    advice,
+    disturbance,
+    live,
+    points,
+    progress,
+    replay,
+    stack,
+    task_process,
+    traps,
+    verdicts,
+)
 from .book import Order
 from .causes import is_unexplained_crash
 from .guard import Guard, Key
@@ -125,7 +135,7 @@ def grade(
     """Builds the graders and runs the tasks. Unless `quiet`, prints the progress.
 
     With `hooks`, it begins with a quick pass and prints each verdict at once; see live.py.
-    Errors: UsageError for an unknown part or task, Failure for an invalid manifest.
+    Errors: UsageError for an unknown part or task, Failure for an invalid manifest, MachineFault.
     """
     manifest = points.load(workspace)
     tasks = [one for one in manifest.chosen(options.parts, options.only) if options.seeds_of(one)]
@@ -270,16 +280,11 @@ class Grader:
             self._refused[task] = Judgement(verdict, sentence)
 
     def _build(self, program: str) -> bool:
-        """Builds a program. Returns False if it does not compile. Errors: check_writable()."""
+        """Builds a program. Returns False if it does not compile. Errors: Failure."""
         try:
             build.build(self._workspace, self._options.preset, [program])
             return True
-        except PermissionError:
-            check_writable(self._workspace, self._options.preset)
-            raise
-        except Failure as failure:
-            if not self._options.guard:  # A sandbox may protect some folders on purpose.
-                check_writable(self._workspace, self._options.preset)
+        except CompileError as failure:
             whole = relative(failure.details or str(failure), self._workspace.root)
             output = first_errors(whole)
             hints = traps.about_compiler_error(self._workspace.root, output)
@@ -294,6 +299,8 @@ class Grader:
         wanted = self._manifest.tasks_of(program)
         try:
             there = self._listed(program)
+        except MachineFault:
+            raise
         except Failure as failure:
             self._refuse(program, verdicts.NOT_RUN, str(failure))
             return
@@ -312,9 +319,10 @@ class Grader:
     def _listed(self, program: str) -> list[str]:
         """Returns the tasks that a program lists. Errors: Failure if it does not list them."""
         limit = LIST_SECONDS_MAX * SLOWNESS[self._options.preset]
+        path = self._workspace.program(self._options.preset, program)
         try:
             ended = task_process.run(
-                [self._workspace.program(self._options.preset, program), "--list"],
+                [path, "--list"],
                 cwd=self._workspace.root,
                 limit_seconds=limit,
                 stop=self._stop,
@@ -322,16 +330,23 @@ class Grader:
                 limits=self._options.limits(),
             )
         except OSError as error:
-            raise Failure(f"{program} cannot be started: {error.strerror or error}.") from error
+            raise Failure(self._why_not_started(path, error)) from error
         if ended.over_limit or ended.status != 0:
+            disturbance.check_listing(path, ended, self._options.limits())
             why = "does not end" if ended.over_limit else verdicts.crash(ended)
             why = verdicts.excess(ended) if ended.excess else why
             last = ended.stderr.strip().splitlines()[-1:]
             raise Failure(" ".join([f"{program} --list fails: {why}", *last]))
         return ended.stdout.split()
 
+    def _why_not_started(self, program: Path, error: OSError) -> str:
+        """Raises a MachineFault, unless code under a guard may have damaged the program."""
+        if not self._options.guard or error.errno in (*machine.EXHAUSTED, *machine.NO_SPACE):
+            raise disturbance.not_started(program, error) from error
+        return f"{program.name} cannot be started: {error.strerror or error}."
+
     def _result(self, task: Task, seeds_max: int | None = None) -> TaskResult:
-        """Runs a task, unless it was refused. Errors: Unfinished, only with `seeds_max`."""
+        """Runs a task, unless it was refused. Errors: MachineFault; Unfinished with `seeds_max`."""
         result = TaskResult(
             task.id, task.part, task.title, verdicts.NOT_RUN, points=0, max_points=task.points
         )
@@ -349,13 +364,16 @@ class Grader:
             *(("--no-shrink",) if self._options.prints else ()),
         ]
         runner = Runner(self._workspace.root, self._stop, self._options)
+        kills = machine.oom_kills()
         try:
             judgement, ended = runner.run(
                 [path], task, seeds, flags=flags, key=key, seeds_max=seeds_max
             )
         except OSError as error:
-            sentence = f"{program} cannot be started: {error.strerror or error}."
+            sentence = self._why_not_started(path, error)
             return self._judged(result, Judgement(verdicts.NOT_RUN, sentence))
+        limits, kills = self._options.limits(task), machine.oom_kills() - kills
+        disturbance.check_failure(task.id, judgement.verdict, ended, limits, kills)
         if guard and key and judgement.verdict == verdicts.PASSED and judgement.key != key.secret:
             guard.flags.append(f"the pass of {task.id} was not reported by its grader")
             judgement = Judgement(verdicts.NOT_RUN, "It reports a pass without the grader's key.")
@@ -422,20 +440,6 @@ class Grader:
         if self._options.preset != Options.preset:
             words += ["--preset", self._options.preset]
         return " ".join(words)
-
-
-def check_writable(workspace: Workspace, preset: str) -> None:
-    """Raises a Failure if the user may not write to a folder of the build."""
-    build_folder, own = workspace.root / "build", workspace.build(preset)
-    folders = [Path(folder) for folder, _, _ in os.walk(own)]
-    folders = folders or [next(folder for folder in (own, *own.parents) if folder.exists())]
-    for folder in folders:
-        if not os.access(folder, os.W_OK):
-            top = shlex.quote(shown(build_folder if build_folder.exists() else workspace.root))
-            raise Failure(
-                f"cannot build, because you may not write to {shown(folder)}. If sudo or a "
-                f"container has created it, take it back: sudo chown -R {os.getuid()} {top}"
-            )
 
 
 def stack_of(ended: task_process.Ended, root: Path) -> list[str]:

@@ -57,13 +57,19 @@ def digests_text(contents: Mapping[str, bytes]) -> str:
     return "".join(f"{digest_of(contents[name])} {name}\n" for name in names)
 
 
+def given_digests(workspace: Workspace) -> dict[str, str]:
+    """Returns the digest of each given file of a hand-out. Other trees have none."""
+    file = workspace.root / DIGESTS
+    lines = file.read_text("utf-8", "replace").splitlines() if file.is_file() else []
+    return {line.partition(" ")[2]: line.partition(" ")[0] for line in lines}
+
+
 def files_of(workspace: Workspace) -> list[Ignored]:
     """Returns the sources and build files that are new or changed, but do not count."""
     root = workspace.root
     if not (root / DIGESTS).is_file() or not (root / EDITABLE).is_file():
         return []
-    lines = (root / DIGESTS).read_text("utf-8", "replace").splitlines()
-    given = {line.partition(" ")[2]: line.partition(" ")[0] for line in lines}
+    given = given_digests(workspace)
     editable = set((root / EDITABLE).read_text("utf-8", "replace").split())
     own = {posixpath.join(posixpath.dirname(name), "own") for name in editable}
     own = {folder for folder in own if (root / folder / "README.md").is_file()}

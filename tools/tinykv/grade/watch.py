@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Sequence
 from typing import NoReturn
 
-from ..console import Failure, UsageError, report, say
+from ..console import Failure, MachineFault, UsageError, report, say
 from ..files import SOURCES, listed
 from ..workspace import Workspace
 
@@ -63,7 +63,7 @@ def watch(
             say(f"you have saved {saved}, so the grading starts again\n")
             sleep(POLL_SECONDS)  # An editor may save several files.
             continue
-        except UsageError:
+        except (UsageError, MachineFault):
             raise
         except Failure as failure:
             report(failure)

@@ -9,7 +9,8 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from .. import build
-from ..console import Failure, say
+from ..build_failure import CompileError
+from ..console import Failure, report, say
 from ..flags import Parser, seed, whole_number
 from ..grade.playable import SEED_TASKS, TASKS
 from ..workspace import Workspace
@@ -109,8 +110,11 @@ def serve(
     def rebuild(_body: bytes) -> dict[str, str]:
         try:
             compile_core(core)
+        except CompileError as failure:
+            return {"error": failure.details}
         except Failure as failure:
-            return {"error": failure.details or str(failure)}
+            report(failure)
+            return {"trouble": "the build has failed", "details": f"{failure.details}\n{failure}"}
         return {}
 
     with listening(port, files, {"frame": core.frame, "rebuild": rebuild, **more}) as server:

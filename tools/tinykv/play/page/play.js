@@ -250,7 +250,8 @@ async function steer({name, core, done}) {
 
 async function rebuild() {
   drawStatus("", "Compiling your code …");
-  const {error} = await ownCore.rebuild();
+  const {error, trouble, details} = await ownCore.rebuild();
+  if (trouble) throw Object.assign(new Error(trouble), {details});
   if (error) throw Object.assign(new Error("your code does not compile."), {details: error});
   if (session.isRecording && byId("choice").value === "opened" && shelf.opened.isTask) await recordAgain();
   else if (session instanceof Tour) await session.jumpTo(session.place);
