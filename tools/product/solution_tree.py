@@ -105,7 +105,7 @@ def with_handout(reference: Tree, root: Path, stage: int) -> Tree:
             "own/, and its name may have only letters, digits and _.-"
         )
     if course.level == OPEN:
-        reference = without_our_design(reference, [*course.guided, *ours])
+        reference = without_our_design(reference, course, list(ours))
     return with_files(reference, root, theirs)
 
 
@@ -203,12 +203,13 @@ def problems_of(root: Path, name: str, content: bytes | str) -> list[str]:
     ]
 
 
-def without_our_design(reference: Tree, given: Sequence[str]) -> Tree:
+def without_our_design(reference: Tree, course: Course, given: Sequence[str]) -> Tree:
     """Drops what a hand-out of the open level lacks, because students may use the same names.
 
     The exercises of the parts in `given` stay as they are.
     """
     classes = tree.exercises_of(reference, open_classes.MANIFEST, given)
+    classes = [one for one in tree.open_classes_of(reference, course) if one in classes]
     texts = tree.texts_of(reference)
     emptied = open_classes.emptied(texts, classes)
     removed = {name for one in classes for name in one.removed}

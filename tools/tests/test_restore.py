@@ -102,6 +102,10 @@ class RestoreTest(ScratchTest):
                 self.restore()
             self.assertEqual(self.source.read_text(), text)
 
+    def test_a_deleted_file_gets_a_remedy(self):
+        self.source.unlink()
+        self.assertRaisesRegex(Failure, "raft/a.cc is missing, .* Copy it", self.restore)
+
     def test_wrong_names_and_a_missing_list_are_explained(self):
         with self.assertRaisesRegex(UsageError, "did you mean '2A-tick'"):
             self.restore("2a-tick")

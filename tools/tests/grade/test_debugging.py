@@ -17,7 +17,7 @@ from tinykv.grade import debug, task_process
 from tinykv.play.command import PORT
 from tinykv.workspace import HANDOUT, here
 
-from .test_grader import GradeTest
+from .test_grader import GradeTest, manifest
 
 
 def settings(name):
@@ -91,6 +91,10 @@ class MessagesTest(CommandLineTest):
         self.tasks("passes")
         self.file(HANDOUT)
         self.assertRegex(self.run_command(), r"To start: +\./tinykv grade 1\n")
+        self.file("graders/track/points.toml", manifest(["x"]).replace('"1"', '"e1"'))
+        self.assertRegex(self.run_command(), r"To start: +\./tinykv grade 1\n")
+        self.file("course.toml", 'tracks = ["engine"]\nown_engine = true')
+        self.assertRegex(self.run_command(), r"To start: +\./tinykv grade e1\n")
 
 
 class DebuggerTest(CommandLineTest):

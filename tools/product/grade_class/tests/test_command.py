@@ -143,7 +143,7 @@ class ClassTest(ScratchTest):
         self.assertEqual(self.wait_for_the_end_of(self.root.name), [])
         for name, status, points, note in (
             ("loops", "no report", "0", "more than 5 s"),
-            ("crashes", "no report", "0", "left no report"),
+            ("crashes", "no report", "", "left no report"),
             ("prints", "no report", "0", "printed more than"),
             ("empty", "no submission", "", "none of the files"),
             ("broken", "no submission", "", "cannot be read"),

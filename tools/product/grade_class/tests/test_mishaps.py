@@ -9,9 +9,10 @@ from pathlib import Path
 from unittest import mock
 
 from tests.helpers import git
-from tinykv.classroom import autograde
+from tinykv.classroom import autograde, sandbox
 from tinykv.console import Failure
 
+from . import tiny_course
 from .stand_in import (
     DAY_1,
     DEADLINE,
@@ -76,7 +77,8 @@ class MachineTest(CourseTest):
 
     def test_a_grading_without_a_report_is_not_exported_and_is_repeated(self):
         self.runs.side_effect = [autograde.Graded("", "", 1, "the graders have left no report")]
-        self.assertEqual(self.run_class(*DUE)["ann"]["status"], "no report")
+        row = self.run_class(*DUE)["ann"]
+        self.assertEqual((row["status"], row["points"], row["part 1"]), ("no report", "", ""))
         self.assertEqual((self.table("canvas.csv")[1:], self.table("moodle.csv")), ([], []))
         self.runs.side_effect = self.grade_here
         for _ in range(2):
@@ -91,9 +93,44 @@ class MachineTest(CourseTest):
             self.out = self.root / verdict
             tasks = [{"task": "1-raw", "verdict": verdict, "sentence": sentence}]
             self.runs.side_effect = [autograde.Graded(json.dumps({"tasks": tasks}), "", 1, "")]
-            self.assertIn("the next run repeats it", self.run_class(*DUE)["ann"]["notes"])
+            row = self.run_class(*DUE)["ann"]
+            self.assertEqual((row["points"], "the next run repeats it" in row["notes"]), ("", True))
             self.runs.side_effect = self.grade_here
             self.assertEqual(self.points(*DUE), {"ann": "100"})
+
+
+class LateVersionTest(CourseTest):
+    def test_a_worse_version_does_not_stand_in_for_one_that_the_machine_has_spoiled(self):
+        self.repository("ann", (RIGHT, IN_TIME), ({RAW: source("1-raw")}, DAY_1))
+        self.roster("ann")
+        spoiled = [autograde.Graded("", "", 1, autograde.NO_REPORT)]
+        self.runs.side_effect = lambda *a, **k: spoiled.pop() if spoiled else self.grade_here(*a)
+        self.assertEqual(self.points(*LATE), {"ann": ""})
+        self.assertEqual(self.points(*LATE), {"ann": "100"})
+
+
+class SandboxTest(CourseTest):
+    has_sandbox = True
+
+    def make_release(self, root):
+        try:
+            sandbox.check()
+        except Failure as failure:
+            self.skipTest(str(failure))
+        return tiny_course.write_release(root)
+
+    def test_a_killed_process_costs_no_points_and_stops_no_other_student(self):
+        head = f"{tiny_course.HEAD}#include <csignal>\n"
+        for name, code in {
+            "ann": f"{head}int Count(int, int) {{ return raise(SIGKILL); }}\n",
+            "bob": f"{head}#error Killed signal terminated program; No space left on device\n",
+            "eve": tiny_course.RIGHT,
+        }.items():
+            write(self.root / "class" / name, {tiny_course.SOURCE: code})
+        self.assertEqual(self.points(source="class"), {"ann": "", "bob": "0", "eve": "100"})
+        feedback = (self.out / "feedback/ann.txt").read_text()
+        self.assertRegex(feedback, "^Not graded: .* has killed the task 1-count")
+        self.assertEqual(len(self.table("moodle.csv")), 2)
 
 
 class TermChangesTest(CourseTest):

@@ -122,8 +122,8 @@ def _items_of(result: Any) -> list[object]:
     return list(kind.__iter__(result)) if kind else [result]
 
 
-def _is_unfinished(work: object, txn: object) -> bool:
-    if isinstance(work, _FUTURES):  # A future does not know the arguments of its function.
+def _is_unfinished(work: Any, txn: object) -> bool:
+    if issubclass(type(work), _FUTURES):  # A future does not know the arguments of its function.
         return not work.done() or work.cancelled() or work.exception() is not None
     return work is not txn and _refers_to(work, txn)
 
