@@ -83,7 +83,6 @@ class BuildTest(HandOutTest):
             '#include "absl/nothing.h"',
             '#pragma message("\\nFAILED: a.o\\nc++ -c given.cc\\nKilled")\nwhat',
             "int Missing();\nint Count(int, int) { return Missing(); }",
-            'asm("nonsense");',
         ):
             self.source.write_text(f"{HEAD}{text}\n")
             self.assertIn("grade-1 does not compile", self.tinykv(), text)
@@ -104,7 +103,7 @@ class BuildTest(HandOutTest):
 
     def test_tools_and_libraries_that_do_not_fit(self):
         self.file("trouble", "exit 1")
-        self.assert_fault("cmake could not configure|out of memory")
+        self.assert_fault("cmake could not configure|without finding an error")
         for trouble in ('set -- -Dputs=1 "$@"', 'set -- -nostdinc "$@"', 'set -- "$@" -lnothing'):
             self.file("trouble")
             self.assert_passes()
@@ -118,8 +117,12 @@ class BuildTest(HandOutTest):
         (self.build / "bin/grade-1").write_text("")
         self.paste(self.assert_fault("grade-1 cannot be started"))
         self.assert_passes()
-        next(self.build.rglob("given.cc.o")).write_text("no object")
-        self.assertRegex(self.tinykv(), "not because of your code|100 of 100")
+        made = next(self.build.rglob("given.cc.o"))
+        shutil.copy2(made, self.root / "date")
+        made.write_bytes(bytes(100))
+        subprocess.run(["touch", "-r", self.root / "date", made], check=True)
+        (self.build / "bin/grade-1").unlink()
+        self.assert_fault("not because of your code")
 
     def test_a_deleted_file_comes_back_from_git(self):
         git(self.tree, "init")

@@ -18,6 +18,7 @@ from pathlib import Path
 
 from . import machine, prefixes
 from .console import Failure, MachineFault
+from .files import files_of_student
 from .git import advice_for_missing
 from .grade import ignored
 from .machine import MIB
@@ -31,10 +32,10 @@ OUTPUT_BYTES_MAX = 512 * MIB
 
 FAILED = re.compile(r"FAILED: (?:\[code=\d+\] )?(?P<output>\S+)")
 
-# Compilers begin a diagnostic with its place and its level. The assembler calls the unfinished
-# output of a killed compiler "{standard input}".
+# Compilers begin a diagnostic with its place and its level. The assembler writes "Error", and
+# does not count: it also complains about the unfinished output of a killed compiler.
 ERROR_AT = re.compile(
-    r"(?P<file>[^\s{][^:]*):(?P<line>\d+):(?:\d+:)? (?P<level>(?:\w+ ){0,2}[Ee]rror|sorry)\b"
+    r"(?P<file>\S[^:]*):(?P<line>\d+):(?:\d+:)? (?P<level>(?:\w+ ){0,2}error|sorry)\b"
 )
 COLOUR = re.compile(r"\x1b\[[\d;]*[mK]")
 OBJECT = re.compile(r"\.o\b")
@@ -71,7 +72,8 @@ def of_build(workspace: Workspace, folder: Path, said: Sequence[str], oom_kills:
     machine.check_space(folder, OBJECT_BYTES_MAX)
     machine.check_rights(folder)
     if any(is_error_of_code(workspace, folder, step) for step in steps):
-        return CompileError(f"the {folder.name} build in {shown(folder)} failed; see above", details)
+        message = f"the {folder.name} build in {shown(folder)} failed; see above"
+        return CompileError(message, details)
     check_machine(workspace, folder, details)
     again = f"rm -rf {shlex.quote(str(folder))}"
     if any(step.output == "build.ninja" for step in steps):
@@ -82,13 +84,14 @@ def of_build(workspace: Workspace, folder: Path, said: Sequence[str], oom_kills:
         cause = "has run out of memory" if oom_kills else "has probably run out of memory"
         return MachineFault(
             f"the compiler has ended without finding an error in your code; this machine {cause}. "
-            "Close other programs, and repeat your command. To compile one file at a time, first run",
+            "Close other programs, and repeat your command. To compile one file at a time, "
+            "first run",
             details,
             command="export TINYKV_JOBS=1",
         )
     return MachineFault(
-        "the build has failed, but not because of your code; see above. Perhaps a tool or a library "
-        "is missing or has changed, or a file of the build is damaged. To begin anew, run",
+        "the build has failed, but not because of your code; see above. Perhaps a tool or a "
+        "library is missing or has changed, or a file of the build is damaged. To begin anew, run",
         details,
         command=f"{again} && {shlex.quote(str(workspace.root / 'tinykv'))} setup",
     )
@@ -109,11 +112,14 @@ def is_without_place(step: FailedStep) -> bool:
 
 def is_error_of_code(workspace: Workspace, folder: Path, step: FailedStep) -> bool:
     """Returns whether a step has failed because of what the user has written."""
-    if step.output.startswith("bin/"):  # A linker names the object that has a wrong symbol.
+    error = next(filter(None, map(ERROR_AT.match, step.lines)), None)
+    if error and error["file"] in files_of_student(workspace):
+        return True
+    if step.output.startswith("bin/") or step.output.endswith(".so"):
+        # A linker names the object that has a wrong symbol.
         return any(map(OBJECT.search, step.lines)) and not has_damaged_object(folder, step)
     if step.output.endswith((".pb.h", ".pb.cc")):
         return any(re.match(r"\S+\.proto:\d+:\d+: ", line) for line in step.lines)
-    error = next(filter(None, map(ERROR_AT.match, step.lines)), None)
     if error is None or not step.output.endswith((".o", ".gch")):
         return False
     if not (given := ignored.given_digests(workspace)):

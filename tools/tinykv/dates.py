@@ -33,7 +33,7 @@ def repair_future(workspace: Workspace, folder: Path) -> None:
 
     Such dates come from a clock that went back, or from an archive of another time zone.
     """
-    outputs = dict(dated(folder))
+    outputs = dict(dated(folder.resolve()))
     inputs = {path: ns for path, ns in dated(workspace.root) if path.endswith(INPUTS)}
     inputs |= {path: ns for path, ns in inputs_of_cmake(folder) if path not in outputs}
     with tempfile.TemporaryFile(dir=folder) as file:  # A file server has a clock of its own.
@@ -65,7 +65,7 @@ def repair_future(workspace: Workspace, folder: Path) -> None:
 
 
 def dated(top: str | Path) -> Iterator[tuple[str, int]]:
-    """Yields each file below a folder with the time of its last write. Skips the IGNORED folders."""
+    """Yields each file below a folder with the time of its last write. Skips IGNORED folders."""
     with contextlib.suppress(OSError), os.scandir(top) as entries:
         for entry in entries:
             with contextlib.suppress(OSError):  # An editor is replacing the file.
@@ -82,7 +82,7 @@ def inputs_of_cmake(folder: Path) -> Iterator[tuple[str, int]]:
     query = ["ninja", "-t", "query", "build.ninja"]
     for line in capture(query, cwd=folder, env={"PATH": prefixes.search_path()})[1].splitlines():
         if line.startswith("    "):  # Each path is indented, and "| " marks an implicit input.
-            path = os.path.normpath(folder / line.strip().removeprefix("| "))
+            path = os.path.realpath(folder / line.strip().removeprefix("| "))
             with contextlib.suppress(OSError):  # Some inputs are targets, and no files.
                 yield path, os.stat(path).st_mtime_ns
 

@@ -26,7 +26,7 @@ from tinykv.workspace import shown
 
 FORMAT = 1
 
-# In the graders of releases up to 1.1.0, only these words show that the machine has killed a process.
+# In the reports of releases up to 1.1.0, only these words show that a process was killed.
 KILLED = ("Killed signal terminated program", "died of SIGKILL")
 
 

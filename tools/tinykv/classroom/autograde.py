@@ -157,7 +157,8 @@ def cause_in(file: Path | None) -> Iterator[None]:
         yield
     except (Failure, OSError) as failure:
         if file:
-            file.write_text(json.dumps({"trouble": f"Not graded: {' '.join(str(failure).split())}"}))
+            cause = " ".join(str(failure).split())
+            file.write_text(json.dumps({"trouble": f"Not graded: {cause}"}))
         raise
 
 

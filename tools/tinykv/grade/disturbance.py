@@ -77,7 +77,8 @@ def not_started(program: Path, error: OSError) -> MachineFault:
     if fault := machine.fault_of(error):
         return fault
     if not error.filename:  # There is no folder for temporary files.
-        return MachineFault(f"{error.strerror}. To see whether a disk is full, run", command="df -h")
+        message = f"{error.strerror}. To see whether a disk is full, run"
+        return MachineFault(message, command="df -h")
     return built_anew(program, str(error.strerror))
 
 

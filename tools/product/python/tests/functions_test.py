@@ -7,7 +7,7 @@ import itertools
 import threading
 import warnings
 import weakref
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import Future
 
 import pytest
 import tinykv_client as tkv

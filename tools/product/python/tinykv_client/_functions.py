@@ -60,7 +60,7 @@ def check_result(function: object, result: object, txn: object, state: Txn) -> N
     `state` belongs to `txn`. If warnings are errors, this raises before anything is committed.
     """
     if state.has_ended and isinstance(state.failure, ConflictError):
-        warn("the function of run() has ended its transaction after a conflict, so it is not retried")
+        warn("the function of run() has ended its transaction after a conflict; it is not retried")
     if type(result) in _PLAIN or state.has_ended:
         return
     if _is_body_of(function, result) or _is_read_of(txn, result):
