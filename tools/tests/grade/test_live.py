@@ -11,7 +11,7 @@ import time
 from dataclasses import replace
 from unittest import mock
 
-from tinykv.console import Failure
+from tinykv.build_failure import CompileError
 from tinykv.grade import command, debug, live, points, watch
 from tinykv.grade.grader import Options, grade
 
@@ -148,7 +148,7 @@ class LiveTest(GradeTest):
         self.tasks("long-0")
         other = manifest(["b"]).replace('"1"', '"2"').replace("grade-1", "grade-2")
         self.file(points.MANIFEST, (self.root / points.MANIFEST).read_text() + other)
-        self.build.side_effect = [None, Failure("failed", "a.cc:1:2: error: what?")]
+        self.build.side_effect = [None, CompileError("failed", "a.cc:1:2: error: what?")]
         self.run_until("| grade-2 does not compile:\n|   a.cc:1:2: error: what?\n")
         self.assertNotIn("b: not built", self.out.getvalue())
 
