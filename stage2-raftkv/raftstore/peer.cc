@@ -104,10 +104,18 @@ void Peer::AddFeatures(std::vector<std::unique_ptr<raft::Feature>> features) {
 
 void Peer::Step(const Incoming& incoming) {
   if (!rejoin_ && MayHaveLostDisk() && ShowsEarlierElection(incoming.message)) {
-    log::Warning("the cluster has begun without this member, which votes once it has caught up");
+    log::Warning(
+        "the cluster has begun without this member, which votes once it has the others' data",
+        {{"remedy", incoming.known.region_epoch().conf_ver() > 1
+                        ? "the members have changed, so if this lasts, replace this one; see "
+                          "docs/operate/recovery.md"
+                        : "let all other members run"}});
     rejoin_.emplace(RejoinOf(services_.options, region_.id(), core(), {}));
   }
   if (incoming.to.id() != self_.id()) return;
+  // A refused pre-vote would raise the term, and so end the doubt without any proof.
+  const auto* answer = std::get_if<raft::PreVoteResponse>(&incoming.message.body);
+  if (answer != nullptr && !answer->is_granted && MayHaveLostDisk()) return;
   // A leader may get late answers to its heartbeats while it sleeps.
   if (!raft::Is<raft::HeartbeatResponse>(incoming.message)) Wake();
   if (FindPeer(region_, incoming.from.id()) == nullptr && strangers_.size() < kStrangersMax) {

@@ -80,6 +80,8 @@ void Peer::StepDownIfStuck() {
   // The count goes on if this peer is elected again, because its long log makes that likely.
   if (std::exchange(stuck_at_, log.committed()) != log.committed()) stuck_ticks_ = 0;
   if (log.committed() == log.last_index() || !OthersCanTakeOver(core())) return;
+  // With full disks, no successor could commit either, and only this leader can still serve reads.
+  if (!services_.disk_space.MayReplicate(region_, self_.store_id()).ok()) return;
   if (++stuck_ticks_ < services_.options.stuck_ticks_max) return;
   if (!Resign("it can commit nothing")) return;
   stuck_ticks_ = 0;
@@ -94,9 +96,8 @@ bool Peer::MayHaveLostDisk() const {
 
 bool Peer::ShowsEarlierElection(const raft::Message& message) {
   if (message.term <= raft::kBootstrapEntry.term || IsAboutRejoin(message)) return false;
-  // A granted pre-vote repeats the term of the request.
-  const auto* answer = std::get_if<raft::PreVoteResponse>(&message.body);
-  if (answer != nullptr && answer->is_granted) return false;
+  // The term of this answer may be that of the request, or that of a candidate which never won.
+  if (raft::Is<raft::PreVoteResponse>(message)) return false;
   const raft::EntryId* last = LastEntryOfCandidate(message);
   return last == nullptr || last->term > raft::kBootstrapEntry.term;
 }

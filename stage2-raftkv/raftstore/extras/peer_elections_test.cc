@@ -90,6 +90,21 @@ TEST_F(PeerElectionsTest, FollowersWaitForTheLongerTimeoutOfAnEarlierReleasesLea
   EXPECT_LT(time, seconds(15));
 }
 
+TEST_F(PeerElectionsTest, SleepDoesNotShortenTheWaitForAnEarlierReleasesLeader) {
+  options_.idle_ticks = 20;
+  options_.idle_regions_sleep = true;
+  for (StoreId store = 1; store <= kMembers; ++store) Restart(store, /*election_ticks=*/160);
+  RunFor(seconds(70));
+  const StoreId leader = LeaderOf(1);
+  MakeOld(leader);
+  for (auto& [id, node] : nodes_) node->store->NoteElectionTimeouts({{leader, seconds(30)}});
+  ASSERT_TRUE(Put(1, "awake").ok());
+  const Peer& follower = *PeerOf(FollowerOf(leader), 1);
+  for (int i = 0; i < 100 && !follower.IsAsleep(); ++i) RunFor(milliseconds(100));
+  ASSERT_TRUE(follower.IsAsleep());
+  EXPECT_GE(TimeUntilReplaced(leader), seconds(27));
+}
+
 TEST_F(PeerElectionsTest, ALeaderWhoseEntriesAreLostLetsAnotherOneLead) {
   const StoreId leader = LeaderOf(1);
   Filter(leader, [](const raft_serverpb::RaftMessage& sent) {
@@ -109,6 +124,42 @@ TEST_F(PeerElectionsTest, AStuckLeaderStaysIfTheOthersNeedIt) {
   EXPECT_FALSE(Put(1, "lost").ok());
   RunFor(seconds(20));
   EXPECT_EQ(PeerOf(leader, 1)->core().term(), term);
+}
+
+TEST_F(PeerElectionsTest, AStuckLeaderStaysIfTheOthersHaveFullDisks) {
+  const StoreId leader = LeaderOf(1);
+  const raft::Term term = PeerOf(leader, 1)->core().term();
+  Filter(leader, [](const auto& sent) { return sent.message().entries().empty(); });
+  EXPECT_FALSE(Put(1, "lost").ok());
+  for (const StoreId follower : {FollowerOf(leader), 6 - leader - FollowerOf(leader)}) {
+    Filter(follower, [](raft_serverpb::RaftMessage& sent) {
+      sent.set_lacks_disk_space(true);
+      return true;
+    });
+  }
+  RunFor(seconds(20));
+  EXPECT_EQ(PeerOf(leader, 1)->core().term(), term);
+}
+
+TEST_F(PeerElectionsTest, ANewClusterBeginsAfterAnElectionThatFailed) {
+  for (StoreId store = 1; store <= kMembers; ++store) {
+    StartAsNew(store);
+    nodes_[store]->wire->is_cut = true;
+  }
+  nodes_[1]->wire->is_cut = false;
+  Send(1, {.from = 2, .to = 1, .term = 6, .body = raft::RequestVote{}}, 1);
+  RunFor(milliseconds(10));
+  ASSERT_EQ(PeerOf(1, 1)->core().term(), 6u);
+  // Members 2 and 3 get only the refusals of member 1.
+  Filter(1, [](const auto& sent) { return sent.message().reject(); });
+  for (const StoreId store : {2, 3}) {
+    Filter(store, [](const auto& sent) { return sent.to_peer().store_id() == 1; });
+    nodes_[store]->wire->is_cut = false;
+  }
+  RunFor(seconds(5));
+  for (StoreId store = 1; store <= kMembers; ++store) Filter(store, nullptr);
+  RunFor(seconds(10));
+  EXPECT_NE(LeaderOf(1), 0u);
 }
 
 TEST_F(PeerElectionsTest, AMemberThatStartsAsNewDoesNotElectOneThatLacksACommit) {

@@ -84,11 +84,15 @@ void Peer::Wake() {
   const uint64_t slept = services_.watch.now() - *std::exchange(asleep_since_, std::nullopt);
   last_use_tick_ = tick_;
   const metapb::Peer* leader = Leader();
-  if (IsLeader() || leader == nullptr || StaysOutOfElections()) return;
+  if (IsLeader() || leader == nullptr) return;
   // The heartbeats of the leader's store have replaced those of the leader.
   const uint64_t silent = std::min(slept, services_.watch.TicksSince(leader->store_id()));
   const uint64_t enough = services_.options.raft.election_ticks;
-  node_.NoteSilence(static_cast<uint32_t>(std::min(silent, enough)));
+  // Count only the ticks that Raft would have got while it was awake (peer_elections.cc).
+  const Duration now = services_.clock.Now();
+  const Duration tick = services_.options.tick_interval;
+  const Duration began = now - tick * static_cast<int64_t>(std::min(silent, enough));
+  node_.NoteSilence(static_cast<uint32_t>((now - std::clamp(no_ticks_before_, began, now)) / tick));
 }
 
 bool Peer::OnSilence(StoreId store) {
