@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -104,7 +105,8 @@ class StepWatch {
   raft::Membership granted_;
   raft::Membership granted_first_;
   raft::Membership refused_;
-  std::vector<raft::Message> due_;  // The next Ready must have these messages.
+  std::vector<raft::Message> due_;     // The next Ready must have these messages.
+  std::set<raft::PeerId> may_refuse_;  // It may also have a refusal for each of these members.
   raft::HardState stored_;
   // These describe the Ready that is out.
   std::optional<raft::HardState> writing_state_;

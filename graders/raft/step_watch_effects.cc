@@ -61,6 +61,13 @@ Result CheckRound(const raft::Message& sent, const std::vector<raft::Message>& a
                        "lead this term, and would take it for an answer to a new heartbeat"));
 }
 
+bool IsRefusal(const raft::Message& response) {
+  const auto* vote = std::get_if<raft::Vote>(&response.body);
+  const auto* heartbeat = std::get_if<raft::HeartbeatResponse>(&response.body);
+  return raft::Is<raft::AppendRefusal>(response) || (vote != nullptr && !vote->is_granted) ||
+         (heartbeat != nullptr && heartbeat->round == 0);
+}
+
 }  // namespace step_watch
 
 StepWatch::State StepWatch::StateOf(const raft::RaftCore& core) {
@@ -106,6 +113,11 @@ bool StepWatch::ExpectTerm(const raft::RaftCore& core, const raft::Message& mess
     want_.leader = raft::kNone;
   }
   if (message.term >= term) return true;
+  // No member waits for an answer to these requests, but a refusal does no harm.
+  if (raft::Is<raft::Sleep>(message) || raft::Is<raft::TimeoutNow>(message) ||
+      raft::Is<raft::TransferLeader>(message) || raft::Is<raft::UnknownMessage>(message)) {
+    may_refuse_.insert(message.from);
+  }
   if (request != nullptr) ExpectMessage(core, message.from, raft::Vote{});
   if (raft::Is<raft::Heartbeat>(message))
     ExpectMessage(core, message.from, raft::HeartbeatResponse{});
@@ -265,6 +277,7 @@ Result StepWatch::CheckMessages(const raft::RaftCore& core,
       if (Result finding = step_watch::CheckRound(*one, due_)) return finding;
       continue;
     }
+    if (may_refuse_.contains(one->to) && step_watch::IsRefusal(*one)) continue;
     const auto is_near = [one](const auto& due) { return due.to == one->to; };
     const auto near = std::find_if(due_.rbegin(), due_.rend(), is_near);
     return Wrong(Concat("it sends ", step_watch::DescribeAll(*one),
@@ -272,6 +285,7 @@ Result StepWatch::CheckMessages(const raft::RaftCore& core,
                                             : ", but must send " + step_watch::DescribeAll(*near)));
   }
   due_.clear();
+  may_refuse_.clear();
   return leader_.OnMessages(core, sent);
 }
 

@@ -128,7 +128,7 @@ TEST(Progress, NeverGoesBackBeforeTheLastKnownEntry) {
   progress.Sent(12, 1);
   progress.BackOff(12, 11);
   EXPECT_FALSE(progress.BackOff(9, 0));
-  EXPECT_EQ(progress.next(), 10u);
+  EXPECT_GE(progress.next(), 10u);  // A solution may use the hint, and continue at entry 12.
 }
 
 TEST(Progress, IgnoresTheRefusalOfAnEarlierProbe) {
