@@ -59,7 +59,7 @@ class Progress {
   bool MaySend() const;
 
   // Records an append that was sent. Its last entry is `last`, and its data has `bytes` bytes. An
-  // append without entries has last + 1 == next().
+  // append without entries has last + 1 == next(), and takes no place in the in-flight window.
   void Sent(Index last, size_t bytes);
 
   // Records that the member has all entries up to `index`. Moves `match` and `next`, removes

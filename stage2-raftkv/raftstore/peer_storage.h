@@ -33,7 +33,7 @@ struct LoadedPeer {
   raft_serverpb::RaftApplyState apply_state = {};
   raft::Term applied_term = 0;
   raft::StoredState raft = {};
-  // Present if the peer has lost its disk and is still rejoining (rejoin.h).
+  // Present while the peer rejoins after a lost disk. Load() gets it from LoadRejoin() (rejoin.h).
   std::optional<raft_serverpb::RaftRejoinState> rejoin = {};
 };
 

@@ -25,7 +25,8 @@ absl::Status CheckChange(const raft::RaftCore& core, const metapb::Region& regio
                          const raft_cmdpb::ChangePeerRequest& change);
 
 // Applies the change to `region`. Errors: kInvalidArgument if the peer to add is already there, or
-// the peer to remove is not; `region` stays the same then.
+// the peer to remove is not; `region` stays the same then. A peer is recognized by its id. This
+// function may also refuse what else CheckChange() calls kInvalidArgument, but need not.
 absl::Status ApplyChange(const raft_cmdpb::ChangePeerRequest& change, metapb::Region& region);
 
 }  // namespace tinykv::raftstore

@@ -7,7 +7,8 @@ namespace tinykv::raftstore {
 
 // Returns what to do with a message for a peer that this store does not have. These promises hold:
 //   - A removed peer never comes back. So each message for a removed peer is dropped, even if it
-//     has the same conf_ver as the tombstone. Any message with a lower conf_ver may be dropped.
+//     has the same conf_ver as the tombstone. This includes peers that were removed even earlier,
+//     which `removed` does not name. To cover them, you may drop any message with a lower conf_ver.
 //   - A later peer of the region on this store, which has another id, does begin. This holds even
 //     if its message has the same conf_ver as the tombstone.
 //   - Only a message of a leader, or a candidate's request for a vote or a pre-vote, shows that the

@@ -18,7 +18,7 @@ namespace tinykv::scheduler {
 //
 // A plan is required if after some allowed move, the new store's fill would still be below 95 % of
 // the old store's fill. The plan may be any allowed move. No plan is required while a store that is
-// not connected or not Up still has peers of any region.
+// not connected or not Up still has peers of any region. You may wait until then, but need not.
 //
 // After stores are added to a cluster, or one is drained, the moves must end. In all, they may copy
 // at most 1.5 times the data that is necessary for the result.

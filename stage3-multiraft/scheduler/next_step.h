@@ -27,6 +27,7 @@ struct Step {
 // The plan is obsolete in these cases:
 //   - The region's conf_ver is not plan.conf_ver plus the number of changes that the plan has made.
 //     Its addition and its removal each count as one. The peers were then changed in another way.
+//   - The leadership is to move next, but the store plan.leader has no peer.
 //   - The removal is next, but the peer to remove leads, and the plan names no successor.
 Step NextStep(const Operator& plan, const RegionReport& region);
 

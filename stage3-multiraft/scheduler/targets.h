@@ -25,7 +25,7 @@ std::vector<const StoreInfo*> FindTargets(const RegionReport& region, const Stor
 StoreId BestTarget(const RegionReport& region, StoreId except, const StoreTable& stores);
 
 // Returns the best store to take over the leadership, or 0 if no follower has its data and answers.
-// The best one is not busy, stays in the cluster, and has the lowest load as a leader.
+// It prefers one that is not busy, then one that stays, and then the lowest load as a leader.
 StoreId BestFollower(const RegionReport& region, const StoreTable& stores);
 
 // Returns the peer to remove first. It is on a dead store, or else does not answer, or has no data,

@@ -8,7 +8,7 @@
 namespace tinykv::scheduler {
 
 std::optional<int64_t> TimestampWindow::NextBound(int64_t now_ms) const {
-  // >>> SOLUTION 3C-timestamp-bound: count from the clock or the last timestamp
+  // >>> SOLUTION 3C-timestamp-bound: count from the clock or the next timestamp
   constexpr int64_t kWindowMs = 3000;
   constexpr int64_t kRenewMs = 1000;
   const int64_t latest = std::max(now_ms, physical_);

@@ -2,7 +2,7 @@
 //
 // Rows are compared by the first expression, and by the next one if they are equal. Rows that are
 // equal in all expressions may have any order. The memory depends on n, not on the number of rows.
-// Only the rows that are still kept count towards Producer::kBytesMax.
+// Only the best n rows so far count towards Producer::kBytesMax, even if you keep some more.
 //
 // Thread-safety: none.
 #pragma once

@@ -11,7 +11,7 @@
 
 namespace tinykv::sql {
 
-// Appends the shorter form.
+// Appends the shorter form. Equal values of one type, such as 0.0 and -0.0, give equal bytes.
 void AppendDatum(const Value& value, std::string& out);
 void AppendDatum(const Column& column, size_t row, std::string& out);
 

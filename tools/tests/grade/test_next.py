@@ -136,7 +136,7 @@ class NextStepTest(ScratchTest):
         self.assertIn("Continue with the hole 2A-vote: a.cc:1", self.step(passes, ["2A-vote"]))
         self.assertEqual(
             self.step(passes)[1],
-            "Its holes are filled, but it has not passed yet. Grade its part: ./tinykv grade 2a",
+            "It needs no more code, so grade its part: ./tinykv grade 2a",
         )
         self.assertEqual(
             self.step(passes, ["2B-save"], earlier=["2a-ready", "2a-vote"]),

@@ -165,7 +165,7 @@ class Adviser:
             step = self._grade(repeated[0], "Run all its seeds", f"--only {repeated[0].id}")
         else:
             of_part = [one for one in left if one.part == task.part and self._is_waiting(task)]
-            why = "Its holes are filled, but it has not passed yet. Grade its part"
+            why = "It needs no more code, so grade its part"
             step = self._fill(of_part, passed) or self._grade(task, why, task.part)
         if rest or not graded:
             return step
