@@ -1,6 +1,7 @@
 # Searches for rare bugs: runs the simulations and property tests with seeds that no run has used
-# before, the fuzzers, the generated mutants, all of TiKV's clients, and the soak tests. A failure
-# prints the command that repeats it. The job `manual` runs the commands that the manual prints.
+# before, the fuzzers, the right variants, the generated mutants, all of TiKV's clients, and the
+# soak tests. A failure prints the command that repeats it. The job `manual` runs the commands that
+# the manual prints.
 name: nightly
 
 on:
@@ -28,6 +29,7 @@ jobs:
           - {name: properties, command: test --all}
           - {name: engine with asan, command: test --preset asan --label lsm, scale: 2}
           - {name: fuzzers, command: fuzz --seconds 60}
+          - {name: right variants, command: mutants --variants --jobs 4 --json report.json}
           - {name: generated mutants, command: mutants --generate --jobs 4 --json report.json}
           - {name: equivalent mutants, command: mutants --generate --equivalent --own-part --jobs 4}
           - {name: holes in the cluster, command: handout --check-cluster}

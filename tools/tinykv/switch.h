@@ -1,8 +1,9 @@
 // These functions switch bugs on at run time, so that one build contains all of them.
 //
 // `./tinykv checkoff` and `./tinykv mutants` put their calls into a copy of the tree. The variable
-// TINYKV_MUTANT has the number of the mutant that is on. If TINYKV_MUTANT_MAP names a file, the
-// program sets byte n of it whenever mutant n would have changed something.
+// TINYKV_MUTANT has the numbers of the mutants that are on, separated by spaces. If
+// TINYKV_MUTANT_MAP names a file, the program sets byte n of it whenever mutant n would have
+// changed something.
 #pragma once
 #pragma GCC system_header  // The templates compare signed with unsigned literals.
 // These hold for the rest of the file, where mutants make such mistakes on purpose.
@@ -25,10 +26,18 @@
 
 namespace tinykv::mutant {
 
-inline int Active() {
-  static const char* const text = std::getenv("TINYKV_MUTANT");
-  static const int number = text == nullptr ? -1 : std::atoi(text);
-  return number;
+// Returns a table that says for each number whether TINYKV_MUTANT has it.
+inline const bool* ReadActive() {
+  constexpr long kMutantsMax = 1 << 20;
+  static bool active[kMutantsMax];
+  char* end = nullptr;
+  for (const char* text = std::getenv("TINYKV_MUTANT"); text != nullptr; text = end) {
+    const long number = std::strtol(text, &end, 10);
+    if (end == text) break;
+    if (number >= kMutantsMax) std::abort();
+    if (number >= 0) active[number] = true;
+  }
+  return active;
 }
 
 // The map is shared with the file, so it is complete even if the process is killed.
@@ -45,9 +54,10 @@ inline char* OpenMap() {
 // Returns whether mutant `n` is on. It changes something only if `matters`.
 inline bool IsOn(int n, bool matters = true) {
   static char* const map = OpenMap();
+  static const bool* const active = ReadActive();
   if (!matters) return false;
   if (map != nullptr) std::atomic_ref(map[n]).store(1, std::memory_order_relaxed);
-  return Active() == n;
+  return active[n];
 }
 
 template <typename T>

@@ -39,6 +39,6 @@ def switched(text: str, switches: Collection[Switch], marker: str = "") -> str:
     return INCLUDE + text if switches else text
 
 
-def turning_on(number: int) -> str:
-    """Returns the environment variable that turns a bug on. With -1, all bugs are off."""
-    return f"TINYKV_MUTANT={number}"
+def turning_on(*numbers: int) -> str:
+    """Returns the environment variable that turns bugs on. With -1, all bugs are off."""
+    return f"TINYKV_MUTANT={' '.join(map(str, numbers))}"

@@ -1,6 +1,7 @@
 """Reads and writes files of planted bugs, such as graders/mutants/2a.bugs.
 
-A bug is a head and some replacements of text. graders/mutants/README.md explains the format.
+A bug is a head and some replacements of text, and so is a right variant. graders/mutants/README.md
+explains the format.
 """
 
 from __future__ import annotations
@@ -16,9 +17,9 @@ from tinykv.console import Failure
 
 SUFFIX = ".bugs"
 
-TITLE = re.compile(r"Bug (?P<id>[\w-]+): *(?P<title>\S.*)")
+TITLE = re.compile(r"(?P<kind>Bug|Right) (?P<id>[\w-]+): *(?P<title>\S.*)")
 # A line like this is meant as a title, and must not pass as an explanation.
-LIKE_A_TITLE = re.compile(r"Bug\b(?: *\S+)? *:|Bug [A-Z]\d")
+LIKE_A_TITLE = re.compile(r"(?:Bug|Right)(?:\b(?: *\S+)? *:| [A-Z]\d)")
 FILE = "File:"
 OLD, NEW, BOTH = "-", "+", " "
 
@@ -44,7 +45,7 @@ class Replacement:
 
 @dataclass(frozen=True)
 class Bug:
-    """One bug of the file `origin`. Its `head` is written as in a patch: "Bug: …"."""
+    """One bug of the file `origin`. Its `head` is written as in a patch, without the id."""
 
     id: str
     origin: str
@@ -142,7 +143,7 @@ def parse_bug(origin: str, number: int, lines: Sequence[str]) -> Bug:
             raise Failure(f"{origin}:{at}: a line '{FILE} PATH' must come before the changed lines")
     if not rest:
         raise Failure(f"{origin}:{number}: the bug has no line '{FILE} PATH'")
-    text = "\n".join([f"Bug: {title['title']}", *head[1:], "", ""])
+    text = "\n".join([f"{title['kind']}: {title['title']}", *head[1:], "", ""])
     replacements = tuple(parse_replacement(origin, *section) for section in rest)
     return Bug(title["id"], origin, number, text, replacements)
 

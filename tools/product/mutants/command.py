@@ -6,7 +6,7 @@ import contextlib
 import fcntl
 import os
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from pathlib import Path
 
 from tinykv.console import Failure, say
@@ -28,8 +28,9 @@ applies two of them at once. By default, the command runs all bugs and the pairs
 graders/mutants/pairs.txt. It applies each one to a copy of the tree in build/mutants, builds it,
 and runs the tasks or test programs that the bug names. If all of them pass, it runs the other tasks
 of the part, and then the unit tests next to the changed files. The tree without bugs must pass
-first. Patches in graders/self are correct solutions in other styles, which must pass. Ten or more
-bugs that change only bodies of functions share one build.
+first. Correct solutions must pass: the entries "Right ID" of a file *.bugs, which are variants that
+take a freedom of a contract, and the patches in graders/self. Ten or more bugs and variants that
+change only bodies of functions share one build.
 
 Exits 0 only if all bugs are killed and all correct solutions are accepted. If only unit tests kill
 a bug, the table says so, and the command fails unless the patch names one of them. During the run,
@@ -71,6 +72,7 @@ class Options:
     jobs: int = 1
     seeds: int | None = None
     json: Path | None = None
+    variants: bool = False
 
 
 def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
@@ -84,6 +86,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         help="such as S03, or S03+S07 for both at once (default: all)",
     )
     flag("--from", dest="folder", type=Path, metavar="DIR", help="use the bugs in this folder")
+    flag("--variants", action="store_true", help="run only the right variants, and no bug")
     flag("--changed", metavar="REV", help="run only what changes since REV affect, and a sample")
     flag(
         "--rotation",
@@ -116,8 +119,8 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         if read.ids or read.list or read.changed or read.rebase or read.generate:
             parser.error("--patch excludes other IDs, --list, --changed, --rebase and --generate")
     if read.generate:
-        if read.folder or read.changed or read.rebase or read.rotation is not None:
-            parser.error("--generate excludes --from, --changed, --rotation and --rebase")
+        if read.folder or read.changed or read.rebase or read.variants or read.rotation is not None:
+            parser.error("--generate excludes --from, --changed, --rotation, --rebase, --variants")
         if read.list:
             return score.print_list(workspace, read.ids)
         choice = score.Choice(
@@ -135,9 +138,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
         return print_patch(Patches(workspace, read.folder).select([read.patch])[0])
     if read.rebase:
         return rebase.run(workspace, Patches(workspace, read.folder), read.rebase, read.ids)
-    options = Options(
-        read.ids, read.folder, read.changed, read.rotation, read.jobs, read.seeds, read.json
-    )
+    options = Options(*(getattr(read, field.name) for field in fields(Options)))
     if read.list:
         return print_list(selected(workspace, options))
     return run(workspace, options)
@@ -146,7 +147,7 @@ def command(workspace: Workspace, parser: Parser, words: Sequence[str]) -> int:
 def selected(workspace: Workspace, options: Options) -> list[Mutant]:
     """Returns the mutants that the options select."""
     patches = Patches(workspace, options.folder)
-    mutants = patches.select(options.ids)
+    mutants = [one for one in patches.select(options.ids) if one.is_variant or not options.variants]
     if not mutants:
         raise Failure(f"there are no mutants in {patches.name(patches.folders[0])}")
     if options.changed is None:

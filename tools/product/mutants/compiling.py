@@ -64,7 +64,7 @@ class Planted:
 
 
 def findings(workspace: Workspace) -> list[str]:
-    """Returns a line for each planted bug that does not apply or does not compile.
+    """Returns a line for each planted bug or variant that does not apply or does not compile.
 
     REQUIRES: the preset release is built, because the sources include generated headers.
     """
@@ -73,7 +73,7 @@ def findings(workspace: Workspace) -> list[str]:
     errors: dict[str, str] = {}
     bugs_of: dict[Batch, list[Planted]] = defaultdict(list)
     for mutant in patches.select([]):
-        if mutant.is_right:
+        if mutant.is_whole_solution:
             continue
         try:
             bug = planted(mutant, patches)

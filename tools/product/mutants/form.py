@@ -86,6 +86,8 @@ def check_patch(root: Path, mutant: Mutant) -> Iterator[str]:
     for name in mutant.files:
         if UNTOUCHABLE.match(name):
             yield f"changes {name}; a mutant must not change the graders"
+    if mutant.is_variant and (mutant.tests or not mutant.tasks):
+        yield "a variant must name tasks, and no tests"
     if complaint := mutant.apply(root, check=True):
         yield f"{mutant.id} does not apply: {complaint.splitlines()[0]}"
 

@@ -5,14 +5,17 @@ They come from files of many bugs and from loose patches. graders/mutants/README
 
 from __future__ import annotations
 
+import fnmatch
 import re
 import tempfile
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 from pathlib import Path
 
 from tinykv.console import Failure, UsageError, did_you_mean
 from tinykv.git import git
+from tinykv.grade import points
 from tinykv.workspace import Workspace
 
 from . import bug_file
@@ -39,6 +42,13 @@ class Mutant:
     is_right: bool = False
     # If a bug of a file of bugs does not apply, this says why, and `patch` is only its head.
     misfit: str = ""
+    # A variant is a correct solution in a file of bugs. It takes a freedom of a contract.
+    is_variant: bool = False
+
+    @property
+    def is_whole_solution(self) -> bool:
+        """Whether this is a loose patch that is correct. It may be large, and may earn remarks."""
+        return self.is_right and not self.is_variant
 
     def apply(self, root: Path, *, check: bool = False) -> str | None:
         """Applies the patch like the function apply(). Returns the error, or None."""
@@ -73,7 +83,7 @@ class Patches:
     """
 
     def __init__(self, workspace: Workspace, folder: Path | None = None) -> None:
-        self._root = workspace.root
+        self._workspace, self._root = workspace, workspace.root
         own = [workspace.root / name for name in FOLDERS]
         self.folders = [folder.resolve()] if folder else own
         self.files = {file.stem: file for file in self._files_with(".patch")}  # By id.
@@ -144,10 +154,21 @@ class Patches:
             return parse(id_, self.files[id_].read_text(encoding="utf-8"))
         bug = self.bugs[id_]
         mutant = from_head(id_, bug.head, {one.file for one in bug.replacements})
+        if mutant.is_right:
+            mutant = replace(mutant, tasks=self._matching(mutant.tasks), is_variant=True)
         try:
             return replace(mutant, patch=bug.head + bug.diff(self.read))
         except Failure as failure:
             return replace(mutant, misfit=str(failure))
+
+    def _matching(self, patterns: Sequence[str]) -> tuple[str, ...]:
+        """Returns the tasks for patterns such as 2a-*. A pattern without a task stays as it is."""
+        matches = (fnmatch.filter(self._tasks, pattern) or [pattern] for pattern in patterns)
+        return tuple(dict.fromkeys(task for tasks in matches for task in tasks))
+
+    @cached_property
+    def _tasks(self) -> list[str]:
+        return [task.id for task in points.load(self._workspace).tasks]
 
 
 def combined(several: Sequence[Mutant]) -> Mutant:
@@ -161,6 +182,7 @@ def combined(several: Sequence[Mutant]) -> Mutant:
         tuple(sorted({name for mutant in several for name in mutant.files})),
         is_right=all(mutant.is_right for mutant in several),
         misfit="; ".join(mutant.misfit for mutant in several if mutant.misfit),
+        is_variant=all(mutant.is_variant for mutant in several),
     )
 
 

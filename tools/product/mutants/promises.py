@@ -34,10 +34,12 @@ def findings(workspace: Workspace) -> list[str]:
             found.append(f"{name}: {error}")
             continue
         for exercise, rows in sections.items():
-            found += [f"{name}: [{exercise}] {wrong}" for wrong in checker.section(exercise, rows)]
+            mistakes = checker.section(file.stem, exercise, rows)
+            found += [f"{name}: [{exercise}] {wrong}" for wrong in mistakes]
             listed |= {exercise} if rows else set()
     without_rows = sorted(checker.files.keys() - listed)
-    return found + [f"{PROMISES}: the exercise {one} has no rows" for one in without_rows]
+    found += [f"{PROMISES}: the exercise {one} has no rows" for one in without_rows]
+    return found + [f"{PROMISES}: the variant {one} has no row" for one in checker.unused_variants()]
 
 
 def checks_in(texts: dict[str, str]) -> set[str]:
@@ -58,12 +60,17 @@ class Checker:
         reference = read_reference(workspace)
         self.files = exercises.files_of(reference)
         self._checks = checks_in(texts_of(reference))
-        self._tasks = [task.id for task in points.load(workspace).tasks]
+        self._tasks = {task.id: task.part for task in points.load(workspace).tasks}
         self._patches = Patches(workspace)
         self._used: set[str] = set()
 
-    def section(self, exercise: str, rows: object) -> Iterator[str]:
-        """Reports the mistakes in the rows of an exercise."""
+    def unused_variants(self) -> list[str]:
+        """Returns the variants that no row has named so far."""
+        unused = (bug for bug in self._patches.bugs.values() if bug.id not in self._used)
+        return [bug.id for bug in unused if bug.head.startswith("Right:")]
+
+    def section(self, part: str, exercise: str, rows: object) -> Iterator[str]:
+        """Reports the mistakes in the rows of an exercise, which are in the file of `part`."""
         if exercise not in self.files or not isinstance(rows, dict):
             yield f"is no exercise{did_you_mean(exercise, self.files)}"
             return
@@ -72,10 +79,27 @@ class Checker:
                 case [str(task), str(check), str(bug)]:
                     mistakes = self._row(exercise, task, check, bug)
                     yield from (f"'{promise}': {wrong}" for wrong in mistakes)
+                case {"right": str(right), **others} if not others:
+                    mistakes = self._freedom(part, exercise, right)
+                    yield from (f"'{promise}': {wrong}" for wrong in mistakes)
                 case str(reason) if reason.strip():
                     pass
                 case _:
-                    yield f"'{promise}' needs [task, check, bug], or why it cannot be observed"
+                    forms = '[task, check, bug], { right = "ID" }, or why it cannot be observed'
+                    yield f"'{promise}' needs {forms}"
+
+    def _freedom(self, part: str, exercise: str, right: str) -> Iterator[str]:
+        self._used.add(right)
+        try:
+            mutant = self._patches.load(right)
+        except Failure:
+            yield f"no variant or correct solution '{right}'"
+            return
+        own = {task for task in self._tasks if self._tasks[task] == part}
+        if not mutant.is_right or not own <= set(mutant.tasks):
+            yield f"{right} is no correct solution whose head names all tasks of part {part}"
+        if not self.files[exercise] & set(mutant.files):
+            yield f"{right} changes no file of this exercise"
 
     def _row(self, exercise: str, task: str, check: str, bug: str) -> Iterator[str]:
         if task not in self._tasks:

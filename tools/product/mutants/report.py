@@ -64,7 +64,7 @@ def outcome_of(mutant: Mutant, found: Sequence[Found], unit_tests: Collection[st
 
 def outcome_of_right(mutant: Mutant, found: Sequence[Found]) -> Outcome:
     """Returns the outcome of a correct solution."""
-    ran = tuple(one.name for one in found)
+    ran = tuple(dict.fromkeys(one.name for one in found))
     seconds = round(sum(one.seconds for one in found), 3)
     for one in found:
         if one.verdict != PASSED:

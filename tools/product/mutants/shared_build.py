@@ -1,7 +1,7 @@
 """Puts many planted bugs into one tree, each behind a switch, so that one build serves them all.
 
 This works for a bug that changes only the bodies of functions in .cc files. Such a function gets
-one branch for each of its bugs, and one with its right body.
+one branch for each of its bugs, and one with its right body. A right variant is treated like a bug.
 """
 
 from __future__ import annotations
@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from functools import lru_cache
 
 from tinykv import cpp_text
@@ -22,23 +23,31 @@ from .patches import Mutant
 SUSPENDS = re.compile(r"\bco_(?:await|return|yield)\b")
 
 
+@dataclass(frozen=True)
+class Shared:
+    """The switch of a bug or a variant, and the functions that it changes, by file and piece."""
+
+    number: int
+    functions: frozenset[tuple[str, int]]
+
+
 def with_bugs(
     reference: Mapping[str, File], mutants: Sequence[Mutant]
-) -> tuple[Tree, dict[Mutant, int]]:
-    """Returns the files that must change, and the bugs that they hold, each with its number."""
+) -> tuple[Tree, dict[Mutant, Shared]]:
+    """Returns the files that must change, and the bugs and variants that they hold."""
 
     def read(name: str) -> str | None:
         return reference[name].text if name in reference else None
 
-    numbers: dict[Mutant, int] = {}
+    shared: dict[Mutant, Shared] = {}
     switches: dict[str, list[Switch]] = defaultdict(list)
     for number, mutant in enumerate(mutants):
         try:
-            texts = {} if mutant.is_right else mutant.changed_texts(read)
+            texts = {} if mutant.is_whole_solution else mutant.changed_texts(read)
         except Failure:
             continue  # Its own build reports that it does not apply.
         if len(texts) == len(mutant.files) and (bodies := wrong_bodies(read, texts)):
-            numbers[mutant] = number
+            shared[mutant] = Shared(number, frozenset(bodies))
             for (name, at), body in bodies.items():
                 pieces = pieces_of(reference[name].content.decode())
                 switches[name].append(Switch(number, len("".join(pieces[:at])), pieces[at], body))
@@ -46,7 +55,7 @@ def with_bugs(
     for name, there in switches.items():
         text = switched(reference[name].content.decode(), there)
         tree[name] = File(text.encode(), reference[name].mode)
-    return tree, numbers
+    return tree, shared
 
 
 def wrong_bodies(read: Reader, texts: Mapping[str, str]) -> dict[tuple[str, int], str]:

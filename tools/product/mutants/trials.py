@@ -6,7 +6,7 @@ import contextlib
 import json
 import os
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import as_completed
 from dataclasses import replace
 from pathlib import Path
@@ -21,11 +21,12 @@ from tinykv.switches import turning_on
 from tinykv.workspace import Workspace, shown
 
 from ..handout.tree import read_reference, write_tree
+from . import variants
 from .form import test_programs, tests_next_to, unit_tests
 from .generated import quick_runs_first
 from .patches import Mutant
 from .report import DOES_NOT_APPLY, SURVIVED, Outcome, outcome_of, outcome_of_right
-from .shared_build import with_bugs
+from .shared_build import Shared, with_bugs
 from .trial_tree import Broken, Found, TrialTree
 
 # Fewer bugs are built one by one, which gives each a log and a shrunk example.
@@ -41,6 +42,7 @@ class Trials:
         self._manifest = manifest
         self._tests = test_programs(workspace)
         self._seeds = seeds
+        self._options = Options(seeds=seeds)
         self._stop = threading.Event()
         self._folder = folder
         self._logs = folder / "logs"
@@ -57,12 +59,13 @@ class Trials:
         del self._trees[len(mutants) :]
         with private():
             self._build_reference(mutants)
-            self._check_reference(mutants)
-            killed = set()
-            for outcome in self._kills_in_shared_build(mutants):
-                killed.add(outcome.mutant)
+            if others := [mutant for mutant in mutants if not mutant.is_variant]:
+                self._check_reference(others)
+            decided = set()
+            for outcome in self._outcomes_in_shared_build(mutants):
+                decided.add(outcome.mutant)
                 yield outcome
-            rest = [mutant for mutant in mutants if mutant not in killed]
+            rest = [mutant for mutant in mutants if mutant not in decided]
             free = list(self._trees)
 
             def try_one(mutant: Mutant) -> Outcome:
@@ -76,20 +79,22 @@ class Trials:
                 for future in as_completed([pool.submit(try_one, mutant) for mutant in rest]):
                     yield future.result()
 
-    def _kills_in_shared_build(self, mutants: Sequence[Mutant]) -> Iterator[Outcome]:
-        """Builds many bugs at once, and yields those that a named task or test kills."""
-        changed, numbers = with_bugs(self._reference, mutants)
-        if len(numbers) < SHARED_BUGS_MIN:
+    def _outcomes_in_shared_build(self, mutants: Sequence[Mutant]) -> Iterator[Outcome]:
+        """Builds many mutants at once. Yields the variants, and the bugs that are killed."""
+        changed, shared = with_bugs(self._reference, mutants)
+        if len(shared) < SHARED_BUGS_MIN:
             return
+        bugs = {mutant: one.number for mutant, one in shared.items() if not mutant.is_variant}
         tree = self._trees[0]
         try:
             write_tree(changed, tree.root)
-            with Step(f"building {len(numbers)} bugs at once"):
-                tree.build("shared", self._targets(list(numbers)))
+            with Step(f"building {len(shared)} mutants at once"):
+                tree.build("shared", self._targets(list(shared)))
             with thread_pool(len(self._trees), self._stop) as pool:
-                futures = [pool.submit(self._try_switch, *one) for one in numbers.items()]
+                futures = [pool.submit(self._try_switch, *one) for one in bugs.items()]
                 outcomes = (future.result() for future in as_completed(futures))
                 yield from filter(None, outcomes)
+            yield from self._try_variants({v: one for v, one in shared.items() if v not in bugs})
         except Broken as broken:
             say(f"each bug gets its own build, because {broken}")
         finally:
@@ -98,26 +103,42 @@ class Trials:
     def _try_switch(self, mutant: Mutant, number: int) -> Outcome | None:
         """Turns a bug of the shared build on. Returns None unless it is killed repeatably."""
         tree, variable = self._trees[0], turning_on(number)
-        options = Options(seeds=self._seeds)
-        programs = {part.id: part.program for part in self._manifest.parts}
-
-        def run(task: Task, seeds: range) -> Found:
-            limit = options.limit_seconds(task)
-            return tree.run_task(programs[task.part], task, seeds, variable, limit)
-
         found = {}
         named = {one: one.usual_seconds for one in self._manifest.tasks if one.id in mutant.tasks}
-        for _, task, seeds in quick_runs_first(named, options):
-            found[task.id] = one = run(task, seeds)
+        for _, task, seeds in quick_runs_first(named, self._options):
+            found[task.id] = one = self._run_switched(variable, task, seeds)
             if one.is_kill:
                 alone = range(one.seed or 0, (one.seed or 0) + 1)
-                is_repeatable = not must_repeat(one) or run(task, alone).is_kill
-                return outcome_of(mutant, list(found.values()), ()) if is_repeatable else None
+                if must_repeat(one) and not self._run_switched(variable, task, alone).is_kill:
+                    return None
+                return outcome_of(mutant, list(found.values()), ())
         for test in mutant.tests:
             found[test] = tree.run_test(test, self._seeds, variable)
             if found[test].is_kill:
                 return outcome_of(mutant, list(found.values()), unit_tests(self._tests))
         return None
+
+    def _try_variants(self, shared: Mapping[Mutant, Shared]) -> Iterator[Outcome]:
+        """Grades the variants of the shared build, many of them together."""
+
+        def run(group: variants.Group, task: Task, seed: int | None) -> Found:
+            seeds = replace(self._options, seed=seed).seeds_of(task)
+            return self._run_switched(turning_on(*(shared[v].number for v in group)), task, seeds)
+
+        found: dict[Mutant, list[Found]] = {variant: [] for variant in shared}
+        groups = variants.groups_of({variant: one.functions for variant, one in shared.items()})
+        runs = variants.runs_of(groups, self._manifest.tasks)
+        with thread_pool(len(self._trees), self._stop) as pool:
+            for future in [pool.submit(variants.results, *one, run) for one in runs]:
+                for variant, result in future.result().items():
+                    found[variant].append(result)
+        return (outcome_of_right(variant, results) for variant, results in found.items())
+
+    def _run_switched(self, variable: str, task: Task, seeds: range) -> Found:
+        """Runs a task in the shared build, with a variable that sets the switches."""
+        program = next(part.program for part in self._manifest.parts if part.id == task.part)
+        limit = self._options.limit_seconds(task)
+        return self._trees[0].run_task(program, task, seeds, variable, limit)
 
     def _targets(self, mutants: Sequence[Mutant]) -> list[str]:
         """Returns the graders and the test programs that the patches need."""
@@ -177,7 +198,8 @@ class Trials:
 
     def _grade(self, tree: TrialTree, mutant: Mutant) -> Outcome:
         """Runs the tasks and tests that the patch names, and further ones if all of them pass."""
-        found = tree.run(mutant.id, mutant.tasks, mutant.tests, self._seeds, not mutant.is_right)
+        strict = not mutant.is_whole_solution
+        found = tree.run(mutant.id, mutant.tasks, mutant.tests, self._seeds, strict)
         if mutant.is_right:
             return outcome_of_right(mutant, found)
         for run_more in (self._run_other_tasks, self._run_unit_tests):

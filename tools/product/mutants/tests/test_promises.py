@@ -25,12 +25,20 @@ class PromisesTest(MutantsTest):
         self.file("graders/sums_task.cc", "Result CheckSum(int x) {\n  return {};\n}\n")
         self.mutant("S01", "Tasks: 1-twice", TWICE)
         self.mutant("S02", "Tasks: 1-twice", TWICE.replace("sums.cc", "other.cc"))
+        self.file("graders/self/V01.patch", f"Right: a product\nTasks: 1-twice\n\n{TWICE}")
         self.file(TABLE, table)
         return promises.findings(self.workspace)
 
     def test_a_row_has_a_check_and_a_bug_or_a_reason(self):
         table = '[1-sum]\n"adds" = ["1-twice", "CheckSum", "S01"]\n"is fast" = "No call shows it."'
         self.assertEqual(self.findings(table), [])
+
+    def test_a_variant_needs_a_row_and_may_have_several(self):
+        variant = "Right V20: a product\nTasks: 1-*\nFile: lsm/sums.cc\n-  return x + x;\n+  x;\n"
+        self.file("graders/mutants/1.bugs", variant)
+        self.assertEqual(self.findings('[1-sum]\na = { right = "V20" }\nb = { right = "V20" }'), [])
+        missing = f"{promises.PROMISES}: the variant V20 has no row"
+        self.assertEqual(self.findings('[1-sum]\na = "Why."'), [missing])
 
     def test_an_exercise_needs_rows(self):
         for table in ("", "[1-sum]"):
@@ -44,6 +52,9 @@ class PromisesTest(MutantsTest):
             ('"adds" = ["1-thrice", "CheckSum", "S01"]', "S01 is no bug whose head names 1-thrice"),
             ('"adds" = ["1-twice", "CheckSum", "S02"]', "S02 changes no file of this exercise"),
             ('"adds" = ["1-twice", "CheckSum"]', "needs [task, check, bug]"),
+            ('"may" = { right = "V09" }', "no variant or correct solution 'V09'"),
+            ('"may" = { right = "S01" }', "S01 is no correct solution"),
+            ('"may" = { right = "V01" }', "whose head names all tasks of part 1"),
             ('"adds" = ""', "needs [task, check, bug]"),
             ('a = "Why."\n[1-sun]\nb = "Why."', "is no exercise; did you mean '1-sum'?"),
             (

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import json
 from unittest import mock
 
 from product.mutants import command, score, trials
@@ -53,7 +54,7 @@ class SwitchesTest(MutantsTest):
         self.plant("S03", "1-thrice", "  return Twice(x) + x;", "  return Twice(x) + x;  // fine")
         self.plant("S04", "1-twice", "int Twice(int x) {", "int Twice(char x) {")
         code, text, found = self.run_all()
-        self.assertIn("building 3 bugs at once", text)
+        self.assertIn("building 3 mutants at once", text)
         self.assertEqual(
             [(one["verdict"], one["sentence"]) for one in found],
             [("killed", "No."), ("killed", "No."), ("survived", ""), ("survived", "")],
@@ -73,6 +74,33 @@ class SwitchesTest(MutantsTest):
         self.plant("S02", "1-twice", "  return x + x;", '  for (;;) printf("%9999d", x);')
         sentence = self.run_all()[2][1]["sentence"]
         self.assertIn("printed or wrote more than 256 MiB in a single run", sentence)
+
+    def grade_variants(self, **new_lines):
+        """Takes a new line for Twice() or Thrice() by id. Returns the results by id."""
+        entries = ["Bug S01: no sum\nTasks: 1-twice\nFile: lsm/sums.cc\n-  return x + x;\n"]
+        for id_, line in new_lines.items():
+            old = "  return Twice(x) + x;" if "Twice" in line else "  return x + x;"
+            entries.append(f"Right {id_}: sums\nTasks: 1-*\nFile: lsm/sums.cc\n-{old}\n+  {line}\n")
+        self.file("graders/mutants/1.bugs", "\n".join(entries))
+        code, text, bugs = self.run_all(variants=True)
+        self.assertIn(f"building {len(new_lines)} mutants at once", text)
+        found = json.loads((self.root / "build/report.json").read_text())["variants"]
+        self.assertEqual((code, bugs), (any(one["task"] for one in found), []))
+        return {one["id"]: (one["verdict"], one["task"], one["sentence"]) for one in found}
+
+    def test_a_failure_counts_only_for_the_variant_that_causes_it(self):
+        found = self.grade_variants(V20="return 2 * x;", V21="return Twice(x);", V22="return x;")
+        self.assertEqual(found["V20"], ("accepted", None, ""))
+        self.assertEqual(found["V21"], ("refused", "1-thrice", "No."))
+        self.assertEqual(found["V22"], ("refused", "1-twice", "No."))
+
+    def test_variants_that_fail_only_together_are_both_named(self):
+        found = self.grade_variants(V20="return x + 3;", V21="return Twice(x + x) - x;")
+        self.assertEqual(set(found.values()), {("refused", "1-thrice", "As V20+V21: No.")})
+
+    def test_a_variant_does_not_hide_another_one(self):
+        found = self.grade_variants(V20="return x + 3;", V21="return Twice(x + x);")
+        self.assertEqual([one[0] for one in found.values()], ["accepted", "refused"])
 
     def test_generated_mutants_are_built_and_graded(self):
         hole = "  // >>> SOLUTION 1-twice: add\n  return x + x;\n  // <<< SOLUTION\n"
