@@ -122,6 +122,7 @@ void RaftWorld::OnReady(RaftProcess& process) {
   const PeerId id = process.id();
   const raft::Ready& ready = process.member().ready();
   Note(id, RaftInvariants::OnReady(id, ready, disks_.at(id)));
+  transfers_.OnReady(id);
   NoteBrokenStep(process);
   for (const uint64_t request : ready.refused_reads) OnReadRefused(id, request);
 }

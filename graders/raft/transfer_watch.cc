@@ -1,6 +1,7 @@
 #include "graders/raft/transfer_watch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "common/base/strings.h"
 
@@ -9,7 +10,7 @@ namespace tinykv::grading {
 // Reporter notes the transfers of one member.
 class TransferWatch::Reporter final : public raft::Feature {
  public:
-  explicit Reporter(TransferWatch& watch) : transfers_(watch.transfers_) {}
+  explicit Reporter(TransferWatch& watch) : watch_(watch), transfers_(watch.transfers_) {}
 
   bool OnUnhandledMessage(raft::RaftCore& core, const raft::Message& message) override {
     const bool begins = raft::Is<raft::TransferLeader>(message) &&
@@ -20,7 +21,8 @@ class TransferWatch::Reporter final : public raft::Feature {
     if (message.from == core.id()) {
       transfers_.erase(core.id());
     } else if (message.from != last.target || last.ticks >= ticks_max) {
-      last = {.target = message.from, .ticks_max = ticks_max};
+      last = {.target = message.from, .ticks_max = ticks_max, .log_end = core.log().last()};
+      watch_.orders_[core.id()].queued.try_emplace(last.target, last.log_end);
     }
     return false;
   }
@@ -30,10 +32,11 @@ class TransferWatch::Reporter final : public raft::Feature {
     ++transfer->second.ticks;
     if (!core.members().contains(transfer->second.target)) transfers_.erase(transfer);
   }
-  void OnRoleChange(raft::RaftCore& core) override { transfers_.erase(core.id()); }
+  void OnRoleChange(raft::RaftCore& core) override { watch_.OnEnd(core.id()); }
   std::unique_ptr<Feature> Clone() const override { return std::make_unique<Reporter>(*this); }
 
  private:
+  TransferWatch& watch_;
   std::map<raft::PeerId, Transfer>& transfers_;
 };
 
@@ -45,7 +48,7 @@ TransferWatch::Result TransferWatch::OnProposal(const raft::RaftCore& leader, bo
                                                 Result otherwise) const {
   const auto found = transfers_.find(leader.id());
   if (found == transfers_.end()) return otherwise;
-  const auto& [target, ticks, ticks_max] = found->second;
+  const auto& [target, ticks, ticks_max, log_end] = found->second;
   const std::string which = Concat("member ", leader.id(), ", which was asked ", ticks,
                                    " ticks ago to make member ", target, " the leader,");
   if (ticks < ticks_max && leader.members().contains(target)) {
@@ -58,13 +61,23 @@ TransferWatch::Result TransferWatch::OnProposal(const raft::RaftCore& leader, bo
   return RaftViolation{"TransfersEnd", which + " still refuses proposals"};
 }
 
+void TransferWatch::OnReady(raft::PeerId id) {
+  Orders& orders = orders_[id];
+  orders.in_ready = std::exchange(orders.queued, {});
+  const auto found = transfers_.find(id);
+  if (found == transfers_.end() || found->second.ticks >= found->second.ticks_max) return;
+  orders.queued[found->second.target] = found->second.log_end;
+}
+
 TransferWatch::Result TransferWatch::OnSend(const raft::Message& message,
                                             const RaftGroupView& group) const {
   if (!raft::Is<raft::TimeoutNow>(message)) return std::nullopt;
   const RaftMemberView& sender = group[message.from - 1];
   const raft::RaftCore& leader = sender.member->core();
   if (leader.role() != raft::Role::kLeader || leader.term() != message.term) return std::nullopt;
-  const auto [index, term] = leader.log().last();
+  const auto& in_ready = orders_.at(message.from).in_ready;
+  const auto queued = in_ready.find(message.to);
+  const auto [index, term] = queued == in_ready.end() ? leader.log().last() : queued->second;
   const RaftDisk& disk = *group[message.to - 1].disk;
   // The leader of a newer term may have replaced the entries. This leader does not know that yet.
   if (disk.hard_state.term > message.term) return std::nullopt;
@@ -73,6 +86,11 @@ TransferWatch::Result TransferWatch::OnSend(const raft::Message& message,
                        Concat("member ", message.from, " tells member ", message.to,
                               " to start an election, but member ", message.to, " lacks entry ",
                               index, ", so the others may refuse their votes")};
+}
+
+void TransferWatch::OnEnd(raft::PeerId id) {
+  transfers_.erase(id);
+  orders_[id] = {};
 }
 
 bool TransferWatch::IsUnderWay() const {

@@ -113,6 +113,9 @@ class Session {
     const absl::StatusOr<schedulerpb::Timestamp> taken = window_.Take(count, now_ms_);
     if (count == 0 || count > kLogicals) {
       if (absl::IsInvalidArgument(taken.status())) return std::nullopt;
+      // If the window is used up, too, the contract allows either error.
+      const bool is_used_up = std::max(now_ms_, physical_ + 1) >= bound_ms_;
+      if (is_used_up && absl::IsUnavailable(taken.status())) return std::nullopt;
       return Wrong(Concat("Take() must return kInvalidArgument: it gives out 1 to ", kLogicals,
                           " timestamps"));
     }

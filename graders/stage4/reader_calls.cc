@@ -65,12 +65,11 @@ Compared CompareLock(const std::string& name, const Subject& subject) {
 
 Compared CompareBlocking(const std::string& name, uint64_t timestamp, const Subject& subject) {
   const TxnModel::Key& key = subject.model.Of(name);
-  const bool blocks = key.BlocksReadAt(timestamp, name);
-  if (!key.lock || BlocksRead(txn::LockedKey{name, key.lock->ToRecord()}, timestamp) == blocks) {
-    return "";
-  }
-  return blocks ? "returned false, but the lock may hide a commit before the read"
-                : "returned true, but the lock cannot change what the read returns";
+  if (!key.lock) return "";
+  const bool blocks = BlocksRead(txn::LockedKey{name, key.lock->ToRecord()}, timestamp);
+  if (blocks ? key.MayBlockReadAt(timestamp) : !key.BlocksReadAt(timestamp, name)) return "";
+  return blocks ? "returned true, but the lock cannot change what the read returns"
+                : "returned false, but the lock may hide a commit before the read";
 }
 
 Compared CompareRecord(const std::string& name, uint64_t timestamp, const Subject& subject) {

@@ -80,9 +80,12 @@ uint64_t TxnModel::Key::ConflictOf(uint64_t start) const {
   return newest;
 }
 
+bool TxnModel::Key::MayBlockReadAt(uint64_t timestamp) const {
+  return lock && lock->kind != RecordKind::kLock && lock->start <= timestamp;
+}
+
 bool TxnModel::Key::BlocksReadAt(uint64_t timestamp, const std::string& key) const {
-  if (!lock || lock->kind == RecordKind::kLock || lock->start > timestamp) return false;
-  return timestamp != kLatest || lock->primary != key;
+  return MayBlockReadAt(timestamp) && (timestamp != kLatest || lock->primary != key);
 }
 
 const TxnModel::End* TxnModel::Key::EndOf(uint64_t start) const {

@@ -51,6 +51,9 @@ class TxnModel {
     const End* VisibleAt(uint64_t timestamp) const;
     // Returns the newest commit after `start` by another transaction, or 0.
     uint64_t ConflictOf(uint64_t start) const;
+    // Return whether the lock may block a read, and whether it must. They differ for a read of a
+    // primary key at the latest timestamp.
+    bool MayBlockReadAt(uint64_t timestamp) const;
     bool BlocksReadAt(uint64_t timestamp, const std::string& key) const;
 
     bool IsLockedBy(uint64_t start) const { return lock && lock->start == start; }

@@ -141,12 +141,13 @@ class Judge {
   // `pair` is null if the answer says that the key has no value.
   void Read(const std::string& name, uint64_t timestamp, const kvrpcpb::KvPair* pair) {
     const Key& key = before_.Of(name);
-    const bool is_blocked = key.BlocksReadAt(timestamp, name);
     if (pair != nullptr && pair->has_error()) {
-      Require(is_blocked, name, "has no lock that blocks this reader; see BlocksRead()");
+      Require(key.MayBlockReadAt(timestamp), name,
+              "has no lock that blocks this reader; see BlocksRead()");
       Require(Describes(pair->error().locked(), name, key), name, "has a different lock");
       return Require(pair->value().empty(), name, "is locked, so its value must not be returned");
     }
+    const bool is_blocked = key.BlocksReadAt(timestamp, name);
     Require(!is_blocked, name, "has a lock whose transaction may still commit before this read");
     const TxnModel::End* version = key.VisibleAt(timestamp);
     Require(version != nullptr || pair == nullptr, name, "has no value at this timestamp");

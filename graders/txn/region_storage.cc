@@ -59,7 +59,9 @@ class ClippedReader final : public StorageReader {
 asio::awaitable<absl::Status> RegionStorage::Write(const kvrpcpb::Context& context,
                                                    WriteSet writes) {
   const kvrpcpb::Context kept = context;  // `context` is valid only until the first wait.
-  if (random_.Percent(held_percent_)) co_await LoseLeadership(writes.modifies().front().key);
+  if (!writes.empty() && random_.Percent(held_percent_)) {
+    co_await LoseLeadership(writes.modifies().front().key);
+  }
   TKV_CO_RETURN_IF_ERROR(regions_.Match(store_, kept).status());
   const SimRegions::Applying applying(regions_);
   co_return co_await data_.Write(kept, std::move(writes));
