@@ -16,6 +16,9 @@ from tinykv.grade.verdicts import PASSED
 from .patches import Mutant
 from .trial_tree import Found
 
+# Each variant runs alone in the tasks of its part that take at most this long.
+QUICK_SECONDS_MAX = 3
+
 Group = Sequence[Mutant]
 # Runs a task with these variants turned on: with one seed, or with all if the seed is None.
 Run = Callable[[Group, Task, int | None], Found]
@@ -40,7 +43,8 @@ def runs_of(groups: Sequence[Group], tasks: Sequence[Task]) -> Iterator[tuple[Gr
     own part, which compare single calls with the contract.
     """
     parts = {task.id: task.part for task in tasks}
-    quick = [task for task in tasks if not task.usual_seconds and not runs_real_servers(task.id)]
+    simulated = (task for task in tasks if not runs_real_servers(task.id))
+    quick = [task for task in simulated if task.usual_seconds <= QUICK_SECONDS_MAX]
     for group in groups:
         for variant in group if len(group) > 1 else ():
             own = (task for task in quick if task.part == parts[variant.tasks[0]])
@@ -55,7 +59,7 @@ def results(group: Group, task: Task, run: Run) -> dict[Mutant, Found]:
         result = run(rest, task, None)
         if result.verdict == PASSED:
             return found | {variant: result for variant in rest if task.id in variant.tasks}
-        needed = needed_for(result, rest, task, run)
+        needed, result = narrowed(rest, result, task, run)
         if len(needed) > 1:
             together = "+".join(variant.id for variant in needed)
             result = replace(result, sentence=f"As {together}: {result.sentence}")
@@ -63,25 +67,24 @@ def results(group: Group, task: Task, run: Run) -> dict[Mutant, Found]:
     return found
 
 
-def needed_for(failure: Found, group: Group, task: Task, run: Run) -> Group:
-    """Leaves out variants while a failure remains. Errors: Failure if it needs none of them."""
+def narrowed(group: Group, failure: Found, task: Task, run: Run) -> tuple[Group, Found]:
+    """Leaves out variants while the task still fails. Returns the rest, and their failure.
 
-    def fails(variants: Group) -> bool:
-        return run(variants, task, seed).verdict != PASSED
-
+    Errors: Failure if the task also fails without any variant.
+    """
     # Some failures, such as too little work, appear only with all seeds.
     for seed in dict.fromkeys([failure.seed, None]):
-        if fails(group):
+        if run(group, task, seed).verdict != PASSED:
             break
     else:
-        return group
+        return group, failure
+    if run([], task, seed).verdict != PASSED:
+        raise Failure(f"the tree without variants does not pass {task.id}", failure.sentence)
     size = len(group)
     while size > 1:
         size = (size + 1) // 2
         for part in [group[at : at + size] for at in range(0, len(group), size)]:
             rest = [variant for variant in group if variant not in part]
-            if rest and fails(rest):
-                group = rest
-    if fails([]):
-        raise Failure(f"the tree without variants does not pass {task.id}", failure.sentence)
-    return group
+            if rest and (result := run(rest, task, seed)).verdict != PASSED:
+                group, failure = rest, result
+    return group, failure
