@@ -39,7 +39,8 @@ def findings(workspace: Workspace) -> list[str]:
             listed |= {exercise} if rows else set()
     without_rows = sorted(checker.files.keys() - listed)
     found += [f"{PROMISES}: the exercise {one} has no rows" for one in without_rows]
-    return found + [f"{PROMISES}: the variant {one} has no row" for one in checker.unused_variants()]
+    unused = checker.unused_variants()
+    return found + [f"{PROMISES}: the variant {one} has no row" for one in unused]
 
 
 def checks_in(texts: dict[str, str]) -> set[str]:
