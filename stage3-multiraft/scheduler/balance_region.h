@@ -17,11 +17,11 @@ namespace tinykv::scheduler {
 //   - The leadership moves with the leader's peer, and otherwise stays.
 //
 // A plan is required if after some allowed move, the new store's fill would still be below 95 % of
-// the old store's fill. The plan may be any allowed move. No plan is required while a store that is
-// not connected or not Up still has peers of any region. You may wait until then, but need not.
+// the old store's fill. No plan is required while a store that is not connected or not Up still has
+// peers of any region. You may wait until then, but need not.
 //
-// After stores are added to a cluster, or one is drained, the moves must end. In all, they may copy
-// at most 1.5 times the data that is necessary for the result.
+// After stores are added or one is drained, the moves must end, and copy at most 1.5 times the data
+// that the result needs. Taking the first allowed move copies more, so choose among them with care.
 // REQUIRES: the region is healthy, and the bytes in `stores` already include its peers.
 std::optional<Operator> BalanceRegion(const RegionReport& region, const StoreTable& stores);
 
