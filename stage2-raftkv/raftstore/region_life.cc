@@ -68,8 +68,6 @@ bool RegionLife::Intercept(Incoming& incoming, const Peer* peer) {
     return true;
   }
   if (incoming.asking) return false;
-  // The next peer would have no data, and would vote in the place of one whose disk is lost.
-  if (peer->MayHaveLostDisk() && !incoming.to.is_learner()) return false;
   const bool ends =
       incoming.is_tombstone ? WasRemoved(*peer, incoming) : IsForSuccessor(*peer, incoming);
   if (ends) ends_.insert_or_assign(incoming.region, std::move(incoming));
