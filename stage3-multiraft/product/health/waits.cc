@@ -21,21 +21,28 @@ class AnswerListener final : public raft::Feature {
  public:
   explicit AnswerListener(std::shared_ptr<Answers> answers) : answers_(std::move(answers)) {}
 
+  ~AnswerListener() override { answers_->last_leaders.erase(self_); }
+
   void AfterStep(raft::RaftCore& core, const raft::Message& message) override {
     if (raft::Is<raft::HeartbeatResponse>(message) && core.progress().contains(message.from))
-      answers_->insert(message.from);
+      answers_->recent.insert(message.from);
+    if (!raft::Is<raft::Heartbeat>(message)) return;
+    self_ = core.id();
+    answers_->last_leaders[self_] = message.from;
   }
   std::unique_ptr<Feature> Clone() const override { return MakeAnswerListener(answers_); }
 
  private:
   const std::shared_ptr<Answers> answers_;
+  raft::PeerId self_ = raft::kNone;
 };
 
 // Returns whether a follower that answers no heartbeat is the odd one out.
 bool MajorityAnswers(const raftstore::Peer& leader, const Answers& answers) {
   const raft::Membership& members = leader.core().members();
   size_t count = 0;
-  for (const raft::PeerId id : members) count += id == leader.self().id() || answers.contains(id);
+  for (const raft::PeerId id : members)
+    count += id == leader.self().id() || answers.recent.contains(id);
   return !leader.IsAsleep() && count >= raft::MajorityOf(members);
 }
 
@@ -60,14 +67,17 @@ void AddBacklogsOfFollowers(const raftstore::Peer& leader, const Answers& answer
       if (done < due)
         found.push_back({step, follower->store_id(), leader.region_id(), done, due, has_snapshot});
     };
-    // A follower that has never answered may have no replica yet.
+    // A follower that has never answered may have no replica yet, unless it has led before.
+    const auto last_leader = answers.last_leaders.find(leader.self().id());
+    const bool has_led = last_leader != answers.last_leaders.end() && last_leader->second == id;
     const bool needs_snapshot =
-        has_snapshot || (progress.match() == 0 && !leader.core().HearsFrom(id));
+        has_snapshot || (progress.match() == 0 && !leader.core().HearsFrom(id) && !has_led);
     add(needs_snapshot ? carepb::Wait::SNAPSHOT : carepb::Wait::RECEIVE, progress.match(),
         log.committed());
     if (needs_snapshot) continue;
     // No work waits for this follower yet. But reads will, as soon as the majority needs it.
-    if (!answers.contains(id) && MajorityAnswers(leader, answers)) add(carepb::Wait::ANSWER, 0, 1);
+    if (!answers.recent.contains(id) && MajorityAnswers(leader, answers))
+      add(carepb::Wait::ANSWER, 0, 1);
     if (progress.match() < log.last_index() && log.committed() < log.last_index()) {
       add(carepb::Wait::COMMIT, std::max(progress.match(), log.committed()), log.last_index());
     } else if (leader.waiting_reads() > 0 && !MajorityAnswers(leader, answers)) {
@@ -203,7 +213,7 @@ void StoreWaits::AddTo(carepb::Health& own) {
   store_.Inspect(
       [shared = shared_, answers = answers_, &clock = clock_](const raftstore::Peers& peers) {
         const std::vector<Backlog> backlogs = BacklogsOf(peers, *answers);
-        answers->clear();
+        answers->recent.clear();
         shared->learned = EntriesOfLearners(peers);
         MutexLock lock(shared->mutex);
         shared->looked_at = clock.Now();

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "common/base/mutex.h"
 #include "common/env/executor.h"
@@ -33,9 +34,13 @@ struct Backlog {
   bool has_snapshot = false;  // One is being built, sent or installed.
 };
 
-// Answers has the followers that have answered a heartbeat of this store since the last look. Only
-// the store's actor uses it.
-using Answers = absl::flat_hash_set<raft::PeerId>;
+// Answers says which peers of other stores have shown life. Only the store's actor uses it.
+struct Answers {
+  // These followers have answered a heartbeat of this store since the last look.
+  absl::flat_hash_set<raft::PeerId> recent = {};
+  // By a peer of this store, the leader whose heartbeat it has got last.
+  absl::flat_hash_map<raft::PeerId, raft::PeerId> last_leaders = {};
+};
 // Returns a feature with which one peer adds to `answers`.
 std::unique_ptr<raft::Feature> MakeAnswerListener(std::shared_ptr<Answers> answers);
 
