@@ -3,10 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "common/env/clock.h"
 #include "stage2-raftkv/raft/types.h"
 
 namespace tinykv::raft {
@@ -146,6 +148,9 @@ struct Message {
   PeerId to = kNone;
   Term term = 0;  // the sender's term, except for PreVote and PreVoteResponse
   MessageBody body = {};
+  // A store sets this in a received HeartbeatResponse: the sender votes for no other member for
+  // this time. Without it, the lease assumes that all members have the same options (options.h).
+  std::optional<Duration> promise = {};
 
   bool operator==(const Message&) const = default;
 };

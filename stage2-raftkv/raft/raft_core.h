@@ -110,9 +110,6 @@ class RaftCore {
 
   // Sets the time, which never goes back. With options.lease, call this before every other input.
   void SetTime(Duration now) { now_ = now; }
-  // Says for how long the sender of the next message refuses its vote to others if it has answered
-  // a heartbeat. Without this call, the lease assumes that all members have the same options.
-  void SetSendersPromise(Duration promise) { senders_promise_ = promise; }
 
   // Adds a message to the next Ready.
   void Send(PeerId to, MessageBody body);
@@ -227,7 +224,6 @@ class RaftCore {
   bool election_by_leader_ = false;  // the leader asked for the current election
   bool elections_are_held_ = false;
   Duration now_ = {};
-  std::optional<Duration> senders_promise_;
 
   // Results for the next Ready.
   std::vector<Message> messages_;

@@ -78,7 +78,6 @@ class RaftNode {
   void ReportSnapshotFailure(PeerId to) { core_.ReportSnapshotFailure(to); }
   void NoteSnapshotAlive(PeerId to) { core_.NoteSnapshotAlive(to); }
   void NoteSilence(uint32_t ticks) { core_.NoteSilence(ticks); }
-  void SetSendersPromise(Duration promise) { core_.SetSendersPromise(promise); }
   void CompactTo(Index index) { core_.CompactTo(index); }
   void HoldElections(bool are_held) { core_.HoldElections(are_held); }
 

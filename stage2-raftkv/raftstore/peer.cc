@@ -127,7 +127,6 @@ void Peer::Step(const Incoming& incoming) {
   if (snapshot != nullptr && incoming.files == nullptr) return;
   absl::Status status = snapshot != nullptr ? CheckSnapshot(*snapshot) : absl::OkStatus();
   const raft::Index committed = core().log().committed();
-  node_.SetSendersPromise(incoming.promise.value_or(Duration(0)));
   if (status.ok()) status = node_.Step(incoming.message);
   if (!status.ok()) {
     services_.refusals.Warning(services_.clock.Now(), "refused a raft message",

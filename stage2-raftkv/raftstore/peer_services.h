@@ -61,8 +61,8 @@ struct Incoming {
   // These say what the sender's disk allows (extras/disk_space.h).
   bool lacks_disk_space = false;
   bool refuses_writes = false;
-  // This is RaftMessage.promise_us.
-  std::optional<Duration> promise = {};
+  // Set in a heartbeat if the leader's lease relies only on promises (RaftMessage.promise_us).
+  bool relies_on_promises = false;
 };
 
 // PeerServices contains what all peers of a store share.

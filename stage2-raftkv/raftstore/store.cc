@@ -62,7 +62,10 @@ absl::StatusOr<std::unique_ptr<Incoming>> Decode(const raft_serverpb::RaftMessag
   incoming->running_since = message.running_since();
   incoming->lacks_disk_space = message.lacks_disk_space();
   incoming->refuses_writes = message.refuses_writes();
-  if (message.has_promise_us()) incoming->promise = std::chrono::microseconds(message.promise_us());
+  incoming->relies_on_promises = message.has_promise_us();
+  if (raft::Is<raft::HeartbeatResponse>(incoming->message)) {
+    incoming->message.promise = std::chrono::microseconds(message.promise_us());
+  }
   if (message.has_asking_peer()) incoming->asking = message.asking_peer();
   if (message.has_repair()) {
     incoming->repair = std::make_shared<const raft_serverpb::Repair>(message.repair());

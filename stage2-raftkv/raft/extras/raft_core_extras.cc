@@ -30,7 +30,7 @@ bool IsUnknownRival(const RaftCore& core, const Message& message) {
          !core.members().contains(message.from) && core.log().IsUpToDate(request->last);
 }
 
-// Returns the length of the lease that an answer to a heartbeat gives. See SetSendersPromise().
+// Returns the length of the lease that an answer to a heartbeat gives. See Message::promise.
 Duration LeaseOf(const RaftOptions& options, std::optional<Duration> promise = {}) {
   if (!options.lease) return Duration::zero();
   return promise ? LeaseDuration(*options.lease, *promise)
@@ -127,7 +127,7 @@ void RaftCore::NoteContact(const Message& message) {
   LeaderExtras& extras = std::get<Leader>(role_).extras;
   extras.heard.insert(message.from);
   if (const auto* response = std::get_if<HeartbeatResponse>(&message.body)) {
-    extras.rounds.Acknowledge(message.from, response->round, LeaseOf(options_, senders_promise_));
+    extras.rounds.Acknowledge(message.from, response->round, LeaseOf(options_, message.promise));
     UpdateLease();
     ServeReads();
   }

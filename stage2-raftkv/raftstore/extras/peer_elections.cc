@@ -32,8 +32,11 @@ const raft::EntryId* LastEntryOfCandidate(const raft::Message& message) {
 // Returns whether the other members have a majority that could go on without the leader.
 bool OthersCanTakeOver(const raft::RaftCore& leader) {
   const auto is_up_to_date = [&](const auto& member) {
-    return member.first != leader.id() && leader.HearsFrom(member.first) &&
-           member.second.match() >= leader.log().committed();
+    const auto& [id, progress] = member;
+    // A new leader may never get an acknowledgement. Then only refusals tell what a member lacks.
+    const bool is_probed = progress.state() == raft::Progress::State::kProbe;
+    const raft::Index last = is_probed ? progress.next() - 1 : progress.match();
+    return id != leader.id() && leader.HearsFrom(id) && last >= leader.log().committed();
   };
   const auto others = std::ranges::count_if(leader.progress(), is_up_to_date);
   return std::cmp_greater_equal(others, raft::MajorityOf(leader.members()));
@@ -62,7 +65,7 @@ void Peer::NoteForElections(const Incoming& incoming) {
   if (!raft::IsFromLeader(incoming.message) || core().leader() != incoming.from.id()) return;
   requests_to_sit_out_ = 0;
   stuck_ticks_ = 0;
-  if (!raft::Is<raft::Heartbeat>(incoming.message) || incoming.promise) return;
+  if (!raft::Is<raft::Heartbeat>(incoming.message) || incoming.relies_on_promises) return;
   // A leader of release 1.1.0 or earlier assumes that all members have its election timeout.
   WithholdVoteFor(std::max(services_.options.promise_max.value_or(Duration(0)),
                            services_.watch.ElectionTimeoutOf(incoming.from.store_id())));
@@ -83,7 +86,12 @@ void Peer::StepDownIfStuck() {
   // With full disks, no successor could commit either, and only this leader can still serve reads.
   if (!services_.disk_space.MayReplicate(region_, self_.store_id()).ok()) return;
   if (++stuck_ticks_ < services_.options.stuck_ticks_max) return;
-  if (!Resign("it can commit nothing")) return;
+  if (!Resign("it can commit nothing")) {  // It knows no successor, so the members choose one.
+    log::Warning("gives up the leadership because it can commit nothing",
+                 {{"region", region_.id()}});
+    node_.EnterTerm(core().term() + 1);
+    PublishView();
+  }
   stuck_ticks_ = 0;
   requests_to_sit_out_ = kVoteRequestsToSitOut;
 }

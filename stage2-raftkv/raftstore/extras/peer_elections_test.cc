@@ -116,6 +116,19 @@ TEST_F(PeerElectionsTest, ALeaderWhoseEntriesAreLostLetsAnotherOneLead) {
   EXPECT_TRUE(Put(1, "next").ok());
 }
 
+TEST_F(PeerElectionsTest, ALeaderThatIsStuckFromItsElectionOnLetsAnotherOneLead) {
+  const StoreId former = LeaderOf(1);
+  for (StoreId store = 1; store <= kMembers; ++store)
+    Filter(store, [](const auto& sent) { return sent.message().entries().empty(); });
+  TimeUntilReplaced(former);
+  nodes_[former]->wire->is_cut = false;
+  const StoreId stuck = LeaderOf(1);
+  for (const StoreId store : {former, 6 - former - stuck}) Filter(store, nullptr);
+  RunFor(seconds(12));
+  EXPECT_NE(LeaderOf(1), stuck);
+  EXPECT_TRUE(Put(1, "next").ok());
+}
+
 TEST_F(PeerElectionsTest, AStuckLeaderStaysIfTheOthersNeedIt) {
   const StoreId leader = LeaderOf(1);
   const raft::Term term = PeerOf(leader, 1)->core().term();
