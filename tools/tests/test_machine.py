@@ -14,9 +14,8 @@ from unittest import mock
 
 from product.grade_class.tests import tiny_course
 from product.grade_class.tests.tiny_course import HEAD, RIGHT, SOURCE
-from tinykv import dates, machine
+from tinykv import dates, ignored, machine
 from tinykv.console import MachineFault
-from tinykv.grade import ignored
 from tinykv.process import can_mount
 
 from .helpers import ScratchTest, git

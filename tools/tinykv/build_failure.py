@@ -16,11 +16,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import machine, prefixes
+from . import ignored, machine, prefixes
 from .console import Failure, MachineFault
 from .files import files_of_student
 from .git import advice_for_missing
-from .grade import ignored
 from .machine import MIB
 from .process import capture
 from .workspace import EDITABLE, Workspace, shown

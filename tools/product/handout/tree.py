@@ -12,12 +12,11 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
-from tinykv import holes, restore
+from tinykv import holes, ignored, restore
 from tinykv.console import Failure, UsageError
 from tinykv.course import OPEN, Course
 from tinykv.files import is_of_product, listed
 from tinykv.git import git
-from tinykv.grade import ignored
 from tinykv.workspace import EDITABLE, HANDOUT, Workspace
 
 from . import examples, leaks, open_classes, trim

@@ -10,10 +10,10 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from .. import course
+from .. import course, ignored
 from ..console import Failure, say, warn
 from ..flags import Parser
-from ..grade import ignored, points
+from ..grade import points
 from ..grade.report import printable
 from ..workspace import HANDOUT, Workspace, shown
 from .autograde import ASSEMBLE

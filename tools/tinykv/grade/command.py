@@ -7,11 +7,11 @@ import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from .. import build
+from .. import build, ignored
 from ..console import Failure, warn
 from ..flags import Parser, seed, seed_count
 from ..workspace import Workspace
-from . import debug, export, ignored, live, report
+from . import debug, export, live, report
 from .grader import SLOWNESS, Options, grade
 from .result import Report, TaskResult
 from .watch import save_check, watch

@@ -8,11 +8,10 @@ import tempfile
 from pathlib import Path
 from unittest import mock
 
-from tinykv import cli
+from tinykv import cli, ignored
 from tinykv.classroom import archives, autograde
 from tinykv.console import Failure
 from tinykv.files import walked
-from tinykv.grade import ignored
 from tinykv.workspace import Workspace
 
 from .stand_in import (

@@ -1,9 +1,9 @@
 """Tests the warnings about sources that the official grading ignores."""
 
-from tinykv.grade import ignored
+from tinykv import ignored
 from tinykv.workspace import EDITABLE
 
-from ..helpers import ScratchTest
+from .helpers import ScratchTest
 
 GIVEN = {"raft/core.h": b"int Given();\n", "raft/CMakeLists.txt": b"library(raft)\n"}
 

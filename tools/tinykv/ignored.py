@@ -8,8 +8,8 @@ import re
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from ..files import SOURCES, listed
-from ..workspace import EDITABLE, Workspace
+from .files import SOURCES, listed
+from .workspace import EDITABLE, Workspace
 
 # Each line of this file has the digest and the name of a source that the hand-out came with.
 DIGESTS = "graders/handout-digests.txt"
