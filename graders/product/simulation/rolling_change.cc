@@ -38,14 +38,6 @@ bool MakeLeader(Cluster& cluster, const Host& store) {
          RunCtl(cluster, Concat("region transfer ", region->region_id, ' ', found->store_id)).ok();
 }
 
-absl::Status PutTrialKey(Cluster& cluster, const std::string& name, const std::string& value) {
-  const auto put = [&](blocking::Transaction& txn) {
-    txn.Put(kTrialStart + name, value);
-    return absl::OkStatus();
-  };
-  return blocking::Run(*OpenDatabase(cluster), put).status();
-}
-
 // Returns the store with the lowest value of a limit, or null if none is below that of `changed`.
 const Host* FindLowest(Cluster& cluster, const Host& changed,
                        uint64_t ServerConfig::Limits::*limit) {
@@ -61,9 +53,19 @@ void TryLargeValue(Cluster& cluster, const Host& changed) {
   const Host* lowest = FindLowest(cluster, changed, &ServerConfig::Limits::message_bytes);
   if (lowest == nullptr || !MakeLeader(cluster, changed)) return;
   const std::string value(cluster.settings().Of(*lowest).limits.message_bytes, '.');
-  const absl::Status written = PutTrialKey(cluster, "large", value);  // It may be refused.
+  const auto database = OpenDatabase(cluster);
+  const auto put = [&](const std::string& bytes) {
+    const auto write = [&](blocking::Transaction& txn) {
+      txn.Put(Concat(kTrialStart, "large"), bytes);
+      return absl::OkStatus();
+    };
+    return blocking::Run(*database, write).status();
+  };
+  // The client must know the leader, because a store with a lower limit would refuse the request.
+  Insist(cluster, "write before a large value", [&] { return put("."); });
+  const absl::Status written = put(value);  // It may be refused.
   cluster.Log(Concat("a put of ", value.size(), " bytes: ", written.ToString()));
-  Insist(cluster, "write after a large value", [&] { return PutTrialKey(cluster, "large", "."); });
+  Insist(cluster, "write after a large value", [&] { return put("."); });
   Insist(cluster, "copy a large value to all replicas", [&] { return CheckCopies(cluster); });
 }
 
@@ -102,6 +104,7 @@ void TryLongestTimeout(Cluster& cluster) {
   RunInWorld(cluster, [&] { cluster.world().network().Partition(sides); });
   Thread::Sleep(timeout_of(longest));
   RunInWorld(cluster, [&] { cluster.world().network().RepairAll(); });
+  Thread::Sleep(2 * timeout_of(longest));  // The next trial must see who leads now.
 }
 
 }  // namespace
