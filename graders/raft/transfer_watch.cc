@@ -75,9 +75,10 @@ TransferWatch::Result TransferWatch::OnSend(const raft::Message& message,
   const RaftMemberView& sender = group[message.from - 1];
   const raft::RaftCore& leader = sender.member->core();
   if (leader.role() != raft::Role::kLeader || leader.term() != message.term) return std::nullopt;
-  const auto& in_ready = orders_.at(message.from).in_ready;
-  const auto queued = in_ready.find(message.to);
-  const auto [index, term] = queued == in_ready.end() ? leader.log().last() : queued->second;
+  const auto orders = orders_.find(message.from);
+  const bool is_noted = orders != orders_.end() && orders->second.in_ready.contains(message.to);
+  const auto [index, term] =
+      is_noted ? orders->second.in_ready.at(message.to) : leader.log().last();
   const RaftDisk& disk = *group[message.to - 1].disk;
   // The leader of a newer term may have replaced the entries. This leader does not know that yet.
   if (disk.hard_state.term > message.term) return std::nullopt;
