@@ -269,6 +269,8 @@ TEST_F(Stage2Server, ReportsASnapshotThatDoesNotFit) {
   Start(3, {{"--cluster.new", "true"}, {"--raft.disk-reserve", "1048576GiB"}});
   nlohmann::json refused;
   ASSERT_TRUE(Eventually([&] {
+    // The late store causes an election. The new leader sends a snapshot once it has cut its log.
+    EXPECT_TRUE(PutsAtLeader("k", "v"));
     refused = StatusOf(3)["store"]["refused_snapshot"];
     return refused.is_object();
   }));
