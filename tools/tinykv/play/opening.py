@@ -83,7 +83,7 @@ def verdict_and_length(script: str, run: Run) -> tuple[str, int]:
     answer = run.answer.splitlines()
     # The answer begins with the script up to a marked line, unless the core has thrown or died.
     shown = next((i + 1 for i, line in enumerate(answer) if line.startswith("> ")), 0)
-    lines = script.splitlines()[: shown or None]
+    lines = answer[:shown] or script.splitlines()
     verdict = "".join(answer[shown:]).partition(":")[0]
     return verdict, sum(1 for line in lines if line.partition("#")[0].strip())
 
