@@ -5,6 +5,7 @@
 
 #include "common/base/log.h"
 #include "common/base/status.h"
+#include "common/client/attempt.h"
 #include "common/client/client_channel.h"
 #include "proto/tinykvpb.grpc.pb.h"
 #include "stage2-raftkv/raft/bootstrap.h"
