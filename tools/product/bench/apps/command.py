@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import argparse
 import json
-import resource
 import shutil
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from tinykv import build
-from tinykv.cluster import plans, scheduled
-from tinykv.console import Failure, Step, UsageError, did_you_mean, say
+from tinykv.console import Failure, Step, UsageError, say
 from tinykv.files import write_atomically
 from tinykv.flags import Parser, whole_number
 from tinykv.process import capture
@@ -21,6 +18,14 @@ from tinykv.workspace import Workspace
 from ... import install
 from ...harness import CTL
 from . import delay, peers, report, syncs
+from .flags import (
+    SERVERS,
+    allow_many_sockets,
+    build_programs,
+    checked_folder,
+    names,
+    parse_with_shared_flags,
+)
 from .job import (
     CLIENT_ROWS,
     GENERATOR,
@@ -35,9 +40,6 @@ from .job import (
 )
 from .rounds import PRECISION, ROUNDS_MAX, ROUNDS_MIN
 
-SERVERS = (plans.SERVERS[4], scheduled.PROGRAM, CTL)
-
-# The name, the default, the limits and the meaning of each flag with a number.
 NUMBERS = (
     ("--seconds", 2, 1, 30, "duration of a round"),
     ("--clients-max", 2048, 1, 8192, "the highest concurrency"),
@@ -45,19 +47,6 @@ NUMBERS = (
     ("--warehouses", 16, 1, 1000, "warehouses of orders, except in orders-64"),
     ("--records", 1_000_000, 1000, 100_000_000, "records of each of the loads"),
 )
-
-
-def names(flag: str, known: Collection[str]) -> Callable[[str], list[str]]:
-    """Returns a function that parses some of these names, with commas between them."""
-
-    def parse_names(text: str) -> list[str]:
-        for name in text.split(","):
-            if name not in known:
-                guess = did_you_mean(name, known)
-                raise UsageError(f"{flag}: '{name}' is none of {', '.join(known)}{guess}")
-        return text.split(",")
-
-    return parse_names
 
 
 def delays(text: str) -> list[int]:
@@ -84,25 +73,17 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     add("--older", type=Path, metavar="DIR", help=text)
     text = "milliseconds between all processes, in each direction (default: 0,1)"
     add("--delays", type=delays, metavar="LIST", help=text)
-    for flag, default, low, high, text in NUMBERS:
-        number = whole_number(flag, low, high)
-        add(flag, type=number, default=default, metavar="N", help=f"{text} (default: {default})")
     text = f"number of rounds (default: {ROUNDS_MIN} to {ROUNDS_MAX}, until the 95 %% interval of "
     text += f"each ratio is within {100 * PRECISION:.0f} %% of it)"
     add("--rounds", type=whole_number("--rounds", 1, 500), metavar="N", help=text)
     text = "use N clients instead of searching for the best concurrency"
     add("--concurrency", type=whole_number("--concurrency", 1, 8192), metavar="N", help=text)
-    text = f"use the servers, {CTL} and {GENERATOR} in DIR instead of building them"
-    add("--programs", type=Path, metavar="DIR", help=text)
-    add("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
-    return parser.parse(words)
+    return parse_with_shared_flags(parser, NUMBERS, words)
 
 
 def bench(workspace: Workspace, words: Sequence[str]) -> int:
     """Runs the benchmark. A missed target does not fail it, but inconsistent data does."""
     options = parse(words)
-    if options.json and not options.json.absolute().parent.is_dir():
-        raise UsageError(f"--json {options.json}: its folder does not exist")
     if (options.concurrency or 0) > options.clients_max:
         raise UsageError(f"--concurrency must not exceed --clients-max {options.clients_max}")
     notes: list[str] = []
@@ -113,8 +94,7 @@ def bench(workspace: Workspace, words: Sequence[str]) -> int:
         wanted = [0]
         note(notes, f"skipped the delay: {obstacle}")
     job = plan(workspace, options, notes)
-    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)  # Each client needs a socket.
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    allow_many_sockets()
     runs: dict[int, tuple[float, list[Result]]] = {}
     try:
         for delay_ms in wanted:
@@ -133,13 +113,6 @@ def note(notes: list[str], text: str) -> None:
     notes.append(text)
 
 
-def checked_folder(flag: str, folder: Path, programs: Sequence[str]) -> Path:
-    """Returns the absolute path of a folder. Errors: UsageError if it lacks one of `programs`."""
-    if missing := [name for name in programs if not (folder / name).is_file()]:
-        raise UsageError(f"{flag} {folder}: the folder lacks {', '.join(missing)}")
-    return folder.absolute()
-
-
 def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) -> Job:
     """Finds or builds all programs, and notes their versions."""
     compared = {other for name in options.only for other in ROWS[name].targets}
@@ -150,8 +123,6 @@ def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) ->
         older_generator = generator_of_older(others[OLDER], options.only, notes)
     elif OLDER in compared:
         note(notes, f"skipped {OLDER}: name its programs with --older")
-    if options.programs:
-        programs = checked_folder("--programs", options.programs, [*SERVERS, GENERATOR])
     for peer in (peer for peer in PEERS if peer in compared and peer in (options.against or PEERS)):
         try:
             others[peer] = peers.find(peer)
@@ -162,9 +133,7 @@ def plan(workspace: Workspace, options: argparse.Namespace, notes: list[str]) ->
             note(notes, f"skipped {peer}: {failure}")
     if MONGODB in others and not peers.allows_processor_caches():
         note(notes, f"{MONGODB} may be slower than usual: it has no per-CPU caches on this kernel")
-    if not options.programs:
-        build.build(workspace, "release", [*SERVERS, GENERATOR])
-        programs = workspace.program("release", GENERATOR).parent
+    programs = options.programs or build_programs(workspace)
     note(notes, f"tinykv: {version(programs / CTL)}")
     rows, client_go = possible_rows(options.only, programs / GENERATOR, notes), []
     if "accounts" in rows:

@@ -4,22 +4,26 @@ from __future__ import annotations
 
 import argparse
 import json
-import resource
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from tinykv import build
-from tinykv.console import Failure, Step, UsageError, say
+from tinykv.console import Failure, Step, say
 from tinykv.files import write_atomically
-from tinykv.flags import Parser, whole_number
+from tinykv.flags import Parser
 from tinykv.workspace import Workspace
 
 from ...harness import temporary_folder
 from . import peers
-from .command import SERVERS, checked_folder, names
+from .flags import (
+    allow_many_sockets,
+    build_programs,
+    checked_folder,
+    names,
+    parse_with_shared_flags,
+)
 from .job import GENERATOR, OURS, POSTGRES, Job, Sample
 from .rounds import default_cluster, under_load
 from .subjects import Generated
@@ -63,32 +67,20 @@ def parse(words: Sequence[str]) -> argparse.Namespace:
     add("--against", type=against, metavar=POSTGRES, help="also measure PostgreSQL")
     text = f"also put the load of DIR's {GENERATOR}, with its older library, on our servers"
     add("--older", type=Path, metavar="DIR", help=text)
-    for flag, default, high, text in (
-        ("--seconds", 10, 60, "duration of a measurement under overload"),
-        ("--clients-max", 60_000, 60_000, "the highest number of clients"),
-    ):
-        number = whole_number(flag, 1, high)
-        add(flag, type=number, default=default, metavar="N", help=f"{text} (default: {default})")
-    text = f"use the servers and {GENERATOR} in DIR instead of building them"
-    add("--programs", type=Path, metavar="DIR", help=text)
-    add("--json", type=Path, metavar="FILE", help="also write the rows to FILE")
-    return parser.parse(words)
+    numbers = (
+        ("--seconds", 10, 1, 60, "duration of a measurement under overload"),
+        ("--clients-max", 60_000, 1, 60_000, "the highest number of clients"),
+    )
+    return parse_with_shared_flags(parser, numbers, words)
 
 
 def bench(workspace: Workspace, words: Sequence[str]) -> int:
     """Runs the benchmark. Inconsistent data fails it."""
     options = parse(words)
-    if options.json and not options.json.absolute().parent.is_dir():
-        raise UsageError(f"--json {options.json}: its folder does not exist")
     older = options.older and checked_folder("--older", options.older, [GENERATOR]) / GENERATOR
     others = {POSTGRES: peers.find(POSTGRES)} if options.against else {}
-    if options.programs:
-        programs = checked_folder("--programs", options.programs, [*SERVERS, GENERATOR])
-    else:
-        build.build(workspace, "release", [*SERVERS, GENERATOR])
-        programs = workspace.program("release", GENERATOR).parent
-    _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)  # PostgreSQL's clients need sockets.
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    programs = options.programs or build_programs(workspace)
+    allow_many_sockets()
     sizes = {"keys": 100_000, "warehouses": 16, "records": 0, "clients_max": options.clients_max}
     job = Job((), programs / GENERATOR, programs, others, (), options.seconds, 1, **sizes)
     jobs = {OURS: job, **dict.fromkeys(others, job)}
