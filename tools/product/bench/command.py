@@ -28,7 +28,7 @@ from . import (
     ycsb,
 )
 from .apps import command as apps
-from .apps import overload
+from .apps import overload, stores
 from .apps.job import GENERATOR
 from .lsm import command as lsm
 
@@ -42,6 +42,8 @@ Builds a benchmark and runs it. WHAT is
   apps       the transactions, scans and loads of applications, next to PostgreSQL, MongoDB, etcd
              and an older TinyKV, without and with a network delay
   overload   the rate and the latency with up to 50 times too many clients, next to PostgreSQL
+  stores     the rate of a cluster that grows from 3 to 12 stores under load, each of them with an
+             equal share of a processor
   etcd       the default cluster and raw keys through the client library, next to current etcd
   server     raw gets and puts over gRPC, next to an empty call to the same server
   cluster    puts and gets on three stores of stage 2, next to an empty call; with --against
@@ -94,10 +96,8 @@ def command(workspace: Workspace, _parser: Parser, words: Sequence[str]) -> int:
         return 0
     if not words or words[0].startswith("-"):
         raise UsageError("which benchmark? Try ./tinykv bench etcd, or see ./tinykv bench -h")
-    if words[0] == "apps":
-        return apps.bench(workspace, words[1:])
-    if words[0] == "overload":
-        return overload.bench(workspace, words[1:])
+    if own := {"apps": apps, "overload": overload, "stores": stores}.get(words[0]):
+        return own.bench(workspace, words[1:])
     if words[0] == "lsm":
         return compare_engines(workspace, words[1:])
     if words[0] == "ycsb":

@@ -62,12 +62,12 @@ def metrics_page(server: Server) -> str:
         raise Failure(f"cannot read the metrics of {server.name}: {error}") from None
 
 
-def sum_metrics(page: str) -> dict[str, float]:
-    """Adds up the series of METRICS in a text of Prometheus' format."""
+def sum_metrics(page: str, metrics: Mapping[str, str] = METRICS) -> dict[str, float]:
+    """Adds up the series of some metrics in a text of Prometheus' format."""
     sums: dict[str, float] = {}
     for line in page.splitlines():
         series, _, value = line.rpartition(" ")
-        if cost := METRICS.get(series.partition("{")[0]):
+        if cost := metrics.get(series.partition("{")[0]):
             sums[cost] = sums.get(cost, 0) + float(value)
     return sums
 

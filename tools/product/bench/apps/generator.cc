@@ -97,10 +97,12 @@ absl::Status Generator::Load(const Workload& workload) {
 absl::StatusOr<RunResult> Generator::Run(const Workload& workload, RunTimes times) {
   if (sessions_.empty()) return FailedPrecondition("there are no clients");
   const Clock& clock = SystemClock();
-  const Duration begin = clock.Now() + times.warm_up;
+  const Duration first = clock.Now();
+  const Duration begin = first + times.warm_up;
   const Duration end = begin + times.measured;
   std::vector<Client> clients;
   for (const auto& session : sessions_) clients.push_back({*session, *timers_, seeds_.Fork(), end});
+  timeline_ = std::vector<std::atomic<uint32_t>>((end - first) / kTimelineInterval);
   std::atomic<bool> has_failed = false;
   std::atomic<uint64_t> refusals = 0;
   const auto start = [&](uint32_t slot, Done done) {
@@ -110,6 +112,8 @@ absl::StatusOr<RunResult> Generator::Run(const Workload& workload, RunTimes time
       if (status.ok() && now >= begin && now < end) {
         clients[slot].latencies_us.push_back((now - began) / std::chrono::microseconds(1));
       }
+      const size_t interval = (now - first) / kTimelineInterval;
+      if (status.ok() && interval < timeline_.size()) ++timeline_[interval];
       if (status.ok() || absl::IsAborted(status)) return done("");
       const bool is_late = absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
       if (tolerates_refusals_ && is_late && !MayHaveCommitted(status)) {

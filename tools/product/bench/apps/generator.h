@@ -4,6 +4,7 @@
 // Thread-safety: none. The methods block.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -20,6 +21,8 @@ struct RunTimes {
   Duration warm_up = {};
   Duration measured = {};
 };
+
+inline constexpr Duration kTimelineInterval = std::chrono::milliseconds(10);
 
 struct RunResult {
   LoadResult measured = {};  // has the operations that have ended in the measured time
@@ -52,11 +55,15 @@ class Generator {
 
   uint64_t commits(const Workload& workload) { return commits_[&workload]; }
 
+  // Returns how many operations have succeeded in each kTimelineInterval of the last run.
+  const std::vector<std::atomic<uint32_t>>& timeline() const { return timeline_; }
+
  private:
   System& system_;
   const std::unique_ptr<Executor> timers_;
   std::vector<std::unique_ptr<Session>> sessions_;
   std::map<const Workload*, uint64_t> commits_;
+  std::vector<std::atomic<uint32_t>> timeline_;
   Random seeds_;
   bool tolerates_refusals_ = false;
 };

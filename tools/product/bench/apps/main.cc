@@ -9,6 +9,7 @@
 //   tolerant                     lets later runs count the operations that the system refuses
 //   run WORKLOAD WARM_UP_MS MS   answers the operations per second, their p50 and p99 in ms, and
 //                                the commits, attempts and refusals of the whole run
+//   timeline                     answers the operations in each 10 ms of the last run
 //   commits WORKLOAD             answers the number of this generator's commits
 //   check WORKLOAD [COUNT]       fails unless the data is consistent, and has all these commits
 //                                and COUNT of other generators
@@ -64,6 +65,11 @@ absl::StatusOr<std::string> AnswerLine(const std::string& line, System& system,
     generator.TolerateRefusals();
     return "chosen";
   }
+  if (command == "timeline") {
+    std::string counts;
+    for (const auto& count : generator.timeline()) counts += Concat(count.load(), ' ');
+    return counts.substr(0, counts.size() - 1);
+  }
   std::string name;
   if (!(words >> name) || !workloads.contains(name)) return InvalidArgument("unknown command");
   const Workload& workload = *workloads.at(name);
@@ -100,6 +106,7 @@ absl::Status AnswerLines(const GeneratorFlags& flags) {
   Workloads workloads;
   workloads["rows"] = RowUpdates(flags.rows);
   workloads["scans"] = RowScans(flags.rows);
+  workloads["reads"] = SkewedReads(flags.rows);
   workloads["inserts"] = RowInserts();
   workloads["orders"] = Orders(flags.warehouses);
   workloads["warehouses"] = OrdersByWarehouse(flags.warehouses);

@@ -1,4 +1,7 @@
 // These workloads use rows of 100 bytes. Those with the keys from 0 on count their updates.
+#include <algorithm>
+#include <cmath>
+
 #include "common/base/status.h"
 #include "tools/product/bench/apps/workload.h"
 
@@ -7,9 +10,18 @@ namespace {
 
 constexpr size_t kRowBytes = 100;
 
+Work UpdateOfRow(Key key) {
+  return {.changed = {key}, .compute = [key](const Values& read) -> absl::StatusOr<Writes> {
+            TKV_ASSIGN_OR_RETURN(const Fields fields, FieldsOf(read, key, 1));
+            return Writes{.updates = {MakeRecord(key, {fields[0] + 1}, kRowBytes)}};
+          }};
+}
+
 class RowWorkload final : public Workload {
  public:
-  RowWorkload(uint32_t rows, bool scans) : rows_(rows), scans_(scans) {}
+  using Choose = std::function<std::variant<Work, KeyRange>(Random& random)>;
+
+  RowWorkload(uint32_t rows, Choose choose) : rows_(rows), choose_(std::move(choose)) {}
 
   Records InitialRecords() const override {
     Records records;
@@ -17,17 +29,7 @@ class RowWorkload final : public Workload {
     return records;
   }
 
-  std::variant<Work, KeyRange> Next(Random& random) const override {
-    if (scans_) {
-      const Key start = random.Uniform(rows_ - kScanRows + 1);
-      return KeyRange{.start = start, .end = start + kScanRows, .limit = kScanRows};
-    }
-    const Key key = random.Uniform(rows_);
-    return Work{.changed = {key}, .compute = [key](const Values& read) -> absl::StatusOr<Writes> {
-                  TKV_ASSIGN_OR_RETURN(const Fields fields, FieldsOf(read, key, 1));
-                  return Writes{.updates = {MakeRecord(key, {fields[0] + 1}, kRowBytes)}};
-                }};
-  }
+  std::variant<Work, KeyRange> Next(Random& random) const override { return choose_(random); }
 
   absl::Status Check(const Reader& read, uint64_t commits) const override {
     uint64_t rows = 0;
@@ -45,7 +47,7 @@ class RowWorkload final : public Workload {
 
  private:
   const uint32_t rows_;
-  const bool scans_;
+  const Choose choose_;
 };
 
 class InsertWorkload final : public Workload {
@@ -83,11 +85,32 @@ class InsertWorkload final : public Workload {
 std::unique_ptr<Workload> RowInserts() { return std::make_unique<InsertWorkload>(); }
 
 std::unique_ptr<Workload> RowUpdates(uint32_t rows) {
-  return std::make_unique<RowWorkload>(rows, /*scans=*/false);
+  return std::make_unique<RowWorkload>(
+      rows, [rows](Random& random) { return UpdateOfRow(random.Uniform(rows)); });
 }
 
 std::unique_ptr<Workload> RowScans(uint32_t rows) {
-  return std::make_unique<RowWorkload>(rows, /*scans=*/true);
+  return std::make_unique<RowWorkload>(rows, [rows](Random& random) {
+    const Key start = random.Uniform(rows - kScanRows + 1);
+    return KeyRange{.start = start, .end = start + kScanRows, .limit = kScanRows};
+  });
+}
+
+std::unique_ptr<Workload> SkewedReads(uint32_t rows) {
+  constexpr double kExponent = 0.99;
+  constexpr uint64_t kPrime = 2'654'435'761;  // It exceeds `rows`, so each rank gets another row.
+  std::vector<uint64_t> sums(rows);           // of the weights up to each rank
+  for (uint64_t rank = 0, sum = 0; rank < rows; ++rank) {
+    sums[rank] = sum += static_cast<uint64_t>(1e12 / std::pow(rank + 1, kExponent));
+  }
+  auto choose = [sums = std::move(sums)](Random& random) -> std::variant<Work, KeyRange> {
+    const uint64_t rank =
+        std::ranges::upper_bound(sums, random.Uniform(sums.back())) - sums.begin();
+    const Key key = (rank + 1) * kPrime % sums.size();
+    if (random.Percent(5)) return UpdateOfRow(key);
+    return KeyRange{.start = key, .end = key + 1, .limit = 1};
+  };
+  return std::make_unique<RowWorkload>(rows, std::move(choose));
 }
 
 }  // namespace tinykv::bench::apps

@@ -8,7 +8,7 @@ import json
 import statistics
 import subprocess
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -26,6 +26,7 @@ from .peers import Servers
 WARM_UP_MS = 200
 CLIENTS_PER_WARM_UP_MS = 2
 
+INTERVALS_PER_SECOND = 100  # in the timeline of app-bench
 PREPARE_POLL_SECONDS = 0.25
 LOAD_SECONDS_MAX = 1200.0
 
@@ -136,10 +137,26 @@ class Generated(Subject):
         with contextlib.suppress(Failure):
             self._ask("tolerant")
 
-    def measure_after(self, warm_up: float, workload: str, clients: int, seconds: float) -> Sample:
-        """Measures only the speed, after `warm_up` seconds."""
+    def measure_after(
+        self,
+        warm_up: float,
+        workload: str,
+        clients: int,
+        seconds: float,
+        meanwhile: Callable[[], object] = str,
+    ) -> Sample:
+        """Measures only the speed, after `warm_up` seconds. Calls `meanwhile` under the load."""
         self._connect(clients)
-        return self._run_after(round(1000 * warm_up), workload, clients, seconds)
+        return self._run_after(round(1000 * warm_up), workload, clients, seconds, meanwhile)
+
+    def timeline(self) -> list[int]:
+        """Returns the operations in each interval of the last measurement and its warm-up."""
+        return list(map(int, self._ask("timeline")))
+
+    @property
+    def pid(self) -> int:
+        """The id of the first generator's process."""
+        return self._drivers[0].pid
 
     def _start(self, *flags: str) -> Driver:
         driver = Driver([*self._command, *flags], self._log)
@@ -157,10 +174,17 @@ class Generated(Subject):
         warm_up_ms = WARM_UP_MS + clients // CLIENTS_PER_WARM_UP_MS
         return self._run_after(warm_up_ms, workload, clients, seconds)
 
-    def _run_after(self, warm_up_ms: int, workload: str, clients: int, seconds: float) -> Sample:
+    def _run_after(
+        self,
+        warm_up_ms: int,
+        workload: str,
+        clients: int,
+        seconds: float,
+        meanwhile: Callable[[], object] = str,
+    ) -> Sample:
         words = ("run", workload, warm_up_ms, round(1000 * seconds))
         drivers = self._drivers[: min(self._processes, clients)]
-        answers = self._ask_all(drivers, words, seconds + WAIT_SECONDS_MAX)
+        answers = self._ask_all(drivers, words, seconds + WAIT_SECONDS_MAX, meanwhile)
         rates, p50_ms, p99_ms, *counts = zip(*(map(float, one) for one in answers), strict=True)
         # Older generators answer without these counts.
         totals = dict(zip((costs.COMMITS, "attempts", "refused"), map(sum, counts), strict=False))
@@ -172,11 +196,16 @@ class Generated(Subject):
         return self._ask_all(self._drivers[:1], words, seconds)[0]
 
     def _ask_all(
-        self, drivers: Sequence[Driver], words: Sequence[object], seconds: float = WAIT_SECONDS_MAX
+        self,
+        drivers: Sequence[Driver],
+        words: Sequence[object],
+        seconds: float = WAIT_SECONDS_MAX,
+        meanwhile: Callable[[], object] = str,
     ) -> list[list[str]]:
         """Runs a command in several generators at the same time."""
         for driver in drivers:
             driver.send(*words)
+        meanwhile()
         try:
             return [driver.receive(seconds) for driver in drivers]
         except CallFailed as failure:

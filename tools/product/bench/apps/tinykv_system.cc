@@ -67,8 +67,13 @@ class TinyKvSession final : public Session {
   uint64_t TakeRetries() override { return std::exchange(retries_, 0); }
 
   asio::awaitable<absl::StatusOr<Records>> Scan(KeyRange range) override {
-    TKV_CO_ASSIGN_OR_RETURN(const Snapshot snapshot, co_await database_.Read());
     Records records;
+    if (range.end == range.start + 1) {  // An application would not scan for a single key.
+      TKV_CO_ASSIGN_OR_RETURN(auto value, co_await database_.Get(TextOfKey(range.start)));
+      if (value) records.push_back({range.start, *std::move(value)});
+      co_return records;
+    }
+    TKV_CO_ASSIGN_OR_RETURN(const Snapshot snapshot, co_await database_.Read());
     const auto add = [&records](std::string_view key, std::string_view value) {
       records.push_back({KeyOfText(key), std::string(value)});
     };

@@ -47,6 +47,9 @@ inline constexpr uint32_t kScanRows = 1000;
 std::unique_ptr<Workload> RowUpdates(uint32_t rows);
 // Returns scans of the same rows. REQUIRES: rows >= kScanRows.
 std::unique_ptr<Workload> RowScans(uint32_t rows);
+// Returns reads of single rows (95 %) and the same updates (5 %). As in workload B of YCSB, both
+// choose rows by a Zipf distribution, and the popular rows are scattered over the table.
+std::unique_ptr<Workload> SkewedReads(uint32_t rows);
 // Returns transactions that each insert 100 neighbouring rows at a random place.
 std::unique_ptr<Workload> RowInserts();
 // Returns a mix like the new orders and payments of TPC-C.
