@@ -13,14 +13,16 @@ from ...harness import WAIT_SECONDS_MAX, Cluster, Server
 
 COMMITS = "commits"
 PROCESSOR = "processor_us"
+BUSIEST = "busiest_server_us"
+OTHER_SERVERS = "other_servers_us"
 
 # The field in the JSON file, the label and the format of each cost.
 COSTS = (
     (PROCESSOR, "processor time, µs", ",.0f"),
     ("client_us", "  clients", ",.0f"),
     ("scheduler_us", "  scheduler", ",.0f"),
-    ("busiest_server_us", "  busiest server", ",.0f"),
-    ("other_servers_us", "  other servers", ",.0f"),
+    (BUSIEST, "  busiest server", ",.0f"),
+    (OTHER_SERVERS, "  other servers", ",.0f"),
     ("attempts", "attempts", ".2f"),
     ("requests", "requests to stores", ".2f"),
     ("raft_messages", "Raft messages", ".2f"),
@@ -80,8 +82,8 @@ def processor_us(
     seconds = {
         PROCESSOR: sum(clients) + sum(schedulers) + sum(servers),
         "client_us": sum(clients),
-        "busiest_server_us": busiest,
-        "other_servers_us": sum(servers) - busiest,
+        BUSIEST: busiest,
+        OTHER_SERVERS: sum(servers) - busiest,
     }
     if schedulers:
         seconds["scheduler_us"] = sum(schedulers)

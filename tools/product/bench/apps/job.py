@@ -15,6 +15,7 @@ POSTGRES, MONGODB, ETCD = PEERS = ("postgres", "mongodb", "etcd")
 OLDER = "older"
 FIRST_LOAD = "first"
 SNAPSHOT = "snapshot"  # TinyKV at its default level
+UNSPLIT = "unsplit"  # TinyKV with one region. Its target limits the ratio of the stores' time.
 
 
 @dataclass(frozen=True)
@@ -109,7 +110,15 @@ SLOW_SYNC_ROWS = {
     f"{name}-slow-sync": like(name, "each sync takes 1 ms longer")
     for name in ("row", "orders-locked")
 }
-ROWS |= REGION_ROWS | SLOW_SYNC_ROWS
+TABLE_ROWS = {
+    "orders-tables": Row(
+        "like orders, but with 32 clients, and split at its tables into 4 regions",
+        {UNSPLIT: 2.5},
+        "orders",
+        (32,),
+    )
+}
+ROWS |= REGION_ROWS | TABLE_ROWS | SLOW_SYNC_ROWS
 
 
 @dataclass(frozen=True)

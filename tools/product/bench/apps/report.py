@@ -10,7 +10,7 @@ from typing import Any
 
 from ..scale import verdict
 from . import costs
-from .job import OLDER, OURS, ROWS, SLOW_SYNC_ROWS, Result, Sample
+from .job import OLDER, OURS, ROWS, SLOW_SYNC_ROWS, UNSPLIT, Result, Sample
 
 Line = dict[str, Any]
 
@@ -24,6 +24,7 @@ COLUMNS = (
     ("servers", "server_cores", ".2f"),
     ("delay", "delay_cores", ".2f"),
     (" ratio", "ratio", ".2f"),
+    ("busiest", "busiest_ratio", ".2f"),
 )
 # The label, the field and the format of each line that says how much the rounds differ.
 SPREADS = (
@@ -31,13 +32,19 @@ SPREADS = (
     ("per second, quartiles", "ops_per_second_quartiles", ",.0f"),
     ("ratio, quartiles", "ratio_quartiles", ".2f"),
     ("ratio, 95 % interval", "ratio_interval", ".2f"),
+    ("busiest, 95 % interval", "busiest_ratio_interval", ".2f"),
     ("processor ratio", "processor_ratio", ".2f"),
     ("processor ratio, 95 % interval", "processor_ratio_interval", ".2f"),
+    ("server ratio", "server_ratio", ".2f"),
+    ("server ratio, 95 % interval", "server_ratio_interval", ".2f"),
 )
 LEGEND = """\
 generator, servers, delay: the cores that these processes have used
 ratio: tinykv divided by the system of that line; the median of the rounds
-processor ratio: the same for the processor time of a commit, so below 1, tinykv needs less
+busiest: the processor time of a commit on that system's busiest server, divided by that on ours;
+  it estimates the ratio of the rates if each server had a machine of its own
+processor ratio: like ratio, but for the processor time of a commit, so below 1, tinykv needs less
+server ratio: the same without the clients and the scheduler
 95 % interval: the confidence interval of such a median; it needs at least 6 rounds"""
 
 
@@ -58,7 +65,9 @@ def lines_of(result: Result) -> list[Line]:
         line: Line = {**common, "subject": other, "target": target, "verdict": "not measured"}
         theirs = result.samples.get(other, [])
         if theirs:
-            line |= summary(theirs) | processor_ratio(ours, theirs)
+            line |= summary(theirs) | cost_ratio("processor_ratio", ours, theirs, costs.PROCESSOR)
+            line |= cost_ratio("server_ratio", ours, theirs, costs.BUSIEST, costs.OTHER_SERVERS)
+            line |= cost_ratio("busiest_ratio", theirs, ours, costs.BUSIEST)
         field = "p50_ms" if row.compares_latency else "ops_per_second"
         # A round in which the other system has finished nothing has no ratio.
         if ratios := [
@@ -69,7 +78,9 @@ def lines_of(result: Result) -> list[Line]:
             ratio = statistics.median(ratios)
             line |= {"ratio": ratio, "round_ratios": ratios, "verdict": "no target"}
             line |= quartiles("ratio", ratios) | interval("ratio", ratios)
-            if target is not None:
+            if target is not None and other == UNSPLIT:
+                line["verdict"] = verdict(line.get("server_ratio", math.inf) <= target)
+            elif target is not None:
                 is_met = ratio <= target if row.compares_latency else ratio >= target
                 line["verdict"] = verdict(is_met)
         lines.append(line)
@@ -85,14 +96,15 @@ def summary(samples: Sequence[Sample]) -> Line:
     return {**line, "per_commit": per_commit} if per_commit else line
 
 
-def processor_ratio(ours: Sequence[Sample], theirs: Sequence[Sample]) -> Line:
-    """Compares the processor time of a commit round by round, as the machine's speed drifts."""
-    times = (
-        [costs.per_commit([sample.totals]).get(costs.PROCESSOR) for sample in pair]
-        for pair in zip(ours, theirs, strict=False)
-    )
-    if ratios := [one / their for one, their in times if one and their]:
-        return {"processor_ratio": statistics.median(ratios), **interval("processor_ratio", ratios)}
+def cost_ratio(name: str, above: Sequence[Sample], below: Sequence[Sample], *kinds: str) -> Line:
+    """Divides the sums of some costs of a commit round by round, as the machine's speed drifts."""
+
+    def cost(sample: Sample) -> float:
+        return sum(costs.per_commit([sample.totals]).get(kind, 0) for kind in kinds)
+
+    pairs = zip(map(cost, above), map(cost, below), strict=False)
+    if ratios := [one / other for one, other in pairs if one and other]:
+        return {name: statistics.median(ratios), **interval(name, ratios)}
     return {}
 
 
@@ -139,6 +151,8 @@ def table(results: Sequence[Result]) -> str:
                 cells.append((format(line[field], form) if field in line else "").rjust(len(title)))
             if line.get("target") is not None:
                 bound = "p50 at most" if row.compares_latency else "at least"
+                if line["subject"] == UNSPLIT:
+                    bound = "server ratio at most"
                 cells.append(f"{bound} {line['target']}: {line['verdict']}")
             else:
                 cells.append(line.get("verdict", ""))

@@ -32,6 +32,8 @@ from .job import (
     SERIALIZABLE_ROWS,
     SLOW_SYNC_ROWS,
     SNAPSHOT,
+    TABLE_ROWS,
+    UNSPLIT,
     WAREHOUSE_ROWS,
     Job,
     Result,
@@ -45,6 +47,9 @@ LOAD_FLAGS = ("--memory-bytes", "400MiB")  # The data must outgrow the memory.
 LARGE_REGIONS = ("--cluster.region-bytes", "16GiB")
 # A row can take longer than the scheduler waits before it merges small regions.
 NO_MERGES = ("--scheduler.merge-region-bytes", "0")
+NO_SPLITS_BY_LOAD = ("--cluster.region-requests", "0")
+# The stock, the orders and their lines begin at these keys of app-bench's Orders().
+TABLE_BOUNDARIES = ("05", "06", "08")
 # Without --rounds, a row runs until each ratio is known to within this fraction.
 PRECISION = 0.05
 ROUNDS_MIN, ROUNDS_MAX = 12, 120
@@ -129,7 +134,7 @@ class Rounds:
             (("scan",), self._single_servers),
             (("loads",), self._loads),
             (tuple(CLIENT_ROWS), self._clusters),
-            (tuple(REGION_ROWS), self._clusters),
+            ((*REGION_ROWS, *TABLE_ROWS), self._clusters),
             (tuple(SLOW_SYNC_ROWS), self._slow_syncs),
         ):
             # Each row gets new servers, so that its result does not depend on the other rows.
@@ -150,12 +155,16 @@ class Rounds:
     ) -> Result:
         job = replace(self.job, warehouses=ROWS[name].warehouses or self.job.warehouses)
         arenas, subjects = {}, {}
-        for build, own in job.builds().items():
+        builds, flags = job.builds(), list(LARGE_REGIONS)
+        boundaries = warehouse_boundaries(job.warehouses) if name in REGION_ROWS else []
+        if name in TABLE_ROWS:
+            builds[UNSPLIT], boundaries = job, list(TABLE_BOUNDARIES)
+            flags += NO_SPLITS_BY_LOAD
+        for build, own in builds.items():
             with Step(f"starting {build}"), environment(build):
-                arenas[build] = default_cluster(own.programs, folder / build, stack, *LARGE_REGIONS)
-                if name in REGION_ROWS:
-                    for key in warehouse_boundaries(job.warehouses):
-                        arenas[build].split(key)
+                arenas[build] = default_cluster(own.programs, folder / build, stack, *flags)
+                for key in boundaries if build != UNSPLIT else ():
+                    arenas[build].split(key)
                 subjects[build] = under_load(own, arenas[build], stack)
         for peer in (peer for peer in PEERS if peer in job.others and peer in ROWS[name].targets):
             with Step(f"starting {peer}"), environment(peer):

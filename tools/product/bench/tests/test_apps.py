@@ -98,16 +98,33 @@ class ReportTest(unittest.TestCase):
         table = report.table([Result("rows", 0, samples, 1)])
         ours, postgres, mongodb, etcd = table.split("\n")[2:]
         self.assertEqual(ours.split(), ["tinykv", "64", "800"])
-        self.assertRegex(postgres, r"postgres +64 +100 +4\.00  at least 4: met$")
+        self.assertRegex(postgres, r"postgres +64 +100 +4\.00 +at least 4: met$")
         self.assertRegex(mongodb, r"mongodb +at least 1: not measured$")
-        self.assertRegex(etcd, r"etcd +64 +800 +0\.50  at least 3: MISSED$")
+        self.assertRegex(etcd, r"etcd +64 +800 +0\.50 +at least 3: MISSED$")
 
     def test_the_serializable_level_has_a_target_only_against_our_other_level(self):
         rates = {"tinykv": 70, "snapshot": 100, "postgres": 35}
         samples = {name: [Sample(4, rate)] for name, rate in rates.items()}
         table = report.table([Result("orders-serializable", 0, samples, 1)])
-        self.assertRegex(table, r"snapshot +4 +100 +0\.70  at least 0.8: MISSED\n")
-        self.assertRegex(table, r"postgres +4 +35 +2\.00  no target$")
+        self.assertRegex(table, r"snapshot +4 +100 +0\.70 +at least 0.8: MISSED\n")
+        self.assertRegex(table, r"postgres +4 +35 +2\.00 +no target$")
+
+    def test_the_busiest_servers_are_compared_beside_the_rates(self):
+        def samples(rate, busiest):
+            return [Sample(4, rate, totals={"commits": rate, "busiest_server_us": busiest})]
+
+        result = Result("orders", 0, {"tinykv": samples(50, 100), "postgres": samples(100, 300)}, 1)
+        self.assertRegex(report.table([result]), r"postgres +4 +100 +0\.50 +1\.50  at least 1")
+
+    def test_the_target_across_regions_is_for_the_time_of_all_stores(self):
+        def samples(others):
+            totals = {"commits": 1, "busiest_server_us": 10, "other_servers_us": others}
+            return [Sample(32, 100, totals=totals)]
+
+        for others, verdict in ((40, "met"), (41, "MISSED")):
+            both = {"tinykv": samples(others), "unsplit": samples(10)}
+            result = Result("orders-tables", 0, both, 4)
+            self.assertRegex(report.table([result]), f"server ratio at most 2.5: {verdict}$")
 
     def test_a_lower_latency_is_better(self):
         for p50_ms, verdict in ((6, "met"), (7, "MISSED")):
