@@ -189,10 +189,11 @@ def verdict(is_met: bool) -> str:
 def loads_table(loads: Sequence[Load]) -> str:
     """Returns a table of the loads."""
     lines = ["load  records/s  written/loaded  read p50 ms  read p99 ms  peak MiB  regions"]
+    lines[0] += "  stores' s  compactions' s"
     lines += [
         f"{number:4} {load.records_per_second:10,.0f} {load.written_per_byte:15.1f} "
         f"{load.read_p50_ms:12.2f} {load.read_p99_ms:12.2f} {load.peak_bytes / 2**20:9.0f} "
-        f"{load.regions:8}"
+        f"{load.regions:8} {load.store_seconds:10.1f} {load.engine_seconds:15.1f}"
         for number, load in enumerate(loads, 1)
     ]
     return "\n".join(lines)

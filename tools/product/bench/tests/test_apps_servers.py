@@ -141,6 +141,16 @@ class CommandTest(ServersTest):
         self.assertEqual(older["ratio"], ours["p50_ms"] / older["p50_ms"])
         self.assertEqual(list(self.workspace.state.iterdir()), [])
 
+    def test_orders_across_regions_are_compared_with_those_in_one(self):
+        file = self.root / "rows.json"
+        words = [f"--programs={BIN}", f"--json={file}", "--delays=0", "--only=orders-tables"]
+        words += ["--warehouses=2", "--rounds=1", "--seconds=1"]
+        self.assertEqual(command.bench(self.workspace, words), 0)
+        ours, unsplit = json.loads(file.read_text())["rows"]
+        self.assertEqual(ours["regions"], 4)
+        self.assertGreater(ours["per_commit"]["requests"], unsplit["per_commit"]["requests"])
+        self.assertIn("server_ratio", unsplit)
+
     def test_both_builds_have_all_costs_and_read_from_tables(self):
         file = self.root / "rows.json"
         words = [f"--programs={BIN}", f"--older={BIN}", f"--json={file}", "--delays=0"]

@@ -26,7 +26,8 @@ class ScaleTest(ScratchTest):
     def test_the_slowest_load_is_compared_with_the_first(self):
         loads = [scale.Load(rate, 5.0, 2.0, 1.0, 0.1, 0.2, 0, 37) for rate in (100, 69, 90)]
         text = scale.loads_text(loads)
-        self.assertRegex(text, r"(?s) regions\n.* 37\n.*slowest .* 0\.69 .*MISSED$")
+        self.assertRegex(text, r"(?s) regions  stores' s  compactions' s\n.* 37 +2\.0 +1\.0\n")
+        self.assertRegex(text, r"slowest .* 0\.69 .*MISSED$")
 
     def test_a_missed_target_is_named(self):
         loads = [scale.Load(rate, 5.0, 2.0, 1.0, 0.1, 0.2, 0) for rate in (100, 70)]
