@@ -39,6 +39,7 @@ MANUAL_OF_PRODUCT = (
     "docs/operate/old-versions.md",
     "docs/operate/overload.md",
     "docs/operate/recovery.md",
+    "docs/operate/scaling.md",
     "docs/operate/troubleshooting.md",
     "docs/operate/undo.md",
     "docs/operate/upgrading.md",
